@@ -1,5 +1,6 @@
 /**
- * Generates types, tables, checks and reference pages from `spec/`, then runs the Lua generator.
+ * Generates types, tables, checks and reference pages from `spec/`, and the claim path from its list of features. Then
+ * runs the Lua generator.
  *
  * `--check` writes nothing and exits with 1 if a file is stale.
  */
@@ -8,6 +9,8 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { claimModules } from "./claim/modules.mjs";
+import { loadList } from "./claim/read-list.mjs";
 import { checkFile } from "./spec/check.mjs";
 import { formatted } from "./spec/format.mjs";
 import { commandsPage, errorsPage, keysPage, recordPage } from "./spec/pages.mjs";
@@ -43,7 +46,7 @@ export const PACKAGE_VERSION: string = "${version}";
 }
 
 /** Returns the content of every generated file, by path. */
-export function generated(spec = readSpec()) {
+export async function generated(spec = readSpec()) {
   const files = new Map();
   files.set("src/protocol/verbs.generated.ts", commandTable(spec.commands));
   files.set("src/protocol/error-codes.generated.ts", errorTable(spec.errors));
@@ -54,6 +57,7 @@ export function generated(spec = readSpec()) {
   for (const command of spec.commands) {
     files.set(`src/transition/check/${command.plane}/${command.verb.toLowerCase()}.generated.ts`, checkFile(command));
   }
+  for (const [path, text] of claimModules(await loadList(), spec)) files.set(path, text);
   files.set("docs/reference/verbs.md", commandsPage(spec.commands));
   files.set("docs/reference/errors.md", errorsPage(spec.errors));
   files.set("docs/reference/keys.md", keysPage(spec.keys));
@@ -83,8 +87,8 @@ function runScript(script, check) {
   return status === 0;
 }
 
-function main(check) {
-  const files = generated();
+async function main(check) {
+  const files = await generated();
   const stale = staleFiles(files);
   for (const path of stale) {
     if (!check) {
@@ -97,4 +101,4 @@ function main(check) {
   process.exitCode = !isLuaDone || (check && stale.length > 0) ? 1 : 0;
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) main(process.argv.includes("--check"));
+if (process.argv[1] === fileURLToPath(import.meta.url)) await main(process.argv.includes("--check"));

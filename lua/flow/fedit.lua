@@ -28,10 +28,10 @@ function(a,b)s.call("ZREM",a.."awaiting",b)s.call("ZREM",a.."schedule",b)end,
 function(a,b)local c=s.call("ZRANGE",a.."schedule",0,0)if#c>0 and c[1]==b then s[14](a.."wake")end end,
 function()local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)return s.instant end,
 function(a,b,c,d)local e=s.call("HMGET",a.."job:"..b,"attempts","lifo","awaited_by")local f=s[15](s[16](a,c),e[1]=="0",e[2]~=false)local g=e[3];s[17](a,b,c,d==false and 0 or tonumber(d),f)if c~=false then (s[44]or s.create(44))(a,b,c,g)end end,
-function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and (
-function(a)do local b=a.."rest"if redis.call("TYPE",b).ok=="zset"and (
-function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[11]())then return true end end local b=s.call("HGET",a.."meta","concurrency")return b~=false and (
-function(a,b)local c=(s[54]or s.create(54))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)end)(a)then return end;s[14](d)end,
+function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if s.call("EXISTS",a.."meta",a.."rest")>0 and (
+function(a)do local b repeat do local c=a.."rest"b=redis.call("TYPE",c).ok=="zset"and (
+function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[11]())break end until true if b then return true end end local b=s.call("HGET",a.."meta","concurrency")if b~=false and (
+function(a,b)local c=(s[54]or s.create(54))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)then return true end return false end)(a)then return end;s[14](d)end,
 function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end,
 function(a,b,c)if b and(c or a=="lifo")then return 1 end return a==""and 0 or 2 end,
 function(a,b)local c=s.call do local d=b~=false if d then local e=a.."gordered"d=redis.call("TYPE",e).ok=="set"end if d and c("SISMEMBER",a.."gordered",b)==1 then return"fifo"end end do local d=a.."meta"if redis.call("TYPE",d).ok~="hash"then return""end end local d=c("HGET",a.."meta","order")if b~=false and d~="fifo"and c("HEXISTS",a.."meta","lane_ordered")==1 then if (s[45]or s.create(45))(a,b)then return"fifo"end end return d=="fifo"and"fifo"or(d=="lifo"and"lifo"or"")end,

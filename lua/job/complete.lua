@@ -42,10 +42,10 @@ function(a,b)if b==false or not s[2](b,1,9007199254740991)then return 0 end s.ca
 function(a,b,c)local d=s.call local e=a.."tokens"local f=#b local g=0 for h=0,f-1 do if c[h+1]>0 then d("ZADD",e,math.floor((s.instant or s[7]())/60000)*134217728+c[h+1],b[h+1])g=g+1 end end if g==0 then return end local h=d("ZCARD",e)-10000 if h>0 then d("ZREMRANGEBYRANK",e,0,h-1)end d("PEXPIRE",e,86400000)end)(a,c[1],d);(
 function(a,b)local c=#b if c>0 and c<=400 then return s.call(a,unpack(b))end local d={nil,nil,nil,nil}local e=0 for f=0,c-1 do d[#d+1]=b[f+1]if#d>=400 or f==c-1 then e=e+s.call(a,unpack(d))d={nil,nil,nil,nil}end end return e end)("DEL",c[2])end)(f,"completed",l)end if j then s[3](f,k)end return 1 end)(a,b,d)end,
 function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if c>=1e15 and b<=1 and#a<16 then return true end local d=a+0 return d>=b and d<=c end,
-function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and (
-function(a)do local b=a.."rest"if redis.call("TYPE",b).ok=="zset"and (
-function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[7]())then return true end end local b=s.call("HGET",a.."meta","concurrency")return b~=false and (
-function(a,b)local c=(s[28]or s.create(28))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)end)(a)then return end;s[4](d)end,
+function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if s.call("EXISTS",a.."meta",a.."rest")>0 and (
+function(a)do local b repeat do local c=a.."rest"b=redis.call("TYPE",c).ok=="zset"and (
+function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[7]())break end until true if b then return true end end local b=s.call("HGET",a.."meta","concurrency")if b~=false and (
+function(a,b)local c=(s[28]or s.create(28))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)then return true end return false end)(a)then return end;s[4](d)end,
 function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end,
 function(a,b)local c=#b if c>0 and c<=400 then s.call("ZREM",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then s.call("ZREM",a,unpack(d))d={nil,nil,nil,nil}end end end,
 function(a,b)local c=s.call("DEL",a,b,a..":logs",a..":lock",a..":dependencies",a..":processed",a..":failed",a..":unsuccessful",a..":children",a..":parents")if c>1 then do s.call("DEL",a..":steps",a..":sent")end end end,

@@ -19,10 +19,10 @@ function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 
 function(a,b)local c=(
 function(a,b)if string.sub(b,1,1)=="%"then do local c=s.call("GET",a.."de:"..b)do return c==false and""or c end end end return b~=""and s[7](b)and b or""end)(a,b)local d=b==""or c~=""and s.call("HEXISTS",a.."job:"..c,"state")==1 return{{d and"ok"or"gone"},c}end,
 function(a)if a=="add"then return"jebbbpnnt"end if a=="dedup"then return"ebn"end return a=="parent"and"beyb"or s[6](a)end,
-function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and (
-function(a)do local b=a.."rest"if redis.call("TYPE",b).ok=="zset"and (
-function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[11]())then return true end end local b=s.call("HGET",a.."meta","concurrency")return b~=false and (
-function(a,b)local c=(s[69]or s.create(69))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)end)(a)then return end;s[24](d)end,
+function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if s.call("EXISTS",a.."meta",a.."rest")>0 and (
+function(a)do local b repeat do local c=a.."rest"b=redis.call("TYPE",c).ok=="zset"and (
+function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[11]())break end until true if b then return true end end local b=s.call("HGET",a.."meta","concurrency")if b~=false and (
+function(a,b)local c=(s[69]or s.create(69))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)then return true end return false end)(a)then return end;s[24](d)end,
 function(a)if a=="job"or a=="state"or a=="owner"or a=="absent"or a=="waits"then return"b"end if a=="idle"or a=="promote"or a=="seal"or a=="detach"or a=="read"or a=="peek"then return""end if a=="set"then return"fb"end if a=="equal"or a=="emit"then return"bb"end if a=="count"then return"cn"end if a=="move"then return"tn"end if a=="priority"then return"pt"end if a=="log"then return"bn"end if a=="extend"then return"n"end if a=="remove"or a=="failure"or a=="reset"or a=="undedup"then return"b"end if a=="expect"then return"jeyb"end if a=="signal"then return"jbb"end if a=="series"then return"bbbn"end return a=="worker"and"bbbbb"or"?"end,
 function(a)if#a~=14 or not string.find(a,"^[A-Z][A-Z][A-Z][0-9A-Za-z]+$")then return false end local b="AzL8n0Y58m7"for c=1,11 do local d,e=string.byte(a,c+3),string.byte(b,c)if d~=e then return d<e end end return true end,
 function(a)return s.call("EXISTS",a.."listeners")==0 and 0 or (

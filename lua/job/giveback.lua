@@ -30,11 +30,11 @@ function(a,b,c,d,e)local f=(
 function(a,b)return b==false and a.."pending"or a.."g:"..b..":pending"end)(a,c)local g=c~=false and s.call("ZCARD",f)==0 if e==2 and#b==1 then (
 function(a,b,c)s.call("ZADD",a,b,c)if s.call("ZRANGE",a,"-1","-1")[1]~=c then (s[19]or s.create(19))((s[17]or s.create(17))(a,b),{c})end end)(f,d,b[1])elseif e==2 then do local h=(s[17]or s.create(17))(f,d)do (s[18]or s.create(18))(h,b,0,0);(s[19]or s.create(19))(h,b)end end elseif e==1 then (
 function(a,b)(s[18]or s.create(18))(a,b,(s[20]or s.create(20))(a,-a[4],-1,-(a[2]/4))-1,-1)end)((s[17]or s.create(17))(f,d),b)else for h,i in ipairs(b)do do local j=(s[17]or s.create(17))(f,d)do (s[18]or s.create(18))(j,{i},(s[20]or s.create(20))(j,j[4],0,-1)+1,0)end end end end if c~=false then do if (s[10]or s.create(10))(a)then (s[11]or s.create(11))(a,c)end end end if c~=false and g and s[5](a,c)then s[6](a,c)end end)(a,{b},c,d,e)elseif c==false then s.call("ZADD",a.."pending",d,b)else s[4](a,c,b,d)end end)(a,b,c,d==false and 0 or tonumber(d),e and 0 or 1)end)(a,b,f,c[5])end end)(a[4],b[1],d);(
-function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and (
-function(a)do local b=a.."rest"if redis.call("TYPE",b).ok=="zset"and (
+function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if s.call("EXISTS",a.."meta",a.."rest")>0 and (
+function(a)do local b repeat do local c=a.."rest"b=redis.call("TYPE",c).ok=="zset"and (
 function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or (
-function()local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)return s.instant end)())then return true end end local b=s.call("HGET",a.."meta","concurrency")return b~=false and (
-function(a,b)local c=(s[12]or s.create(12))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)end)(a)then return end;(
+function()local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)return s.instant end)())break end until true if b then return true end end local b=s.call("HGET",a.."meta","concurrency")if b~=false and (
+function(a,b)local c=(s[12]or s.create(12))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)then return true end return false end)(a)then return end;(
 function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end)(d)end)(a[4],f)return 1 end,
 function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if c>=1e15 and b<=1 and#a<16 then return true end local d=a+0 return d>=b and d<=c end,
 function(a)return a~=false and(string.find(a,"\"exclusive\":1",nil,true)or 0)-1>=0 end,

@@ -41,10 +41,10 @@ function(a)if a=="true"then return 0 end if a=="false"then return 90071992547409
 function(a)return math.max(0,s[5](a,"keepResult",86400000,0))end,
 function(a)return s.call("EXISTS",a.."listeners")==0 and 0 or (
 function(a)local b=s.call("GET",a.."listeners")if b==false then return 0 end return s[2](b,1,9007199254740991)and tonumber(b)>(s.instant or s[16]())and 2 or 1 end)(a)end,
-function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and (
-function(a)do local b=a.."rest"if redis.call("TYPE",b).ok=="zset"and (
-function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[16]())then return true end end local b=s.call("HGET",a.."meta","concurrency")return b~=false and (
-function(a,b)local c=(s[42]or s.create(42))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)end)(a)then return end;s[15](d)end,
+function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if s.call("EXISTS",a.."meta",a.."rest")>0 and (
+function(a)do local b repeat do local c=a.."rest"b=redis.call("TYPE",c).ok=="zset"and (
+function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[16]())break end until true if b then return true end end local b=s.call("HGET",a.."meta","concurrency")if b~=false and (
+function(a,b)local c=(s[42]or s.create(42))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)then return true end return false end)(a)then return end;s[15](d)end,
 function(a,b)local c=s.call("ZRANGE",a.."schedule",0,0)if#c>0 and c[1]==b then s[15](a.."wake")end end,
 function(a)return math.min((s.instant or s[16]())+a,9007199254740991)end,
 function(a,b,c,d)do local e=c[9]local f=c[1];(s[35]or s.create(35))(a,"failed",b,e,{"attempts",f==false and""or f,"error",d})end end,

@@ -19,10 +19,10 @@ function(a,b)local c=b+12 if c>#a or a[b+1]~="job"or a[b+2]~=""or a[b+3]~="add"t
 function(a)if#a~=14 or not string.find(a,"^[A-Z][A-Z][A-Z][0-9A-Za-z]+$")then return false end local b="AzL8n0Y58m7"for c=1,11 do local d,e=string.byte(a,c+3),string.byte(b,c)if d~=e then return d<e end end return true end,
 function(a,b)return a~=false and s[2](a,0,9007199254740991)and tonumber(a)or b end,
 function(a,b,c,d,e,f)local g=s.call local h=(e[f+10]=="back"or e[f+10]=="front")and"pending"or e[f+10]g("HSET",a,"state",h,"attempts","0","payload",e[f+5],"name",e[f+4],"opts",e[f+6],"alias",c,"dedup",d)g("SET",b,e[f+2])if e[f+7]~="0"then g("HSET",a,"priority",e[f+7])end if e[f+9]~="0"then g("HSET",a,"delay",e[f+9])end end,
-function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and (
-function(a)do local b=a.."rest"if redis.call("TYPE",b).ok=="zset"and (
-function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or (s[55]or s.create(55))())then return true end end local b=s.call("HGET",a.."meta","concurrency")return b~=false and (
-function(a,b)local c=(s[81]or s.create(81))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)end)(a)then return end;s[8](d)end,
+function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if s.call("EXISTS",a.."meta",a.."rest")>0 and (
+function(a)do local b repeat do local c=a.."rest"b=redis.call("TYPE",c).ok=="zset"and (
+function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or (s[55]or s.create(55))())break end until true if b then return true end end local b=s.call("HGET",a.."meta","concurrency")if b~=false and (
+function(a,b)local c=(s[81]or s.create(81))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)then return true end return false end)(a)then return end;s[8](d)end,
 function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end,
 create=function(k)local f if k<=54 then if k<=31 then if k<=19 then if k<=13 then if k<=10 then if k<=9 then
 f=function(a,b,c,d,e)local f=(

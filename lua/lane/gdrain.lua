@@ -62,10 +62,10 @@ f=function(a,b,c,d)local e=a==false and b or string.sub(a,1,2)if e=="wt"and(stri
 f=function(a,b)s.call("ZREM",a.."awaiting",b)s.call("ZREM",a.."schedule",b)end else
 f=function(a,b,c)local d=s.call local e=a.."g:"..c..":hold"if d("ZSCORE",e,b)~="0"then return false end d("ZREM",e,b)if#d("ZRANGEBYSCORE",e,0,0,"LIMIT",0,1)==0 then (
 function(a,b)local c=a.."g:"..b..":hold"s.call("ZREM",a.."gheld",b);s[8](c,s.call("ZRANGE",c,0,-1))end)(a,c)end;(s[32]or s.create(32))(a,c)return true end end end end else if k<=29 then if k<=28 then
-f=function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and (
-function(a)do local b=a.."rest"if redis.call("TYPE",b).ok=="zset"and (
-function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[12]())then return true end end local b=s.call("HGET",a.."meta","concurrency")return b~=false and (
-function(a,b)local c=(s[42]or s.create(42))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)end)(a)then return end;(s[30]or s.create(30))(d)end else
+f=function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if s.call("EXISTS",a.."meta",a.."rest")>0 and (
+function(a)do local b repeat do local c=a.."rest"b=redis.call("TYPE",c).ok=="zset"and (
+function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[12]())break end until true if b then return true end end local b=s.call("HGET",a.."meta","concurrency")if b~=false and (
+function(a,b)local c=(s[42]or s.create(42))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)then return true end return false end)(a)then return end;(s[30]or s.create(30))(d)end else
 f=function(a,b,c,d,e)local f="\0fail\0"..b[c+1].."\0"..b[c+2].."\0"..b[c+3]s.call("RPUSH",a.."flow:outbox",f.."\0"..d.."\0"..e)end end else if k<=30 then
 f=function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end else if k<=31 then
 f=function(a,b)if b==false then s.call("ZCARD",a.."pending")else (

@@ -11,10 +11,10 @@ function(a,b)local c=s.call local d=c("HGET",a.."ginherited",b)if d==false then 
 function(a,b)return (s[6]or s.create(6))(a,b)and not(s.call("ZSCORE",a.."rest",b)~=false)end)(a,b)then s[3](a,b)end end)(f,g);(
 function(a,b,c)local d=s.call local e=d("HGET",a.."glimit",b)local f do local g=d("HGET",a.."gactive",b)f=g==false and 0 or tonumber(g)end local g=d("SISMEMBER",a.."paused",b)==0 and not(s.call("ZSCORE",a.."rest",b)~=false)local h=g and d("ZCARD",a.."g:"..b..":pending")>0 d("LLEN",a.."ring")local i=h and(e==false or f<tonumber(e))local j=h and(c==0 or f<c)d("HDEL",a.."glimit",b)if c>0 then d("HSET",a.."glimit",b,c)end if i and not j then (s[7]or s.create(7))(a,b,1,true)end if j and not i then s[3](a,b)end end)(f,g,b[2]+0);(s[5]or s.create(5))(f,g,1,i)if b[2]=="0"then (s[5]or s.create(5))(f,g,16,false)end if k then do (
 function(a,b,c,d)s.call("ZREM",a.."gimplicit",b)s.call("ZADD",a.."gimplicit",math.floor(((s.instant or s[4]())+c)/2)*2+(d and 1 or 0),b)end)(f,g,2000,false)end end;(
-function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and (
-function(a)do local b=a.."rest"if redis.call("TYPE",b).ok=="zset"and (
-function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[4]())then return true end end local b=s.call("HGET",a.."meta","concurrency")return b~=false and (
-function(a,b)local c=(s[8]or s.create(8))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)end)(a)then return end;(
+function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if s.call("EXISTS",a.."meta",a.."rest")>0 and (
+function(a)do local b repeat do local c=a.."rest"b=redis.call("TYPE",c).ok=="zset"and (
+function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[4]())break end until true if b then return true end end local b=s.call("HGET",a.."meta","concurrency")if b~=false and (
+function(a,b)local c=(s[8]or s.create(8))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)then return true end return false end)(a)then return end;(
 function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end)(d)end)(f,j)return 1 end,
 function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if c>=1e15 and b<=1 and#a<16 then return true end local d=a+0 return d>=b and d<=c end,
 function(a,b)local c=s.call("RPUSH",a.."ring",b)if c>1000 then (

@@ -18,11 +18,11 @@ function(a,b)local c=a.."job:"..b local d=s.call("HGET",c,"state")return d=="awa
 function(a,b)do local c=s.call("HGET",a,"steps")do return c~=false and c==b end end end)(c,s.call("HGET",c,"attempts"))end)(a,f[1])then return true end c("ZREM",d,f[1])end end;(
 function(a,b)local c=a.."g:"..b..":hold"s.call("ZREM",a.."gheld",b);(s[10]or s.create(10))(c,s.call("ZRANGE",c,0,-1))end)(a,b)return false end)(f,g)then (
 function(a,b)if (s[5]or s.create(5))(a,b)then (s[7]or s.create(7))(a,b)end if s.call("ZCARD",a.."g:"..b..":pending")==0 or not (s[8]or s.create(8))(a,b)then return end;(s[6]or s.create(6))(a,b,0,false);s[2](a,b)end)(f,g)end;(
-function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and (
-function(a)do local b=a.."rest"if redis.call("TYPE",b).ok=="zset"and (
+function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if s.call("EXISTS",a.."meta",a.."rest")>0 and (
+function(a)do local b repeat do local c=a.."rest"b=redis.call("TYPE",c).ok=="zset"and (
 function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or (
-function()local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)return s.instant end)())then return true end end local b=s.call("HGET",a.."meta","concurrency")return b~=false and (
-function(a,b)local c=(s[4]or s.create(4))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)end)(a)then return end;(
+function()local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)return s.instant end)())break end until true if b then return true end end local b=s.call("HGET",a.."meta","concurrency")if b~=false and (
+function(a,b)local c=(s[4]or s.create(4))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)then return true end return false end)(a)then return end;(
 function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end)(d)end)(f,k)return 1 end,
 function(a,b)local c=s.call("RPUSH",a.."ring",b)if c>1000 then (
 function(a,b,c)local d=s.call local e=#b if c-e<=1000 then do if d("EXISTS",a.."gindex:depths",a.."gindex:names")==0 then do (

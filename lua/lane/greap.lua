@@ -19,10 +19,10 @@ function(a,b,c)if b==false then return end local d=s.call("HMGET",a,"attempts","
 function(a,b,c)s.call("HSET",a.."job:"..b,"held","1");s[7](a,c,b,-1)end)(a,b,f)else (
 function(a,b,c,d)local e=s[4](a,c)==""and s.call("HEXISTS",a.."job:"..b,"lifo")==0;s[5](a,b,c,d==false and 0 or tonumber(d),e and 0 or 1)end)(a,b,f,c[3])end end)(g,q,r,(t==false and 0 or tonumber(t))+1)end o[#o+1]=l[p+1]end end;(
 function(a,b)local c=s[4](a,false)==""do local d=#b-2 while d>=0 do local e=s.call("HMGET",a.."job:"..b[d+1],"group","priority","held","lifo","state")if e[5]=="pending"and e[3]==false and(not c or e[4]~=false)then do local f=b[d+1]local g=e[1]local h=e[2];s[5](a,f,g,h==false and 0 or tonumber(h),1)end end d=d-1 end end end)(g,o)e=#o until true end;(
-function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and (
-function(a)do local b=a.."rest"if redis.call("TYPE",b).ok=="zset"and (
-function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[3]())then return true end end local b=s.call("HGET",a.."meta","concurrency")return b~=false and (
-function(a,b)local c=(s[24]or s.create(24))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)end)(a)then return end;(
+function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if s.call("EXISTS",a.."meta",a.."rest")>0 and (
+function(a)do local b repeat do local c=a.."rest"b=redis.call("TYPE",c).ok=="zset"and (
+function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[3]())break end until true if b then return true end end local b=s.call("HGET",a.."meta","concurrency")if b~=false and (
+function(a,b)local c=(s[24]or s.create(24))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)then return true end return false end)(a)then return end;(
 function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end)(d)end)(a[2],d)return e end,
 function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if c>=1e15 and b<=1 and#a<16 then return true end local d=a+0 return d>=b and d<=c end,
 function()local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)return s.instant end,

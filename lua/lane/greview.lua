@@ -22,10 +22,10 @@ function(a,b)local c=a.."g:"..b..":hold"s.call("ZREM",a.."gheld",b);(s[8]or s.cr
 function(a,b)local c=s.call("ZSCORE",a.."gbackoff",b)return c~=false and tonumber(c)>(s.instant or (s[7]or s.create(7))())end)(e,o)then m=m+1 else (
 function(a,b)local c=s.call if c("ZREM",a.."rest",b)==0 then return end c("ZREM",a.."gbackoff",b)if c("ZCARD",a.."g:"..b..":pending")>0 and (s[5]or s.create(5))(a,b)then do if not (
 function(a,b)return#s.call("LPOS",a.."ring",b,"COUNT",1,"MAXLEN","1000")>0 end)(a,b)then (s[6]or s.create(6))(a,b)end end end end)(e,o)end end k=#l<100 and-1 or m end i=k end g=i end;(
-function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and (
-function(a)do local b=a.."rest"if redis.call("TYPE",b).ok=="zset"and (
-function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or (s[7]or s.create(7))())then return true end end local b=s.call("HGET",a.."meta","concurrency")return b~=false and (
-function(a,b)local c=(s[10]or s.create(10))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)end)(a)then return end;(
+function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if s.call("EXISTS",a.."meta",a.."rest")>0 and (
+function(a)do local b repeat do local c=a.."rest"b=redis.call("TYPE",c).ok=="zset"and (
+function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or (s[7]or s.create(7))())break end until true if b then return true end end local b=s.call("HGET",a.."meta","concurrency")if b~=false and (
+function(a,b)local c=(s[10]or s.create(10))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)then return true end return false end)(a)then return end;(
 function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end)(d)end)(e,f)return g end,
 function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if c>=1e15 and b<=1 and#a<16 then return true end local d=a+0 return d>=b and d<=c end,
 function(a,b,c)local d=s.call local e=#b if e==0 then return end local f={nil,nil,nil,nil}d("LLEN",a.."ring")d("ZCARD",a.."rest")d("SISMEMBER",a.."paused",b[1])d("HGET",a.."glimit",b[1])d("HGET",a.."gactive",b[1])for g=0,e-1,c do local h do local i=b[g+1]h=a.."g:"..i..":pending"end if f[h]~=true then f[h]=true d("ZCARD",h)end end end,

@@ -46,11 +46,11 @@ function(a,b,c,d)local e=s.call local f=a.."g:"..b..":pending"local g=e("ZADD",f
 function(a,b)if b==false then return end if#b[2]>0 then s.call("DEL",unpack(b[2]))end if b[5]~=""then do local c=s.call local d=b[5]local e=s.instant or s[7]()c("HDEL",a.."job:"..d,"follows","follow_at")if b[1]~=""then c("SET",b[1],d)end if b[4]~=""then c("SET",b[4],d)end c("ZADD",a.."schedule",b[3]==false and e or math.max(e,tonumber(b[3])),d);(s[29]or s.create(29))(a,d)end end end,
 function(a,b,c)local d=s.call local e=a.."g:"..b..":pending"local f=d("ZREM",e,c)if f==1 then do if (s[27]or s.create(27))(a)then (s[28]or s.create(28))(a,b)end end end if f==1 and d("ZCARD",e)==0 and s[25](a,b)then (s[32]or s.create(32))(a,b,1,true)end return f end,
 function(a,b)local c=s.call("RPUSH",a.."ring",b)if c>1000 then (s[34]or s.create(34))(a,{b},c)end return c end,
-function(a)do local b=a.."rest"if redis.call("TYPE",b).ok=="zset"and (
-function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[7]())then return true end end local b=s.call("HGET",a.."meta","concurrency")return b~=false and (
-function(a,b)local c=(s[41]or s.create(41))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)end,
+function(a)do local b repeat do local c=a.."rest"b=redis.call("TYPE",c).ok=="zset"and (
+function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[7]())break end until true if b then return true end end local b=s.call("HGET",a.."meta","concurrency")if b~=false and (
+function(a,b)local c=(s[41]or s.create(41))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)then return true end return false end,
 function(a,b)local c=#b if c>0 and c<=400 then s.call("ZREM",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then s.call("ZREM",a,unpack(d))d={nil,nil,nil,nil}end end end,
-function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and s[13](a)then return end;s[26](d)end,
+function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if s.call("EXISTS",a.."meta",a.."rest")>0 and s[13](a)then return end;s[26](d)end,
 function(a,b,c)local d=s.call local e=#b if e==0 then return end local f={nil,nil,nil,nil}d("LLEN",a.."ring")d("ZCARD",a.."rest")d("SISMEMBER",a.."paused",b[1])d("HGET",a.."glimit",b[1])d("HGET",a.."gactive",b[1])for g=0,e-1,c do local h do local i=b[g+1]h=a.."g:"..i..":pending"end if f[h]~=true then f[h]=true d("ZCARD",h)end end end,
 function(a,b)return s[25](a,b)and not(s.call("ZSCORE",a.."rest",b)~=false)end,
 function(a,b)local c=s.call("RPUSH",a.."ring",b)if c==1001 then (s[34]or s.create(34))(a,{b},c)elseif c>1000 then do s.call("ZADD",a.."gindex:places",(s[37]or s.create(37))(a),b)end end end,

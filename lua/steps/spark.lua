@@ -17,10 +17,10 @@ function(a,b,c)local d=s.call local e=c[4]d("ZCARD",a.."schedule")if e~=false th
 function(a,b)local c=s.call local d=c("HINCRBY",a.."gactive",b,1)local e=c("HGET",a.."glimit",b)if e==false or d~=tonumber(e)then return end if c("ZCARD",a.."g:"..b..":pending")>0 then (s[11]or s.create(11))(a,b,1,false)end end)(a,e)end d("HDEL",a.."job:"..b,"owner")d("HSET",a.."job:"..b,"held","1")end else s[7](a,b,c)end end)(a,b,c)do local h=c[7]f("HSET",g,"state","scheduled","deferred",(h==false and 0 or tonumber(h))+1)end f("ZADD",a.."schedule",d,b)end)(g,h,i,o,(
 function(a)return s.call("EXISTS",a.."listeners")==0 and 0 or (
 function(a)local b=s.call("GET",a.."listeners")if b==false then return 0 end return s[2](b,1,9007199254740991)and tonumber(b)>(s.instant or s[8]())and 2 or 1 end)(a)end)(g))end e("HSET",f,"steps",b[2])if b[6]==""then e("HDEL",f..":steps","awaits")else e("HSET",f..":steps","awaits",b[6])end if n then (
-function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and (
-function(a)do local b=a.."rest"if redis.call("TYPE",b).ok=="zset"and (
-function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[8]())then return true end end local b=s.call("HGET",a.."meta","concurrency")return b~=false and (
-function(a,b)local c=(s[12]or s.create(12))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)end)(a)then return end;s[3](d)end)(g,l)end if o<9007199254740991 then (
+function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if s.call("EXISTS",a.."meta",a.."rest")>0 and (
+function(a)do local b repeat do local c=a.."rest"b=redis.call("TYPE",c).ok=="zset"and (
+function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[8]())break end until true if b then return true end end local b=s.call("HGET",a.."meta","concurrency")if b~=false and (
+function(a,b)local c=(s[12]or s.create(12))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)then return true end return false end)(a)then return end;s[3](d)end)(g,l)end if o<9007199254740991 then (
 function(a,b)local c=s.call("ZRANGE",a.."schedule",0,0)if#c>0 and c[1]==b then s[3](a.."wake")end end)(g,h)end return 1 end,
 function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if c>=1e15 and b<=1 and#a<16 then return true end local d=a+0 return d>=b and d<=c end,
 function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end,

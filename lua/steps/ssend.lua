@@ -8,10 +8,10 @@ function(a,b,c)local d=s.call local e=d("HMGET",a.."job:"..b,"state","group","pr
 function(a,b,c)local d=s.call local e=a.."job:"..b d("HSET",e,"state","pending","ready_at",s.instant or s[2]())if c[4]~=false then d("HDEL",e,"owner")end local f=c[2]if f==false then (s[6]or s.create(6))(a,b,f,c[3])elseif c[1]~="awaiting_children"or not (s[7]or s.create(7))(a,b,f)then do local g=c[3]repeat local h=d local i=a.."job:"..b local j=h("HMGET",i,"held","due","steps")if j[2]~=false then h("HDEL",i,"due")end if j[1]==false then if j[3]==false or not (s[7]or s.create(7))(a,b,f)then (s[6]or s.create(6))(a,b,f,g)end break end;(
 function(a,b,c)s.call("HSET",a.."job:"..b,"held","1");(s[8]or s.create(8))(a,c,b,-1)end)(a,b,f);(
 function(a,b)local c=s.call local d=c("HINCRBY",a.."gactive",b,-1)if d<=0 then c("HDEL",a.."gactive",b)end local e=c("HGET",a.."glimit",b)if e==false then return end local f=tonumber(e)if d>=f or d+1<f then return end;(s[9]or s.create(9))(a,b)if c("ZCARD",a.."g:"..b..":pending")==0 then return end if c("SISMEMBER",a.."paused",b)==1 or s.call("ZSCORE",a.."rest",b)~=false then return end;(s[10]or s.create(10))(a,b)end)(a,f)until true end end end)(a,b,e);(
-function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and (
-function(a)do local b=a.."rest"if redis.call("TYPE",b).ok=="zset"and (
-function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[2]())then return true end end local b=s.call("HGET",a.."meta","concurrency")return b~=false and (
-function(a,b)local c=(s[17]or s.create(17))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)end)(a)then return end;(
+function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if s.call("EXISTS",a.."meta",a.."rest")>0 and (
+function(a)do local b repeat do local c=a.."rest"b=redis.call("TYPE",c).ok=="zset"and (
+function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[2]())break end until true if b then return true end end local b=s.call("HGET",a.."meta","concurrency")if b~=false and (
+function(a,b)local c=(s[17]or s.create(17))(b,9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and s.call("ZCARD",a.."active")>=c end end)(a,b)then return true end return false end)(a)then return end;(
 function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end)(d)end)(a,c)end)(a,b,c)end end end)(g,b[1],p)end return"sent"end,
 function()local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)return s.instant end,
 function(a)return a~=false and s[5](a,0,9007199254740991)and tonumber(a)or 0 end,

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "bd64c12609b8a7cb";
+export const REVISION: string = "499cc514d611439a";

@@ -1,5 +1,5 @@
 /**
- * Formats generated TypeScript, so that it passes the same check as hand-written files.
+ * Formats generated TypeScript and sorts its imports, so that it passes the same check as hand-written files.
  *
  * All files are formatted in one run in a temporary folder, because a run per file would take seconds.
  */
@@ -32,6 +32,14 @@ export function formatted(files) {
 
 function format(folder) {
   const biome = join(root, "node_modules", "@biomejs", "biome", "bin", "biome");
-  const args = [biome, "format", "--write", "--vcs-enabled=false", `--config-path=${root}`, folder];
+  const args = [
+    biome,
+    "check",
+    "--write",
+    "--linter-enabled=false",
+    "--vcs-enabled=false",
+    `--config-path=${root}`,
+    folder,
+  ];
   execFileSync(process.execPath, args, { stdio: ["ignore", "ignore", "pipe"] });
 }

@@ -8,7 +8,8 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkChild } from "../check/flow/child.generated.ts";
 import { dueIn } from "../logic/bound.ts";
-import { isOpen, pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
+import { pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
 import { findAudience } from "../logic/event/event.ts";
 import { knownAs } from "../logic/flow/flow-args.ts";
 import { emitAdded, readJobPlace, stateOf, valueOf, widthOfJob, writeJob } from "../logic/flow/flow-job.ts";

@@ -4,7 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFedit } from "../check/flow/fedit.generated.ts";
-import { isOpen, pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
+import { pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
 import { dropUnusedLanes } from "../logic/deduplication/exclusive-lane.ts";
 import { stepValues } from "../logic/flow/flow-steps.ts";
 import { isLinked, linkExisting, storeLinks } from "../logic/flow/link.ts";

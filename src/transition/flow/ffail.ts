@@ -6,7 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFfail } from "../check/flow/ffail.generated.ts";
-import { isOpen } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
 import { childFailed, readParent } from "../logic/flow/parent.ts";
 import { IGNORE, REMOVED_ERROR, startNotified } from "../logic/flow/parent-links.ts";
 import type { Server, TransitionReply } from "../server.ts";

@@ -5,7 +5,8 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFlow } from "../check/flow/flow.generated.ts";
 import { writePairs } from "../logic/bulk.ts";
-import { isOpen, push, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
+import { push, pushIfClaimable } from "../logic/claim/wake.ts";
 import { backlogError, hasTenancy, readBacklog, takeRoom } from "../logic/enqueue/backlog.ts";
 import { findAudience } from "../logic/event/event.ts";
 import { childrenAt } from "../logic/flow/flow-args.ts";

@@ -5,15 +5,16 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPark } from "../check/flow/park.generated.ts";
 import { dueIn } from "../logic/bound.ts";
+import { isOpen } from "../logic/claim/pause.ts";
 import { readPlace } from "../logic/claim/waiting.ts";
-import { isOpen, pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
+import { pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
 import { findAudience } from "../logic/event/event.ts";
 import { JOB_DEFERRED, JOB_LANE } from "../logic/finish/job-fields.ts";
 import { deadPolicy } from "../logic/finish/retention.ts";
 import { endLease, judge, readHolder } from "../logic/finish/settle.ts";
 import { openIn } from "../logic/flow/parent.ts";
 import { holdLane } from "../logic/lane/lane-hold.ts";
-import { hasCeiling } from "../logic/rate-limit/limit.ts";
+import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import { kill } from "../logic/retry/requeue.ts";
 import { countOf } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";

@@ -8,7 +8,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkCancel } from "../check/job/cancel.generated.ts";
-import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
+import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { isSuccessor } from "../logic/deduplication/successor.ts";
 import { notifyWorkers } from "../logic/event/control.ts";
 import { emitJobEvent, findAudience } from "../logic/event/event.ts";

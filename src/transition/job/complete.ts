@@ -6,7 +6,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkComplete } from "../check/job/complete.generated.ts";
-import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
+import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { findAudience } from "../logic/event/event.ts";
 import { completeOne } from "../logic/finish/complete-run.ts";
 import { JOB_LANE } from "../logic/finish/job-fields.ts";
@@ -19,7 +20,7 @@ import {
 } from "../logic/finish/retention.ts";
 import { readHolder } from "../logic/finish/settle.ts";
 import { keepResultOf, readOptions } from "../logic/options/job-policy.ts";
-import { hasCeiling } from "../logic/rate-limit/limit.ts";
+import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /**

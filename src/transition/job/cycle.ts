@@ -6,7 +6,8 @@ import { endBatch, logChange, startBatch } from "../logic/batch/batch.ts";
 import { areChildless, endFinishing, finishDone, finishFailed, startFinishing } from "../logic/batch/cycle-finish.ts";
 import { type Taking, takeJobs } from "../logic/batch/cycle-take.ts";
 import { cycleWidth } from "../logic/batch/step-syntax.ts";
-import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
+import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { ALL } from "../logic/finish/retention.ts";
 import type { Server, TransitionReply } from "../server.ts";
 

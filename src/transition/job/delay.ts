@@ -5,11 +5,12 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkDelay } from "../check/job/delay.generated.ts";
 import { dueIn } from "../logic/bound.ts";
-import { isOpen, pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
+import { pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
 import { findAudience } from "../logic/event/event.ts";
 import { JOB_LANE } from "../logic/finish/job-fields.ts";
 import { judge, readHolder } from "../logic/finish/settle.ts";
-import { hasCeiling } from "../logic/rate-limit/limit.ts";
+import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import { defer } from "../logic/retry/requeue.ts";
 import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";

@@ -5,7 +5,8 @@ import { checkEdit } from "../check/job/edit.generated.ts";
 import { endBatch, startBatch } from "../logic/batch/batch.ts";
 import { REPLY_STATUS, runStep, startGroup } from "../logic/batch/edit-steps.ts";
 import { putSignature } from "../logic/batch/step-syntax.ts";
-import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
+import { pushIfClaimable } from "../logic/claim/wake.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: base, pending. Arguments: the caller's time, then steps. */

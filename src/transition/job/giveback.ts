@@ -4,7 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGiveback } from "../check/job/giveback.generated.ts";
-import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
+import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { judge, readHolder } from "../logic/finish/settle.ts";
 import { requeueHeld } from "../logic/retry/requeue.ts";
 import type { Server, TransitionReply } from "../server.ts";

@@ -4,8 +4,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPromote } from "../check/job/promote.generated.ts";
+import { isOpen } from "../logic/claim/pause.ts";
 import { promoteDue } from "../logic/claim/promote-due.ts";
-import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { pushIfClaimable } from "../logic/claim/wake.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Maximum members examined per call. */

@@ -5,7 +5,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkReap } from "../check/job/reap.generated.ts";
-import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
+import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { defaultPolicy } from "../logic/finish/retention.ts";
 import { takeBack } from "../logic/retry/stalled.ts";
 import type { Server, TransitionReply } from "../server.ts";

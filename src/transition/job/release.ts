@@ -4,9 +4,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRelease } from "../check/job/release.generated.ts";
+import { isOpen } from "../logic/claim/pause.ts";
 import { promoteJob } from "../logic/claim/promote-due.ts";
 import { readPlace } from "../logic/claim/waiting.ts";
-import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { isSuccessor } from "../logic/deduplication/successor.ts";
 import { isSuspended, moveSleeps } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";

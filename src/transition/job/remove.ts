@@ -6,10 +6,11 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRemove } from "../check/job/remove.generated.ts";
-import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
+import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { notifyWorkers } from "../logic/event/control.ts";
 import { emitJobEvent, findAudience } from "../logic/event/event.ts";
-import { hasCeiling } from "../logic/rate-limit/limit.ts";
+import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import { erase } from "../logic/remove/erase.ts";
 import { heldDedup } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";

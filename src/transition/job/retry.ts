@@ -4,13 +4,14 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRetry } from "../check/job/retry.generated.ts";
-import { isOpen, pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
+import { pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
 import { findAudience } from "../logic/event/event.ts";
 import { JOB_LANE } from "../logic/finish/job-fields.ts";
 import { deadPolicy } from "../logic/finish/retention.ts";
 import { judge, readHolder } from "../logic/finish/settle.ts";
 import { keepResultOf, readOptions } from "../logic/options/job-policy.ts";
-import { hasCeiling } from "../logic/rate-limit/limit.ts";
+import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import { fail } from "../logic/retry/requeue.ts";
 import type { Server, TransitionReply } from "../server.ts";
 

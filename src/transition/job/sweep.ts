@@ -9,8 +9,9 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSweep } from "../check/job/sweep.generated.ts";
 import { NUMBER_MAX } from "../logic/bound.ts";
+import { isOpen } from "../logic/claim/pause.ts";
 import { endUntimely, findUntimely } from "../logic/claim/ttl.ts";
-import { isOpen, push, pushIfClaimable } from "../logic/claim/wake.ts";
+import { push, pushIfClaimable } from "../logic/claim/wake.ts";
 import { hasLaneToCheck } from "../logic/deduplication/exclusive-lane.ts";
 import { deadPolicy, dropExpired, findExpired } from "../logic/finish/retention.ts";
 import { hasLaneIndex, reviewIndexExpiry } from "../logic/lane/lane-index.ts";

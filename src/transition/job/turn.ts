@@ -16,13 +16,14 @@ import {
   SCANS_MAX,
   startClaim,
 } from "../logic/claim/claim-state.ts";
-import { allowedJobs, endClaim } from "../logic/claim/feature-hooks.ts";
-import { readFeatures, readSchedule } from "../logic/claim/features.ts";
+import { allowedJobs, endClaim } from "../logic/claim/feature-hooks.generated.ts";
 import { unpackLeases } from "../logic/claim/lease-encoding.ts";
 import { prefetch } from "../logic/claim/prefetch.ts";
 import { notePresence, PRESENCE_WIDTH } from "../logic/claim/presence.ts";
 import { promoteDue } from "../logic/claim/promote-due.ts";
+import { readFeatures } from "../logic/claim/read-features.generated.ts";
 import { reserveSuspects } from "../logic/claim/reservation.ts";
+import { readSchedule } from "../logic/claim/schedule-head.ts";
 import { push, pushIfClaimable } from "../logic/claim/wake.ts";
 import { emitIfDrained } from "../logic/event/claim-event.ts";
 import { NO_AUDIENCE } from "../logic/event/event.ts";

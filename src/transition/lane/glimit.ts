@@ -4,7 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGlimit } from "../check/lane/glimit.generated.ts";
-import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
+import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { isLimitImplicit, keepLimit } from "../logic/deduplication/exclusive-lane.ts";
 import {
   countOwnLimits,

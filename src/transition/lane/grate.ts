@@ -7,7 +7,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGrate } from "../check/lane/grate.generated.ts";
-import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
+import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { isExemptionFull, LANE_SETTINGS_MAX, readLanes, SETTINGS_FULL } from "../logic/lane/lane.ts";
 import { EXEMPT_RATE, setFlag } from "../logic/lane/lane-defaults.ts";
 import { endLaneCooldown } from "../logic/lane/lane-review.ts";

@@ -4,7 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGreap } from "../check/lane/greap.generated.ts";
-import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
+import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { takeBackLane } from "../logic/retry/stalled.ts";
 import type { Server, TransitionReply } from "../server.ts";
 

@@ -4,8 +4,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGreassign } from "../check/lane/greassign.generated.ts";
+import { isOpen } from "../logic/claim/pause.ts";
 import { placeReady } from "../logic/claim/waiting.ts";
-import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { hasTenancy, laneRoom, readDefaultCap } from "../logic/enqueue/backlog.ts";
 import { laneKey, leaveLane, readLanes } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";

@@ -2,7 +2,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGresume } from "../check/lane/gresume.generated.ts";
-import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
+import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { isServable, laneKey } from "../logic/lane/lane.ts";
 import { joinRing } from "../logic/lane/ring.ts";
 import type { Server, TransitionReply } from "../server.ts";

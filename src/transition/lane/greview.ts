@@ -4,7 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGreview } from "../check/lane/greview.generated.ts";
-import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
+import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { readLanes } from "../logic/lane/lane.ts";
 import { verifyHold } from "../logic/lane/lane-hold.ts";
 import { isBackingOff } from "../logic/lane/lane-rate.ts";

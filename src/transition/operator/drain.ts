@@ -7,8 +7,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkDrain } from "../check/operator/drain.generated.ts";
+import { isOpen } from "../logic/claim/pause.ts";
 import { markDrained } from "../logic/claim/reservation.ts";
-import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { findAudience } from "../logic/event/event.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { laneKey } from "../logic/lane/lane.ts";

@@ -9,7 +9,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkObliterate } from "../check/operator/obliterate.generated.ts";
 import { deleteKeys, removeMembers } from "../logic/bulk.ts";
-import { isOpen } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
 import { type Notice, noteLast, notifyRemoved } from "../logic/flow/notify-parents.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { startNotified } from "../logic/flow/parent-links.ts";

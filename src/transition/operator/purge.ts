@@ -8,7 +8,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPurge } from "../check/operator/purge.generated.ts";
 import { deleteKeys } from "../logic/bulk.ts";
-import { isOpen } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Maximum keys per call, excluding the two fixed keys. */

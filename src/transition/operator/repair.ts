@@ -4,7 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRepair } from "../check/operator/repair.generated.ts";
-import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
+import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { LEFT, REPAIRED, RIGHT, repairJob } from "../logic/repair/repair-job.ts";
 import {
   repairCounter,

@@ -6,14 +6,15 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSpark } from "../check/steps/spark.generated.ts";
+import { isOpen } from "../logic/claim/pause.ts";
 import { readPlace } from "../logic/claim/waiting.ts";
-import { isOpen, pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
+import { pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
 import { PARKED_AT } from "../logic/deduplication/dedup.ts";
 import { findAudience } from "../logic/event/event.ts";
 import { JOB_CANCEL, JOB_DEFERRED, JOB_LANE } from "../logic/finish/job-fields.ts";
 import { endLease, judge, readHolder } from "../logic/finish/settle.ts";
 import { holdLane } from "../logic/lane/lane-hold.ts";
-import { hasCeiling } from "../logic/rate-limit/limit.ts";
+import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import { defer } from "../logic/retry/requeue.ts";
 import { countOf } from "../logic/row.ts";
 import { counterIn, hasStarted } from "../logic/steps/journal.ts";

@@ -5,7 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSreset } from "../check/steps/sreset.generated.ts";
 import { writePairs } from "../logic/bulk.ts";
-import { isOpen } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
 import { NO_AUDIENCE } from "../logic/event/event.ts";
 import { JOB_CANCEL } from "../logic/finish/job-fields.ts";
 import { judge, readHolder } from "../logic/finish/settle.ts";

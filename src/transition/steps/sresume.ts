@@ -4,7 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSresume } from "../check/steps/sresume.generated.ts";
-import { isOpen } from "../logic/claim/wake.ts";
+import { isOpen } from "../logic/claim/pause.ts";
 import { resumeSteps } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
 

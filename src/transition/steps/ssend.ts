@@ -4,8 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSsend } from "../check/steps/ssend.generated.ts";
+import { isOpen } from "../logic/claim/pause.ts";
 import { readPlace } from "../logic/claim/waiting.ts";
-import { isOpen } from "../logic/claim/wake.ts";
 import { notifyWorkers } from "../logic/event/control.ts";
 import { counterIn, createJournal, MESSAGE_BYTES_MAX, MESSAGES_MAX, ONLY_MESSAGES } from "../logic/steps/journal.ts";
 import { resumeSteps } from "../logic/steps/resume.ts";

@@ -15,10 +15,11 @@ import {
   PAYLOAD_MAX,
   startClaim,
 } from "../claim/claim-state.ts";
-import { allowedJobs, endClaim } from "../claim/feature-hooks.ts";
-import { type Features, META_RATE_MAX, readFeatures } from "../claim/features.ts";
+import { allowedJobs, deniesTakeFresh, endClaim } from "../claim/feature-hooks.generated.ts";
+import { type Features, META_RATE_MAX } from "../claim/features.generated.ts";
 import { writeLeases } from "../claim/lease.ts";
 import { unpackLeases } from "../claim/lease-encoding.ts";
+import { readFeatures } from "../claim/read-features.generated.ts";
 import { push } from "../claim/wake.ts";
 import { NO_AUDIENCE } from "../event/event.ts";
 import { claimRound } from "../lane/round-robin.ts";
@@ -254,7 +255,7 @@ export function takeJobs(s: Server, batch: Batch, taking: Taking, args: Bytes[],
   const features = readFeatures(s, base);
   s.call("ZCARD", `${base}active`);
   const due = features.firstScheduled === "" ? NUMBER_MAX : features.firstDueAt;
-  const isSimple = args[RATE_MAX] === "0" && due > batch.now && !features.restrictsClaims && !features.hasTokens;
+  const isSimple = args[RATE_MAX] === "0" && due > batch.now && !deniesTakeFresh(features);
   if (!usesShortcut || !isSimple || !takeFresh(s, batch, taking, args)) takeAny(s, batch, taking, args, features);
   else if (due < NUMBER_MAX) taking.nextAt = due;
   // This worker may be busy by then, so wake an idle one to set a timer too.

@@ -4,32 +4,13 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Rate } from "../rate-limit/limit.ts";
-import type { Features } from "./features.ts";
-import type { Overdue } from "./ttl.ts";
+import type { Features } from "./features.generated.ts";
 
 /** Maximum IDs examined, and so claimed, per call. */
 export const SCANS_MAX = 1000;
 
 /** Maximum payload bytes per reply, unless a single job is larger. */
 export const PAYLOAD_MAX = 1048576;
-
-/** Positions in the fields of a waiting job, as `readJob` (claim.ts) returns them. */
-export const WAITING_STATE = 0;
-export const WAITING_ATTEMPTS = 1;
-export const WAITING_PAYLOAD = 2;
-export const WAITING_NAME = 3;
-export const WAITING_OPTIONS = 4;
-export const WAITING_LANE = 5;
-/** These follow for a free slot, and only if a feature needs them. The last two are read only in a lane. */
-export const WAITING_ALIAS = 6;
-export const WAITING_DUE = 7;
-export const WAITING_COST = 8;
-export const WAITING_EXPIRES = 9;
-export const WAITING_STALLED = 10;
-export const WAITING_DEFERRED = 11;
-/** These follow for a prefetch. */
-export const PREFETCHED_PRIORITY = 6;
-export const PREFETCHED_DEDUP = 7;
 
 /** Positions in a job's entry in {@link Claim.jobs}, after its ID. */
 export const CLAIMED_TOKEN = 1;
@@ -101,25 +82,6 @@ export interface Effects {
   readonly cooldowns: Bytes[];
   /** ID, deadline and remaining ms of each claimed job that had a TTL. */
   readonly deadlines: (Bytes | number)[];
-}
-
-/** The jobs that one read of a waiting set takes out of it. */
-export interface Pass {
-  /** The lane; empty for `pending`. */
-  readonly lane: Bytes;
-  /** The position of the first job's entry in {@link Claim.jobs}. */
-  readonly from: number;
-  /** The hash keys of the jobs to lease, and their aliases if there are subscribers. */
-  readonly rows: Bytes[];
-  readonly aliases: Bytes[];
-  /** The lanes of lane jobs that were found in `pending`. */
-  misplaced: Bytes[] | false;
-  /** The position of the entry in {@link Claim.jobs}, and the deadline, of each job to lease that had a TTL. */
-  started: (Bytes | number)[] | false;
-  /** Jobs that leave the set without a lease. */
-  expired: Overdue[] | false;
-  delayed: Bytes[] | false;
-  routed: Bytes[] | false;
 }
 
 export function startClaim(base: Bytes, features: Features, worker: Bytes, leaseMs: number): Claim {

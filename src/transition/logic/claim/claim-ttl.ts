@@ -4,17 +4,29 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { NUMBER_MAX } from "../bound.ts";
 import { readTally } from "../finish/counters.ts";
 import { defaultPolicy } from "../finish/retention.ts";
 import { startNotified } from "../flow/parent-links.ts";
-import { BUDGET_SPENT, CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim, effectsOf, type Pass } from "./claim-state.ts";
+import { numberIn } from "../rate-limit/limit.ts";
+import { BUDGET_SPENT, CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim, effectsOf } from "./claim-state.ts";
+import { WAITING_EXPIRES } from "./features.generated.ts";
+import type { Pass } from "./pass.generated.ts";
 import { endOverdue, type Overdue, readOverdue, readTimed } from "./ttl.ts";
 
 /** Maximum jobs expired per call. Each costs as much as an acknowledgement. */
 const EXPIRED_MAX = 100;
 
+/** Returns whether a job's TTL has expired, and if so records the job. @cold */
+export function holdExpired(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (Bytes | false)[]): boolean {
+  if (job[WAITING_EXPIRES] === false) return false;
+  const deadline = numberIn(s, job[WAITING_EXPIRES], NUMBER_MAX, -1);
+  pass.deadline = deadline;
+  return deadline >= 0 && deadline <= s.now() && noteExpired(s, claim, pass, id);
+}
+
 /** Records a job whose TTL has expired, after type-checking the affected keys. Returns whether it did. @cold */
-export function noteExpired(s: Server, claim: Claim, pass: Pass, id: Bytes): boolean {
+function noteExpired(s: Server, claim: Claim, pass: Pass, id: Bytes): boolean {
   const base = claim.base;
   const effects = effectsOf(claim);
   if (effects.takesDoomed && s.call("HEXISTS", `${base}job:${id}`, "doomed") === 1) return false;
@@ -31,19 +43,25 @@ export function noteExpired(s: Server, claim: Claim, pass: Pass, id: Bytes): boo
   return true;
 }
 
-/** Fails expired jobs that have left their waiting set. @cold */
-export function expireJobs(s: Server, base: Bytes, jobs: Overdue[]): void {
+/** Ends the TTLs of a pass's leased jobs, and fails its expired jobs. @cold */
+export function endTtls(s: Server, claim: Claim, pass: Pass): void {
+  if (pass.started !== false) clearDeadlines(s, claim, pass.started);
+  const expired = pass.expired;
+  if (expired === false) return;
   const policy = defaultPolicy();
-  for (const job of jobs) endOverdue(s, base, job, job.names, policy);
+  for (const job of expired) endOverdue(s, claim.base, job, job.names, policy);
 }
 
 /**
  * Records that the next job of the pass is claimed before its deadline, which the worker learns so that it can restore
- * it. `deadline` is -1 if `expires` is malformed.
+ * it.
  *
  * @cold
  */
-export function noteStart(s: Server, claim: Claim, pass: Pass, id: Bytes, expires: Bytes, deadline: number): void {
+export function noteStart(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (Bytes | false)[]): void {
+  const expires = job[WAITING_EXPIRES];
+  if (expires === false) return;
+  const deadline = pass.deadline;
   const started: (Bytes | number)[] = pass.started === false ? [] : pass.started;
   const next = started.length;
   started[next] = pass.from + pass.rows.length * CLAIMED_WIDTH;
@@ -63,7 +81,7 @@ export function noteStart(s: Server, claim: Claim, pass: Pass, id: Bytes, expire
  *
  * @cold
  */
-export function clearDeadlines(s: Server, claim: Claim, started: (Bytes | number)[]): void {
+function clearDeadlines(s: Server, claim: Claim, started: (Bytes | number)[]): void {
   const hasOwner = claim.recordsStart || claim.worker !== "";
   const ids: Bytes[] = [];
   const stop = started.length;

@@ -2,7 +2,7 @@
  * Claims jobs from one waiting set: moves them to `active` and increments their fencing tokens.
  *
  * An ID is dropped if its job hash is missing or places it elsewhere; a claim never creates a hash. One call is limited
- * to 1000 lookups or 1 MiB of payload (a single job may be larger). Features take part through feature-hooks.ts.
+ * to 1000 lookups or 1 MiB of payload (a single job may be larger). Features take part through feature-list.ts.
  *
  * Hashes are read before IDs leave the set, and each pass ends by writing its leases. A `WRONGTYPE` error therefore
  * leaves every job either waiting or leased.
@@ -10,8 +10,6 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { emitActive } from "../event/claim-event.ts";
-import { NO_AUDIENCE } from "../event/event.ts";
 import { occupyLane, readLanes } from "../lane/lane.ts";
 import {
   BUDGET_SPENT,
@@ -27,12 +25,22 @@ import {
   effectsOf,
   JOB_BLOCKED,
   PAYLOAD_MAX,
-  type Pass,
-  PREFETCHED_DEDUP,
-  PREFETCHED_PRIORITY,
   RUNNING,
   SCANS_MAX,
-  WAITING_ALIAS,
+} from "./claim-state.ts";
+import {
+  beforeLease,
+  beforeRemoval,
+  checksJobs,
+  endPass,
+  jobWidth,
+  mayStart,
+  readJob,
+  startJob,
+} from "./feature-hooks.generated.ts";
+import {
+  PREFETCHED_DEDUP,
+  PREFETCHED_PRIORITY,
   WAITING_ATTEMPTS,
   WAITING_DEFERRED,
   WAITING_LANE,
@@ -41,10 +49,9 @@ import {
   WAITING_PAYLOAD,
   WAITING_STALLED,
   WAITING_STATE,
-} from "./claim-state.ts";
-import { endPass, mayStart } from "./feature-hooks.ts";
+} from "./features.generated.ts";
 import { leaseJobs } from "./lease.ts";
-import { recallTokens } from "./recall-tokens.ts";
+import { type Pass, startPass } from "./pass.generated.ts";
 import { takeTurns } from "./waiting.ts";
 
 /** Members per pass, well below Lua's unpack limit. */
@@ -67,47 +74,6 @@ function readCounters(s: Server, claim: Claim, row: Bytes, at: number, attempts:
   jobs[at + CLAIMED_STALLED] = stalls;
   const stalled = effectsOf(claim).stalled;
   stalled[stalled.length] = jobs[at] as Bytes;
-}
-
-/** Reads a waiting job. Every claim command reads its jobs here. With `isChecked`, features need further fields. */
-function readJob(s: Server, claim: Claim, row: Bytes, isChecked: boolean, isInLane: boolean): (Bytes | false)[] {
-  const call = s.call;
-  if (claim.isPrefetch)
-    return call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group", "priority", "dedup");
-  if (!isChecked && claim.features.audience === NO_AUDIENCE)
-    return call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group");
-  if (!isChecked) return call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group", "alias");
-  if (!isInLane)
-    return call(
-      "HMGET",
-      row,
-      "state",
-      "attempts",
-      "payload",
-      "name",
-      "opts",
-      "group",
-      "alias",
-      "due",
-      "cost",
-      "expires",
-    );
-  return call(
-    "HMGET",
-    row,
-    "state",
-    "attempts",
-    "payload",
-    "name",
-    "opts",
-    "group",
-    "alias",
-    "due",
-    "cost",
-    "expires",
-    "stalled",
-    "deferred",
-  );
 }
 
 /**
@@ -157,21 +123,20 @@ function takeJob(
   const hasCounters = pass.lane !== "" && (job[WAITING_STALLED] !== false || job[WAITING_DEFERRED] !== false);
   if ((attempts !== "0" || hasCounters) && attempts !== false) readCounters(s, claim, row, at, attempts);
   if (group !== false && pass.lane === "") noteMisplaced(s, claim, pass, group);
-  if (claim.features.audience !== NO_AUDIENCE)
-    pass.aliases[count] = job[WAITING_ALIAS] === false ? "" : job[WAITING_ALIAS];
 }
 
 /** Reads up to `room` waiting jobs into the claim, and returns how many IDs leave the set. */
 function readWaiting(s: Server, claim: Claim, pass: Pass, ids: Bytes[], room: number): number {
   const prefix = `${claim.base}job:`;
   const lane = pass.lane;
-  const isChecked = lane !== "" || claim.features.hasExpiry || claim.features.rates !== false;
+  const isChecked = checksJobs(claim, pass);
+  const width = jobWidth(claim, pass);
   const whenFull = claim.isPrefetch ? JOB_BLOCKED : BUDGET_SPENT;
   const count = Math.min(room, ids.length);
   for (let i = 0; i < count; i += 1) {
     const id = ids[i];
     const row = `${prefix}${id}`;
-    const job = readJob(s, claim, row, isChecked, lane !== "");
+    const job = readJob(s, claim, row, width);
     const payload = job[WAITING_PAYLOAD] === false ? "" : job[WAITING_PAYLOAD];
     const size = payload.length;
     if (stopsAt(claim, job, size)) return i;
@@ -180,6 +145,7 @@ function readWaiting(s: Server, claim: Claim, pass: Pass, ids: Bytes[], room: nu
       job[WAITING_ATTEMPTS] !== false &&
       (lane === "" || job[WAITING_LANE] === lane);
     if (isWaiting && (!isChecked || mayStart(s, claim, pass, id, job))) {
+      startJob(s, claim, pass, id, job);
       takeJob(s, claim, pass, id, row, job, payload);
       claim.payloadBytes += size;
       // A payload's size is known only once it is copied, so assume that the next one is as large.
@@ -202,33 +168,21 @@ function noteMisplaced(s: Server, claim: Claim, pass: Pass, group: Bytes): void 
 
 /** Claims up to `room` of the first `ids` of a set, and returns how many. */
 function claimPass(s: Server, claim: Claim, key: Bytes, lane: Bytes, ids: Bytes[], room: number): number {
-  const features = claim.features;
-  const pass: Pass = {
-    lane,
-    from: claim.jobs.length,
-    rows: [],
-    aliases: [],
-    misplaced: false,
-    started: false,
-    expired: false,
-    delayed: false,
-    routed: false,
-  };
+  const pass = startPass(lane, claim.jobs.length);
   const scanned = readWaiting(s, claim, pass, ids, room);
   if (scanned === 0) return 0;
   const leased = pass.rows.length;
-  if (features.audience !== NO_AUDIENCE) emitActive(s, claim, pass);
+  beforeRemoval(s, claim, pass);
   s.call("ZREMRANGEBYRANK", key, "0", scanned - 1);
-  if (features.hasTokens) recallTokens(s, claim.base, claim.jobs, pass.from);
+  beforeLease(s, claim, pass);
   if (leased > 0) leaseJobs(s, claim, pass);
   if (pass.misplaced !== false) for (const group of pass.misplaced) occupyLane(s, claim.base, group);
-  const hasOthers = leased < scanned;
-  if (hasOthers || pass.started !== false) endPass(s, claim, pass);
+  endPass(s, claim, pass);
   claim.scans += scanned;
   // Ending other jobs can release a parent into this set.
-  claim.hasMore = scanned < ids.length || (hasOthers && s.call("EXISTS", key) === 1);
+  claim.hasMore = scanned < ids.length || (leased < scanned && s.call("EXISTS", key) === 1);
   // Only a job with a score above 0 can be yielding, and only in ID order.
-  if (claim.hasMore && !features.hasOrder && !claim.isLaneOrdered && s.call("ZCOUNT", key, "(0", "+inf") > 0) {
+  if (claim.hasMore && !claim.features.hasOrder && !claim.isLaneOrdered && s.call("ZCOUNT", key, "(0", "+inf") > 0) {
     takeTurns(s, claim.base, lane, firstClaims(claim, pass));
   }
   return leased;

@@ -5,7 +5,8 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { addAtScore } from "../bulk.ts";
-import { CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim, type Pass } from "./claim-state.ts";
+import { CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim } from "./claim-state.ts";
+import type { Pass } from "./pass.generated.ts";
 
 /** Writes all leases with one deadline. */
 export function writeLeases(s: Server, active: Bytes, ids: Bytes[], leaseMs: number): void {

@@ -7,9 +7,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { NO_AUDIENCE } from "../event/event.ts";
 import { claimFrom } from "./claim.ts";
 import { CLAIMED_LANE, type Claim, JOB_BLOCKED } from "./claim-state.ts";
+import { deniesPrefetch } from "./feature-hooks.generated.ts";
 
 /** The queue must not be prefetched, and the worker requeues what it has prefetched. */
 const PREFETCH_DENIED = 0;
@@ -22,8 +22,7 @@ const PREFETCH_BLOCKED = 2;
 
 /** Prefetches up to `ahead` jobs after the claims for free slots. Returns one of the states above. */
 export function prefetch(s: Server, claim: Claim, pending: Bytes, ahead: number): number {
-  const features = claim.features;
-  if (features.restrictsClaims || features.hasOrder || features.audience !== NO_AUDIENCE) return PREFETCH_DENIED;
+  if (deniesPrefetch(claim.features)) return PREFETCH_DENIED;
   // A lane job that was in `pending` has just made its lane active.
   if (claim.jobs.length > 0 && claim.jobs[CLAIMED_LANE] !== "") return PREFETCH_DENIED;
   if (ahead === 0 || !claim.hasMore) return PREFETCH_GRANTED;

@@ -5,17 +5,20 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { TOKEN_SPAN } from "../remove/tokens.ts";
-import { CLAIMED_DEFERRED, CLAIMED_TOKEN, CLAIMED_WIDTH } from "./claim-state.ts";
+import { CLAIMED_DEFERRED, CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim } from "./claim-state.ts";
+import type { Pass } from "./pass.generated.ts";
 
 /**
- * Raises the first-claim tokens among a claim's `jobs`, from position `from`, by the saved tokens of reused IDs. Counts
+ * Raises the first-claim tokens of a pass by the saved tokens of reused IDs. Counts
  * those as interruptions, and deletes them.
  *
  * @cold
  */
-export function recallTokens(s: Server, base: Bytes, jobs: (Bytes | number)[], from: number): void {
+export function recallTokens(s: Server, claim: Claim, pass: Pass): void {
+  const base = claim.base;
+  const jobs = claim.jobs;
   const stop = jobs.length;
-  for (let at = from; at < stop; at += CLAIMED_WIDTH) {
+  for (let at = pass.from; at < stop; at += CLAIMED_WIDTH) {
     const id = jobs[at] as Bytes;
     const score = jobs[at + CLAIMED_TOKEN] === 1 ? s.call("ZSCORE", `${base}tokens`, id) : false;
     const packed = score === false ? 0 : s.num(score);

@@ -6,15 +6,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { isLimited } from "../rate-limit/limit.ts";
+import { isLimited, mayBeLimited } from "./blocked.generated.ts";
 
 /** The list stays within 64 tokens for other implementations; 62 is the last index kept before one more is pushed. */
 const LAST_KEPT = 62;
-
-/** Whether the queue is not paused. A `meta` of the wrong type raises, so a claim fails closed. */
-export function isOpen(s: Server, base: Bytes): boolean {
-  return s.call("HEXISTS", `${base}meta`, "paused") === 0;
-}
 
 /**
  * Pushes a signal unless one is pending. The no-op trim counts as a write, which allows the push at `maxmemory`, where
@@ -39,14 +34,14 @@ function isHeldBack(s: Server, base: Bytes): boolean {
 
 /**
  * Wakes a worker if the queue is unpaused, under its limits, and has a job in `pending` or a servable lane. `open` is
- * the result of {@link isOpen} from before the first write.
+ * the result of `isOpen` from before the first write.
  */
 export function pushIfClaimable(s: Server, base: Bytes, open: boolean): void {
   const call = s.call;
   const wake = `${base}wake`;
   // Checked first, because a busy queue almost always has a pending signal.
   if (!open || call("EXISTS", wake) === 1 || call("EXISTS", `${base}pending`, `${base}ring`) === 0) return;
-  if (call("EXISTS", `${base}meta`, `${base}rest`) > 0 && isHeldBack(s, base)) return;
+  if (mayBeLimited(s, base) && isHeldBack(s, base)) return;
   push(s, wake);
 }
 

@@ -8,14 +8,15 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { addMembers } from "../bulk.ts";
+import { countSettings, isLimited, OTHER_KEY_COUNT } from "../claim/blocked.generated.ts";
+import { isOpen } from "../claim/pause.ts";
 import { limitTime } from "../claim/ttl.ts";
-import { isOpen, push, pushIfClaimable } from "../claim/wake.ts";
+import { push, pushIfClaimable } from "../claim/wake.ts";
 import { judgeNamed, placeNamed, writeNamed } from "../deduplication/dedup-rows.ts";
 import { LIVE_ONLY, NO_AUDIENCE } from "../event/event.ts";
 import { isServable, laneKey, readLanes } from "../lane/lane.ts";
 import { hasLaneIndex, indexLanes } from "../lane/lane-index.ts";
 import { joinRingTogether } from "../lane/ring.ts";
-import { isLimited } from "../rate-limit/limit.ts";
 import { isJobId, NO_JOB_ID } from "../row.ts";
 import { type Admission, type Arrival, addLetters, dueOf, except, passCaps, place, stateOf } from "./admission.ts";
 import { emitAddEvents } from "./admit-event.ts";
@@ -215,11 +216,9 @@ function readSettings(s: Server, admission: Admission): void {
 /** Reads subscribers and job order into the plan. Returns whether the queue has settings or cooldowns. */
 function readAddSettings(s: Server, admission: Admission): boolean {
   const base = admission.base;
-  // `EXISTS` counts repeated keys, so subscribers add 3 and settings or cooldowns at most 2.
-  const listeners = `${base}listeners`;
-  const found = s.call("EXISTS", `${base}meta`, `${base}rest`, listeners, listeners, listeners);
-  const hasSettings = found !== 0 && found !== 3;
-  if (found >= 3) admission.audience = hasSettings ? 1 : 1 + LIVE_ONLY;
+  const found = countSettings(s, base, `${base}listeners`);
+  const hasSettings = found !== 0 && found !== OTHER_KEY_COUNT;
+  if (found >= OTHER_KEY_COUNT) admission.audience = hasSettings ? 1 : 1 + LIVE_ONLY;
   if (hasSettings) readSettings(s, admission);
   return hasSettings;
 }

@@ -4,8 +4,24 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { CLAIMED_LANE, CLAIMED_NAME, CLAIMED_WIDTH, type Claim, type Pass } from "../claim/claim-state.ts";
-import { emitEvent, eventField, LIVE_ONLY, publishEvent } from "./event.ts";
+import { CLAIMED_LANE, CLAIMED_NAME, CLAIMED_WIDTH, type Claim } from "../claim/claim-state.ts";
+import { type Features, META_EVENT_STREAM, WAITING_ALIAS } from "../claim/features.generated.ts";
+import type { Pass } from "../claim/pass.generated.ts";
+import { emitEvent, eventField, LIVE_ONLY, NO_AUDIENCE, publishEvent, readAudience } from "./event.ts";
+
+/** Reads the subscription level. Returns whether there are subscribers. */
+export function readListeners(s: Server, base: Bytes, features: Features): boolean {
+  const level = readAudience(s, base);
+  if (level === NO_AUDIENCE) return false;
+  const meta = features.settings;
+  features.audience = meta === false || meta[META_EVENT_STREAM] === false ? level + LIVE_ONLY : level;
+  return true;
+}
+
+export function noteAlias(pass: Pass, job: (Bytes | false)[]): void {
+  const aliases = pass.aliases;
+  aliases[aliases.length] = job[WAITING_ALIAS] === false ? "" : job[WAITING_ALIAS];
+}
 
 /** Emits `active` for the jobs of a pass, before they leave their set. @cold */
 export function emitActive(s: Server, claim: Claim, pass: Pass): void {

@@ -17,7 +17,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { dueIn } from "../bound.ts";
 import { restoreDeadlines } from "../claim/claim-ttl.ts";
-import type { Features } from "../claim/features.ts";
+import type { Features } from "../claim/features.generated.ts";
 import { confirmStarts, unclaim } from "../claim/reservation.ts";
 import { handOver, type Routing, startRouting } from "../claim/routing.ts";
 import { restoreOrder } from "../claim/waiting.ts";

@@ -12,8 +12,9 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { dueIn, NUMBER_MAX } from "../bound.ts";
+import { isOpen } from "../claim/pause.ts";
 import { placeReady, readPlace } from "../claim/waiting.ts";
-import { isOpen, pushIfClaimable, pushIfHead } from "../claim/wake.ts";
+import { pushIfClaimable, pushIfHead } from "../claim/wake.ts";
 import { readNames, releaseNames } from "../deduplication/dedup.ts";
 import { emitJobEvent, findAudience } from "../event/event.ts";
 import { readTally } from "../finish/counters.ts";

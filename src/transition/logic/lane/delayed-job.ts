@@ -6,12 +6,15 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
-import { type Claim, effectsOf, LANE_HELD, type Pass } from "../claim/claim-state.ts";
+import { type Claim, effectsOf, LANE_HELD } from "../claim/claim-state.ts";
+import { WAITING_DUE } from "../claim/features.generated.ts";
+import type { Pass } from "../claim/pass.generated.ts";
 import { isOrdered } from "./lane.ts";
 
 /** Returns whether a lane job is not yet due. If so, records it and type-checks the schedule. @cold */
-export function noteDelayed(s: Server, claim: Claim, pass: Pass, id: Bytes, due: Bytes): boolean {
-  if (pass.lane === "" || !s.int(due, s.now() + 1, NUMBER_MAX)) return false;
+export function noteDelayed(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (Bytes | false)[]): boolean {
+  const due = job[WAITING_DUE];
+  if (due === false || !s.int(due, s.now() + 1, NUMBER_MAX)) return false;
   const delayed: Bytes[] = pass.delayed === false ? [] : pass.delayed;
   if (delayed.length === 0) s.call("ZCARD", `${claim.base}schedule`);
   delayed[delayed.length] = id;
@@ -22,7 +25,9 @@ export function noteDelayed(s: Server, claim: Claim, pass: Pass, id: Bytes, due:
 }
 
 /** Schedules the jobs that {@link noteDelayed} recorded. An ordered lane has only one. @cold */
-export function delayJobs(s: Server, claim: Claim, lane: Bytes, delayed: Bytes[]): void {
+export function delayJobs(s: Server, claim: Claim, pass: Pass): void {
+  const delayed = pass.delayed;
+  if (delayed === false) return;
   const call = s.call;
   const scheduled = effectsOf(claim).scheduled;
   const stop = delayed.length;
@@ -31,7 +36,7 @@ export function delayJobs(s: Server, claim: Claim, lane: Bytes, delayed: Bytes[]
     const row = `${claim.base}job:${id}`;
     if (claim.stop === LANE_HELD) {
       call("HSET", row, "state", "scheduled", "held", "1");
-      call("HINCRBY", `${claim.base}gactive`, lane, 1);
+      call("HINCRBY", `${claim.base}gactive`, pass.lane, 1);
     } else call("HSET", row, "state", "scheduled");
     call("HDEL", row, "owner");
     call("ZADD", `${claim.base}schedule`, delayed[i + 1], id);

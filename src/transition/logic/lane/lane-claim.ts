@@ -19,8 +19,8 @@ import {
   SCANS_MAX,
   startClaim,
 } from "../claim/claim-state.ts";
-import { allowedJobs, endClaim } from "../claim/feature-hooks.ts";
-import { readFeatures } from "../claim/features.ts";
+import { allowedJobs, endClaim } from "../claim/feature-hooks.generated.ts";
+import { readFeatures } from "../claim/read-features.generated.ts";
 import { pushIfHead } from "../claim/wake.ts";
 import { emitIfDrained } from "../event/claim-event.ts";
 import { NO_AUDIENCE } from "../event/event.ts";

@@ -4,7 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import type { Features } from "../claim/features.ts";
+import type { Features } from "../claim/features.generated.ts";
 import { isThrottled } from "../rate-limit/limit.ts";
 import { laneKey } from "./lane.ts";
 import { joinRingTogether } from "./ring.ts";

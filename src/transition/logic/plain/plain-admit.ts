@@ -8,6 +8,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { areDistinct } from "../bulk.ts";
+import { countSettings, OTHER_KEY_COUNT } from "../claim/blocked.generated.ts";
 import { writePlainRow } from "../enqueue/admit-jobs.ts";
 import { isPlainShape } from "../enqueue/admit-rows.ts";
 import { eventField, publishEvent } from "../event/event.ts";
@@ -34,11 +35,9 @@ export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]
   const isPlain = isAwaited || isPlainShape(shape);
   if (count > (isPlain ? JOBS_MAX : 1) || args.length !== 2 + count * width) return false;
   const call = s.call;
-  // `EXISTS` counts a repeated key each time.
-  const listeners = `${base}listeners`;
-  const found = call("EXISTS", `${base}meta`, `${base}rest`, listeners, listeners, listeners);
-  const hasSettings = found !== 0 && found !== 3;
-  if (hasSettings || !isPlain) return count === 1 && admitSingle(s, base, args, hasSettings, found >= 3);
+  const found = countSettings(s, base, `${base}listeners`);
+  const hasSettings = found !== 0 && found !== OTHER_KEY_COUNT;
+  if (hasSettings || !isPlain) return count === 1 && admitSingle(s, base, args, hasSettings, found >= OTHER_KEY_COUNT);
   const ids: Bytes[] = [""];
   const rows: Bytes[] = [""];
   const members: Bytes[] = ["0", ""];

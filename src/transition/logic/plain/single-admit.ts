@@ -8,12 +8,13 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { dueIn } from "../bound.ts";
+import { needsSignal } from "../claim/blocked.generated.ts";
+import { isOpen } from "../claim/pause.ts";
 import { placeInOrder } from "../claim/position.ts";
-import { isOpen, pushIfClaimable } from "../claim/wake.ts";
+import { pushIfClaimable } from "../claim/wake.ts";
 import { emitAdded } from "../enqueue/admit-event.ts";
 import { hasTenancy, readBacklog, takeRoom } from "../enqueue/backlog.ts";
 import { type Run, startRun } from "../enqueue/run.ts";
-import { isAtCeiling, isLimited } from "../rate-limit/limit.ts";
 import { isJobId } from "../row.ts";
 import { enterSingle, readLaneEntry } from "./lane-entry.ts";
 
@@ -79,16 +80,6 @@ function readOrder(s: Server, base: Bytes, hasSettings: boolean): Bytes {
   if (!hasSettings) return "";
   const order = s.call("HGET", `${base}meta`, "order");
   return order === "fifo" || order === "lifo" ? order : "";
-}
-
-/** Whether a queue with settings needs a signal: it has none, and is neither paused nor at a limit. */
-function needsSignal(s: Server, base: Bytes, wake: Bytes): boolean {
-  // `EXISTS` counts a repeated key each time.
-  const found = s.call("EXISTS", wake, wake, `${base}rest`);
-  if (found >= 2 || !isOpen(s, base)) return false;
-  if (found === 1) return !isLimited(s, base);
-  const concurrency = s.call("HGET", `${base}meta`, "concurrency");
-  return concurrency === false || !isAtCeiling(s, base, concurrency);
 }
 
 function wakeWorker(s: Server, base: Bytes, mayBeBlocked: boolean, hasSettings: boolean): void {

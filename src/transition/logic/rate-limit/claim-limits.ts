@@ -1,27 +1,47 @@
 /**
- * Applies the concurrency limit, rate limits (limit.ts) and cooldowns to a claim.
+ * Applies the rate limits of the queue and its lanes (limit.ts) to a claim.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { NUMBER_MAX } from "../bound.ts";
 import { type Claim, effectsOf, JOB_BLOCKED } from "../claim/claim-state.ts";
-import { META_CONCURRENCY, META_RATE_BURST, META_RATE_DURATION, META_RATE_MAX } from "../claim/features.ts";
-import { untilCooldownEnds } from "./lane-cooldown.ts";
-import { coolDown, numberIn, priceOf, type Rate, rateLimitedUntil, readQueueRate, saveUsage } from "./limit.ts";
+import {
+  type Features,
+  META_RATE_BURST,
+  META_RATE_DURATION,
+  META_RATE_MAX,
+  WAITING_ATTEMPTS,
+  WAITING_COST,
+} from "../claim/features.generated.ts";
+import { isContinued } from "./continued-job.ts";
+import { coolDown, priceOf, type Rate, readQueueRate, saveUsage } from "./limit.ts";
 
-/** Returns how many of `want` jobs the queue's limits allow, and sets the claim's `queueRate`. @cold */
-export function roomUnderLimits(s: Server, claim: Claim, want: number): number {
+/** Positions in `Features.rates`, whose first three fields hold the queue's usage. */
+const ANY_USAGE = 0;
+export const RATE_LIMITED_NAMES = 3;
+
+/** Reads `rate` for a queue with a rate limit. Returns whether that shows that the key exists. */
+export function readQueueUsage(s: Server, base: Bytes, features: Features): boolean {
+  const rates = s.call("HMGET", `${base}rate`, "a", "l", "p", "n");
+  features.rates = rates;
+  return rates[ANY_USAGE] !== false;
+}
+
+/** Reads `rate` for a queue on which only lanes may have rate limits. Returns whether it did. */
+export function readLaneRates(s: Server, base: Bytes, features: Features): boolean {
+  if (features.rates !== false || s.call("HLEN", `${base}rate`) === 0) return false;
+  features.rates = s.call("HMGET", `${base}rate`, "a", "l", "p", "n");
+  return true;
+}
+
+/** Returns how many of `want` jobs the queue's rate limit allows, and sets the claim's `queueRate`. @cold */
+export function roomUnderRate(s: Server, claim: Claim, want: number): number {
   const features = claim.features;
-  if (features.hasCooldowns && rateLimitedUntil(s, claim.base, "") > s.now()) return 0;
   const meta = features.settings;
-  if (meta === false) return want;
-  const ceiling = meta[META_CONCURRENCY] === false ? 0 : numberIn(s, meta[META_CONCURRENCY], NUMBER_MAX, 0);
-  const room = ceiling > 0 ? Math.min(want, Math.max(0, ceiling - s.call("ZCARD", claim.active))) : want;
   const usage = features.rates;
   // A call that finds no job need not compute the rate.
   const isIdle = claim.head !== false && claim.head.length === 0 && features.lanes === 0;
-  if (usage === false || room === 0 || isIdle) return room;
+  if (meta === false || usage === false || isIdle) return want;
   const rate = readQueueRate(
     s,
     claim.base,
@@ -31,7 +51,7 @@ export function roomUnderLimits(s: Server, claim: Claim, want: number): number {
     usage,
   );
   claim.queueRate = rate;
-  return rate === false ? room : Math.min(room, rate.left);
+  return rate === false ? want : Math.min(want, rate.left);
 }
 
 /**
@@ -40,7 +60,10 @@ export function roomUnderLimits(s: Server, claim: Claim, want: number): number {
  *
  * @cold
  */
-export function chargeJob(s: Server, claim: Claim, cost: Bytes | false): boolean {
+export function chargeJob(s: Server, claim: Claim, id: Bytes, job: (Bytes | false)[]): boolean {
+  const attempts = job[WAITING_ATTEMPTS];
+  if (attempts !== "0" && isContinued(s, `${claim.base}job:${id}`, attempts)) return true;
+  const cost = job[WAITING_COST];
   const ofLane = claim.laneRate;
   const ofQueue = claim.queueRate;
   const lanePrice = ofLane === false || cost === false ? 1 : priceOf(s, ofLane, cost);
@@ -73,9 +96,8 @@ export function spend(s: Server, claim: Claim, rate: Rate): boolean {
   return true;
 }
 
-/** Saves the queue's usage. Returns the ms until the first cooldown ends, or -1. @cold */
-export function endRateLimits(s: Server, claim: Claim): number {
+/** Saves the queue's usage. Returns -1, because the cooldown that it may start says when claims resume. @cold */
+export function saveQueueUsage(s: Server, claim: Claim): number {
   if (claim.queueRate !== false) spend(s, claim, claim.queueRate);
-  if (!claim.features.hasCooldowns) return -1;
-  return untilCooldownEnds(s, claim.base, effectsOf(claim).cooldowns);
+  return -1;
 }

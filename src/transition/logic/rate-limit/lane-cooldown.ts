@@ -6,7 +6,8 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import type { Features } from "../claim/features.ts";
+import { type Claim, effectsOf } from "../claim/claim-state.ts";
+import type { Features } from "../claim/features.generated.ts";
 import { push } from "../claim/wake.ts";
 import { isUnderLimit, laneKey, readLanes } from "../lane/lane.ts";
 import { joinRing, joinRingTogether, RING_HEAD } from "../lane/ring.ts";
@@ -56,7 +57,9 @@ export function endCooldowns(s: Server, base: Bytes, features: Features): number
  *
  * @cold
  */
-export function untilCooldownEnds(s: Server, base: Bytes, started: Bytes[]): number {
+export function untilCooldownEnds(s: Server, claim: Claim): number {
+  const base = claim.base;
+  const started = effectsOf(claim).cooldowns;
   const head = s.call("ZRANGE", `${base}rest`, 0, 0, "WITHSCORES");
   if (head.length === 0) return -1;
   for (const subject of started) {

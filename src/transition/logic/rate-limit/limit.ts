@@ -1,7 +1,7 @@
 /**
- * Concurrency and rate limits.
+ * Rate limits.
  *
- * Queue limits are in `meta` (`concurrency`, and `max` claims per `duration` ms), and lane rates in `rate`. Limited
+ * A queue's rate is in `meta` (`max` claims per `duration` ms), and lane rates in `rate`. Limited
  * jobs are not modified. A rate-limited lane leaves the ring and enters the `rest` set, where the empty name means the
  * queue. A new head of `rest` wakes a worker to set a timer.
  *
@@ -243,24 +243,6 @@ export function coolDown(s: Server, base: Bytes, rate: Rate): void {
   if (rate.isRewound) saveUsage(s, base, rate);
   // Protocol 3 clients see an exhausted counter that expires when claims resume.
   if (rate.subject === "") s.call("SET", `${base}limiter`, Math.max(rate.max, rate.level), "PXAT", until);
-}
-
-/** Whether limits block claims. Runs after writes, so it tolerates keys of the wrong type. */
-export function isLimited(s: Server, base: Bytes): boolean {
-  if (s.holds(`${base}rest`) === "zset" && rateLimitedUntil(s, base, "") > s.now()) return true;
-  const concurrency = s.call("HGET", `${base}meta`, "concurrency");
-  return concurrency !== false && isAtCeiling(s, base, concurrency);
-}
-
-/** Whether the active jobs have reached the queue's concurrency limit. @cold */
-export function isAtCeiling(s: Server, base: Bytes, concurrency: Bytes): boolean {
-  const ceiling = numberIn(s, concurrency, NUMBER_MAX, 0);
-  return ceiling > 0 && s.holds(`${base}active`) === "zset" && s.call("ZCARD", `${base}active`) >= ceiling;
-}
-
-/** Whether the queue has a concurrency limit, so that finishing any job can unblock another. */
-export function hasCeiling(s: Server, base: Bytes): boolean {
-  return s.call("HEXISTS", `${base}meta`, "concurrency") === 1;
 }
 
 /** Returns the lane that a field of `rate` configures, or an empty string for other fields. */

@@ -4,17 +4,21 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { BUDGET_SPENT, type Claim, effectsOf, type Pass, WAITING_LANE, WAITING_NAME } from "../claim/claim-state.ts";
+import { BUDGET_SPENT, type Claim, effectsOf } from "../claim/claim-state.ts";
+import { WAITING_LANE, WAITING_NAME } from "../claim/features.generated.ts";
+import type { Pass } from "../claim/pass.generated.ts";
 import { moveToLanes } from "../claim/waiting.ts";
 import { readLanes } from "../lane/lane.ts";
 import { scoreOf } from "../row.ts";
+import { RATE_LIMITED_NAMES } from "./claim-limits.ts";
 
 /** Maximum jobs routed per call. Each costs as much as an add. */
 const ROUTED_MAX = 200;
 
 /** Returns whether a job belongs in the lane of its name. If so, records it and type-checks the lane. @cold */
 export function noteRouted(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (Bytes | false)[]): boolean {
-  if (job[WAITING_LANE] !== false) return false;
+  const rates = claim.features.rates;
+  if (rates === false || rates[RATE_LIMITED_NAMES] === false || job[WAITING_LANE] !== false) return false;
   const base = claim.base;
   const name = job[WAITING_NAME];
   const lane = name === false ? "@default" : `@${name}`;
@@ -33,7 +37,9 @@ export function noteRouted(s: Server, claim: Claim, pass: Pass, id: Bytes, job: 
 }
 
 /** Moves the jobs that {@link noteRouted} recorded. New lanes miss this call's round, so work remains. @cold */
-export function routeJobs(s: Server, base: Bytes, routed: Bytes[]): void {
+export function routeJobs(s: Server, claim: Claim, pass: Pass): void {
+  const routed = pass.routed;
+  if (routed === false) return;
   const ids: Bytes[] = [];
   const lanes: Bytes[] = [];
   const priorities: number[] = [];
@@ -43,5 +49,5 @@ export function routeJobs(s: Server, base: Bytes, routed: Bytes[]): void {
     lanes[lanes.length] = routed[i + 1];
     priorities[priorities.length] = s.num(routed[i + 2]);
   }
-  moveToLanes(s, base, ids, lanes, priorities);
+  moveToLanes(s, claim.base, ids, lanes, priorities);
 }

@@ -5,7 +5,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
-import { isLimited } from "../rate-limit/limit.ts";
+import { isLimited } from "../claim/blocked.generated.ts";
 import { boundTokens } from "../remove/tokens.ts";
 import { LEFT, REPAIRED, RIGHT } from "./repair-job.ts";
 

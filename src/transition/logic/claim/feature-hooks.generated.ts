@@ -1,0 +1,139 @@
+/**
+ * Generated from feature-list.ts by `npm run generate`. Do not edit: a test fails when this file is stale.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { emitActive, noteAlias } from "../event/claim-event.ts";
+import { delayJobs, noteDelayed } from "../lane/delayed-job.ts";
+import { chargeJob, roomUnderRate, saveQueueUsage } from "../rate-limit/claim-limits.ts";
+import { roomUnderCeiling } from "../rate-limit/concurrency-limit.ts";
+import { untilCooldownEnds } from "../rate-limit/lane-cooldown.ts";
+import { noteRouted, routeJobs } from "../rate-limit/name-limit.ts";
+import { roomAfterCooldown } from "../rate-limit/queue-cooldown.ts";
+import type { Claim } from "./claim-state.ts";
+import { endTtls, holdExpired, noteStart } from "./claim-ttl.ts";
+import type { Features } from "./features.generated.ts";
+import { META_CONCURRENCY } from "./features.generated.ts";
+import type { Pass } from "./pass.generated.ts";
+import { roomWhilePaused } from "./pause.ts";
+import { recallTokens } from "./recall-tokens.ts";
+
+/** Returns how many fields of each job the features in use need. */
+export function jobWidth(claim: Claim, pass: Pass): number {
+  const features = claim.features;
+  if (pass.lane !== "") return 12;
+  if (features.rates !== false || claim.laneRate !== false) return 9;
+  if (features.hasExpiry) return 8;
+  if (features.audience !== 0) return 7;
+  return 6;
+}
+
+/** Reads a waiting job. Every claim command reads its jobs here. */
+export function readJob(s: Server, claim: Claim, row: Bytes, width: number): (Bytes | false)[] {
+  if (claim.isPrefetch)
+    return s.call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group", "priority", "dedup");
+  if (width === 6) return s.call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group");
+  if (width === 7) return s.call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group", "alias");
+  if (width === 8)
+    return s.call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group", "alias", "expires");
+  if (width === 9)
+    return s.call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group", "alias", "expires", "cost");
+  return s.call(
+    "HMGET",
+    row,
+    "state",
+    "attempts",
+    "payload",
+    "name",
+    "opts",
+    "group",
+    "alias",
+    "expires",
+    "cost",
+    "due",
+    "stalled",
+    "deferred",
+  );
+}
+
+/** Returns how many of `most` jobs the queue allows. */
+export function allowedJobs(s: Server, claim: Claim, most: number): number {
+  const features = claim.features;
+  if (!features.restrictsClaims) return most;
+  let want = most;
+  if (features.isPaused && want > 0) want = roomWhilePaused();
+  if (features.hasCooldowns && want > 0) want = roomAfterCooldown(s, claim, want);
+  if (features.settings !== false && features.settings[META_CONCURRENCY] !== false && want > 0)
+    want = roomUnderCeiling(s, claim, want);
+  if ((features.rates !== false || claim.laneRate !== false) && want > 0) want = roomUnderRate(s, claim, want);
+  return want;
+}
+
+/** Whether the jobs of a pass must go through {@link mayStart}. */
+export function checksJobs(claim: Claim, pass: Pass): boolean {
+  const features = claim.features;
+  return features.hasExpiry || features.rates !== false || pass.lane !== "" || claim.laneRate !== false;
+}
+
+/** Returns whether a job may start. @cold */
+export function mayStart(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (Bytes | false)[]): boolean {
+  const features = claim.features;
+  if (features.hasExpiry && holdExpired(s, claim, pass, id, job)) return false;
+  if (features.rates !== false && noteRouted(s, claim, pass, id, job)) return false;
+  if (pass.lane !== "" && noteDelayed(s, claim, pass, id, job)) return false;
+  if ((features.rates !== false || claim.laneRate !== false) && !chargeJob(s, claim, id, job)) return false;
+  return true;
+}
+
+/** Notes a job that starts. */
+export function startJob(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (Bytes | false)[]): void {
+  const features = claim.features;
+  if (features.audience !== 0) noteAlias(pass, job);
+  if (features.hasExpiry) noteStart(s, claim, pass, id, job);
+}
+
+/** Runs before jobs leave their set. */
+export function beforeRemoval(s: Server, claim: Claim, pass: Pass): void {
+  const features = claim.features;
+  if (features.audience !== 0) emitActive(s, claim, pass);
+}
+
+/** Runs before jobs are leased. */
+export function beforeLease(s: Server, claim: Claim, pass: Pass): void {
+  const features = claim.features;
+  if (features.hasTokens) recallTokens(s, claim, pass);
+}
+
+/** Writes what the job hooks recorded. */
+export function endPass(s: Server, claim: Claim, pass: Pass): void {
+  const features = claim.features;
+  if (pass.lane !== "") delayJobs(s, claim, pass);
+  if (features.rates !== false) routeJobs(s, claim, pass);
+  if (features.hasExpiry) endTtls(s, claim, pass);
+}
+
+/** Saves what the claim used. Returns the ms until a feature allows more claims, or -1. */
+export function endClaim(s: Server, claim: Claim): number {
+  const features = claim.features;
+  let wait = -1;
+  if (features.rates !== false || claim.laneRate !== false) {
+    const ms = saveQueueUsage(s, claim);
+    if (ms >= 0 && (wait < 0 || ms < wait)) wait = ms;
+  }
+  if (features.hasCooldowns) {
+    const ms = untilCooldownEnds(s, claim);
+    if (ms >= 0 && (wait < 0 || ms < wait)) wait = ms;
+  }
+  return wait;
+}
+
+/** Whether a feature in use forbids prefetch. */
+export function deniesPrefetch(features: Features): boolean {
+  return features.restrictsClaims || features.hasOrder || features.audience !== 0;
+}
+
+/** Whether a feature in use forbids the shortcut of `CYCLE`. */
+export function deniesTakeFresh(features: Features): boolean {
+  return features.restrictsClaims || features.hasTokens;
+}

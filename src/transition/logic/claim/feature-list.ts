@@ -1,0 +1,265 @@
+/**
+ * The one list of the features that act when jobs are claimed. To add one, write its file and append its entry
+ * (docs/internals/transitions.md).
+ *
+ * No transition imports this file. `npm run generate` derives the `*.generated.ts` files beside it: the detection, the
+ * reader of a job, the calls of the hooks, the wake-up checks and the conditions of the shortcuts.
+ *
+ * Keys are read and hooks run in list order, except that `endPass` and `endClaim` run in reverse. A job's fields are
+ * read up to those of the last feature in use, so a later entry costs the earlier ones nothing.
+ */
+
+/**
+ * The functions of a feature's file that a claim calls while the feature is in use. Each takes, by name, any of the
+ * parameters in brackets.
+ */
+interface Hooks {
+  /** (s, base, features, stored) Runs once its `meta` field is found. `stored` has all fields and values of `meta`. */
+  readonly readSettings?: string;
+  /** (s, claim, want) Returns how many of `want` jobs the queue allows. */
+  readonly allowJobs?: string;
+  /**
+   * (s, claim, pass, id, job) Returns true if a job must not start, and writes nothing. It either records the job in
+   * `pass`, and the job leaves its set, or sets `claim.stop` to `JOB_BLOCKED`, and the job stays.
+   */
+  readonly holdJob?: string;
+  /** (s, claim, pass, id, job) Charges a job that no feature holds, or blocks the claim and returns false. */
+  readonly chargeJob?: string;
+  /** (s, claim, pass, id, job) Notes a job that starts, before it joins `pass.rows`. Writes nothing. */
+  readonly startJob?: string;
+  /** (s, claim, pass) Runs before the jobs of a pass leave their set. */
+  readonly beforeRemoval?: string;
+  /** (s, claim, pass) Runs after they have left it, before they are leased. */
+  readonly beforeLease?: string;
+  /** (s, claim, pass) Writes what the job hooks recorded. */
+  readonly endPass?: string;
+  /** (s, claim) Saves what the claim used. Returns the ms until the feature allows more claims, or -1. */
+  readonly endClaim?: string;
+  /**
+   * (s, base, and `value` of its first `meta` field) Returns whether it blocks the whole queue, so that no worker is
+   * woken. It runs in any command, after writes, and so must tolerate keys of the wrong type.
+   */
+  readonly isBlocked?: string;
+}
+
+/** A key whose existence shows that a feature is in use. */
+interface FeatureKey {
+  /** Its type in spec/keys.json. */
+  readonly name: string;
+  /** (s, base, features) Reads it, and returns whether it exists. By default, its length is read. */
+  readonly read?: string;
+  /** Like `read`, but runs ahead of all other keys if the feature's first `meta` field is set. */
+  readonly readWithSettings?: string;
+  /** How often `EXISTS` counts it, by default once. It is not read while less than that is unaccounted for. */
+  readonly count?: number;
+  /** Whether it is read out of turn if exactly its count is unaccounted for. */
+  readonly isTriedFirst?: boolean;
+}
+
+/** Fields of a generated interface, each with its type and comment. They start as false, 0 or empty. */
+type Fields = Readonly<Record<string, readonly [type: string, comment: string]>>;
+
+export interface ClaimFeature {
+  readonly name: string;
+  /** Its code, relative to `logic/`. */
+  readonly file: string;
+  /** Its fields of `meta`, by the constant for their position in `Features.settings`. The first shows it is in use. */
+  readonly meta?: Readonly<Record<string, string>>;
+  readonly keys?: readonly FeatureKey[];
+  /** In place of `meta` and `keys`, the earlier feature without which it is never in use. */
+  readonly partOf?: string;
+  /** The field of `Features` that is true if its first `meta` field or one of its keys exists. */
+  readonly flag?: string;
+  /** When it is in use, as an expression of `features`, `claim` or `pass`. The default is its flag or setting. */
+  readonly when?: string;
+  /** The fields it needs of a waiting job, by the constant for their position. */
+  readonly jobFields?: Readonly<Record<string, string>>;
+  /** Whether it can hold back, redirect or expire a job. */
+  readonly restrictsClaims: boolean;
+  /** The shortcuts that stay on while it is in use. `takeFresh` runs no hooks, and `prefetch` reads no `jobFields`. */
+  readonly allows?: readonly ("prefetch" | "takeFresh")[];
+  /** What it keeps in `Features` for one call, and in `Pass` for one read of a waiting set. */
+  readonly state?: Fields;
+  readonly passState?: Fields;
+  /** The files of the interfaces that those fields use. */
+  readonly types?: Readonly<Record<string, string>>;
+  readonly hooks?: Hooks;
+}
+
+/** The fields that every claim reads of a waiting job, and those that follow them in a prefetch. */
+export const JOB_FIELDS: Readonly<Record<string, string>> = {
+  WAITING_STATE: "state",
+  WAITING_ATTEMPTS: "attempts",
+  WAITING_PAYLOAD: "payload",
+  WAITING_NAME: "name",
+  WAITING_OPTIONS: "opts",
+  WAITING_LANE: "group",
+};
+export const PREFETCH_FIELDS: Readonly<Record<string, string>> = {
+  PREFETCHED_PRIORITY: "priority",
+  PREFETCHED_DEDUP: "dedup",
+};
+
+export const CLAIM_FEATURES: readonly ClaimFeature[] = [
+  {
+    // Other commands check the pause before their first write, with `isOpen`, so it needs no `isBlocked`.
+    name: "pause",
+    file: "claim/pause.ts",
+    meta: { META_PAUSED: "paused" },
+    flag: "isPaused",
+    restrictsClaims: true,
+    hooks: { allowJobs: "roomWhilePaused" },
+  },
+  {
+    name: "order",
+    file: "claim/position.ts",
+    meta: { META_ORDER: "order" },
+    flag: "hasOrder",
+    restrictsClaims: false,
+    allows: ["takeFresh"],
+  },
+  {
+    name: "retention",
+    file: "finish/settled.ts",
+    meta: { META_KEEP_COUNT: "keep_n", META_KEEP_MS: "keep_ms" },
+    restrictsClaims: false,
+    allows: ["prefetch", "takeFresh"],
+  },
+  {
+    name: "event stream",
+    file: "event/event-stream.ts",
+    meta: { META_EVENT_STREAM: "events_bytes" },
+    restrictsClaims: false,
+    allows: ["prefetch", "takeFresh"],
+  },
+  {
+    name: "tenancy",
+    file: "lane/tenancy.ts",
+    meta: { META_TENANCY: "tenancy" },
+    restrictsClaims: false,
+    allows: ["prefetch", "takeFresh"],
+    state: {
+      tenancy: ["Bytes[] | false", "The fields and values of `meta` if it has lane defaults, caps or slot fairness."],
+    },
+    hooks: { readSettings: "keepTenancy" },
+  },
+  {
+    name: "lanes",
+    file: "lane/lane-detection.ts",
+    keys: [
+      { name: "ring", count: 2, read: "readRingLength" },
+      { name: "gactive", count: 2 },
+    ],
+    when: 'pass.lane !== ""',
+    restrictsClaims: true,
+    state: { lanes: ["number", "The number of lanes on the ring."] },
+  },
+  {
+    name: "listeners",
+    file: "event/claim-event.ts",
+    keys: [{ name: "listeners", read: "readListeners" }],
+    when: "features.audience !== 0",
+    jobFields: { WAITING_ALIAS: "alias" },
+    restrictsClaims: false,
+    // `CYCLE` publishes its own events.
+    allows: ["takeFresh"],
+    state: { audience: ["number", "The subscription level (event/event.ts)."] },
+    passState: { aliases: ["Bytes[]", "The aliases of the jobs to lease, if there are subscribers."] },
+    hooks: { startJob: "noteAlias", beforeRemoval: "emitActive" },
+  },
+  {
+    name: "schedule",
+    file: "claim/schedule-head.ts",
+    keys: [{ name: "schedule", read: "readSchedule" }],
+    when: 'features.firstScheduled !== ""',
+    restrictsClaims: false,
+    allows: ["prefetch", "takeFresh"],
+    state: {
+      firstScheduled: ["Bytes", "The first scheduled job; empty for none."],
+      firstDueAt: ["number", "Its due time."],
+    },
+  },
+  {
+    name: "TTL",
+    file: "claim/claim-ttl.ts",
+    keys: [{ name: "ttl", count: 3, isTriedFirst: true }],
+    flag: "hasExpiry",
+    jobFields: { WAITING_EXPIRES: "expires" },
+    restrictsClaims: true,
+    passState: {
+      deadline: ["number", "The deadline of the job being checked; -1 if it is malformed."],
+      started: ["(Bytes | number)[] | false", "The position in `Claim.jobs` and the deadline of each job with a TTL."],
+      expired: ["Overdue[] | false", "The jobs whose TTL has expired."],
+    },
+    types: { Overdue: "claim/ttl.ts" },
+    hooks: { holdJob: "holdExpired", startJob: "noteStart", endPass: "endTtls" },
+  },
+  {
+    name: "cooldowns",
+    file: "rate-limit/lane-cooldown.ts",
+    keys: [{ name: "rest" }],
+    flag: "hasCooldowns",
+    restrictsClaims: true,
+    hooks: { endClaim: "untilCooldownEnds" },
+  },
+  {
+    name: "queue cooldown",
+    file: "rate-limit/queue-cooldown.ts",
+    partOf: "cooldowns",
+    restrictsClaims: true,
+    hooks: { allowJobs: "roomAfterCooldown", isBlocked: "isCoolingDown" },
+  },
+  {
+    name: "queue concurrency",
+    file: "rate-limit/concurrency-limit.ts",
+    meta: { META_CONCURRENCY: "concurrency" },
+    restrictsClaims: true,
+    hooks: { allowJobs: "roomUnderCeiling", isBlocked: "isAtCeiling" },
+  },
+  {
+    // An exhausted limit starts a cooldown, so it needs no `isBlocked`.
+    name: "rate limits",
+    file: "rate-limit/claim-limits.ts",
+    meta: { META_RATE_MAX: "max", META_RATE_DURATION: "duration", META_RATE_BURST: "burst" },
+    keys: [{ name: "rate", read: "readLaneRates", readWithSettings: "readQueueUsage" }],
+    when: "features.rates !== false || claim.laneRate !== false",
+    jobFields: { WAITING_COST: "cost" },
+    restrictsClaims: true,
+    state: { rates: ["(Bytes | false)[] | false", "Fields of `rate`, if the queue or a lane has a rate limit."] },
+    hooks: { allowJobs: "roomUnderRate", chargeJob: "chargeJob", endClaim: "saveQueueUsage" },
+  },
+  {
+    name: "name limits",
+    file: "rate-limit/name-limit.ts",
+    partOf: "rate limits",
+    when: "features.rates !== false",
+    restrictsClaims: true,
+    passState: { routed: ["Bytes[] | false", "ID, lane and priority of each job that moves to the lane of its name."] },
+    hooks: { holdJob: "noteRouted", endPass: "routeJobs" },
+  },
+  {
+    name: "delayed lane jobs",
+    file: "lane/delayed-job.ts",
+    partOf: "lanes",
+    jobFields: { WAITING_DUE: "due" },
+    restrictsClaims: true,
+    passState: { delayed: ["Bytes[] | false", "ID and due time of each lane job that moves to the schedule."] },
+    hooks: { holdJob: "noteDelayed", endPass: "delayJobs" },
+  },
+  {
+    name: "counters of lane jobs",
+    file: "claim/claim.ts",
+    partOf: "lanes",
+    jobFields: { WAITING_STALLED: "stalled", WAITING_DEFERRED: "deferred" },
+    restrictsClaims: true,
+  },
+  {
+    name: "saved tokens",
+    file: "claim/recall-tokens.ts",
+    keys: [{ name: "tokens" }],
+    flag: "hasTokens",
+    restrictsClaims: false,
+    allows: ["prefetch"],
+    hooks: { beforeLease: "recallTokens" },
+  },
+];

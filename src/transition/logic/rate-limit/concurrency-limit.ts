@@ -1,0 +1,28 @@
+/**
+ * The limit on a queue's active jobs, which is `concurrency` in `meta`.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { NUMBER_MAX } from "../bound.ts";
+import type { Claim } from "../claim/claim-state.ts";
+import { META_CONCURRENCY } from "../claim/features.generated.ts";
+import { numberIn } from "./limit.ts";
+
+/** Returns how many of `want` jobs the limit allows. @cold */
+export function roomUnderCeiling(s: Server, claim: Claim, want: number): number {
+  const meta = claim.features.settings;
+  const ceiling = meta === false ? 0 : numberIn(s, meta[META_CONCURRENCY], NUMBER_MAX, 0);
+  return ceiling > 0 ? Math.min(want, Math.max(0, ceiling - s.call("ZCARD", claim.active))) : want;
+}
+
+/** Whether the active jobs have reached the limit `value`. @cold */
+export function isAtCeiling(s: Server, base: Bytes, value: Bytes): boolean {
+  const ceiling = numberIn(s, value, NUMBER_MAX, 0);
+  return ceiling > 0 && s.holds(`${base}active`) === "zset" && s.call("ZCARD", `${base}active`) >= ceiling;
+}
+
+/** Whether the queue has a concurrency limit, so that finishing any job can unblock another. */
+export function hasCeiling(s: Server, base: Bytes): boolean {
+  return s.call("HEXISTS", `${base}meta`, "concurrency") === 1;
+}

@@ -1,0 +1,150 @@
+/** Loads the list of claim-time features, checks each entry against its file and `spec/`, and completes it. */
+
+import { existsSync, readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { ts } from "../rust/typescript.mjs";
+
+const LOGIC = fileURLToPath(new URL("../../src/transition/logic/", import.meta.url));
+
+const PROPERTIES =
+  "name file meta keys partOf flag when jobFields restrictsClaims allows state passState types hooks".split(" ");
+
+/** The parameters that each hook may take. */
+const HOOKS = {
+  readSettings: ["s", "base", "features", "stored"],
+  allowJobs: ["s", "claim", "want"],
+  holdJob: ["s", "claim", "pass", "id", "job"],
+  chargeJob: ["s", "claim", "pass", "id", "job"],
+  startJob: ["s", "claim", "pass", "id", "job"],
+  beforeRemoval: ["s", "claim", "pass"],
+  beforeLease: ["s", "claim", "pass"],
+  endPass: ["s", "claim", "pass"],
+  endClaim: ["s", "claim"],
+  isBlocked: ["s", "base", "value"],
+};
+const RESTRICTING_HOOKS = ["allowJobs", "holdJob", "chargeJob", "isBlocked"];
+const KEY_PARAMETERS = ["s", "base", "features"];
+
+const LENGTH_COMMANDS = { zset: "ZCARD", hash: "HLEN", list: "LLEN", set: "SCARD" };
+
+/** Returns the exports of feature-list.ts, which has no imports, without needing a build. */
+export async function loadList() {
+  const text = readFileSync(`${LOGIC}claim/feature-list.ts`, "utf8");
+  const code = ts.transpile(text, { target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.ESNext });
+  return await import(`data:text/javascript,${encodeURIComponent(code)}`);
+}
+
+/**
+ * Returns the entries with their defaults. Each function's name is replaced by the text of its call, and `imports` has
+ * the file of each name. Throws for a bad entry.
+ */
+export function resolveFeatures(entries, spec) {
+  const features = [];
+  for (const entry of entries) {
+    const expect = (isMet, problem) => {
+      if (!isMet) throw new Error(`Claim feature "${entry.name}" in feature-list.ts: ${problem}.`);
+    };
+    checkForm(entry, expect);
+    checkShortcuts(entry, expect);
+    const feature = resolve(entry, features, spec, expect);
+    checkNames(feature, features, spec, expect);
+    features.push(feature);
+  }
+  return features;
+}
+
+function checkForm(entry, expect) {
+  const checkKnown = (what, object, known) => {
+    const unknown = Object.keys(object).find((name) => !known.includes(name));
+    expect(unknown === undefined, `unknown ${what} "${unknown}"; use one of ${known.join(", ")}`);
+  };
+  checkKnown("property", entry, PROPERTIES);
+  checkKnown("hook", entry.hooks ?? {}, Object.keys(HOOKS));
+  expect(typeof entry.name === "string", "name is missing");
+  expect(existsSync(LOGIC + entry.file), `the file src/transition/logic/${entry.file} does not exist`);
+  expect(typeof entry.restrictsClaims === "boolean", "restrictsClaims must be true or false");
+  expect(
+    (entry.partOf === undefined) === (entry.meta !== undefined || entry.keys !== undefined),
+    "give either partOf, or the meta field or key that shows that a queue uses it",
+  );
+  expect(entry.partOf === undefined || entry.flag === undefined, "a flag needs a meta field or key of its own");
+  expect(entry.meta !== undefined || entry.hooks?.readSettings === undefined, "readSettings needs a meta field");
+}
+
+function checkShortcuts({ restrictsClaims, hooks = {}, allows = [], jobFields }, expect) {
+  const hook = RESTRICTING_HOOKS.find((name) => name in hooks);
+  expect(restrictsClaims || hook === undefined, `${hook} can hold jobs back, so restrictsClaims must be true`);
+  expect(!restrictsClaims || allows.length === 0, "a feature that restricts claims allows no shortcut");
+  expect(jobFields === undefined || !allows.includes("prefetch"), "prefetch reads no jobFields, so do not allow it");
+}
+
+function resolve(entry, earlier, spec, expect) {
+  const { file, flag, partOf, restrictsClaims } = entry;
+  const parent = earlier.find(({ name }) => name === partOf);
+  expect(partOf === undefined || parent !== undefined, `partOf must name an earlier feature, not "${partOf}"`);
+  expect(!parent || !restrictsClaims || parent.restrictsClaims, `it restricts claims, so "${partOf}" must too`);
+  const source = readFileSync(LOGIC + file, "utf8");
+  const imports = { ...entry.types };
+  const callOf = (name, offered) => {
+    if (name === undefined) return undefined;
+    const list = new RegExp(`^export function ${name}\\(([\\s\\S]*?)\\): `, "m").exec(source)?.[1];
+    expect(list !== undefined, `${file} does not export a function ${name}`);
+    const parameters = list.match(/\w+(?=:)/g) ?? [];
+    const unknown = parameters.find((parameter) => !offered.includes(parameter));
+    expect(unknown === undefined, `${name} has the parameter "${unknown}", but may take only ${offered.join(", ")}`);
+    imports[name] = file;
+    return `${name}(${parameters.join(", ")})`;
+  };
+  const keys = (entry.keys ?? []).map(({ name, count = 1, isTriedFirst, read, readWithSettings }) => {
+    const type = spec.keys.types.find((key) => key.type === name)?.valkey;
+    expect(type !== undefined, `the key "${name}" is not in spec/keys.json`);
+    expect(
+      read !== undefined || type in LENGTH_COMMANDS,
+      `the key "${name}" is a ${type}, so it needs a read function`,
+    );
+    const exists = callOf(read, KEY_PARAMETERS) ?? `s.call("${LENGTH_COMMANDS[type]}", \`\${base}${name}\`) > 0`;
+    return { name, count, isTriedFirst, exists, existsWithSettings: callOf(readWithSettings, KEY_PARAMETERS) };
+  });
+  const [[position, field] = []] = Object.entries(entry.meta ?? {});
+  const bySettings = position && `features.settings !== false && features.settings[${position}] !== false`;
+  const when = entry.when ?? parent?.when ?? (flag ? `features.${flag}` : keys.length === 0 && bySettings);
+  expect(when, "a feature with keys needs a flag");
+  const ofQueue = ["allowJobs", "endClaim"].find((hook) => entry.hooks?.[hook] !== undefined);
+  expect(ofQueue === undefined || !/\bpass\./.test(when), `${ofQueue} runs outside a pass, so when cannot use pass`);
+  const hooks = Object.fromEntries(
+    Object.entries(entry.hooks ?? {}).map(([hook, name]) => [hook, callOf(name, HOOKS[hook])]),
+  );
+  // What must exist for `isBlocked` to be asked.
+  const blocker = parent?.blocker ?? { field, keys: keys.map(({ name }) => name) };
+  expect(!hooks.isBlocked?.includes("value") || blocker.keys.length === 0, "only a meta field gives isBlocked a value");
+  const defaults = { meta: {}, jobFields: {}, state: {}, passState: {}, allows: [] };
+  return { ...defaults, ...entry, keys, position, when, hooks, blocker, imports };
+}
+
+/** The names that a feature adds to the generated code or reads from the server. */
+function namesOf({ name, flag, meta, keys, jobFields, state, passState, imports }) {
+  return [
+    `name "${name}"`,
+    ...Object.keys({ ...meta, ...jobFields }).map((constant) => `constant ${constant}`),
+    ...Object.values(meta).map((field) => `meta field "${field}"`),
+    ...keys.map((key) => `key "${key.name}"`),
+    ...[...Object.keys(state), ...(flag ? [flag] : [])].map((field) => `field Features.${field}`),
+    ...Object.keys(passState).map((field) => `field Pass.${field}`),
+    ...Object.keys(imports).flatMap((imported) => (/^[a-z]/.test(imported) ? [`function name ${imported}`] : [])),
+  ];
+}
+
+function checkNames(feature, earlier, spec, expect) {
+  for (const name of namesOf(feature)) {
+    const owner = earlier.find((other) => namesOf(other).includes(name));
+    expect(owner === undefined, `the ${name} already belongs to "${owner?.name}"`);
+  }
+  const described = spec.keys.types.find(({ type }) => type === "meta").doc.match(/\w+/g);
+  for (const field of Object.values(feature.meta)) {
+    expect(described.includes(field), `the field "${field}" is not described under "meta" in spec/keys.json`);
+  }
+  for (const field of Object.values(feature.jobFields)) {
+    const isDescribed = spec.record.fields.some(({ name }) => name === field);
+    expect(isDescribed, `the job field "${field}" is not in spec/record.json`);
+  }
+}
