@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "499cc514d611439a";
+export const REVISION: string = "6ff0be67d23b0406";

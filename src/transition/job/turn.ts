@@ -110,7 +110,10 @@ function claimAndReply(s: Server, keys: Bytes[], claim: Claim, settled: Settled,
   const hasLanes = features.lanes > 0;
   if (claim.head !== false && claim.head.length === 0 && !hasLanes) claim.hasMore = false;
   else if (room > 0 && hasLanes) claimRound(s, claim, room);
-  else claimFrom(s, claim, keys[PENDING], "", room);
+  else if (claimFrom(s, claim, keys[PENDING], "", room) > 0 && features.hasActiveLanes) {
+    // The claim that emptied the ring may have kept this turn for `pending`.
+    s.call("DEL", `${claim.base}cursor`);
+  }
   const isSatisfied = claim.jobs.length >= room * CLAIMED_WIDTH || claim.stop === BUDGET_SPENT;
   const granted = settled.ahead < 0 ? 0 : prefetch(s, claim, keys[PENDING], settled.ahead);
   if (settled.cooldowns !== false) noteCooldowns(claim, settled.cooldowns);

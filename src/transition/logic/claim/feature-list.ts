@@ -148,11 +148,14 @@ export const CLAIM_FEATURES: readonly ClaimFeature[] = [
     file: "lane/lane-detection.ts",
     keys: [
       { name: "ring", count: 2, read: "readRingLength" },
-      { name: "gactive", count: 2 },
+      { name: "gactive", count: 2, read: "readActiveLanes" },
     ],
     when: 'pass.lane !== ""',
     restrictsClaims: true,
-    state: { lanes: ["number", "The number of lanes on the ring."] },
+    state: {
+      lanes: ["number", "The number of lanes on the ring."],
+      hasActiveLanes: ["boolean", "Whether a job of a lane was active when the features were read."],
+    },
   },
   {
     name: "listeners",

@@ -54,6 +54,8 @@ export interface Features {
   tenancy: Bytes[] | false;
   /** The number of lanes on the ring. */
   lanes: number;
+  /** Whether a job of a lane was active when the features were read. */
+  hasActiveLanes: boolean;
   /** The subscription level (event/event.ts). */
   audience: number;
   /** The first scheduled job; empty for none. */

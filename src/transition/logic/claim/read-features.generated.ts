@@ -5,7 +5,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { readListeners } from "../event/claim-event.ts";
-import { readRingLength } from "../lane/lane-detection.ts";
+import { readActiveLanes, readRingLength } from "../lane/lane-detection.ts";
 import { keepTenancy } from "../lane/tenancy.ts";
 import { readLaneRates, readQueueUsage } from "../rate-limit/claim-limits.ts";
 import type { Features } from "./features.generated.ts";
@@ -86,7 +86,7 @@ function readEach(s: Server, base: Bytes, features: Features, found: number): vo
     left -= 2;
     features.restrictsClaims = true;
   }
-  if (left >= 2 && s.call("HLEN", `${base}gactive`) > 0) {
+  if (left >= 2 && readActiveLanes(s, base, features)) {
     left -= 2;
     features.restrictsClaims = true;
   }
@@ -131,6 +131,7 @@ export function readFeatures(s: Server, base: Bytes): Features {
     hasTokens: false,
     tenancy: false,
     lanes: 0,
+    hasActiveLanes: false,
     audience: 0,
     firstScheduled: "",
     firstDueAt: 0,
