@@ -3,6 +3,7 @@
 import { expect, it } from "vitest";
 import { dumpQueue } from "../../../src/integrations/testing/dump.ts";
 import { createRandom, createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
+import { createIdGenerator } from "../../../src/protocol/id-generator.ts";
 import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 import { checkCycle } from "../../../src/transition/check/job/cycle.generated.ts";
 import { checkPut } from "../../../src/transition/check/job/put.generated.ts";
@@ -10,6 +11,7 @@ import { runCycle } from "../../../src/transition/job/cycle.ts";
 import { generalPut } from "../../../src/transition/job/put.ts";
 import { TRANSITIONS } from "../../../src/transition/transitions.generated.ts";
 import { BatchSource } from "../../differential/batch-source.ts";
+import { BASE, commandsOf, SAMPLES } from "./feature-samples.ts";
 
 const GENERAL: typeof TRANSITIONS = {
   ...TRANSITIONS,
@@ -41,24 +43,57 @@ async function keysOf(engine: EmbeddedEngine): Promise<unknown> {
   return JSON.parse(JSON.stringify(await dumpQueue(engine, "q"), round));
 }
 
+/** One engine with the shortcuts and one without. `both` expects the same result of each. */
+async function openPair(title: string) {
+  const ports = createTestPorts();
+  const engines = [TRANSITIONS, GENERAL].map((transitions) => new EmbeddedEngine({ ports, transitions }));
+  const events: string[][] = [[], []];
+  for (const [at, engine] of engines.entries())
+    await engine.subscribe("emq:{q}:events", (text) => events[at].push(text));
+  const both = async <Value>(call: (engine: EmbeddedEngine) => Promise<Value>, what: unknown) => {
+    const [actual, expected] = await Promise.all(engines.map((engine) => call(engine).catch(String)));
+    expect(actual, `${title}: ${JSON.stringify(what)}`).toEqual(expected);
+    return actual;
+  };
+  const close = async () => {
+    await ports.clock.settle();
+    expect(events[0], title).toEqual(events[1]);
+    await Promise.all(engines.map((engine) => engine.close()));
+  };
+  return { clock: ports.clock, both, close };
+}
+
+it.each(SAMPLES)("matches the general code on a queue with $name", async ({ name, setup, claimed, only }) => {
+  const { clock, both, close } = await openPair(name);
+  const generateId = createIdGenerator({ node: 1, clock: () => clock.now() });
+  const ids = [generateId("JOB"), generateId("JOB"), generateId("JOB")];
+  const now = String(clock.now());
+  const send = async (command: "PUT" | "CYCLE", args: string[]) => {
+    const reply = await both((engine) => engine.act(command, [BASE, `${BASE}pending`], [now, ...args]), command);
+    expect(reply).toBeInstanceOf(Array);
+    await both(takeChanges, "changes");
+    await both(keysOf, "keys");
+  };
+  const put = (id: string) => send("PUT", ["job", "", "add", id, "", "sms", "p", "{}", "0", now, "0", "back"]);
+  for (const id of ids) await put(id);
+  for (const command of commandsOf(setup, ids)) await both((engine) => engine.command(command), command);
+  await send("CYCLE", "w 1000 0 1000 0 take a take b take c".split(" "));
+  expect(await both((engine) => engine.command(["ZCARD", `${BASE}active`]), "leases")).toBe(
+    only === "lane" ? 3 : claimed,
+  );
+  await put(generateId("JOB"));
+  await close();
+});
+
 it("matches the general code on random commands", async () => {
   for (let seed = 1; seed <= 30; seed++) {
-    const ports = createTestPorts();
-    const engines = [TRANSITIONS, GENERAL].map((transitions) => new EmbeddedEngine({ ports, transitions }));
-    const events: string[][] = [[], []];
-    for (const [at, engine] of engines.entries())
-      await engine.subscribe("emq:{q}:events", (text) => events[at].push(text));
-    const options = { random: createRandom(seed), queue: "q", now: ports.clock.now(), isForeign: false };
+    const { clock, both, close } = await openPair(`seed ${seed}`);
+    const options = { random: createRandom(seed), queue: "q", now: clock.now(), isForeign: false };
     const source = new BatchSource(options, SHARES[seed % SHARES.length]);
-    const both = async <Value>(call: (engine: EmbeddedEngine) => Promise<Value>, what: unknown) => {
-      const [actual, expected] = await Promise.all(engines.map((engine) => call(engine).catch(String)));
-      expect(actual, `seed ${seed}: ${JSON.stringify(what)}`).toEqual(expected);
-      return actual;
-    };
     const preparation = source.preparation();
     for (let count = 0; count < 120; count++) {
       const step = preparation.shift() ?? source.next();
-      if (step.kind === "clock") ports.clock.shift(step.ms);
+      if (step.kind === "clock") clock.shift(step.ms);
       else if (step.kind === "command") await both((engine) => engine.command(step.parts), step);
       else {
         const reply = await both((engine) => engine.act(step.command, step.keys, step.args), step);
@@ -67,8 +102,6 @@ it("matches the general code on random commands", async () => {
       }
       if (count % 20 === 19) await both(keysOf, "keys");
     }
-    await ports.clock.settle();
-    expect(events[0], `seed ${seed}`).toEqual(events[1]);
-    await Promise.all(engines.map((engine) => engine.close()));
+    await close();
   }
 });

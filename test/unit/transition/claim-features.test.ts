@@ -1,85 +1,131 @@
-/** Each claim-time feature acts on every claim command, including prefetch and the shortcut of `CYCLE`. */
+/** Each claim-time feature acts on every claim command, including prefetch. */
 
 import { describe, expect, it } from "vitest";
-import { dumpQueue } from "../../../src/integrations/testing/dump.ts";
+import type { Verb } from "../../../src/protocol/verbs.generated.ts";
+import { CLAIM_FEATURES } from "../../../src/transition/logic/claim/feature-list.ts";
 import { countedEngine } from "./counted-engine.ts";
+import { BASE, commandsOf, FEATURE_SAMPLES, SAMPLES, type Sample } from "./feature-samples.ts";
 
-const BASE = "emq:{q}:";
-const PUT_KEYS = [BASE, `${BASE}pending`];
-const TURN_KEYS = ["pending", "active", "schedule", "wake", ""].map((key) => BASE + key);
-const CLAIM_KEYS = ["pending", "active", ""].map((key) => BASE + key);
-const FAR = "9000000000000";
+const keysOf = (...names: string[]) => names.map((name) => BASE + name);
+const PUT_KEYS = keysOf("", "pending");
+const TURN_KEYS = keysOf("pending", "active", "schedule", "wake", "");
+const CLAIM_KEYS = keysOf("pending", "active", "");
+const LANE_KEYS = keysOf("ring", "active", "");
 
-/** A queue of three jobs, on which `setup` has run. */
-async function openQueue(setup: string[][] = [], letters = "", ...values: string[]) {
+/** A queue of three jobs, on which `setup` has run. The jobs are in a lane if `letters` is `g`. */
+async function openQueue(setup: Sample["setup"] = [], letters = "", ...values: string[]) {
   const world = countedEngine();
   const { engine } = world;
   const ids = world.rows(3).map(({ id }) => id);
-  const rows = ids.flatMap((id, at) => [id, "p", "sms", "{}", `alias-${at}`, ...values]);
-  await engine.act("ADMIT", PUT_KEYS, [`noj${letters}`, "3", ...rows]);
-  for (const [command, key, ...rest] of setup) await engine.command([command, BASE + key, ...rest]);
+  const isInLane = letters === "g";
+  const rows = ids.flatMap((id, at) =>
+    isInLane ? [id, "p", "sms", "lane", "{}", `alias-${at}`] : [id, "p", "sms", "{}", `alias-${at}`, ...values],
+  );
+  await engine.act("ADMIT", PUT_KEYS, [isInLane ? "ngoj" : `noj${letters}`, "3", ...rows]);
+  for (const command of commandsOf(setup, ids)) await engine.command(command);
   await world.clock.advance(10);
   const turn = async (...args: string[]) => (await engine.act("TURN", TURN_KEYS, ["w", "1000", ...args])) as string[][];
-  const cycle = (rateMax: string) =>
-    engine.act("CYCLE", PUT_KEYS, ["1", "w", "1000", rateMax, "1000", "0", "take", "a", "take", "b", "take", "c"]);
-  return { ...world, ids, turn, cycle };
+  return { ...world, ids, turn };
 }
 
 type World = Awaited<ReturnType<typeof openQueue>>;
+type Place = "pending" | "lane";
 
-const FEATURES: { name: string; open: () => Promise<World>; claimed: number }[] = [
-  { name: "no feature", open: () => openQueue(), claimed: 3 },
-  { name: "a pause", open: () => openQueue([["HSET", "meta", "paused", "1"]]), claimed: 0 },
-  { name: "a concurrency limit", open: () => openQueue([["HSET", "meta", "concurrency", "2"]]), claimed: 2 },
-  { name: "a rate limit", open: () => openQueue([["HSET", "meta", "max", "2", "duration", "900"]]), claimed: 2 },
-  { name: "a cost", open: () => openQueue([["HSET", "meta", "max", "3", "duration", "900"]], "c", "2"), claimed: 1 },
-  { name: "a cooldown", open: () => openQueue([["ZADD", "rest", FAR, ""]]), claimed: 0 },
-  { name: "a name limit", open: () => openQueue([["HSET", "rate", "n", "1", "m@sms", "0"]]), claimed: 0 },
-  { name: "expiry", open: () => openQueue([], "x", "1"), claimed: 0 },
-  { name: "FIFO order", open: () => openQueue([["HSET", "meta", "order", "fifo"]]), claimed: 3 },
-  { name: "a listener", open: () => openQueue([["SET", "listeners", FAR]]), claimed: 3 },
+const placesOf = ({ only }: Sample): Place[] => (only === undefined ? ["pending", "lane"] : [only]);
+const openSample = ({ setup }: Sample, place: Place) => openQueue(setup, place === "lane" ? "g" : "");
+const leases = ({ engine }: World) => engine.command(["ZCARD", `${BASE}active`]);
+const signals = ({ engine }: World) => engine.command(["LLEN", `${BASE}wake`]);
+
+/** Each command asks for three jobs. One that claims a single job is sent three times. */
+const COMMANDS: { command: Verb; keys: string[]; args: string; calls?: number; only?: Place }[] = [
+  { command: "TURN", keys: TURN_KEYS, args: "w 1000 3" },
+  { command: "TAKE", keys: PUT_KEYS, args: "w 1000 3" },
+  { command: "CYCLE", keys: PUT_KEYS, args: "1 w 1000 0 1000 0 take a take b take c" },
+  { command: "CLAIM", keys: CLAIM_KEYS, args: "1000", calls: 3, only: "pending" },
+  { command: "BCLAIM", keys: CLAIM_KEYS, args: "1000 3", only: "pending" },
+  { command: "GCLAIM", keys: LANE_KEYS, args: "1000", calls: 3, only: "lane" },
+  { command: "GWCLAIM", keys: LANE_KEYS, args: "1000", calls: 3, only: "lane" },
+  { command: "GBCLAIM", keys: LANE_KEYS, args: "1000 3", only: "lane" },
 ];
 
-const COMMANDS: Record<string, (world: World) => Promise<unknown>> = {
-  TURN: ({ turn }) => turn("3"),
-  BCLAIM: ({ engine }) => engine.act("BCLAIM", CLAIM_KEYS, ["1000", "3"]),
-  CYCLE: ({ cycle }) => cycle("0"),
-};
-
-const leases = ({ engine }: World) => engine.command(["ZCARD", `${BASE}active`]);
-
-describe.each(FEATURES)("a queue with $name", ({ name, open, claimed }) => {
-  it.each(Object.keys(COMMANDS))(`lets %s claim ${claimed} of three jobs`, async (command) => {
-    const world = await open();
-    await COMMANDS[command](world);
-    expect(await leases(world)).toBe(claimed);
+describe("feature-samples.ts", () => {
+  it("has samples for exactly the listed features", () => {
+    expect(Object.keys(FEATURE_SAMPLES)).toEqual(CLAIM_FEATURES.map(({ name }) => name));
   });
 
-  it("leaves no wake-up signal once nothing can be claimed, so that workers do not spin", async () => {
-    const { turn, engine } = await open();
-    // A claim that finds a job blocked may signal once more.
-    for (let round = 0; round < 3; round++) {
-      await engine.command(["DEL", `${BASE}wake`]);
-      await turn("3");
+  it.each(CLAIM_FEATURES)("uses all that the entry $name declares", async (feature) => {
+    const { meta = {}, keys = [], jobFields = {}, hooks = {} } = feature;
+    const samples = FEATURE_SAMPLES[feature.name] ?? [];
+    const used: unknown[] = [];
+    for (const sample of samples) {
+      const { engine, ids, turn } = await openSample(sample, placesOf(sample)[0]);
+      const note = async () => {
+        for (const key of ["meta", `job:${ids[0]}`]) used.push(await engine.command(["HGETALL", BASE + key]));
+        for (const { name } of keys) if ((await engine.command(["EXISTS", BASE + name])) === 1) used.push(name);
+      };
+      await note();
+      await turn("1");
+      await note();
     }
-    expect(await engine.command(["LLEN", `${BASE}wake`])).toBe(0);
-  });
-
-  it("is prefetched only without features", async () => {
-    const world = await open();
-    await world.turn("0", "p", "1", "3", "0");
-    expect(await leases(world)).toBe(name === "no feature" ? 3 : 0);
-  });
-
-  it("gives the same result with and without the shortcut of CYCLE", async () => {
-    // A saved token of another job forces the general path and changes nothing else.
-    const [fast, general] = [await open(), await open()];
-    await general.engine.command(["ZADD", `${BASE}tokens`, "1", "other"]);
-    expect(await fast.cycle("0")).toEqual(await general.cycle("0"));
-    await general.engine.command(["DEL", `${BASE}tokens`]);
-    expect(await dumpQueue(fast.engine, "q")).toEqual(await dumpQueue(general.engine, "q"));
+    const declared = [...Object.values(meta), ...keys.map(({ name }) => name), ...Object.values(jobFields)];
+    expect(samples).not.toEqual([]);
+    expect(declared.filter((name) => !used.flat().includes(name))).toEqual([]);
+    if ((hooks.allowJobs ?? hooks.holdJob ?? hooks.chargeJob) !== undefined)
+      expect(
+        samples.some(({ claimed }) => claimed < 3),
+        "a sample holds a job back",
+      ).toBe(true);
+    if (hooks.isBlocked !== undefined)
+      expect(
+        samples.some(({ blocksQueue }) => blocksQueue),
+        "a sample blocks the queue",
+      ).toBe(true);
   });
 });
+
+const CASES = SAMPLES.flatMap((sample) => placesOf(sample).map((place) => ({ ...sample, place })));
+
+describe.each(CASES)("a queue with $name, and jobs in $place", ({ place, ...sample }) => {
+  const commands = COMMANDS.filter(({ only = place }) => only === place);
+
+  it.each(commands)(
+    `lets $command claim ${sample.claimed} of three jobs`,
+    async ({ command, keys, args, calls = 1 }) => {
+      const world = await openSample(sample, place);
+      for (let left = calls; left > 0; left--) await world.engine.act(command, keys, args.split(" "));
+      expect(await leases(world)).toBe(sample.claimed);
+    },
+  );
+
+  it("leaves no wake-up signal once nothing can be claimed, so that workers do not spin", async () => {
+    const world = await openSample(sample, place);
+    // A claim that finds a job blocked may signal once more.
+    for (let round = 0; round < 3; round++) {
+      await world.engine.command(["DEL", `${BASE}wake`]);
+      await world.turn("3");
+    }
+    expect(await signals(world)).toBe(0);
+  });
+
+  const isPrefetched = sample.isPrefetched === true && place === "pending";
+  it(isPrefetched ? "is prefetched" : "is not prefetched", async () => {
+    const world = await openSample(sample, place);
+    await world.turn("0", "p", "1", "3", "0");
+    expect(await leases(world)).toBe(isPrefetched ? 3 : 0);
+  });
+});
+
+it.each(SAMPLES.filter(({ blocksQueue }) => blocksQueue))(
+  "an add wakes no worker while $name blocks the queue",
+  async (sample) => {
+    const world = await openSample(sample, "pending");
+    await world.turn("3");
+    await world.engine.command(["DEL", `${BASE}wake`]);
+    // One job takes the shortcut, and two take the general path.
+    for (const count of [1, 2]) await world.jobs.admit("q", world.rows(count));
+    expect(await signals(world)).toBe(0);
+  },
+);
 
 describe("a job's TTL", () => {
   it("keeps running when the job is routed to the lane of its name", async () => {

@@ -8,8 +8,8 @@ import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts
 import { generalAdmit } from "../../../src/transition/job/admit.ts";
 import { plainAdmit } from "../../../src/transition/logic/plain/plain-admit.ts";
 import { TRANSITIONS } from "../../../src/transition/transitions.generated.ts";
+import { BASE, commandsOf, FAR, SAMPLES, type Sample } from "./feature-samples.ts";
 
-const BASE = "emq:{q}:";
 const TURN_KEYS = ["pending", "active", "schedule", "wake", ""].map((suffix) => BASE + suffix);
 
 async function openPair(paths: Record<string, number>) {
@@ -125,21 +125,11 @@ it("matches the general path on random workloads", async () => {
   for (const [path, count] of Object.entries(paths)) expect(count, path).toBeGreaterThan(100);
 });
 
-const FAR = "9000000000000";
-
 /** Everything that is stored about a queue and that can affect an add. */
-const SETUPS: Record<string, string[][]> = {
-  nothing: [],
-  "a listener": [["SET", "listeners", FAR]],
-  "an event stream": [
-    ["SET", "listeners", FAR],
-    ["HSET", "meta", "events_bytes", "999999"],
-  ],
-  "a pause": [["HSET", "meta", "paused", "1"]],
-  "a concurrency limit": [["HSET", "meta", "concurrency", "1"]],
-  "a rate limit": [["HSET", "meta", "max", "9", "duration", "900"]],
-  "a cooldown": [["ZADD", "rest", FAR, ""]],
-  "FIFO order": [["HSET", "meta", "order", "fifo"]],
+const SETUPS: Record<string, Sample["setup"]> = {
+  ...Object.fromEntries(SAMPLES.map(({ name, setup }) => [name, setup])),
+  "a concurrency limit of one": [["HSET", "meta", "concurrency", "1"]],
+  "a rate limit with room": [["HSET", "meta", "max", "9", "duration", "900"]],
   "LIFO order": [["HSET", "meta", "order", "lifo"]],
   "a backlog cap": [["HSET", "meta", "tenancy", "1", "max_waiting", "1"]],
   "lane defaults": [["HSET", "meta", "tenancy", "1", "lane_ordered", "1", "lane_concurrency", "1"]],
@@ -147,7 +137,6 @@ const SETUPS: Record<string, string[][]> = {
   "a default lane cap": [["HSET", "meta", "tenancy", "1", "lane_max_waiting", "2"]],
   "LIFO order and lanes ordered by default": [["HSET", "meta", "order", "lifo", "tenancy", "1", "lane_ordered", "1"]],
   "a paused lane": [["SADD", "paused", "lane"]],
-  "a lane limit": [["HSET", "glimit", "lane", "1"]],
   "a lane cooldown": [["ZADD", "rest", FAR, "lane"]],
   "an ordered lane": [["SADD", "gordered", "lane"]],
   "a lane index": [
@@ -167,8 +156,7 @@ const SHAPES = [
 it.each(Object.keys(SETUPS))("adds single jobs as the general path does on a queue with %s", async (name) => {
   const paths = { fastAdds: 0, generalAdds: 0 };
   const { clock, events, both } = await openPair(paths);
-  for (const [command, key, ...rest] of SETUPS[name])
-    await both((engine) => engine.command([command, BASE + key, ...rest]));
+  for (const command of commandsOf(SETUPS[name], ["other"])) await both((engine) => engine.command(command));
   const generateId = createIdGenerator({ node: 1, clock: () => clock.now() });
   for (const [at, shape] of SHAPES.entries()) {
     // The second ID is the lower one, and the third add repeats the names of the first.
