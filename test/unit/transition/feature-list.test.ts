@@ -1,13 +1,18 @@
 /** The generator names a bad entry of the list of claim-time features, and says what is wrong with it. */
 
 import { expect, it } from "vitest";
-import { CLAIM_FEATURES } from "../../../src/transition/logic/claim/feature-list.ts";
+import { CLAIM_FEATURES, JOB_FIELDS, PREFETCH_FIELDS } from "../../../src/transition/logic/claim/feature-list.ts";
 import { resolveFeatures } from "../../../tools/claim/read-list.mjs";
 import { readJson } from "../../tidy/repository.ts";
 
 const spec = { keys: readJson("spec/keys.json"), record: readJson("spec/record.json") };
 const VALID = { name: "new", file: "claim/wake.ts", meta: { META_NEW: "importing" }, restrictsClaims: true };
 const withEntry = (change: object) => () => resolveFeatures([...CLAIM_FEATURES, { ...VALID, ...change }], spec);
+
+it("reads only described fields of every job", () => {
+  const described = (spec.record as { fields: { name: string }[] }).fields.map(({ name }) => name);
+  expect(described).toEqual(expect.arrayContaining(Object.values({ ...JOB_FIELDS, ...PREFETCH_FIELDS })));
+});
 
 it("accepts a new entry", () => {
   expect(withEntry({})()).toHaveLength(CLAIM_FEATURES.length + 1);
