@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFlow } from "../check/flow/flow.generated.ts";
+import { SPREAD_MAX } from "../logic/bound.ts";
 import { writePairs } from "../logic/bulk.ts";
 import { isOpen } from "../logic/claim/pause.ts";
 import { push, pushIfClaimable } from "../logic/claim/wake.ts";
@@ -28,9 +29,6 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** The children's keys follow this one. */
 const ROWS_AT = 3;
-
-/** Keys per read, well below Lua's unpack limit. */
-const SPREAD_MAX = 400;
 
 /** The positions of the children, each preceded by its policy. */
 function jobsOf(args: Bytes[]): number[] {

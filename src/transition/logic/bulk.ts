@@ -5,9 +5,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { Server } from "../server.ts";
-
-/** Maximum keys, members, or fields and values per call. */
-const SPREAD_MAX = 400;
+import { SPREAD_MAX } from "./bound.ts";
 
 /** Whether no string occurs twice. A list that ascends, as IDs usually do, needs no lookup table. */
 export function areDistinct(ids: Bytes[]): boolean {

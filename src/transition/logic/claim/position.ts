@@ -10,12 +10,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { SPREAD_MAX } from "../bound.ts";
 
 /** The most waiting jobs that one append moves forward to make room at the whole number. */
 const SHIFT_MAX = 128;
-
-/** Arguments of one `ZADD`, well below Lua's unpack limit. */
-const SPREAD_MAX = 400;
 
 /** The scores of one priority in one set. A position is a whole number of steps from the priority itself. */
 export interface Band {

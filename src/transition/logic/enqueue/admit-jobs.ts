@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { SPREAD_MAX } from "../bound.ts";
 import { addMembers } from "../bulk.ts";
 import { countSettings, isLimited, OTHER_KEY_COUNT } from "../claim/blocked.generated.ts";
 import { isOpen } from "../claim/pause.ts";
@@ -24,9 +25,6 @@ import { placeArrivals } from "./admit-order.ts";
 import { markAwaited } from "./admit-waiters.ts";
 import { hasTenancy, occupyBacklog, readBacklog } from "./backlog.ts";
 import { type Run, startRun } from "./run.ts";
-
-/** Keys or members per call, well below Lua's unpack limit. */
-const SPREAD_MAX = 400;
 
 /** Counts existing keys, in chunks. */
 function countExisting(s: Server, rows: Bytes[]): number {

@@ -12,6 +12,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { SPREAD_MAX } from "../bound.ts";
 import { addMembers, removeMembers } from "../bulk.ts";
 import { createIndexAfter, hasLaneIndex, indexLanes } from "./lane-index.ts";
 
@@ -20,9 +21,6 @@ export const RING_HEAD = 1000;
 
 /** Maximum outdated places deleted per call. It exceeds the lanes that one call can serve. */
 const TRIM_MAX = 2000;
-
-/** Maximum lanes appended per command. */
-const SPREAD_MAX = 400;
 
 /** Returns the score for the next lane at the tail of a large ring. @cold */
 function nextPlace(s: Server, base: Bytes): number {
