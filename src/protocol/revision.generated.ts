@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "6ff0be67d23b0406";
+export const REVISION: string = "5515f7a63ad7e98c";

@@ -80,7 +80,8 @@ function detectionModule(features) {
   const keys = features.flatMap((feature) => feature.keys.map((key) => ({ ...key, feature })));
   const found = ({ flag, restrictsClaims }) =>
     `${flag ? `features.${flag} = true;` : ""}${restrictsClaims ? "features.restrictsClaims = true;" : ""}`;
-  const readKey = (key, test) => `if (${test} && ${key.exists}) { left -= ${key.count}; ${found(key.feature)} }`;
+  const readKey = (key, test, isLast) =>
+    `if (${test} && ${key.exists}) { ${isLast ? "" : `left -= ${key.count};`} ${found(key.feature)} }`;
   const readSettings = (feature) => {
     const own = feature.keys.filter((key) => key.existsWithSettings);
     const reads = each(own, (key) => `if (${key.existsWithSettings}) left -= ${key.count};`);
@@ -114,7 +115,7 @@ function readEach(s: Server, base: Bytes, features: Features, found: number): vo
 let left = readMeta(s, base, features, found);
 if (left === 0) return;
 ${each(keys, (key) => key.isTriedFirst && readKey(key, `left === ${key.count}`))}
-${each(keys, (key) => readKey(key, `left >= ${key.count}`))}
+${each(keys, (key, at) => readKey(key, `left >= ${key.count}`, at === keys.length - 1))}
 }
 
 /**

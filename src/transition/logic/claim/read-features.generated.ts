@@ -111,7 +111,6 @@ function readEach(s: Server, base: Bytes, features: Features, found: number): vo
     features.restrictsClaims = true;
   }
   if (left >= 1 && s.call("ZCARD", `${base}tokens`) > 0) {
-    left -= 1;
     features.hasTokens = true;
   }
 }
