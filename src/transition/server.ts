@@ -115,6 +115,8 @@ export interface Server {
   readonly text: (this: void, number: number) => Bytes;
   /** Returns a key's type, such as `zset` or `hash`, or `none` if it is missing. */
   readonly holds: (this: void, key: Bytes) => Bytes;
+  /** Like `HINCRBY`, but returns 0 instead of raising if the key or the field holds something else. */
+  readonly increment: (this: void, key: Bytes, field: Argument, amount: number) => number;
   /** Whether the caller may use `LSET` on a list. Only Lua is subject to an ACL that could forbid it. */
   readonly settable: (this: void, key: Bytes) => boolean;
   /** The text as a JSON string with its quotes. Control characters are escaped, invalid UTF-8 becomes U+FFFD. */

@@ -156,19 +156,25 @@ export function watchedTransitions(transitions: Readonly<Record<Verb, Transition
     const transition = transitions[name];
     return (server, keys, args) => {
       const watch = new Watch(name, keys, args);
-      const call = (command: Command, ...parts: Argument[]): unknown => {
-        const touched = touchedBy(command, parts);
+      const check = (touched: readonly string[]): void => {
         for (const key of touched) {
           const fault = watch.faultOf(key);
           if (fault === undefined) continue;
           faults.push(fault);
           throw new Error(fault);
         }
+      };
+      const call = (command: Command, ...parts: Argument[]): unknown => {
+        check(touchedBy(command, parts));
         const reply = server.call(command, ...parts);
         watch.learn(command, parts, reply);
         return reply;
       };
-      return transition({ ...server, call: call as Server["call"] }, keys, args);
+      const increment: Server["increment"] = (key, field, amount) => {
+        check([key]);
+        return server.increment(key, field, amount);
+      };
+      return transition({ ...server, call: call as Server["call"], increment }, keys, args);
     };
   };
   const table = Object.fromEntries((Object.keys(transitions) as Verb[]).map((command) => [command, watched(command)]));

@@ -24,6 +24,7 @@ const PRIMITIVES = {
   name: { type: BOOL },
   text: { type: TEXT },
   holds: { type: TEXT, fails: true },
+  increment: { type: INT },
   settable: { type: BOOL },
   json: { type: TEXT },
   error: { type: VALUE },

@@ -90,6 +90,25 @@ export const turnScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "turn_damaged_counters",
+    contract: "Jobs complete and die although a counter has the wrong type or is not a number. Others still count.",
+    async run(t) {
+      const [done, dead] = await t.enqueuedMany(2);
+      await turn(t, 2);
+      await t.command("HSET", t.key("metrics:completed"), "count", "many");
+      await t.command("SET", t.key("metrics:failed:minutes"), "foreign");
+      const settlements: Settlement[] = [
+        { op: "c", id: done ?? "", token: 1 },
+        { op: "k", id: dead ?? "", token: 1, error: "boom" },
+      ];
+      same((await turn(t, 0, settlements)).exceptions.size, 0, "exceptions");
+      same([await t.members("active"), await t.members("dead")], [[], [dead]], "active and dead");
+      same(await t.command("HLEN", t.key("metrics:completed:minutes")), 1, "minutes with completed jobs");
+      same(await t.command("HGET", t.key("metrics:failed"), "count"), "1", "failed jobs");
+      await t.command("DEL", t.key("metrics:completed"), t.key("metrics:failed:minutes"));
+    },
+  },
+  {
     name: "turn_fail",
     contract: "Code `f` schedules a retry or reports that the job is dead.",
     async run(t) {

@@ -9,6 +9,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import type { Argument, Command, CommandReply, Server } from "../../transition/server.ts";
 import type { CommandTable } from "./command/command-table.ts";
 import { jsonText } from "./json-text.ts";
+import { CommandError } from "./store/command-error.ts";
 import type { Keyspace } from "./store/keyspace.ts";
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: NUL is one of the three characters that no name may hold.
@@ -45,10 +46,20 @@ export function createServer(table: CommandTable, keyspace: Keyspace): Server {
     char: (text, index) => text.charAt(index),
     name: isName,
     holds: (key) => table.run("TYPE", [key]) as Bytes,
+    increment: (key, field, amount) => increment(table, [key, field, amount]),
     settable: () => true,
     json: jsonText,
     error: (text) => ({ err: text }),
   };
+}
+
+function increment(table: CommandTable, args: Argument[]): number {
+  try {
+    return Number(table.run("HINCRBY", args));
+  } catch (error) {
+    if (error instanceof CommandError) return 0;
+    throw error;
+  }
 }
 
 function isInteger(text: Bytes, min: number, max: number): boolean {

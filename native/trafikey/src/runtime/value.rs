@@ -11,6 +11,18 @@ pub enum Arg<'a> {
     Int(i64),
 }
 
+impl<'a> From<Text<'a>> for Arg<'a> {
+    fn from(text: Text<'a>) -> Self {
+        Arg::Text(text)
+    }
+}
+
+impl From<i64> for Arg<'_> {
+    fn from(number: i64) -> Self {
+        Arg::Int(number)
+    }
+}
+
 /// A reply, or a part of one.
 #[derive(Clone, Copy)]
 pub enum Value<'a> {

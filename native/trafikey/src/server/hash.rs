@@ -207,6 +207,11 @@ impl<'a> Server<'a> {
         Ok(sum)
     }
 
+    /// Like `hincrby`, but returns 0 if the server rejects it.
+    pub fn increment(&self, key: Text<'a>, field: impl Into<Arg<'a>>, amount: i64) -> i64 {
+        self.hincrby(&[Arg::Text(key), field.into(), Arg::Int(amount)]).unwrap_or(0)
+    }
+
     /// Returns the incremented value, or `None` unless both operands are canonical integers.
     fn sum(&self, open: Open, args: &[Arg<'a>]) -> Option<i64> {
         let before = match self.field(open, &args[1]) {

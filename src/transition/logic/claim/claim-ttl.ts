@@ -5,7 +5,6 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
-import { readTally } from "../finish/counters.ts";
 import { defaultPolicy } from "../finish/retention.ts";
 import { startNotified } from "../flow/parent-links.ts";
 import { numberIn } from "../rate-limit/limit.ts";
@@ -31,10 +30,7 @@ function noteExpired(s: Server, claim: Claim, pass: Pass, id: Bytes): boolean {
   const effects = effectsOf(claim);
   if (effects.takesDoomed && s.call("HEXISTS", `${base}job:${id}`, "doomed") === 1) return false;
   const expired: Overdue[] = pass.expired === false ? [] : pass.expired;
-  if (expired.length === 0) {
-    readTally(s, base, "failed");
-    s.call("ZCARD", `${base}dead`);
-  }
+  if (expired.length === 0) s.call("ZCARD", `${base}dead`);
   const notified = expired.length > 0 ? expired[0].notified : startNotified();
   expired[expired.length] = readOverdue(s, base, id, readTimed(s, base, id), defaultPolicy(), notified);
   pass.expired = expired;

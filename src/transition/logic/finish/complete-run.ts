@@ -18,7 +18,7 @@ import {
 } from "../flow/notify-parents.ts";
 import { planReleases, releaseLanes } from "../lane/lane-release.ts";
 import { deleteRow, deleteRows } from "../row.ts";
-import { readTally, tally } from "./counters.ts";
+import { tally } from "./counters.ts";
 import { JOB_DEDUP, JOB_LANE, JOB_OWNER, JOB_PARENT, JOB_STARTED_AT, JOB_STATE, JOB_WAIT } from "./job-fields.ts";
 import { evictCompleted, listCompleted, markCompleted } from "./keep-completed.ts";
 import { doneOutcome, leaveOutcome, notifyResult, resultAliasKey, waitedUntil } from "./result.ts";
@@ -48,7 +48,6 @@ export function completeOne(
   const isKept = policy.doneCount > 0;
   const names = readNames(s, base, id, holder[JOB_DEDUP], !isKept);
   readPlace(s, base, holder[JOB_LANE]);
-  readTally(s, base, "completed");
   if (isKept) {
     call("ZCARD", `${base}completed`);
     call("ZCARD", `${base}expiry`);
@@ -201,7 +200,6 @@ function writeCompletions(s: Server, base: Bytes, settled: Settled, run: Complet
   const children = run.children;
   const details = run.details;
   const releases = run.lanes === false ? false : planReleases(s, base, settled.features, run.lanes);
-  readTally(s, base, "completed");
   const allLinks = children === false ? false : noteRun(s, base, children);
   if (details !== false && policy.audience > 0) emitRun(s, base, run, details.positions, policy.audience);
   s.call("ZREM", `${base}active`, ...run.ids);

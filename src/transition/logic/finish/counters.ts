@@ -16,12 +16,6 @@ const MINUTES_KEPT = 240;
 
 const MINUTE_MS = 60000;
 
-/** Type-checks the keys that {@link tally} writes. Call before the first write. */
-export function readTally(s: Server, base: Bytes, which: Bytes): void {
-  s.call("HGET", `${base}metrics:${which}`, "count");
-  s.call("HLEN", `${base}metrics:${which}:minutes`);
-}
-
 /**
  * Deletes old and malformed fields.
  *
@@ -35,11 +29,10 @@ function dropOld(s: Server, minutes: Bytes, minute: number): void {
   }
 }
 
-/** Counts jobs that ended `completed` or `failed`. */
+/** Counts jobs that ended `completed` or `failed`. Never raises: a damaged counter must not stop jobs from finishing. */
 export function tally(s: Server, base: Bytes, which: Bytes, count: number): void {
-  const call = s.call;
   const minutes = `${base}metrics:${which}:minutes`;
   const minute = Math.floor(s.now() / MINUTE_MS);
-  call("HINCRBY", `${base}metrics:${which}`, "count", count);
-  if (call("HINCRBY", minutes, minute, count) === count) dropOld(s, minutes, minute);
+  s.increment(`${base}metrics:${which}`, "count", count);
+  if (s.increment(minutes, minute, count) === count) dropOld(s, minutes, minute);
 }

@@ -17,7 +17,6 @@ import { placeReady, readPlace } from "../claim/waiting.ts";
 import { pushIfClaimable, pushIfHead } from "../claim/wake.ts";
 import { readNames, releaseNames } from "../deduplication/dedup.ts";
 import { emitJobEvent, findAudience } from "../event/event.ts";
-import { readTally } from "../finish/counters.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { defaultPolicy } from "../finish/retention.ts";
 import { endHold, resumeHolder } from "../lane/lane-hold.ts";
@@ -91,7 +90,6 @@ function readKill(
   const call = s.call;
   call("ZCARD", `${base}dead`);
   call("ZCARD", `${base}ttl`);
-  readTally(s, base, "failed");
   readNames(s, base, parent, fields[READ_DEDUP], false);
   if (fields[READ_PARENT] !== false) {
     call("HLEN", `${base}job:${parent}:parents`);

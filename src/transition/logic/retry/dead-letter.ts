@@ -4,7 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { readTally, tally } from "../finish/counters.ts";
+import { tally } from "../finish/counters.ts";
 import { leaveOutcome } from "../finish/result.ts";
 import { ALL, findOldest, keep, type Leavers, type RetentionPolicy } from "../finish/retention.ts";
 import { lastToken, rememberTokens } from "../remove/tokens.ts";
@@ -15,7 +15,6 @@ import { deleteRow } from "../row.ts";
  * fails it, so it can be inspected.
  */
 export function readDeaths(s: Server, base: Bytes, policy: RetentionPolicy, deaths: number): Leavers {
-  readTally(s, base, "failed");
   s.call("ZCARD", `${base}tokens`);
   return findOldest(s, base, "dead", policy.deadCount === 0 ? ALL : policy.deadCount, deaths, 0);
 }
