@@ -28,7 +28,7 @@ import { push, pushIfClaimable } from "../logic/claim/wake.ts";
 import { emitIfDrained } from "../logic/event/claim-event.ts";
 import { NO_AUDIENCE } from "../logic/event/event.ts";
 import type { Settled } from "../logic/finish/settled.ts";
-import { settleAll } from "../logic/finish/settlements.ts";
+import { settleAll, startsWithCompletions } from "../logic/finish/settlements.ts";
 import { RING_HEAD } from "../logic/lane/ring.ts";
 import { claimRound } from "../logic/lane/round-robin.ts";
 import { endCooldowns } from "../logic/rate-limit/lane-cooldown.ts";
@@ -147,7 +147,7 @@ export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   // These reads also type-check the keys before the first write.
   const features = readFeatures(s, base);
   const head = s.call("ZRANGE", keys[PENDING], "0", Math.min(want, PASS_MAX));
-  const leases = s.call("ZCARD", keys[ACTIVE]);
+  if (features.audience !== NO_AUDIENCE || !startsWithCompletions(args, RUNS)) s.call("ZCARD", keys[ACTIVE]);
   const registers = args.length > RUNS && args[RUNS] === "w";
   const presence = registers ? notePresence(s, base, args[WORKER], args, RUNS) : -1;
   const settled = settleAll(s, base, features, args, registers ? RUNS + PRESENCE_WIDTH : RUNS);
@@ -166,9 +166,8 @@ export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   claim.recordsStart = settled.ahead >= 0;
   if (presence === 1) settled.ahead = Math.min(settled.ahead, 0);
   const reply = claimAndReply(s, keys, claim, settled, presence === 1 ? 0 : want);
-  if (leases >= UNPACK_MIN && claim.jobs.length > 0 && Math.floor(s.now() / UNPACK_MS) * UNPACK_MS === s.now()) {
-    unpackLeases(s, keys[ACTIVE]);
-  }
+  const mayUnpack = claim.jobs.length > 0 && Math.floor(s.now() / UNPACK_MS) * UNPACK_MS === s.now();
+  if (mayUnpack && s.call("ZCARD", keys[ACTIVE]) >= UNPACK_MIN) unpackLeases(s, keys[ACTIVE]);
   if (settled.journalMax > 0 && settled.ahead >= 0) appendJournal(s, claim, reply, settled.journalMax);
   if (!registers) return reply;
   // A worker that leaves may have held the schedule timer, so wake another to take over.

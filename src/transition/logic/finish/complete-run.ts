@@ -128,6 +128,7 @@ function completeAlone(s: Server, base: Bytes, settled: Settled, run: Completing
   const id = run.args[at];
   const result = run.hasResults ? run.args[at + 2] : false;
   const holder = readHolder(s, `${base}job:${id}`);
+  s.call("ZCARD", `${base}active`);
   const verdict = completeOne(s, base, id, run.args[at + 1], holder, result, retentionFor(s, settled));
   if (verdict !== "") except(settled, position, verdict);
   // A missing job may have left a member in `active`.
@@ -194,8 +195,8 @@ function emitRun(s: Server, base: Bytes, run: Completing, positions: number[], a
   }
 }
 
-/** Writes the collected completions: leases, hashes, lanes, counters and parents. */
-function writeCompletions(s: Server, base: Bytes, settled: Settled, run: Completing, policy: RetentionPolicy): void {
+/** Writes the collected completions: leases, hashes, lanes, counters and parents. Returns how many it retained. */
+function writeCompletions(s: Server, base: Bytes, settled: Settled, run: Completing, policy: RetentionPolicy): number {
   const count = run.ids.length;
   const children = run.children;
   const details = run.details;
@@ -203,19 +204,21 @@ function writeCompletions(s: Server, base: Bytes, settled: Settled, run: Complet
   const allLinks = children === false ? false : noteRun(s, base, children);
   if (details !== false && policy.audience > 0) emitRun(s, base, run, details.positions, policy.audience);
   s.call("ZREM", `${base}active`, ...run.ids);
+  let retained = 0;
   if (details !== false && policy.doneCount > 0) {
     for (let i = 0; i < count; i += 1) {
       markCompleted(s, run.rows[i], details.workers[i], run.hasResults ? run.args[details.positions[i] + 2] : false);
     }
-    listCompleted(s, base, run.ids, policy.doneMs);
+    retained = listCompleted(s, base, run.ids, policy.doneMs);
   } else deleteRows(s, run.rows, true);
   if (run.names !== false && run.names.length > 0) s.call("DEL", ...run.names);
   if (releases !== false) releaseLanes(s, base, settled.features, releases);
   tally(s, base, "completed", count);
-  if (children === false || allLinks === false) return;
+  if (children === false || allLinks === false) return retained;
   for (const id of children.ids) s.call("DEL", `${base}job:${id}:parents`);
   notifyRunCompleted(s, base, allLinks, children.results);
   settled.hasMovedJobs = true;
+  return retained;
 }
 
 function readCompleting(s: Server, row: Bytes, keeps: boolean): (Bytes | false)[] {
@@ -235,7 +238,10 @@ function gatherDetails(details: Details, job: (Bytes | false)[], at: number, kee
   if (keeps) details.workers[next] = job[OWNER] === false || job[STARTED_AT] === false ? "" : job[OWNER];
 }
 
-/** Completes the jobs in `args` from `from` to `past`. The first has the reply position `position`. */
+/**
+ * Completes the jobs in `args` from `from` to `past`. The first has the reply position `position`. Returns how many
+ * were retained together.
+ */
 function completeBatch(
   s: Server,
   base: Bytes,
@@ -246,7 +252,7 @@ function completeBatch(
   width: number,
   position: number,
   policy: RetentionPolicy,
-): void {
+): number {
   const prefix = `${base}job:`;
   const keeps = policy.doneCount > 0;
   const details = keeps || policy.audience > 0 ? noDetails() : false;
@@ -281,7 +287,7 @@ function completeBatch(
       count += 1;
     } else completeAlone(s, base, settled, run, at, position + (at - from) / width);
   }
-  if (count > 0) writeCompletions(s, base, settled, run, policy);
+  return count > 0 ? writeCompletions(s, base, settled, run, policy) : 0;
 }
 
 /** Whether no ID occurs twice in a run. Ascending IDs, the usual case, need no lookup table. @cold */
@@ -310,10 +316,13 @@ export function completeRun(
   // These reads also type-check the sets.
   const before = keeps ? s.call("ZCARD", `${base}completed`) : 0;
   const hasExpiry = keeps && s.call("ZCARD", `${base}expiry`) + policy.doneMs > 0;
+  let retained = 0;
   for (let done = 0; done < count; done += BATCH_MAX) {
     const next = done + BATCH_MAX;
     const past = from + Math.min(count, next) * width;
-    completeBatch(s, base, settled, args, from + done * width, past, width, position + done, policy);
+    retained += completeBatch(s, base, settled, args, from + done * width, past, width, position + done, policy);
   }
-  if (keeps && before + count > policy.doneCount) evictCompleted(s, base, policy.doneCount, count, hasExpiry);
+  if (!keeps || before + count <= policy.doneCount) return;
+  const size = retained === count ? before + count : s.call("ZCARD", `${base}completed`);
+  if (size > policy.doneCount) evictCompleted(s, base, size - policy.doneCount, count, hasExpiry);
 }

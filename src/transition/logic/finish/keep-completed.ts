@@ -24,18 +24,16 @@ export function markCompleted(s: Server, row: Bytes, worker: Bytes, result: Byte
   else call("HSET", row, "state", "completed", "finished_at", now, "worker", worker, "result", result);
 }
 
-/** Adds jobs to `completed`, and to `expiry` unless `keepMs` is 0. @cold */
-export function listCompleted(s: Server, base: Bytes, ids: Bytes[], keepMs: number): void {
+/** Adds jobs to `completed`, and to `expiry` unless `keepMs` is 0. Returns how many are new. @cold */
+export function listCompleted(s: Server, base: Bytes, ids: Bytes[], keepMs: number): number {
   if (keepMs > 0) addAtScore(s, `${base}expiry`, Math.min(s.now() + keepMs, ALL), ids);
-  addAtScore(s, `${base}completed`, s.now(), ids);
+  return addAtScore(s, `${base}completed`, s.now(), ids);
 }
 
-/** Evicts the oldest completed jobs beyond `most`, but at most nine more than the `added` ones. @cold */
-export function evictCompleted(s: Server, base: Bytes, most: number, added: number, hasExpiry: boolean): void {
+/** Evicts the `excess` oldest completed jobs, but at most nine more than the `added` ones. @cold */
+export function evictCompleted(s: Server, base: Bytes, excess: number, added: number, hasExpiry: boolean): void {
   const call = s.call;
   const key = `${base}completed`;
-  const excess = call("ZCARD", key) - most;
-  if (excess <= 0) return;
   const count = excess < added + TRIM_MAX ? excess : added + TRIM_MAX - 1;
   const ids = call("ZRANGE", key, 0, count - 1);
   const rows: Bytes[] = [];

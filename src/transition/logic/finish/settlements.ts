@@ -154,17 +154,22 @@ function numberAt(s: Server, args: Bytes[], at: number): number {
 
 /** Applies the retention policy at position `at` to later runs. */
 function takePolicy(s: Server, settled: Settled, args: Bytes[], at: number): void {
-  const policy: RetentionPolicy = {
-    doneCount: args[at] === "" ? -1 : numberAt(s, args, at),
-    doneMs: numberAt(s, args, at + 1),
-    deadCount: s.num(args[at + 2]),
-    deadMs: numberAt(s, args, at + 3),
-    resultMs: numberAt(s, args, at + 4),
-    audience: settled.features.audience,
-    wakes: false,
-  };
+  // Lua builds an object faster if no field calls a function.
+  const doneCount = args[at] === "" ? -1 : numberAt(s, args, at);
+  const doneMs = numberAt(s, args, at + 1);
+  const deadMs = numberAt(s, args, at + 3);
+  const resultMs = numberAt(s, args, at + 4);
+  const deadCount = s.num(args[at + 2]);
+  const audience = settled.features.audience;
+  const policy: RetentionPolicy = { doneCount, doneMs, deadCount, deadMs, resultMs, audience, wakes: false };
   if (settled.features.settings !== false) applyQueuePolicy(s, settled.features, policy);
   settled.policy = policy;
+}
+
+/** Whether the runs at `at` start with completions. Their first write type-checks `active`. */
+export function startsWithCompletions(args: Bytes[], at: number): boolean {
+  const first = at < args.length && args[at] === "t" ? at + 2 + widthOf("t") : at;
+  return first < args.length && (args[first] === "c" || args[first] === "r");
 }
 
 /** Applies every run from position `from`. */

@@ -6,6 +6,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import type { Features } from "../claim/features.generated.ts";
 import { isThrottled } from "../rate-limit/limit.ts";
+import { countOf } from "../row.ts";
 import { laneKey } from "./lane.ts";
 import { joinRingTogether } from "./ring.ts";
 
@@ -71,11 +72,12 @@ export function planReleases(s: Server, base: Bytes, features: Features, groups:
     const lane = lanes[i];
     const active = actives[i];
     const limit = limits[i];
-    const before = active === false ? 0 : s.num(active);
+    const before = countOf(s, active);
     const after = before - (stop === groups.length ? 1 : finished[`s:${lane}`]);
     if (after <= 0) plan.idle = append(plan.idle, lane);
     else plan.counts = append(append(plan.counts, lane), s.text(after));
-    if (limit !== false && before >= s.num(limit) && after < s.num(limit)) {
+    const most = countOf(s, limit);
+    if (limit !== false && before >= most && after < most) {
       if (copies === false && features.tenancy !== false) copies = call("HMGET", `${base}ginherited`, ...lanes);
       const copy = copies === false ? false : copies[i];
       planOpening(s, base, features, plan, lane, limit, copy);
