@@ -1,6 +1,6 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.CHILD. Generated from src/transition/. Keys, arguments and replies are in spec/.
-local s s={call=redis.call,instant=false,
+local s s={call=redis.call,instant=false,instant=false,instant=false,
 function(a,b)local c repeat if#a~=3 then c="ERR EMQ.CHILD takes 3 keys"break end if#b<6 then c="ERR wrong number of arguments for 'EMQ.CHILD' command"break end do local d=b[2]~=""if d then local e=b[2]d=not(#e>=1 and#e<=256 and not string.find(e,"[{}%z]"))end if d then c="ERR EMQ.CHILD bad argument parent_queue"break end end if b[3]~="fp"and b[3]~="id"and b[3]~="co"and b[3]~="rm"then c="ERR EMQ.CHILD bad argument policy"break end local d=(
 function(a,b)local c=s[2](a,0)if c~=""then return c end local d=(
 function(a,b,c)if b>=#a then return"shape"end local d=a[b+1]local e=#d if e>0 and (

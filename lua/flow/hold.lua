@@ -1,6 +1,6 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.HOLD. Generated from src/transition/. Keys, arguments and replies are in spec/.
-local s s={call=redis.call,instant=false,
+local s s={call=redis.call,instant=false,instant=false,instant=false,
 function(a,b)local c repeat if#a~=3 then c="ERR EMQ.HOLD takes 3 keys"break end if#b<4 then c="ERR wrong number of arguments for 'EMQ.HOLD' command"break end if not s[2](b[1],1,1000)then c="ERR EMQ.HOLD bad argument n"break end local d=(
 function(a,b)local c=(
 function(a,b,c)if b>=#a then return"shape"end local d=a[b+1]local e=#d if e>0 and (

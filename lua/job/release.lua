@@ -1,6 +1,6 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.RELEASE. Generated from src/transition/. Keys, arguments and replies are in spec/.
-local s s={call=redis.call,instant=false,
+local s s={call=redis.call,instant=false,instant=false,instant=false,
 function(a,b)local c repeat if#a~=4 then c="ERR EMQ.RELEASE takes 4 keys"break end if#b<1 or#b>2 then c="ERR wrong number of arguments for 'EMQ.RELEASE' command"break end if#b>1 and b[2]~="keep"then c="ERR EMQ.RELEASE bad argument turn"break end local d=a[4]if not(string.find(d,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=d.."job:"..b[1]or a[2]~=d.."schedule"or a[3]~=d.."pending"then c="ERR EMQ.RELEASE keys do not match the wire-4 layout"break end c=""until true if c~=""then return redis.error_reply(c)end local d=s.call local e=d("HMGET",a[1],"state","group","priority","owner","attempts","steps")if e[1]==false then return-1 end if e[1]=="pending"and d("HDEL",a[1],"due")==1 then return 1 end if e[1]~="scheduled"then return redis.error_reply("EMQSTATE not scheduled")end if#b>1 and (
 function(a,b)local c=s.call("ZSCORE",a.."schedule",b)return c~=false and s[3](c,9007199254740991,9007199254740991)and s.call("HEXISTS",a.."job:"..b,"follows")==1 end)(a[4],b[1])then d("HDEL",a[1],"follow_at")return 1 end local f do local g=a[4]f=s.call("HEXISTS",g.."meta","paused")==0 end;(
 function(a,b)if b==false then s.call("ZCARD",a.."pending")else (

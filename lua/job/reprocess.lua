@@ -1,6 +1,6 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.REPROCESS. Generated from src/transition/. Keys, arguments and replies are in spec/.
-local s s={call=redis.call,instant=false,
+local s s={call=redis.call,instant=false,instant=false,instant=false,
 function(a,b)local c repeat if#a~=4 then c="ERR EMQ.REPROCESS takes 4 keys"break end if#b<1 or#b>2 then c="ERR wrong number of arguments for 'EMQ.REPROCESS' command"break end if#b>1 and b[2]~="completed"then c="ERR EMQ.REPROCESS bad argument from"break end local d=a[4]if not(string.find(d,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=d.."job:"..b[1]or a[2]~=d.."dead"or a[3]~=d.."pending"then c="ERR EMQ.REPROCESS keys do not match the wire-4 layout"break end c=""until true if c~=""then return redis.error_reply(c)end local d=s.call local e=b[1]local f=(
 function(a)return s.call("HMGET",a,"attempts","group","priority","state","parent","failed_child","dedup","opts","steps")end)(a[1])if f[1]==false then return-1 end local g=#b>1 if g and d("ZSCORE",a[4].."completed",e)==false then return redis.error_reply("EMQSTATE not completed")end if not g and d("ZSCORE",a[2],e)==false then return redis.error_reply("EMQSTATE not dead")end local h do local i=a[4]h=s.call("HEXISTS",i.."meta","paused")==0 end;(
 function(a,b,c)local d=s.call;(

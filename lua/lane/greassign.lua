@@ -1,6 +1,6 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.GREASSIGN. Generated from src/transition/. Keys, arguments and replies are in spec/.
-local s s={call=redis.call,instant=false,
+local s s={call=redis.call,instant=false,instant=false,instant=false,
 function(a,b)local c=s.call local d repeat if#a~=8 then d="ERR EMQ.GREASSIGN takes 8 keys"break end if#b~=2 then d="ERR wrong number of arguments for 'EMQ.GREASSIGN' command"break end do local e=b[2]if not(#e>=1 and#e<=256 and not string.find(e,"[{}%z]"))then d="ERR EMQ.GREASSIGN bad argument dst"break end end local e=a[8]if not(string.find(e,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=e.."job:"..b[1]or a[2]~=e.."g:"..b[2]..":pending"or a[3]~=e.."ring"or a[4]~=e.."paused"or a[5]~=e.."glimit"or a[6]~=e.."gactive"or a[7]~=e.."wake"then d="ERR EMQ.GREASSIGN keys do not match the wire-4 layout"break end d=""until true if d~=""then return redis.error_reply(d)end local e=c local f=a[8]local g=b[1]local h=e("HMGET",a[1],"group","priority")local i=h[1]if i==false then return-1 end if i==b[2]then return 0 end if e("ZSCORE",f.."g:"..i..":pending",g)==false then return-2 end if c("HEXISTS",f.."meta","tenancy")==1 and (
 function(a,b,c)local d=(
 function(a,b,c)local d=s[2](s.call("HGET",a.."gcap",b),9007199254740991,0)if d>0 or c==0 then return d end do local e repeat do local f=not (s[10]or s.create(10))(b)if f then local g=(s[11]or s.create(11))(a,b)f=not(math.floor(g/8)~=2*math.floor(g/(2*8)))end e=f break end until true return e and c or 0 end end)(a,b,c)return d==0 and 9007199254740991 or d-s.call("ZCARD",a.."g:"..b..":pending")-(

@@ -1,6 +1,6 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.GRESUME. Generated from src/transition/. Keys, arguments and replies are in spec/.
-local s s={call=redis.call,instant=false,
+local s s={call=redis.call,instant=false,instant=false,instant=false,
 function(a,b)local c repeat if#a~=6 then c="ERR EMQ.GRESUME takes 6 keys"break end if#b~=1 then c="ERR wrong number of arguments for 'EMQ.GRESUME' command"break end do local d=b[1]if not(#d>=1 and#d<=256 and not string.find(d,"[{}%z]"))then c="ERR EMQ.GRESUME bad argument group"break end end local d=a[6]if not(string.find(d,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=d.."paused"or a[2]~=d.."ring"or a[3]~=d.."glimit"or a[4]~=d.."gactive"or a[5]~=d.."wake"then c="ERR EMQ.GRESUME keys do not match the wire-4 layout"break end c=""until true if c~=""then return redis.error_reply(c)end local d=s.call local e=a[6]local f=b[1]local g=s.call("HEXISTS",e.."meta","paused")==0 local h=d("ZCARD",e.."g:"..f..":pending")>0 d("LLEN",a[2])d("HGET",a[3],f)d("HGET",a[4],f)d("ZCARD",e.."rest")if d("SREM",a[1],f)==0 then return 1 end if h and (
 function(a,b)return (
 function(a,b)local c=s.call if c("SISMEMBER",a.."paused",b)==1 then return false end local d=c("HGET",a.."glimit",b)if d==false then return true end local e=c("HGET",a.."gactive",b)return(e==false and 0 or tonumber(e))<tonumber(d)end)(a,b)and not(s.call("ZSCORE",a.."rest",b)~=false)end)(e,f)then (

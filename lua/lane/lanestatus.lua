@@ -1,6 +1,6 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.LANESTATUS. Generated from src/transition/. Keys, arguments and replies are in spec/.
-local s s={call=redis.call,instant=false,
+local s s={call=redis.call,instant=false,instant=false,instant=false,
 function(a,b)local c=s.call local d repeat local e if#a~=2 then d="ERR EMQ.LANESTATUS takes 2 keys"break end if#b>1000 then d="ERR EMQ.LANESTATUS bad argument group"break end do local f=0 while f<#b do do local g=b[f+1]if not(#g>=1 and#g<=256 and not string.find(g,"[{}%z]"))then d="ERR EMQ.LANESTATUS bad argument group"e=true break end end f=f+1 end if e then break end end local f=a[2]if not(string.find(f,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=f.."ring"then d="ERR EMQ.LANESTATUS keys do not match the wire-4 layout"break end d=""until true if d~=""then return redis.error_reply(d)end local e=a[2]local f=(
 function(a,b)local c=a.."gheld"local d=s.call("EXISTS",a.."gexempt",c,c)local e={0,false,false,false,false,false,d==1 or d==3,d>=2}local f=#b for g=0,f-1,2 do local h=b[g+1]if h=="lane_ordered"then e[2]=true elseif h=="lane_concurrency"then e[1]=s[4](b[g+2],9007199254740991,0)elseif h=="lane_max"then e[3]=b[g+2]elseif h=="lane_duration"then e[4]=b[g+2]elseif h=="lane_burst"then e[5]=b[g+2]elseif h=="fairness"then e[6]=b[g+2]=="slots"end end return e end)(e,c("HGETALL",e.."meta"))local g=(
 function(a)return s[4](s.call("HGET",a.."meta","lane_max_waiting"),9007199254740991,0)end)(e)local h={s.instant or s[2]()}for i,j in ipairs(b)do do local k=#h+1 local l repeat local m=(

@@ -1,6 +1,6 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.PRIORITY. Generated from src/transition/. Keys, arguments and replies are in spec/.
-local s s={call=redis.call,instant=false,
+local s s={call=redis.call,instant=false,instant=false,instant=false,
 function(a,b)local c repeat if#a~=4 then c="ERR EMQ.PRIORITY takes 4 keys"break end if#b<2 or#b>3 then c="ERR wrong number of arguments for 'EMQ.PRIORITY' command"break end if not s[2](b[2],0,2097152)then c="ERR EMQ.PRIORITY bad argument priority"break end if#b>2 and b[3]~="lifo"then c="ERR EMQ.PRIORITY bad argument lifo"break end local d=a[4]if not(string.find(d,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=d.."job:"..b[1]or a[2]~=d.."pending"or a[3]~=d.."schedule"then c="ERR EMQ.PRIORITY keys do not match the wire-4 layout"break end c=""until true if c~=""then return redis.error_reply(c)end local d=s.call local e=b[1]local f=d("HMGET",a[1],"state","group")local g=f[1]local h=f[2]if g==false then return-1 end local i do local j=h==false and a[2]if not j then local k=a[4]j=k.."g:"..h..":pending"end i=j end local j=g=="scheduled"and a[3]or i if g~="scheduled"and g~="pending"then return redis.error_reply("EMQSTATE not waiting")end local k=d("ZSCORE",j,e)if k==false then return redis.error_reply("EMQSTATE not waiting")end d("HDEL",a[1],"priority")if b[2]~="0"then d("HSET",a[1],"priority",b[2])end local l=#b>2 if l then d("HSET",a[1],"lifo","1")else d("HDEL",a[1],"lifo")end if g=="pending"and k~="-1"then (
 function(a,b,c,d,e)if e~=0 then (
 function(a,b,c,d,e)local f=(

@@ -1,6 +1,6 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.REVIVE. Generated from src/transition/. Keys, arguments and replies are in spec/.
-local s s={call=redis.call,instant=false,
+local s s={call=redis.call,instant=false,instant=false,instant=false,
 function(a,b)local c repeat if#a~=3 then c="ERR EMQ.REVIVE takes 3 keys"break end if#b>1000 then c="ERR EMQ.REVIVE bad argument ids"break end local d=a[3]if not(string.find(d,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=d.."dead"or a[2]~=d.."pending"then c="ERR EMQ.REVIVE keys do not match the wire-4 layout"break end c=""until true if c~=""then return redis.error_reply(c)end local d=s.call local e=a[3]local f=s.call("HEXISTS",e.."meta","paused")==0 local g=0 for h,i in ipairs(b)do if d("ZSCORE",a[1],i)~=false then local j=(
 function(a)return s.call("HMGET",a,"attempts","group","priority","state","parent","failed_child","dedup","opts","steps")end)(e.."job:"..i)if j[1]~=false and j[4]=="dead"then (
 function(a,b,c)local d=s.call;(

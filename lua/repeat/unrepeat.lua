@@ -1,6 +1,6 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.UNREPEAT. Generated from src/transition/. Keys, arguments and replies are in spec/.
-local s s={call=redis.call,instant=false,
+local s s={call=redis.call,instant=false,instant=false,instant=false,
 function(a,b)local c repeat if#a~=3 then c="ERR EMQ.UNREPEAT takes 3 keys"break end if#b~=1 then c="ERR wrong number of arguments for 'EMQ.UNREPEAT' command"break end do local d=b[1]if not(#d>=1 and#d<=256 and not string.find(d,"[{}%z]"))then c="ERR EMQ.UNREPEAT bad argument name"break end end local d=a[3]local e=a[1]==d.."cron"and"cron"or"repeat"if not(string.find(d,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=d..e or a[2]~=d..e..":"..b[1]then c="ERR EMQ.UNREPEAT keys do not match the wire-4 layout"break end c=""until true if c~=""then return redis.error_reply(c)end local d=s.call local e=a[3]local f=(
 function(a)return s.call("HMGET",a,"every_ms","template","rev","limit","until","overlap","fired","last","group","skipped")end)(a[2])d("ZCARD",a[1])local g=f[9]local h=(
 function(a,b,c)local d=s.call if b~="queue"or c==false then return false end;(

@@ -1,6 +1,6 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.SRESUME. Generated from src/transition/. Keys, arguments and replies are in spec/.
-local s s={call=redis.call,instant=false,
+local s s={call=redis.call,instant=false,instant=false,instant=false,
 function(a,b)local c=s.call local d repeat if#a~=2 then d="ERR EMQ.SRESUME takes 2 keys"break end if#b~=3 then d="ERR wrong number of arguments for 'EMQ.SRESUME' command"break end if not s[2](b[2],0,9007199254740991)then d="ERR EMQ.SRESUME bad argument token"break end if not s[2](b[3],0,9007199254740991)then d="ERR EMQ.SRESUME bad argument calls"break end local e=a[2]if not(string.find(e,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=e.."job:"..b[1]then d="ERR EMQ.SRESUME keys do not match the wire-4 layout"break end d=""until true if d~=""then return redis.error_reply(d)end if c("HGET",a[1],"steps")~=b[2]then return 0 end local e do local f=a[2]e=c("HEXISTS",f.."meta","paused")==0 end c("HDEL",a[1]..":steps","busy")c("HSET",a[1]..":steps","busy",b[3]);(
 function(a,b,c)local d=s.call("HMGET",a.."job:"..b,"state","attempts","steps")do local e=d[1]=="scheduled"if e then local f=d[3]local g=d[2]e=f~=false and f==g end if e then (
 function(a,b,c)local d=s.call local e=d("HMGET",a.."job:"..b,"state","group","priority","owner");(

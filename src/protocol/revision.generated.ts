@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "5515f7a63ad7e98c";
+export const REVISION: string = "f07ac8be3a36b696";

@@ -110,7 +110,7 @@ function claimAndReply(s: Server, keys: Bytes[], claim: Claim, settled: Settled,
   const hasLanes = features.lanes > 0;
   if (claim.head !== false && claim.head.length === 0 && !hasLanes) claim.hasMore = false;
   else if (room > 0 && hasLanes) claimRound(s, claim, room);
-  else if (claimFrom(s, claim, keys[PENDING], "", room) > 0 && features.hasActiveLanes) {
+  else if (claimFrom(s, claim, keys[PENDING], "", room) > 0 && features.hasCursor) {
     // The claim that emptied the ring may have kept this turn for `pending`.
     s.call("DEL", `${claim.base}cursor`);
   }

@@ -35,7 +35,7 @@ describe("a single-job command on a queue without settings", () => {
     expect(names(take()).filter((command) => command === "EXISTS")).toEqual(["EXISTS", "EXISTS"]);
   });
 
-  it("completes it with ten commands, the first of which reads its keepResult option", async () => {
+  it("completes it with eight commands, the first of which reads its keepResult option", async () => {
     const { jobs, rows, take } = countedEngine();
     const batch = rows(2);
     await jobs.admit("q", batch);
@@ -44,7 +44,7 @@ describe("a single-job command on a queue without settings", () => {
     await jobs.complete("q", batch[0]?.id ?? "", 1);
     take();
     expect(await jobs.complete("q", batch[1]?.id ?? "", 1)).toBe("ok");
-    const reads = ["HGET", "HMGET", "EXISTS", "ZCARD", "HGET", "HLEN"];
+    const reads = ["HGET", "HMGET", "EXISTS", "ZCARD"];
     expect(names(take())).toEqual([...reads, "ZREM", "DEL", "HINCRBY", "HINCRBY"]);
   });
 });

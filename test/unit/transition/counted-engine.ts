@@ -23,7 +23,11 @@ function counted(calls: Call[]): Readonly<Record<Verb, Transition>> {
         calls.push({ command, parts });
         return server.call(command, ...parts);
       };
-      return transition({ ...server, call: call as Server["call"] }, keys, args);
+      const increment: Server["increment"] = (...parts) => {
+        calls.push({ command: "HINCRBY", parts });
+        return server.increment(...parts);
+      };
+      return transition({ ...server, call: call as Server["call"], increment }, keys, args);
     };
   const names = Object.keys(TRANSITIONS) as Verb[];
   return Object.fromEntries(names.map((name) => [name, wrap(TRANSITIONS[name])])) as Record<Verb, Transition>;

@@ -37,6 +37,9 @@ export const FEATURE_SAMPLES: Readonly<Record<string, readonly Sample[]>> = {
     { name: "a lane limit", setup: [["HSET", "glimit", "lane", "1"]], claimed: 1, only: "lane" },
     { name: "another active lane", setup: [["HSET", "gactive", "other", "1"]], claimed: 3 },
   ],
+  "round-robin position": [
+    { name: "a stored round", setup: [["HSET", "cursor", "passed", "1"]], claimed: 3, isPrefetched: true },
+  ],
   listeners: [{ name: "a listener", setup: [listener], claimed: 3 }],
   schedule: [{ name: "a delayed job", setup: [["ZADD", "schedule", FAR, "other"]], claimed: 3, isPrefetched: true }],
   TTL: [

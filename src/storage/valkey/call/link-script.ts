@@ -74,7 +74,8 @@ export function linkScript(command: string, entry: string, shipped: Definitions)
     // Dragonfly needs this first line, because the scripts derive keys. Other servers see a comment.
     "--!df flags=allow-undeclared-keys",
     `-- EMQ.${command}. Generated from src/transition/. Keys, arguments and replies are in spec/.`,
-    "local s s={call=redis.call,instant=false,",
+    // The repeated field reserves room for the functions that are created later.
+    `local s s={call=redis.call,${"instant=false,".repeat(creator.length > 0 ? 3 : 1)}`,
     `${[...functions.slice(0, hot.length), ...creator].join(",\n")}}`,
   ];
   return `${lines.join("\n").replaceAll(" \n", "\n")}\n${LUA_54}\nreturn s[1](KEYS,ARGV)\n`;

@@ -146,16 +146,18 @@ export const CLAIM_FEATURES: readonly ClaimFeature[] = [
   {
     name: "lanes",
     file: "lane/lane-detection.ts",
-    keys: [
-      { name: "ring", count: 2, read: "readRingLength" },
-      { name: "gactive", count: 2, read: "readActiveLanes" },
-    ],
+    keys: [{ name: "ring", count: 2, read: "readRingLength" }],
     when: 'pass.lane !== ""',
     restrictsClaims: true,
-    state: {
-      lanes: ["number", "The number of lanes on the ring."],
-      hasActiveLanes: ["boolean", "Whether a job of a lane was active when the features were read."],
-    },
+    state: { lanes: ["number", "The number of lanes on the ring."] },
+  },
+  {
+    name: "round-robin position",
+    file: "lane/round-robin.ts",
+    keys: [{ name: "cursor", count: 2 }],
+    flag: "hasCursor",
+    restrictsClaims: false,
+    allows: ["prefetch", "takeFresh"],
   },
   {
     name: "listeners",

@@ -44,6 +44,8 @@ export interface Features {
   isPaused: boolean;
   /** Whether "order" is in use. */
   hasOrder: boolean;
+  /** Whether "round-robin position" is in use. */
+  hasCursor: boolean;
   /** Whether "TTL" is in use. */
   hasExpiry: boolean;
   /** Whether "cooldowns" is in use. */
@@ -54,8 +56,6 @@ export interface Features {
   tenancy: Bytes[] | false;
   /** The number of lanes on the ring. */
   lanes: number;
-  /** Whether a job of a lane was active when the features were read. */
-  hasActiveLanes: boolean;
   /** The subscription level (event/event.ts). */
   audience: number;
   /** The first scheduled job; empty for none. */

@@ -8,7 +8,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { claimFrom } from "./claim.ts";
-import { CLAIMED_LANE, type Claim, JOB_BLOCKED } from "./claim-state.ts";
+import { type Claim, JOB_BLOCKED } from "./claim-state.ts";
 import { deniesPrefetch } from "./feature-hooks.generated.ts";
 
 /** The queue must not be prefetched, and the worker requeues what it has prefetched. */
@@ -23,9 +23,9 @@ const PREFETCH_BLOCKED = 2;
 /** Prefetches up to `ahead` jobs after the claims for free slots. Returns one of the states above. */
 export function prefetch(s: Server, claim: Claim, pending: Bytes, ahead: number): number {
   if (deniesPrefetch(claim.features)) return PREFETCH_DENIED;
-  // A lane job that was in `pending` has just made its lane active.
-  if (claim.jobs.length > 0 && claim.jobs[CLAIMED_LANE] !== "") return PREFETCH_DENIED;
   if (ahead === 0 || !claim.hasMore) return PREFETCH_GRANTED;
+  // A full lane is off the ring, and would lose its next turn.
+  if (s.call("EXISTS", `${claim.base}gactive`) === 1) return PREFETCH_DENIED;
   claim.isPrefetch = true;
   claim.head = false;
   claimFrom(s, claim, pending, "", ahead);

@@ -5,7 +5,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { readListeners } from "../event/claim-event.ts";
-import { readActiveLanes, readRingLength } from "../lane/lane-detection.ts";
+import { readRingLength } from "../lane/lane-detection.ts";
 import { keepTenancy } from "../lane/tenancy.ts";
 import { readLaneRates, readQueueUsage } from "../rate-limit/claim-limits.ts";
 import type { Features } from "./features.generated.ts";
@@ -86,9 +86,9 @@ function readEach(s: Server, base: Bytes, features: Features, found: number): vo
     left -= 2;
     features.restrictsClaims = true;
   }
-  if (left >= 2 && readActiveLanes(s, base, features)) {
+  if (left >= 2 && s.call("HLEN", `${base}cursor`) > 0) {
     left -= 2;
-    features.restrictsClaims = true;
+    features.hasCursor = true;
   }
   if (left >= 1 && readListeners(s, base, features)) {
     left -= 1;
@@ -125,19 +125,19 @@ export function readFeatures(s: Server, base: Bytes): Features {
     settings: false,
     isPaused: false,
     hasOrder: false,
+    hasCursor: false,
     hasExpiry: false,
     hasCooldowns: false,
     hasTokens: false,
     tenancy: false,
     lanes: 0,
-    hasActiveLanes: false,
     audience: 0,
     firstScheduled: "",
     firstDueAt: 0,
     rates: false,
   };
   const key0 = `${base}ring`;
-  const key1 = `${base}gactive`;
+  const key1 = `${base}cursor`;
   const key4 = `${base}ttl`;
   // `EXISTS` counts a repeated key each time.
   const found = s.call(

@@ -29,7 +29,7 @@ function dropOld(s: Server, minutes: Bytes, minute: number): void {
   }
 }
 
-/** Counts jobs that ended `completed` or `failed`. Never raises: a damaged counter must not stop jobs from finishing. */
+/** Counts jobs that ended `completed` or `failed`. Never raises, so a damaged counter stops no job. */
 export function tally(s: Server, base: Bytes, which: Bytes, count: number): void {
   const minutes = `${base}metrics:${which}:minutes`;
   const minute = Math.floor(s.now() / MINUTE_MS);

@@ -5,10 +5,20 @@
  * ends. The claim that fills a lane therefore copies the default there, and records the copy in `ginherited`.
  *
  * An emptied lane needs no copy. Its next job puts it on the ring, and a claim that finds it still full copies then.
+ * The same goes for a lane that moves to the tail of a long ring, because its job usually ends before its next turn.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import type { Claim } from "../claim/claim-state.ts";
+import type { LaneDefaults } from "./lane-defaults.ts";
+
+/** Whether the ring has over twice as many lanes as are active or about to be, under a default limit. */
+export function keepsFullLanes(s: Server, claim: Claim, defaults: LaneDefaults, want: number): boolean {
+  const spare = claim.features.lanes - 2 * want;
+  if (spare <= 0 || !(defaults.isOrdered || defaults.concurrency > 0)) return false;
+  return spare > 2 * s.call("HLEN", `${claim.base}gactive`);
+}
 
 /** @cold */
 export function inheritLimit(s: Server, base: Bytes, lane: Bytes, limit: number, hasWritten: boolean): void {

@@ -26,7 +26,7 @@ import { emitIfDrained } from "../event/claim-event.ts";
 import { NO_AUDIENCE } from "../event/event.ts";
 import { endCooldowns } from "../rate-limit/lane-cooldown.ts";
 import { RING_HEAD, rotateRing, trimPlaces } from "./ring.ts";
-import { countLaneKeys, laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
+import { laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
 
 /** Claim as many jobs as the lane's weight. */
 export const BY_WEIGHT = 0;
@@ -66,7 +66,7 @@ export function claimLane(s: Server, base: Bytes, leaseMs: number, most: number)
   const call = s.call;
   const ring = `${base}ring`;
   const claim = startOwnerless(s, base, leaseMs);
-  const service = startLaneService(s, claim, countLaneKeys(s, base));
+  const service = startLaneService(s, claim);
   const room = allowedJobs(s, claim, SCANS_MAX);
   if (claim.features.hasCooldowns) endCooldowns(s, base, claim.features);
   let lanes = claim.features.lanes;

@@ -12,8 +12,3 @@ export function readRingLength(s: Server, base: Bytes, features: Features): bool
   features.lanes = lanes;
   return lanes > 0;
 }
-
-export function readActiveLanes(s: Server, base: Bytes, features: Features): boolean {
-  features.hasActiveLanes = s.call("HLEN", `${base}gactive`) > 0;
-  return features.hasActiveLanes;
-}

@@ -96,5 +96,7 @@ export function releaseLanes(s: Server, base: Bytes, features: Features, plan: R
     call("HDEL", `${base}ginherited`, ...plan.copied);
     call("HDEL", `${base}glimit`, ...plan.copied);
   }
-  if (plan.reopened !== false) features.lanes = joinRingTogether(s, base, plan.reopened);
+  if (plan.reopened === false) return;
+  features.lanes = joinRingTogether(s, base, plan.reopened);
+  features.restrictsClaims = true;
 }

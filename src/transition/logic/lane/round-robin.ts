@@ -21,16 +21,10 @@ import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts
 import { push } from "../claim/wake.ts";
 import { numberIn } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
+import { keepsFullLanes } from "./inherited-limit.ts";
 import { indexLanes } from "./lane-index.ts";
 import { RING_HEAD, rotateRing, trimPlaces } from "./ring.ts";
-import {
-  countLaneKeys,
-  LANE_KEY_COUNT,
-  type LaneService,
-  laneWeight,
-  serveLane,
-  startLaneService,
-} from "./serve-lane.ts";
+import { type LaneService, laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
 import { claimBySlots } from "./slot-fairness.ts";
 
 /** Positions in the fields of `cursor`. */
@@ -46,6 +40,8 @@ const SKIPS_MAX = 500;
 interface Round {
   lanes: number;
   passed: number;
+  /** How many of the passed lanes are full. They had their whole turn, so they need no cursor. */
+  kept: number;
   credit: number;
   /** Jobs in one turn of a lane of weight 1; 0 before a round has begun. */
   share: number;
@@ -66,6 +62,7 @@ function shareOf(want: number, lanes: number, hasPending: boolean): number {
 /** The round is complete. The next claim sets a new share. */
 function endRound(round: Round): void {
   round.passed = 0;
+  round.kept = 0;
   round.credit = 0;
   round.share = 0;
 }
@@ -89,9 +86,10 @@ function serveHead(s: Server, claim: Claim, round: Round, room: number): number 
     call("LPOP", ring);
     round.lanes -= 1;
     round.credit = 0;
-  } else if (got >= rest || service.isHeld) {
+  } else if (got >= rest || service.isHeld || service.isKept) {
     rotateRing(s, base, group, round.lanes);
     round.passed += 1;
+    if (service.isKept) round.kept += 1;
     round.credit = 0;
   } else {
     round.credit = rest - got;
@@ -168,7 +166,7 @@ function resumeRound(s: Server, round: Round, stored: (Bytes | false)[], hasPend
 /** Whether the next claim needs the cursor: `pending` waits behind lanes, or a lane on the ring has had a turn. */
 function needsCursor(round: Round, hasPending: boolean): boolean {
   if (round.lanes <= 0) return hasPending && !round.hasServedPending;
-  return hasPending || round.passed !== 0 || round.credit !== 0;
+  return hasPending || round.passed !== round.kept || round.credit !== 0;
 }
 
 /** Saves the cursor if it changed. @cold */
@@ -202,6 +200,7 @@ function claimInTurns(
   const round: Round = {
     lanes: claim.features.lanes,
     passed: 0,
+    kept: 0,
     credit: 0,
     share: 0,
     service,
@@ -248,12 +247,14 @@ export function claimRound(s: Server, claim: Claim, want: number): void {
   // Serving a lane can change `pending`.
   claim.head = false;
   const isLarge = claim.features.lanes > RING_HEAD;
-  const found = countLaneKeys(s, claim.base);
-  const place = found >= LANE_KEY_COUNT ? readCursor(s, claim.base) : false;
-  const service = startLaneService(s, claim, place === false ? found : found - LANE_KEY_COUNT);
+  const place = claim.features.hasCursor ? readCursor(s, claim.base) : false;
+  const service = startLaneService(s, claim);
   if (service.defaults !== false && service.defaults.sharesSlots) {
     const passed = place === false ? false : place[PASSED];
     claimBySlots(s, claim, service, hasPending, want, passed);
-  } else claimInTurns(s, claim, service, hasPending, want, place);
+  } else {
+    service.keepsFullLanes = service.defaults !== false && keepsFullLanes(s, claim, service.defaults, want);
+    claimInTurns(s, claim, service, hasPending, want, place);
+  }
   if (isLarge) trimPlaces(s, claim.base);
 }

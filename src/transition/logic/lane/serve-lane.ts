@@ -24,40 +24,41 @@ const LARGE_RING_SCANS = 19;
 export interface LaneService {
   readonly hasWeights: boolean;
   hasLimits: boolean;
+  hasReadCounts: boolean;
   readonly isIndexed: boolean;
   readonly defaults: LaneDefaults | false;
+  /** Whether a lane that a claim fills to the default limit stays on the ring (inherited-limit.ts). */
+  keepsFullLanes: boolean;
+  /** Whether the last lane did so. */
+  isKept: boolean;
   /** Whether the lane must leave the ring: it is empty, full or rate-limited. */
   isDone: boolean;
   /** Whether its next job moved to the schedule and blocks it. */
   isHeld: boolean;
 }
 
-/** What `cursor`, `gweight` and the index each add to {@link countLaneKeys}; `glimit` adds 1. */
-export const LANE_KEY_COUNT = 2;
+/** How often `gweight` and the index are counted; `glimit` counts once. */
+const LANE_KEY_COUNT = 2;
 
-/** Finds out with one command which keys a lane claim must read. `EXISTS` counts a repeated key each time. @cold */
-export function countLaneKeys(s: Server, base: Bytes): number {
-  const cursor = `${base}cursor`;
+/** Finds out once per call which lane settings may exist. A count that is too high only costs reads. @cold */
+export function startLaneService(s: Server, claim: Claim): LaneService {
+  const base = claim.base;
   const weights = `${base}gweight`;
   const index = `${base}gindex:depths`;
-  return s.call("EXISTS", `${base}glimit`, cursor, cursor, weights, weights, index, index);
-}
-
-/**
- * Finds out once per call which lane settings may exist. `found` comes from {@link countLaneKeys}, less the cursor if
- * the caller has found it. A count that is too high only costs reads.
- *
- * @cold
- */
-export function startLaneService(s: Server, claim: Claim, found: number): LaneService {
+  // `EXISTS` counts a repeated key each time.
+  const found = s.call("EXISTS", `${base}glimit`, weights, weights, index, index);
   const tenancy = claim.features.tenancy;
-  const isIndexed = found >= LANE_KEY_COUNT && hasLaneIndex(s, claim.base);
+  const isIndexed = found >= LANE_KEY_COUNT && hasLaneIndex(s, base);
   const left = isIndexed ? found - LANE_KEY_COUNT : found;
+  const defaults = tenancy === false ? false : laneDefaultsIn(s, base, tenancy);
   return {
     hasWeights: left >= LANE_KEY_COUNT,
     hasLimits: left > 0,
+    hasReadCounts: false,
     isIndexed,
-    defaults: tenancy === false ? false : laneDefaultsIn(s, claim.base, tenancy),
+    defaults,
+    keepsFullLanes: false,
+    isKept: false,
     isDone: false,
     isHeld: false,
   };
@@ -96,6 +97,17 @@ function spendLaneRate(s: Server, claim: Claim, rate: Rate): boolean {
   return false;
 }
 
+/** Type-checks `gactive` once per call, because a lease writes it last. */
+function readCounts(s: Server, base: Bytes, service: LaneService): void {
+  if (!service.hasReadCounts) s.call("HLEN", `${base}gactive`);
+  service.hasReadCounts = true;
+}
+
+/** Whether a full lane can wait at the tail of the ring, because only the jobs just claimed hold it back. */
+function mayStayOnRing(service: LaneService, got: number, rate: Rate | false): boolean {
+  return service.keepsFullLanes && got > 0 && !service.isHeld && rate === false;
+}
+
 /** Claims up to `want` jobs from a lane and returns how many. The caller moves the lane on the ring. @cold */
 export function serveLane(s: Server, claim: Claim, service: LaneService, lane: Bytes, want: number): number {
   const base = claim.base;
@@ -107,6 +119,7 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   const isLimited = stored !== false || inherited > 0;
   const limit = stored === false ? inherited : s.num(stored);
   const headroom = isLimited ? freeSlots(s, base, lane, limit, defaults) : want;
+  if (!isLimited) readCounts(s, base, service);
   const rate = rateOfLane(s, claim, lane, defaults, exemptions);
   const scans = claim.scans;
   claim.laneRate = rate;
@@ -121,13 +134,15 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   // A job that blocks its lane counts as active.
   service.isHeld = claim.stop === LANE_HELD;
   const isFull = isLimited && got + (service.isHeld ? 1 : 0) >= headroom;
-  if (isFull && inherited > 0 && claim.hasMore) {
+  const needsCopy = isFull && inherited > 0 && claim.hasMore;
+  service.isKept = needsCopy && mayStayOnRing(service, got, rate);
+  if (needsCopy && !service.isKept) {
     inheritLimit(s, base, lane, inherited, hasChanged);
     service.hasLimits = true;
   }
   const isCooling = rate !== false && spendLaneRate(s, claim, rate);
   // If only this lane is blocked, others can still be served.
   if (service.isHeld || (rate !== false && rate.lacks > 0)) claim.stop = RUNNING;
-  service.isDone = isCooling || isFull || !claim.hasMore;
+  service.isDone = isCooling || (isFull && !service.isKept) || !claim.hasMore;
   return got;
 }
