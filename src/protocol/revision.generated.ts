@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "f07ac8be3a36b696";
+export const REVISION: string = "ea733a1f5184db43";

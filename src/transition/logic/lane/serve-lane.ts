@@ -103,9 +103,10 @@ function readCounts(s: Server, base: Bytes, service: LaneService): void {
   service.hasReadCounts = true;
 }
 
-/** Whether a full lane can wait at the tail of the ring, because only the jobs just claimed hold it back. */
-function mayStayOnRing(service: LaneService, got: number, rate: Rate | false): boolean {
-  return service.keepsFullLanes && got > 0 && !service.isHeld && rate === false;
+/** Lets a full lane wait at the tail of a long ring if only running jobs hold it back. Returns whether it does. */
+function keepOnRing(service: LaneService, got: number, rate: Rate | false): boolean {
+  service.isKept = service.keepsFullLanes && got > 0 && !service.isHeld && rate === false;
+  return service.isKept;
 }
 
 /** Claims up to `want` jobs from a lane and returns how many. The caller moves the lane on the ring. @cold */
@@ -134,9 +135,8 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   // A job that blocks its lane counts as active.
   service.isHeld = claim.stop === LANE_HELD;
   const isFull = isLimited && got + (service.isHeld ? 1 : 0) >= headroom;
-  const needsCopy = isFull && inherited > 0 && claim.hasMore;
-  service.isKept = needsCopy && mayStayOnRing(service, got, rate);
-  if (needsCopy && !service.isKept) {
+  service.isKept = false;
+  if (isFull && inherited > 0 && claim.hasMore && !keepOnRing(service, got, rate)) {
     inheritLimit(s, base, lane, inherited, hasChanged);
     service.hasLimits = true;
   }
