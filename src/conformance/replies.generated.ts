@@ -21,6 +21,12 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
   FEDIT: { type: "array" },
   FFAIL: { enum: [1, 2, 0] },
   FLOW: { type: "integer" },
+  FPAGE: {
+    anyOf: [
+      { enum: [-1] },
+      { type: "array", prefixItems: [{ type: "integer" }, { type: "array", items: { type: "string" } }] },
+    ],
+  },
   HOLD: { enum: [1, 0, -1] },
   PARK: { enum: [1, 0, "dead"] },
   ACK: { enum: [1, 0] },
@@ -359,6 +365,7 @@ export const REFUSALS: Readonly<Record<Verb, readonly string[]>> = {
     "EMQBACKLOG the queue is full",
     "EMQBACKLOG no room in lane <lane>",
   ],
+  FPAGE: [],
   HOLD: ["EMQKIND job id must be JOB-namespaced", "EMQFULL parents of a job"],
   PARK: ["EMQSTALE job gone", "EMQSTALE park token mismatch", "EMQSTATE job is not active"],
   ACK: ["EMQSTALE complete token mismatch", "EMQSTATE job is not active"],

@@ -12,6 +12,7 @@ import { fdeliverScenarios } from "./flow/fdeliver.ts";
 import { feditScenarios } from "./flow/fedit.ts";
 import { ffailScenarios } from "./flow/ffail.ts";
 import { flowScenarios } from "./flow/flow.ts";
+import { fpageScenarios } from "./flow/fpage.ts";
 import { holdScenarios } from "./flow/hold.ts";
 import { parkScenarios } from "./flow/park.ts";
 import { ackScenarios } from "./job/ack.ts";
@@ -214,6 +215,7 @@ const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[
     fclearScenarios,
     faddScenarios,
     feditScenarios,
+    fpageScenarios,
     discardScenarios,
     laneHoldScenarios,
   ],

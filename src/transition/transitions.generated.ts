@@ -11,6 +11,7 @@ import { fdeliver } from "./flow/fdeliver.ts";
 import { fedit } from "./flow/fedit.ts";
 import { ffail } from "./flow/ffail.ts";
 import { flow } from "./flow/flow.ts";
+import { fpage } from "./flow/fpage.ts";
 import { hold } from "./flow/hold.ts";
 import { park } from "./flow/park.ts";
 import { ack } from "./job/ack.ts";
@@ -119,6 +120,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   FEDIT: fedit,
   FFAIL: ffail,
   FLOW: flow,
+  FPAGE: fpage,
   HOLD: hold,
   PARK: park,
   ACK: ack,

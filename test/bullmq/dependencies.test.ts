@@ -66,6 +66,16 @@ describe.each(["memory", "valkey"])("on %s", (engine) => {
     },
   );
 
+  it("reads a late range without the children before it", async () => {
+    await server().command("CONFIG", "RESETSTAT");
+    const done = await app.queue.getDependencies(parent.id!, "processed", 500, 501);
+    const open = await app.queue.getDependencies(parent.id!, "pending", 508, -1);
+    expect([...done.items, ...open.items].map(({ id }) => id)).toEqual(
+      ["done:done500", "done:done501", "open:open508", "open:open509"].map((key) => `wide:${key}`),
+    );
+    expect(String(await server().command("INFO", "commandstats"))).not.toMatch(/cmdstat_h(?:keys|scan)/);
+  });
+
   it("lists the last unprocessed children without reading every ID", async () => {
     let release = () => {};
     const released = new Promise<void>((resolve) => {
@@ -78,6 +88,6 @@ describe.each(["memory", "valkey"])("on %s", (engine) => {
     await server().command("CONFIG", "RESETSTAT");
     const { unprocessed } = await parent.getDependencies({ unprocessed: { count: 100 } });
     expect(unprocessed).toEqual(["wide:open:open1", "wide:open:open7"]);
-    expect(String(await server().command("INFO", "commandstats"))).not.toContain("cmdstat_hkeys");
+    expect(String(await server().command("INFO", "commandstats"))).not.toMatch(/cmdstat_h(?:keys|scan)/);
   });
 });

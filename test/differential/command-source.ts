@@ -51,6 +51,8 @@ const MODES = ["keep", "extend", "replace", "throttle", "slide", "debounce", "sh
 const POLICIES = ["fp", "fp", "id", "co", "rm"];
 const QUEUES = ["", "", "", "far"];
 
+const CHILD_STATES = ["open", "failed", "ignored", "forgotten", "done"];
+
 /** A payload so large that two exceed the reply limit of one command. */
 const LARGE_BYTES = 600_000;
 
@@ -485,6 +487,8 @@ export class CommandSource {
       [2, () => this.#expect()],
       [3, () => this.#park()],
       [2, () => this.#fadd()],
+      [0.3, () => this.#widen()],
+      [1, () => this.#act("FPAGE", [this.#id(), this.#one(CHILD_STATES), this.#one(["0", "0", "199"]), "5"])],
       [5, () => this.#act("FEDIT", stepArguments(this.#editStep(), ...this.#some(2, () => this.#editStep())))],
       [3, () => this.#act("FDELIVER", [this.#id(), this.#text(), this.#id()])],
       [3, () => this.#act("FFAIL", [this.#id(), this.#one(["boom", "removed"]), this.#one(["fp", "id"]), this.#id()])],
@@ -562,6 +566,13 @@ export class CommandSource {
       this.#key(),
     ]);
     return this.#act("EXPECT", [id, this.#chance(0.3) ? "" : this.#token(id), ...groups, ...this.#flag("w1")]);
+  }
+
+  /** Registers enough children for a parent to be indexed. They are never added. */
+  #widen(): Step {
+    const id = this.#claimed();
+    const groups = Array.from({ length: 200 }, (_, at) => [`JOB00000009${100 + at}`, "", "id", "", ""]);
+    return this.#act("EXPECT", [id, this.#token(id), ...groups.flat()]);
   }
 
   #park(): Step {

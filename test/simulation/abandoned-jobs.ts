@@ -3,7 +3,7 @@
  */
 
 import type { Engine } from "../../src/core/engine/engine.ts";
-import { readChildren } from "../../src/features/flow/flow-children.ts";
+import { readChildStates } from "../../src/features/flow/flow-children.ts";
 
 /** What is known of the jobs of a storm. */
 export interface StormJobs {
@@ -27,7 +27,7 @@ export async function abandonedJobs(
     const [state, name] = row;
     if (state === null) return !ranAs.has(id);
     if (state !== "awaiting_children" || !isAdded(String(name))) return false;
-    const open = (await readChildren(engine, queue, id)).filter((child) => child.state === "open");
+    const open = (await readChildStates(engine, queue, id)).filter((child) => child.state === "open");
     const below = await Promise.all(open.map((child) => isAbandoned(child.queueName, child.id)));
     if (below.includes(true)) abandoned.add(id);
     return below.includes(true);

@@ -3,6 +3,7 @@
  * apply failure policies a second time and move parents.
  */
 
+import { CHILD_STATES, UNINDEXED_MAX } from "../../features/flow/child-pages.ts";
 import { jobJsonOf, policyOf } from "../../integrations/bullmq/job-record.ts";
 import { queueNameOf, refOf, splitJobKey } from "../../integrations/bullmq/names.ts";
 import type { QueueStore } from "../../integrations/bullmq/queue-store.ts";
@@ -45,6 +46,9 @@ async function findRelative(store: QueueStore, relative: { queueKey: string; id:
   return { id, job, queue: home === store ? "" : bytesOf(home.name), key: `${bytesOf(home.name)}:${ref}` };
 }
 
+/** The state of a child under each side key. */
+const STATE_OF_SIDE = { failed: "failed", unsuccessful: "ignored", processed: "done" } as const;
+
 async function linkChildren(
   { source, store }: QueuePair,
   parent: SourceJob & { row: Bytes },
@@ -52,16 +56,18 @@ async function linkChildren(
 ): Promise<void> {
   const { row } = parent;
   await Promise.all(
-    ["children", "processed", "unsuccessful", "failed"].map((side) => store.command("DEL", `${row}:${side}`)),
+    ["children", "processed", "unsuccessful", "failed", "states"].map((side) => store.command("DEL", `${row}:${side}`)),
   );
   let open = 0;
   for (const set of CHILD_SETS) {
+    const score = CHILD_STATES.indexOf(set.side === undefined ? "open" : STATE_OF_SIDE[set.side]);
     const link = async ([childKey, value]: Entry) => {
       const { id, job, queue, key } = await findRelative(store, locate(childKey, sources));
       const policy = set.side === "failed" ? "fp" : policyOf(job ? jobJsonOf(job, "").opts : {});
       const added = await store.command<number>("HSET", `${row}:children`, id, `${policy}\0${queue}\0\0${key}`);
       if (set.side !== undefined)
         await store.command("HSET", `${row}:${set.side}`, id, set.side === "failed" ? "failed" : value);
+      if (parent.childCount > UNINDEXED_MAX) await store.command("ZADD", `${row}:states`, score, id);
       if (set.blocks) open += added;
     };
     for await (const page of source.scan(set.scan, `${parent.key}:${set.key}`)) await Promise.all(page.map(link));

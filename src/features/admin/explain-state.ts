@@ -8,7 +8,7 @@ import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { bytesReply, numberReply } from "../command/command-reply.ts";
 import { Lanes } from "../command/lane-commands.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
-import { readOpenChildren } from "../flow/flow-blockers.ts";
+import { readFirstChildren } from "../flow/child-pages.ts";
 import { openChildren, placeOf } from "../flow/flow-children.ts";
 import type { ParentName } from "../flow/flow-parents.ts";
 import { type LaneStatus, readLaneStatuses } from "../lane/lane-status.ts";
@@ -85,9 +85,9 @@ async function readWait(
   info: ExplainState,
 ): Promise<WaitState | undefined> {
   if (info.state !== "awaiting_children") return undefined;
-  const [open, children, until] = await Promise.all([
+  const [open, { children }, until] = await Promise.all([
     openChildren(engine, keys.queue, id),
-    readOpenChildren(engine, { id, queueName: keys.queue }, LISTED_NAMES_MAX),
+    readFirstChildren(engine, { id, queueName: keys.queue }, { open: LISTED_NAMES_MAX }),
     engine.command(["ZSCORE", keys.schedule, id]),
   ]);
   return {

@@ -9,7 +9,8 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { placeOf, readChildStates } from "./flow-children.ts";
+import { readChildrenIn } from "./child-pages.ts";
+import { placeOf } from "./flow-children.ts";
 import { batchesByQueue, editFlow } from "./flow-steps.ts";
 import { type JobPlace, keyOf, readEach, readFields } from "./job-place.ts";
 
@@ -38,8 +39,8 @@ export async function markIfHolding(engine: Engine, job: JobPlace): Promise<void
 export async function markAwaited(engine: Engine, root: JobPlace, holder: JobPlace): Promise<number> {
   const seen = new Set([keyOf(root)]);
   for (let parents = [root]; parents.length > 0; ) {
-    const children = await readEach(parents, ({ id, queueName }) => readChildStates(engine, queueName, id));
-    const open = children.flatMap((some) => some.filter(({ state }) => state === "open").map(placeOf));
+    const children = await readEach(parents, (parent) => readChildrenIn(engine, parent, "open"));
+    const open = children.flatMap((some) => some.map(placeOf));
     const fresh = open.filter((job) => !seen.has(keyOf(job)) && seen.add(keyOf(job)));
     parents = [];
     for (const [queueName, batch] of batchesByQueue(fresh)) {

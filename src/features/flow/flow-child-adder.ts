@@ -19,7 +19,7 @@ import { generateIds, type IdGeneratorSource, openIdGenerator } from "../id/id-s
 import type { Telemetry } from "../job/telemetry.ts";
 import { BatchingFlows } from "./batching-flows.ts";
 import { flushFinished } from "./finished-children.ts";
-import { byKey, type Child, placeOf, readChildStates } from "./flow-children.ts";
+import { byKey, type Child, placeOf, readChildStates, rereadChildren } from "./flow-children.ts";
 import { type Flows, type KnownChild, POLICY_WORDS } from "./flow-commands.ts";
 import { FlowIds } from "./flow-ids.ts";
 import { waitsFor } from "./flow-parents.ts";
@@ -50,7 +50,7 @@ export interface ChildAddition {
   readonly lane: string;
   /** Child definitions by key. */
   readonly children: Readonly<Record<string, unknown>>;
-  /** The job's existing children by key. */
+  /** The job's existing children that have one of these keys. */
   readonly known: ReadonlyMap<string, Child>;
   /** Records new children in the parent, under its fencing token. */
   readonly expect: (children: readonly KnownChild[]) => Promise<void>;
@@ -148,7 +148,9 @@ export class ChildAdder {
     const open = [...known.values()].filter(({ key = "", state }) => state === "open" && Object.hasOwn(children, key));
     const states = await flushFinished(engine, this.#jobs, open.map(placeOf));
     const absent = new Set(open.filter((child) => states.get(placeOf(child).id) === "absent").map((child) => child.id));
-    return { known: absent.size === 0 ? known : byKey(await readChildStates(engine, queue, id)), absent };
+    if (absent.size === 0) return { known, absent };
+    const current = byKey(await rereadChildren(engine, { id, queueName: queue }, [...absent]));
+    return { known: new Map([...[...known].filter(([, child]) => !absent.has(child.id)), ...current]), absent };
   }
 
   /** Closes the ID source. */

@@ -45,26 +45,10 @@ const POLICY_OF_WORD = new Map(
 /** Replaces the policy of a child that failed under `remove`. */
 const FORGOTTEN = "-";
 
-/** Reads a job's children and their results in ID order, up to 10,000; empty if the job does not exist. */
-export async function readChildren(engine: Engine, queue: string, id: string): Promise<Child[]> {
-  const row = new QueueKeys(queue).row(id);
-  const entries = await knownChildren(engine, row);
-  const ids = [...entries.keys()].sort();
-  const children: Child[] = [];
-  for (let at = 0; at < ids.length; at += FLOW_CHILDREN_AT_ONCE) {
-    const slice = ids.slice(at, at + FLOW_CHILDREN_AT_ONCE);
-    const [done, failed, ignored] = await Promise.all(
-      ENDS.map(async (end) => listOf(await engine.command(["HMGET", `${row}:${end}`, ...slice]))),
-    );
-    for (const [place, child] of slice.entries()) {
-      const ends = { done: done?.[place], failed: failed?.[place], ignored: ignored?.[place] };
-      children.push(childOf(queue, child, entries.get(child) ?? "", ends));
-    }
-  }
-  return children;
-}
+/** The outcomes of a completed child whose result was not read. */
+const COMPLETED = { done: "", failed: undefined, ignored: undefined };
 
-/** Like {@link readChildren}, but downloads no results: `result` is always `undefined`. */
+/** Reads a job's children in ID order, up to 10,000, without results; empty if the job does not exist. */
 export async function readChildStates(engine: Engine, queue: string, id: string): Promise<Child[]> {
   const row = new QueueKeys(queue).row(id);
   const entries = await knownChildren(engine, row);
@@ -77,10 +61,33 @@ export async function readChildStates(engine: Engine, queue: string, id: string)
   ]);
   return [...entries.keys()].sort().map((child) => {
     const ends = done.has(child)
-      ? { done: "", failed: undefined, ignored: undefined }
+      ? COMPLETED
       : { done: undefined, failed: failed.get(child), ignored: ignored.get(child) };
     return { ...childOf(queue, child, entries.get(child) ?? "", ends), result: undefined };
   });
+}
+
+/** Reads some children of a job again, without results. Those that it no longer lists are left out. */
+export async function rereadChildren(engine: Engine, parent: JobPlace, ids: readonly string[]): Promise<Child[]> {
+  const row = new QueueKeys(parent.queueName).row(parent.id);
+  const children: Child[] = [];
+  for (let at = 0; at < ids.length; at += FLOW_CHILDREN_AT_ONCE) {
+    const slice = ids.slice(at, at + FLOW_CHILDREN_AT_ONCE);
+    const read = async (suffix: string) => listOf(await engine.command(["HMGET", `${row}:${suffix}`, ...slice]));
+    const [entries, failed, ignored, done] = await Promise.all([
+      read("children"),
+      read("failed"),
+      read("unsuccessful"),
+      Promise.all(slice.map((id) => engine.command(["HEXISTS", `${row}:processed`, id]))),
+    ]);
+    for (const [place, id] of slice.entries()) {
+      const entry = entries[place];
+      const ends = done[place] === 1 ? COMPLETED : { done: undefined, failed: failed[place], ignored: ignored[place] };
+      if (typeof entry === "string")
+        children.push({ ...childOf(parent.queueName, id, entry, ends), result: undefined });
+    }
+  }
+  return children;
 }
 
 /** Reads the encoded results of completed children, in the given order. */

@@ -5,7 +5,8 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { openChildren, readChildStates } from "./flow-children.ts";
+import { readChildrenIn } from "./child-pages.ts";
+import { openChildren } from "./flow-children.ts";
 
 /** Child counts. They are not read atomically and may lag slightly. */
 export interface FlowProgress {
@@ -43,5 +44,6 @@ export async function isBatchDone(engine: Engine, queue: string, id: string): Pr
     engine.command(["HLEN", `${row}:unsuccessful`]).then(numberReply),
   ]);
   if (open === 0 && failures.every((count) => count === 0)) return true;
-  return (await readChildStates(engine, queue, id)).every(({ key, state }) => key !== undefined || state === "done");
+  const others = await readChildrenIn(engine, { id, queueName: queue }, "open", "failed", "ignored", "forgotten");
+  return others.every(({ key }) => key !== undefined);
 }

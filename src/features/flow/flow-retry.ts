@@ -12,7 +12,8 @@ import { assertValidId } from "../../protocol/id.ts";
 import { listOf } from "../command/command-reply.ts";
 import { Jobs } from "../command/job-commands.ts";
 import type { RetryOutcome, RetryRequest } from "../job/job-arguments.ts";
-import { openChildren, placeOf, readChildStates } from "./flow-children.ts";
+import { readChildrenIn } from "./child-pages.ts";
+import { openChildren, placeOf } from "./flow-children.ts";
 import { POLICY_WORDS } from "./flow-commands.ts";
 import { flushSignals } from "./flow-delivery.ts";
 import { readParents, rowState } from "./flow-parents.ts";
@@ -149,7 +150,7 @@ async function prepare(engine: Engine, { id, queueName, height, skipped }: Plann
  * shared child that was stored for another parent after this one had died.
  */
 async function linkChildren(engine: Engine, { id, queueName }: JobPlace): Promise<void> {
-  const children = await readChildStates(engine, queueName, id);
+  const children = await readChildrenIn(engine, { id, queueName }, "open", "failed");
   await readEach(
     children.filter((child) => child.state === "open" || isRequired(child)),
     async (child) => {

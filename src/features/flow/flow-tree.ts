@@ -17,8 +17,10 @@ import { assertQueueName } from "../../protocol/key.ts";
 import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import type { StoredJob } from "../job/job.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
-import { type Child, childResult, readChildren } from "./flow-children.ts";
+import { readOldestChildren } from "./child-pages.ts";
+import { type Child, childResult, readResults } from "./flow-children.ts";
 import type { ChildPolicy } from "./flow-literal.ts";
+import type { JobPlace } from "./job-place.ts";
 
 /** Limits for reading a flow. */
 export interface FlowTreeOptions {
@@ -118,8 +120,11 @@ class Reading {
     const name = `${place.queueName}\0${id}`;
     const isFollowed = !this.#seen.has(name) && this.#seen.size < FLOW_JOBS_MAX;
     this.#seen.add(name);
-    const known = isFollowed && job !== undefined ? await readChildren(this.#source.engine, place.queueName, id) : [];
-    const followed = level < this.#bounds.depth ? known.slice(0, this.#bounds.maxChildren) : [];
+    const most = level < this.#bounds.depth ? this.#bounds.maxChildren : 0;
+    const { followed, total } =
+      isFollowed && job !== undefined
+        ? await this.#childrenOf({ id, queueName: place.queueName }, most)
+        : { followed: [], total: 0 };
     const children: FlowTree[] = [];
     for (const below of followed) children.push(await this.node(below, below, level + 1));
     return {
@@ -133,8 +138,17 @@ class Reading {
       outcome: child?.state,
       result: child === undefined ? undefined : await childResult(child, codec),
       error: child?.error,
-      childCount: known.length,
+      childCount: total,
       children,
     };
+  }
+
+  /** Reads a job's oldest children with their results, and counts all. */
+  async #childrenOf(parent: JobPlace, most: number): Promise<{ followed: Child[]; total: number }> {
+    const { engine } = this.#source;
+    const { children, total } = await readOldestChildren(engine, parent, most);
+    const done = children.filter(({ state }) => state === "done").map(({ id }) => id);
+    const results = new Map((await readResults(engine, parent, done)).map((result, at) => [done[at], result]));
+    return { followed: children.map((child) => ({ ...child, result: results.get(child.id) })), total };
   }
 }

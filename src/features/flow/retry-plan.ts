@@ -4,7 +4,8 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { type Child, openChildren, placeOf, readChildStates } from "./flow-children.ts";
+import { readChildrenIn } from "./child-pages.ts";
+import { type Child, openChildren, placeOf } from "./flow-children.ts";
 import { flushSignals } from "./flow-delivery.ts";
 import { type JobPlace, keyOf, readEach, readFields } from "./job-place.ts";
 
@@ -96,7 +97,8 @@ export class RetryPlan {
    * child is not taken for a missing one, and an old failure cannot arrive after the retry.
    */
   async #requiredOf({ id, queueName }: JobPlace): Promise<[Child, Snapshot][]> {
-    const read = async () => (await readChildStates(this.#engine, queueName, id)).filter(isRequired);
+    const read = async () =>
+      (await readChildrenIn(this.#engine, { id, queueName }, "open", "failed")).filter(isRequired);
     const before = await read();
     const jobs = new Map(
       await readEach(before, async (child) => [child.id, await this.#read(placeOf(child))] as const),

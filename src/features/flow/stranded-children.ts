@@ -10,7 +10,8 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { type Child, openChildren, placeOf, readChildStates } from "./flow-children.ts";
+import { readFirstChildren } from "./child-pages.ts";
+import { type Child, openChildren, placeOf, rereadChildren } from "./flow-children.ts";
 import { Flows } from "./flow-commands.ts";
 import { flushSignals } from "./flow-delivery.ts";
 import { waitsFor } from "./flow-parents.ts";
@@ -40,16 +41,19 @@ export async function findStranded(
   most = Number.POSITIVE_INFINITY,
 ): Promise<{ readonly stranded: StrandedChild[]; readonly childCount: number }> {
   if ((await openChildren(engine, parent.queueName, parent.id)) === 0) return { stranded: [], childCount: 0 };
-  const children = await readChildStates(engine, parent.queueName, parent.id);
-  const open = children.filter(({ state }) => state === "open").slice(0, most);
+  const { children: open, total: childCount } = await readFirstChildren(engine, parent, { open: most });
   const suspects = (await readEach(open, (child) => suspicionOf(engine, parent, child))).flat();
-  if (suspects.length === 0) return { stranded: [], childCount: children.length };
+  if (suspects.length === 0) return { stranded: [], childCount };
   const inTransit = new Map<string, ReadonlySet<string> | undefined>();
   for (const { child } of suspects) {
     if (!inTransit.has(child.queueName))
       inTransit.set(child.queueName, await signalled(engine, child.queueName, parent));
   }
-  const current = await readChildStates(engine, parent.queueName, parent.id);
+  const current = await rereadChildren(
+    engine,
+    parent,
+    suspects.map(({ child }) => child.id),
+  );
   const stillOpen = new Map(current.filter(({ state }) => state === "open").map((child) => [child.id, child]));
   const stranded = await readEach(suspects, async ({ child, reason }) => {
     const now = stillOpen.get(child.id);
@@ -57,7 +61,7 @@ export async function findStranded(
     // It may have been stored or retried meanwhile.
     return (await suspicionOf(engine, parent, now)).filter((again) => again.reason === reason);
   });
-  return { stranded: stranded.flat(), childCount: children.length };
+  return { stranded: stranded.flat(), childCount };
 }
 
 /** Describes stranded children for an operator. */

@@ -6,7 +6,8 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { type Child, placeOf, readChildStates } from "../flow/flow-children.ts";
+import { readChildrenIn } from "../flow/child-pages.ts";
+import { type Child, placeOf } from "../flow/flow-children.ts";
 import { hasWaitingParent } from "../flow/flow-parents.ts";
 import { cancelJob } from "../flow/job-actions.ts";
 import { type JobPlace, readEach } from "../flow/job-place.ts";
@@ -29,8 +30,7 @@ export async function cancelCall(engine: Engine, child: Child, reason: string): 
 async function cancelCalls(engine: Engine, { id, queueName }: JobPlace, reason: string): Promise<void> {
   const journal = `${new QueueKeys(queueName).row(id)}:steps`;
   if ((await engine.command(["EXISTS", journal])) === 0) return;
-  const children = await readChildStates(engine, queueName, id);
-  const calls = children.filter((child) => child.state === "open" && isStepChild(child));
+  const calls = (await readChildrenIn(engine, { id, queueName }, "open")).filter(isStepChild);
   if (calls.length === 0) return;
   // Once the job is cleaning up, its calls must finish.
   if ((await engine.command(["HEXISTS", journal, "cancelled"])) === 1) return;

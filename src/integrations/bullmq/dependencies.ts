@@ -1,12 +1,12 @@
 /**
  * Counts and lists a parent's children. Results and errors are read only for the children that are returned.
  *
- * A cursor below `SCAN_BASE` is a position among the children in the order in which they were added, which takes all
- * their IDs to find. Large sets are therefore paged by `HSCAN`, as on the Redis backend, with `SCAN_BASE` added.
+ * A cursor below `SCAN_BASE` is a position among the children in the order in which they were added. Positions shift
+ * while children finish, so a cursor over a large set uses `HSCAN`, as on the Redis backend, with `SCAN_BASE` added.
  */
 
 import type { Reply } from "../../core/engine/engine.ts";
-import { findOpenChildren } from "../../features/flow/flow-blockers.ts";
+import { readIndexed, UNINDEXED_MAX } from "../../features/flow/child-pages.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { fullIdOf, isShortened } from "./long-ids.ts";
 import { childKeyOf, qualifiedNameOf } from "./names.ts";
@@ -32,6 +32,9 @@ export interface ChildPage {
 /** The hash that holds each kind of finished child. */
 const OUTCOME_KEYS = { processed: "processed", ignored: "unsuccessful", failed: "failed" } as const;
 
+/** The names that a wide parent's index has for each status. */
+const INDEX_STATES = { processed: "done", unprocessed: "open", ignored: "ignored", failed: "failed" } as const;
+
 /** The placeholder child of a parent that is still being added. */
 const UNSEALED = "JOB00000000000";
 
@@ -42,6 +45,17 @@ const READ_MAX = 500;
 
 const isRegistered = (id: Bytes, entry: Bytes | null | undefined): entry is Bytes =>
   typeof entry === "string" && id !== UNSEALED && !entry.startsWith("-");
+
+/** Some IDs of children, and the number of all children with their status. */
+interface IdPage {
+  readonly ids: Bytes[];
+  readonly total: number;
+}
+
+const sliceOf = (ids: Bytes[], from: number, count: number): IdPage => ({
+  ids: ids.slice(from, from + count),
+  total: ids.length,
+});
 
 export class Dependencies {
   readonly #store: QueueStore;
@@ -86,19 +100,21 @@ export class Dependencies {
   async page(status: ChildStatus, cursor: number, count: number): Promise<ChildPage> {
     if (cursor >= SCAN_BASE || (cursor === 0 && (await this.#isScanned(status))))
       return await this.#scan(status, Math.max(0, cursor - SCAN_BASE), count);
-    const ids = await this.#ids(status);
-    const children = await this.#load(status, ids.slice(cursor, cursor + count));
-    return { children, cursor: cursor + count < ids.length ? cursor + count : 0 };
+    const { ids, total } =
+      (await this.#indexed(status, cursor, count)) ?? sliceOf(await this.#ids(status), cursor, count);
+    return { children: await this.#load(status, ids), cursor: cursor + count < total ? cursor + count : 0 };
   }
 
-  /** `end` is inclusive, or negative for the last child. A large set is scanned up to `end`, as on Redis. */
+  /** `end` is inclusive, or negative for the last child. Without an index, a large set is scanned up to `end`. */
   async range(status: ChildStatus, start: number, end: number): Promise<Child[]> {
+    const indexed = await this.#indexed(status, start, end < 0 ? Number.POSITIVE_INFINITY : end + 1 - start);
+    if (indexed !== undefined) return await this.#load(status, indexed.ids);
     if (end < 0 || !(await this.#isScanned(status)))
       return await this.#load(status, (await this.#ids(status)).slice(start, end < 0 ? undefined : end + 1));
     return (await this.#scan(status, 0, end + 1)).children.slice(start, end + 1);
   }
 
-  /** Unprocessed children have no key of their own. If they are rare, a scan would take many calls to find them. */
+  /** A scan for unprocessed children passes the others, so it is used only while they are common. */
   async #isScanned(status: ChildStatus): Promise<boolean> {
     const size = await this.count(status);
     return size > READ_MAX && (status !== "unprocessed" || size * 10 >= (await this.#read<number>("HLEN", "children")));
@@ -108,18 +124,27 @@ export class Dependencies {
     return this.#store.command<Result>(command, `job:${this.#parent}:${suffix}`, ...args);
   }
 
+  /** Reads a range of IDs from the index of a wide parent; `undefined` if it has none or the range is invalid. */
+  async #indexed(status: ChildStatus, from: number, limit: number): Promise<IdPage | undefined> {
+    if (!Number.isSafeInteger(from) || from < 0 || !(limit >= 1) || Math.floor(limit) !== limit) return undefined;
+    const [listed, unsealed] = await Promise.all([
+      this.#read<number>("HLEN", "children"),
+      // The placeholder sorts first.
+      status === "unprocessed" ? this.#read<number>("HEXISTS", "children", UNSEALED) : 0,
+    ]);
+    if (listed <= UNINDEXED_MAX) return undefined;
+    const parent = { id: this.#parent, queueName: this.#store.name };
+    const range = { state: INDEX_STATES[status], offset: from + unsealed, limit };
+    const page = await readIndexed(this.#store.session.engine, parent, range);
+    return page && { ids: [...page.entries.keys()], total: page.count - unsealed };
+  }
+
   async #ids(status: ChildStatus): Promise<Bytes[]> {
     if (status !== "unprocessed") return (await this.#read<Bytes[]>("HKEYS", OUTCOME_KEYS[status])).sort();
-    const [count, total] = await Promise.all([this.count(status), this.#read<number>("HLEN", "children")]);
+    const count = await this.count(status);
     if (count === 0) return [];
-    if (count <= READ_MAX && total > READ_MAX && count * 10 < total) {
-      const found = await findOpenChildren(
-        this.#store.session.engine,
-        { id: this.#parent, queueName: this.#store.name },
-        count,
-      );
-      if (found.length >= count) return found.map(({ id }) => id).sort();
-    }
+    const indexed = count <= READ_MAX ? await this.#indexed(status, 0, READ_MAX) : undefined;
+    if (indexed !== undefined && indexed.ids.length >= indexed.total) return indexed.ids;
     const [ids, ...finished] = await Promise.all(
       ["children", ...Object.values(OUTCOME_KEYS)].map((suffix) => this.#read<Bytes[]>("HKEYS", suffix)),
     );

@@ -3,7 +3,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { getRequestListener } from "@hono/node-server";
 import { RESPONSE_ALREADY_SENT } from "@hono/node-server/utils/response";
-import { KnownBlockers } from "../../features/flow/flow-blockers.ts";
 import { connect } from "../../runtime/connection/connect.ts";
 import { ActionLog } from "./action-log.ts";
 import { createApp } from "./http/app.ts";
@@ -71,7 +70,6 @@ export function createDashboard<Native = unknown>(options: DashboardOptions<Nati
     directory,
     log,
     redactor,
-    blockers: new KnownBlockers(),
     sampler: new Sampler(engine, directory),
   });
   const listenerFor = (native: unknown, reply?: FastifyReply) =>

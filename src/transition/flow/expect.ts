@@ -7,8 +7,9 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExpect } from "../check/flow/expect.generated.ts";
 import { hasOtherOwner, isCurrent } from "../logic/finish/settle.ts";
-import { CHILDREN_MAX, childEntry } from "../logic/flow/child-list.ts";
-import { FORGOTTEN, isForgotten, openIn } from "../logic/flow/parent.ts";
+import { CHILD_OPEN, indexAdded, reindexChild, UNINDEXED_MAX } from "../logic/flow/child-index.ts";
+import { CHILDREN_MAX, childEntry, FORGOTTEN, isForgotten } from "../logic/flow/child-list.ts";
+import { openIn } from "../logic/flow/parent.ts";
 import { CONTINUE, FORGET } from "../logic/flow/parent-links.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
@@ -26,11 +27,13 @@ function expectOne(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number
     call("HDEL", `${row}:unsuccessful`, id);
     const entry = childEntry(base, args, at, args[at + 3], args[at + 4]);
     call("HSET", children, id, FORGOTTEN + entry.slice(2));
+    reindexChild(s, row, id);
     return 0;
   }
   if (known === false || args[at + 3] !== "")
     call("HSET", children, id, childEntry(base, args, at, args[at + 3], args[at + 4]));
   if (known === false && isIgnored && policy === CONTINUE) call("HSET", row, "eager", "1");
+  if (known === false && hasEnded) reindexChild(s, row, id);
   if (hasEnded) return 0;
   return known === false ? 2 : 1;
 }
@@ -73,16 +76,23 @@ export function expect(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   }
   const stop = 2 + Math.floor((args.length - 2) / 5) * 5;
   if (stop < args.length && hasOtherOwner(fields[OWNER], args[stop])) return s.error("EMQSTALE expect token mismatch");
-  if (call("HLEN", `${row}:children`) + (stop - 2) / 5 > CHILDREN_MAX) return s.error("EMQFULL children of a job");
-  let left = openIn(s, call("GET", `${row}:dependencies`));
+  const listed = call("HLEN", `${row}:children`);
+  if (listed + (stop - 2) / 5 > CHILDREN_MAX) return s.error("EMQFULL children of a job");
+  const left = openIn(s, call("GET", `${row}:dependencies`));
   call("HLEN", `${row}:processed`);
   call("HLEN", `${row}:unsuccessful`);
   const open: Bytes[] = [];
+  const added: Bytes[] = [];
   for (let at = 2; at < stop; at += 5) {
     const found = expectOne(s, base, row, args, at);
     if (found > 0) open[open.length] = args[at];
-    if (found === 2) left += 1;
+    if (found === 2) added[added.length] = args[at];
   }
-  call("SET", `${row}:dependencies`, left);
+  call("SET", `${row}:dependencies`, left + added.length);
+  if (listed + (stop - 2) / 5 > UNINDEXED_MAX) {
+    indexAdded(s, row, call("HLEN", `${row}:children`) - listed, added, CHILD_OPEN);
+    // A child can fail its parent before it is registered.
+    if (s.holds(`${row}:failed`) === "hash") for (const id of added) reindexChild(s, row, id);
+  }
   return open;
 }

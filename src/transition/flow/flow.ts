@@ -10,6 +10,7 @@ import { isOpen } from "../logic/claim/pause.ts";
 import { push, pushIfClaimable } from "../logic/claim/wake.ts";
 import { backlogError, hasTenancy, readBacklog, takeRoom } from "../logic/enqueue/backlog.ts";
 import { findAudience } from "../logic/event/event.ts";
+import { indexNewParent } from "../logic/flow/child-index.ts";
 import { childrenAt } from "../logic/flow/flow-args.ts";
 import {
   emitAdded,
@@ -153,6 +154,7 @@ export function flow(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     }
   }
   writePairs(s, `${keys[0]}:children`, known);
+  indexNewParent(s, keys[0], known);
   pushIfClaimable(s, base, open);
   const head = s.call("ZRANGE", `${base}schedule`, 0, 0);
   if (head.length > 0 && later[`s:${head[0]}`] === true) push(s, `${base}wake`);

@@ -9,6 +9,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkHold } from "../check/flow/hold.generated.ts";
 import { writePairs } from "../logic/bulk.ts";
 import { findAudience } from "../logic/event/event.ts";
+import { indexNewParent } from "../logic/flow/child-index.ts";
 import { childEntry } from "../logic/flow/child-list.ts";
 import { knownAs } from "../logic/flow/flow-args.ts";
 import { emitAdded, widthOfJob, writeParent } from "../logic/flow/flow-job.ts";
@@ -67,6 +68,8 @@ export function addParentJob(s: Server, base: Bytes, args: Bytes[], isStep: bool
   const first: Bytes[] = links.length > 0 ? linkFields(base, args, links[0], childId) : [];
   writeParent(s, base, args, 1, first, s.num(args[0]));
   for (let i = 1; i < links.length; i += 1) addParent(s, base, row, args, links[i], childId);
-  writePairs(s, `${row}:children`, childrenOf(base, args, from));
+  const children = childrenOf(base, args, from);
+  writePairs(s, `${row}:children`, children);
+  indexNewParent(s, row, children);
   return 1;
 }

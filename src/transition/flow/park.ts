@@ -21,7 +21,10 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Returns the child error that fails the parent, or an empty list. */
 function failureOf(s: Server, row: Bytes): Bytes[] {
-  return s.call("HLEN", `${row}:failed`) === 0 ? [] : s.call("HGETALL", `${row}:failed`);
+  const failed = s.call("HKEYS", `${row}:failed`);
+  if (failed.length === 0) return [];
+  const error = s.call("HGET", `${row}:failed`, failed[0]);
+  return [failed[0], error === false ? "" : error];
 }
 
 /** Suspends the parent for up to `timeout` ms; 0 for no limit. */

@@ -20,6 +20,7 @@ export const SIDE_TYPES = [
   "parents",
   "steps",
   "sent",
+  "states",
 ];
 
 /** The error for an ID from another namespace. */
@@ -46,9 +47,9 @@ export function setCount(s: Server, row: Bytes, field: Bytes, count: number): vo
   else s.call("HDEL", row, field);
 }
 
-/** Deletes a job's steps and messages. Such a job has a child count, so a job without related keys needs no call. */
-export function deleteJournal(s: Server, row: Bytes): void {
-  s.call("DEL", `${row}:steps`, `${row}:sent`);
+/** Deletes a job's steps, messages and child index. Such a job has a child count, so other jobs need no call. */
+function deleteRareKeys(s: Server, row: Bytes): void {
+  s.call("DEL", `${row}:steps`, `${row}:sent`, `${row}:states`);
 }
 
 /** Deletes a job hash, `extra` and the keys of {@link SIDE_TYPES}. Every deletion runs this, so it builds no list. */
@@ -66,7 +67,7 @@ function deleteWith(s: Server, row: Bytes, extra: Bytes): void {
     `${row}:children`,
     `${row}:parents`,
   );
-  if (deleted > 1) deleteJournal(s, row);
+  if (deleted > 1) deleteRareKeys(s, row);
 }
 
 /** Deletes a job hash and all its related keys. */
@@ -88,7 +89,7 @@ function deleteRest(s: Server, rows: Bytes[], from: number, past: number, withOu
   for (let i = from; i < past; i += 1) {
     if (withOutcomes) deleteRow(s, rows[i]);
     else deleteKept(s, rows[i]);
-    deleteJournal(s, rows[i]);
+    deleteRareKeys(s, rows[i]);
   }
 }
 

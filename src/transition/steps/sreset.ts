@@ -44,6 +44,7 @@ export function sreset(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const kept = lastingFields(s, `${row}:steps`);
   defer(s, base, args[0], holder, s.now(), NO_AUDIENCE);
   call("DEL", `${row}:steps`, `${row}:children`, `${row}:processed`, `${row}:unsuccessful`, `${row}:failed`);
+  call("DEL", `${row}:states`);
   call("SET", `${row}:dependencies`, 0);
   writePairs(s, `${row}:steps`, kept);
   call("HDEL", row, "stalled", "last_error");

@@ -8,7 +8,8 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
-import { type Child, readChildStates, readResults } from "../../flow/flow-children.ts";
+import { readChildrenIn } from "../../flow/child-pages.ts";
+import { byKey, type Child, readChildStates, readResults, rereadChildren } from "../../flow/flow-children.ts";
 import { type JobPlace, readFields } from "../../flow/job-place.ts";
 
 /** The children of one claim. Every method throws `lease_lost` once the claim has ended. */
@@ -21,6 +22,9 @@ export class ChildReader {
   /** The list, while all children have finished and none was added since. */
   #settled: Child[] | undefined;
   #changes = 0;
+  /** The children with keys, as an earlier add found them. Only this attempt adds others, and it notes their keys. */
+  #named: ReadonlyMap<string, Child> | undefined;
+  readonly #addedKeys = new Set<string>();
 
   constructor(engine: Engine, job: JobPlace, token: number, worker: Bytes) {
     this.#engine = engine;
@@ -45,6 +49,31 @@ export class ChildReader {
     const isSettled = children.every(({ state }) => state !== "open" && state !== "failed");
     if (isSettled && changes === this.#changes) this.#settled = children;
     return children;
+  }
+
+  /** Lists the children in some states, without their results. */
+  async listIn(...states: Child["state"][]): Promise<Child[]> {
+    const settled = this.#settled?.filter(({ state }) => states.includes(state));
+    const children = settled ?? (await readChildrenIn(this.#engine, this.#job, ...states));
+    await this.#assertClaimed();
+    return children;
+  }
+
+  /** Returns the existing children among those that are about to be added. A loop of adds reads the list once. */
+  async beforeAdding(keys: readonly string[]): Promise<Child[]> {
+    const isRepeated = keys.some((key) => this.#addedKeys.has(key));
+    for (const key of keys) this.#addedKeys.add(key);
+    const named = this.#named;
+    if (named === undefined || isRepeated) {
+      const all = byKey(await this.list());
+      this.#named = all;
+      return keys.flatMap((key) => all.get(key) ?? []);
+    }
+    const known = keys.flatMap((key) => named.get(key) ?? []);
+    const unfinished = known.filter(({ state }) => state !== "done").map(({ id }) => id);
+    const current = await rereadChildren(this.#engine, this.#job, unfinished);
+    await this.#assertClaimed();
+    return [...known.filter(({ state }) => state === "done"), ...current];
   }
 
   /** Returns completed children with their results. */

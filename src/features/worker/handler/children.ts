@@ -20,9 +20,10 @@ import { QueueKeys } from "../../command/queue-keys.ts";
 import type { RetentionPolicy } from "../../command/retention-policy.ts";
 import { readServerNow } from "../../command/server-clock.ts";
 import { markIfHolding } from "../../flow/awaited-jobs.ts";
+import { readChildrenIn } from "../../flow/child-pages.ts";
 import { flushFinished } from "../../flow/finished-children.ts";
 import type { ChildAdder } from "../../flow/flow-child-adder.ts";
-import { byKey, type Child, childResult, openChildren, placeOf, readChildStates } from "../../flow/flow-children.ts";
+import { byKey, type Child, childResult, openChildren, placeOf } from "../../flow/flow-children.ts";
 import type { Flows, KnownChild } from "../../flow/flow-commands.ts";
 import { LINKS_PER_CALL } from "../../flow/flow-commands.ts";
 import type { ChildPolicy, FlowJob } from "../../flow/flow-literal.ts";
@@ -151,12 +152,12 @@ export class AttemptChildren implements Children {
   }
 
   async failures(): Promise<ChildFailure[]> {
-    const ended = (await this.#read()).filter(({ state }) => state === "ignored" || state === "failed");
+    const ended = await this.#readIn("failed", "ignored");
     return ended.map((child) => ({ ...nameOf(child), error: child.error ?? "", policy: child.policy }));
   }
 
   async pending(): Promise<ChildName[]> {
-    return (await this.#read()).filter(({ state }) => state === "open").map(nameOf);
+    return (await this.#readIn("open")).map(nameOf);
   }
 
   async add(children: Readonly<Record<string, FlowJob>>): Promise<void> {
@@ -166,10 +167,12 @@ export class AttemptChildren implements Children {
 
   async #add(children: Readonly<Record<string, FlowJob>>): Promise<void> {
     const { adder, queue } = this.#source;
-    const known = byKey(await this.#read());
+    // The adder rejects anything but an object.
+    const keys = Object.keys(children ?? {});
+    const known = byKey((await this.#reader.beforeAdding(keys)).filter((child) => !isStepChild(child)));
     const { id, lane } = this.#attempt.claimed;
     await adder.add({ id, queue, lane, children, known, expect: (links) => this.#expect(links) });
-    for (const key of Object.keys(children)) this.#added.add(key);
+    for (const key of keys) this.#added.add(key);
   }
 
   async wait(options: WaitOptions = {}): Promise<void> {
@@ -202,6 +205,11 @@ export class AttemptChildren implements Children {
   /** Leaves out the children of `step.call`, or a replay would list more children than the first run did. */
   async #read(): Promise<Child[]> {
     const children = await this.#retrying(() => this.#reader.list());
+    return children.filter((child) => !isStepChild(child));
+  }
+
+  async #readIn(...states: Child["state"][]): Promise<Child[]> {
+    const children = await this.#retrying(() => this.#reader.listIn(...states));
     return children.filter((child) => !isStepChild(child));
   }
 
@@ -266,8 +274,7 @@ export class AttemptChildren implements Children {
       if (OVER.has(state)) continue;
       // A child that resumed early may wait for its remaining children. It stores keyed ones itself.
       const isMeant = ({ key }: Child) => state === "awaiting_children" || key === undefined;
-      const below = async () =>
-        (await readChildStates(engine, queueName, id)).filter((one) => one.state === "open" && isMeant(one));
+      const below = async () => (await readChildrenIn(engine, { id, queueName }, "open")).filter(isMeant);
       if (await this.#isOneLacking(below)) return true;
     }
     return false;

@@ -3,7 +3,6 @@
 import * as v from "valibot";
 import type { Engine } from "../../../core/engine/engine.ts";
 import { lacksUnit } from "../../../core/support/duration.ts";
-import type { KnownBlockers } from "../../../features/flow/flow-blockers.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import type { ActionLog } from "../action-log.ts";
@@ -18,7 +17,6 @@ export interface Services {
   readonly options: DashboardOptions;
   readonly directory: QueueDirectory;
   readonly sampler: Sampler;
-  readonly blockers: KnownBlockers;
   readonly log: ActionLog;
   readonly redactor: TextRedactor;
 }

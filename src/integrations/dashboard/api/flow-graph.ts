@@ -56,9 +56,9 @@ export const flow = queueEndpoint({ id: TEXT }, async (queue, { id }, services) 
   };
 });
 
-async function readNode({ engine, directory, blockers: known }: Services, place: Place) {
+async function readNode({ engine, directory }: Services, place: Place) {
   const { id, queueName } = place;
-  const read = (completed: number) => readBlockersFirst(engine, place, { blockers: NODES_MAX, completed, known });
+  const read = (completed: number) => readBlockersFirst(engine, place, { blockers: NODES_MAX, completed });
   const [head, parents, { children: few, total, completed }] = await Promise.all([
     readHead(engine, directory.open(queueName), id),
     readParents(engine, queueName, id),

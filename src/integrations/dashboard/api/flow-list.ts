@@ -30,7 +30,7 @@ export async function findCause(
   parent: JobPlace,
   budget = { jobs: JOBS_MAX },
 ): Promise<Cause | undefined> {
-  const limits = { blockers: CHILDREN_MAX, completed: 0, known: services.blockers };
+  const limits = { blockers: CHILDREN_MAX, completed: 0 };
   const children = (await readBlockersFirst(services.engine, parent, limits).catch(ignoreDenied))?.children ?? [];
   let first: Cause | undefined;
   for (const child of children) {

@@ -6,7 +6,16 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { doomJob } from "../claim/ttl.ts";
-import { isForgotten } from "../flow/parent.ts";
+import {
+  CHILD_DONE,
+  CHILD_FORGOTTEN,
+  CHILD_OPEN,
+  hasChildIndex,
+  indexAdded,
+  markChild,
+  reindexChild,
+} from "../flow/child-index.ts";
+import { isForgotten } from "../flow/child-list.ts";
 import { queueOf, readParentLinks, signalDone, signalFailed, signalRemoved } from "../flow/parent-links.ts";
 import { erase } from "../remove/erase.ts";
 import { deleteRow } from "../row.ts";
@@ -69,7 +78,7 @@ export function recordChild(s: Server, batch: Batch, parent: Bytes, child: Bytes
   if (entry === false) {
     // A child in another queue can end before `expect` arrives, which then picks this up.
     addOpen(s, row, 0);
-    if (how === "removed") call("HSET", `${row}:children`, child, "-\0");
+    if (how === "removed") indexAdded(s, row, call("HSET", `${row}:children`, child, "-\0"), [child], CHILD_FORGOTTEN);
     else if (how !== "reopened")
       call("HSET", how === "done" ? `${row}:processed` : `${row}:unsuccessful`, child, value);
     return false;
@@ -77,14 +86,18 @@ export function recordChild(s: Server, batch: Batch, parent: Bytes, child: Bytes
   if (how === "reopened") {
     call("HDEL", `${row}:failed`, child);
     addOpen(s, row, call("HDEL", `${row}:processed`, child) + call("HDEL", `${row}:unsuccessful`, child));
+    reindexChild(s, row, child);
     return false;
   }
   if (!isOpenChild(s, row, child)) return false;
-  if (how === "failed") applyPolicy(s, batch, parent, child, entry, value);
-  else {
+  if (how === "failed") {
+    applyPolicy(s, batch, parent, child, entry, value);
+    reindexChild(s, row, child);
+  } else {
     if (how === "done") call("HSET", `${row}:processed`, child, value);
     else call("HSET", `${row}:children`, child, `-${entry.slice(2)}`);
     addOpen(s, row, -1);
+    markChild(s, row, child, how === "done" ? CHILD_DONE : CHILD_FORGOTTEN);
   }
   return true;
 }
@@ -104,8 +117,10 @@ export function adoptChild(
   const known = call("HGET", `${row}:children`, child);
   if (known !== false && (known === "-\0" || !isForgotten(s, known))) return;
   const home = queue === "" ? queueOf(batch.base) : queue;
-  call("HSET", `${row}:children`, child, `${policy}\0${queue}\0\0${home}:${ref}`);
-  if (call("HEXISTS", `${row}:processed`, child) === 1) return;
+  const added = call("HSET", `${row}:children`, child, `${policy}\0${queue}\0\0${home}:${ref}`);
+  const isDone = call("HEXISTS", `${row}:processed`, child) === 1;
+  indexAdded(s, row, added, [child], isDone ? CHILD_DONE : CHILD_OPEN);
+  if (isDone) return;
   addOpen(s, row, 1);
   const error = call("HGET", `${row}:unsuccessful`, child);
   if (error === false) return;
@@ -116,7 +131,10 @@ export function adoptChild(
 export function sealParent(s: Server, batch: Batch, parent: Bytes): void {
   const row = `${batch.base}job:${parent}`;
   if (batch.incomplete[row] === true) return;
-  if (s.call("HDEL", `${row}:children`, UNSEALED) === 1) addOpen(s, row, -1);
+  if (s.call("HDEL", `${row}:children`, UNSEALED) === 1) {
+    addOpen(s, row, -1);
+    if (hasChildIndex(s, row)) s.call("ZREM", `${row}:states`, UNSEALED);
+  }
   resumeIfUnblocked(s, batch, parent);
 }
 

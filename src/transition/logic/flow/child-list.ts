@@ -3,10 +3,19 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
 import { queueOf } from "./parent-links.ts";
 
 /** Maximum children per parent. */
 export const CHILDREN_MAX = 10000;
+
+/** Replaces the policy of a detached child in `:children`. */
+export const FORGOTTEN = "-";
+
+/** Whether a child entry is detached. */
+export function isForgotten(s: Server, known: Bytes | false): boolean {
+  return known !== false && s.char(known, 0) === FORGOTTEN;
+}
 
 /** Encodes the child at `at`, with its substitute `job` and name `key` (each empty for none). */
 export function childEntry(base: Bytes, args: Bytes[], at: number, job: Bytes, key: Bytes): Bytes {

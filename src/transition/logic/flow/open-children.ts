@@ -4,7 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { isForgotten } from "./parent.ts";
+import { isForgotten } from "./child-list.ts";
 
 /**
  * Counts a parent's unfinished registered children. Reads three hashes of up to 10,000 children.

@@ -22,6 +22,8 @@ import { defaultPolicy } from "../finish/retention.ts";
 import { endHold, resumeHolder } from "../lane/lane-hold.ts";
 import { deadLetter } from "../retry/dead-letter.ts";
 import { signalSteps } from "../steps/resume.ts";
+import { CHILD_DONE, hasChildIndex, markPairs, reindexChild } from "./child-index.ts";
+import { FORGOTTEN, isForgotten } from "./child-list.ts";
 import {
   CONTINUE,
   callDeliverer,
@@ -32,14 +34,6 @@ import {
   readParentLinks,
   signalFailed,
 } from "./parent-links.ts";
-
-/** Replaces the policy of a detached child in `:children`. */
-export const FORGOTTEN = "-";
-
-/** Whether a child entry is detached. */
-export function isForgotten(s: Server, known: Bytes | false): boolean {
-  return known !== false && s.char(known, 0) === FORGOTTEN;
-}
 
 /** Starts the error of a parent whose required child was cancelled or discarded. */
 export const DISCARDED_PREFIX = "a required child was ";
@@ -275,6 +269,7 @@ export function childrenDone(
         call("HDEL", `${row}:failed`, ...part);
         call("HSET", `${row}:processed`, ...gathered.pairs);
         if (gathered.healed.length > 0) call("HDEL", `${row}:unsuccessful`, ...gathered.healed);
+        if (hasChildIndex(s, row)) markPairs(s, row, gathered.pairs, CHILD_DONE);
         news += gathered.pairs.length / 2;
         counted += gathered.counted;
       }
@@ -303,6 +298,7 @@ function ignoreFailure(s: Server, row: Bytes, child: Bytes, error: Bytes, known:
   const call = s.call;
   if (word === FORGET && known !== false) call("HSET", `${row}:children`, child, FORGOTTEN + known.slice(2));
   else call("HSET", `${row}:unsuccessful`, child, error);
+  reindexChild(s, row, child);
   const isCounted = known !== false || call("EXISTS", `${row}:children`) === 0;
   return countDown(s, row, isCounted ? 1 : 0) === 0 || word === CONTINUE;
 }
@@ -337,6 +333,7 @@ export function childFailed(
     if (call("HEXISTS", `${row}:failed`, child) === 1) return 0;
     call("HDEL", `${row}:processed`, child);
     call("HSET", `${row}:failed`, child, error);
+    reindexChild(s, row, child);
     if (call("EXISTS", `${row}:dependencies`) === 0) call("SET", `${row}:dependencies`, 0);
     if (state === "awaiting_children" && killParent(s, base, parent, child, error)) return 2;
     return 1;

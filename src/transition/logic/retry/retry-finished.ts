@@ -9,6 +9,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { placeReady } from "../claim/waiting.ts";
 import { followJob, reclaimExclusivity } from "../deduplication/successor.ts";
+import { CHILD_OPEN, markFailures } from "../flow/child-index.ts";
 import { openIn } from "../flow/parent.ts";
 import { hasStarted } from "../steps/journal.ts";
 import {
@@ -53,6 +54,7 @@ export function retryFinished(s: Server, base: Bytes, id: Bytes, mode: Bytes, ta
   resetFinished(s, base, id, fields);
   if (from === "completed") call("ZREM", `${base}completed`, id);
   const first = reclaimExclusivity(s, base, id, fields[FINISHED_DEDUP], fields[FINISHED_OPTS]);
+  if (hasOpen) markFailures(s, row, CHILD_OPEN);
   // Otherwise `RESULT` could report the previous outcome once the job is gone.
   call("DEL", `${row}:result`, `${row}:failed`);
   call("HDEL", row, "result", "failed_child", "wait_until");

@@ -12,6 +12,7 @@ import { writePairs } from "../bulk.ts";
 import { placeReady, readPlace } from "../claim/waiting.ts";
 import { isExclusive } from "../deduplication/exclusive-job.ts";
 import { restoreExclusive } from "../deduplication/exclusive-lane.ts";
+import { CHILD_IGNORED, markFailures, reindexChild } from "../flow/child-index.ts";
 import { countOpen } from "../flow/open-children.ts";
 import { openIn } from "../flow/parent.ts";
 import { queueOf } from "../flow/parent-links.ts";
@@ -31,7 +32,9 @@ function reopenChild(s: Server, base: Bytes, id: Bytes, parent: Bytes): void {
   const own = call("HMGET", `${base}job:${id}`, "parent_queue", "parent_as");
   const isNear = own[PARENT_QUEUE] === false || own[PARENT_QUEUE] === "" || own[PARENT_QUEUE] === queueOf(base);
   if (!isNear || !s.branded(parent)) return;
-  call("HDEL", `${base}job:${parent}:failed`, own[PARENT_AS] === false ? id : own[PARENT_AS]);
+  const row = `${base}job:${parent}`;
+  const child = own[PARENT_AS] === false ? id : own[PARENT_AS];
+  if (call("HDEL", `${row}:failed`, child) === 1) reindexChild(s, row, child);
 }
 
 /** Counts a parent's failed children as finished, keeping their errors. Returns the number still unfinished. */
@@ -39,6 +42,7 @@ function acceptFailures(s: Server, row: Bytes): number {
   const call = s.call;
   const failed = call("HGETALL", `${row}:failed`);
   writePairs(s, `${row}:unsuccessful`, failed);
+  markFailures(s, row, CHILD_IGNORED);
   call("DEL", `${row}:failed`);
   let left = Math.max(0, openIn(s, call("GET", `${row}:dependencies`)) - failed.length / 2);
   // Some may have failed before they were registered.

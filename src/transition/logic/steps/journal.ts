@@ -8,7 +8,6 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
-import { deleteJournal } from "../row.ts";
 
 /** Values of the field `steps`. While the job is suspended, the value is its fencing token instead. */
 export const ONLY_MESSAGES = "messages";
@@ -45,7 +44,7 @@ export function counterIn(s: Server, field: Bytes | false): number {
  * @cold
  */
 export function createJournal(s: Server, row: Bytes): void {
-  deleteJournal(s, row);
+  s.call("DEL", `${row}:steps`, `${row}:sent`);
   if (s.call("EXISTS", `${row}:dependencies`) === 0) s.call("SET", `${row}:dependencies`, 0);
 }
 

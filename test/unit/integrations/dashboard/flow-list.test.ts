@@ -3,11 +3,9 @@
 /* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-assignment, typescript/no-unsafe-call */
 /* oxlint-disable typescript/no-unsafe-member-access, typescript/no-unsafe-return -- responses are untyped JSON */
 
-import { expect, it, onTestFinished, vi } from "vitest";
-import { findOpenChildren, KnownBlockers, readBlockersFirst } from "../../../../src/features/flow/flow-blockers.ts";
+import { expect, it, onTestFinished } from "vitest";
 import { FlowProducer, Queue, Worker } from "../../../../src/index.ts";
 import { createDashboard } from "../../../../src/integrations/dashboard/index.ts";
-import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 
@@ -93,63 +91,4 @@ it("pages through the jobs of all queues, and rejects an invalid cursor", async 
   } while (page.cursor !== undefined);
   expect(seen).toEqual(names);
   expect(await get("allJobs", { state: "pending", cursor: "[1]" })).toMatchObject({ code: "invalid_option" });
-});
-
-it.each([
-  ["none have completed", 0, 200, 0],
-  ["half have completed", 500, 200, 0],
-  ["two are left", 998, 200, 0],
-  ["two are left behind other jobs", 998, 2200, 60],
-])("finds the blockers of a parent with 1,000 children when %s", async (_, done, idsMax, others) => {
-  const { connection, flows, queue } = setup();
-  const children = Array.from({ length: 1000 }, () => node("part", "parts"));
-  const { job } = await flows.add(node("report", "reports", ...children));
-  const ids = (await queue("parts").getJobs("pending", 0, 999)).map(({ id }) => id);
-  const isDone = (at: number) => (done === 500 ? at % 2 === 0 : at < done);
-  const results = ids.filter((_id, at) => isDone(at)).flatMap((id) => [id, "1"]);
-  if (done > 0) await connection.command(["HSET", `emq:{reports}:job:${job.id}:processed`, ...results]);
-  if (done > 0) await connection.command(["ZREM", "emq:{parts}:pending", ...ids.filter((_id, at) => isDone(at))]);
-  for (let at = 0; at < others; at++) await connection.command(["ZADD", "emq:{parts}:pending", "-1", `JOBother${at}`]);
-  const command = vi.spyOn(connection, "command");
-  const limits = { blockers: 4, completed: 1, known: new KnownBlockers() };
-  const readAgain = () => readBlockersFirst(connection, { id: job.id, queueName: "reports" }, limits);
-  const idsRead = async () =>
-    JSON.stringify(await Promise.all(command.mock.results.map(({ value }) => value))).match(/JOB/g).length;
-  const read = await readAgain();
-  expect(read).toMatchObject({ total: 1000, completed: done });
-  const open = read.children.filter(({ state }) => state === "open").map(({ id }) => isDone(ids.indexOf(id)));
-  expect(open).toEqual(Array.from({ length: Math.min(4, 1000 - done) }, () => false));
-  expect(await idsRead()).toBeLessThan(idsMax);
-  const finished = read.children[0]!.id;
-  await connection.command(["HSET", `emq:{reports}:job:${job.id}:processed`, finished, "1"]);
-  command.mockClear();
-  const blockers = (await readAgain()).children.filter(({ state }) => state === "open").map(({ id }) => id);
-  expect([blockers.length, blockers.includes(finished)]).toEqual([Math.min(4, 999 - done), false]);
-  expect(await idsRead()).toBeLessThan(200);
-});
-
-it("explains a large parent's wait without its results or forgotten children", async () => {
-  const { connection, flows, queue } = setup();
-  const children = Array.from({ length: 1000 }, () => node("part", "parts"));
-  const { job } = await flows.add(node("report", "reports", ...children));
-  const ids = (await queue("parts").getJobs("pending", 0, 999)).map(({ id }) => id).sort();
-  const row = `emq:{reports}:job:${job.id}`;
-  await connection.command(["HSET", `${row}:processed`, ...ids.slice(0, 499).flatMap((id) => [id, '"secret"'])]);
-  await connection.command(["HSET", `${row}:children`, ...ids.slice(499, 998).flatMap((id) => [id, "-\0parts"])]);
-  await connection.command(["SET", `${row}:dependencies`, "2"]);
-  await connection.command(["ZREM", "emq:{parts}:pending", ...ids.slice(0, 998)]);
-  const command = vi.spyOn(connection, "command");
-  const { reasons } = await queue("reports").explain(job.id);
-  expect(reasons[0]).toMatchObject({ open: 2, children: ids.slice(998).map((id) => ({ id, queueName: "parts" })) });
-  const replies = JSON.stringify(await Promise.all(command.mock.results.map(({ value }) => value)));
-  expect([replies.includes("secret"), replies.match(/JOB/g).length < 200]).toEqual([false, true]);
-
-  // A worker's ACL has no HSCAN.
-  command.mockImplementation((words) =>
-    words[0] === "HSCAN"
-      ? Promise.reject(new EchoMQError("permission", "NOPERM"))
-      : EmbeddedEngine.prototype.command.call(connection, words),
-  );
-  expect((await queue("reports").explain(job.id)).reasons).toEqual(reasons);
-  expect(await findOpenChildren(connection, { id: job.id, queueName: "reports" }, 2)).toEqual([]);
 });

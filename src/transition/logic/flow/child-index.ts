@@ -1,0 +1,105 @@
+/**
+ * Indexes the children of a wide parent by state and ID, so that a page of them needs no search.
+ *
+ * `job:<id>:states` repeats what the parent's other keys say. It starts when a parent outgrows {@link UNINDEXED_MAX}
+ * children. Older scripts do not maintain it, so `FPAGE` verifies it before use. Nothing here raises on the index, so
+ * it may follow a write.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { addAtScore, addMembers } from "../bulk.ts";
+import { isForgotten } from "./child-list.ts";
+
+/** A parent with at most this many children has no index, and is read whole. */
+export const UNINDEXED_MAX = 200;
+
+/** The scores of the states. */
+export const CHILD_OPEN = 0;
+export const CHILD_FAILED = 1;
+export const CHILD_IGNORED = 2;
+export const CHILD_FORGOTTEN = 3;
+export const CHILD_DONE = 4;
+
+/** The most failed children that a parent's retry moves. The others are corrected when they finish again. */
+const MOVES_MAX = 1000;
+
+export function hasChildIndex(s: Server, row: Bytes): boolean {
+  return s.holds(`${row}:states`) === "zset";
+}
+
+function mayWriteIndex(s: Server, row: Bytes): boolean {
+  const type = s.holds(`${row}:states`);
+  return type === "none" || type === "zset";
+}
+
+/** Returns the state of a registered child by the parent's other keys. @cold */
+export function stateOfChild(s: Server, row: Bytes, child: Bytes, entry: Bytes): number {
+  if (isForgotten(s, entry)) return CHILD_FORGOTTEN;
+  if (s.call("HEXISTS", `${row}:processed`, child) === 1) return CHILD_DONE;
+  if (s.call("HEXISTS", `${row}:failed`, child) === 1) return CHILD_FAILED;
+  return s.call("HEXISTS", `${row}:unsuccessful`, child) === 1 ? CHILD_IGNORED : CHILD_OPEN;
+}
+
+/** Records a child's new state, if the parent has an index. */
+export function markChild(s: Server, row: Bytes, child: Bytes, state: number): void {
+  if (hasChildIndex(s, row)) s.call("ZADD", `${row}:states`, state, child);
+}
+
+/** Like {@link markChild}, but looks the state up. @cold */
+export function reindexChild(s: Server, row: Bytes, child: Bytes): void {
+  if (!hasChildIndex(s, row)) return;
+  const entry = s.call("HGET", `${row}:children`, child);
+  if (entry !== false) s.call("ZADD", `${row}:states`, stateOfChild(s, row, child, entry), child);
+}
+
+/** Gives the first of each pair, a child, a state in the index. @cold */
+export function markPairs(s: Server, row: Bytes, pairs: Bytes[], state: number): void {
+  const children: Bytes[] = [];
+  const stop = pairs.length;
+  for (let i = 0; i < stop; i += 2) children[children.length] = pairs[i];
+  addAtScore(s, `${row}:states`, state, children);
+}
+
+/** Gives all failed children another state. Call before deleting `:failed`. @cold */
+export function markFailures(s: Server, row: Bytes, state: number): void {
+  if (!hasChildIndex(s, row) || s.holds(`${row}:failed`) !== "hash") return;
+  if (s.call("HLEN", `${row}:failed`) > MOVES_MAX) return;
+  addAtScore(s, `${row}:states`, state, s.call("HKEYS", `${row}:failed`));
+}
+
+/** Indexes a new parent, if it is wide. `pairs` is its list of children. */
+export function indexNewParent(s: Server, row: Bytes, pairs: Bytes[]): void {
+  if (pairs.length > 2 * UNINDEXED_MAX && mayWriteIndex(s, row)) markPairs(s, row, pairs, CHILD_OPEN);
+}
+
+function noteOutcomes(s: Server, key: Bytes, states: Record<string, number>, state: number): void {
+  if (s.holds(key) === "hash") for (const child of s.call("HKEYS", key)) states[`c:${child}`] = state;
+}
+
+/** Indexes every child of a parent that has just become wide. @cold */
+function indexAllChildren(s: Server, row: Bytes): void {
+  const states: Record<string, number> = {};
+  noteOutcomes(s, `${row}:unsuccessful`, states, CHILD_IGNORED);
+  noteOutcomes(s, `${row}:failed`, states, CHILD_FAILED);
+  noteOutcomes(s, `${row}:processed`, states, CHILD_DONE);
+  const pairs = s.call("HGETALL", `${row}:children`);
+  const members: (Bytes | number)[] = [];
+  const stop = pairs.length;
+  for (let i = 0; i < stop; i += 2) {
+    const outcome = states[`c:${pairs[i]}`];
+    const state = outcome === undefined ? CHILD_OPEN : outcome;
+    members[i] = isForgotten(s, pairs[i + 1]) ? CHILD_FORGOTTEN : state;
+    members[i + 1] = pairs[i];
+  }
+  addMembers(s, `${row}:states`, members);
+}
+
+/** Call after a parent's list has grown by `added` children. Those in `children` have the given state. @cold */
+export function indexAdded(s: Server, row: Bytes, added: number, children: Bytes[], state: number): void {
+  const total = s.call("HLEN", `${row}:children`);
+  if (total <= UNINDEXED_MAX) return;
+  if (total - added <= UNINDEXED_MAX) {
+    if (mayWriteIndex(s, row)) indexAllChildren(s, row);
+  } else if (hasChildIndex(s, row)) addAtScore(s, `${row}:states`, state, children);
+}
