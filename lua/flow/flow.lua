@@ -18,6 +18,9 @@ function(a,b,c,d,e)if e~=0 then (s[22]or s.create(22))(a,{b},c,d,e)elseif c==fal
 function(a,b,c,d)local e=s.call local f=a.."g:"..b..":pending"local g=e("ZADD",f,d,c)do if (s[25]or s.create(25))(a)then (s[33]or s.create(33))(a,b)end end if g==1 and e("ZCARD",f)==1 and s[20](a,b)then s[21](a,b)end end)(a,c,b,d)end end)(a,f,i,k==false and 0 or tonumber(k),j)end end;s[19](a,b,c,h,d)if h=="scheduled"and e("HEXISTS",a.."meta","tenancy")==1 then (
 function(a,b,c)local d=s.call("HGET",a.."job:"..b,"group")if d~=false and (s[34]or s.create(34))(a,d,(s[24]or s.create(24))(a))>0 then do local e=a.."g:"..d..":away"local f=redis.call("TYPE",e).ok if f=="zset"or f=="none"then s.call("ZADD",e,1>c and 1 or c,b)end end end end)(a,f,g)end if h=="pending"and g>=0 then e("HSET",a.."job:"..f,"due",g)end return h end)(e,b,t,o)=="scheduled"then j["s:"..u]=true end end end;(
 function(a,b)local c=#b if c>0 and c<=400 then s.call("HSET",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then s.call("HSET",a,unpack(d))d={nil,nil,nil,nil}end end end)(a[1]..":children",k);(
+function(a,b)if#b>2*200 and (
+function(a)local b do local c=a..":states"b=redis.call("TYPE",c).ok end return b=="none"or b=="zset"end)(a)then (
+function(a,b,c)local d={nil,nil,nil,nil}local e=#b for f=0,e-1,2 do d[#d+1]=b[f+1]end;s[14](a..":states",c,d)end)(a,b,0)end end)(a[1],k);(
 function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if s.call("EXISTS",a.."meta",a.."rest")>0 and (
 function(a)do local b repeat do local c=a.."rest"b=redis.call("TYPE",c).ok=="zset"and (
 function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[17]())break end until true if b then return true end end local b=s.call("HGET",a.."meta","concurrency")if b~=false and (

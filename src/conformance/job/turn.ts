@@ -355,6 +355,18 @@ export const turnScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "turn_promotes_many_lanes",
+    contract: "A call that promotes jobs of many lanes claims only 50, and signals the rest.",
+    async run(t) {
+      const rows = t.ids(60).map((id, at) => ({ id, payload: "p", lane: `lane-${at}`, dueAtMs: 1 }));
+      await t.jobs.admit(t.queue, rows);
+      await t.takeTokens();
+      const { jobs, moved } = await turn(t, 100);
+      same([moved, jobs.length, await t.tokens()], [60, 50, 1], "promoted jobs, claimed jobs and wake-up tokens");
+      same((await turn(t, 100)).jobs.length, 10, "the next claim");
+    },
+  },
+  {
     name: "turn_rotation",
     contract: "Single-job claims rotate through the lanes, with the default pending set as one more lane.",
     async run(t) {

@@ -5,7 +5,7 @@
  * most half of the pending jobs, which keeps the pipeline full.
  *
  * Invariants:
- * - At most four batches are in flight, each up to 200 jobs and 1 MiB (unless one job is larger).
+ * - At most four batches are in flight, each up to 200 jobs, 100 lanes and 1 MiB (unless one job is larger).
  * - At most `pendingMax` adds are pending, including retries.
  * - A rejected batch is bisected until only the offending job fails.
  * - When a batch times out, adds that were queued for as long fail with it.
@@ -61,6 +61,15 @@ export interface AddBatcherOptions {
   readonly onGather?: () => void;
   /** Called with each batch directly after it is sent. */
   readonly onBatch?: (adds: readonly WaitingAdd[]) => void;
+}
+
+/** The most lanes per command. Each costs the server as much as a few jobs. */
+const ADMIT_LANES_MAX = 100;
+
+/** Adds a job's lane, if any, to `lanes`, and returns their number. */
+function countLane(lanes: Set<string>, add: WaitingAdd | undefined): number {
+  const at = add?.shape.indexOf("g") ?? -1;
+  return at < 0 ? lanes.size : lanes.add(add?.values[at] ?? "").size;
 }
 
 /** Matches the shape of a delayed job (docs/protocol/jobs.md). */
@@ -175,7 +184,9 @@ export class AddBatcher {
     const stop = Math.min(this.#head + this.#jobsPerCallMax(), this.#waiting.length);
     let end = this.#head;
     let bytes = 0;
+    const lanes = stop - end > ADMIT_LANES_MAX ? new Set<string>() : undefined;
     while (end < stop) {
+      if (lanes !== undefined && countLane(lanes, this.#waiting[end]) > ADMIT_LANES_MAX) break;
       bytes += this.#waiting[end]?.payload.length ?? 0;
       if (bytes > ADMIT_BYTES_MAX && end > this.#head) break;
       end++;

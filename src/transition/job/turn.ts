@@ -53,6 +53,9 @@ const CONCURRENCY = 6;
 const PROMOTE_MAX = 100;
 const LARGE_RING_PROMOTE_MAX = 50;
 
+/** A call that promotes more jobs than this, beside more lanes than this, claims only so many. */
+const BUSY_MAX = 50;
+
 /** From this many leases, claims in one of every `UNPACK_MS` milliseconds convert the set. Asking would cost more. */
 const UNPACK_MIN = 24;
 const UNPACK_MS = 61;
@@ -106,7 +109,7 @@ function announce(s: Server, claim: Claim, wake: Bytes, isSatisfied: boolean, wa
 function claimAndReply(s: Server, keys: Bytes[], claim: Claim, settled: Settled, want: number): TransitionReply[] {
   const features = claim.features;
   const moved = features.firstScheduled !== "" || features.hasCooldowns ? releaseDue(s, claim, keys[SCHEDULE]) : 0;
-  const room = allowedJobs(s, claim, want);
+  const room = allowedJobs(s, claim, moved > BUSY_MAX && features.lanes > BUSY_MAX ? Math.min(want, BUSY_MAX) : want);
   const hasLanes = features.lanes > 0;
   if (claim.head !== false && claim.head.length === 0 && !hasLanes) claim.hasMore = false;
   else if (room > 0 && hasLanes) claimRound(s, claim, room);

@@ -13,6 +13,23 @@ import type { Attempt, SettlementOp } from "../attempt.ts";
 /** Together with the claims, this stays well below the protocol limit of 1000. */
 export const SETTLEMENTS_PER_TURN_MAX = 128;
 
+/** The most that one TURN's settlements may cost, by {@link costOf}. That is about 3 ms of server time. */
+const COST_MAX = 1000;
+
+/** The most that the settlements may cost in a TURN that also claims, because a claim can take as long again. */
+const COST_BESIDE_CLAIMS_MAX = 500;
+
+/**
+ * About how many server commands a settlement takes. Completions share theirs. Requeues count less than they take in
+ * lanes, so that 128 fit in one TURN, which keeps their order.
+ */
+function costOf({ op, claimed }: Attempt): number {
+  if (op === "c" || op === "r") return 0;
+  if (op === "b" || op === "u") return 7;
+  if (claimed.lane === "") return 16;
+  return op === "g" ? 50 : 24;
+}
+
 /** Result and error bytes per TURN. A single settlement may exceed it (docs/protocol/calls.md). */
 export const SETTLEMENT_BYTES_MAX = 2 ** 20;
 
@@ -31,6 +48,7 @@ function expiryRun(attempts: readonly Attempt[]): Bytes[] {
 export class SettlementQueue {
   readonly #retention: RetentionPolicy;
   readonly #waiting: Ring<Attempt> = new Ring();
+  #cost = 0;
 
   /** @param retention the default retention. */
   constructor(retention: RetentionPolicy) {
@@ -41,7 +59,13 @@ export class SettlementQueue {
     return this.#waiting.length;
   }
 
+  /** Whether the next TURN should only settle. Claiming later also applies every waiting back-off first. */
+  get isCostly(): boolean {
+    return this.#cost > COST_BESIDE_CLAIMS_MAX;
+  }
+
   push(attempt: Attempt): void {
+    this.#cost += costOf(attempt);
     this.#waiting.push(attempt);
   }
 
@@ -54,10 +78,14 @@ export class SettlementQueue {
     let countAt = 0;
     let count = 0;
     let bytes = 0;
+    let cost = 0;
     for (let next = this.#waiting.peek(); next !== undefined; next = this.#waiting.peek()) {
       for (const value of next.values) bytes += value.length;
       if (attempts.length === SETTLEMENTS_PER_TURN_MAX) break;
       if (bytes > SETTLEMENT_BYTES_MAX && attempts.length > 0) break;
+      const own = costOf(next);
+      if (cost + own > COST_MAX) break;
+      cost += own;
       this.#waiting.shift();
       const retention = this.#policyToSend(next, sent);
       if (next.op !== op || retention !== undefined) {
@@ -75,6 +103,7 @@ export class SettlementQueue {
       count += 1;
       attempts.push(next);
     }
+    this.#cost = this.#waiting.length === 0 ? 0 : this.#cost - cost;
     if (op !== undefined) args[countAt] = String(count);
     if (attempts.some(keepsExpiry)) args.splice(from, 0, ...expiryRun(attempts.filter(keepsExpiry)));
     return attempts;

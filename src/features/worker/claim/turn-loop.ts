@@ -526,7 +526,9 @@ export class TurnLoop {
     const wantsJobs = this.#wantsJobs() && this.#pool?.available() !== 0;
     const isRequired = (this.#options.wake.isTurnRequired && !this.#options.wake.isDeferred) || !this.#starts.isEmpty;
     if (!wantsJobs && !isRequired && (!this.#hasDueSettlements() || this.#waitsForMoreSettlements())) return;
-    this.#sendTurn(this.#want());
+    // A TURN that only settles cannot show whether jobs wait, so another follows it.
+    if (this.#settled.isCostly) this.#queue = "backlog";
+    this.#sendTurn(this.#settled.isCostly ? 0 : this.#want());
     // Send the remainder later: TURNs sent together return together.
     if (this.#settled.length > 0 || (wantsJobs && !this.#hasNoSlot())) this.wakeUp();
   }

@@ -75,6 +75,16 @@ describe("AddBatcher", () => {
     expect(rowsOf(engine.asks[0])).toBe(100);
   });
 
+  it.each([
+    [50, FOUR_ACTS],
+    [1000, [100, 100, 100, 100]],
+  ])("keeps a command to 100 lanes, with jobs of %d lanes", (lanes, sizes) => {
+    const { engine, add } = setup();
+    held(engine);
+    for (let at = 0; at < 1000; at++) add({ shape: "g", values: [`lane-${at % lanes}`] });
+    expect(engine.asks.map(rowsOf)).toEqual(sizes);
+  });
+
   it("has at most four commands in flight, and buffers meanwhile", async () => {
     const { engine, batcher, addMany, settled, settle } = setup();
     const replies = held(engine);
