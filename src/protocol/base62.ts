@@ -50,6 +50,16 @@ export function fromBase62(text: string, from: number, to: number): number {
   return value;
 }
 
+/** Adds a non-negative safe integer to the base-62 number at the end of `codes` in place. It must not overflow. */
+export function addBase62(codes: Uint8Array, amount: number): void {
+  for (let at = codes.length - 1, carry = amount; carry > 0; at--) {
+    const sum = carry + (DIGIT_OF[codes[at] ?? 0] ?? 0);
+    const digit = sum % BASE;
+    codes[at] = ALPHABET.charCodeAt(digit);
+    carry = (sum - digit) / BASE;
+  }
+}
+
 /** Increments the base-62 number at the end of `codes` in place. It must not overflow. */
 export function incrementBase62(codes: Uint8Array): void {
   let at = codes.length - 1;

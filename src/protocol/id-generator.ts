@@ -4,11 +4,11 @@
  * All namespaces share one (timestamp, sequence) pair that only grows, even if the clock moves back. After 4096 IDs in
  * a millisecond, the carry advances the timestamp instead of waiting, and never touches the node bits.
  *
- * Digits are incremented in place as character codes, so only a new millisecond needs a bigint. Building the string in
+ * Digits are incremented in place as character codes, so only the first ID needs a bigint. Building the string in
  * one call avoids flattening it later.
  */
 
-import { incrementBase62 } from "./base62.ts";
+import { addBase62, incrementBase62 } from "./base62.ts";
 import { EchoMQError } from "./errors.ts";
 import { encodeId, ID_EPOCH_MS, isNamespace, NODE_BITS, SEQUENCE_BITS } from "./id.ts";
 import { quote } from "./quote.ts";
@@ -21,6 +21,12 @@ export const SEQUENCES = 2 ** SEQUENCE_BITS;
 
 /** The maximum 41-bit timestamp, in ms since the ID epoch: September 2093. */
 const TIMESTAMP_MAX = 2 ** 41 - 1;
+
+/** The IDs of all nodes in one millisecond. */
+const SUFFIXES = 2 ** (NODE_BITS + SEQUENCE_BITS);
+
+/** The IDs of a longer pause, about 12 days, might not fit in a safe integer. */
+const STEP_MS_MAX = 2 ** 30;
 
 const ID_BYTES = 14;
 
@@ -102,8 +108,11 @@ export class IdCounter {
   #enter(ms: number): void {
     if (ms > TIMESTAMP_MAX) throw clockFault(ms + ID_EPOCH_MS);
     const { node, first } = this.#range;
-    const value = (BigInt(ms) << BigInt(NODE_BITS + SEQUENCE_BITS)) | BigInt(node * SEQUENCES + first);
-    put(this.#codes, encodeId(this.#namespace, value));
+    const stepMs = ms - this.#timestamp;
+    if (this.#timestamp >= 0 && stepMs <= STEP_MS_MAX) {
+      addBase62(this.#codes, stepMs * SUFFIXES + first - this.#sequence);
+    } else
+      put(this.#codes, encodeId(this.#namespace, BigInt(ms) * BigInt(SUFFIXES) + BigInt(node * SEQUENCES + first)));
     this.#timestamp = ms;
     this.#sequence = first;
   }

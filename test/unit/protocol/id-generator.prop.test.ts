@@ -15,6 +15,21 @@ const step = fc.record({
 });
 
 describe("an ID generator", () => {
+  it("starts a millisecond with the ID that a new generator would return, after a pause of any length", () => {
+    const pause = fc.oneof(fc.integer({ min: 1, max: 100 }), fc.integer({ min: 2 ** 30 - 2, max: 2 ** 36 }));
+    fc.assert(
+      fc.property(fc.nat(1023), fc.array(pause), (node, pauses) => {
+        let now = START;
+        const generateId = createIdGenerator({ node, clock: () => now });
+        for (const ms of pauses) {
+          now += ms;
+          expect(generateId("JOB")).toBe(createIdGenerator({ node, clock: () => now })("JOB"));
+          generateId("USR");
+        }
+      }),
+    );
+  });
+
   it("increases strictly and keeps its node, whatever its clock does", () => {
     fc.assert(
       fc.property(fc.nat(1023), fc.array(step, { minLength: 1, maxLength: 12 }), (node, steps) => {
