@@ -92,10 +92,12 @@ export interface Engine {
   /**
    * Runs one atomic operation.
    *
+   * @param isLast a hint that the caller sends nothing else in this tick, so the request need not wait to share a
+   *   write.
    * @throws EchoMQError `kind`, `stale`, `locked`, `state`, `rate` or `refused` with the server's error text, or a
    * connection error such as `disconnected`, `timeout` or `closed`. Only `retryable` errors may be retried as is.
    */
-  act(command: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply>;
+  act(command: Verb, keys: readonly Bytes[], args: readonly Bytes[], isLast?: boolean): Promise<Reply>;
 
   /**
    * Runs one plain command, given as name and arguments. Every engine supports the commands in

@@ -174,15 +174,16 @@ function pushSettlement(args: Bytes[], settlement: Settlement): void {
 export function turnReply(reply: Reply): TurnReply {
   const parts = listOf(reply);
   const dueMs = numberReply(parts[1]);
-  return {
+  const result: { -readonly [Key in keyof TurnReply]: TurnReply[Key] } = {
     exceptions: exceptionsOf(listOf(parts[0] ?? null)),
     dueMs: dueMs < 0 ? undefined : dueMs,
     moved: numberReply(parts[2]),
     jobs: turnJobs(parts[3] ?? null),
     isPaused: parts[4] === undefined || parts[4] === -1 ? undefined : parts[4] === 1,
-    ...(parts[5] === undefined ? undefined : { prefetch: PREFETCH_STATES[numberReply(parts[5])] }),
-    ...(parts[6] === undefined ? undefined : { deadlines: deadlinesOf(listOf(parts[6])) }),
   };
+  if (parts[5] !== undefined) result.prefetch = PREFETCH_STATES[numberReply(parts[5])];
+  if (parts[6] !== undefined) result.deadlines = deadlinesOf(listOf(parts[6]));
+  return result;
 }
 
 /** The reply of `SREAD` for the only claimed job, if a `j` run added it to the reply of a `TURN`. */

@@ -26,7 +26,8 @@ import {
 } from "../command/admit-rows.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { claimAfterAdd, workerForAdd } from "./local-workers.ts";
+import { claimAfterAdd, hasLocalWorker, workerForAdd } from "./local-workers.ts";
+import type { ResultMarks } from "./result-marks.ts";
 
 /** A queued add and its callbacks. */
 export interface WaitingAdd extends AdmitBytesRow {
@@ -59,8 +60,8 @@ export interface AddBatcherOptions {
   /** Checks adds whose generated IDs exist. Assigns new IDs to those that collided, and returns them. */
   readonly renameCollided?: (adds: readonly WaitingAdd[]) => Promise<readonly WaitingAdd[]>;
   readonly onGather?: () => void;
-  /** Called with each batch directly after it is sent. */
-  readonly onBatch?: (adds: readonly WaitingAdd[]) => void;
+  /** Marks each batch in the write that sends it. */
+  readonly marks?: ResultMarks;
 }
 
 /** The most lanes per command. Each costs the server as much as a few jobs. */
@@ -261,15 +262,17 @@ export class AddBatcher {
 
   /** Sends the `ADMIT`, and lets a worker on this connection claim directly behind it. */
   #request(adds: readonly WaitingAdd[]): Promise<Reply> {
-    const { engine } = this.#options;
+    const { engine, marks } = this.#options;
     const { base, pending, wake } = this.#keys;
     const args = admitArguments(adds);
-    const hasWork = adds.some(isUndelayed);
-    const worker = hasWork ? workerForAdd(engine, wake) : undefined;
-    const reply = engine.act("ADMIT", worker === undefined ? [base, pending] : [base, pending, wake], args);
-    this.#options.onBatch?.(adds);
+    const mayClaim = hasLocalWorker(engine, wake) && adds.some(isUndelayed);
+    const mayMark = marks?.isOn === true;
+    const worker = mayClaim ? workerForAdd(engine, wake) : undefined;
+    const keys = worker === undefined ? [base, pending] : [base, pending, wake];
+    const reply = engine.act("ADMIT", keys, args, !mayClaim && !mayMark);
+    if (mayMark) marks.mark(adds);
     if (worker !== undefined) worker.claimForAdd();
-    else if (hasWork) claimAfterAdd(engine, wake);
+    else if (mayClaim) claimAfterAdd(engine, wake);
     return reply;
   }
 

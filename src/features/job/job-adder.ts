@@ -24,7 +24,6 @@ import { AddSequence } from "./add-sequence.ts";
 import type { AddedJob, JobActions } from "./job.ts";
 import {
   type AwaitedJobOptions,
-  awaitedDraft,
   Bulk,
   BulkAdd,
   type Draft,
@@ -117,7 +116,7 @@ export class JobAdder {
       pendingMax,
       onError,
       onGather,
-      onBatch: (adds) => this.resultMarks.mark(adds),
+      marks: this.resultMarks,
     });
     this.#idSource = openIdGenerator(engine, node, onError);
     this.#names = new NamedQueues(engine);
@@ -127,9 +126,7 @@ export class JobAdder {
   add(name: string, data: unknown, options: AwaitedJobOptions | undefined): Promise<AddedJob> {
     try {
       this.#batcher.assertRoom(this.#sequence.count + 1);
-      const plain = this.#drafter.draft(name, data, options);
-      const waitMs = options?.[WAIT_MS] ?? 0;
-      const draft = waitMs === 0 ? plain : awaitedDraft(plain, waitMs);
+      const draft = this.#drafter.draft(name, data, options, options?.[WAIT_MS]);
       const span = this.#telemetry === undefined ? undefined : this.#beginSpan([draft]);
       if (span === undefined) return this.#send(draft);
       return tracedAdd(span, this.#send(tracedDraft(draft, span.carrier)), isEmitted);

@@ -32,6 +32,8 @@ export class Drafter {
   #name = NAME_DEFAULT;
   #nameBytes: Bytes = "";
   #nameValues: readonly Bytes[] = [];
+  /** Caches the plan of the last awaited job. */
+  #awaited: { readonly plain: JobPlan; readonly waitMs: number; readonly plan: JobPlan } | undefined;
 
   /** @throws EchoMQError if the default job options are invalid. */
   constructor(planner: JobPlanner, codec: PayloadCodec) {
@@ -40,19 +42,29 @@ export class Drafter {
   }
 
   /**
+   * @param waitMs how long the caller waits for the result; 0 if it does not.
    * @throws EchoMQError `invalid_name`, `invalid_payload`, `payload_too_large`, and what the planner throws.
    */
-  draft(name: string, given: unknown, options: JobOptions | undefined): Draft {
+  draft(name: string, given: unknown, options: JobOptions | undefined, waitMs = 0): Draft {
     if (name !== this.#name) {
       assertName(name, "job name", { mayBeEmpty: true });
       this.#name = name === "" ? NAME_DEFAULT : name;
       this.#nameBytes = this.#name === NAME_DEFAULT ? "" : bytesOf(name);
       this.#nameValues = [this.#nameBytes];
     }
-    const plan = this.#planner.plan(options);
+    const plain = this.#planner.plan(options);
+    const plan = waitMs === 0 ? plain : this.#awaitedPlan(plain, waitMs);
     const data = given === undefined ? this.#codec.defaultData() : given;
     const payload = this.#codec.encode(data, plan.payloadBytesMax);
     return { name: this.#name, nameBytes: this.#nameBytes, nameValues: this.#nameValues, data, plan, payload };
+  }
+
+  #awaitedPlan(plain: JobPlan, waitMs: number): JobPlan {
+    if (this.#awaited?.plain === plain && this.#awaited.waitMs === waitMs) return this.#awaited.plan;
+    const values = [...plain.values, String(waitMs)];
+    const plan = { ...plain, shape: `${plain.shape}r`, namedShape: `${plain.namedShape}r`, values };
+    this.#awaited = { plain, waitMs, plan };
+    return plan;
   }
 }
 
@@ -72,13 +84,6 @@ export function isReady(draft: Draft): draft is ReadyDraft {
 export const WAIT_MS: unique symbol = Symbol("waitMs");
 
 export type AwaitedJobOptions = JobOptions & { readonly [WAIT_MS]?: number };
-
-/** Returns the draft of a job whose caller waits `waitMs` for the result. */
-export function awaitedDraft(draft: Draft, waitMs: number): Draft {
-  const { plan } = draft;
-  const values = [...plan.values, String(waitMs)];
-  return { ...draft, plan: { ...plan, shape: `${plan.shape}r`, namedShape: `${plan.namedShape}r`, values } };
-}
 
 /** Converts a draft to an `ADMIT` entry. */
 export function rowOf(draft: Draft, id: string, payload: Bytes): AdmitBytesRow {

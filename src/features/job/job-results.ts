@@ -76,7 +76,7 @@ export class JobResults {
     const timeoutMs = checkedTimeoutMs(options.timeout);
     const opts = withDefaults(options.opts, this.#awaited);
     warnIfShared(engine, logger, "addAndWait() and result()");
-    const { id, outcome } = await this.#waits.waitForAdd((waitMs) => add({ ...opts, [WAIT_MS]: waitMs }), timeoutMs);
+    const { id, outcome } = await this.#waits.waitForAdd((waitMs) => add(withWait(opts, waitMs)), timeoutMs);
     options[ON_JOB_ID]?.(id);
     return await resultValue(id, outcome, this.#options);
   }
@@ -94,4 +94,13 @@ export class JobResults {
     const finished = await jobs.getNamed(queue, resultAliasName(idOrAlias));
     return isJobId(finished) ? finished : id;
   }
+}
+
+/**
+ * A spread followed by another property would give each copy a new hidden class, which slows all code that reads it.
+ */
+function withWait(opts: JobOptions, waitMs: number): AwaitedJobOptions {
+  const copy: JobOptions & { [WAIT_MS]?: number } = Object.assign({}, opts);
+  copy[WAIT_MS] = waitMs;
+  return copy;
 }

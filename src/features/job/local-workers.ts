@@ -107,6 +107,11 @@ function rotate(workers: Set<LocalWorker>, worker: LocalWorker): void {
   workers.add(worker);
 }
 
+/** Whether the queue has a worker on this connection. */
+export function hasLocalWorker(engine: Engine, wakeKey: Bytes): boolean {
+  return GROUPS.get(engine)?.has(wakeKey) === true;
+}
+
 /** Makes one worker claim behind a command that was just sent and that signals, if all are idle. */
 export function claimAfterAdd(engine: Engine, wakeKey: Bytes): void {
   const workers = GROUPS.get(engine)?.get(wakeKey)?.workers;

@@ -66,6 +66,8 @@ export class ResultWaits {
   /** `refused` is permanent; `unreachable` is retried. */
   #subscription: Promise<Subscription | "refused" | "unreachable"> | undefined;
   #linger: Timer | undefined;
+  /** The local time at which the last wait ended. */
+  #idleSince = 0;
   #stopWatching: (() => void) | undefined;
   #isListening = false;
   #isClosed = false;
@@ -105,7 +107,7 @@ export class ResultWaits {
   ): Promise<{ readonly id: string; readonly outcome: Outcome | undefined }> {
     this.#assertRoom();
     const since = this.#early.begin();
-    void this.#listen();
+    if (!this.#isListening) void this.#listen();
     let job: AddedJob;
     try {
       job = await add(timeoutMs === 0 ? 0 : timeoutMs + GRACE_MS);
@@ -156,9 +158,9 @@ export class ResultWaits {
     return new EchoMQError("closed", `The queue ${this.#options.queue} was closed while waiting for a result`);
   }
 
-  #add(id: string, timeoutMs: number, settle: Pick<Waiter, "resolve" | "reject">): Wait {
+  #add(id: string, timeoutMs: number, { resolve, reject }: Pick<Waiter, "resolve" | "reject">): Wait {
     const { clock } = this.#options.engine.ports;
-    const waiter: Waiter = { ...settle, deadlineAt: clock.now() + timeoutMs, timer: undefined };
+    const waiter: Waiter = { resolve, reject, deadlineAt: clock.now() + timeoutMs, timer: undefined };
     const known = this.#waits.get(id);
     const wait = known ?? this.#create(id);
     wait.waiters.add(waiter);
@@ -166,7 +168,7 @@ export class ResultWaits {
     // This timer keeps the process alive during the wait.
     waiter.timer = clock.after(timeoutMs, () => this.#giveUp(wait, waiter));
     wait.markedUntil = Math.max(wait.markedUntil, waiter.deadlineAt);
-    if (known === undefined) void this.#listen();
+    if (known === undefined && !this.#isListening) void this.#listen();
     return wait;
   }
 
@@ -207,17 +209,34 @@ export class ResultWaits {
   }
 
   #lingerIfIdle(): void {
-    if (this.#waits.size + this.#early.addsInFlight > 0 || this.#isClosed) return;
+    if (!this.#isIdle() || this.#isClosed) return;
+    this.#idleSince = this.#options.engine.ports.clock.now();
+    if (this.#linger === undefined) this.#lingerFor(LINGER_MS);
+  }
+
+  #isIdle(): boolean {
+    return this.#waits.size + this.#early.addsInFlight === 0;
+  }
+
+  /** New waits leave the timer running, because resetting it for each one is costly. */
+  #lingerFor(ms: number): void {
     const { clock } = this.#options.engine.ports;
-    this.#linger?.cancel();
-    this.#linger = clock.after(LINGER_MS, () => this.#unsubscribe(), { background: true });
+    const check = (): void => {
+      this.#linger = undefined;
+      if (!this.#isIdle()) return;
+      const idleMs = clock.now() - this.#idleSince;
+      if (idleMs >= 0 && idleMs < LINGER_MS) this.#lingerFor(LINGER_MS - idleMs);
+      else this.#unsubscribe();
+    };
+    this.#linger = clock.after(ms, check, { background: true });
   }
 
   #end(wait: Wait, notify: (waiter: Waiter) => void): void {
-    const waiters = [...wait.waiters];
-    for (const waiter of waiters) this.#remove(wait, waiter);
+    for (const waiter of wait.waiters) {
+      this.#remove(wait, waiter);
+      notify(waiter);
+    }
     this.#forget(wait);
-    for (const waiter of waiters) notify(waiter);
   }
 
   #request(wait: Wait): void {
@@ -284,8 +303,6 @@ export class ResultWaits {
 
   /** Resolves once subscribing has succeeded or failed. */
   async #listen(): Promise<void> {
-    this.#linger?.cancel();
-    this.#linger = undefined;
     if (this.#isListening) return;
     this.#subscription ??= this.#subscribe();
     const attempt = this.#subscription;

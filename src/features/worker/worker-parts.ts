@@ -116,6 +116,7 @@ export class WorkerParts {
       key: keys.wake,
       heartbeatMs: settings.heartbeatMs,
       onTurnRequired: () => this.loop.wakeUp(),
+      onToken: () => this.loop.onToken(),
       onHeartbeat: () => {
         this.sweeper.catchUp();
         return this.loop.onHeartbeat(settings.heartbeatMs);

@@ -347,6 +347,12 @@ export class TurnLoop {
     });
   }
 
+  /** A server's wake token arrives in a callback of its own, so waiting for the end of the tick would gain nothing. */
+  onToken(): void {
+    if (this.#engine.kind === "embedded") this.wakeUp();
+    else this.#step();
+  }
+
   /** Polls if a slot is free and the polling interval has passed. Returns the ms until the next check. */
   onHeartbeat(heartbeatMs: number): number {
     this.#starts.addRunning(this.#held);
@@ -593,7 +599,8 @@ export class TurnLoop {
     this.#settlementsInFlight += attempts.length;
     this.#times.sentAt = turn.sentAt;
     this.#times.checkedAt = turn.sentAt;
-    this.#engine.act("TURN", this.#turnKeys, args).then(
+    // Workers with running handlers share a tick, and so a write.
+    this.#engine.act("TURN", this.#turnKeys, args, wakeUps.forToken || this.#held.running === 0).then(
       (reply) => this.#onReply(turn, reply),
       (error) => this.#onFailure(turn, error),
     );

@@ -44,6 +44,8 @@ export interface WakeKeeperOptions {
   readonly heartbeatMs: number;
   /** Requests a TURN as soon as possible. */
   readonly onTurnRequired: () => void;
+  /** Requests the TURN for a token that has just arrived. */
+  readonly onToken: () => void;
   /** Polls if due. Returns the ms until the next check. */
   readonly onHeartbeat: () => number;
 }
@@ -72,8 +74,9 @@ export class WakeKeeper {
     this.#handle = options.engine.listenForWake(options.key, {
       onToken: () => {
         this.#isTokenExpected = false;
-        if (passToken(options.engine, options.key)) options.onTurnRequired();
-        else this.requireTurn();
+        if (passToken(options.engine, options.key)) return options.onTurnRequired();
+        this.#hasToken = true;
+        options.onToken();
       },
       onLost: () => this.requireTurn(),
     });

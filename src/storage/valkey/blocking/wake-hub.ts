@@ -191,7 +191,7 @@ export class WakeHub implements CallOwner {
     if (this.#socket.session !== undefined) this.#socket.session.repliedAt = this.#options.ports.clock.now();
     if (typeof key === "string") this.#deliver(key, String(token));
     this.#socket.endWait();
-    this.#socket.planUpdate();
+    if (this.#armedKeys.size > 0) this.#socket.planUpdate();
   }
 
   onErrorReply(_call: Call, text: Bytes): void {

@@ -10,7 +10,6 @@
 import type { Reply } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { callBytes } from "./call-bytes.ts";
-import { normalReply } from "./reply.ts";
 
 /** Receives the outcome of a call. */
 export interface CallOwner {
@@ -36,7 +35,7 @@ export interface CallHead {
 }
 
 /** Written instead of a call that was already sent or abandoned. */
-const NOTHING = Buffer.from("*1\r\n$4\r\nPING\r\n", "latin1");
+const NOTHING = "*1\r\n$4\r\nPING\r\n";
 
 const NO_KEYS: readonly Bytes[] = [];
 
@@ -83,6 +82,8 @@ export class Call {
   readonly owner: CallOwner;
   /** Whether the call was written to a socket. */
   isWritten = false;
+  /** Whether no other call is expected in this tick, so that waiting to share a write would only delay it. */
+  isAlone = false;
   /** Whether the call has ended. No callback runs afterwards. */
   isSettled = false;
 
@@ -100,17 +101,17 @@ export class Call {
   }
 
   /** Returns the bytes to write. Libraries may call this again after a reconnect. */
-  toWritable(): Uint8Array {
+  toWritable(): Bytes | Uint8Array {
     if (this.isWritten || this.isSettled) return NOTHING;
     this.isWritten = true;
     return callBytes(this);
   }
 
   // Tracing wraps these two and calls them without `this`.
-  resolve = (raw: unknown): void => {
+  resolve = (reply: Reply): void => {
     if (this.isSettled) return;
     this.isSettled = true;
-    this.owner.onReply(this, normalReply(raw));
+    this.owner.onReply(this, reply);
   };
 
   reject = (error: unknown): void => {

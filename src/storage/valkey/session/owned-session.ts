@@ -5,11 +5,13 @@
  */
 
 import { errorFromReply } from "../../../core/engine/rejection.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { type Call, rejectionText } from "../call/call.ts";
 import type { LibraryClient, Session, SessionEvents } from "../client-types.ts";
 import { areTicksFaked, bypassFakeTicks } from "./library-ports.ts";
 import { PublicWriter } from "./public-writer.ts";
+import { readReplies } from "./session-reader.ts";
 import { SessionWriter } from "./session-writer.ts";
 import { isTlsFault, tlsFault } from "./tls-fault.ts";
 import { probeTls, type TlsPlace } from "./tls-probe.ts";
@@ -44,13 +46,17 @@ export class OwnedSession implements Session {
       // Libraries continue with the wrong database or user after SELECT or AUTH fails.
       if (rejection !== undefined) client.disconnect();
     });
-    if (origin === "duplicate") this.#hasReply = true;
-    else client.on("connect", () => this.#watchSocket());
     client.on("ready", () => {
       if (!isOver) events.onOpen();
     });
+    const onMessage = (channel: Bytes, payload: Bytes): void => {
+      if (!isOver) events.onMessage(channel, payload);
+    };
+    if (origin === "iovalkey") readReplies(client, onMessage);
+    if (origin === "duplicate") this.#hasReply = true;
+    else client.on("connect", () => this.#watchSocket());
     client.on("messageBuffer", (channel: Buffer, payload: Buffer) => {
-      if (!isOver) events.onMessage(channel.toString("latin1"), payload.toString("latin1"));
+      onMessage(channel.toString("latin1"), payload.toString("latin1"));
     });
     this.#finish = () => {
       if (isOver) return;

@@ -5,6 +5,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Call } from "../call/call.ts";
+import { normalReply } from "../call/reply.ts";
 import type { LibraryClient } from "../client-types.ts";
 
 /** A `Buffer` that prints as `?`, because tracing records arguments as text and these hold job data. */
@@ -34,7 +35,8 @@ export class PublicWriter {
     }
     call.isWritten = true;
     const name = RESHAPED.test(call.name) ? call.name.toUpperCase() : call.name;
-    this.#client.callBuffer(name, argumentsOf(call)).then(call.resolve, (error: unknown) => {
+    const resolve = (raw: unknown): void => call.resolve(normalReply(raw));
+    this.#client.callBuffer(name, argumentsOf(call)).then(resolve, (error: unknown) => {
       // The socket can close a moment before the status changes.
       if (error instanceof Error && error.message.includes("enableOfflineQueue")) call.isWritten = false;
       call.reject(error);

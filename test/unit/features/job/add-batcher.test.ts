@@ -1,8 +1,9 @@
-import { describe, expect, it } from "vitest";
-import type { Reply } from "../../../../src/core/engine/engine.ts";
+import { describe, expect, it, vi } from "vitest";
+import type { Engine, Reply } from "../../../../src/core/engine/engine.ts";
 import type { AdmitBytesRow } from "../../../../src/features/command/admit-rows.ts";
 import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import { AddBatcher } from "../../../../src/features/job/add-batcher.ts";
+import { ResultMarks } from "../../../../src/features/job/result-marks.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
 import { away, errorOf, later, type RunCommand, ScriptedEngine } from "../queue/scripted-engine.ts";
@@ -319,5 +320,27 @@ describe("AddBatcher", () => {
     await settle();
     expect(failed.map(({ code, details }) => [code, details["id"]])).toEqual(ids.map((id) => ["disconnected", id]));
     expect([isIdle, errors.length, engine.ports.clock.timerCount]).toEqual([true, 1, 0]);
+  });
+});
+
+describe("an add's hint that no call follows it", () => {
+  it("is withheld while adds are marked, because a worker could finish the job before a later write", async () => {
+    const engine = new ScriptedEngine();
+    const act = vi.spyOn(engine as Engine, "act");
+    const jobs = new Jobs(engine);
+    const marks = new ResultMarks(jobs, "q");
+    const batcher = new AddBatcher({ jobs, queue: "q", engine, pendingMax: 10, onError() {}, marks });
+    const add = async (id: string) => {
+      batcher.push({ id, payload: "x", shape: "", values: [], settle() {}, fail() {} });
+      await engine.ports.clock.settle();
+    };
+    await add("JOB00000000001");
+    marks.noteWait();
+    await add("JOB00000000002");
+    expect(act.mock.calls.map(([command, , , isLast]) => [command, isLast])).toEqual([
+      ["ADMIT", true],
+      ["ADMIT", false],
+      ["RESULT", undefined],
+    ]);
   });
 });

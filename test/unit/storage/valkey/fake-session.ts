@@ -3,6 +3,7 @@
  */
 
 import type { Call } from "../../../../src/storage/valkey/call/call.ts";
+import { normalReply } from "../../../../src/storage/valkey/call/reply.ts";
 import type { Session } from "../../../../src/storage/valkey/client-types.ts";
 
 export class FakeSession implements Session {
@@ -34,7 +35,7 @@ export class FakeSession implements Session {
 
   /** Replies to the oldest call. */
   reply(raw: unknown): void {
-    this.sent.shift()?.resolve(raw);
+    this.sent.shift()?.resolve(normalReply(raw));
   }
 
   /** Rejects the oldest call. */

@@ -14,6 +14,7 @@ function setup() {
     key: KEY,
     heartbeatMs: 1000,
     onTurnRequired: () => debts++,
+    onToken: () => debts++,
     onHeartbeat: () => 1000,
   });
   const push = async () => await engine.command(["LPUSH", KEY, "1"]);

@@ -14,7 +14,8 @@ function setup(content: CallContent) {
   return { call, told };
 }
 
-const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString("latin1");
+const text = (bytes: string | Uint8Array): string =>
+  typeof bytes === "string" ? bytes : Buffer.from(bytes).toString("latin1");
 
 describe("a call", () => {
   it("is encoded as RESP, byte for byte", () => {
@@ -46,12 +47,27 @@ describe("a call", () => {
     expect(text(call.toWritable()) === `*${args.length + 1}\r\n${wanted}`).toBe(true);
   });
 
+  it.each([
+    { count: 32, length: 1 },
+    { count: 33, length: 1 },
+    { count: 2, length: 8192 },
+    { count: 2, length: 8193 },
+  ])("encodes $count arguments of $length bytes alike on both sides of the limits of a small call", (size) => {
+    const keys = Array.from({ length: 12 }, (_, at) => `k\u00e9${at}`);
+    const args = Array.from({ length: size.count }, () => "\u00fe".repeat(size.length));
+    const parts = ["EVALSHA", "abc", "12", ...keys, ...args];
+    const { call } = setup({ head: scriptHead("abc", false), keys, args });
+    expect(text(call.toWritable())).toBe(
+      `*${parts.length}\r\n${parts.map((part) => `$${part.length}\r\n${part}\r\n`).join("")}`,
+    );
+  });
+
   it("is written once, and as a harmless PING on a resend, which keeps replies in order", () => {
     const { call, told } = setup({ head: commandHead("INCR"), args: ["n"] });
     expect(text(call.toWritable())).toContain("INCR");
     expect(text(call.toWritable())).toBe("*1\r\n$4\r\nPING\r\n");
     call.resolve(5);
-    call.resolve(Buffer.from("PONG"));
+    call.resolve("PONG");
     expect(told).toEqual([["reply", 5]]);
   });
 

@@ -23,18 +23,31 @@ function setup(options: Partial<DispatcherOptions> = {}) {
     },
     ...options,
   });
-  const act = (name: string) =>
+  const act = (name: string, isLast?: boolean) =>
     dispatcher.start(
       { head: scriptHead(SCRIPT.sha, false), keys: [name], args: [], script: SCRIPT },
       {
         onDone: (reply) => void told.push(`${name}: ${String(reply)}`),
         onFailed: (error) => void told.push(`${name}: ${error.code}`),
       },
+      isLast,
     );
   return { ports, told, dispatcher, act, session: new FakeSession(), readonlyCount: () => readonlyCount };
 }
 
 describe("the dispatcher", () => {
+  it("lets a call skip the shared write only if it is its caller's last and no other is pending", () => {
+    const { dispatcher, act, session } = setup();
+    dispatcher.onUp(session);
+    act("a", true);
+    act("b", true);
+    expect(session.sent.map(({ isAlone }) => isAlone)).toEqual([true, false]);
+    session.reply(1);
+    session.reply(2);
+    act("c");
+    expect(session.sent.map(({ isAlone }) => isAlone)).toEqual([false]);
+  });
+
   it("buffers calls until there is a session and sends them in order", () => {
     const { dispatcher, act, session, told } = setup();
     act("a");
