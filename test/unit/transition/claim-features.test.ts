@@ -68,7 +68,7 @@ describe("feature-samples.ts", () => {
       await note();
     }
     const declared = [...Object.values(meta), ...keys.map(({ name }) => name), ...Object.values(jobFields)];
-    expect(samples).not.toEqual([]);
+    expect(samples, "add a sample to feature-samples.ts").not.toEqual([]);
     expect(declared.filter((name) => !used.flat().includes(name))).toEqual([]);
     if ((hooks.allowJobs ?? hooks.holdJob ?? hooks.chargeJob) !== undefined)
       expect(

@@ -33,11 +33,14 @@ interface Hooks {
   readonly beforeLease?: string;
   /** (s, claim, pass) Writes what the job hooks recorded. */
   readonly endPass?: string;
-  /** (s, claim) Saves what the claim used. Returns the ms until the feature allows more claims, or -1. */
+  /**
+   * (s, claim) Saves what the claim used; it has leased `claim.jobs.length / CLAIMED_WIDTH` jobs. Returns the ms until
+   * the feature allows more claims, or -1.
+   */
   readonly endClaim?: string;
   /**
-   * (s, base, and `value` of its first `meta` field) Returns whether it blocks the whole queue, so that no worker is
-   * woken. It runs in any command, after writes, and so must tolerate keys of the wrong type.
+   * (s, base, and `value` of its first `meta` field) Returns whether it blocks the whole queue, so that a ready job
+   * wakes no worker. It runs in any command, after writes, and so must tolerate keys of the wrong type.
    */
   readonly isBlocked?: string;
 }
