@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "7d539d606d965ec4";
+export const REVISION: string = "95ec24cbbc89cefa";

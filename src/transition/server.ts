@@ -51,6 +51,7 @@ export interface CommandReply {
   PEXPIREAT: number;
   PTTL: number;
   PUBLISH: number;
+  RPOP: Bytes | false;
   RPUSH: number;
   SADD: number;
   SCARD: number;
@@ -71,6 +72,7 @@ export interface CommandReply {
   XRANGE: [Bytes, Bytes[]][];
   XREVRANGE: [Bytes, Bytes[]][];
   XTRIM: number;
+  /** The only flag is `INCR`, whose reply must not be used. */
   ZADD: number;
   ZCARD: number;
   /** Alternating members and scores, as strings. */
@@ -83,6 +85,7 @@ export interface CommandReply {
   ZREMRANGEBYRANK: number;
   ZCOUNT: number;
   ZREVRANGE: Bytes[];
+  ZREVRANK: number | false;
   ZSCORE: Bytes | false;
 }
 

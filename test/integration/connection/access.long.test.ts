@@ -111,12 +111,24 @@ describe("a user with the documented ACL rules", () => {
     await expect(producer.add("a", 0, { lane: "l0" })).rejects.toMatchObject({ code: "backlog_full" });
     await operator.lane("l1005").pause();
     expect(await server.command("LINDEX", `emq:{${QUEUE}}:ring`, "1005")).toBe("l1009");
+    const [ring, base] = [`emq:{${QUEUE}}:ring`, `emq:{${QUEUE}}:`];
+    expect(await engineOf("reader").act("LANES", [ring, base], ["l1009", "1"])).toEqual([1009, "l1006"]);
+    await producer.addBulk([
+      { name: "a", data: 0, opts: { lane: "expired", expireIn: 1 } },
+      { name: "a", data: 0, opts: { lane: "last" } },
+    ]);
+    const sweeper = engineOf("worker");
+    const keys = [`${base}active`, `${base}pending`, `${base}dead`, base];
+    await until(async () => {
+      await sweeper.act("SWEEP", keys, ["3", "25", "0", "0", "0"]);
+      return (await server.command("LINDEX", ring, "1009")) === "last";
+    });
     const handler: Handler = ({ lane }) => {
       if (lane === "l0") throw new RateLimitError("1h", { scope: "lane" });
     };
     const worker = new Worker(QUEUE, handler, { connection: connectionOf("worker"), concurrency: 50 });
     onTestFinished(() => worker.close());
-    await until(async () => (await operator.getJobCounts("completed")).completed === 1008);
+    await until(async () => (await operator.getJobCounts("completed")).completed === 1009);
     expect((await reader.topLanes()).map(({ heldBy }) => heldBy)).toEqual(["backoff", "paused"]);
     expect(await reader.getRunnableCount()).toBe(0);
   });

@@ -63,6 +63,7 @@ numbers! {
 texts! {
     lmove c"LMOVE"
     lpop c"LPOP"
+    rpop c"RPOP"
 }
 
 lists! {
@@ -129,7 +130,15 @@ impl<'a> Server<'a> {
     }
 
     pub fn zrank(&self, args: Args<'_, 'a>) -> Fallible<Option<i64>> {
-        Ok(match self.run(c"ZRANK", args)? {
+        self.rank(c"ZRANK", args)
+    }
+
+    pub fn zrevrank(&self, args: Args<'_, 'a>) -> Fallible<Option<i64>> {
+        self.rank(c"ZREVRANK", args)
+    }
+
+    fn rank(&self, command: &CStr, args: Args<'_, 'a>) -> Fallible<Option<i64>> {
+        Ok(match self.run(command, args)? {
             Value::Int(rank) => Some(rank),
             _ => None,
         })

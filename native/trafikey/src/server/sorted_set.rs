@@ -40,8 +40,11 @@ impl<'a> Server<'a> {
         Ok(unsafe { raw::RedisModule_ValueLength.unwrap()(open.handle.key) } as i64)
     }
 
-    /// `ZADD` with scores and members only, without flags.
+    /// `ZADD` with scores and members only, or with `INCR`, whose reply is dropped.
     pub fn zadd(&self, args: &[Arg<'a>]) -> Fallible<i64> {
+        if matches!(args, [_, Arg::Text(flag) | Arg::Word(flag), _, _] if flag.0 == b"INCR") {
+            return self.writing(c"ZADD", args).map(|_| 0);
+        }
         let open = self.open(key_of(args), ZSET)?;
         let mut scores = bumpalo::collections::Vec::with_capacity_in(args.len() / 2, self.arena);
         for pair in args[1..].chunks_exact(2) {

@@ -113,26 +113,46 @@ export function indexValue(s: Server, base: Bytes, member: Bytes): number {
   return score !== false && s.int(score, 0, NUMBER_MAX) ? s.num(score) : 0;
 }
 
-/**
- * Records a lane's depth in an existing index.
- *
- * @cold
- */
+/** Deletes an empty lane from an existing index. @cold */
+export function unindexLane(s: Server, base: Bytes, group: Bytes): void {
+  const call = s.call;
+  const depths = `${base}gindex:depths`;
+  const recorded = call("ZSCORE", depths, group);
+  if (recorded === false) return;
+  call("ZREM", depths, group);
+  call("ZREM", `${base}gindex:names`, group);
+  if (s.int(recorded, 1, NUMBER_MAX)) call("ZADD", depths, "INCR", `-${recorded}`, "{total}");
+  if (s.holds(`${base}gindex:ages`) === "zset") call("ZREM", `${base}gindex:ages`, group);
+}
+
+/** Records a lane's depth in an existing index. @cold */
 export function indexLane(s: Server, base: Bytes, group: Bytes): void {
   const call = s.call;
   const depth = call("ZCARD", `${base}g:${group}:pending`);
+  if (depth === 0) {
+    unindexLane(s, base, group);
+    return;
+  }
   const recorded = indexValue(s, base, group);
   if (depth === recorded) return;
-  const depths = `${base}gindex:depths`;
-  const total = indexValue(s, base, "{total}") + depth - recorded;
-  if (depth === 0) {
-    call("ZADD", depths, total, "{total}");
-    call("ZREM", depths, group);
-    call("ZREM", `${base}gindex:names`, group);
-  } else call("ZADD", depths, depth, group, total, "{total}");
+  call("ZADD", `${base}gindex:depths`, depth, group, indexValue(s, base, "{total}") + depth - recorded, "{total}");
   if (recorded === 0) call("ZADD", `${base}gindex:names`, 0, group);
   // A job that is added behind others does not change the lane's age.
   if ((recorded === 0 || depth < recorded) && s.holds(`${base}gindex:ages`) === "zset") indexAge(s, base, group);
+}
+
+/** Like {@link indexLane}, for a lane that has just received its only job. */
+export function indexFirstJob(s: Server, base: Bytes, group: Bytes): void {
+  const call = s.call;
+  const depths = `${base}gindex:depths`;
+  // The lane is still listed if a client without the index emptied it.
+  if (call("ZADD", `${base}gindex:names`, "0", group) === 0) {
+    indexLane(s, base, group);
+    return;
+  }
+  call("ZADD", depths, "1", group);
+  call("ZADD", depths, "INCR", "1", "{total}");
+  if (s.holds(`${base}gindex:ages`) === "zset") indexAge(s, base, group);
 }
 
 /** Like {@link indexLane} for each of these lanes, with shared writes. Returns whether any had changed. @cold */

@@ -15,8 +15,8 @@ import { isThrottled } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
 import { dropInheritedLimit } from "./inherited-limit.ts";
 import { inheritsOrder } from "./lane-defaults.ts";
-import { laneChanged } from "./lane-index.ts";
-import { joinRing, joinRingIndexed, leaveRing } from "./ring.ts";
+import { hasLaneIndex, laneChanged, unindexLane } from "./lane-index.ts";
+import { joinRing, joinRingIndexed, leaveRing, replaceWithLast } from "./ring.ts";
 
 /** Maximum lanes per setting, so that abandoned lanes cannot fill the server. */
 export const LANE_SETTINGS_MAX = 100000;
@@ -106,12 +106,18 @@ export function leaveLane(s: Server, base: Bytes, group: Bytes, id: Bytes): numb
   const call = s.call;
   const lane = laneKey(base, group);
   const removed = call("ZREM", lane, id);
-  if (removed === 1) laneChanged(s, base, group);
-  // A rate-limited lane may be on the ring too, because `GENQUEUE` cannot see rates.
-  if (removed === 1 && call("ZCARD", lane) === 0 && isUnderLimit(s, base, group)) {
-    leaveRing(s, base, group, 1, true);
+  if (removed === 0) return 0;
+  if (call("ZCARD", lane) > 0) {
+    laneChanged(s, base, group);
+    return 1;
   }
-  return removed;
+  if (hasLaneIndex(s, base)) {
+    unindexLane(s, base, group);
+    if (replaceWithLast(s, base, group)) return 1;
+  }
+  // A rate-limited lane may be on the ring too, because `GENQUEUE` cannot see rates.
+  if (isUnderLimit(s, base, group)) leaveRing(s, base, group, 1, true);
+  return 1;
 }
 
 /** Decrements the active count. A lane that drops below its limit rejoins the ring. */

@@ -24,7 +24,7 @@ const TRIM_MAX = 2000;
 
 /** Returns the score for the next lane at the tail of a large ring. @cold */
 function nextPlace(s: Server, base: Bytes): number {
-  const last = s.call("ZRANGE", `${base}gindex:places`, -1, -1, "WITHSCORES");
+  const last = s.call("ZRANGE", `${base}gindex:places`, "-1", "-1", "WITHSCORES");
   return last.length === 0 ? 0 : s.scaled(last[1], 1) + 1;
 }
 
@@ -108,47 +108,57 @@ function isSetAside(s: Server, base: Bytes, lane: Bytes): boolean {
   return s.call("ZSCORE", `${base}rest`, lane) !== false || s.call("ZSCORE", `${base}gheld`, lane) !== false;
 }
 
-/** The result of {@link mirroredIndex} for a lane that is not on the ring, and for a wrong mirror. */
+/** The result of {@link headIndex} for a lane that is not on the ring, and for a wrong mirror. */
 const ABSENT = -1;
 const UNKNOWN = -2;
 
-/** Returns a lane's index on a large ring. `score` is its entry in the mirror. @cold */
-function mirroredIndex(s: Server, base: Bytes, lane: Bytes, score: Bytes | false, length: number): number {
-  const ring = `${base}ring`;
-  if (score !== false) {
-    const index = length - s.call("ZCOUNT", `${base}gindex:places`, score, "+inf");
-    const found: Bytes[] = index < 0 ? [] : s.call("LRANGE", ring, index, index);
-    if (found.length > 0 && found[0] === lane) return index;
-  }
+/** Returns the negative index that the mirror gives for a lane if the ring confirms it, otherwise 0. */
+function mirroredIndex(s: Server, ring: Bytes, places: Bytes, lane: Bytes): number {
+  const behind = s.call("ZREVRANK", places, lane);
+  if (behind === false) return 0;
+  // A reader's ACL does not allow `LINDEX`.
+  const found = s.call("LRANGE", ring, -1 - behind, -1 - behind);
+  return found.length > 0 && found[0] === lane ? -1 - behind : 0;
+}
+
+/** Returns the index of a lane that the mirror of a large ring does not locate. @cold */
+function headIndex(s: Server, base: Bytes, lane: Bytes, length: number): number {
   if (!isMirrored(s, base, length)) return UNKNOWN;
-  const early = s.call("LPOS", ring, lane, "COUNT", 1, "MAXLEN", RING_HEAD);
+  const early = s.call("LPOS", `${base}ring`, lane, "COUNT", 1, "MAXLEN", RING_HEAD);
   if (early.length > 0) return early[0];
-  return score === false ? ABSENT : UNKNOWN;
+  return s.call("ZSCORE", `${base}gindex:places`, lane) === false ? ABSENT : UNKNOWN;
 }
 
 /** Returns a lane's indexes on the ring, up to `most`. Only a search of a small ring finds a duplicate. @cold */
 export function findOnRing(s: Server, base: Bytes, lane: Bytes, most: number): number[] {
-  const length = s.call("LLEN", `${base}ring`);
+  const ring = `${base}ring`;
+  const length = s.call("LLEN", ring);
   if (length > RING_HEAD) {
-    const index = mirroredIndex(s, base, lane, s.call("ZSCORE", `${base}gindex:places`, lane), length);
+    const fromTail = mirroredIndex(s, ring, `${base}gindex:places`, lane);
+    const index = fromTail < 0 ? length + fromTail : headIndex(s, base, lane, length);
     if (index >= 0) return [index];
     if (index === ABSENT) return [];
   }
-  return s.call("LPOS", `${base}ring`, lane, "COUNT", most);
+  return s.call("LPOS", ring, lane, "COUNT", most);
 }
 
-/** Removes the entry at `index`, beyond the head, by moving the last one there. @cold */
-function replaceWithLast(s: Server, base: Bytes, lane: Bytes, score: Bytes, index: number): void {
+/** Removes a lane that the mirror locates, by moving the last lane to its place. Returns whether it did. @cold */
+export function replaceWithLast(s: Server, base: Bytes, lane: Bytes): boolean {
   const call = s.call;
   const ring = `${base}ring`;
   const places = `${base}gindex:places`;
-  const last = call("LRANGE", ring, -1, -1)[0];
-  // The trim needs no memory, so a full server accepts the writes after it.
-  call("LTRIM", ring, 0, -2);
+  const score = call("ZSCORE", places, lane);
+  // The ACL rules of earlier releases do not allow `LSET`, nor the commands that are granted with it.
+  if (score === false || !s.settable(ring)) return false;
+  const index = mirroredIndex(s, ring, places, lane);
+  if (index === 0) return false;
+  // The pop needs no memory, so a full server accepts the writes after it.
+  const last = call("RPOP", ring);
   call("ZREM", places, lane);
-  if (last === lane) return;
-  call("LSET", ring, index, last);
+  if (last === false || index === -1) return true;
+  call("LSET", ring, index + 1, last);
   call("ZADD", places, score, last);
+  return true;
 }
 
 /**
@@ -160,17 +170,14 @@ function replaceWithLast(s: Server, base: Bytes, lane: Bytes, score: Bytes, inde
 export function leaveRing(s: Server, base: Bytes, lane: Bytes, count: number, isExpected: boolean): void {
   const ring = `${base}ring`;
   const length = s.call("LLEN", ring);
-  // The ACL rules of earlier releases do not allow `LSET`.
-  const isFast = length > RING_HEAD && s.settable(ring);
-  const score = isFast ? s.call("ZSCORE", `${base}gindex:places`, lane) : false;
-  const index = isFast ? mirroredIndex(s, base, lane, score, length) : UNKNOWN;
-  if (index === ABSENT && (!isExpected || isSetAside(s, base, lane))) return;
-  if (index >= RING_HEAD && score !== false) {
-    replaceWithLast(s, base, lane, score, index);
+  if (length <= RING_HEAD) {
+    s.call("LREM", ring, count, lane);
     return;
   }
+  if (replaceWithLast(s, base, lane)) return;
+  const index = s.settable(ring) ? headIndex(s, base, lane, length) : UNKNOWN;
+  if (index === ABSENT && (!isExpected || isSetAside(s, base, lane))) return;
   s.call("LREM", ring, index >= 0 ? 1 : count, lane);
-  if (length <= RING_HEAD) return;
   s.call("ZREM", `${base}gindex:places`, lane);
   trimPlaces(s, base);
 }

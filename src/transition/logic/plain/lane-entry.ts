@@ -6,8 +6,8 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { placeInOrder } from "../claim/position.ts";
 import { hasOwnOrder, isOrdered, isServable, laneKey } from "../lane/lane.ts";
-import { hasLaneIndex, indexLane } from "../lane/lane-index.ts";
-import { joinRingIndexed } from "../lane/ring.ts";
+import { hasLaneIndex, indexFirstJob, indexLane } from "../lane/lane-index.ts";
+import { joinRingIndexed, RING_HEAD } from "../lane/ring.ts";
 
 /** What is known about a lane before the first write. */
 export interface LaneEntry {
@@ -16,6 +16,7 @@ export interface LaneEntry {
   /** Whether the job's hash may exist, or any lane may be ordered, paused or limited. */
   readonly hasOtherKeys: boolean;
   readonly isIndexed: boolean;
+  readonly isEmpty: boolean;
   /** Whether the job brings the lane onto the ring. */
   readonly opens: boolean;
   /** The order that places the job, as `orderOf` returns it. */
@@ -45,21 +46,26 @@ export function readLaneEntry(
     `${base}rest`,
     `${base}gindex:depths`,
   );
-  if (left > 0 && call("LLEN", ring) > 0) left -= 1;
-  const isEmpty = left === 0 || call("ZCARD", key) === 0;
+  const lanes = left > 0 ? call("LLEN", ring) : 0;
+  if (lanes > 0) left -= 1;
+  // A large ring nearly always has an index. Finding that first can save the read of the lane.
+  const isLarge = lanes > RING_HEAD;
+  let isIndexed = isLarge && hasLaneIndex(s, base);
+  const isEmpty = left === (isIndexed ? 1 : 0) || call("ZCARD", key) === 0;
   if (!isEmpty) left -= 1;
-  const isIndexed = left > 0 && hasLaneIndex(s, base);
+  if (!isLarge && left > 0) isIndexed = hasLaneIndex(s, base);
   const hasOtherKeys = left > (isIndexed ? 1 : 0);
   const opens = isEmpty && (!hasOtherKeys || isServable(s, base, lane));
   // Only LIFO order gives the first job of a lane another score.
-  if (isEmpty && order !== "lifo") return { lane, key, hasOtherKeys, isIndexed, opens, order: "" };
+  if (isEmpty && order !== "lifo") return { lane, key, hasOtherKeys, isIndexed, isEmpty, opens, order: "" };
   const isStrict = hasDefaults ? isOrdered(s, base, lane) : hasOtherKeys && hasOwnOrder(s, base, lane);
-  return { lane, key, hasOtherKeys, isIndexed, opens, order: isStrict ? "fifo" : order };
+  return { lane, key, hasOtherKeys, isIndexed, isEmpty, opens, order: isStrict ? "fifo" : order };
 }
 
 /** Adds a new job to its lane. */
 export function enterSingle(s: Server, base: Bytes, entry: LaneEntry, id: Bytes, priority: number): void {
   placeInOrder(s, entry.key, entry.order, id, priority);
-  if (entry.isIndexed) indexLane(s, base, entry.lane);
+  if (entry.isIndexed && entry.isEmpty) indexFirstJob(s, base, entry.lane);
+  else if (entry.isIndexed) indexLane(s, base, entry.lane);
   if (entry.opens) joinRingIndexed(s, base, entry.lane);
 }

@@ -135,6 +135,15 @@ it("catches up with a client that ignores the index", async () => {
   expect(await queue.getJobCounts("lanes")).toEqual({ lanes: 1170 });
 });
 
+it("corrects the total when a job enters a lane that a client without the index has emptied", async () => {
+  const { store, queue, pending } = await queueWith(1100);
+  await pending();
+  await store.command(["DEL", `${KEYS.base}g:l1099:pending`]);
+  await store.command(["RPOP", `${KEYS.base}ring`]);
+  await queue.add("a", 0, { lane: "l1099" });
+  expect(Number(await store.command(["ZSCORE", `${KEYS.base}gindex:depths`, "{total}"]))).toBe(1100);
+});
+
 it("finishes a search whose index is deleted midway", async () => {
   const { store, queue } = await queueWith(1100);
   const command = store.command.bind(store);
