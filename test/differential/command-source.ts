@@ -553,7 +553,17 @@ export class CommandSource {
 
   #childArguments(): string[] {
     const job = this.#job(this.#id(), "npgoaidtjxcf");
-    return [...this.#link(), ...job, ...this.#furtherLinks()];
+    const generated = this.#chance(0.2)
+      ? [
+          "new",
+          job[1] ?? "",
+          ...this.#one([
+            ["", "", ""],
+            ["3600000", "%rq:j", "%rq:d"],
+          ]),
+        ]
+      : [];
+    return [...this.#link(), ...job, ...this.#furtherLinks(), ...generated];
   }
 
   #expect(): Step {

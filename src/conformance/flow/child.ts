@@ -186,6 +186,25 @@ export const childScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "flow_child_receipt",
+    contract: "On request, an expiring receipt names the job that a child joined.",
+    async run(t) {
+      const [parent, holder, first, second] = t.ids(4);
+      await new FlowWorld(t).hold({ id: parent, children: [{ id: first }, { id: second }] });
+      await t.act("ADMIT", ["j", "1", holder, "p", "shared"]);
+      const join = (id: string, ...receipt: string[]) =>
+        t.act("CHILD", [parent, "", "fp", "j", id, "c", "shared", "new", id, ...receipt]);
+      same(await join(first, "", "", ""), [1, holder, "pending"], "the reply without a receipt");
+      same(await join(second, "60000", "%rq:j", "%rq:d"), [1, holder, "pending"], "the reply with one");
+      same(
+        [await t.command("GET", t.key("de:%rq:j")), await t.exists(t.key("de:%rq:d"))],
+        [holder, false],
+        "the receipts",
+      );
+      same(Number(await t.command("PTTL", t.key("de:%rq:j"))) > 0, true, "whether the receipt expires");
+    },
+  },
+  {
     name: "flow_own_parent",
     contract: "A job cannot become its own parent through its deduplication ID or alias.",
     async run(t) {

@@ -36,6 +36,11 @@ export const POLICY_WORDS = {
   remove: "rm",
 } as const satisfies Record<ChildPolicy, Bytes>;
 
+/** The names of a child's receipts, for a substitute by `jobId` and for one by deduplication. @internal */
+export function receiptNames(id: string): readonly [Bytes, Bytes] {
+  return [`%rq:${id}:j`, `%rq:${id}:d`];
+}
+
 /** A child's link to a parent. */
 export interface ParentLink {
   readonly id: string;
@@ -146,11 +151,23 @@ export class Flows {
     parents: readonly ParentLink[],
     knownAs?: string,
   ): Promise<ChildOutcome | "taken"> {
+    return await this.childWithReceipt(queue, row, parents, { knownAs, receiptMs: 0 });
+  }
+
+  /** Like {@link Flows.child}. A substitute's ID is kept for `receiptMs`, unless that is 0. @internal */
+  async childWithReceipt(
+    queue: string,
+    row: AdmitBytesRow,
+    parents: readonly ParentLink[],
+    { knownAs, receiptMs }: { readonly knownAs: string | undefined; readonly receiptMs: number },
+  ): Promise<ChildOutcome | "taken"> {
     const [first, ...further] = parents;
     if (first === undefined) throw new TypeError("A child job needs at least one parent");
     const args = [first.id, first.queue, first.policy, ...jobArguments(row)];
     for (const { id, queue: of, policy } of further) args.push("p", id, of, policy, "");
-    if (knownAs !== undefined) args.push("new", knownAs, "", "", "");
+    if (knownAs !== undefined) {
+      args.push("new", knownAs, ...(receiptMs > 0 ? [String(receiptMs), ...receiptNames(row.id)] : ["", "", ""]));
+    }
     const reply = await this.sendAdd({ command: "CHILD", queue, id: row.id, args });
     if (reply === -1) return "taken";
     if (reply === 1) return { outcome: "added" };

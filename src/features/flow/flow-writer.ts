@@ -19,7 +19,8 @@ import { isOtherJob } from "../id/id-collision.ts";
 import { rowOf } from "../job/job-draft.ts";
 import { beginAdd, type Telemetry, tracedDraft, unlessThrown } from "../job/telemetry.ts";
 import type { TraceCarrier } from "../job/trace-carrier.ts";
-import { withReceipt } from "../job/with-receipt.ts";
+import { receiptLifetimeMs, withReceipt } from "../job/with-receipt.ts";
+import { canJoin, readReceipt } from "./child-receipt.ts";
 import { flushFinished } from "./finished-children.ts";
 import { assertFlowFits } from "./flow-backlog.ts";
 import { readChildStates } from "./flow-children.ts";
@@ -389,14 +390,19 @@ export class FlowWriter {
   async #writeChild(item: FlowItem, links: readonly FlowLink[]): Promise<void> {
     const { flows } = this.#options;
     const parents = this.#linksOf(item, links);
-    const outcome = await this.#withRetries(
-      () => flows.child(item.queue, this.#rowOf(item), parents, this.#knownAs(item)),
+    const retryMs = canJoin(item.draft.plan.shape) ? this.#retryMs() : 0;
+    const options = { knownAs: this.#knownAs(item), receiptMs: retryMs === 0 ? 0 : receiptLifetimeMs(retryMs) };
+    const reply = await this.#withRetries(
+      () => flows.childWithReceipt(item.queue, this.#rowOf(item), parents, options),
       // After a lost reply it may have finished already, and storing it would rerun it.
       async () => await this.#isNeeded(item, links),
     ).catch(async (error: unknown) => {
       if (!isEchoMQError(error, "state") || !error.message.includes("its own parent")) throw error;
       return await this.#failCycle(item, links);
     });
+    const place = { id: this.#options.ids.jobId(item), queueName: item.queue };
+    const outcome =
+      reply ?? (retryMs === 0 ? undefined : await this.#withRetries(() => readReceipt(this.#options.engine, place)));
     if (outcome === "taken") {
       await this.#move(item, links);
       return;
@@ -444,11 +450,16 @@ export class FlowWriter {
     return false;
   }
 
+  /** How much longer calls are retried during an outage. */
+  #retryMs(): number {
+    const { engine, retryUntil } = this.#options;
+    return Math.max(0, Math.ceil(retryUntil - engine.ports.clock.now()));
+  }
+
   /** Enqueues a job without parents or children. */
   async #admit(item: FlowItem): Promise<void> {
-    const { engine, jobs, ids, retryUntil } = this.#options;
-    const retryMs = Math.max(0, Math.ceil(retryUntil - engine.ports.clock.now()));
-    const draft = withReceipt(item.draft, ids.jobId(item), retryMs, engine.ports);
+    const { engine, jobs, ids } = this.#options;
+    const draft = withReceipt(item.draft, ids.jobId(item), this.#retryMs(), engine.ports);
     const [outcome] = await this.#withRetries(() => jobs.admitBytes(item.queue, [this.#rowOf(item, draft)]));
     if (outcome?.outcome === "duplicate" && outcome.id === undefined && (await this.#isTaken(item))) {
       await this.#move(item, []);

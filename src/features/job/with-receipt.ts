@@ -13,12 +13,17 @@ const REPLACING_MODES: ReadonlySet<string | undefined> = new Set(["replace", "de
 /** How long a receipt outlasts the retry window, for a last try that a slow server executes late. */
 const RECEIPT_MARGIN_MS = 60_000;
 
+/** How long to keep the receipt of an add that is retried for `retryMs`. */
+export function receiptLifetimeMs(retryMs: number): number {
+  return Math.min(retryMs + RECEIPT_MARGIN_MS, Number.MAX_SAFE_INTEGER);
+}
+
 /** Returns the draft with a receipt if it is retried for `retryMs` and can replace a job; otherwise the same draft. */
 export function withReceipt<Given extends Draft>(draft: Given, id: string, retryMs: number, ports: Ports): Given {
   const { plan } = draft;
   if (retryMs === 0 || !REPLACING_MODES.has(plan.values[plan.shape.indexOf("m")])) return draft;
   // The random part tells adds apart whose IDs collide, or whose caller reuses an ID.
   const name = `%rq:${id}${Math.floor(ports.random() * 2 ** 32).toString(36)}`;
-  const values = [...plan.values, name, String(Math.min(retryMs + RECEIPT_MARGIN_MS, Number.MAX_SAFE_INTEGER))];
+  const values = [...plan.values, name, String(receiptLifetimeMs(retryMs))];
   return { ...draft, plan: { ...plan, shape: `${plan.shape}qu`, namedShape: `${plan.namedShape}qu`, values } };
 }

@@ -21,6 +21,11 @@ import type { Server, TransitionReply } from "../server.ts";
 /** The job's position in the arguments. */
 const JOB_AT = 3;
 
+/** Positions of a receipt's lifetime and names in the `new` group, counted from the end. */
+const RECEIPT_MS = 3;
+const ALIAS_RECEIPT = 2;
+const DEDUP_RECEIPT = 1;
+
 /** The positions of parent links, before and after the job. */
 function linksOf(args: Bytes[]): number[] {
   const links = [0];
@@ -46,20 +51,26 @@ function writeNames(s: Server, base: Bytes, id: Bytes, dedup: Bytes, ms: Bytes, 
   if (alias !== "") s.call("SET", `${base}de:${alias}`, id);
 }
 
-/** Substitutes job `id` for the child. Returns `reply` or an error. */
+/** Substitutes job `id` for the child. Returns `reply` or an error. `receiptAt` counts from the end, or is 0. */
 function awaitSubstitute(
   s: Server,
   base: Bytes,
   id: Bytes,
   args: Bytes[],
   reply: TransitionReply,
+  receiptAt: number,
   isStep: boolean,
 ): TransitionReply {
   const links = linksOf(args);
   for (const at of links) if (args[at] === id) return rejection(s, "EMQSTATE job is its own parent", isStep);
   const known = knownAs(args, JOB_AT + widthOfJob(args[JOB_AT]));
   const full = linkExisting(s, base, id, args, links, known === "" ? args[JOB_AT + 1] : known);
-  return full === "" ? reply : rejection(s, full, isStep);
+  if (full !== "") return rejection(s, full, isStep);
+  const stop = args.length;
+  if (known !== "" && receiptAt > 0 && args[stop - RECEIPT_MS] !== "") {
+    s.call("SET", `${base}de:${args[stop - receiptAt]}`, id, "PXAT", dueIn(s, s.num(args[stop - RECEIPT_MS])));
+  }
+  return reply;
 }
 
 /** Keys: row, pending, base. Arguments: link, job, groups. Returns 1, 0, -1, or the deduplication result. */
@@ -81,16 +92,24 @@ export function addChild(s: Server, base: Bytes, args: Bytes[], isStep: boolean)
   const known = knownAs(args, JOB_AT + widthOfJob(args[JOB_AT]));
   if (s.call("EXISTS", row) === 1) {
     if (known !== "" && !isLinked(s, base, id, args, 0, known)) return -1;
-    return awaitSubstitute(s, base, id, args, 0, isStep);
+    return awaitSubstitute(s, base, id, args, 0, 0, isStep);
   }
   const alias = valueOf(args, JOB_AT, "j");
   const named = alias === "" ? [] : holderOf(s, base, alias);
   if (named.length > 0)
-    return awaitSubstitute(s, base, named[HOLDER_ID], args, [1, named[HOLDER_ID], named[HOLDER_STATE]], isStep);
+    return awaitSubstitute(
+      s,
+      base,
+      named[HOLDER_ID],
+      args,
+      [1, named[HOLDER_ID], named[HOLDER_STATE]],
+      ALIAS_RECEIPT,
+      isStep,
+    );
   const dedup = valueOf(args, JOB_AT, "d");
   const held = dedup === "" ? [] : holderOf(s, base, dedup);
   if (held.length > 0 && held[HOLDER_STATE] !== "dead" && held[HOLDER_STATE] !== "completed") {
-    return awaitSubstitute(s, base, held[HOLDER_ID], args, [2, held[HOLDER_ID]], isStep);
+    return awaitSubstitute(s, base, held[HOLDER_ID], args, [2, held[HOLDER_ID]], DEDUP_RECEIPT, isStep);
   }
   const open = isOpen(s, base);
   readJobPlace(s, base, args, JOB_AT);

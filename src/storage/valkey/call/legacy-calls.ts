@@ -32,6 +32,10 @@ function rejectAfter(count: number): Downgrade {
 const withoutNewGroup: Downgrade = (args) =>
   args.at(-5) === "new" && args.slice(-3).join("") === "" ? args.slice(0, -5) : args;
 
+/** Drops the request for a receipt from the group `new`. */
+const withoutChildReceipt: Downgrade = (args) =>
+  args.at(-5) === "new" && args.at(-1) === `%rq:${args[4]}:d` ? [...args.slice(0, -3), "", "", ""] : args;
+
 /** Rejects runs with the letter `f` (LIFO). */
 const unlessLifo: Downgrade = (args) => {
   for (let at = 0; at < args.length; ) {
@@ -61,6 +65,7 @@ export const DOWNGRADES: Record<OutdatedRelease, Partial<Record<Verb, Downgrade>
     // One line per command, in alphabetical order.
     ADMIT: (args, keys) => ({ keys: keys.slice(0, 2), args: withoutWaitsOrReceipts(args) }),
     CANCEL: dropAfter(2),
+    CHILD: withoutChildReceipt,
     CLEAN: (args) => (args.at(-1) === "fail" ? args.slice(0, -1) : args),
     DRAIN: dropAfter(2),
     EXPECT: (args) => (args.length % 5 === 3 ? args.slice(0, -1) : args),

@@ -78,6 +78,12 @@ export function knownAs(args: Bytes[], from: number): Bytes {
   return at >= from && args[at] === "new" ? args[at + 1] : "";
 }
 
+/** Checks the values after the ID of the `new` group at `at`. Only that of a `CHILD` can ask for a receipt. */
+function isValidNewGroup(s: Server, args: Bytes[], at: number, isChild: boolean): boolean {
+  if (`${args[at + 2]}${args[at + 3]}${args[at + 4]}` === "") return true;
+  return isChild && s.int(args[at + 2], 1, NUMBER_MAX) && s.name(args[at + 3]) && s.name(args[at + 4]);
+}
+
 /** The name of the first invalid value of the group at `at`. */
 function badGroup(s: Server, args: Bytes[], at: number, own: Bytes): Bytes {
   const isChild = args[at] === "c";
@@ -96,7 +102,7 @@ function badGroups(s: Server, args: Bytes[], from: number, open: number, own: By
   const known = knownAs(args, from);
   const stop = known === "" ? args.length : args.length - 5;
   if (known !== "" && !s.branded(known)) return "child_id";
-  if (known !== "" && `${args[stop + 2]}${args[stop + 3]}${args[stop + 4]}` !== "") return "group";
+  if (known !== "" && !isValidNewGroup(s, args, stop, open < 0)) return "group";
   const seen: Record<string, boolean> = {};
   let children = 0;
   if (stop - from > LINKS_MAX * 5) return "group";

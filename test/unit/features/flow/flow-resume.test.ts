@@ -347,3 +347,24 @@ describe("a flow whose add was interrupted before its last level", () => {
     expect(runs).toEqual({ leaf: 1, top: 1 });
   });
 });
+
+describe("a child that joined another job, whose reply was lost", () => {
+  it.each([
+    ["duplicate", { jobId: "shared" }],
+    ["deduplicated", { deduplication: { id: "shared" } }],
+  ])("is reported as %s although that job has finished before the resend", async (outcome, opts) => {
+    const world = setup();
+    const existing = await world.queue("b").add("first", {}, opts);
+    const runs: string[] = [];
+    world.engine.faultOf = ({ command }) => {
+      if (command !== "CHILD") return undefined;
+      for (const queue of ["a", "b"]) world.worker(queue, async ({ name }) => void runs.push(name));
+      return { error: new EchoMQError("disconnected", "cut"), when: "after" };
+    };
+    const children = [{ name: "second", queueName: "b", opts }];
+    const added = world.producer({ retryOnDisconnect: true }).add({ name: "top", queueName: "a", children });
+    await world.advance(3000);
+    expect((await added).children[0]?.job).toMatchObject({ id: existing.id, outcome });
+    expect([runs, await world.violations("a", "b")]).toEqual([["first", "top"], []]);
+  });
+});

@@ -200,3 +200,29 @@ it("a flow that has run before its add is resent counts as added", async () => {
   await world.advance(1000);
   expect([(await adding).job.outcome, runs]).toEqual(["added", ["top(!)"]]);
 });
+
+describe("a parent with only optional children that expired", () => {
+  async function expired(onFailure: "ignore" | "continue", ...broken: string[]) {
+    const scene = setup(...broken);
+    const children = [node("first", "c"), node("slow", "s")].map((child) => ({ ...child, opts: { onFailure } }));
+    const { job } = await scene.flows.add({ name: "top", queueName: "p", opts: { ttl: "1s" }, children });
+    await scene.work("c");
+    await scene.world.advance(2000);
+    await scene.work("p");
+    await scene.world.advance(15_000);
+    expect([await job.getState(), await job.retry()]).toEqual(["dead", "ok"]);
+    await scene.world.advance(100);
+    return scene;
+  }
+
+  it("waits for them again after a retry", async () => {
+    const { runs, work } = await expired("ignore");
+    expect(runs).toEqual(["first"]);
+    await work("s");
+    expect(runs).toEqual(["first", "slow", "top(first,slow)"]);
+  });
+
+  it("runs at once if a failed child had already released it", async () => {
+    expect((await expired("continue", "first")).runs).toEqual(["top(!)"]);
+  });
+});
