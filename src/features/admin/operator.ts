@@ -14,7 +14,7 @@ import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { idTime, isValidId } from "../../protocol/id.ts";
 import { quote } from "../../protocol/quote.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
-import { readIdPage } from "../command/id-page.ts";
+import { cursorAfter, readIdPage, readScoredPage } from "../command/id-page.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { keyPages, namePages } from "../command/key-pages.ts";
 import { laneNamePages } from "../command/lane-names.ts";
@@ -191,10 +191,13 @@ export class Operator {
     const isDone = (): boolean => removed >= limit;
     let cursor: string | undefined;
     do {
-      const page = await readIdPage(this.#engine, { ...slice, cursor, rank: dryRun ? scanned : scanned - removed });
-      scanned += page.ids.length;
-      await cleanPage(page.ids);
-      cursor = page.cursor;
+      const page = await readScoredPage(this.#engine, { ...slice, cursor, rank: dryRun ? scanned : scanned - removed });
+      // Finished jobs are sorted by their finish time, so the first young one ends the search.
+      const places = isFinished(state) ? page.filter(({ score }) => score <= bornBefore) : page;
+      scanned += places.length;
+      await cleanPage(places.map(({ id }) => id));
+      const last = places[slice.limit - 1];
+      cursor = last === undefined ? undefined : cursorAfter(last);
     } while (cursor !== undefined && !isDone());
     if (state !== "pending" || options.lane !== undefined) return removed;
     for await (const ids of hiddenJobPages(this.#engine, this.#keys, { implicit: true, delayed: false })) {
@@ -408,8 +411,7 @@ export class Operator {
   /** Returns the jobs in a page that entered their state before the cutoff. */
   async #olderIn(state: CleanedState, ids: readonly string[], before: number): Promise<string[]> {
     const valid = ids.filter((id) => isValidId(id));
-    const hasEnd = state === "dead" || state === "completed";
-    const ends = hasEnd
+    const ends = isFinished(state)
       ? await Promise.all(valid.map((id) => this.#engine.command(["HGET", this.#keys.row(id), "finished_at"])))
       : [];
     return valid.filter((id, at) => {
@@ -417,6 +419,10 @@ export class Operator {
       return (end === null ? idTime(id).getTime() : numberReply(end)) <= before;
     });
   }
+}
+
+function isFinished(state: CleanedState): boolean {
+  return state === "dead" || state === "completed";
 }
 
 function checkedCleanState(options: CleanOptions | undefined): CleanedState {

@@ -252,6 +252,18 @@ describe("clean", () => {
     expect((await queue.listIds("dead")).ids).toEqual([...young].sort());
   });
 
+  it("does not read the dead jobs that are too young", async () => {
+    const { queue, clock, addMany, kill, commandsOf } = setup();
+    await addMany(450);
+    await kill(120);
+    clock.shift(10_000);
+    await kill(330);
+    const clean = (count: number) => async () =>
+      expect(await queue.clean({ state: "dead", olderThan: "5s" })).toBe(count);
+    expect([await commandsOf("HGET", clean(120)), await commandsOf("HGET", clean(0))]).toEqual([120, 0]);
+    expect(await commandsOf("ZRANGE", clean(0))).toBe(1);
+  });
+
   it("stops at its limit, goes oldest first, and works in slices", async () => {
     const { queue, most, addMany } = setup();
     const ids = await addMany(900);
