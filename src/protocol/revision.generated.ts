@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "95ec24cbbc89cefa";
+export const REVISION: string = "42591203e101ffad";

@@ -305,4 +305,22 @@ export const eventScenarios: readonly ScenarioDraft[] = [
       holds((messages[3]?.["error"] ?? "").length < 345, "a long string was not truncated");
     },
   },
+  {
+    name: "events_mixed_aliases",
+    contract: "Completing jobs with and without an alias in one call emits an event for each.",
+    async run(t) {
+      const ids = t.ids(2);
+      const [named = "", plain = ""] = ids;
+      await t.act("ADMIT", ["j", "1", named, "p", "%id:order", "", "1", plain, "p"]);
+      await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 2 });
+      const received = await subscribe(t);
+      await t.act("TURN", ["w", String(LEASE_MS), "0", "c", "2", named, "1", plain, "1"]);
+      const completed = () => received().filter(({ event }) => event === "completed");
+      same(
+        (await waitForEvents(t, completed, 2)).map(({ job }) => job),
+        ids,
+        "the completed jobs",
+      );
+    },
+  },
 ];

@@ -182,6 +182,11 @@ function gatherLinks(run: Completing, lane: Bytes | false, parent: Bytes | false
   run.children = children;
 }
 
+function aliasIn(aliases: Record<string, Bytes>, row: Bytes): Bytes {
+  const alias = aliases[row];
+  return alias === undefined ? "" : alias;
+}
+
 /** @cold */
 function emitRun(s: Server, base: Bytes, run: Completing, positions: number[], audience: number): void {
   const args = run.args;
@@ -189,9 +194,9 @@ function emitRun(s: Server, base: Bytes, run: Completing, positions: number[], a
   const stop = positions.length;
   for (let i = 0; i < stop; i += 1) {
     const at = positions[i];
-    const alias = aliases === false ? "" : aliases[run.rows[i]];
+    const alias = aliases === false ? "" : aliasIn(aliases, run.rows[i]);
     const result = run.hasResults ? args[at + 2] : false;
-    emitCompleted(s, base, audience, args[at], args[at + 1], alias === undefined ? "" : alias, result);
+    emitCompleted(s, base, audience, args[at], args[at + 1], alias, result);
   }
 }
 
