@@ -41,10 +41,11 @@ const END_BYTES = 2;
 export class ReplyParser {
   readonly #listener: ReplyListener;
   #array: OpenArray | undefined;
-  /** The start of an incomplete line or bulk string. */
-  #partial: Bytes = "";
-  /** The bytes that the bulk string lacks, including its CRLF. */
-  #missing = 0;
+  /** The start of an incomplete line. */
+  #line: Buffer | undefined;
+  /** An incomplete bulk string with room for its CRLF. A buffer keeps large payloads off the JavaScript heap. */
+  #bulk: Chunk | undefined;
+  #bulkEnd = 0;
 
   constructor(listener: ReplyListener) {
     this.#listener = listener;
@@ -56,9 +57,12 @@ export class ReplyParser {
    * @throws Error if they are not RESP2. The parser cannot be used afterwards.
    */
   read(chunk: Chunk, end: number): void {
-    let at = 0;
-    if (this.#missing > 0) at = this.#continueBulk(chunk, 0, end);
-    else if (this.#partial !== "") return this.#continueLine(chunk, end);
+    if (this.#line !== undefined) {
+      const joined = Buffer.concat([this.#line, chunk.subarray(0, end)]);
+      this.#line = undefined;
+      return this.read(joined as Chunk, joined.length);
+    }
+    let at = this.#bulk === undefined ? 0 : this.#fill(this.#bulk, chunk, 0, end);
     while (at < end) {
       const type = chunk[at];
       if (type !== BULK && type !== ARRAY && type !== INTEGER && type !== STATUS && type !== MINUS) {
@@ -67,7 +71,7 @@ export class ReplyParser {
       let lineEnd = at + 1;
       while (lineEnd < end && chunk[lineEnd] !== CR) lineEnd++;
       if (lineEnd + END_BYTES > end) {
-        this.#partial = chunk.latin1Slice(at, end);
+        this.#line = Buffer.from(chunk.subarray(at, end));
         return;
       }
       at = this.#readValue(chunk, at, lineEnd, end);
@@ -90,8 +94,9 @@ export class ReplyParser {
     else if (type === BULK) {
       const next = at + number + END_BYTES;
       if (next > end) {
-        this.#missing = number + END_BYTES;
-        return this.#continueBulk(chunk, at, end);
+        this.#bulk = Buffer.allocUnsafe(number + END_BYTES) as Chunk;
+        this.#bulkEnd = 0;
+        return this.#fill(this.#bulk, chunk, at, end);
       }
       // About half of a job's fields are empty.
       this.#add(number === 0 ? "" : chunk.latin1Slice(at, at + number));
@@ -101,19 +106,15 @@ export class ReplyParser {
     return at;
   }
 
-  #continueLine(chunk: Chunk, end: number): void {
-    const joined = Buffer.concat([Buffer.from(this.#partial, "latin1"), chunk.subarray(0, end)]);
-    this.#partial = "";
-    this.read(joined as Chunk, joined.length);
-  }
-
-  #continueBulk(chunk: Chunk, from: number, end: number): number {
-    const to = Math.min(from + this.#missing, end);
-    const text = this.#partial + chunk.latin1Slice(from, to);
-    this.#missing -= to - from;
-    this.#partial = this.#missing === 0 ? "" : text;
-    if (this.#missing === 0) this.#add(text.slice(0, -END_BYTES));
-    return to;
+  /** Copies the next bytes of a bulk string, and returns the offset after them. */
+  #fill(bulk: Chunk, chunk: Chunk, from: number, end: number): number {
+    const copied = chunk.copy(bulk, this.#bulkEnd, from, end);
+    this.#bulkEnd += copied;
+    if (this.#bulkEnd === bulk.length) {
+      this.#bulk = undefined;
+      this.#add(bulk.latin1Slice(0, bulk.length - END_BYTES));
+    }
+    return from + copied;
   }
 
   /** Adds a value to the open array, and reports the reply if that completes it. */
