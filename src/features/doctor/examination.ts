@@ -36,9 +36,6 @@ const LANES_KEPT_MAX = 20_000;
 /** Rechecks of a lane whose counter is too high, each after a new search for a blocking job. */
 const HOLDER_SEARCHES = 3;
 
-/** Maximum suspect lanes to recheck. The rest are reported as unchecked. */
-const SUSPECTS_MAX = 100;
-
 /** Lanes or deduplication keys checked concurrently, to hide network latency. */
 const AT_ONCE = 20;
 
@@ -187,7 +184,7 @@ export class Examination {
     if (!holdsLane(job)) return;
     const holders = this.#holders.get(lane) ?? new Set();
     if (holders.size < PAGE) holders.add(job.id);
-    if (this.#holders.size < LANES_KEPT_MAX) this.#holders.set(lane, holders);
+    if (this.#holders.size < LANES_KEPT_MAX || this.#suspects.has(lane)) this.#holders.set(lane, holders);
   }
 
   async #checkLease(job: JobEvidence): Promise<void> {
@@ -244,6 +241,10 @@ export class Examination {
     keepBounded(this.#lanesSeen, lane);
     const evidence = await this.inspector.examineLane(lane, { isCounted, holders: this.#holdersOf(lane) });
     if (evidence === undefined) return;
+    // Every repair of a lane recounts its jobs, so all those that block it must be known first.
+    if (!isCounted && evidence.active !== undefined && judgeLane(evidence).length > 0) {
+      return await this.#examineLane(lane, { isCounted: true });
+    }
     if (isCounted && evidence.leased === undefined) {
       this.inspector.noteUnchecked(`gactive: more than ${PAGE} jobs are active, too many to count atomically`);
     }
@@ -276,11 +277,10 @@ export class Examination {
   }
 
   #suspect({ lane }: LaneEvidence): void {
-    if (this.#suspects.size < SUSPECTS_MAX) this.#suspects.add(lane);
-    else
-      this.inspector.noteUnchecked(
-        `gactive: more than ${SUSPECTS_MAX} lanes may be blocked by a job that was not found`,
-      );
+    if (keepBounded(this.#suspects, lane)) return;
+    this.inspector.noteUnchecked(
+      `gactive: more than ${LANES_KEPT_MAX} lanes may be blocked by a job that was not found`,
+    );
   }
 
   /**
@@ -292,13 +292,13 @@ export class Examination {
       for await (const page of memberPages(this.#engine, `${this.#base}schedule`)) {
         for (const job of await this.inspector.examineJobs(page)) this.#noteLane(job);
       }
-      for (const lane of this.#suspects) {
+      await eachAtOnce([...this.#suspects], async (lane) => {
         const evidence = await this.inspector.examineLane(lane, { isCounted: true, holders: this.#holdersOf(lane) });
         const isOpen = evidence !== undefined && mayHideHolder(evidence);
-        if (isOpen && search < HOLDER_SEARCHES) continue;
+        if (isOpen && search < HOLDER_SEARCHES) return;
         this.#suspects.delete(lane);
         if (evidence !== undefined) await this.#judgeLane(evidence);
-      }
+      });
     }
   }
 
@@ -390,11 +390,12 @@ function rowOf({ type, name }: KeyKind): Bytes | undefined {
   return type.startsWith("job:") && isValidId(name) ? name : undefined;
 }
 
-/** Whether an undiscovered scheduled job could explain a lane counter that is too high. */
-function mayHideHolder({ active, leased, holders, isOrdered, limit }: LaneEvidence): boolean {
-  if (leased === undefined || active === undefined || (!isOrdered && limit !== "1" && holders.length === 0))
-    return false;
-  return Number(active) > leased + holders.length;
+/**
+ * Whether an undiscovered scheduled job could explain a lane counter that is too high. Any lane can have one: it may be
+ * ordered by default, or have been ordered when the job failed.
+ */
+function mayHideHolder({ active, leased, holders }: LaneEvidence): boolean {
+  return leased !== undefined && active !== undefined && Number(active) > leased + holders.length;
 }
 
 /** Adds a name if there is room, and returns whether it is tracked. */
