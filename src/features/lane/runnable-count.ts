@@ -46,7 +46,7 @@ export async function countRunnable(engine: Engine, queue: string): Promise<numb
   return Math.max(0, Math.min(jobs, slots, rate?.burst ?? rate?.max ?? Infinity));
 }
 
-/** Counts the jobs in lanes and the due jobs. A lane beyond the sample counts as one job. */
+/** Counts the jobs in lanes and the due jobs. */
 async function countByLane(engine: Engine, keys: QueueKeys, now: string): Promise<number> {
   const { base, queue } = keys;
   const [ring, ringSize, cooled, cooledSize, due] = await Promise.all([
@@ -61,7 +61,7 @@ async function countByLane(engine: Engine, keys: QueueKeys, now: string): Promis
   // The empty name stands for the queue's own cooldown, or for jobs without a lane.
   const lanes = [...new Set([...sample, ...due.byLane.keys()])].filter((lane) => lane !== "" && isName(lane));
   const statuses = await readLaneStatuses(engine, queue, lanes);
-  const pending = statuses.reduce((sum, { runnable }) => sum + runnable, unexamined);
+  const pending = statuses.reduce((sum, { runnable }) => sum + runnable, estimateRest(unexamined, sample, statuses));
   const startable = statuses.reduce(
     (sum, status) => sum + countStartable(status, due.byLane.get(status.lane) ?? 0),
     due.byLane.get("") ?? 0,
@@ -69,6 +69,19 @@ async function countByLane(engine: Engine, keys: QueueKeys, now: string): Promis
   if (due.total <= SAMPLE_MAX) return pending + startable;
   // At least one worker must promote the sampled jobs, because runnable ones may be behind them.
   return pending + Math.max(1, Math.round((startable * due.total) / SAMPLE_MAX));
+}
+
+/**
+ * Estimates how many of the `count` lanes beyond the sample could start a job. It is at least one, because only a
+ * worker takes the sampled lanes that cannot off the ring.
+ */
+function estimateRest(count: number, sample: readonly string[], statuses: readonly LaneStatus[]): number {
+  if (count === 0) return 0;
+  const runnable = new Set(statuses.flatMap((status) => (status.runnable > 0 ? [status.lane] : [])));
+  return Math.max(
+    1,
+    Math.round((count * sample.filter((lane) => runnable.has(lane)).length) / Math.max(1, sample.length)),
+  );
 }
 
 interface DueJobs {

@@ -926,7 +926,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
 
   /**
    * Returns how many jobs workers could start now, for autoscaling. Jobs that a pause, limit or back-off holds back are
-   * not counted. Beyond the next 500 lanes, each runnable lane counts as one job.
+   * not counted. Lanes beyond the next 500 are estimated from those, at up to one job each.
    */
   async getRunnableCount(): Promise<number> {
     this.#assertOpen();

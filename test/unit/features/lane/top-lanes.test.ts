@@ -91,6 +91,20 @@ describe("getRunnableCount", () => {
     expect(await world.queue.getRunnableCount()).toBe(1);
   });
 
+  it.each([
+    { opts: {}, count: 600 },
+    { opts: { delay: "1h" }, count: 1 },
+  ])(
+    "estimates the lanes beyond its sample from it, and asks for at least one worker: $opts",
+    async ({ opts, count }) => {
+      const { queue } = await tenantWorld({ lanes: { ordered: true } });
+      await queue.addBulk(
+        Array.from({ length: 600 }, (_, at) => ({ name: "job", data: 0, opts: { lane: `t${at}`, ...opts } })),
+      );
+      expect(await queue.getRunnableCount()).toBe(count);
+    },
+  );
+
   it("counts a due retry that blocks its own ordered lane", async () => {
     const world = await tenantWorld({ lanes: { ordered: true } });
     await world.fill("a", 3, { attempts: 2, backoff: 1000 });
