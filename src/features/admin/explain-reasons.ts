@@ -30,6 +30,7 @@ import type { WorkerInfo } from "./worker-registry.ts";
  * - `queue-full`: the queue is at its concurrency limit.
  * - `rate`: the queue is rate-limited for `inMs`, by its limit or at a handler's request.
  * - `turns`: other lanes are ahead of its lane.
+ * - `lanes`: it has no lane, and all such jobs share one turn beside that many `lanes`.
  * - `behind`: other jobs are ahead of it.
  * - `no-worker`: no worker is polling. `silentMs` is the time since the last poll, if any worker is registered.
  * - `unknown-name`: no worker handles this job name. `known` lists up to 20 handled names.
@@ -84,6 +85,7 @@ export type Reason =
   | { readonly kind: "queue-full"; readonly active: number; readonly limit: number }
   | { readonly kind: "rate"; readonly inMs: number; readonly cost: number }
   | { readonly kind: "turns"; readonly lane: string; readonly turns: number }
+  | { readonly kind: "lanes"; readonly lanes: number }
   | { readonly kind: "behind"; readonly jobs: number; readonly lane: string | undefined }
   | { readonly kind: "no-worker"; readonly silentMs: number | undefined }
   | { readonly kind: "unknown-name"; readonly name: string; readonly known: readonly string[] }
@@ -142,10 +144,12 @@ function deathOf({ lastError = "", crashes, isCancelled, attempts, deferred }: E
 }
 
 /** Returns the reasons why a ready job has not started. */
-function waitOf(info: ExplainState, workers: readonly WorkerInfo[], { lane, limits }: Holds): Reason[] {
+function waitOf(info: ExplainState, workers: readonly WorkerInfo[], holds: Holds): Reason[] {
+  const { lane, limits, otherLanes } = holds;
   const reasons: Reason[] = [...pauseOf(info), ...limitsOf(info, limits), ...hindrancesOf(info, workers)];
   if (lane !== undefined) reasons.push(...laneReasons(info, lane, limits?.cost ?? 1));
   if (info.rank > 0) reasons.push({ kind: "behind", jobs: info.rank, lane: info.lane });
+  if (otherLanes > 0) reasons.push({ kind: "lanes", lanes: otherLanes });
   return reasons.length > 0 ? reasons : [{ kind: "next" }];
 }
 

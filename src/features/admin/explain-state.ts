@@ -70,6 +70,8 @@ export interface Holds {
   readonly wait: WaitState | undefined;
   readonly lane: LaneState | undefined;
   readonly limits: LimitState | undefined;
+  /** For a ready job without a lane, the number of lanes that take turns with it. */
+  readonly otherLanes: number;
 }
 
 /** The queue to read from. */
@@ -99,12 +101,14 @@ async function readWait(
 
 /** Reads the queue and lane conditions that may block a waiting job. */
 export async function readHolds(source: ExplainSource, id: string, info: ExplainState): Promise<Holds> {
-  const [lane, limits, wait] = await Promise.all([
+  const isBesideLanes = info.state === "pending" && info.lane === undefined;
+  const [lane, limits, wait, ring] = await Promise.all([
     readLane(source, id, info),
     readLimits(source, id, info),
     readWait(source, id, info),
+    isBesideLanes ? source.engine.command(["LLEN", `${source.keys.base}ring`]) : 0,
   ]);
-  return { lane, limits, wait };
+  return { lane, limits, wait, otherLanes: numberReply(ring) };
 }
 
 /** Reads the queue's limits, only for a waiting job. */

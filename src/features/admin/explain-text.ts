@@ -55,6 +55,8 @@ export function wordsOf(reason: Reason): string {
       return `The queue is rate-limited, or a handler requested a pause: it resumes in ${rateEnd(reason)}`;
     case "turns":
       return `${countOf(reason.turns, "other lane")} before its lane ${quote(reason.lane)} in the round.`;
+    case "lanes":
+      return `Jobs without a lane share one turn in each round, and ${countOf(reason.lanes, "lane")} in it.`;
     case "behind":
       return behindWords(reason);
     case "no-worker":

@@ -57,15 +57,26 @@ describe("explain", () => {
     const { queue, ask } = setup();
     const late = await queue.add("welcome", {}, { priority: 9 });
     for (let at = 0; at < 12; at++) await queue.add("welcome", {});
-    await queue.add("welcome", {}, { lane: "ada" });
-    const lane = await queue.add("welcome", {}, { lane: "ada" });
     await ask("w1");
     const reported = await queue.explain(late.id);
     expect(reported.reasons).toEqual([{ kind: "behind", jobs: 12, lane: undefined }]);
     expect(reported.text).toBe("12 jobs are before it.");
+    await queue.add("welcome", {}, { lane: "ada" });
+    const lane = await queue.add("welcome", {}, { lane: "ada" });
     expect(await queue.explain(lane.id)).toMatchObject({
       reasons: [{ kind: "behind", jobs: 1, lane: "ada" }],
       text: '1 job is before it in the lane "ada".',
+    });
+  });
+
+  it("reports the lanes with which a job without a lane takes turns", async () => {
+    const { queue, ask } = setup();
+    await ask("w1");
+    for (const lane of ["x", "y"]) await queue.add("welcome", {}, { lane });
+    const { id } = await queue.add("welcome", {});
+    expect(await queue.explain(id)).toMatchObject({
+      reasons: [{ kind: "lanes", lanes: 2 }],
+      text: "Jobs without a lane share one turn in each round, and 2 lanes are in it.",
     });
   });
 
