@@ -360,6 +360,8 @@ export class ExpressionWriter {
         return `${isEqual ? "" : "!"}${code}.is_nil()`;
       case "text":
       case "int":
+        // A dictionary lookup that was not the variable's whole value has been unwrapped, and would panic.
+        if (node.right.getText() === "undefined") this.fail(node, "only a direct lookup can be undefined");
         return isEqual ? "false" : "true";
       default:
         return this.fail(node, `${keyOf(type)} compared with nothing`);
