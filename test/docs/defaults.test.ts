@@ -7,6 +7,7 @@
 import { describe, expect, it } from "vitest";
 import {
   ADD_RETRY_MS_DEFAULT,
+  ADMIT_LANES_MAX,
   ADMIT_ROWS_MAX,
   ATTEMPTS_DEFAULT,
   ATTEMPTS_MAX,
@@ -79,7 +80,7 @@ const PAGES: Readonly<Record<string, readonly (readonly [name: string, cell: str
     ["`prefetch`", `at most ${count(PREFETCH_MAX)}`],
     ["Jobs or lanes per page", `${count(PAGE_JOBS_DEFAULT)}, at most ${count(PAGE_JOBS_MAX)}`],
     ["Queue, job or lane name", `${count(NAME_BYTES_MAX)} bytes`],
-    ["Jobs per atomic add", `${count(ADMIT_ROWS_MAX)}, and 1 MiB unless one job is larger`],
+    ["Jobs per atomic add", `${count(ADMIT_ROWS_MAX)} in ${ADMIT_LANES_MAX} lanes, and 1 MiB unless one job is larger`],
     ["attempts", `${attempts}, at most 2^31`],
   ],
 };

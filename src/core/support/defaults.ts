@@ -118,6 +118,9 @@ export const ADMIT_CALLS_MAX = 4;
 /** Maximum jobs per batch. Larger batches gain little. */
 export const ADMIT_ROWS_MAX = 200;
 
+/** Maximum lanes per batch. Each costs the server as much as a few jobs. */
+export const ADMIT_LANES_MAX = 100;
+
 /** A batch is sent early at this size, so that the server works while the next is built. */
 export const ADMIT_ROWS_ENOUGH = 100;
 

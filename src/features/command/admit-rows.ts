@@ -112,3 +112,9 @@ function outcomeOf(verdict: readonly Reply[]): AdmitOutcome | undefined {
       return undefined;
   }
 }
+
+/** Adds a job's lane, if any, to `lanes`, and returns their number. */
+export function countLane(lanes: Set<string>, row: Pick<AdmitBytesRow, "shape" | "values"> | undefined): number {
+  const at = row?.shape.indexOf("g") ?? -1;
+  return at < 0 ? lanes.size : lanes.add(row?.values[at] ?? "").size;
+}

@@ -15,7 +15,13 @@
 import { isCut, isOutage, isSilence, isUncertain } from "../../core/engine/connection-errors.ts";
 import type { Engine, Reply } from "../../core/engine/engine.ts";
 import type { Timer } from "../../core/engine/ports.ts";
-import { ADMIT_BYTES_MAX, ADMIT_CALLS_MAX, ADMIT_ROWS_ENOUGH, ADMIT_ROWS_MAX } from "../../core/support/defaults.ts";
+import {
+  ADMIT_BYTES_MAX,
+  ADMIT_CALLS_MAX,
+  ADMIT_LANES_MAX,
+  ADMIT_ROWS_ENOUGH,
+  ADMIT_ROWS_MAX,
+} from "../../core/support/defaults.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import {
   type AdmitBytesRow,
@@ -23,6 +29,7 @@ import {
   admitArguments,
   admitOutcomes,
   admitRejections,
+  countLane,
 } from "../command/admit-rows.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -62,15 +69,6 @@ export interface AddBatcherOptions {
   readonly onGather?: () => void;
   /** Marks each batch in the write that sends it. */
   readonly marks?: ResultMarks;
-}
-
-/** The most lanes per command. Each costs the server as much as a few jobs. */
-const ADMIT_LANES_MAX = 100;
-
-/** Adds a job's lane, if any, to `lanes`, and returns their number. */
-function countLane(lanes: Set<string>, add: WaitingAdd | undefined): number {
-  const at = add?.shape.indexOf("g") ?? -1;
-  return at < 0 ? lanes.size : lanes.add(add?.values[at] ?? "").size;
 }
 
 /** Matches the shape of a delayed job (docs/protocol/jobs.md). */

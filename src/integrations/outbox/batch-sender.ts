@@ -8,8 +8,8 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { warnOfIgnoredOptions } from "../../core/engine/shared-mode-warnings.ts";
-import { ADMIT_BYTES_MAX, ADMIT_ROWS_MAX } from "../../core/support/defaults.ts";
-import { admitArguments } from "../../features/command/admit-rows.ts";
+import { ADMIT_BYTES_MAX, ADMIT_LANES_MAX, ADMIT_ROWS_MAX } from "../../core/support/defaults.ts";
+import { admitArguments, countLane } from "../../features/command/admit-rows.ts";
 import { bytesReply } from "../../features/command/command-reply.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
 import { NamedQueues } from "../../features/command/queue-names.ts";
@@ -173,8 +173,10 @@ function recordOf(token: string, queue: string): BatchRecord {
 /** The leading jobs that fit one call, at least one. */
 function firstChunk(jobs: readonly OutboxJob[], rowsMax: number): OutboxJob[] {
   const chunk: OutboxJob[] = [];
+  const lanes = new Set<string>();
   let bytes = 0;
   for (const job of jobs) {
+    if (countLane(lanes, job) > ADMIT_LANES_MAX) break;
     bytes += job.payload.length;
     if (chunk.length === rowsMax || (chunk.length > 0 && bytes > ADMIT_BYTES_MAX)) break;
     chunk.push(job);
