@@ -310,7 +310,7 @@ export const eventScenarios: readonly ScenarioDraft[] = [
     contract: "Completing jobs with and without an alias in one call emits an event for each.",
     async run(t) {
       const ids = t.ids(2);
-      const [named = "", plain = ""] = ids;
+      const [named, plain] = ids;
       await t.act("ADMIT", ["j", "1", named, "p", "%id:order", "", "1", plain, "p"]);
       await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 2 });
       const received = await subscribe(t);
