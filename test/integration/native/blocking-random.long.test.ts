@@ -24,7 +24,7 @@ const q = new Calls("q");
 const why = whyNoNative();
 
 describe.skipIf(why !== undefined)(withReason("a blocked client", why), () => {
-  it.each([1, 2, 15])(
+  it.each([2, 3, 15])(
     "is served by every command that makes a job claimable, seed %i",
     async (seed) => {
       const server = await startServer({ args: ["--loadmodule", nativeModule(), "clock-key", CLOCK] });
