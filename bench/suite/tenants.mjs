@@ -51,14 +51,19 @@ async function openSide({ url }, lanes) {
   return { admin, engine: lease.engine, queue, ids, close, costs: new Map() };
 }
 
-/** Records the µs that the server spends in scripts for each item, and its longest call. */
+/** Records the µs that the server spends in scripts for each item, its longest call and its longest script load. */
 async function measure({ admin, costs }, name, items, call) {
   await Promise.all([admin.config("RESETSTAT"), admin.slowlog("RESET")]);
   for (const item of items) await call(item);
   const times = (await admin.info("commandstats")).matchAll(/^cmdstat_evalsha\w*:calls=\d+,usec=(\d+)/gm);
   const us = [...times].reduce((sum, [, part]) => sum + Number(part), 0) / items.length;
-  const longestUs = (await admin.slowlog("GET", "100000")).reduce((most, entry) => Math.max(most, entry[2]), 0);
-  costs.set(name, [...(costs.get(name) ?? []), { us, longestUs }]);
+  const slow = await admin.slowlog("GET", "100000");
+  const longest = (isLoad) =>
+    slow.reduce(
+      (most, [, , took, [command]]) => (/^script$/i.test(command) === isLoad ? Math.max(most, took) : most),
+      0,
+    );
+  costs.set(name, [...(costs.get(name) ?? []), { us, longestUs: longest(false), loadUs: longest(true) }]);
 }
 
 /**
@@ -129,8 +134,10 @@ async function printCosts() {
   }
   const [{ us, longestUs }] = many.costs.get("first count");
   console.log(
-    `\nThe first count took ${format(us / 1000)} ms in all, in calls of at most ${format(longestUs / 1000)} ms.\n`,
+    `\nThe first count took ${format(us / 1000)} ms in all, in calls of at most ${format(longestUs / 1000)} ms.`,
   );
+  const loadUs = Math.max(...[...many.costs.values()].flat().map((cost) => cost.loadUs));
+  console.log(`Loading the largest script, once per server start, took ${format(loadUs / 1000)} ms.\n`);
   await Promise.all(sides.map(({ close }) => close()));
   await other.stop();
 }
@@ -160,7 +167,7 @@ async function quietWaits() {
 /** Returns the median server CPU per job of each library for a backlog in ordered lanes. They take turns. */
 async function orderedCosts(lanes) {
   const costs = { echomq: [], groupmq: [] };
-  for (let round = 0; round < 3; round++) {
+  for (let round = 0; round < ROUNDS; round++) {
     for (const [name, library] of Object.entries({ echomq, groupmq })) {
       await server.flush();
       const driver = await library.open(connection);
@@ -181,7 +188,7 @@ try {
   console.log(`(median of ${waits.length}; at most ${format(Math.max(...waits))} ms).\n`);
   const [ours, theirs] = await orderedCosts(1000);
   console.log(
-    `Server CPU per job in 1,000 lanes ordered by default: ${format(ours)} µs. GroupMQ: ${format(theirs)} µs.`,
+    `Server CPU per job in 1,000 lanes ordered by default: ${format(ours)} µs. GroupMQ: ${format(theirs)} µs. Medians of ${ROUNDS} rounds.`,
   );
 } finally {
   await server.stop();
