@@ -18,13 +18,6 @@ const PAIRS: readonly string[] = [...ALPHABET].flatMap((high) => [...ALPHABET].m
 const DIGIT_OF = new Int8Array(128).fill(-1);
 for (let digit = 0; digit < BASE; digit++) DIGIT_OF[ALPHABET.charCodeAt(digit)] = digit;
 
-/** Maps each digit's character code to the next digit's, wrapping around. */
-const NEXT_CODE = new Uint8Array(128);
-for (let digit = 0; digit < BASE; digit++)
-  NEXT_CODE[ALPHABET.charCodeAt(digit)] = ALPHABET.charCodeAt((digit + 1) % BASE);
-
-const FIRST_CODE = ALPHABET.charCodeAt(0);
-
 /** Encodes `value` in exactly `count` digits. It must be a non-negative safe integer below 62^`count`. */
 export function base62(value: number, count: number): string {
   let text = "";
@@ -57,16 +50,5 @@ export function addBase62(codes: Uint8Array, amount: number): void {
     const digit = sum % BASE;
     codes[at] = ALPHABET.charCodeAt(digit);
     carry = (sum - digit) / BASE;
-  }
-}
-
-/** Increments the base-62 number at the end of `codes` in place. It must not overflow. */
-export function incrementBase62(codes: Uint8Array): void {
-  let at = codes.length - 1;
-  for (;;) {
-    const next = NEXT_CODE[codes[at] ?? 0] ?? 0;
-    codes[at] = next;
-    if (next !== FIRST_CODE) return;
-    at -= 1;
   }
 }

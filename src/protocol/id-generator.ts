@@ -8,7 +8,7 @@
  * one call avoids flattening it later.
  */
 
-import { addBase62, incrementBase62 } from "./base62.ts";
+import { addBase62 } from "./base62.ts";
 import { EchoMQError } from "./errors.ts";
 import { encodeId, ID_EPOCH_MS, isNamespace, NODE_BITS, SEQUENCE_BITS } from "./id.ts";
 import { quote } from "./quote.ts";
@@ -100,7 +100,7 @@ export class IdCounter {
     else if (this.#sequence === this.#range.last) this.#enter(this.#timestamp + 1);
     else {
       this.#sequence += 1;
-      incrementBase62(this.#codes);
+      addBase62(this.#codes, 1);
     }
     return idOf(this.#codes);
   }
