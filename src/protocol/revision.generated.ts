@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "42591203e101ffad";
+export const REVISION: string = "61d2639f26cc25d4";

@@ -2714,7 +2714,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     moreKeys: [""],
     args: [{ name: "group", kind: "name" }],
     optional: [],
-    uses: ["g:<group>:pending", "gactive", "gheld", "gindex:<part>", "glimit", "rest"],
+    uses: ["g:<group>:pending", "gactive", "glimit", "rest"],
   },
   GRATE: {
     plane: "lane",
@@ -3048,7 +3048,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "n", kind: "integer", min: 1, max: 1000 },
     ],
     optional: [],
-    uses: ["gindex:<part>"],
+    uses: ["rest"],
   },
   LANESTATUS: {
     plane: "lane",

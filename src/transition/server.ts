@@ -45,13 +45,11 @@ export interface CommandReply {
   LPUSH: number;
   LRANGE: Bytes[];
   LREM: number;
-  LSET: unknown;
   LTRIM: unknown;
   PEXPIRE: number;
   PEXPIREAT: number;
   PTTL: number;
   PUBLISH: number;
-  RPOP: Bytes | false;
   RPUSH: number;
   SADD: number;
   SCARD: number;
@@ -85,7 +83,6 @@ export interface CommandReply {
   ZREMRANGEBYRANK: number;
   ZCOUNT: number;
   ZREVRANGE: Bytes[];
-  ZREVRANK: number | false;
   ZSCORE: Bytes | false;
 }
 
@@ -120,8 +117,8 @@ export interface Server {
   readonly holds: (this: void, key: Bytes) => Bytes;
   /** Like `HINCRBY`, but returns 0 instead of raising if the key or the field holds something else. */
   readonly increment: (this: void, key: Bytes, field: Argument, amount: number) => number;
-  /** Whether the caller may use `LSET` on a list. Only Lua is subject to an ACL that could forbid it. */
-  readonly settable: (this: void, key: Bytes) => boolean;
+  /** Whether protocol 3 clients may serve the queues. Their connections support neither Cluster nor `echomq serve`. */
+  readonly shared: (this: void) => boolean;
   /** The text as a JSON string with its quotes. Control characters are escaped, invalid UTF-8 becomes U+FFFD. */
   readonly json: (this: void, text: Bytes) => Bytes;
   /** Creates an error reply. The first word is its class. */

@@ -117,6 +117,28 @@ describe.each(RELEASES)("beside release %s", (release) => {
     expect((await queue.doctor()).findings).toEqual([]);
   });
 
+  it("old clients pause and serve the lanes in the overflow of a full ring", async () => {
+    const { url: connection, command } = await startValkey();
+    const queue = closing(new current.api.Queue("mail", { connection }));
+    const oldQueue = closing(new old.api.Queue("mail", { connection }));
+    const lanes = Array.from({ length: 1500 }, (_, at) => `t${at}`);
+    await queue.addBulk(lanes.map((lane) => ({ name: "send", data: lane, opts: { lane } })));
+    expect(await command("ZCARD", "emq:{mail}:rest")).toBe(476);
+    await oldQueue.add("send", "again", { lane: "t1400" });
+    await oldQueue.lane("t1300").pause();
+    await queue.lane("t1200").pause();
+    const ran: unknown[] = [];
+    closing(new old.api.Worker("mail", ({ data }) => void ran.push(data), { connection, concurrency: 20 }));
+    const counts = () => queue.getJobCounts("pending", "active");
+    await expect.poll(() => ran.length, PATIENCE).toBe(1499);
+    await expect.poll(counts, PATIENCE).toEqual({ pending: 2, active: 0 });
+    expect(lanes.filter((lane) => !ran.includes(lane))).toEqual(["t1200", "t1300"]);
+    await oldQueue.lane("t1200").resume();
+    await queue.lane("t1300").resume();
+    await expect.poll(counts, PATIENCE).toEqual({ pending: 0, active: 0 });
+    expect([ran.length, (await queue.doctor()).findings]).toEqual([1501, []]);
+  });
+
   it("the new serve accepts every script of the release", async () => {
     const { url } = await startServe(current);
     const lease = old.api.connect(url);

@@ -25,7 +25,7 @@ const PRIMITIVES = {
   text: { type: TEXT },
   holds: { type: TEXT, fails: true },
   increment: { type: INT },
-  settable: { type: BOOL },
+  shared: { type: BOOL },
   json: { type: TEXT },
   error: { type: VALUE },
 };

@@ -42,20 +42,22 @@ export const gindexScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "lane_index_large_ring",
-    contract: "Beyond the ring's head, an emptied lane leaves the ring, and the mirror and the index follow.",
+    contract: "Lanes beyond a full ring wait in the overflow, in order, and are indexed. Each free place is refilled.",
     async run(t) {
-      const rows = t.ids(1004).map((id, at) => ({ id, payload: "p", lane: `l${at}` }));
-      for (const part of [rows.slice(0, 502), rows.slice(502)]) await t.jobs.admit(t.queue, part);
-      for (const { id } of rows.slice(1000, 1001)) await t.jobs.removeJob(t.queue, id);
-      for (const { id } of rows.slice(1002, 1003)) await t.jobs.removeJob(t.queue, id);
-      await add(t, "l1000", 1);
-      const tail = await t.command("LRANGE", t.key("ring"), "1000", "-1");
-      // The last lane takes the place of a removed one, unless the server cannot tell whether `LSET` is allowed.
-      const isShifted = String(tail) === "l1001,l1003,l1000";
-      holds(isShifted || String(tail) === "l1003,l1001,l1000", `the ring beyond its head is ${String(tail)}`);
-      same(await t.command("ZRANGE", t.key("gindex:places"), "0", "-1"), tail, "the mirror");
-      same(await t.command("ZCARD", t.key("gindex:names")), 4, "the empty name and the mirrored lanes");
-      same(Number(await t.command("ZSCORE", t.key("gindex:depths"), "{total}")), 3, "the jobs of the mirrored lanes");
+      const overflow = () => t.command("ZRANGE", t.key("rest"), "-inf", "-1", "BYSCORE");
+      const rows = t.ids(1028).map((id, at) => ({ id, payload: "p", lane: `l${at}` }));
+      for (const part of [rows.slice(0, 514), rows.slice(514)]) await t.jobs.admit(t.queue, part);
+      for (const { id } of rows.slice(1024, 1025)) await t.jobs.removeJob(t.queue, id);
+      await add(t, "l1024", 1);
+      same(await overflow(), ["l1025", "l1026", "l1027", "l1024"], "the overflow");
+      same(await t.command("ZCARD", t.key("gindex:names")), 5, "the empty name and the overflow's lanes");
+      same(Number(await t.command("ZSCORE", t.key("gindex:depths"), "{total}")), 4, "the jobs of those lanes");
+      await add(t, "l0", 1);
+      await t.lanes.claim(t.queue, LEASE_MS);
+      await t.lanes.pause(t.queue, "l1");
+      same(await t.command("LRANGE", t.key("ring"), "1021", "-1"), ["l1023", "l1025", "l1026"], "the ring's tail");
+      same(await overflow(), ["l1027", "l1024", "l0"], "the overflow after a claim and a pause");
+      same(await t.lanes.ring(t.queue, 3, "l1027"), { size: 1027, lanes: ["l1024", "l0", "l2"] }, "the listed lanes");
     },
   },
   {

@@ -53,9 +53,6 @@ export interface RingPart {
   readonly lanes: string[];
 }
 
-/** The entries of the ring that `gindex:places` does not mirror (docs/protocol/lanes.md). */
-const RING_HEAD = 1000;
-
 /** Values per lane in a `LANECOUNTS` reply. */
 const COUNTS = 7;
 
@@ -255,17 +252,15 @@ export class Lanes {
 
   /** Counts the lanes ahead of this one. Returns `undefined` if it is not on the ring. */
   async ringPosition(queue: string, lane: string): Promise<number | undefined> {
-    const { ring, base } = this.#keysOf(queue);
+    const { ring, rest } = this.#keysOf(queue);
     const name = laneBytes(lane);
-    const [early, place, mirrored, size] = await Promise.all([
-      this.#engine.command(["LPOS", ring, name, "MAXLEN", String(RING_HEAD)]),
-      this.#engine.command(["ZRANK", `${base}gindex:places`, name]),
-      this.#engine.command(["ZCARD", `${base}gindex:places`]),
+    const [place, rank, onRing] = await Promise.all([
+      this.#engine.command(["ZSCORE", rest, name]),
+      this.#engine.command(["ZRANK", rest, name]),
       this.#engine.command(["LLEN", ring]),
     ]);
-    if (early !== null) return numberReply(early);
-    const unmirrored = numberReply(size) - numberReply(mirrored);
-    if (unmirrored <= RING_HEAD) return place === null ? undefined : Math.max(0, unmirrored + numberReply(place));
+    // A negative score means the ring's overflow (docs/protocol/lanes.md).
+    if (Number(place) < 0 && rank !== null) return numberReply(onRing) + numberReply(rank);
     const found = await this.#engine.command(["LPOS", ring, name]);
     return found === null ? undefined : numberReply(found);
   }

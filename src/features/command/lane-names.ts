@@ -1,7 +1,7 @@
 /**
  * Lists lanes that may have waiting jobs.
  *
- * Such a lane is on the ring, in a cooldown, or has a pause or limit (ordered lanes do), so no index is needed.
+ * Such a lane is on the ring, in `rest`, or has a pause or limit (ordered lanes do), so no index is needed.
  * Deduplicating the names takes memory per lane.
  */
 

@@ -13,7 +13,7 @@ import { assertKnownOptions, assertWhole, isName } from "../../core/support/opti
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { baseKey } from "../../protocol/key.ts";
-import { bytesReply, listOf, unexpected } from "../command/command-reply.ts";
+import { bytesReply, listOf, numberReply, unexpected } from "../command/command-reply.ts";
 import { type LaneCounts, type Lanes, withRateLimitedMs } from "../command/lane-commands.ts";
 import { type LaneStatus, readLaneStatuses } from "./lane-status.ts";
 
@@ -143,7 +143,10 @@ function partAfter(part: number): Place | undefined {
   return part + 1 < PARKED.length ? { ring: false, part: part + 1, scan: "0" } : undefined;
 }
 
-/** Reads a sorted set by rank. Ranks shift if a lane leaves it meanwhile. */
+/**
+ * Reads a sorted set by rank. Ranks shift if a lane leaves it meanwhile. Negative scores are skipped: they are the
+ * overflow, which is listed with the ring.
+ */
 async function stepRanked(
   source: LaneSource,
   key: Bytes,
@@ -152,7 +155,8 @@ async function stepRanked(
 ): Promise<Step> {
   const from = Number(place.scan);
   const to = from + limit;
-  const members = listOf(await source.engine.command(["ZRANGE", key, String(from), String(to - 1)]));
+  const first = numberReply(await source.engine.command(["ZCOUNT", key, "-inf", "-1"]));
+  const members = listOf(await source.engine.command(["ZRANGE", key, String(first + from), String(first + to - 1)]));
   // The empty name is the queue's own rate limit.
   const names = members.map((name) => textOf(bytesReply(name))).filter((name) => name !== "");
   const isOver = members.length < limit;

@@ -52,7 +52,8 @@ async function countByLane(engine: Engine, keys: QueueKeys, now: string): Promis
   const [ring, ringSize, cooled, cooledSize, due] = await Promise.all([
     engine.command(["LRANGE", `${base}ring`, "0", String(SAMPLE_MAX - 1)]),
     engine.command(["LLEN", `${base}ring`]),
-    engine.command(["ZRANGEBYSCORE", `${base}rest`, "-inf", now, "LIMIT", "0", String(SAMPLE_MAX)]),
+    // The ring's overflow has negative scores. It is counted, and the ring's sample stands for it.
+    engine.command(["ZRANGEBYSCORE", `${base}rest`, "0", now, "LIMIT", "0", String(SAMPLE_MAX)]),
     engine.command(["ZCOUNT", `${base}rest`, "-inf", now]),
     readDueJobs(engine, keys, now),
   ]);

@@ -47,7 +47,7 @@ export function createServer(table: CommandTable, keyspace: Keyspace): Server {
     name: isName,
     holds: (key) => table.run("TYPE", [key]) as Bytes,
     increment: (key, field, amount) => increment(table, [key, field, amount]),
-    settable: () => true,
+    shared: () => false,
     json: jsonText,
     error: (text) => ({ err: text }),
   };

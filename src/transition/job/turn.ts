@@ -29,7 +29,7 @@ import { emitIfDrained } from "../logic/event/claim-event.ts";
 import { NO_AUDIENCE } from "../logic/event/event.ts";
 import type { Settled } from "../logic/finish/settled.ts";
 import { settleAll, startsWithCompletions } from "../logic/finish/settlements.ts";
-import { RING_HEAD } from "../logic/lane/ring.ts";
+import { RING_MAX } from "../logic/lane/ring.ts";
 import { claimRound } from "../logic/lane/round-robin.ts";
 import { endCooldowns } from "../logic/rate-limit/lane-cooldown.ts";
 import { appendJournal } from "../logic/steps/resumed-journal.ts";
@@ -49,9 +49,9 @@ const RUNS = 3;
 /** The position of the concurrency in a `w` run. */
 const CONCURRENCY = 6;
 
-/** Maximum due jobs promoted per call, and beside a large ring, where each may also be indexed. */
+/** Maximum due jobs promoted per call, and beside a full ring, where each may also be indexed. */
 const PROMOTE_MAX = 100;
-const LARGE_RING_PROMOTE_MAX = 50;
+const FULL_RING_PROMOTE_MAX = 50;
 
 /** A call that promotes more jobs than this, beside more lanes than this, claims only so many. */
 const BUSY_MAX = 50;
@@ -66,7 +66,7 @@ function releaseDue(s: Server, claim: Claim, schedule: Bytes): number {
   const features = claim.features;
   let moved = 0;
   if (features.firstScheduled !== "" && features.firstDueAt <= s.now()) {
-    const most = features.lanes > RING_HEAD ? LARGE_RING_PROMOTE_MAX : PROMOTE_MAX;
+    const most = features.lanes >= RING_MAX ? FULL_RING_PROMOTE_MAX : PROMOTE_MAX;
     const promoted = promoteDue(s, schedule, base, most, SCANS_MAX - claim.scans);
     claim.scans += promoted.scans;
     claim.head = false;

@@ -46,7 +46,7 @@ export function gdefaults(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   const meta = keys[0];
   const base = keys[1];
   const full = s.call("HLEN", `${base}ginherited`);
-  const cooling = s.call("ZCARD", `${base}rest`);
+  const cooling = s.call("ZCOUNT", `${base}rest`, "0", "+inf");
   s.call("HLEN", `${base}gcap`);
   const concurrency = store(s, meta, "lane_concurrency", args[CONCURRENCY], "0");
   const order = store(s, meta, "lane_ordered", args[ORDERED], "0");

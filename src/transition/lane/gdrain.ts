@@ -11,8 +11,8 @@ import { notifyWaiters, waitedUntil } from "../logic/finish/result.ts";
 import { type Notice, noteRemoval, notifyRemoved } from "../logic/flow/notify-parents.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { startNotified } from "../logic/flow/parent-links.ts";
-import { isUnderLimit } from "../logic/lane/lane.ts";
 import { laneChanged } from "../logic/lane/lane-index.ts";
+import { isUnderLimit } from "../logic/lane/lane-limit.ts";
 import { leaveRing } from "../logic/lane/ring.ts";
 import { lastToken, rememberTokens } from "../logic/remove/tokens.ts";
 import { deleteRow } from "../logic/row.ts";
@@ -71,6 +71,6 @@ export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   rememberTokens(s, base, gone, tokens);
   for (const notice of notices) notifyRemoved(s, base, notice);
   for (const names of held) releaseNames(s, base, names);
-  if (servable && call("ZCARD", keys[0]) === 0) leaveRing(s, base, group, 1, true);
+  if (servable && call("ZCARD", keys[0]) === 0) leaveRing(s, base, group, 1);
   return stop;
 }

@@ -9,7 +9,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGenqueue } from "../check/lane/genqueue.generated.ts";
 import { pushOfLane } from "../logic/claim/wake.ts";
-import { isUnderLimit } from "../logic/lane/lane.ts";
+import { isUnderLimit } from "../logic/lane/lane-limit.ts";
 import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
 

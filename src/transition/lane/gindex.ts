@@ -3,7 +3,7 @@
  *
  * A pass visits every key that names lanes. The index is ready after one whole pass. If a ready index turns out wrong,
  * some client does not maintain it, and it needs another whole pass. The first pass over an index that started with
- * the ring's mirror skips the mirrored lanes.
+ * the ring's overflow skips the lanes in that.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -19,7 +19,7 @@ import {
   renewIndex,
 } from "../logic/lane/lane-index.ts";
 import { type LanePage, scanLanes } from "../logic/lane/lane-scan.ts";
-import { isMirrored, RING_HEAD } from "../logic/lane/ring.ts";
+import { RING_MAX, type Rotation, readRotation, readRotationRange } from "../logic/lane/ring.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Lanes per page of the ring or the index. */
@@ -31,20 +31,28 @@ const COOLDOWN_STAGE = 6;
 /** The oldest lanes whose ages each call verifies. */
 const AGES_VERIFIED = 20;
 
-/** Reads a page backwards, because claims shift the remaining lanes towards the head. */
-function pageBefore(s: Server, key: Bytes, isRing: boolean, cursor: number): LanePage {
-  const size = isRing ? s.call("LLEN", key) : s.call("ZCARD", key);
+/** Reads a page of a sorted set backwards, without its first `skipped` members. */
+function pageBefore(s: Server, key: Bytes, skipped: number, cursor: number): LanePage {
+  const size = s.call("ZCARD", key) - skipped;
   const stop = cursor === 0 ? size : Math.min(cursor, size);
   const start = Math.max(0, stop - INDEX_PAGE);
-  const lanes = isRing ? s.call("LRANGE", key, start, stop - 1) : s.call("ZRANGE", key, start, stop - 1);
+  const lanes: Bytes[] = stop === 0 ? [] : s.call("ZRANGE", key, skipped + start, skipped + stop - 1);
+  return { cursor: s.text(start), lanes, entries: lanes };
+}
+
+/** Reads a page of the rotation backwards, because claims shift the remaining lanes towards the head. */
+function rotationPage(s: Server, base: Bytes, rotation: Rotation, cursor: number): LanePage {
+  const stop = cursor === 0 ? rotation.size : Math.min(cursor, rotation.size);
+  const start = Math.max(0, stop - INDEX_PAGE);
+  const lanes = readRotationRange(s, base, rotation, start, stop);
   return { cursor: s.text(start), lanes, entries: lanes };
 }
 
 /** `paused` is read before and after the ring, so that a lane is found even if it is paused or resumed meanwhile. */
-function pageOfStage(s: Server, base: Bytes, stage: number, cursor: number): LanePage {
-  if (stage === 1) return pageBefore(s, `${base}gindex:names`, false, cursor);
-  if (stage === RING_STAGE) return pageBefore(s, `${base}ring`, true, cursor);
-  if (stage === COOLDOWN_STAGE) return pageBefore(s, `${base}rest`, false, cursor);
+function pageOfStage(s: Server, base: Bytes, rotation: Rotation, stage: number, cursor: number): LanePage {
+  if (stage === 1) return pageBefore(s, `${base}gindex:names`, 0, cursor);
+  if (stage === RING_STAGE) return rotationPage(s, base, rotation, cursor);
+  if (stage === COOLDOWN_STAGE) return pageBefore(s, `${base}rest`, rotation.size - rotation.onRing, cursor);
   return scanLanes(s, base, stage === 3 ? "glimit" : stage === 4 ? "rate" : "paused", s.text(cursor));
 }
 
@@ -69,10 +77,9 @@ function renewAges(s: Server, base: Bytes): void {
   indexAges(s, base, s.call("ZRANGE", ages, 1, AGES_VERIFIED));
 }
 
-/** Whether an older script has appended lanes to a large ring before the index's first pass. */
+/** Whether an older script has appended lanes to a full ring before the index's first pass. */
 function hasMissedLanes(s: Server, base: Bytes, onRing: number): boolean {
-  if (onRing <= RING_HEAD || s.call("ZSCORE", `${base}gindex:depths`, "{passes}") !== false) return false;
-  return !isMirrored(s, base, onRing);
+  return onRing > RING_MAX && s.call("ZSCORE", `${base}gindex:depths`, "{passes}") === false;
 }
 
 /**
@@ -86,14 +93,15 @@ export function gindex(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const base = keys[1];
   const depths = `${base}gindex:depths`;
   const names = `${base}gindex:names`;
-  const onRing = call("LLEN", keys[0]);
+  const rotation = readRotation(s, base);
+  const onRing = rotation.onRing;
   const exists = hasLaneIndex(s, base);
   const hasAges = exists && call("ZCARD", `${base}gindex:ages`) > 0;
   // New ages need a whole pass too.
   const continues = exists && (hasAges || args.length === 0) && !hasMissedLanes(s, base, onRing);
-  const stages = call("ZCARD", `${base}rest`) > 0 ? COOLDOWN_STAGE + 1 : COOLDOWN_STAGE;
+  const stages = call("ZCARD", `${base}rest`) > rotation.size - onRing ? COOLDOWN_STAGE + 1 : COOLDOWN_STAGE;
   let stage = continues ? indexValue(s, base, "{stage}") : 0;
-  const page = pageOfStage(s, base, stage, continues ? indexValue(s, base, "{cursor}") : 0);
+  const page = pageOfStage(s, base, rotation, stage, continues ? indexValue(s, base, "{cursor}") : 0);
   const lanes: Bytes[] = [];
   for (const group of page.lanes) if (s.name(group)) lanes[lanes.length] = group;
   if (!exists) {
@@ -101,7 +109,8 @@ export function gindex(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
     for (const group of lanes) call("ZCARD", `${base}g:${group}:pending`);
     resetIndex(s, base);
   }
-  const lacksLanes = call("ZCARD", names) - 1 < onRing;
+  // The overflow may have outdated entries, so it counts only once an older script has appended to a full ring.
+  const lacksLanes = call("ZCARD", names) - 1 < (onRing > RING_MAX ? rotation.size : onRing);
   const isWrong = indexLanes(s, base, lanes) || lacksLanes;
   if (args.length > 0) renewAges(s, base);
   if (hasAges || args.length > 0) indexAges(s, base, lanes);

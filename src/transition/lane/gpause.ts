@@ -1,12 +1,12 @@
 /**
  * `GPAUSE`: pauses a lane and removes it from the ring. Active jobs continue.
  *
- * Without the optional base key, the whole ring is searched.
+ * Without the optional base key, an entry in the overflow stays until its turn, and the next claim refills the ring.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGpause } from "../check/lane/gpause.generated.ts";
-import { isServable, LANE_SETTINGS_MAX, laneKey, SETTINGS_FULL } from "../logic/lane/lane.ts";
+import { LANE_SETTINGS_MAX, SETTINGS_FULL } from "../logic/lane/lane.ts";
 import { leaveRing } from "../logic/lane/ring.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
@@ -19,8 +19,7 @@ export function gpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (call("SCARD", keys[0]) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);
   if (keys.length === 2) call("LREM", keys[1], 0, args[0]);
   else {
-    const isExpected = call("ZCARD", laneKey(keys[2], args[0])) > 0 && isServable(s, keys[2], args[0]);
-    leaveRing(s, keys[2], args[0], 0, isExpected);
+    leaveRing(s, keys[2], args[0], 0);
     // A full server accepts the next write only after one that needs no memory.
     call("SREM", keys[0], args[0]);
   }

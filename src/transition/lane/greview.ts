@@ -11,6 +11,7 @@ import { verifyHold } from "../logic/lane/lane-hold.ts";
 import { isBackingOff } from "../logic/lane/lane-rate.ts";
 import { endLaneCooldown, reviewLimit } from "../logic/lane/lane-review.ts";
 import { scanLanes } from "../logic/lane/lane-scan.ts";
+import { overflowSize } from "../logic/lane/overflow.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Cooldowns examined per call. */
@@ -31,7 +32,8 @@ function reviewLimits(s: Server, base: Bytes, cursor: Bytes): number {
 
 /** Ends a page of the cooldowns that the default rate caused. The cursor counts those that stay. */
 function reviewRates(s: Server, base: Bytes, cursor: number): number {
-  const lanes = s.call("ZRANGE", `${base}rest`, cursor, cursor + PAGE - 1);
+  const from = overflowSize(s, base) + cursor;
+  const lanes = s.call("ZRANGE", `${base}rest`, from, from + PAGE - 1);
   readLanes(s, base, lanes, 1);
   let kept = cursor;
   for (const lane of lanes) {

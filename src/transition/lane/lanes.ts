@@ -1,35 +1,35 @@
 /**
- * `LANES`: lists the ring in round-robin order.
+ * `LANES`: lists the ring and its overflow in round-robin order.
  *
  * Served lanes rotate to the tail, so reading circularly keeps a cursor stable across claims.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLanes } from "../check/lane/lanes.generated.ts";
-import { findOnRing } from "../logic/lane/ring.ts";
+import { isInOverflow } from "../logic/lane/overflow.ts";
+import { type Rotation, readRotation, readRotationRange } from "../logic/lane/ring.ts";
 import type { Server, TransitionReply } from "../server.ts";
+
+/** Returns a lane's index in the rotation, or -1. */
+function indexOf(s: Server, base: Bytes, rotation: Rotation, lane: Bytes): number {
+  const rank = isInOverflow(s, base, lane) ? s.call("ZRANK", `${base}rest`, lane) : false;
+  if (rank !== false) return rotation.onRing + rank;
+  const found = s.call("LPOS", `${base}ring`, lane, "COUNT", 1);
+  return found.length === 0 ? -1 : found[0];
+}
 
 /** Keys: ring, base. Arguments: cursor or empty, n. Returns the lane count and names, or nothing for a lost cursor. */
 export function lanes(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkLanes(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
-  const ring = keys[0];
-  const most = s.num(args[1]);
-  const lanes = call("LLEN", ring);
-  let at = -1;
-  if (args[0] !== "") {
-    const found = findOnRing(s, keys[1], args[0], 1);
-    if (found.length === 0) return [];
-    at = found[0];
-  }
-  const count = Math.min(most, lanes);
-  const out: TransitionReply[] = [lanes];
-  if (count === 0) return out;
-  for (const lane of call("LRANGE", ring, at + 1, Math.min(at + count, lanes - 1))) out[out.length] = lane;
-  const rest = count + 1 - out.length;
-  if (rest > 0) {
-    for (const lane of call("LRANGE", ring, 0, rest - 1)) out[out.length] = lane;
-  }
+  const base = keys[1];
+  const rotation = readRotation(s, base);
+  const size = rotation.size;
+  const from = args[0] === "" ? 0 : indexOf(s, base, rotation, args[0]) + 1;
+  if (from === 0 && args[0] !== "") return [];
+  const past = from + Math.min(s.num(args[1]), size);
+  const out: TransitionReply[] = [size];
+  for (const lane of readRotationRange(s, base, rotation, from, Math.min(past, size))) out[out.length] = lane;
+  for (const lane of readRotationRange(s, base, rotation, 0, past - size)) out[out.length] = lane;
   return out;
 }

@@ -15,7 +15,7 @@ import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { laneKey } from "../logic/lane/lane.ts";
 import { laneChanged } from "../logic/lane/lane-index.ts";
 import { type LaneSettings, scanLanes } from "../logic/lane/lane-scan.ts";
-import { RING_HEAD, trimPlaces } from "../logic/lane/ring.ts";
+import { RING_MAX, refillRing } from "../logic/lane/ring.ts";
 import { type Drain, drainScheduled, drainWaiting } from "../logic/remove/drain.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
@@ -36,6 +36,11 @@ function drainRing(s: Server, base: Bytes, budget: number, how: Drain): number {
     if (call("EXISTS", lane) === 0) call("LPOP", ring);
   }
   return drained;
+}
+
+/** Fills the ring from the overflow. It then has more lanes than a budget can empty, unless the overflow is empty. */
+function fillRing(s: Server, base: Bytes): void {
+  refillRing(s, base, RING_MAX - s.call("LLEN", `${base}ring`));
 }
 
 /** Drains the lanes in a settings key, which must all be off the ring. Returns the number of jobs removed. */
@@ -76,9 +81,9 @@ export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   let drained = drainWaiting(s, base, keys[0], budget, how);
   if (keys.length > 2) drained += drainScheduled(s, base, -1, budget - drained, how);
   if (args[1] === "1") {
-    const isLarge = s.call("LLEN", `${base}ring`) > RING_HEAD;
+    fillRing(s, base);
     drained += drainRing(s, base, budget - drained, how);
-    if (isLarge) trimPlaces(s, base);
+    fillRing(s, base);
     // Lanes on the ring must be drained through it, so that their ring entries are removed too.
     if (s.call("LLEN", `${base}ring`) === 0) {
       drained += drainNamed(s, base, "paused", budget - drained, how);

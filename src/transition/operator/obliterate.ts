@@ -109,7 +109,7 @@ export function obliterate(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   let left = s.num(args[1]);
   for (const set of ["active", "pending", "schedule", "awaiting", "dead", "completed"])
     left -= wipe(s, base, `${base}${set}`, left, failure);
-  s.call("UNLINK", `${base}gindex:depths`, `${base}gindex:names`, `${base}gindex:ages`, `${base}gindex:places`);
+  s.call("UNLINK", `${base}gindex:depths`, `${base}gindex:names`, `${base}gindex:ages`);
   left = wipeRing(s, base, left, failure);
   for (const settings of LANE_SETTINGS) left = wipeNamed(s, base, settings, left, failure);
   return left > 0 ? 0 : 1;

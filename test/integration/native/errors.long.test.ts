@@ -2,7 +2,8 @@
 
 import { mkdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { Queue } from "../../../src/index.ts";
 import { VERBS, type Verb } from "../../../src/protocol/verbs.generated.ts";
 import { SCRIPTS } from "../../../src/storage/valkey/scripts.generated.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
@@ -77,6 +78,16 @@ describe.skipIf(why !== undefined)(withReason("the native module", why), () => {
     expect(await replyOf(client, enqueueOf("a"))).toBe(1);
     expect(await client.command("GET", "{emq}:version")).toBe("echomq:4.0.0");
     await client.command("FLUSHALL");
+  });
+
+  it("starts no overflow of the ring if it speaks protocol 3", async () => {
+    const shared = await startServer({ args: [...MODULE, "wire-version", "echomq:3.0.0"] });
+    onTestFinished(() => shared.stop());
+    const queue = new Queue("a", { connection: { url: shared.url, wireVersion: "echomq:3.0.0", native: "require" } });
+    await queue.addBulk(Array.from({ length: 1030 }, (_, at) => ({ name: "j", data: 1, opts: { lane: `l${at}` } })));
+    await queue.close();
+    expect(await shared.command("LLEN", "emq:{a}:ring")).toBe(1030);
+    expect(await shared.command("INFO", "commandstats")).toContain("emq.admit");
   });
 
   it("rejects a key of the wrong type, and writes nothing", async () => {

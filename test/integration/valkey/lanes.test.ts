@@ -21,6 +21,16 @@ const LEASE_MS = 60_000;
 describe("lanes on a server", () => {
   const server = useServer();
 
+  it("keeps every lane on the list in shared mode, where consumers read nothing else", async () => {
+    const engine = await openOnEmpty(server(), {}, { wireVersion: "echomq:3.0.0" });
+    const queue = new QueueCore(QUEUE, { engine, release: async () => {} });
+    const names = Array.from({ length: 1030 }, (_, at) => `l${at}`);
+    await queue.addBulk(names.map((lane) => ({ name: "j", data: 1, opts: { lane } })));
+    for (const lane of ["l0", "last"]) await queue.add("j", 1, { lane });
+    await new Lanes(engine).claim(QUEUE, LEASE_MS);
+    expect(await server().command("LRANGE", "emq:{lanes}:ring", "0", "-1")).toEqual([...names.slice(1), "last", "l0"]);
+  });
+
   async function setup() {
     const engine = await openOnEmpty(server());
     const lease = { engine, release: async () => {} };

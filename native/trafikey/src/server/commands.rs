@@ -63,7 +63,6 @@ numbers! {
 texts! {
     lmove c"LMOVE"
     lpop c"LPOP"
-    rpop c"RPOP"
 }
 
 lists! {
@@ -104,15 +103,6 @@ impl<'a> Server<'a> {
         self.writing(c"LTRIM", args).map(|_| ())
     }
 
-    pub fn lset(&self, args: Args<'_, 'a>) -> Fallible<()> {
-        self.writing(c"LSET", args).map(|_| ())
-    }
-
-    /// The ACL applies to a module's command, not to the calls that it makes.
-    pub fn settable(&self, _key: Text) -> bool {
-        true
-    }
-
     pub fn pttl(&self, args: Args<'_, 'a>) -> Fallible<i64> {
         number_of(self.run(c"PTTL", args)?)
     }
@@ -130,15 +120,7 @@ impl<'a> Server<'a> {
     }
 
     pub fn zrank(&self, args: Args<'_, 'a>) -> Fallible<Option<i64>> {
-        self.rank(c"ZRANK", args)
-    }
-
-    pub fn zrevrank(&self, args: Args<'_, 'a>) -> Fallible<Option<i64>> {
-        self.rank(c"ZREVRANK", args)
-    }
-
-    fn rank(&self, command: &CStr, args: Args<'_, 'a>) -> Fallible<Option<i64>> {
-        Ok(match self.run(command, args)? {
+        Ok(match self.run(c"ZRANK", args)? {
             Value::Int(rank) => Some(rank),
             _ => None,
         })

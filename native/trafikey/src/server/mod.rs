@@ -173,6 +173,11 @@ impl<'a> Server<'a> {
         fence::compare(self)
     }
 
+    /// Whether this server speaks protocol 3. An operation has already compared that with the stored version.
+    pub fn shared(&self) -> bool {
+        fence::own().starts_with(b"echomq:3.")
+    }
+
     /// Runs the write checks and stores the protocol version before an operation's first write.
     pub(crate) fn begin_writing(&self) -> Fallible<()> {
         if self.is_writing.get() {

@@ -10,7 +10,7 @@ import { BEGUN_SCORE, enterLane, hasOwnOrder, isServable, laneKey, leaveLane, re
 import { inheritsOrder } from "../lane/lane-defaults.ts";
 import { allowPass } from "../lane/lane-hold.ts";
 import { laneChanged } from "../lane/lane-index.ts";
-import { joinRingIndexed } from "../lane/ring.ts";
+import { joinRing } from "../lane/ring.ts";
 import { scoreOf } from "../row.ts";
 import { appendJob, appendJobs, bandOf, prependJobs, recallYielded, yieldToOthers } from "./position.ts";
 
@@ -74,7 +74,7 @@ export function placeAll(
   else if (side === FRONT) prependJobs(s, bandOf(key, level), ids);
   else for (const id of ids) yieldToOthers(s, bandOf(key, level), id);
   if (group !== false) laneChanged(s, base, group);
-  if (group !== false && opensLane && isServable(s, base, group)) joinRingIndexed(s, base, group);
+  if (group !== false && opensLane && isServable(s, base, group)) joinRing(s, base, group);
 }
 
 /** Places one job, or moves it if it already waits in that set. The caller sets the job's state. */

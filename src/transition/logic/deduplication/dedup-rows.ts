@@ -578,7 +578,7 @@ function limitLanes(s: Server, base: Bytes, limits: Bytes[]): void {
     const lane = limits[i];
     call("HSET", `${base}glimit`, lane, limits[i + 1]);
     const active = call("HGET", `${base}gactive`, lane);
-    if (active !== false && s.num(active) >= s.num(limits[i + 1])) leaveRing(s, base, lane, 0, false);
+    if (active !== false && s.num(active) >= s.num(limits[i + 1])) leaveRing(s, base, lane, 0);
   }
 }
 

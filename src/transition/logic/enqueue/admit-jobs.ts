@@ -185,7 +185,7 @@ function addToLanes(s: Server, admission: Admission): void {
     }
   }
   if (hasLaneIndex(s, base)) indexLanes(s, base, changed);
-  if (opened.length > 0) joinRingTogether(s, base, opened);
+  if (opened.length > 0) joinRingTogether(s, base, opened, call("LLEN", `${base}ring`));
 }
 
 /**

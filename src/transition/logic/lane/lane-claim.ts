@@ -25,7 +25,7 @@ import { pushIfHead } from "../claim/wake.ts";
 import { emitIfDrained } from "../event/claim-event.ts";
 import { NO_AUDIENCE } from "../event/event.ts";
 import { endCooldowns } from "../rate-limit/lane-cooldown.ts";
-import { RING_HEAD, rotateRing, trimPlaces } from "./ring.ts";
+import { refillAfter, rotateRing } from "./ring.ts";
 import { laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
 
 /** Claim as many jobs as the lane's weight. */
@@ -66,23 +66,21 @@ export function claimLane(s: Server, base: Bytes, leaseMs: number, most: number)
   const call = s.call;
   const ring = `${base}ring`;
   const claim = startOwnerless(s, base, leaseMs);
-  const service = startLaneService(s, claim);
   const room = allowedJobs(s, claim, SCANS_MAX);
   if (claim.features.hasCooldowns) endCooldowns(s, base, claim.features);
-  let lanes = claim.features.lanes;
+  const service = startLaneService(s, claim);
+  const lanes = claim.features.lanes;
   let turns = room > 0 ? lanes : 0;
   while (turns > 0 && claim.jobs.length === 0 && claim.stop === RUNNING && claim.scans < SCANS_MAX) {
     const lane = call("LINDEX", ring, 0);
     if (lane === false) break;
     const want = most === BY_WEIGHT ? laneWeight(s, base, lane) : most;
     const got = serveLane(s, claim, service, lane, Math.min(want, room));
-    if (service.isDone) {
-      call("LPOP", ring);
-      lanes -= 1;
-    } else if (got > 0 || !isBlocked(claim)) rotateRing(s, base, lane, lanes);
+    if (service.isDone) call("LPOP", ring);
+    else if (got > 0 || !isBlocked(claim)) rotateRing(s, base, lane, service.isRingFull);
     turns -= 1;
   }
-  if (claim.features.lanes > RING_HEAD) trimPlaces(s, base);
+  if (service.isRingFull) claim.features.lanes = refillAfter(s, base, lanes);
   return finishOwnerless(s, claim, true);
 }
 

@@ -35,6 +35,6 @@ export function readLaneCounts(s: Server, base: Bytes, lane: Bytes, defaults: La
     paused: call("SISMEMBER", `${base}paused`, lane),
     ordered: isOrdered ? 1 : 0,
     // A due lane stays off the ring until the next claim, so report 1.
-    rateLimitedMs: until === 0 ? 0 : Math.max(1, until - s.now()),
+    rateLimitedMs: until <= 0 ? 0 : Math.max(1, until - s.now()),
   };
 }

@@ -17,7 +17,8 @@ import { keepsLane } from "../deduplication/exclusive-lane.ts";
 import { scoreOf } from "../row.ts";
 import { resumesSteps } from "../steps/journal.ts";
 import { dropInheritedLimit } from "./inherited-limit.ts";
-import { BEGUN_SCORE, enterLane, isOrdered, isServable, isUnderLimit, laneKey } from "./lane.ts";
+import { BEGUN_SCORE, enterLane, isOrdered, isServable, laneKey } from "./lane.ts";
+import { isUnderLimit } from "./lane-limit.ts";
 import { joinRing, leaveRing } from "./ring.ts";
 
 /** Maximum stale entries that one call drops. */
@@ -38,7 +39,7 @@ function holdKey(base: Bytes, group: Bytes): Bytes {
 export function reopenLane(s: Server, base: Bytes, group: Bytes): void {
   if (isUnderLimit(s, base, group)) dropInheritedLimit(s, base, group);
   if (s.call("ZCARD", laneKey(base, group)) === 0 || !isServable(s, base, group)) return;
-  leaveRing(s, base, group, 0, false);
+  leaveRing(s, base, group, 0);
   joinRing(s, base, group);
 }
 

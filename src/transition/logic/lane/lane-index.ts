@@ -1,5 +1,5 @@
 /**
- * Keeps the lane index current while it exists (docs/protocol/lanes.md). It is created when the ring becomes large,
+ * Keeps the lane index current while it exists (docs/protocol/lanes.md). It is created when the ring overflows,
  * by `GINDEX`, and by an add under a backlog cap.
  *
  * An update copies the lane's real depth instead of applying a difference, so it also corrects whatever a client

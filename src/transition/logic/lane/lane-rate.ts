@@ -50,7 +50,7 @@ export function isBackingOff(s: Server, base: Bytes, lane: Bytes): boolean {
 /** Keeps a lane off the ring until a time. A longer cooldown stays. The lane's keys must be type-checked. @cold */
 export function backOffLane(s: Server, base: Bytes, lane: Bytes, until: number): void {
   const before = s.call("ZSCORE", `${base}gbackoff`, lane);
-  if (s.call("ZCARD", laneKey(base, lane)) > 0 && isServable(s, base, lane)) leaveRing(s, base, lane, 0, true);
+  if (s.call("ZCARD", laneKey(base, lane)) > 0 && isServable(s, base, lane)) leaveRing(s, base, lane, 0);
   startCooldown(s, base, lane, until);
   if (before !== false && s.num(before) >= until) return;
   s.call("ZREM", `${base}gbackoff`, lane);

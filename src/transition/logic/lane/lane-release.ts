@@ -97,6 +97,6 @@ export function releaseLanes(s: Server, base: Bytes, features: Features, plan: R
     call("HDEL", `${base}glimit`, ...plan.copied);
   }
   if (plan.reopened === false) return;
-  features.lanes = joinRingTogether(s, base, plan.reopened);
+  features.lanes = joinRingTogether(s, base, plan.reopened, features.lanes);
   features.restrictsClaims = true;
 }

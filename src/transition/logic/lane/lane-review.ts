@@ -6,7 +6,9 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { offerLane } from "../rate-limit/lane-cooldown.ts";
 import { dropInheritedLimit } from "./inherited-limit.ts";
-import { isServable, isUnderLimit, laneKey } from "./lane.ts";
+import { isServable, laneKey } from "./lane.ts";
+import { isUnderLimit } from "./lane-limit.ts";
+import { isInOverflow } from "./overflow.ts";
 import { joinRing, leaveRing } from "./ring.ts";
 
 /** Deletes a lane's inherited limit, if it has one. @cold */
@@ -14,14 +16,14 @@ export function reviewLimit(s: Server, base: Bytes, lane: Bytes): void {
   if (s.call("HEXISTS", `${base}ginherited`, lane) === 0) return;
   const waits = s.call("ZCARD", laneKey(base, lane)) > 0;
   // Below its limit, the lane is on the ring unless a suspended job holds it.
-  if (waits && isUnderLimit(s, base, lane)) leaveRing(s, base, lane, 0, true);
+  if (waits && isUnderLimit(s, base, lane)) leaveRing(s, base, lane, 0);
   dropInheritedLimit(s, base, lane);
   if (waits && isServable(s, base, lane)) joinRing(s, base, lane);
 }
 
 /** Ends a lane's cooldown or back-off. @cold */
 export function endLaneCooldown(s: Server, base: Bytes, lane: Bytes): void {
-  if (s.call("ZREM", `${base}rest`, lane) === 0) return;
+  if (isInOverflow(s, base, lane) || s.call("ZREM", `${base}rest`, lane) === 0) return;
   s.call("ZREM", `${base}gbackoff`, lane);
   if (s.call("ZCARD", laneKey(base, lane)) > 0 && isServable(s, base, lane)) offerLane(s, base, lane);
 }

@@ -1,8 +1,8 @@
 /**
  * Lane bookkeeping.
  *
- * Invariant: a lane is on `ring` exactly when it has waiting jobs, is under its limit, and is neither paused nor
- * rate-limited (rate-limit/limit.ts). Each step updates the ring only when it changes that condition, so
+ * Invariant: a lane is on `ring` or in its overflow when it has waiting jobs, is under its limit, and is neither paused
+ * nor rate-limited (rate-limit/limit.ts). Each step updates the ring only when it changes that condition, so
  * membership never needs a search.
  *
  * An ordered lane has limit 1. A started job counts as active while it waits for a retry, then returns to the front, so
@@ -16,7 +16,9 @@ import { countOf } from "../row.ts";
 import { dropInheritedLimit } from "./inherited-limit.ts";
 import { inheritsOrder } from "./lane-defaults.ts";
 import { hasLaneIndex, laneChanged, unindexLane } from "./lane-index.ts";
-import { joinRing, joinRingIndexed, leaveRing, replaceWithLast } from "./ring.ts";
+import { isUnderLimit } from "./lane-limit.ts";
+import { leaveOverflow } from "./overflow.ts";
+import { joinRing, leaveRing } from "./ring.ts";
 
 /** Maximum lanes per setting, so that abandoned lanes cannot fill the server. */
 export const LANE_SETTINGS_MAX = 100000;
@@ -32,17 +34,7 @@ export function laneKey(base: Bytes, group: Bytes): Bytes {
   return `${base}g:${group}:pending`;
 }
 
-/** Whether a lane is unpaused and under its concurrency limit. Commands without a base key can check no more. */
-export function isUnderLimit(s: Server, base: Bytes, group: Bytes): boolean {
-  const call = s.call;
-  if (call("SISMEMBER", `${base}paused`, group) === 1) return false;
-  const limit = call("HGET", `${base}glimit`, group);
-  if (limit === false) return true;
-  const active = call("HGET", `${base}gactive`, group);
-  return (active === false ? 0 : s.num(active)) < s.num(limit);
-}
-
-/** Whether a lane is unpaused, under its concurrency limit and not rate-limited. */
+/** Whether a lane is unpaused, under its concurrency limit, and neither rate-limited nor in the overflow. */
 export function isServable(s: Server, base: Bytes, group: Bytes): boolean {
   return isUnderLimit(s, base, group) && !isThrottled(s, base, group);
 }
@@ -98,7 +90,7 @@ export function enterLane(s: Server, base: Bytes, group: Bytes, id: Bytes, score
   const lane = laneKey(base, group);
   const added = call("ZADD", lane, score, id);
   laneChanged(s, base, group);
-  if (added === 1 && call("ZCARD", lane) === 1 && isServable(s, base, group)) joinRingIndexed(s, base, group);
+  if (added === 1 && call("ZCARD", lane) === 1 && isServable(s, base, group)) joinRing(s, base, group);
 }
 
 /** Removes a waiting job from its lane. An emptied lane leaves the ring. */
@@ -113,10 +105,10 @@ export function leaveLane(s: Server, base: Bytes, group: Bytes, id: Bytes): numb
   }
   if (hasLaneIndex(s, base)) {
     unindexLane(s, base, group);
-    if (replaceWithLast(s, base, group)) return 1;
+    if (leaveOverflow(s, base, group)) return 1;
   }
   // A rate-limited lane may be on the ring too, because `GENQUEUE` cannot see rates.
-  if (isUnderLimit(s, base, group)) leaveRing(s, base, group, 1, true);
+  if (isUnderLimit(s, base, group)) leaveRing(s, base, group, 1);
   return 1;
 }
 
@@ -141,7 +133,7 @@ export function occupyLane(s: Server, base: Bytes, group: Bytes): void {
   const active = call("HINCRBY", `${base}gactive`, group, 1);
   const limit = call("HGET", `${base}glimit`, group);
   if (limit === false || active !== s.num(limit)) return;
-  if (call("ZCARD", laneKey(base, group)) > 0) leaveRing(s, base, group, 1, false);
+  if (call("ZCARD", laneKey(base, group)) > 0) leaveRing(s, base, group, 1);
 }
 
 /** Sets a lane's limit (0 for none) and updates the ring. All reads precede the first write, which uses no memory. */
@@ -156,6 +148,6 @@ export function setLimit(s: Server, base: Bytes, group: Bytes, limit: number): v
   const is = waits && (limit === 0 || active < limit);
   call("HDEL", `${base}glimit`, group);
   if (limit > 0) call("HSET", `${base}glimit`, group, limit);
-  if (was && !is) leaveRing(s, base, group, 1, true);
+  if (was && !is) leaveRing(s, base, group, 1);
   if (is && !was) joinRing(s, base, group);
 }

@@ -14,7 +14,6 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
-import { removeMembers } from "../bulk.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-state.ts";
 import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts";
@@ -22,8 +21,7 @@ import { push } from "../claim/wake.ts";
 import { numberIn } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
 import { keepsFullLanes } from "./inherited-limit.ts";
-import { indexLanes } from "./lane-index.ts";
-import { RING_HEAD, rotateRing, trimPlaces } from "./ring.ts";
+import { joinBehindRing, refillAfter, rotateRing } from "./ring.ts";
 import { type LaneService, laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
 import { claimBySlots } from "./slot-fairness.ts";
 
@@ -87,7 +85,7 @@ function serveHead(s: Server, claim: Claim, round: Round, room: number): number 
     round.lanes -= 1;
     round.credit = 0;
   } else if (got >= rest || service.isHeld || service.isKept) {
-    rotateRing(s, base, group, round.lanes);
+    rotateRing(s, base, group, service.isRingFull);
     round.passed += 1;
     if (service.isKept) round.kept += 1;
     round.credit = 0;
@@ -116,7 +114,7 @@ function skipHead(s: Server, routing: Routing, round: Round): boolean {
   if (group === false || !isLaneForOthers(s, routing, group)) return false;
   // The trim changes nothing, but a full server accepts the move only after a write that cannot grow.
   s.call("LTRIM", ring, 0, -1);
-  rotateRing(s, routing.base, group, round.lanes);
+  s.call("LMOVE", ring, ring, "LEFT", "RIGHT");
   const skipped: Bytes[] = round.skipped === false ? [] : round.skipped;
   skipped[skipped.length] = group;
   round.skipped = skipped;
@@ -126,19 +124,25 @@ function skipHead(s: Server, routing: Routing, round: Round): boolean {
 }
 
 /** Returns skipped lanes to the head of the ring, because they have not had their turn. @cold */
-function restoreSkipped(s: Server, base: Bytes, skipped: Bytes[], lanes: number): void {
+function restoreSkipped(s: Server, base: Bytes, skipped: Bytes[]): void {
   const ring = `${base}ring`;
-  if (lanes > RING_HEAD) removeMembers(s, `${base}gindex:places`, skipped);
   for (let i = skipped.length - 1; i >= 0; i -= 1) {
     if (s.call("LREM", ring, -1, skipped[i]) === 1) s.call("LPUSH", ring, skipped[i]);
   }
 }
 
+/** Moves skipped lanes from the tail of a full ring behind the overflow, whose lanes may be for this worker. @cold */
+function deferSkipped(s: Server, base: Bytes, skipped: Bytes[]): void {
+  const moved: Bytes[] = [];
+  for (const lane of skipped) if (s.call("LREM", `${base}ring`, -1, lane) === 1) moved[moved.length] = lane;
+  joinBehindRing(s, base, moved, 0);
+}
+
 /** Ends a claim that skipped lanes, the last `skips` of them in a row. @cold */
 function endSkips(s: Server, base: Bytes, round: Round, skipped: Bytes[], skips: number, hasMovedJobs: boolean): void {
   // After too many skips the ring stays rotated, so that the next claim looks further.
-  if (skips < SKIPS_MAX) restoreSkipped(s, base, skipped, round.lanes);
-  else if (round.service.isIndexed) indexLanes(s, base, skipped);
+  if (skips < SKIPS_MAX) restoreSkipped(s, base, skipped);
+  else if (round.service.isRingFull) deferSkipped(s, base, skipped);
   // An idle turn sends no signal: workers without a handler would pass it around forever.
   if (hasMovedJobs) push(s, `${base}wake`);
 }
@@ -246,7 +250,7 @@ export function claimRound(s: Server, claim: Claim, want: number): void {
   const hasPending = claim.head === false ? s.call("ZCARD", `${claim.base}pending`) > 0 : claim.head.length > 0;
   // Serving a lane can change `pending`.
   claim.head = false;
-  const isLarge = claim.features.lanes > RING_HEAD;
+  const lanes = claim.features.lanes;
   const place = claim.features.hasCursor ? readCursor(s, claim.base) : false;
   const service = startLaneService(s, claim);
   if (service.defaults !== false && service.defaults.sharesSlots) {
@@ -256,5 +260,5 @@ export function claimRound(s: Server, claim: Claim, want: number): void {
     service.keepsFullLanes = service.defaults !== false && keepsFullLanes(s, claim, service.defaults, want);
     claimInTurns(s, claim, service, hasPending, want, place);
   }
-  if (isLarge) trimPlaces(s, claim.base);
+  if (service.isRingFull) claim.features.lanes = refillAfter(s, claim.base, lanes);
 }

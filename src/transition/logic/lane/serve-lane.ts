@@ -15,10 +15,11 @@ import { defaultLimit, exemptionsOf, type LaneDefaults, laneDefaultsIn } from ".
 import { isLaneHeld } from "./lane-hold.ts";
 import { hasLaneIndex, indexLane } from "./lane-index.ts";
 import { readDefaultRate } from "./lane-rate.ts";
-import { RING_HEAD } from "./ring.ts";
+import { RING_MAX } from "./ring.ts";
 
-/** What serving a lane of a large ring takes from a call's budget, so that one call serves about 50 of them. */
-const LARGE_RING_SCANS = 19;
+/** What a lane of a full ring takes from a call's budget, so that one call serves about 50 lanes or drops 100. */
+const FULL_RING_SERVED_SCANS = 19;
+const FULL_RING_IDLE_SCANS = 10;
 
 /** Which lane settings a queue may have, and the result of serving the last lane. */
 export interface LaneService {
@@ -26,6 +27,8 @@ export interface LaneService {
   hasLimits: boolean;
   hasReadCounts: boolean;
   readonly isIndexed: boolean;
+  /** Whether the ring was full when the call began to serve it. */
+  readonly isRingFull: boolean;
   readonly defaults: LaneDefaults | false;
   /** Whether a lane that a claim fills to the default limit stays on the ring (inherited-limit.ts). */
   keepsFullLanes: boolean;
@@ -56,6 +59,7 @@ export function startLaneService(s: Server, claim: Claim): LaneService {
     hasLimits: left > 0,
     hasReadCounts: false,
     isIndexed,
+    isRingFull: claim.features.lanes >= RING_MAX,
     defaults,
     keepsFullLanes: false,
     isKept: false,
@@ -131,7 +135,7 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   claim.isLaneOrdered = false;
   const hasChanged = claim.scans > scans;
   if (service.isIndexed && hasChanged) indexLane(s, base, lane);
-  claim.scans += got > 0 && claim.features.lanes > RING_HEAD ? LARGE_RING_SCANS : 1;
+  claim.scans += service.isRingFull ? (got > 0 ? FULL_RING_SERVED_SCANS : FULL_RING_IDLE_SCANS) : 1;
   // A job that blocks its lane counts as active.
   service.isHeld = claim.stop === LANE_HELD;
   const isFull = isLimited && got + (service.isHeld ? 1 : 0) >= headroom;

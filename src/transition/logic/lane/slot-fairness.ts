@@ -14,7 +14,7 @@ import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-sta
 import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts";
 import { push } from "../claim/wake.ts";
 import { countOf } from "../row.ts";
-import { joinRing } from "./ring.ts";
+import { joinBehindRing } from "./ring.ts";
 import { type LaneService, serveLane } from "./serve-lane.ts";
 
 /** Maximum lanes compared at once, and the lanes read per step. */
@@ -146,14 +146,18 @@ function serveLeastLoaded(s: Server, claim: Claim, sharing: Sharing, candidates:
 }
 
 /** Moves the lanes that have had their turn to the tail. Returns how many of the candidates are lanes. */
-function moveServedBack(s: Server, base: Bytes, candidates: Candidate[]): number {
+function moveServedBack(s: Server, base: Bytes, candidates: Candidate[], isRingFull: boolean): number {
+  const ring = `${base}ring`;
+  const behind: Bytes[] = [];
   let lanes = 0;
   for (const candidate of candidates) {
     if (candidate.lane !== "") lanes += 1;
-    if (candidate.movesBack && s.call("LREM", `${base}ring`, 1, candidate.lane) === 1) {
-      joinRing(s, base, candidate.lane);
+    if (candidate.movesBack && s.call("LREM", ring, 1, candidate.lane) === 1) {
+      if (isRingFull) behind[behind.length] = candidate.lane;
+      else s.call("RPUSH", ring, candidate.lane);
     }
   }
+  if (behind.length > 0) joinBehindRing(s, base, behind, 0);
   return lanes;
 }
 
@@ -190,7 +194,7 @@ export function claimBySlots(
       isOpen = serveLeastLoaded(s, claim, sharing, candidates);
     }
     if (candidates.length === 0) unseen = 0;
-    unseen -= moveServedBack(s, base, candidates);
+    unseen -= moveServedBack(s, base, candidates, service.isRingFull);
   }
   claim.hasMore = sharing.hasPending;
   // An idle turn sends no signal: workers without a handler would pass it around forever.

@@ -7,7 +7,9 @@ import type { Server } from "../../server.ts";
 import { placeInOrder } from "../claim/position.ts";
 import { hasOwnOrder, isOrdered, isServable, laneKey } from "../lane/lane.ts";
 import { hasLaneIndex, indexFirstJob, indexLane } from "../lane/lane-index.ts";
-import { joinRingIndexed, RING_HEAD } from "../lane/ring.ts";
+import { NO_PLACE, nextPlace } from "../lane/overflow.ts";
+import { joinRingOf, RING_MAX } from "../lane/ring.ts";
+import { isThrottled } from "../rate-limit/limit.ts";
 
 /** What is known about a lane before the first write. */
 export interface LaneEntry {
@@ -19,6 +21,9 @@ export interface LaneEntry {
   readonly isEmpty: boolean;
   /** Whether the job brings the lane onto the ring. */
   readonly opens: boolean;
+  /** The length of the ring, and the next score in its overflow if that has lanes. */
+  readonly lanes: number;
+  readonly place: number;
   /** The order that places the job, as `orderOf` returns it. */
   readonly order: Bytes;
 }
@@ -48,18 +53,21 @@ export function readLaneEntry(
   );
   const lanes = left > 0 ? call("LLEN", ring) : 0;
   if (lanes > 0) left -= 1;
-  // A large ring nearly always has an index. Finding that first can save the read of the lane.
-  const isLarge = lanes > RING_HEAD;
-  let isIndexed = isLarge && hasLaneIndex(s, base);
+  // A full ring nearly always has an overflow and an index. Finding those first can save the read of the lane.
+  const isFull = lanes >= RING_MAX;
+  const place = isFull ? nextPlace(s, base) : NO_PLACE;
+  if (place !== NO_PLACE) left -= 1;
+  let isIndexed = isFull && hasLaneIndex(s, base);
   const isEmpty = left === (isIndexed ? 1 : 0) || call("ZCARD", key) === 0;
   if (!isEmpty) left -= 1;
-  if (!isLarge && left > 0) isIndexed = hasLaneIndex(s, base);
-  const hasOtherKeys = left > (isIndexed ? 1 : 0);
+  if (!isFull && left > 0) isIndexed = hasLaneIndex(s, base);
+  const hasOtherKeys = left > (isIndexed ? 1 : 0) || (isEmpty && place !== NO_PLACE && isThrottled(s, base, lane));
   const opens = isEmpty && (!hasOtherKeys || isServable(s, base, lane));
   // Only LIFO order gives the first job of a lane another score.
-  if (isEmpty && order !== "lifo") return { lane, key, hasOtherKeys, isIndexed, isEmpty, opens, order: "" };
+  if (isEmpty && order !== "lifo")
+    return { lane, key, hasOtherKeys, isIndexed, isEmpty, opens, lanes, place, order: "" };
   const isStrict = hasDefaults ? isOrdered(s, base, lane) : hasOtherKeys && hasOwnOrder(s, base, lane);
-  return { lane, key, hasOtherKeys, isIndexed, isEmpty, opens, order: isStrict ? "fifo" : order };
+  return { lane, key, hasOtherKeys, isIndexed, isEmpty, opens, lanes, place, order: isStrict ? "fifo" : order };
 }
 
 /** Adds a new job to its lane. */
@@ -67,5 +75,7 @@ export function enterSingle(s: Server, base: Bytes, entry: LaneEntry, id: Bytes,
   placeInOrder(s, entry.key, entry.order, id, priority);
   if (entry.isIndexed && entry.isEmpty) indexFirstJob(s, base, entry.lane);
   else if (entry.isIndexed) indexLane(s, base, entry.lane);
-  if (entry.opens) joinRingIndexed(s, base, entry.lane);
+  if (!entry.opens) return;
+  if (entry.place === NO_PLACE) joinRingOf(s, base, entry.lane, entry.lanes);
+  else s.call("ZADD", `${base}rest`, entry.place, entry.lane);
 }

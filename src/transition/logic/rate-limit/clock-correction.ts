@@ -9,6 +9,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { readLaneDefaults } from "../lane/lane-defaults.ts";
 import { isBackingOff, readEffectiveRate } from "../lane/lane-rate.ts";
+import { overflowSize } from "../lane/overflow.ts";
 import { type Rate, rateLimitedUntil, readQueueRate } from "./limit.ts";
 
 /** Lanes examined per sweep. */
@@ -42,9 +43,10 @@ export function endRewoundCooldowns(s: Server, base: Bytes): boolean {
     base,
     readQueueRate(s, base, settings[MAX], settings[DURATION], settings[BURST], usage),
   );
-  const pages = Math.max(1, Math.ceil(call("ZCARD", `${base}rest`) / PAGE));
+  const first = overflowSize(s, base);
+  const pages = Math.max(1, Math.ceil((call("ZCARD", `${base}rest`) - first) / PAGE));
   const second = Math.floor(s.now() / 1000);
-  const from = (second - Math.floor(second / pages) * pages) * PAGE;
+  const from = first + (second - Math.floor(second / pages) * pages) * PAGE;
   for (const lane of call("ZRANGE", `${base}rest`, from, from + PAGE - 1)) {
     const isRated = lane !== "" && !isBackingOff(s, base, lane);
     if (isRated && endIfRewound(s, base, readEffectiveRate(s, base, lane, defaults))) hasEnded = true;

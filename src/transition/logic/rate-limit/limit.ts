@@ -123,13 +123,13 @@ export function freeAt(s: Server, rate: Rate, need: number): number {
   return from + Math.max(0, wait);
 }
 
-/** The cooldown end of a lane, or of the queue for an empty name; 0 for none. */
+/** The cooldown end of a lane, or of the queue for an empty name; 0 for none, and negative in the overflow. */
 export function rateLimitedUntil(s: Server, base: Bytes, subject: Bytes): number {
   const until = s.call("ZSCORE", `${base}rest`, subject);
   return until === false ? 0 : s.num(until);
 }
 
-/** Whether a lane is in cooldown, including a due one that no claim has ended yet. */
+/** Whether a lane is in the overflow or in a cooldown, including a due one that no claim has ended yet. */
 export function isThrottled(s: Server, base: Bytes, lane: Bytes): boolean {
   return s.call("ZSCORE", `${base}rest`, lane) !== false;
 }

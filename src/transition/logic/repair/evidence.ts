@@ -8,7 +8,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server, TransitionReply } from "../../server.ts";
 import { countOpen } from "../flow/open-children.ts";
 import { laneKey } from "../lane/lane.ts";
-import { findOnRing } from "../lane/ring.ts";
+import { isInOverflow } from "../lane/overflow.ts";
 import { isThrottled } from "../rate-limit/limit.ts";
 import { SIDE_TYPES } from "../row.ts";
 
@@ -134,13 +134,16 @@ export function countLeased(s: Server, base: Bytes, lane: Bytes): number {
 
 /** Counts a lane's ring entries, up to 2. More than one is invalid. */
 export function ringPlaces(s: Server, base: Bytes, lane: Bytes): number {
-  return findOnRing(s, base, lane, 2).length;
+  return s.call("LPOS", `${base}ring`, lane, "COUNT", 2).length;
 }
 
-/** Returns 1 for a lane in cooldown, 2 for one in cooldown without a rate limit or back-off, otherwise 0. */
+/**
+ * Returns 1 for a lane in the overflow or in cooldown, 2 for one in cooldown without a rate limit or back-off,
+ * otherwise 0.
+ */
 export function cooldownOf(s: Server, base: Bytes, lane: Bytes): number {
   if (!isThrottled(s, base, lane)) return 0;
-  if (s.call("HEXISTS", `${base}rate`, `m${lane}`) === 1) return 1;
+  if (isInOverflow(s, base, lane) || s.call("HEXISTS", `${base}rate`, `m${lane}`) === 1) return 1;
   const hasDefault = s.call("HEXISTS", `${base}meta`, "lane_max") === 1;
   return hasDefault || s.call("ZSCORE", `${base}gbackoff`, lane) !== false ? 1 : 2;
 }
