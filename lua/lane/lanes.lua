@@ -1,16 +1,16 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.LANES. Generated from src/transition/. Keys, arguments and replies are in spec/.
-local s s={call=redis.call,instant=false,instant=false,instant=false,
-function(a,b)local c repeat if#a~=2 then c="ERR EMQ.LANES takes 2 keys"break end if#b~=2 then c="ERR wrong number of arguments for 'EMQ.LANES' command"break end do local d=b[1]~=""if d then local e=b[1]d=not(#e>=1 and#e<=256 and not string.find(e,"[{}%z]"))end if d then c="ERR EMQ.LANES bad argument cursor"break end end if not (
-function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if c>=1e15 and b<=1 and#a<16 then return true end local d=a+0 return d>=b and d<=c end)(b[2],1,1000)then c="ERR EMQ.LANES bad argument n"break end local d=a[2]if not(string.find(d,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=d.."ring"then c="ERR EMQ.LANES keys do not match the wire-4 layout"break end c=""until true if c~=""then return redis.error_reply(c)end local d=a[2]local e=(
-function(a)local b=s.call("LLEN",a.."ring")return{[1]=b,[2]=b+s.call("ZCOUNT",a.."rest","-inf","-1")}end)(d)local f=e[2]local g do local h=b[1]==""and 0 if not h then local i=b[1]local j repeat local k if (
-function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c~=false and string.sub(c,1,1)=="-"end)(d,i)then k=s.call("ZRANK",d.."rest",i)else k=false end local l=k if l~=false then j=e[1]+l break end local m=s.call("LPOS",d.."ring",i,"COUNT",1)j=#m==0 and-1 or m[1]until true h=j+1 end g=h end if g==0 and b[1]~=""then return{nil,nil,nil,nil}end local h=g+math.min(b[2]+0,f)local i={f}for j,k in ipairs((s[2]or s.create(2))(d,e,g,h<f and h or f))do i[#i+1]=k end for j,k in ipairs((s[2]or s.create(2))(d,e,0,h-f))do i[#i+1]=k end return i end,
-create=function(k)local f
-f=function(a,b,c,d)local e=b[1]local f={nil,nil,nil,nil}if c<(d<e and d or e)then for g,h in ipairs(s.call("LRANGE",a.."ring",c,d-1))do f[#f+1]=h end end if d>(c>e and c or e)then local g=s.call("ZRANGE",a.."rest",math.max(0,c-e),d-e-1)for h,i in ipairs(g)do f[#f+1]=i end end return f end s[k]=f return f end}
+local S,T,s=redis.call s={n=nil,n=nil,n=nil,
+function(a,b)local c if#a~=2 then c="ERR EMQ.LANES takes 2 keys"elseif#b~=2 then c="ERR wrong number of arguments for 'EMQ.LANES' command"elseif b[1]~=""and not (
+function(a)return#a>=1 and#a<=256 and not string.find(a,"[{}%z]")end)(b[1])then c="ERR EMQ.LANES bad argument cursor"elseif (
+function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if c>=1e15 and b<=1 and#a<16 then return true end a=a+0 return a>=b and a<=c end)(b[2],1,1000)then local d=a[2]if not (
+function(a)return string.find(a,"^emq:{[^{}%z]*}:$")~=nil end)(d)or a[1]~=d.."ring"then c="ERR EMQ.LANES keys do not match the wire-4 layout"else c=""end else c="ERR EMQ.LANES bad argument n"end if c~=""then return redis.error_reply(c)end a=a[2]local d=S("LLEN",a.."ring")local e={[1]=d,[2]=d+S("ZCOUNT",a.."rest","-inf","-1")}c=e[2]if b[1]==""then d=0 else local f=b[1]local g repeat local h=S("ZSCORE",a.."rest",f)if h and string.sub(h,1,1)=="-"then local i=S("ZRANK",a.."rest",f)if i then g=e[1]+i break end end local i=S("LPOS",a.."ring",f,"COUNT",1)g=#i==0 and-1 or i[1]until true d=g+1 end if d==0 and b[1]~=""then return{nil,nil,nil,nil}end b=d+math.min(b[2]+0,c)local f={c}for g,h in ipairs(s[2](a,e,d,b<c and b or c))do f[#f+1]=h end for g,h in ipairs(s[2](a,e,0,b-c))do f[#f+1]=h end return f end,
+__index=function(s,k)local f
+f=function(a,b,c,d)b=b[1]local e={nil,nil,nil,nil}if c<(d<b and d or b)then for f,g in ipairs(S("LRANGE",a.."ring",c,d-1))do e[#e+1]=g end end if d>(c>b and c or b)then for f,g in ipairs(S("ZRANGE",a.."rest",math.max(0,c-b),d-b-1))do e[#e+1]=g end end return e end s[k]=f return f end}setmetatable(s,s)
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end
-s.call=function(c,...)local r=redis.call(c,...)
+S=function(c,...)local r=redis.call(c,...)
 if c=="ZSCORE"or c=="ZINCRBY"or type(r)=="table"and string.sub(c,1,1)=="Z"then return map(r,score)end return r end
 return map(s[1](KEYS,ARGV),math.floor)end
 return s[1](KEYS,ARGV)

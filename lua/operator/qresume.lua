@@ -1,12 +1,13 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.QRESUME. Generated from src/transition/. Keys, arguments and replies are in spec/.
-local s s={call=redis.call,instant=false,
-function(a,b)local c repeat if#a~=2 then c="ERR EMQ.QRESUME takes 2 keys"break end if#b~=0 then c="ERR wrong number of arguments for 'EMQ.QRESUME' command"break end local d=string.sub(a[1],1,-5)if not(string.find(d,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=d.."meta"or a[2]~=d.."wake"then c="ERR EMQ.QRESUME keys do not match the wire-4 layout"break end c=""until true if c~=""then return redis.error_reply(c)end if s.call("HDEL",a[1],"paused")==1 then (
-function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end)(a[2])end return 1 end}
+local S,T,s=redis.call s={
+function(a,b)if#a~=2 then return redis.error_reply("ERR EMQ.QRESUME takes 2 keys")elseif#b~=0 then return redis.error_reply("ERR wrong number of arguments for 'EMQ.QRESUME' command")else local c=string.sub(a[1],1,-5)if not (
+function(a)return string.find(a,"^emq:{[^{}%z]*}:$")~=nil end)(c)or a[1]~=c.."meta"or a[2]~=c.."wake"then return redis.error_reply("ERR EMQ.QRESUME keys do not match the wire-4 layout")end end if S("HDEL",a[1],"paused")==1 then (
+function(a)if S("EXISTS",a)==0 then S("LTRIM",a,0,62)S("LPUSH",a,"1")end end)(a[2])end return 1 end}
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end
-s.call=function(c,...)local r=redis.call(c,...)
+S=function(c,...)local r=redis.call(c,...)
 if c=="ZSCORE"or c=="ZINCRBY"or type(r)=="table"and string.sub(c,1,1)=="Z"then return map(r,score)end return r end
 return map(s[1](KEYS,ARGV),math.floor)end
 return s[1](KEYS,ARGV)

@@ -1,11 +1,13 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.SHOW. Generated from src/transition/. Keys, arguments and replies are in spec/.
-local s s={call=redis.call,instant=false,
-function(a,b)local c repeat if#a~=2 then c="ERR EMQ.SHOW takes 2 keys"break end if#b>100 then c="ERR EMQ.SHOW bad argument name"break end local d=a[2]local e=a[1]==d.."cron"and"cron"or"repeat"if not(string.find(d,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=d..e then c="ERR EMQ.SHOW keys do not match the wire-4 layout"break end c=""until true if c~=""then return redis.error_reply(c)end local d=s.call local e={nil,nil,nil,nil}for f,g in ipairs(b)do local h=d("ZSCORE",a[1],g)local i={h==false and""or h}if#g>=1 and#g<=256 and not string.find(g,"[{}%z]")then for j,k in ipairs(d("HGETALL",a[1]..":"..g))do i[#i+1]=k end end e[#e+1]=i end return e end}
+local S,T,s=redis.call s={
+function(a,b)if#a~=2 then return redis.error_reply("ERR EMQ.SHOW takes 2 keys")elseif#b>100 then return redis.error_reply("ERR EMQ.SHOW bad argument name")else local c=a[2]local d=a[1]==c.."cron"and"cron"or"repeat"if not (
+function(a)return string.find(a,"^emq:{[^{}%z]*}:$")~=nil end)(c)or a[1]~=c..d then return redis.error_reply("ERR EMQ.SHOW keys do not match the wire-4 layout")end end local c={nil,nil,nil,nil}for d,e in ipairs(b)do local f=S("ZSCORE",a[1],e)local g={f or""}if (
+function(a)return#a>=1 and#a<=256 and not string.find(a,"[{}%z]")end)(e)then for h,i in ipairs(S("HGETALL",a[1]..":"..e))do g[#g+1]=i end end c[#c+1]=g end return c end}
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end
-s.call=function(c,...)local r=redis.call(c,...)
+S=function(c,...)local r=redis.call(c,...)
 if c=="ZSCORE"or c=="ZINCRBY"or type(r)=="table"and string.sub(c,1,1)=="Z"then return map(r,score)end return r end
 return map(s[1](KEYS,ARGV),math.floor)end
 return s[1](KEYS,ARGV)

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "61d2639f26cc25d4";
+export const REVISION: string = "36b47703f75f0309";

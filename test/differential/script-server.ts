@@ -21,7 +21,7 @@ import type { WireClient } from "../server/wire-client.ts";
 export const CLOCK_KEY = "driver:clock";
 
 /** The lines of `tools/lua/prelude/now.lua` that read the clock. */
-const CLOCK_LINES = /local \w+=redis\.call\("TIME"\)s\.instant=.*?\/1000\)/g;
+const CLOCK_LINES = /local \w+=redis\.call\("TIME"\)T=.*?\/1000\)/g;
 
 /** An engine whose clock changes only when it is set. */
 export interface ClockedEngine extends Engine {
@@ -58,7 +58,7 @@ export class ScriptServer implements ClockedEngine {
     const client = await server.client();
     const heads = new Map<Verb, readonly string[]>();
     for (const [command, { text }] of Object.entries(SCRIPTS)) {
-      const reading = text.replace(CLOCK_LINES, `s.instant = tonumber(redis.call("GET", "${CLOCK_KEY}"))`);
+      const reading = text.replace(CLOCK_LINES, `T = tonumber(redis.call("GET", "${CLOCK_KEY}"))`);
       if (reading.includes('"TIME"'))
         throw new Error(`the clock of ${command} is read in a line that the driver missed`);
       heads.set(command as Verb, ["EVALSHA", String(await client.command("SCRIPT", "LOAD", bytesOf(reading)))]);

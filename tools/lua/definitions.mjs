@@ -5,12 +5,13 @@
  */
 
 import { joinTokens, variableName } from "./print.mjs";
+import { CALL, INSTANT } from "./usage.mjs";
 
 /** Output that needs a library, or whose result differs between engines. */
 const BANNED = /^(?:__TS__|lualib_bundle|____try|__continue|____switch|____end|tostring$)/;
 
 /** Primitives that the server provides. The others are files in `prelude/`. */
-const BUILT_IN = { call: "s.call", instant: "s.instant", num: "tonumber", error: "redis.error_reply" };
+const BUILT_IN = { call: CALL, instant: INSTANT, num: "tonumber", error: "redis.error_reply" };
 
 /** Names that keep their spelling. Any other free name is a local variable. */
 const RESERVED = new Set(

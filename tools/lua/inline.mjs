@@ -6,23 +6,26 @@
  * A callee therefore cannot change its caller's variables, and each call yields at most one value.
  */
 
-import { folded, isAtom, withLocalCall } from "./fold.mjs";
+import { folded, isAtom, isTruthy } from "./fold.mjs";
 import { numberFields } from "./number-fields.mjs";
-import { contains, literal, mapChildren, parseFunction, Variable } from "./parse.mjs";
+import { assign, contains, declare, literal, mapChildren, parseFunction, Variable } from "./parse.mjs";
 import { printFunction } from "./print.mjs";
+import { simplified } from "./simplify.mjs";
+import { withTruthTests } from "./truth-tests.mjs";
+import { isFunctionName, isLoop } from "./usage.mjs";
 
 /** A function of up to this many minified characters is inlined everywhere. */
-const SHORT_MAX = 60;
+const SHORT_MAX = 50;
+
+/** A longer one is inlined if its copies add at most this many characters to any script, and to the package. */
+const SCRIPT_GROWTH_MAX = 150;
+const PACKAGE_GROWTH_MAX = 1500;
 
 /** Where the value of an inlined call goes, if not to a variable. */
 const RETURNED = "returned";
 const DISCARDED = "discarded";
 
-const LOOPS = new Set(["for", "while", "once"]);
-
 const isReturn = (node) => node.type === "return";
-const declare = (variable, ...values) => ({ type: "local", variables: [variable], values });
-const assign = (variable, value) => ({ type: "assign", targets: [variable], values: [value] });
 
 /** Returns the definitions that remain after inlining. `entries` names those that scripts start with. */
 export function inlined(definitions, entries) {
@@ -37,10 +40,21 @@ export function inlined(definitions, entries) {
   return remaining;
 }
 
+/** Counts the calls of each function that `entries` reach. An entry counts as called once. */
+function countCalls(definitions, entries) {
+  const counts = new Map(entries.map((name) => [name, 1]));
+  for (const name of counts.keys()) {
+    for (const [, callee] of definitions[name].matchAll(/`(\w+)/g)) counts.set(callee, (counts.get(callee) ?? 0) + 1);
+  }
+  return counts;
+}
+
 class Inliner {
   #definitions;
   #trees;
-  #uses = new Map();
+  /** The number of calls of each function: in all, and the most in one script. */
+  #uses;
+  #usesInScript = new Map();
   #optimized = new Map();
 
   constructor(definitions, entries) {
@@ -49,10 +63,11 @@ class Inliner {
     const names = Object.keys(definitions).filter((name) => !/\bfunction\(/.test(definitions[name]));
     const trees = numberFields(names.map((name) => parseFunction(definitions[name].replace(/^\?/, ""))));
     this.#trees = new Map(names.map((name, at) => [name, trees[at]]));
-    const callees = Object.values(definitions).flatMap((text) =>
-      [...text.matchAll(/`(\w+)/g)].map((match) => match[1]),
-    );
-    for (const name of [...entries, ...callees]) this.#uses.set(name, (this.#uses.get(name) ?? 0) + 1);
+    this.#uses = countCalls(definitions, entries);
+    for (const entry of entries) {
+      for (const [name, count] of countCalls(definitions, [entry]))
+        this.#usesInScript.set(name, Math.max(count, this.#usesInScript.get(name) ?? 0));
+    }
   }
 
   /**
@@ -65,8 +80,8 @@ class Inliner {
     this.#optimized.set(name, result);
     if (!this.#trees.has(name)) return result;
     const { parameters, body } = this.#trees.get(name);
-    result.tree = { parameters, body: folded(this.#block(body)) };
-    result.text = printFunction({ parameters, body: withLocalCall(result.tree.body) });
+    result.tree = { parameters, body: simplified(this.#block(body)) };
+    result.text = printFunction({ parameters, body: withTruthTests(result.tree.body) });
     return result;
   }
 
@@ -75,7 +90,12 @@ class Inliner {
     if (node.type !== "call" || node.callee.type !== "reference" || node.values.at(-1)?.callee?.name === "unpack")
       return false;
     const { tree, text } = this.optimized(node.callee.name);
-    return tree !== undefined && (this.#uses.get(node.callee.name) === 1 || text.length <= SHORT_MAX);
+    if (tree === undefined) return false;
+    const addedText = (calls) => text.length * (calls.get(node.callee.name) - 1);
+    return (
+      text.length <= SHORT_MAX ||
+      (addedText(this.#usesInScript) <= SCRIPT_GROWTH_MAX && addedText(this.#uses) <= PACKAGE_GROWTH_MAX)
+    );
   };
 
   #block(statements) {
@@ -173,6 +193,13 @@ class Inliner {
   }
 
   #shortCircuit(node, before) {
+    if (node.op === "or" && node.left.op === "and" && isTruthy(node.left.right)) {
+      const result = new Variable();
+      const test = this.#expression(node.left.left, before);
+      const [body, otherwise] = [node.left.right, node.right].map((value) => this.#store(value, result));
+      before.push(declare(result), { type: "if", test, body, otherwise });
+      return result;
+    }
     const left = this.#expression(node.left, before);
     const body = [];
     const right = this.#expression(node.right, body);
@@ -182,13 +209,6 @@ class Inliner {
     before.push({ type: "if", test, body: [...body, assign(result, right)], otherwise: [] });
     return result;
   }
-}
-
-/** Whether a node names a function, such as `math.min`, which no call changes. */
-function isFunctionName(node) {
-  return (
-    node.type === "reference" || node.type === "global" || (node.object?.type === "global" && node.name !== "instant")
-  );
 }
 
 /** Replaces the operands of an expression, in the order of their evaluation. */
@@ -235,7 +255,7 @@ function withoutReturns(body, target) {
         const flag = isInLoop ? [assign(hasReturned, literal("true"))] : [];
         return [...node.values.map((value) => deliver(value, target)), ...flag, leave];
       }
-      if (!LOOPS.has(node.type)) {
+      if (!isLoop(node)) {
         const otherwise = node.type === "if" ? { otherwise: rewrite(node.otherwise, isInLoop) } : {};
         return [{ ...node, body: rewrite(node.body, isInLoop), ...otherwise }];
       }
@@ -247,6 +267,6 @@ function withoutReturns(body, target) {
     });
   const statements = rewrite(body, false);
   if (statements.at(-1) === leave) statements.pop();
-  if (needsFlag) statements.unshift(declare(hasReturned));
+  if (needsFlag) statements.unshift(declare(hasReturned, literal("false")));
   return { type: contains(statements, (node) => node === leave) ? "once" : "do", body: statements };
 }

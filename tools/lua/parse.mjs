@@ -24,19 +24,26 @@ export class Variable {
 }
 
 export const literal = (text) => ({ type: "literal", text });
+export const binary = (op, left, right) => ({ type: "binary", op, left, right });
+export const not = (operand) => ({ type: "unary", op: "not", operand });
+export const declare = (variable, ...values) => ({ type: "local", variables: [variable], values });
+export const assign = (variable, value) => ({ type: "assign", targets: [variable], values: [value] });
 
 /** Parses `(parameters) body end`. */
 export function parseFunction(text) {
   return new Parser(text).definition();
 }
 
-/** Returns a copy of a node or block in which `change` has replaced each direct child. */
+/** Returns a node or block in which `change` has replaced each direct child. It is a copy only if one differs. */
 export function mapChildren(node, change) {
-  if (Array.isArray(node)) return node.map(change);
-  if (node instanceof Variable) return node;
-  const copy = { ...node };
-  for (const key in copy) if (typeof copy[key] === "object") copy[key] = change(copy[key]);
-  return copy;
+  let result = node;
+  for (const key of Object.keys(node)) {
+    const child = typeof node[key] === "object" ? change(node[key]) : node[key];
+    if (child === node[key]) continue;
+    if (result === node) result = Array.isArray(node) ? [...node] : { ...node };
+    result[key] = child;
+  }
+  return result;
 }
 
 /** Whether a node or one below it passes `test`. */

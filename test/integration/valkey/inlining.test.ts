@@ -1,4 +1,4 @@
-/** Inlining keeps the meaning of Lua: each program gives the same result on a server with and without it. */
+/** Inlining and simplifying keep the meaning of Lua: each program gives the same result with and without them. */
 
 import { expect, it } from "vitest";
 import { linkScript } from "../../../src/storage/valkey/call/link-script.ts";
@@ -35,6 +35,42 @@ const PROGRAMS: Record<string, Record<string, string>> = {
   },
   "a compound assignment to a nested field": {
     main: '()local a={x={y=1,z=2}}local b,c=a.x,"z"b[c]=b[c]+1 return a.x.z end',
+  },
+  "a value that a later store or call outdates": {
+    main: "()local a={1}local b=a[1]a[1]=2 local c=#a `note(a,5)local d=`note(a,6)return{b,c,#a,d}end",
+  },
+  "a copy of a variable that changes": {
+    main: "()local a={}local b=1 for c=1,3 do local d=b local e=b+1 b=b+1 a[e+1]=d a[1]=0 a[2]=0 end return a end",
+  },
+  "a call whose result only one branch needs": {
+    main: "()local a={}local b=`note(a,1)local c=`note(a,2)local d=#a>5 and c if #a>5 then a[1]=b end return{a,d}end",
+  },
+  "a call with several results": { main: '()local a=string.find("abc","bc")return{0,a}end' },
+  "an object that is only indexed, and one that is shared": {
+    main: "()local a={x=1,y=2}local b={x=3,y=4}local c={b}for d=1,3 do a.x=a.x+a.y b.x=b.x+1 end return{a.x,c[1].x}end",
+  },
+  "a variable that the next iteration reads": {
+    main: "()local a={}local b=#a+7 for c=1,3 do a[#a+1]=b local d=c*c a[#a+1]=d+d end return a end",
+  },
+  "a copy that a break skips": {
+    main: "()local a=0 for b=1,3 do local c=b*2 c=c+1 if b==2 then break end a=c end return a end",
+  },
+  "a result that selects a branch": {
+    main: '()local a={}for b=1,4 do local c=`kind(a,b)if c~=""then a[#a+1]=c end end return a end',
+    kind: '(a,b)if b==1 then return"one"end if b>2 then `note(a,b)if b==3 then return""end end return b..""end',
+  },
+  "a flag in a loop that runs again": {
+    main: "()local a={}for b=1,4 do local c=`has(b)a[b]=c and 1 or 0 end return a end",
+    has: "(a)for b=1,3,2 do if a==b then return true end end return false end",
+  },
+  "comparisons with false": {
+    main: '()local a={}for b,c in ipairs({false,0,""})do a[b]=`compare(c,b)end return a end',
+    compare: '(a,b)return{a==false,a~=false,a==false and"x"or a,not(a==false or b>2)}end',
+  },
+  "a loop that counts from 0, and a position in text": {
+    main: '()local a={"ab","b","c"}local b={}local c=#a for d=0,c-1 do b[d+1]=`place(a[d+1])end return b end',
+    place: "(a)return{`index(a)==0,`index(a)<0,`index(a)>=0}end",
+    index: '(a)return(string.find(a,"b",nil,true)or 0)-1 end',
   },
   recursion: { main: "()return `sum(4)end", sum: "(a)if a==0 then return 0 end return a+`sum(a-1)end" },
 };

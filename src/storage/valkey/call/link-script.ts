@@ -13,27 +13,32 @@ export type Definitions = Readonly<Record<string, string>>;
 
 /** Frequent text that the shipped definitions write as `@A`, `@B` and so on. Longer entries come first. */
 export const ABBREVIATIONS: readonly string[] = [
+  "ERR wrong number of arguments for 'EMQ",
+  " keys do not match the wire-4 layout",
   "redis.error_reply(",
   "{nil,nil,nil,nil}",
   "9007199254740991",
   " bad argument ",
-  "(s.instant or ",
-  "string.find(",
-  "string.sub(",
-  "until true ",
-  "break end ",
-  "==false ",
-  "~=false ",
-  "ERR EMQ.",
-  "s.call(",
-  "end end ",
-  "end if ",
+  "=true break ",
+  "in ipairs(",
+  '.."job:"..',
+  "tonumber(",
+  '"ERR EMQ.',
+  'pending"',
+  "string.",
+  '",a.."',
   "return",
   "local ",
-  "then ",
   "false",
+  "then ",
+  "else ",
   "end ",
   "and ",
+  "not ",
+  'S("',
+  '.."',
+  '","',
+  "if ",
 ];
 
 const REFERENCE = /(`+)(\w+)/g;
@@ -45,7 +50,7 @@ const REFERENCE = /(`+)(\w+)/g;
 const LUA_54 = `if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end
-s.call=function(c,...)local r=redis.call(c,...)
+S=function(c,...)local r=redis.call(c,...)
 if c=="ZSCORE"or c=="ZINCRBY"or type(r)=="table"and string.sub(c,1,1)=="Z"then return map(r,score)end return r end
 return map(s[1](KEYS,ARGV),math.floor)end`;
 
@@ -57,26 +62,24 @@ export function linkScript(command: string, entry: string, shipped: Definitions)
   const isHot = (marks: string, name: string): boolean => marks === "`" && !definitions[name]?.startsWith("?");
   const hot = [...countCallers(entry, definitions, isHot).keys()].filter(isShared);
   const names = [...new Set([...hot, ...callers.keys()])].filter(isShared);
-  const slotOf = (name: string): string => {
-    const slot = names.indexOf(name) + 1;
-    return slot <= hot.length ? `s[${slot}]` : `(s[${slot}]or s.create(${slot}))`;
-  };
   const textOf = (name: string): string =>
     (definitions[name] ?? "")
       .replace(/^\??/, "function")
-      .replace(REFERENCE, (_, _marks, to: string) => (isShared(to) ? slotOf(to) : `(\n${textOf(to)})`));
+      .replace(REFERENCE, (_, _marks, to: string) =>
+        isShared(to) ? `s[${names.indexOf(to) + 1}]` : `(\n${textOf(to)})`,
+      );
   const functions = names.map(textOf);
   const creator =
     names.length > hot.length
-      ? [`create=function(k)local f ${searchTree(functions, hot.length, names.length)} s[k]=f return f end`]
+      ? [`__index=function(s,k)local f ${searchTree(functions, hot.length, names.length)} s[k]=f return f end`]
       : [];
   const lines = [
     // Dragonfly needs this first line, because the scripts derive keys. Other servers see a comment.
     "--!df flags=allow-undeclared-keys",
     `-- EMQ.${command}. Generated from src/transition/. Keys, arguments and replies are in spec/.`,
-    // The repeated field reserves room for the functions that are created later.
-    `local s s={call=redis.call,${"instant=false,".repeat(creator.length > 0 ? 3 : 1)}`,
-    `${[...functions.slice(0, hot.length), ...creator].join(",\n")}}`,
+    // `T` is the time, once it is read. The repeated field reserves room for the functions that are created later.
+    `local S,T,s=redis.call s={${creator.length > 0 ? "n=nil,".repeat(3) : ""}`,
+    `${[...functions.slice(0, hot.length), ...creator].join(",\n")}}${creator.length > 0 ? "setmetatable(s,s)" : ""}`,
   ];
   return `${lines.join("\n").replaceAll(" \n", "\n")}\n${LUA_54}\nreturn s[1](KEYS,ARGV)\n`;
 }

@@ -32,7 +32,7 @@ it("defines a shared function once, defers what only cold code reaches, and omit
     inlined: "(INLINED)end",
     unused: "(UNUSED)end",
   });
-  expect(text.match(/SHARED|INNER|INLINED|UNUSED|create=/g)).toEqual(["SHARED", "create=", "INLINED", "INNER"]);
+  expect(text.match(/SHARED|INNER|INLINED|UNUSED|__index=/g)).toEqual(["SHARED", "__index=", "INLINED", "INNER"]);
 });
 
 it("creates a function with one caller where it is called", () => {
