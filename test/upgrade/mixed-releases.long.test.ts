@@ -118,12 +118,13 @@ describe.each(RELEASES)("beside release %s", (release) => {
   });
 
   it("old clients pause and serve the lanes in the overflow of a full ring", async () => {
-    const { url: connection, command } = await startValkey();
+    const server = await startValkey();
+    const connection = server.url;
     const queue = closing(new current.api.Queue("mail", { connection }));
     const oldQueue = closing(new old.api.Queue("mail", { connection }));
     const lanes = Array.from({ length: 1500 }, (_, at) => `t${at}`);
     await queue.addBulk(lanes.map((lane) => ({ name: "send", data: lane, opts: { lane } })));
-    expect(await command("ZCARD", "emq:{mail}:rest")).toBe(476);
+    expect(await server.command("ZCARD", "emq:{mail}:rest")).toBe(476);
     await oldQueue.add("send", "again", { lane: "t1400" });
     await oldQueue.lane("t1300").pause();
     await queue.lane("t1200").pause();
