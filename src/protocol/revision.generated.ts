@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "36b47703f75f0309";
+export const REVISION: string = "90ad380ea8dbdbd8";

@@ -130,13 +130,13 @@ describe.each(RELEASES)("beside release %s", (release) => {
     await queue.lane("t1200").pause();
     const ran: unknown[] = [];
     closing(new old.api.Worker("mail", ({ data }) => void ran.push(data), { connection, concurrency: 20 }));
-    const counts = () => queue.getJobCounts("pending", "active");
+    const counts = () => queue.getJobCounts("lanes", "active");
     await expect.poll(() => ran.length, PATIENCE).toBe(1499);
-    await expect.poll(counts, PATIENCE).toEqual({ pending: 2, active: 0 });
+    await expect.poll(counts, PATIENCE).toEqual({ lanes: 2, active: 0 });
     expect(lanes.filter((lane) => !ran.includes(lane))).toEqual(["t1200", "t1300"]);
     await oldQueue.lane("t1200").resume();
     await queue.lane("t1300").resume();
-    await expect.poll(counts, PATIENCE).toEqual({ pending: 0, active: 0 });
+    await expect.poll(counts, PATIENCE).toEqual({ lanes: 0, active: 0 });
     expect([ran.length, (await queue.doctor()).findings]).toEqual([1501, []]);
   });
 

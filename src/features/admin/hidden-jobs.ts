@@ -11,7 +11,7 @@ import { isValidId } from "../../protocol/id.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { readIdPage } from "../command/id-page.ts";
 import { namePages } from "../command/key-pages.ts";
-import { laneNamePages, ratedLanePages } from "../command/lane-names.ts";
+import { laneNameSnapshot, ratedLanePages } from "../command/lane-names.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 import { readServerNow } from "../command/server-clock.ts";
 import { memberPages } from "../doctor/pages.ts";
@@ -76,7 +76,7 @@ async function* jobPages(engine: Engine, key: Bytes, size: number): AsyncGenerat
 async function* candidateLanes(engine: Engine, keys: QueueKeys, wanted: HiddenJobs): AsyncGenerator<Bytes[]> {
   const { base } = keys;
   if (wanted.delayed && (await engine.command(["HEXISTS", keys.meta, "lane_ordered"])) === 1) {
-    yield* laneNamePages(engine, keys);
+    yield* laneNameSnapshot(engine, keys);
   }
   for await (const lanes of namePages(engine, `${base}gordered`, "set")) {
     yield wanted.delayed ? lanes : lanes.filter(isImplicitName);

@@ -17,7 +17,7 @@ import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { cursorAfter, readIdPage, readScoredPage } from "../command/id-page.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { keyPages, namePages } from "../command/key-pages.ts";
-import { laneNamePages } from "../command/lane-names.ts";
+import { laneNameSnapshot } from "../command/lane-names.ts";
 import { CLEANED_STATES, type CleanedState, OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { QUEUES_KEY } from "../command/queue-names.ts";
@@ -135,7 +135,7 @@ export class Operator {
       if (removed < OPERATOR_BUDGET_DEFAULT) break;
     }
     if (lanes)
-      drained += await this.#drainLanes(laneNamePages(this.#engine, this.#keys), most - drained, from(drained));
+      drained += await this.#drainLanes(laneNameSnapshot(this.#engine, this.#keys), most - drained, from(drained));
     else drained += await this.#drainHidden(scheduled, from(drained));
     if (drained > 0) await flushSignals(this.#engine, this.#queue);
     return drained;

@@ -38,6 +38,13 @@ export async function* laneNamePages(engine: Engine, keys: QueueKeys): AsyncGene
   for await (const names of rangePages(engine, "ZRANGE", `${keys.base}rest`)) yield fresh(names);
 }
 
+/** Like {@link laneNamePages}, for callers that empty lanes. That would shift others out of the pages not yet read. */
+export async function* laneNameSnapshot(engine: Engine, keys: QueueKeys): AsyncGenerator<Bytes[]> {
+  const pages: Bytes[][] = [];
+  for await (const page of laneNamePages(engine, keys)) pages.push(page);
+  yield* pages;
+}
+
 async function* rangePages(engine: Engine, command: "LRANGE" | "ZRANGE", key: Bytes): AsyncGenerator<Bytes[]> {
   for (let at = 0; ; at += RING_PAGE) {
     const entries = listOf(await engine.command([command, key, String(at), String(at + RING_PAGE - 1)]));

@@ -19,6 +19,11 @@ import { RING_MAX, refillRing } from "../logic/lane/ring.ts";
 import { type Drain, drainScheduled, drainWaiting } from "../logic/remove/drain.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
+/** Fills the ring from the overflow. Returns how many lanes joined it. */
+function fillRing(s: Server, base: Bytes): number {
+  return refillRing(s, base, RING_MAX - s.call("LLEN", `${base}ring`));
+}
+
 /** Drains lanes from the head of the ring and drops the emptied ones. Returns the number of jobs removed. */
 function drainRing(s: Server, base: Bytes, budget: number, how: Drain): number {
   const call = s.call;
@@ -26,7 +31,8 @@ function drainRing(s: Server, base: Bytes, budget: number, how: Drain): number {
   let drained = 0;
   let empty = 0;
   while (drained < budget && empty < budget) {
-    const group = call("LINDEX", ring, 0);
+    let group = call("LINDEX", ring, 0);
+    if (group === false && fillRing(s, base) > 0) group = call("LINDEX", ring, 0);
     if (group === false) return drained;
     const lane = laneKey(base, group);
     const removed = drainWaiting(s, base, lane, budget - drained, how);
@@ -36,11 +42,6 @@ function drainRing(s: Server, base: Bytes, budget: number, how: Drain): number {
     if (call("EXISTS", lane) === 0) call("LPOP", ring);
   }
   return drained;
-}
-
-/** Fills the ring from the overflow. It then has more lanes than a budget can empty, unless the overflow is empty. */
-function fillRing(s: Server, base: Bytes): void {
-  refillRing(s, base, RING_MAX - s.call("LLEN", `${base}ring`));
 }
 
 /** Drains the lanes in a settings key, which must all be off the ring. Returns the number of jobs removed. */
@@ -81,7 +82,6 @@ export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   let drained = drainWaiting(s, base, keys[0], budget, how);
   if (keys.length > 2) drained += drainScheduled(s, base, -1, budget - drained, how);
   if (args[1] === "1") {
-    fillRing(s, base);
     drained += drainRing(s, base, budget - drained, how);
     fillRing(s, base);
     // Lanes on the ring must be drained through it, so that their ring entries are removed too.

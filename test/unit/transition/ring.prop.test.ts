@@ -145,3 +145,17 @@ it.each(["jobs", "slots"] as const)("a worker finds its job behind lanes for oth
   for (let count = 0; count < 15; count++) replies.push(await turn("rare", "1"));
   expect(JSON.stringify(replies).match(/JOB\w+/g)).toEqual([id]);
 });
+
+it("drain reaches the overflow behind outdated entries", async () => {
+  const { engine, queue } = await setUp(1);
+  for (const lane of NAMES.slice(0, 1300)) await engine.command(["DEL", `emq:{q}:g:${lane}:pending`]);
+  expect(await queue.drain({ lanes: true })).toBe(100);
+  expect(await queue.getJobCounts("lanes")).toEqual({ lanes: 0 });
+});
+
+it("drain removes the delayed jobs of more ordered lanes than one page lists", async () => {
+  const { queue } = await setUp(0);
+  await queue.setLimits({ lanes: { ordered: true } });
+  await queue.addBulk(NAMES.map((lane) => ({ name: "job", data: 1, opts: { lane, delay: 60_000 } })));
+  expect(await queue.drain({ scheduled: true })).toBe(NAMES.length);
+});

@@ -17,9 +17,9 @@ import { hasLaneIndex, indexLane } from "./lane-index.ts";
 import { readDefaultRate } from "./lane-rate.ts";
 import { RING_MAX } from "./ring.ts";
 
-/** What a lane of a full ring takes from a call's budget, so that one call serves about 50 lanes or drops 100. */
+/** What a lane of a full ring takes from a call's budget: one call serves about 50 lanes, or drops 100 blocked ones. */
 const FULL_RING_SERVED_SCANS = 19;
-const FULL_RING_IDLE_SCANS = 10;
+const FULL_RING_BLOCKED_SCANS = 10;
 
 /** Which lane settings a queue may have, and the result of serving the last lane. */
 export interface LaneService {
@@ -113,6 +113,11 @@ function keepOnRing(service: LaneService, got: number, rate: Rate | false): bool
   return service.isKept;
 }
 
+function fullRingScans(claim: Claim, got: number): number {
+  if (got > 0) return FULL_RING_SERVED_SCANS;
+  return claim.hasMore ? FULL_RING_BLOCKED_SCANS : 1;
+}
+
 /** Claims up to `want` jobs from a lane and returns how many. The caller moves the lane on the ring. @cold */
 export function serveLane(s: Server, claim: Claim, service: LaneService, lane: Bytes, want: number): number {
   const base = claim.base;
@@ -135,7 +140,7 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   claim.isLaneOrdered = false;
   const hasChanged = claim.scans > scans;
   if (service.isIndexed && hasChanged) indexLane(s, base, lane);
-  claim.scans += service.isRingFull ? (got > 0 ? FULL_RING_SERVED_SCANS : FULL_RING_IDLE_SCANS) : 1;
+  claim.scans += service.isRingFull ? fullRingScans(claim, got) : 1;
   // A job that blocks its lane counts as active.
   service.isHeld = claim.stop === LANE_HELD;
   const isFull = isLimited && got + (service.isHeld ? 1 : 0) >= headroom;
