@@ -1,10 +1,8 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.GWEIGHT. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local S,T,s=redis.call s={
-function(a,b)local c if#a~=1 then c="ERR EMQ.GWEIGHT takes 1 keys"elseif#b~=2 then c="ERR wrong number of arguments for 'EMQ.GWEIGHT' command"elseif not (
-function(a)return#a>=1 and#a<=256 and not string.find(a,"[{}%z]")end)(b[1])then c="ERR EMQ.GWEIGHT bad argument group"elseif (
-function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if c>=1e15 and b<=1 and#a<16 then return true end a=a+0 return a>=b and a<=c end)(b[2],0,1000000)then local d=string.sub(a[1],1,-8)if not (
-function(a)return string.find(a,"^emq:{[^{}%z]*}:$")~=nil end)(d)or a[1]~=d.."gweight"then c="ERR EMQ.GWEIGHT keys do not match the wire-4 layout"else c=""end else c="ERR EMQ.GWEIGHT bad argument weight"end if c~=""then return redis.error_reply(c)end c=S("HEXISTS",a[1],b[1])==1 if b[2]~="0"and not c and S("HLEN",a[1])>=100000 then return redis.error_reply("EMQFULL settings of lanes")end S("HDEL",a[1],b[1])if b[2]~="0"then S("HSET",a[1],b[1],b[2])end return 1 end}
+function(a,b)local c if#a~=1 then c="ERR EMQ.GWEIGHT takes 1 keys"elseif#b~=2 then c="ERR wrong number of arguments for 'EMQ.GWEIGHT' command"else local d=b[1]if not(#d>=1 and#d<=256)or string.find(d,"[{}%z]")then c="ERR EMQ.GWEIGHT bad argument group"elseif (
+function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end a=a+0 return a>=b and a<=c end)(b[2],0,1000000)then local e=string.sub(a[1],1,-8)if string.find(e,"^emq:{[^{}%z]*}:$")==nil or a[1]~=e.."gweight"then c="ERR EMQ.GWEIGHT keys do not match the wire-4 layout"else c=""end else c="ERR EMQ.GWEIGHT bad argument weight"end end if c~=""then return redis.error_reply(c)end c=S("HEXISTS",a[1],b[1])==1 if b[2]~="0"and not c and S("HLEN",a[1])>=100000 then return redis.error_reply("EMQFULL settings of lanes")end S("HDEL",a[1],b[1])if b[2]~="0"then S("HSET",a[1],b[1],b[2])end return 1 end}
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

@@ -1,10 +1,8 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.ADVANCE. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local S,T,s=redis.call s={
-function(a,b)local c if#a~=2 then c="ERR EMQ.ADVANCE takes 2 keys"elseif#b~=2 then c="ERR wrong number of arguments for 'EMQ.ADVANCE' command"elseif not (
-function(a)return#a>=1 and#a<=256 and not string.find(a,"[{}%z]")end)(b[1])then c="ERR EMQ.ADVANCE bad argument name"elseif (
-function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if c>=1e15 and b<=1 and#a<16 then return true end a=a+0 return a>=b and a<=c end)(b[2],0,9007199254740991)then local d=string.sub(a[1],-5)==":cron"and string.sub(a[1],1,-5)or string.sub(a[1],1,-7)local e=a[1]==d.."cron"and"cron"or"repeat"if not (
-function(a)return string.find(a,"^emq:{[^{}%z]*}:$")~=nil end)(d)or a[1]~=d..e or a[2]~=d..e..":"..b[1]then c="ERR EMQ.ADVANCE keys do not match the wire-4 layout"else c=""end else c="ERR EMQ.ADVANCE bad argument next_at"end if c~=""then return redis.error_reply(c)end c=S("HEXISTS",a[2],"template")==1 S("ZREM",a[1],b[1])if not c then return 0 end S("ZADD",a[1],b[2],b[1])return 1 end}
+function(a,b)local c if#a~=2 then c="ERR EMQ.ADVANCE takes 2 keys"elseif#b~=2 then c="ERR wrong number of arguments for 'EMQ.ADVANCE' command"else local d=b[1]if not(#d>=1 and#d<=256)or string.find(d,"[{}%z]")then c="ERR EMQ.ADVANCE bad argument name"elseif (
+function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end a=a+0 return a>=b and a<=c end)(b[2],0,9007199254740991)then d=string.sub(a[1],-5)==":cron"and string.sub(a[1],1,-5)or string.sub(a[1],1,-7)local e=a[1]==d.."cron"and"cron"or"repeat"if string.find(d,"^emq:{[^{}%z]*}:$")==nil or a[1]~=d..e or a[2]~=d..e..":"..b[1]then c="ERR EMQ.ADVANCE keys do not match the wire-4 layout"else c=""end else c="ERR EMQ.ADVANCE bad argument next_at"end end if c~=""then return redis.error_reply(c)end c=S("HEXISTS",a[2],"template")==1 S("ZREM",a[1],b[1])if not c then return 0 end S("ZADD",a[1],b[2],b[1])return 1 end}
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

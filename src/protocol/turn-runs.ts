@@ -18,6 +18,7 @@ const WIDTHS: Readonly<Record<string, number>> = {
   u: 2,
   w: 3,
   t: 5,
+  n: 1,
   p: 2,
   q: 2,
   h: 2,
@@ -85,4 +86,15 @@ export function withoutLaneRuns(args: readonly Bytes[]): Bytes[] {
 export function withoutJournal(args: readonly Bytes[]): Bytes[] {
   const run = turnRuns(args).find(({ op }) => op === "j");
   return run === undefined ? [...args] : [...args.slice(0, run.from), ...args.slice(run.past)];
+}
+
+/** Rewrites a `TURN` for a server without the run `n`, which becomes the `t` that it abbreviates. */
+export function withFullRetention(args: readonly Bytes[]): Bytes[] {
+  const plain = [...args];
+  for (const { op, from, past } of turnRuns(args).reverse()) {
+    if (op !== "n") continue;
+    plain[from] = "t";
+    plain.splice(past, 0, "0", String(Number.MAX_SAFE_INTEGER), "0", "0");
+  }
+  return plain;
 }

@@ -721,7 +721,8 @@ export class CommandSource {
     for (let run = this.#whole(0, 3); run > 0; run--) {
       if (this.#chance(0.2)) {
         const [count, ms, resultMs] = this.#retention().map((draw) => draw()) as [string, string, string];
-        args.push("t", "1", this.#chance(0.3) ? "" : count, ms, this.#one(["0", "1", "3", count]), ms, resultMs);
+        if (this.#chance(0.3)) args.push("n", "1", count);
+        else args.push("t", "1", this.#chance(0.3) ? "" : count, ms, this.#one(["0", "1", "3", count]), ms, resultMs);
       }
       const op = this.#one(["c", "c", "c", "r", "f", "f", "k", "d", "a", "b", "l", "g", "u", "s", "x"]);
       const rows = this.#some(4, () => this.#settlement(op));

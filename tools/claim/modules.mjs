@@ -133,9 +133,13 @@ return features;
 }`;
 }
 
-/** The reader has one \`HMGET\` for each feature with job fields, which also reads those of the earlier features. */
+/**
+ * The reader has one \`HMGET\` for each feature with job fields, which also reads those of the earlier features.
+ * If only the last feature is in use, a further one skips those, and the reader moves its fields to their positions.
+ */
 function reader(features, { JOB_FIELDS, PREFETCH_FIELDS }) {
-  const read = (fields) => `return s.call("HMGET", row, ${fields.map((field) => `"${field}"`).join(", ")});`;
+  const call = (fields) => `s.call("HMGET", row, ${fields.map((field) => `"${field}"`).join(", ")})`;
+  const read = (fields) => `return ${call(fields)};`;
   const usual = Object.values(JOB_FIELDS);
   const users = features.filter(({ jobFields }) => Object.keys(jobFields).length > 0);
   const reads = users
@@ -144,10 +148,19 @@ function reader(features, { JOB_FIELDS, PREFETCH_FIELDS }) {
       fields: [...usual, ...Object.values(merged(users.slice(0, at + 1), "jobFields"))],
     }))
     .filter(({ when }, at) => !users.slice(at + 1).some((later) => later.when === when));
-  return `/** Returns how many fields of each job the features in use need. */
+  const [earlier, last] = [reads.slice(0, -1), reads.at(-1)];
+  const from = earlier.at(-1).fields.length;
+  const own = last.fields.slice(from);
+  const constants = Object.keys({ ...JOB_FIELDS, ...merged(features, "jobFields") });
+  const kept = Math.min(from, usual.length + own.length);
+  return `/** In place of a width: only the last feature's fields are needed. */
+const LAST_ONLY = 0;
+
+/** Returns how many fields of each job the features in use need. */
 export function jobWidth(claim: Claim, pass: Pass): number {
 const features = claim.features;
-${each(reads.toReversed(), ({ when, fields }) => `if (${when}) return ${fields.length};`)}
+if (${last.when}) return ${anyInUse(earlier)} ? ${last.fields.length} : LAST_ONLY;
+${each(earlier.toReversed(), ({ when, fields }) => `if (${when}) return ${fields.length};`)}
 return ${usual.length};
 }
 
@@ -155,8 +168,13 @@ return ${usual.length};
 export function readJob(s: Server, claim: Claim, row: Bytes, width: number): (Bytes | false)[] {
 if (claim.isPrefetch) ${read([...usual, ...Object.values(PREFETCH_FIELDS)])}
 if (width === ${usual.length}) ${read(usual)}
-${each(reads.slice(0, -1), ({ fields }) => `if (width === ${fields.length}) ${read(fields)}`)}
-${read(reads.at(-1).fields)}
+${each(earlier, ({ fields }) => `if (width === ${fields.length}) ${read(fields)}`)}
+if (width !== LAST_ONLY) ${read(last.fields)}
+const job = ${call([...usual, ...own])};
+// Its fields arrive at the positions of the skipped ones.
+${each(own, (_, at) => `const field${at} = job[${constants[usual.length + at]}];`)}
+${each(constants, (name, at) => at >= kept && `job[${name}] = ${at >= from ? `field${at - from}` : "false"};`)}
+return job;
 }`;
 }
 

@@ -15,7 +15,7 @@ import { withTruthTests } from "./truth-tests.mjs";
 import { isFunctionName, isLoop } from "./usage.mjs";
 
 /** A function of up to this many minified characters is inlined everywhere. */
-const SHORT_MAX = 50;
+const SHORT_MAX = 60;
 
 /** A longer one is inlined if its copies add at most this many characters to any script, and to the package. */
 const SCRIPT_GROWTH_MAX = 150;

@@ -193,6 +193,25 @@ export const retentionScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "keep_count_only",
+    contract: "An `n` run sets the count of completed jobs, overrides the queue's, and resets the rest of a `t` run.",
+    async run(t) {
+      await t.command("HSET", t.key("meta"), "keep_n", "5", "keep_ms", "5000");
+      const [gone, kept, dead] = (await activeMany(t, 3)) as [string, string, string];
+      const runs = [
+        ["t", "1", "9", "5000", "0", "0", "0"],
+        ["n", "1", "0", "c", "1", gone, "1"],
+        ["n", "1", "2", "c", "1", kept, "1", "k", "1", dead, "1", "boom"],
+      ];
+      same(await t.act("TURN", ["w", "1", "0", ...runs.flat()]), [[], -1, 0, []], "the reply");
+      same([await t.members("completed"), await t.members("dead")], [[kept], [dead]], "completed and dead");
+      same([await rows(t), await t.members("expiry")], [[kept, dead], []], "job hashes and expiries");
+      const bad = (...run: Bytes[]) => t.rejectionOf("TURN", ["w", "1", "0", "n", ...run]);
+      same(await bad("1", ""), "ERR EMQ.TURN bad argument keep_n", "an empty count");
+      same(await bad("2", "1", "1"), "ERR EMQ.TURN bad argument count", "two of them");
+    },
+  },
+  {
     name: "keep_by_queue",
     contract: "Count and age limits for completed jobs default to the queue's `meta` settings.",
     expectFindings: ["setting-value"],

@@ -111,12 +111,15 @@ export class RetentionPolicy {
   readonly key: string;
   /** Whether completed jobs get the default treatment. */
   readonly isPlain: boolean;
+  /** The count of completed jobs to keep, if it is all that a completion needs. */
+  readonly onlyCount: Bytes | undefined;
 
   constructor({ completed, dead, resultMs = 0 }: TermsSource) {
     const done = completed === undefined ? ["", "0"] : keepArguments(completed);
     this.args = [...done, ...keepArguments(dead ?? { count: KEEP_ALL, ms: 0 }), String(resultMs)];
     this.key = this.args.join();
     this.isPlain = completed === undefined && resultMs === 0;
+    this.onlyCount = completed?.ms === 0 && resultMs === 0 ? done[0] : undefined;
   }
 }
 

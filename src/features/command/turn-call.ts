@@ -125,6 +125,11 @@ export function policyArguments(retention: RetentionPolicy): Bytes[] {
   return ["t", "1", ...retention.args];
 }
 
+/** Like {@link policyArguments}, if only completions follow. A count alone has a shorter form. */
+export function completionPolicyArguments(retention: RetentionPolicy): Bytes[] {
+  return retention.onlyCount === undefined ? policyArguments(retention) : ["n", "1", retention.onlyCount];
+}
+
 /** Encodes the acknowledgements. */
 export function settlementArguments(settlements: readonly Settlement[]): Bytes[] {
   const args: Bytes[] = [];

@@ -17,6 +17,7 @@ import {
   startClaim,
 } from "../logic/claim/claim-state.ts";
 import { allowedJobs, endClaim } from "../logic/claim/feature-hooks.generated.ts";
+import type { Features } from "../logic/claim/features.generated.ts";
 import { unpackLeases } from "../logic/claim/lease-encoding.ts";
 import { prefetch } from "../logic/claim/prefetch.ts";
 import { notePresence, PRESENCE_WIDTH } from "../logic/claim/presence.ts";
@@ -29,6 +30,7 @@ import { emitIfDrained } from "../logic/event/claim-event.ts";
 import { NO_AUDIENCE } from "../logic/event/event.ts";
 import type { Settled } from "../logic/finish/settled.ts";
 import { settleAll, startsWithCompletions } from "../logic/finish/settlements.ts";
+import { countLaneKeysAndPending } from "../logic/lane/lane-detection.ts";
 import { RING_MAX } from "../logic/lane/ring.ts";
 import { claimRound } from "../logic/lane/round-robin.ts";
 import { endCooldowns } from "../logic/rate-limit/lane-cooldown.ts";
@@ -60,6 +62,18 @@ const BUSY_MAX = 50;
 const UNPACK_MIN = 24;
 const UNPACK_MS = 61;
 
+/**
+ * Reads the first IDs of `pending`. Under lane defaults, it and the keys of lane settings are usually all absent. One
+ * command shows that to the completions and the claim.
+ */
+function readHead(s: Server, keys: Bytes[], features: Features, want: number): Bytes[] {
+  const counts = features.tenancy !== false && want > 0 && features.lanes > 0 && features.lanes < RING_MAX;
+  const found = counts ? countLaneKeysAndPending(s, keys[BASE], keys[PENDING]) : -1;
+  const head: Bytes[] = found === 0 ? [] : s.call("ZRANGE", keys[PENDING], "0", Math.min(want, PASS_MAX));
+  if (counts) features.laneKeys = head.length > 0 ? found - 1 : found;
+  return head;
+}
+
 /** Promotes due jobs and ends due cooldowns. Returns how many. @cold */
 function releaseDue(s: Server, claim: Claim, schedule: Bytes): number {
   const base = claim.base;
@@ -77,6 +91,7 @@ function releaseDue(s: Server, claim: Claim, schedule: Bytes): number {
   }
   const ended = features.hasCooldowns ? endCooldowns(s, base, features) : 0;
   claim.scans += ended;
+  if (moved + ended > 0) features.laneKeys = false;
   return moved + ended;
 }
 
@@ -149,7 +164,7 @@ export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const want = s.num(args[WANT]);
   // These reads also type-check the keys before the first write.
   const features = readFeatures(s, base);
-  const head = s.call("ZRANGE", keys[PENDING], "0", Math.min(want, PASS_MAX));
+  const head = readHead(s, keys, features, want);
   if (features.audience !== NO_AUDIENCE || !startsWithCompletions(args, RUNS)) s.call("ZCARD", keys[ACTIVE]);
   const registers = args.length > RUNS && args[RUNS] === "w";
   const presence = registers ? notePresence(s, base, args[WORKER], args, RUNS) : -1;

@@ -127,6 +127,25 @@ describe("ordinary traffic", () => {
       expect(take().length).toBeLessThanOrEqual(38);
     },
   );
+
+  it("looks once for lane settings and `pending` where lanes are ordered by default", async () => {
+    const { engine, jobs, rows, take } = countedEngine();
+    await engine.command(["HSET", "emq:{q}:meta", "lane_ordered", "1", "tenancy", "1"]);
+    await jobs.admit(
+      "q",
+      rows(10).map((row, at) => ({ ...row, lane: `lane-${at}` })),
+    );
+    let done: string[] = [];
+    for (let round = 0; round < 3; round++) {
+      take();
+      const reply = await engine.act("TURN", KEYS, ["w", "1000", "1", ...done, "h", "1", "0", "2"]);
+      done = ["n", "1", "0", "c", "1", (reply as string[][])[3][0], "1"];
+    }
+    const sent = names(take());
+    const count = (name: string) => sent.filter((command) => command === name).length;
+    // The third `EXISTS` is for the wake-up signal.
+    expect(["EXISTS", "ZRANGE", "HMGET", "HLEN"].map(count)).toEqual([3, 1, 3, 0]);
+  });
 });
 
 describe("a TURN that claims", () => {

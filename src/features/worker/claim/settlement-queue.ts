@@ -7,7 +7,7 @@
 import { Ring } from "../../../core/support/ring-buffer.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { RetentionPolicy } from "../../command/retention-policy.ts";
-import { policyArguments } from "../../command/turn-call.ts";
+import { completionPolicyArguments, policyArguments } from "../../command/turn-call.ts";
 import type { Attempt, SettlementOp } from "../attempt.ts";
 
 /** Together with the claims, this stays well below the protocol limit of 1000. */
@@ -73,6 +73,8 @@ export class SettlementQueue {
   take(args: Bytes[]): Attempt[] {
     const attempts: Attempt[] = [];
     const from = args.length;
+    // Only completions cost nothing. They need no retention for dead jobs.
+    const encodePolicy = this.#cost === 0 ? completionPolicyArguments : policyArguments;
     let op: SettlementOp | undefined;
     let sent: RetentionPolicy | undefined;
     let countAt = 0;
@@ -91,7 +93,7 @@ export class SettlementQueue {
       if (next.op !== op || retention !== undefined) {
         if (op !== undefined) args[countAt] = String(count);
         if (retention !== undefined) {
-          args.push(...policyArguments(retention));
+          args.push(...encodePolicy(retention));
           sent = retention;
         }
         op = next.op;

@@ -8,7 +8,13 @@
 
 import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { withoutDeadlines, withoutJournal, withoutLaneRuns, withoutReservations } from "../../../protocol/turn-runs.ts";
+import {
+  withFullRetention,
+  withoutDeadlines,
+  withoutJournal,
+  withoutLaneRuns,
+  withoutReservations,
+} from "../../../protocol/turn-runs.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
 import type { Operation } from "./pending-call.ts";
 
@@ -82,7 +88,7 @@ export const DOWNGRADES: Record<OutdatedRelease, Partial<Record<Verb, Downgrade>
     REPEAT: (args) => (args[1] === "amend" ? args.with(1, "replace") : args),
     RESULT: dropAfter(2),
     SWEEP: dropAfter(6),
-    TURN: (args) => withoutJournal(withoutLaneRuns(withoutDeadlines(args))),
+    TURN: (args) => withFullRetention(withoutJournal(withoutLaneRuns(withoutDeadlines(args)))),
   },
   "0.1.0": {
     ADMIT: unlessLifo,

@@ -166,6 +166,11 @@ function noteMisplaced(s: Server, claim: Claim, pass: Pass, group: Bytes): void 
   pass.misplaced = lanes;
 }
 
+/** @cold */
+function occupyMisplaced(s: Server, base: Bytes, groups: Bytes[]): void {
+  for (const group of groups) occupyLane(s, base, group);
+}
+
 /** Claims up to `room` of the first `ids` of a set, and returns how many. */
 function claimPass(s: Server, claim: Claim, key: Bytes, lane: Bytes, ids: Bytes[], room: number): number {
   const pass = startPass(lane, claim.jobs.length);
@@ -176,7 +181,7 @@ function claimPass(s: Server, claim: Claim, key: Bytes, lane: Bytes, ids: Bytes[
   s.call("ZREMRANGEBYRANK", key, "0", scanned - 1);
   beforeLease(s, claim, pass);
   if (leased > 0) leaseJobs(s, claim, pass);
-  if (pass.misplaced !== false) for (const group of pass.misplaced) occupyLane(s, claim.base, group);
+  if (pass.misplaced !== false) occupyMisplaced(s, claim.base, pass.misplaced);
   endPass(s, claim, pass);
   claim.scans += scanned;
   // Ending other jobs can release a parent into this set.

@@ -14,15 +14,29 @@ import { roomAfterCooldown } from "../rate-limit/queue-cooldown.ts";
 import type { Claim } from "./claim-state.ts";
 import { endTtls, holdExpired, noteStart } from "./claim-ttl.ts";
 import type { Features } from "./features.generated.ts";
-import { META_CONCURRENCY } from "./features.generated.ts";
+import {
+  META_CONCURRENCY,
+  WAITING_ALIAS,
+  WAITING_COST,
+  WAITING_DEFERRED,
+  WAITING_DUE,
+  WAITING_EXPIRES,
+  WAITING_STALLED,
+} from "./features.generated.ts";
 import type { Pass } from "./pass.generated.ts";
 import { roomWhilePaused } from "./pause.ts";
 import { recallTokens } from "./recall-tokens.ts";
 
+/** In place of a width: only the last feature's fields are needed. */
+const LAST_ONLY = 0;
+
 /** Returns how many fields of each job the features in use need. */
 export function jobWidth(claim: Claim, pass: Pass): number {
   const features = claim.features;
-  if (pass.lane !== "") return 12;
+  if (pass.lane !== "")
+    return features.audience !== 0 || features.hasExpiry || features.rates !== false || claim.laneRate !== false
+      ? 12
+      : LAST_ONLY;
   if (features.rates !== false || claim.laneRate !== false) return 9;
   if (features.hasExpiry) return 8;
   if (features.audience !== 0) return 7;
@@ -39,7 +53,24 @@ export function readJob(s: Server, claim: Claim, row: Bytes, width: number): (By
     return s.call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group", "alias", "expires");
   if (width === 9)
     return s.call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group", "alias", "expires", "cost");
-  return s.call(
+  if (width !== LAST_ONLY)
+    return s.call(
+      "HMGET",
+      row,
+      "state",
+      "attempts",
+      "payload",
+      "name",
+      "opts",
+      "group",
+      "alias",
+      "expires",
+      "cost",
+      "due",
+      "stalled",
+      "deferred",
+    );
+  const job = s.call(
     "HMGET",
     row,
     "state",
@@ -48,13 +79,18 @@ export function readJob(s: Server, claim: Claim, row: Bytes, width: number): (By
     "name",
     "opts",
     "group",
-    "alias",
-    "expires",
-    "cost",
     "due",
     "stalled",
     "deferred",
   );
+  // Its fields arrive at the positions of the skipped ones.
+  const field0 = job[WAITING_ALIAS];
+  const field1 = job[WAITING_EXPIRES];
+  const field2 = job[WAITING_COST];
+  job[WAITING_DUE] = field0;
+  job[WAITING_STALLED] = field1;
+  job[WAITING_DEFERRED] = field2;
+  return job;
 }
 
 /** Returns how many of `most` jobs the queue allows. */

@@ -152,7 +152,10 @@ export const CLAIM_FEATURES: readonly ClaimFeature[] = [
     keys: [{ name: "ring", count: 2, read: "readRingLength" }],
     when: 'pass.lane !== ""',
     restrictsClaims: true,
-    state: { lanes: ["number", "The number of lanes on the ring."] },
+    state: {
+      lanes: ["number", "The number of lanes on the ring."],
+      laneKeys: ["number | false", "The keys of lane settings that `TURN` counted, until it may have added one."],
+    },
   },
   {
     name: "round-robin position",
@@ -172,7 +175,7 @@ export const CLAIM_FEATURES: readonly ClaimFeature[] = [
     // `CYCLE` publishes its own events.
     allows: ["takeFresh"],
     state: { audience: ["number", "The subscription level (event/event.ts)."] },
-    passState: { aliases: ["Bytes[]", "The aliases of the jobs to lease, if there are subscribers."] },
+    passState: { aliases: ["Bytes[] | false", "The aliases of the jobs to lease, if there are subscribers."] },
     hooks: { startJob: "noteAlias", beforeRemoval: "emitActive" },
   },
   {

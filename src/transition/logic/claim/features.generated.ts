@@ -56,6 +56,8 @@ export interface Features {
   tenancy: Bytes[] | false;
   /** The number of lanes on the ring. */
   lanes: number;
+  /** The keys of lane settings that `TURN` counted, until it may have added one. */
+  laneKeys: number | false;
   /** The subscription level (event/event.ts). */
   audience: number;
   /** The first scheduled job; empty for none. */

@@ -16,7 +16,7 @@ export interface Pass {
   /** The lanes of lane jobs that were found in `pending`. */
   misplaced: Bytes[] | false;
   /** The aliases of the jobs to lease, if there are subscribers. */
-  aliases: Bytes[];
+  aliases: Bytes[] | false;
   /** The deadline of the job being checked; -1 if it is malformed. */
   deadline: number;
   /** The position in `Claim.jobs` and the deadline of each job with a TTL. */
@@ -35,7 +35,7 @@ export function startPass(lane: Bytes, from: number): Pass {
     from,
     rows: [],
     misplaced: false,
-    aliases: [],
+    aliases: false,
     deadline: 0,
     started: false,
     expired: false,

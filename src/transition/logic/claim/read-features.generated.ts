@@ -131,6 +131,7 @@ export function readFeatures(s: Server, base: Bytes): Features {
     hasTokens: false,
     tenancy: false,
     lanes: 0,
+    laneKeys: false,
     audience: 0,
     firstScheduled: "",
     firstDueAt: 0,

@@ -19,19 +19,22 @@ export function readListeners(s: Server, base: Bytes, features: Features): boole
 }
 
 export function noteAlias(pass: Pass, job: (Bytes | false)[]): void {
-  const aliases = pass.aliases;
+  const aliases: Bytes[] = pass.aliases === false ? [] : pass.aliases;
   aliases[aliases.length] = job[WAITING_ALIAS] === false ? "" : job[WAITING_ALIAS];
+  pass.aliases = aliases;
 }
 
 /** Emits `active` for the jobs of a pass, before they leave their set. @cold */
 export function emitActive(s: Server, claim: Claim, pass: Pass): void {
+  const aliases = pass.aliases;
+  if (aliases === false) return;
   const jobs = claim.jobs;
   const isLive = claim.features.audience > LIVE_ONLY;
   const worker = eventField(s, "worker", claim.worker);
   let at = pass.from;
   let lastName = "";
   let nameField = "";
-  for (const alias of pass.aliases) {
+  for (const alias of aliases) {
     const id = jobs[at] as Bytes;
     const name = jobs[at + CLAIMED_NAME] as Bytes;
     const lane = jobs[at + CLAIMED_LANE] as Bytes;

@@ -19,7 +19,8 @@ function widthOfRare(op: Bytes): number {
 
 /** Arguments of one row of an op, 0 for an unknown op. */
 export function widthOf(op: Bytes): number {
-  return op === "h" || op === "q" ? 2 : op === "r" ? 3 : op === "t" ? 5 : op === "c" ? 2 : widthOfRare(op);
+  if (op === "h" || op === "q" || op === "c") return 2;
+  return op === "r" ? 3 : op === "n" ? 1 : op === "t" ? 5 : widthOfRare(op);
 }
 
 /** Whether text is a whole number. Most are 0, which needs no call. */
@@ -64,6 +65,7 @@ function badPrefetch(s: Server, args: Bytes[], at: number): Bytes {
 
 /** The name of the first invalid value of one run. */
 function badRun(s: Server, op: Bytes, width: number, args: Bytes[], from: number, past: number): Bytes {
+  if (op === "n") return isWhole(s, args[from]) ? "" : "keep_n";
   if (op === "t") return badPolicies(s, args, from);
   if (op === "h" || op === "q" || op === "p") return badPrefetch(s, args, from);
   if (op === "o" || op === "j") return s.int(args[from], 1, TURN_MAX) ? "" : "size";

@@ -8,9 +8,9 @@
  * standalone command would report it.
  *
  * The other ops have no reply position. `t` keep_n, keep_ms, dead_n, dead_ms, result_ms sets retention for the jobs
- * that follow (retention.ts). `s` id, token reports a start, and `p`, `q` or `h` ahead, suspect_at requests prefetch
- * (docs/protocol/prefetch.md). `x` id, token, deadline restores a TTL. `o` size asks for that many jobs of each lane,
- * and `j` size for the journal of a resumed job.
+ * that follow (retention.ts), and `n` keep_n does so with the defaults of the other values. `s` id, token reports a
+ * start, and `p`, `q` or `h` ahead, suspect_at requests prefetch (docs/protocol/prefetch.md). `x` id, token, deadline
+ * restores a TTL. `o` size asks for that many jobs of each lane, and `j` size for the journal of a resumed job.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -28,7 +28,7 @@ import { defer, fail, kill, requeueHeld } from "../retry/requeue.ts";
 import { isJobId, NO_JOB_ID } from "../row.ts";
 import { completeRun } from "./complete-run.ts";
 import { JOB_LANE, JOB_STATE } from "./job-fields.ts";
-import type { RetentionPolicy } from "./retention.ts";
+import { defaultPolicy, type RetentionPolicy } from "./retention.ts";
 import { judge, readHolder } from "./settle.ts";
 import { applyQueuePolicy, except, retentionFor, type Settled } from "./settled.ts";
 import { widthOf } from "./settlement-syntax.ts";
@@ -166,9 +166,19 @@ function takePolicy(s: Server, settled: Settled, args: Bytes[], at: number): voi
   settled.policy = policy;
 }
 
+/** Applies the default policy with another count of completed jobs to later runs. */
+function takeKeepCount(settled: Settled, count: number): void {
+  const policy = defaultPolicy();
+  policy.doneCount = count;
+  policy.audience = settled.features.audience;
+  policy.wakes = false;
+  settled.policy = policy;
+}
+
 /** Whether the runs at `at` start with completions. Their first write type-checks `active`. */
 export function startsWithCompletions(args: Bytes[], at: number): boolean {
-  const first = at < args.length && args[at] === "t" ? at + 2 + widthOf("t") : at;
+  const op = at < args.length ? args[at] : "";
+  const first = op === "n" || op === "t" ? at + 2 + widthOf(op) : at;
   return first < args.length && (args[first] === "c" || args[first] === "r");
 }
 
@@ -195,7 +205,9 @@ export function settleAll(s: Server, base: Bytes, features: Features, args: Byte
     const op = args[at];
     const count = args[at + 1] === "1" ? 1 : s.num(args[at + 1]);
     const width = widthOf(op);
-    if (op === "t") {
+    if (op === "n") {
+      takeKeepCount(settled, numberAt(s, args, at + 2));
+    } else if (op === "t") {
       takePolicy(s, settled, args, at + 2);
     } else if (op === "h" || op === "q" || op === "p") {
       settled.wantsDeadlines = op !== "p";

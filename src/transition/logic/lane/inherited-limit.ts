@@ -10,14 +10,13 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import type { Claim } from "../claim/claim-state.ts";
-import type { LaneDefaults } from "./lane-defaults.ts";
+import { CLAIMED_WIDTH, type Claim } from "../claim/claim-state.ts";
 
-/** Whether the ring has over twice as many lanes as are active or about to be, under a default limit. */
-export function keepsFullLanes(s: Server, claim: Claim, defaults: LaneDefaults, want: number): boolean {
-  const spare = claim.features.lanes - 2 * want;
-  if (spare <= 0 || !(defaults.isOrdered || defaults.concurrency > 0)) return false;
-  return spare > 2 * s.call("HLEN", `${claim.base}gactive`);
+/** Whether the ring has over twice as many lanes as are active or about to be, in a claim for `want` jobs. */
+export function keepsFullLanes(s: Server, claim: Claim, want: number): boolean {
+  const lanes = claim.features.lanes;
+  if (lanes <= 2 * want) return false;
+  return lanes > 2 * (s.call("HLEN", `${claim.base}gactive`) + want - claim.jobs.length / CLAIMED_WIDTH);
 }
 
 /** @cold */

@@ -35,11 +35,10 @@ export interface LaneDefaults {
   readonly hasHolds: boolean;
 }
 
-/** Reads the defaults, given the fields and values of `meta`. @cold */
-export function laneDefaultsIn(s: Server, base: Bytes, meta: Bytes[]): LaneDefaults {
-  const held = `${base}gheld`;
+/** Reads the defaults, given the fields and values of `meta`, and whether a lane may be exempt or held. @cold */
+export function laneDefaultsIn(s: Server, base: Bytes, meta: Bytes[], mayHaveExceptions: boolean): LaneDefaults {
   // `EXISTS` counts a repeated key each time.
-  const found = s.call("EXISTS", `${base}gexempt`, held, held);
+  const found = mayHaveExceptions ? s.call("EXISTS", `${base}gexempt`, `${base}gheld`, `${base}gheld`) : 0;
   const defaults: LaneDefaults = {
     concurrency: 0,
     isOrdered: false,
@@ -65,7 +64,7 @@ export function laneDefaultsIn(s: Server, base: Bytes, meta: Bytes[]): LaneDefau
 
 /** @cold */
 export function readLaneDefaults(s: Server, base: Bytes): LaneDefaults {
-  return laneDefaultsIn(s, base, s.call("HGETALL", `${base}meta`));
+  return laneDefaultsIn(s, base, s.call("HGETALL", `${base}meta`), true);
 }
 
 export function hasFlag(flags: number, flag: number): boolean {
@@ -88,8 +87,9 @@ function leadsWithTenantJob(s: Server, base: Bytes, lane: Bytes): boolean {
   return false;
 }
 
-function hasInternalName(s: Server, lane: Bytes): boolean {
-  return s.char(lane, 0) === "@" || lane.slice(0, 7) === "repeat:";
+export function hasInternalName(s: Server, lane: Bytes): boolean {
+  const first = s.char(lane, 0);
+  return first === "@" || (first === "r" && lane.slice(0, 7) === "repeat:");
 }
 
 /**

@@ -12,3 +12,21 @@ export function readRingLength(s: Server, base: Bytes, features: Features): bool
   features.lanes = lanes;
   return lanes > 0;
 }
+
+/** How often `gweight` and the index are counted. Each other key of lane settings counts once. */
+export const LANE_KEY_COUNT = 2;
+
+/** Counts the keys of the lanes' limits, weights and index. */
+export function countLaneKeys(s: Server, base: Bytes): number {
+  const weights = `${base}gweight`;
+  const index = `${base}gindex:depths`;
+  // `EXISTS` counts a repeated key each time.
+  return s.call("EXISTS", `${base}glimit`, weights, weights, index, index);
+}
+
+/** Like {@link countLaneKeys}, but also counts `pending` and the keys of exceptions to the lane defaults. */
+export function countLaneKeysAndPending(s: Server, base: Bytes, pending: Bytes): number {
+  const weights = `${base}gweight`;
+  const index = `${base}gindex:depths`;
+  return s.call("EXISTS", `${base}glimit`, weights, weights, index, index, `${base}gexempt`, `${base}gheld`, pending);
+}

@@ -8,7 +8,7 @@ import type { Features } from "../claim/features.generated.ts";
 import { isThrottled } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
 import { laneKey } from "./lane.ts";
-import { joinRingTogether } from "./ring.ts";
+import { joinRingTogether, RING_MAX } from "./ring.ts";
 
 /** The writes that free the slots. Most calls need few of the lists, so each is `false` while it is empty. */
 export interface Releases {
@@ -64,15 +64,15 @@ export function planReleases(s: Server, base: Bytes, features: Features, groups:
   const finished: Record<string, number> = {};
   const lanes = groups.length === 1 ? groups : countByLane(groups, finished);
   const actives = call("HMGET", `${base}gactive`, ...lanes);
-  const limits = call("HMGET", `${base}glimit`, ...lanes);
+  const limits = features.laneKeys === 0 ? false : call("HMGET", `${base}glimit`, ...lanes);
   let copies: (Bytes | false)[] | false = false;
   const plan: Releases = { idle: false, counts: false, reopened: false, copied: false, replaced: false };
   const stop = lanes.length;
   for (let i = 0; i < stop; i += 1) {
     const lane = lanes[i];
     const active = actives[i];
-    const limit = limits[i];
-    const before = countOf(s, active);
+    const limit = limits === false ? false : limits[i];
+    const before = active === "1" ? 1 : countOf(s, active);
     const after = before - (stop === groups.length ? 1 : finished[`s:${lane}`]);
     if (after <= 0) plan.idle = append(plan.idle, lane);
     else plan.counts = append(append(plan.counts, lane), s.text(after));
@@ -99,4 +99,6 @@ export function releaseLanes(s: Server, base: Bytes, features: Features, plan: R
   if (plan.reopened === false) return;
   features.lanes = joinRingTogether(s, base, plan.reopened, features.lanes);
   features.restrictsClaims = true;
+  // Lanes behind a full ring start the index.
+  if (features.lanes >= RING_MAX) features.laneKeys = false;
 }

@@ -20,7 +20,6 @@ import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts
 import { push } from "../claim/wake.ts";
 import { numberIn } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
-import { keepsFullLanes } from "./inherited-limit.ts";
 import { joinBehindRing, refillAfter, rotateRing } from "./ring.ts";
 import { type LaneService, laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
 import { claimBySlots } from "./slot-fairness.ts";
@@ -257,7 +256,7 @@ export function claimRound(s: Server, claim: Claim, want: number): void {
     const passed = place === false ? false : place[PASSED];
     claimBySlots(s, claim, service, hasPending, want, passed);
   } else {
-    service.keepsFullLanes = service.defaults !== false && keepsFullLanes(s, claim, service.defaults, want);
+    service.undecidedWant = want;
     claimInTurns(s, claim, service, hasPending, want, place);
   }
   if (service.isRingFull) claim.features.lanes = refillAfter(s, claim.base, lanes);

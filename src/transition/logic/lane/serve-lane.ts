@@ -9,9 +9,10 @@ import { type Claim, LANE_HELD, RUNNING } from "../claim/claim-state.ts";
 import { spend } from "../rate-limit/claim-limits.ts";
 import { type Rate, readLaneRate, saveUsage } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
-import { inheritLimit } from "./inherited-limit.ts";
+import { inheritLimit, keepsFullLanes } from "./inherited-limit.ts";
 import { laneKey } from "./lane.ts";
-import { defaultLimit, exemptionsOf, type LaneDefaults, laneDefaultsIn } from "./lane-defaults.ts";
+import { defaultLimit, exemptionsOf, hasInternalName, type LaneDefaults, laneDefaultsIn } from "./lane-defaults.ts";
+import { countLaneKeys, LANE_KEY_COUNT } from "./lane-detection.ts";
 import { isLaneHeld } from "./lane-hold.ts";
 import { hasLaneIndex, indexLane } from "./lane-index.ts";
 import { readDefaultRate } from "./lane-rate.ts";
@@ -30,6 +31,8 @@ export interface LaneService {
   /** Whether the ring was full when the call began to serve it. */
   readonly isRingFull: boolean;
   readonly defaults: LaneDefaults | false;
+  /** How many jobs a round-robin claim wants, until it has decided {@link keepsFullLanes}; otherwise 0. */
+  undecidedWant: number;
   /** Whether a lane that a claim fills to the default limit stays on the ring (inherited-limit.ts). */
   keepsFullLanes: boolean;
   /** Whether the last lane did so. */
@@ -40,20 +43,17 @@ export interface LaneService {
   isHeld: boolean;
 }
 
-/** How often `gweight` and the index are counted; `glimit` counts once. */
-const LANE_KEY_COUNT = 2;
-
 /** Finds out once per call which lane settings may exist. A count that is too high only costs reads. @cold */
 export function startLaneService(s: Server, claim: Claim): LaneService {
   const base = claim.base;
-  const weights = `${base}gweight`;
-  const index = `${base}gindex:depths`;
-  // `EXISTS` counts a repeated key each time.
-  const found = s.call("EXISTS", `${base}glimit`, weights, weights, index, index);
+  const counted = claim.features.laneKeys;
+  const found = counted === false ? countLaneKeys(s, base) : counted;
   const tenancy = claim.features.tenancy;
   const isIndexed = found >= LANE_KEY_COUNT && hasLaneIndex(s, base);
-  const left = isIndexed ? found - LANE_KEY_COUNT : found;
-  const defaults = tenancy === false ? false : laneDefaultsIn(s, base, tenancy);
+  let left = isIndexed ? found - LANE_KEY_COUNT : found;
+  const defaults = tenancy === false ? false : laneDefaultsIn(s, base, tenancy, counted === false || left > 0);
+  if (counted !== false && left > 0 && defaults !== false)
+    left -= (defaults.hasExemptions ? 1 : 0) + (defaults.hasHolds ? 1 : 0);
   return {
     hasWeights: left >= LANE_KEY_COUNT,
     hasLimits: left > 0,
@@ -61,6 +61,7 @@ export function startLaneService(s: Server, claim: Claim): LaneService {
     isIndexed,
     isRingFull: claim.features.lanes >= RING_MAX,
     defaults,
+    undecidedWant: 0,
     keepsFullLanes: false,
     isKept: false,
     isDone: false,
@@ -108,8 +109,11 @@ function readCounts(s: Server, base: Bytes, service: LaneService): void {
 }
 
 /** Lets a full lane wait at the tail of a long ring if only running jobs hold it back. Returns whether it does. */
-function keepOnRing(service: LaneService, got: number, rate: Rate | false): boolean {
-  service.isKept = service.keepsFullLanes && got > 0 && !service.isHeld && rate === false;
+function keepOnRing(s: Server, claim: Claim, service: LaneService, got: number, rate: Rate | false): boolean {
+  if (got === 0 || service.isHeld || rate !== false) return false;
+  if (service.undecidedWant > 0) service.keepsFullLanes = keepsFullLanes(s, claim, service.undecidedWant);
+  service.undecidedWant = 0;
+  service.isKept = service.keepsFullLanes;
   return service.isKept;
 }
 
@@ -123,7 +127,8 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   const base = claim.base;
   const key = laneKey(base, lane);
   const defaults = service.defaults;
-  const exemptions = defaults === false ? 0 : exemptionsOf(s, base, lane, defaults.hasExemptions);
+  const mayBeExempt = defaults !== false && (defaults.hasExemptions || hasInternalName(s, lane));
+  const exemptions = mayBeExempt ? exemptionsOf(s, base, lane, true) : 0;
   const stored = service.hasLimits ? s.call("HGET", `${base}glimit`, lane) : false;
   const inherited = stored !== false || defaults === false ? 0 : defaultLimit(defaults, exemptions);
   const isLimited = stored !== false || inherited > 0;
@@ -145,7 +150,7 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   service.isHeld = claim.stop === LANE_HELD;
   const isFull = isLimited && got + (service.isHeld ? 1 : 0) >= headroom;
   service.isKept = false;
-  if (isFull && inherited > 0 && claim.hasMore && !keepOnRing(service, got, rate)) {
+  if (isFull && inherited > 0 && claim.hasMore && !keepOnRing(s, claim, service, got, rate)) {
     inheritLimit(s, base, lane, inherited, hasChanged);
     service.hasLimits = true;
   }

@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import type { QueueOptions } from "../../../../src/features/queue/queue-options.ts";
 import { UnrecoverableError } from "../../../../src/features/retry/control-error.ts";
+import { turnRuns } from "../../../../src/protocol/turn-runs.ts";
 import { broken } from "../worker/remote-engine.ts";
 import { QUEUE, WorkerWorld } from "../worker/worker-world.ts";
 
@@ -19,9 +20,8 @@ function setup(options: QueueOptions = {}) {
 /** The retention arguments of a world's turns, as one string per turn. */
 function sentRetention(world: WorkerWorld): string[] {
   return world.engine.sent("TURN").flatMap(({ args }) => {
-    const messages = args.flatMap((arg, at) =>
-      arg === "t" && args[at + 1] === "1" ? [args.slice(at + 2, at + 7).join()] : [],
-    );
+    const runs = turnRuns(args).filter(({ op }) => op === "t" || op === "n");
+    const messages = runs.map(({ from, past }) => args.slice(from + 2, past).join());
     return messages.length === 0 ? [] : [messages.join(" ")];
   });
 }
@@ -239,8 +239,22 @@ describe("a worker's TURN calls", () => {
     ]);
     await queue.resume();
     await world.settle();
-    expect(sentRetention(world)).toEqual(["3,0,10000,0,0 4,0,5,0,1000 3,0,10000,0,0"]);
+    expect(sentRetention(world)).toEqual(["3 4,0,5,0,1000 3"]);
     expect(await world.counts()).toMatchObject({ completed: 4 });
+    await world.closeAll();
+  });
+
+  test("send the whole policy if a failure follows a completion", async () => {
+    const { world, queue } = setup();
+    const handler = ({ data }: { data: unknown }) =>
+      data === 2 ? Promise.reject(new Error("boom")) : Promise.resolve();
+    world.worker(handler, { removeOnComplete: 3, removeOnFail: true, concurrency: 10, prefetch: 0 });
+    await queue.pause();
+    await queue.addBulk([1, 2].map((data) => ({ name: "a", data, opts: { attempts: 1 } })));
+    await queue.resume();
+    await world.settle();
+    expect(sentRetention(world)).toEqual(["3,0,0,0,0"]);
+    expect(await world.counts()).toMatchObject({ completed: 1, dead: 0 });
     await world.closeAll();
   });
 });

@@ -155,6 +155,12 @@ describe("downgrading a call", () => {
     expect(downgrade(operation, "0.1.0")).toEqual({ command: "STATE", keys: ["k"], args: ["a"] });
   });
 
+  it("spells out the short retention run of a TURN", () => {
+    const turn = { command: "TURN", keys: [], args: ["w", "1", "0", "n", "1", "5", "c", "1", "n", "1"] } as const;
+    const full = ["t", "1", "5", "0", String(Number.MAX_SAFE_INTEGER), "0", "0"];
+    expect(downgrade(turn, "0.2.0")?.args).toEqual(["w", "1", "0", ...full, "c", "1", "n", "1"]);
+  });
+
   it("rejects for 0.1.0 what 0.2.0 cannot run", () => {
     setDowngrade("0.2.0", () => undefined);
     expect([downgrade(operation, "0.2.0"), downgrade(operation, "0.1.0")]).toEqual([undefined, undefined]);
