@@ -1,8 +1,8 @@
 /**
  * Builds `lua/` and `src/storage/valkey/scripts.generated.ts` from `src/transition/`.
  *
- * Transitions are compiled to Lua, split into minified definitions, inlined, and linked into one script per command.
- * The client ships each definition once and links a script when a server first needs it.
+ * Transitions are compiled to Lua, split into minified definitions, inlined, simplified, and linked into one script per
+ * command. The client ships each definition once and links a script when a server first needs it.
  *
  * `--check` writes nothing and ends with 1 when a file is stale.
  */

@@ -1,5 +1,5 @@
 /**
- * Inlines the functions that are called from one place, and those that are very short.
+ * Inlines the functions that are called from one place, and short ones.
  *
  * The server re-creates a script's functions on every call, and a Lua call costs as much as eight other operations, so
  * this lets transitions use small functions for free. The subset has no closures and no function with several results.

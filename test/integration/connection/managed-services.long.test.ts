@@ -67,7 +67,7 @@ it("reads scores as text where Lua gets them as numbers, as on Dragonfly", async
   const dragonfly = `local math={type=type,floor=math.floor}
     local replies={ZSCORE=1798194989534,ZRANGE={"a",0.5},ZCARD=1}
     local redis={call=function(name) return replies[name] end}\n`;
-  const script = linkScript("X", "main", { main: '()return{s.call("ZSCORE"),s.call("ZRANGE"),s.call("ZCARD")}end' });
+  const script = linkScript("X", "main", { main: '()return{S("ZSCORE"),S("ZRANGE"),S("ZCARD")}end' });
   const server = await ownServer();
   expect(await server.command("EVAL", dragonfly + script, "0")).toEqual(["1798194989534", ["a", "0.5"], 1]);
 });
