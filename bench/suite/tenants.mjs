@@ -83,6 +83,14 @@ async function* measureRound(side, round) {
     await queue.lane(`t${at}`).pause();
     await queue.lane(`t${at}`).resume();
   });
+  yield await measure(side, "set and remove a lane's limit", lanes, async (at) => {
+    await queue.lane(`t${at}`).limit(3);
+    await queue.lane(`t${at}`).limit(null);
+  });
+  yield await measure(side, "move a job to a new lane and back", lanes, async (at) => {
+    await queue.lane(`u${at}`).reassign(ids[at]);
+    await queue.lane(`t${at}`).reassign(ids[at]);
+  });
   const claimed = [];
   yield await measure(side, "claim and complete", lanes, async () => {
     const request = { worker: "w", leaseMs: 60_000 };
@@ -164,7 +172,7 @@ async function quietWaits() {
   return waits;
 }
 
-/** Returns the median server CPU per job of each library for a backlog in ordered lanes. They take turns. */
+/** Returns each round's server CPU per job of both libraries for a backlog in ordered lanes. They take turns. */
 async function orderedCosts(lanes) {
   const costs = { echomq: [], groupmq: [] };
   for (let round = 0; round < ROUNDS; round++) {
@@ -176,7 +184,7 @@ async function orderedCosts(lanes) {
       await driver.close();
     }
   }
-  return [median(costs.echomq), median(costs.groupmq)];
+  return [costs.echomq, costs.groupmq];
 }
 
 try {
@@ -187,9 +195,10 @@ try {
   );
   console.log(`(median of ${waits.length}; at most ${format(Math.max(...waits))} ms).\n`);
   const [ours, theirs] = await orderedCosts(1000);
-  console.log(
-    `Server CPU per job in 1,000 lanes ordered by default: ${format(ours)} µs. GroupMQ: ${format(theirs)} µs. Medians of ${ROUNDS} rounds.`,
-  );
+  const [us, theirUs] = [ours, theirs].map((costs) => format(median(costs)));
+  const wins = ours.filter((cost, round) => cost < theirs[round]).length;
+  console.log(`Server CPU per job in 1,000 lanes ordered by default: ${us} µs. GroupMQ: ${theirUs} µs.`);
+  console.log(`These are medians of ${ROUNDS} rounds. EchoMQ used less in ${wins} of them.`);
 } finally {
   await server.stop();
 }

@@ -52,6 +52,21 @@ describe("a cluster", () => {
     await engine.close();
   });
 
+  it("starts the overflow of a full ring on every primary, although only one has the version key", async () => {
+    const owners = new Map<TestServer, string>();
+    for (const name of NAMES.map((each) => `lanes-${each}`)) {
+      owners.set(await cluster().ownerOf(slot(`emq:{${name}}:`)), name);
+    }
+    expect(owners.size).toBe(3);
+    for (const [node, name] of owners) {
+      const queue = new Queue(name, { connection: cluster().url });
+      await queue.addBulk(Array.from({ length: 1030 }, (_, at) => ({ name: "j", data: 1, opts: { lane: `l${at}` } })));
+      expect(await node.command("ZCARD", `emq:{${name}}:rest`)).toBe(6);
+      await queue.obliterate({ force: true });
+      await queue.close();
+    }
+  });
+
   it("wakes each worker on its own socket, and leaks nothing after close", async () => {
     const { url, primaries } = cluster();
     const before = await Promise.all(primaries.map(connectionCount));
