@@ -32,6 +32,12 @@ function pushEach(s: Server, base: Bytes, lanes: Bytes[], from: number, past: nu
   return length;
 }
 
+/** Creates the lane index for a new overflow, unless it exists or a longer list needs a whole pass anyway. @cold */
+function startIndex(s: Server, base: Bytes): void {
+  if (s.call("EXISTS", `${base}gindex:depths`, `${base}gindex:names`) > 0) return;
+  if (s.call("LLEN", `${base}ring`) <= RING_MAX) createIndexAfter(s, base, RING_MAX);
+}
+
 /** Appends the lanes from index `from` on behind a full ring. @cold */
 export function joinBehindRing(s: Server, base: Bytes, lanes: Bytes[], from: number): void {
   const place = nextPlace(s, base);
@@ -39,7 +45,7 @@ export function joinBehindRing(s: Server, base: Bytes, lanes: Bytes[], from: num
   // Protocol 3 consumers read only the list.
   else if (s.shared()) pushEach(s, base, lanes, from, lanes.length);
   else {
-    if (s.call("EXISTS", `${base}gindex:depths`, `${base}gindex:names`) === 0) createIndexAfter(s, base, RING_MAX);
+    startIndex(s, base);
     addToOverflow(s, base, lanes, from, FIRST_PLACE);
   }
 }
