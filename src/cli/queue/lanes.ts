@@ -110,7 +110,7 @@ function laneLine(status: LaneStatus, out: Output): string {
   if (weight !== 1) info.push(`weight ${weight}`);
   const obstacle = obstacleText(status);
   if (obstacle !== undefined) info.push(paint(out, "note", obstacle));
-  if (maxWaiting !== undefined && backlog >= maxWaiting) info.push(paint(out, "note", "full"));
+  if (maxWaiting !== undefined && backlog >= maxWaiting) info.push(paint(out, "note", "backlog full"));
   return `${paint(out, "strong", printable(lane))}  ${info.join("  ")}`;
 }
 

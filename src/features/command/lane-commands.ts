@@ -15,6 +15,7 @@ import type { ErrorCode } from "../../protocol/error-codes.generated.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { assertValidId } from "../../protocol/id.ts";
 import { quote } from "../../protocol/quote.ts";
+import { rethrowForQueue } from "./backlog-full.ts";
 import { type Data, dataBytes, decimal } from "./command-arguments.ts";
 import { actOrRejection } from "./command-call.ts";
 import { bytesReply, listOf, numberReply, unexpected } from "./command-reply.ts";
@@ -200,7 +201,8 @@ export class Lanes {
     const group = laneBytes(lane);
     const places = [keys.row(assertValidId(id)), waitingKey(keys, group), keys.ring, keys.paused];
     const counters = [keys.glimit, keys.gactive, keys.wake, keys.base];
-    const reply = numberReply(await this.#engine.act("GREASSIGN", [...places, ...counters], [id, group]));
+    const call = this.#engine.act("GREASSIGN", [...places, ...counters], [id, group]);
+    const reply = numberReply(await call.catch((error: unknown) => rethrowForQueue(queue, error)));
     if (reply === 1) return "reassigned";
     if (reply === 0) return "noop";
     return reply === -1 ? "not_found" : "not_pending";

@@ -39,7 +39,7 @@ describe("lanes", () => {
     const first = async (...args: string[]) =>
       (await run(["lanes", "mail", "--limit", "1", ...args])).out.replace(/age \d+s/, "age");
     expect(await first()).toBe(
-      "deep  3 pending  0 active  age  limit 1  cap 3  paused  full\nall lanes: echomq lanes mail --limit 1 --sort turn\n",
+      "deep  3 pending  0 active  age  limit 1  cap 3  paused  backlog full\nall lanes: echomq lanes mail --limit 1 --sort turn\n",
     );
     expect(await first("--sort", "age")).toMatch(/^old /);
     expect(await first("--sort", "active")).toMatch(/^busy .* at its concurrency limit\n/);
