@@ -145,7 +145,8 @@ async function drainQueue(name, { keep = 0, failsOnce }, column, exchange) {
     const fails = ([, token]) => failsOnce && token === "1";
     failed = held.filter(fails).map((job) => [...job, String(RETRY_MS), "3", "Error: Try again"]);
     const done = held.filter((job) => !fails(job)).map((job) => [...job, "1"]);
-    const runs = held.length === 0 ? [] : [...terms, ...runOf("f", failed), ...runOf("r", done)];
+    const retention = failed.length > 0 ? terms : ["n", "1", String(keep)];
+    const runs = held.length === 0 ? [] : [...retention, ...runOf("f", failed), ...runOf("r", done)];
     const [, , , jobs] = await exchange.ask(...command, "worker-1", "30000", String(CONCURRENCY), ...runs, ...prefetch);
     held = jobs.flatMap((id, at) => (at % 8 === 0 ? [[id, String(jobs[at + 1])]] : []));
     if (failed.length > 0) await pause(3 * RETRY_MS);
