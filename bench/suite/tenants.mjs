@@ -24,6 +24,10 @@ const CALLS = 100;
 /** The jobs per call of a worker's sweep. */
 const SWEPT = 25;
 
+/** The slots of the busy worker, and the jobs that it runs. */
+const BUSY_SLOTS = 1000;
+const BUSY_JOBS = 5000;
+
 const server = await startBenchServer();
 const connection = server.url;
 const median = (values) => values.toSorted((a, b) => a - b)[values.length >> 1];
@@ -113,6 +117,18 @@ async function* measureRound(side, round) {
   yield await measure(side, "count the jobs", lanes.slice(0, 20), () => queue.getJobCounts());
 }
 
+/** Runs jobs that end at once on a worker with many slots, so that each call is as large as it may be. */
+async function runBusyWorker() {
+  const done = signal();
+  let left = Math.min(BUSY_JOBS, MANY - FEW);
+  const worker = new Worker("tenants", () => void (--left === 0 && done.tell()), {
+    connection,
+    concurrency: BUSY_SLOTS,
+  });
+  await done.heard;
+  await worker.close();
+}
+
 /** Prints the costs beside few and many lanes. Two servers take turns, so that a slow spell affects both. */
 async function printCosts() {
   const other = await startBenchServer();
@@ -143,6 +159,11 @@ async function printCosts() {
   const [{ us, longestUs }] = many.costs.get("first count");
   console.log(
     `\nThe first count took ${format(us / 1000)} ms in all, in calls of at most ${format(longestUs / 1000)} ms.`,
+  );
+  await measure(many, "busy worker", [0], runBusyWorker);
+  const [busy] = many.costs.get("busy worker");
+  console.log(
+    `The longest call of a worker with ${format(BUSY_SLOTS)} slots took ${format(busy.longestUs / 1000)} ms.`,
   );
   const loadUs = Math.max(...[...many.costs.values()].flat().map((cost) => cost.loadUs));
   console.log(`Loading the largest script, once per server start, took ${format(loadUs / 1000)} ms.\n`);

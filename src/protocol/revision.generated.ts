@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "278031711f21f128";
+export const REVISION: string = "98ce2b7296255593";

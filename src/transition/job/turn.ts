@@ -53,7 +53,7 @@ const CONCURRENCY = 6;
 
 /** Maximum due jobs promoted per call, and beside a full ring, where each may also be indexed. */
 const PROMOTE_MAX = 100;
-const FULL_RING_PROMOTE_MAX = 50;
+const FULL_RING_PROMOTE_MAX = 25;
 
 /** A call that promotes more jobs than this, beside more lanes than this, claims only so many. */
 const BUSY_MAX = 50;

@@ -129,7 +129,7 @@ it("claims shorten a long list, and older producers cannot starve the overflow",
     await ports.clock.advance(1);
   }
   expect(await overflow()).toEqual(NAMES.slice(FULL + 50));
-  for (let count = 0; count < 8; count++) await turn(40);
+  for (let count = 0; count < 14; count++) await turn(40);
   expect(await ring()).toHaveLength(FULL);
 });
 
@@ -158,4 +158,11 @@ it("drain removes the delayed jobs of more ordered lanes than one page lists", a
   await queue.setLimits({ lanes: { ordered: true } });
   await queue.addBulk(NAMES.map((lane) => ({ name: "job", data: 1, opts: { lane, delay: 60_000 } })));
   expect(await queue.drain({ scheduled: true })).toBe(NAMES.length);
+});
+
+it("an add leaves an empty lane in its cooldown beside an overflow", async () => {
+  const { ports, engine, queue, overflow } = await setUp(1);
+  await engine.command(["ZADD", REST, String(ports.clock.now() + 1000), "cooling"]);
+  for (const lane of ["cooling", "new"]) await queue.add("job", 1, { lane });
+  expect(await overflow()).toEqual([...NAMES.slice(FULL), "new"]);
 });

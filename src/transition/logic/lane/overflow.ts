@@ -39,6 +39,12 @@ export function nextPlace(s: Server, base: Bytes): number {
   return last.length === 0 ? NO_PLACE : s.num(last[1]) + 1;
 }
 
+/** Like {@link nextPlace} and cheaper, but also returns {@link NO_PLACE} if `rest` holds a cooldown. */
+export function nextPlaceWithoutCooldowns(s: Server, base: Bytes): number {
+  const last = s.call("ZRANGE", `${base}rest`, "-1", "-1", "WITHSCORES");
+  return last.length > 0 && s.char(last[1], 0) === "-" ? s.num(last[1]) + 1 : NO_PLACE;
+}
+
 /** Appends the lanes from index `from` on, the first with the score `place`. @cold */
 export function addToOverflow(s: Server, base: Bytes, lanes: Bytes[], from: number, place: number): void {
   const isIndexed = hasLaneIndex(s, base);

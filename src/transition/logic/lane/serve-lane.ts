@@ -18,9 +18,9 @@ import { hasLaneIndex, indexLane } from "./lane-index.ts";
 import { readDefaultRate } from "./lane-rate.ts";
 import { RING_MAX } from "./ring.ts";
 
-/** What a lane of a full ring takes from a call's budget: one call serves about 50 lanes, or drops 100 blocked ones. */
-const FULL_RING_SERVED_SCANS = 19;
-const FULL_RING_BLOCKED_SCANS = 10;
+/** What a lane of a full ring takes from a call's budget: one call serves about 25 lanes, or drops 50 blocked ones. */
+const FULL_RING_SERVED_SCANS = 39;
+const FULL_RING_BLOCKED_SCANS = 20;
 
 /** Which lane settings a queue may have, and the result of serving the last lane. */
 export interface LaneService {

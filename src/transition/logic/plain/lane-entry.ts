@@ -7,9 +7,8 @@ import type { Server } from "../../server.ts";
 import { placeInOrder } from "../claim/position.ts";
 import { hasOwnOrder, isOrdered, isServable, laneKey } from "../lane/lane.ts";
 import { hasLaneIndex, indexFirstJob, indexLane } from "../lane/lane-index.ts";
-import { NO_PLACE, nextPlace } from "../lane/overflow.ts";
+import { NO_PLACE, nextPlaceWithoutCooldowns } from "../lane/overflow.ts";
 import { joinRingOf, RING_MAX } from "../lane/ring.ts";
-import { isThrottled } from "../rate-limit/limit.ts";
 
 /** What is known about a lane before the first write. */
 export interface LaneEntry {
@@ -21,7 +20,7 @@ export interface LaneEntry {
   readonly isEmpty: boolean;
   /** Whether the job brings the lane onto the ring. */
   readonly opens: boolean;
-  /** The length of the ring, and the next score in its overflow if that has lanes. */
+  /** The length of the ring, and the next score in its overflow if `rest` holds only that. */
   readonly lanes: number;
   readonly place: number;
   /** The order that places the job, as `orderOf` returns it. */
@@ -55,13 +54,13 @@ export function readLaneEntry(
   if (lanes > 0) left -= 1;
   // A full ring nearly always has an overflow and an index. Finding those first can save the read of the lane.
   const isFull = lanes >= RING_MAX;
-  const place = isFull ? nextPlace(s, base) : NO_PLACE;
+  const place = isFull ? nextPlaceWithoutCooldowns(s, base) : NO_PLACE;
   if (place !== NO_PLACE) left -= 1;
   let isIndexed = isFull && hasLaneIndex(s, base);
   const isEmpty = left === (isIndexed ? 1 : 0) || call("ZCARD", key) === 0;
   if (!isEmpty) left -= 1;
   if (!isFull && left > 0) isIndexed = hasLaneIndex(s, base);
-  const hasOtherKeys = left > (isIndexed ? 1 : 0) || (isEmpty && place !== NO_PLACE && isThrottled(s, base, lane));
+  const hasOtherKeys = left > (isIndexed ? 1 : 0);
   const opens = isEmpty && (!hasOtherKeys || isServable(s, base, lane));
   // Only LIFO order gives the first job of a lane another score.
   if (isEmpty && order !== "lifo")

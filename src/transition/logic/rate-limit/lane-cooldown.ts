@@ -16,7 +16,7 @@ import { joinRing, joinRingTogether, RING_MAX, refillRing } from "../lane/ring.t
 
 /** Maximum lanes restored per call, and beside a full ring, which each has to search. */
 const RETURNS_MAX = 100;
-const FULL_RING_RETURNS_MAX = 50;
+const FULL_RING_RETURNS_MAX = 25;
 
 /** Finds a lane that a command without a base key has added. */
 function isNearHead(s: Server, base: Bytes, lane: Bytes): boolean {

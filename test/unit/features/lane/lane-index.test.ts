@@ -119,12 +119,12 @@ it.each(["the ring's head", "the whole ring"])(
   },
 );
 
-it("serves 50 lanes of a large ring per call, and still fills every slot of a worker", async () => {
+it("serves 25 lanes of a large ring per call, and still fills every slot of a worker", async () => {
   const { world, queue } = await queueWith(1500);
-  expect((await world.jobs.turn(QUEUE, { worker: "w", leaseMs: 60_000, want: 400 })).jobs).toHaveLength(50);
+  expect((await world.jobs.turn(QUEUE, { worker: "w", leaseMs: 60_000, want: 400 })).jobs).toHaveLength(25);
   world.worker(() => world.pause(1000), { concurrency: 300 });
   await world.advance(1);
-  expect(await queue.getJobCounts("active")).toEqual({ active: 350 });
+  expect(await queue.getJobCounts("active")).toEqual({ active: 325 });
 });
 
 it("catches up with a client that ignores the index", async () => {
