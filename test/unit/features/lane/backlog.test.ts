@@ -87,8 +87,12 @@ it("rejects a move into a full lane, but never a replacement", async () => {
   const world = await tenantWorld({ lanes: { maxWaiting: 1 } });
   await world.fill("full", 1);
   const { id } = await world.queue.add("job", 1, { ...REPLACE, lane: "a" });
-  const { message } = await world.queue.add("job", 1, { lane: "full" }).catch((error) => error);
-  await expect(world.queue.lane("full").reassign(id)).rejects.toMatchObject({ ...FULL, message, details: { lane: "full" } });
+  const message = expect.stringMatching(/^Lane "full" of queue "mail" /);
+  await expect(world.queue.lane("full").reassign(id)).rejects.toMatchObject({
+    ...FULL,
+    message,
+    details: { lane: "full" },
+  });
   await world.queue.add("job", 2, { ...REPLACE, lane: "full" });
   expect(await world.queue.lane("full").depth()).toBe(2);
 });
