@@ -98,7 +98,7 @@ describe("a user with the documented ACL rules", () => {
     expect(Number(await server.command("ZSCORE", `${base}gindex:depths`, "{total}"))).toBe(1101);
   });
 
-  it("can use lane defaults, caps and slot fairness, and remove a lane of a large ring", async () => {
+  it("can use lane defaults, caps and slot fairness, and remove lanes of a full ring", async () => {
     const { server, connectionOf, engineOf } = await setup();
     const [producer, operator, reader] = ["producer", "operator", "reader"].map((user) => {
       const queue = new Queue(QUEUE, { connection: engineOf(user) });
@@ -107,12 +107,12 @@ describe("a user with the documented ACL rules", () => {
     }) as [Queue, Queue, Queue];
     const lanes = { ordered: true, rate: { max: 9, duration: "1h" }, maxWaiting: 1 };
     await operator.setLimits({ lanes, maxWaiting: 5000, fairness: "slots" });
-    await producer.addBulk(Array.from({ length: 1010 }, (_, n) => ({ name: "a", data: n, opts: { lane: `l${n}` } })));
+    await producer.addBulk(Array.from({ length: 1040 }, (_, n) => ({ name: "a", data: n, opts: { lane: `l${n}` } })));
     await expect(producer.add("a", 0, { lane: "l0" })).rejects.toMatchObject({ code: "backlog_full" });
     await operator.lane("l1005").pause();
-    expect(await server.command("LINDEX", `emq:{${QUEUE}}:ring`, "1005")).toBe("l1009");
     const [ring, base] = [`emq:{${QUEUE}}:ring`, `emq:{${QUEUE}}:`];
-    expect(await engineOf("reader").act("LANES", [ring, base], ["l1009", "1"])).toEqual([1009, "l1006"]);
+    expect(await server.command("LRANGE", ring, "1022", "-1")).toEqual(["l1023", "l1024"]);
+    expect(await engineOf("reader").act("LANES", [ring, base], ["l1030", "1"])).toEqual([1039, "l1031"]);
     await producer.addBulk([
       { name: "a", data: 0, opts: { lane: "expired", expireIn: 1 } },
       { name: "a", data: 0, opts: { lane: "last" } },
@@ -121,14 +121,14 @@ describe("a user with the documented ACL rules", () => {
     const keys = [`${base}active`, `${base}pending`, `${base}dead`, base];
     await until(async () => {
       await sweeper.act("SWEEP", keys, ["3", "25", "0", "0", "0"]);
-      return (await server.command("LINDEX", ring, "1009")) === "last";
+      return String(await server.command("ZRANGE", `${base}rest`, "-2", "-1")) === "l1039,last";
     });
     const handler: Handler = ({ lane }) => {
       if (lane === "l0") throw new RateLimitError("1h", { scope: "lane" });
     };
     const worker = new Worker(QUEUE, handler, { connection: connectionOf("worker"), concurrency: 50 });
     onTestFinished(() => worker.close());
-    await until(async () => (await operator.getJobCounts("completed")).completed === 1009);
+    await until(async () => (await operator.getJobCounts("completed")).completed === 1039);
     expect((await reader.topLanes()).map(({ heldBy }) => heldBy)).toEqual(["backoff", "paused"]);
     expect(await reader.getRunnableCount()).toBe(0);
   });
