@@ -59,7 +59,7 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["7c3c8711ebdae6f1004545da7afe3a8fcfbb935e", "GINDEX"],
   ["03726923051ae14337310df581bbb77f997a260d", "GLIMIT"],
   ["a26f49a9996f2539b7aeeb9ee2f1e6c593aa16da", "GORDER"],
-  ["0e36c69ac9a945ca94533551390363f4364eb806", "GPAUSE"],
+  ["f6c4ad9dae7687241ce22fa8b3e0a89f2b52c36e", "GPAUSE"],
   ["9419efc5b9a6ca9e1b850d22bc2d62df57bdc022", "GRATE"],
   ["463c92468fe39e3dbf7826912236f6db4bd147dc", "GREAP"],
   ["5777309a96341adb9a498b9190628b8864096c03", "GREASSIGN"],

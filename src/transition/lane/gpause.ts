@@ -17,12 +17,9 @@ export function gpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const call = s.call;
   if (call("SISMEMBER", keys[0], args[0]) === 1) return 1;
   if (call("SCARD", keys[0]) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);
+  // Both branches send `LREM`, after which a full server accepts the next write.
   if (keys.length === 2) call("LREM", keys[1], 0, args[0]);
-  else {
-    leaveRing(s, keys[2], args[0], 0);
-    // A full server accepts the next write only after one that needs no memory.
-    call("SREM", keys[0], args[0]);
-  }
+  else leaveRing(s, keys[2], args[0], 0);
   call("SADD", keys[0], args[0]);
   return 1;
 }
