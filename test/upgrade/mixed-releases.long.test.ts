@@ -14,8 +14,8 @@ const hasNoModule = whyNoNative() !== undefined;
 const current = currentBuild();
 
 /** From 0.2.0 on, a client uses only a module of its own revision. */
-const OLD_CLIENT_SENDS = { "0.1.0": "emq.admit", "0.2.0": "evalsha" };
-const SCRIPT_COUNTS = { "0.1.0": 73, "0.2.0": 84 };
+const OLD_CLIENT_SENDS = { "0.1.0": "emq.admit", "0.2.0": "evalsha", "0.3.0": "evalsha" };
+const SCRIPT_COUNTS = { "0.1.0": 73, "0.2.0": 84, "0.3.0": 105 };
 
 /** Prints each job that it finishes, and dies in the 200th, when it also holds prefetched jobs. */
 const CRASHING_WORKER = `

@@ -28,6 +28,7 @@ import { root } from "../tidy/repository.ts";
 const COMMITS = {
   "0.1.0": "ba0de7836163fb7f0ceac9b7b8adf4bc27d0aaf6",
   "0.2.0": "775779a4c60ba5389f609ddba0667ef2d71d522f",
+  "0.3.0": "149746c498299f1f8f56a7b942ca5d803a476c1c",
 };
 
 export type Release = keyof typeof COMMITS;

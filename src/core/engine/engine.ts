@@ -17,7 +17,7 @@ export type Reply = number | Bytes | null | readonly Reply[];
 export type EngineState = "connecting" | "ready" | "down" | "closed";
 
 /** An earlier release whose `echomq serve` this client supports. */
-export type OutdatedRelease = "0.1.0" | "0.2.0";
+export type OutdatedRelease = "0.1.0" | "0.2.0" | "0.3.0";
 
 /** Receives wake tokens for one queue (docs/protocol/wake.md). */
 export interface WakeListener {

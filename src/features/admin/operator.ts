@@ -116,8 +116,7 @@ export class Operator {
     assertBoolean(released, "schedule");
     assertBoolean(scheduled, "scheduled");
     assertBoolean(suspended, "suspended");
-    // An older `echomq serve` has no steps.
-    const keepsSuspended = scheduled && !suspended && this.#engine.outdatedServer === undefined;
+    const keepsSuspended = scheduled && !suspended;
     const schedule = scheduled && !keepsSuspended;
     // A scheduled job can block its lane. Removing it first would let a worker take the jobs behind it.
     let drained = keepsSuspended ? await this.#drainBusyLanes(lanes, onProgress) : 0;

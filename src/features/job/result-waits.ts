@@ -133,11 +133,10 @@ export class ResultWaits {
   #waitMarked(job: AddedJob, timeoutMs: number, early: ReturnType<EarlyResults["end"]>): Promise<Outcome | undefined> {
     return new Promise((resolve, reject) => {
       const wait = this.#add(job.id, timeoutMs, { resolve, reject });
-      const isMarked = this.#options.engine.outdatedServer === undefined;
-      if (isMarked) wait.joins++;
+      wait.joins++;
       if (typeof early === "object") this.#receive(wait, early);
       // Another job may have finished before the add.
-      else if (early === "unknown" || !isMarked || job.outcome !== "added") this.#request(wait);
+      else if (early === "unknown" || job.outcome !== "added") this.#request(wait);
     });
   }
 

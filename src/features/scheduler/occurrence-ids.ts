@@ -59,7 +59,6 @@ export class OccurrenceIds {
     { set, name }: Pick<DueRepeat, "set" | "name">,
     mode: "create" | "replace",
   ): Promise<number | undefined> {
-    if (this.#engine.outdatedServer !== undefined) return undefined;
     let count = await this.#advance(1);
     // A new counter jumps to a random position, because imported schedulers keep the suffixes of another one.
     if (count === 1) count = await this.#advance(1 + Math.floor(this.#engine.ports.random() * SUFFIXES));

@@ -101,8 +101,6 @@ export class AttemptSteps implements StepHost {
     const { engine, settings } = this.#source;
     const attempt = this.#attempt;
     if (attempt.stopReason !== undefined) throw attempt.stopReason;
-    if (engine.outdatedServer !== undefined)
-      throw new EchoMQError("unsupported", "Steps need echomq serve 0.3.0 or later");
     // Protocol 3 clients would delete a job without its journal, and retry one that was cancelled.
     if (isSharedMode(engine)) throw new EchoMQError("shared_mode", "Steps are not available in shared mode");
     attempt.usesSteps = true;

@@ -67,8 +67,10 @@ const withoutWaitsOrReceipts = (args: readonly Bytes[]): Bytes[] => {
 
 /** For each release, how to turn the calls of the next release into its own. */
 export const DOWNGRADES: Record<OutdatedRelease, Partial<Record<Verb, Downgrade>>> = {
-  "0.2.0": {
+  "0.3.0": {
     // One line per command, in alphabetical order.
+  },
+  "0.2.0": {
     ADMIT: (args, keys) => ({ keys: keys.slice(0, 2), args: withoutWaitsOrReceipts(args) }),
     CANCEL: dropAfter(2),
     CHILD: withoutChildReceipt,
@@ -105,7 +107,10 @@ export const DOWNGRADES: Record<OutdatedRelease, Partial<Record<Verb, Downgrade>
 const RELEASES = Object.keys(DOWNGRADES) as OutdatedRelease[];
 
 /** Releases by their reply to `EMQ.REVISION`. Release 0.1.0 does not know that command. */
-export const RELEASE_OF_REVISION: ReadonlyMap<unknown, OutdatedRelease> = new Map([["9ea59f2bf9b0d632", "0.2.0"]]);
+export const RELEASE_OF_REVISION: ReadonlyMap<unknown, OutdatedRelease> = new Map([
+  ["9ea59f2bf9b0d632", "0.2.0"],
+  ["062a20470df3ae48", "0.3.0"],
+]);
 
 /** Returns the operation as `release` accepts it, or `undefined` if it has no such form. */
 export function downgrade(operation: Operation, release: OutdatedRelease): Operation | undefined {
