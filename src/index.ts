@@ -122,8 +122,8 @@ export type { Codec, CodecOption, Layer, LayerContext, LayeredBytes } from "./fe
 export type { SchemaIssue, SchemaResult, StandardSchema } from "./features/payload/schema.ts";
 export { WorkerPool, type WorkerPoolOptions } from "./features/pool/worker-pool.ts";
 export type { AddedBatch, AddedFlow, AddedGraph, JobRef } from "./features/queue/flow-producer.ts";
-export type { AddedJobOf, BulkItem, StoredJobOf } from "./features/queue/queue.ts";
 export type { LocalQueueEvents } from "./features/queue/queue-reporter.ts";
+export type { AddedJobOf, BulkItem, StoredJobOf } from "./features/queue/queue-types.ts";
 export type { Fairness, LaneDefaults, TenantLimits, TenantLimitsChange } from "./features/rate-limit/lane-defaults.ts";
 export type { LimitsChange, QueueLimits } from "./features/rate-limit/limits.ts";
 export type { QueueRetention, RetentionChange } from "./features/retention/queue-retention.ts";

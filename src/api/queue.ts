@@ -3,8 +3,9 @@
 import type { DrainOptions, ObliterateOptions } from "../features/admin/operator.ts";
 import type { AddedJob } from "../features/job/job.ts";
 import type { JobOptions } from "../features/job/job-options.ts";
-import { type AddedJobOf, type BulkItem, type NameWithOptionalData, QueueCore } from "../features/queue/queue.ts";
+import { QueueCore } from "../features/queue/queue.ts";
 import type { PayloadMap, QueueOptions as QueueCoreOptions } from "../features/queue/queue-options.ts";
+import type { AddedJobOf, BulkItem, NameWithOptionalData } from "../features/queue/queue-types.ts";
 import type { Durable } from "../runtime/connection/engine-registry.ts";
 import { publishAdded, publishDrain, publishQueueAction } from "../runtime/telemetry/node-diagnostics.ts";
 import type { Connected } from "./connected.ts";

@@ -6,7 +6,7 @@
  */
 
 import { createHash } from "node:crypto";
-import type { BulkItem } from "../../features/queue/queue.ts";
+import type { BulkItem } from "../../features/queue/queue-types.ts";
 import { FileIds } from "./file-ids.ts";
 import type { SkipReason } from "./skips.ts";
 import type { FoundFile } from "./walk-folder.ts";

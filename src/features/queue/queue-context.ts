@@ -1,0 +1,118 @@
+/** The state and collaborators that all methods of one queue share. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../core/support/defaults.ts";
+import { checkedLogger } from "../../core/support/option-check.ts";
+import { within } from "../../core/support/with-deadline.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { Operator } from "../admin/operator.ts";
+import { QueueQueries } from "../admin/queue-queries.ts";
+import { findId } from "../command/id-lookup.ts";
+import { Jobs } from "../command/job-commands.ts";
+import { Lanes } from "../command/lane-commands.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import type { JobPlace } from "../flow/job-place.ts";
+import type { JobActions } from "../job/job.ts";
+import { JobAdder } from "../job/job-adder.ts";
+import { JobResults } from "../job/job-results.ts";
+import { PayloadCodec } from "../payload/payload-codec.ts";
+import type { LimitsPlace } from "../rate-limit/limits.ts";
+import { JobSchedulers } from "../scheduler/scheduler-registry.ts";
+import type { ScanSource } from "../search/job-scan.ts";
+import type { QueueOptions } from "./queue-options.ts";
+import { QueueReporter } from "./queue-reporter.ts";
+
+/** The key of a queue's context. It is a symbol so that it cannot clash with a member of a user's subclass. */
+export const CONTEXT: unique symbol = Symbol("context");
+
+/** What a context is built from. */
+interface ContextParts {
+  readonly engine: Engine;
+  readonly queue: string;
+  /** The queue object, to which the methods of a returned job delegate. */
+  readonly actions: JobActions;
+  readonly options: QueueOptions;
+}
+
+/** Feature functions take this object directly, each through an interface with the fields that it needs. */
+export class QueueContext implements ScanSource, LimitsPlace {
+  readonly engine: Engine;
+  /** The queue's name. */
+  readonly queue: string;
+  readonly keys: QueueKeys;
+  readonly actions: JobActions;
+  readonly logger: Logger;
+  readonly codec: PayloadCodec;
+  readonly payloadBytesMax: number;
+  readonly reporter: QueueReporter;
+  readonly jobs: Jobs;
+  readonly lanes: Lanes;
+  readonly queries: QueueQueries;
+  readonly operator: Operator;
+  readonly adder: JobAdder;
+  readonly results: JobResults;
+  readonly schedulers: JobSchedulers;
+  #isClosed = false;
+
+  constructor({ engine, queue, actions, options }: ContextParts) {
+    const logger = checkedLogger(options.logger, engine.ports.logger);
+    const codec = new PayloadCodec(options.codec);
+    const payloadBytesMax = options.defaultJobOptions?.sizeLimit ?? PAYLOAD_BYTES_MAX_DEFAULT;
+    const jobs = new Jobs(engine);
+    this.engine = engine;
+    this.queue = queue;
+    this.keys = new QueueKeys(queue);
+    this.actions = actions;
+    this.logger = logger;
+    this.codec = codec;
+    this.payloadBytesMax = payloadBytesMax;
+    this.reporter = new QueueReporter(queue, engine.ports.clock, logger);
+    this.jobs = jobs;
+    this.lanes = new Lanes(engine);
+    this.queries = new QueueQueries(engine, jobs, queue);
+    this.operator = new Operator(engine, jobs, queue);
+    const onError = (error: unknown) => this.reporter.report(error);
+    this.adder = new JobAdder({ queue, engine, jobs, actions, logger, options, codec, onError });
+    const parts = { engine, queue, adder: this.adder, codec, payloadBytesMax, logger };
+    this.results = new JobResults({ ...parts, jobs, defaults: options.defaultJobOptions });
+    this.schedulers = new JobSchedulers(parts);
+  }
+
+  /** Whether `close` has been called, even if it has not finished. */
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /**
+   * Returns this context.
+   *
+   * @throws EchoMQError `closed` once `close` has been called.
+   */
+  requireOpen(): this {
+    if (this.#isClosed) throw this.closedError();
+    return this;
+  }
+
+  closedError(): EchoMQError {
+    return new EchoMQError("closed", `The queue ${this.queue} was closed: create a new one`);
+  }
+
+  /** Resolves an ID or custom `jobId` to an ID. */
+  idOf(id: string): string | Promise<string> {
+    return findId(this.jobs, this.queue, id);
+  }
+
+  /** Like `idOf`, for functions that work across queues. */
+  async placeOf(id: string): Promise<JobPlace> {
+    return { id: await this.idOf(id), queueName: this.queue };
+  }
+
+  /** Rejects new calls, waits up to `timeoutMs` for adds in flight, and ends all waits for results. */
+  async close(timeoutMs: number): Promise<void> {
+    this.#isClosed = true;
+    await within(this.engine.ports.clock, this.adder.drained(), timeoutMs);
+    this.results.close();
+    await this.adder.release();
+  }
+}
