@@ -9,7 +9,7 @@ function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 
 function(a)if#a~=14 or not string.find(a,"^[A-Z][A-Z][A-Z][0-9A-Za-z]+$")then return false end for b=1,11 do local c=string.byte(a,b+3)local d=string.byte("AzL8n0Y58m7",b)if c~=d then return c<d end end return true end,
 function(a,b,c,d,e)local f if b[c+2]==string.sub(a,6,-3)then f=""else f=b[c+2]end a=b[c+3].."\0"..f if e~=""then return a.."\0"..d.."\0"..e end return d==""and a or a.."\0"..d end,
 __index=function(s,k)local f if k<=5 then
-f=function(a,b)if redis.call("TYPE",a..":states").ok~="zset"then return end local c=S("HGET",a..":children",b)if c then local d if c and string.sub(c,1,1)=="-"then d=3 elseif S("HEXISTS",a..":processed",b)==1 then d=4 elseif S("HEXISTS",a..":failed",b)==1 then d=1 else d=S("HEXISTS",a..":unsuccessful",b)==1 and 2 or 0 end S("ZADD",a..":states",d,b)end end else
+f=function(a,b)if redis.call("TYPE",a..":states").ok~="zset"then return end local c=S("HGET",a..":children",b)if c then local d if c and string.sub(c,1,1)=="-"then d=3 elseif S("HEXISTS",a..":processed",b)==1 then d=4 elseif S("HEXISTS",a..":failed",b)==1 then d=1 elseif S("HEXISTS",a..":unsuccessful",b)==1 then d=2 else d=0 end S("ZADD",a..":states",d,b)end end else
 f=function(a,b,c)if redis.call("TYPE",a).ok=="hash"then for d,e in ipairs(S("HKEYS",a))do b["c:"..e]=c end end end end s[k]=f return f end}setmetatable(s,s)
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end

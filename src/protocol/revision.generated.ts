@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "062a20470df3ae48";
+export const REVISION: string = "d90a2921aa0716a5";

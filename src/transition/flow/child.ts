@@ -17,6 +17,7 @@ import { rejection } from "../logic/flow/flow-steps.ts";
 import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/link.ts";
 import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { deduplicationKey, jobKey } from "../store/keys.ts";
 
 /** The job's position in the arguments. */
 const JOB_AT = 3;
@@ -37,18 +38,18 @@ function linksOf(args: Bytes[]): number[] {
 
 /** Returns the ID and state of an alias's holder, or an empty list if its hash is missing. */
 function holderOf(s: Server, base: Bytes, name: Bytes): Bytes[] {
-  const id = s.call("GET", `${base}de:${name}`);
+  const id = s.call("GET", deduplicationKey(base, name));
   if (id === false || !s.branded(id)) return [];
-  const state = s.call("HGET", `${base}job:${id}`, "state");
+  const state = s.call("HGET", jobKey(base, id), "state");
   return state === false ? [] : [id, state];
 }
 
 /** Points the child's names at it. */
 function writeNames(s: Server, base: Bytes, id: Bytes, dedup: Bytes, ms: Bytes, alias: Bytes): void {
   if (dedup !== "" && ms !== "") {
-    s.call("SET", `${base}de:${dedup}`, id, "PXAT", dueIn(s, s.num(ms)));
-  } else if (dedup !== "") s.call("SET", `${base}de:${dedup}`, id);
-  if (alias !== "") s.call("SET", `${base}de:${alias}`, id);
+    s.call("SET", deduplicationKey(base, dedup), id, "PXAT", dueIn(s, s.num(ms)));
+  } else if (dedup !== "") s.call("SET", deduplicationKey(base, dedup), id);
+  if (alias !== "") s.call("SET", deduplicationKey(base, alias), id);
 }
 
 /** Substitutes job `id` for the child. Returns `reply` or an error. `receiptAt` counts from the end, or is 0. */
@@ -68,7 +69,7 @@ function awaitSubstitute(
   if (full !== "") return rejection(s, full, isStep);
   const stop = args.length;
   if (known !== "" && receiptAt > 0 && args[stop - RECEIPT_MS] !== "") {
-    s.call("SET", `${base}de:${args[stop - receiptAt]}`, id, "PXAT", dueIn(s, s.num(args[stop - RECEIPT_MS])));
+    s.call("SET", deduplicationKey(base, args[stop - receiptAt]), id, "PXAT", dueIn(s, s.num(args[stop - RECEIPT_MS])));
   }
   return reply;
 }
@@ -87,7 +88,7 @@ const HOLDER_STATE = 1;
 /** Adds a child, given the validated arguments of `CHILD`. */
 export function addChild(s: Server, base: Bytes, args: Bytes[], isStep: boolean): TransitionReply {
   const id = args[JOB_AT + 1];
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   if (!isJobId(id)) return rejection(s, NO_JOB_ID, isStep);
   const known = knownAs(args, JOB_AT + widthOfJob(args[JOB_AT]));
   if (s.call("EXISTS", row) === 1) {

@@ -12,19 +12,20 @@ import { CHILDREN_MAX, childEntry, FORGOTTEN, isForgotten } from "../logic/flow/
 import { openIn } from "../logic/flow/parent.ts";
 import { CONTINUE, FORGET } from "../logic/flow/parent-links.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { childrenKey, dependenciesKey, failedKey, jobPartKey, processedKey, unsuccessfulKey } from "../store/keys.ts";
 
 /** Registers the child at `at`. Returns 0 if finished, 1 if unfinished, or 2 if unfinished and new. */
 function expectOne(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number): number {
   const call = s.call;
   const id = args[at];
   const policy = args[at + 2];
-  const children = `${row}:children`;
+  const children = childrenKey(row);
   const known = call("HGET", children, id);
   if (isForgotten(s, known)) return 0;
-  const isIgnored = call("HEXISTS", `${row}:unsuccessful`, id) === 1;
-  const hasEnded = isIgnored || call("HEXISTS", `${row}:processed`, id) === 1;
+  const isIgnored = call("HEXISTS", unsuccessfulKey(row), id) === 1;
+  const hasEnded = isIgnored || call("HEXISTS", processedKey(row), id) === 1;
   if (known === false && isIgnored && policy === FORGET) {
-    call("HDEL", `${row}:unsuccessful`, id);
+    call("HDEL", unsuccessfulKey(row), id);
     const entry = childEntry(base, args, at, args[at + 3], args[at + 4]);
     call("HSET", children, id, FORGOTTEN + entry.slice(2));
     reindexChild(s, row, id);
@@ -44,10 +45,10 @@ function openOnes(s: Server, row: Bytes, args: Bytes[]): Bytes[] {
   const open: Bytes[] = [];
   for (let at = 2; at + 5 <= args.length; at += 5) {
     const id = args[at];
-    const known = call("HGET", `${row}:children`, id);
+    const known = call("HGET", childrenKey(row), id);
     let isOpen = known !== false && !isForgotten(s, known);
     for (const side of ["processed", "unsuccessful", "failed"]) {
-      if (isOpen && call("HEXISTS", `${row}:${side}`, id) === 1) isOpen = false;
+      if (isOpen && call("HEXISTS", jobPartKey(row, side), id) === 1) isOpen = false;
     }
     if (isOpen) open[open.length] = id;
   }
@@ -76,11 +77,11 @@ export function expect(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   }
   const stop = 2 + Math.floor((args.length - 2) / 5) * 5;
   if (stop < args.length && hasOtherOwner(fields[OWNER], args[stop])) return s.error("EMQSTALE expect token mismatch");
-  const listed = call("HLEN", `${row}:children`);
+  const listed = call("HLEN", childrenKey(row));
   if (listed + (stop - 2) / 5 > CHILDREN_MAX) return s.error("EMQFULL children of a job");
-  const left = openIn(s, call("GET", `${row}:dependencies`));
-  call("HLEN", `${row}:processed`);
-  call("HLEN", `${row}:unsuccessful`);
+  const left = openIn(s, call("GET", dependenciesKey(row)));
+  call("HLEN", processedKey(row));
+  call("HLEN", unsuccessfulKey(row));
   const open: Bytes[] = [];
   const added: Bytes[] = [];
   for (let at = 2; at < stop; at += 5) {
@@ -88,11 +89,11 @@ export function expect(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
     if (found > 0) open[open.length] = args[at];
     if (found === 2) added[added.length] = args[at];
   }
-  call("SET", `${row}:dependencies`, left + added.length);
+  call("SET", dependenciesKey(row), left + added.length);
   if (listed + (stop - 2) / 5 > UNINDEXED_MAX) {
-    indexAdded(s, row, call("HLEN", `${row}:children`) - listed, added, CHILD_OPEN);
+    indexAdded(s, row, call("HLEN", childrenKey(row)) - listed, added, CHILD_OPEN);
     // A child can fail its parent before it is registered.
-    if (s.holds(`${row}:failed`) === "hash") for (const id of added) reindexChild(s, row, id);
+    if (s.holds(failedKey(row)) === "hash") for (const id of added) reindexChild(s, row, id);
   }
   return open;
 }

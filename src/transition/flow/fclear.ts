@@ -7,6 +7,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFclear } from "../check/flow/fclear.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { badSignalsKey } from "../store/keys.ts";
 
 /** How many of the newest undeliverable signals to keep. */
 const BAD_MAX = 1000;
@@ -16,7 +17,7 @@ export function fclear(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const rejection = checkFclear(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const call = s.call;
-  const bad = `${keys[1]}flow:outbox:bad`;
+  const bad = badSignalsKey(keys[1]);
   const isBad = args[0] === "bad";
   const stop = args.length;
   let removed = 0;

@@ -15,6 +15,7 @@ import { allowPass, reopenLane, verifyHold } from "../logic/lane/lane-hold.ts";
 import { retryFinished } from "../logic/retry/retry-finished.ts";
 import { resumesSteps } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { dependenciesKey, jobKey, scheduleKey } from "../store/keys.ts";
 import { deliverFailure } from "./ffail.ts";
 
 /** Positions in the fields of an awaited job. */
@@ -45,7 +46,7 @@ function deliverResults(s: Server, base: Bytes, values: Bytes[], open: boolean):
  */
 function skipChildren(s: Server, base: Bytes, values: Bytes[]): number {
   const parent = values[0];
-  if (s.call("HGET", `${base}job:${parent}`, "state") !== "dead") return 0;
+  if (s.call("HGET", jobKey(base, parent), "state") !== "dead") return 0;
   let skipped = 0;
   const stop = values.length;
   for (let i = 1; i < stop; i += 2)
@@ -75,7 +76,7 @@ function retryAll(s: Server, base: Bytes, values: Bytes[], open: boolean): numbe
  */
 function linkJob(s: Server, base: Bytes, values: Bytes[]): number {
   const id = values[0];
-  const state = s.call("HGET", `${base}job:${id}`, "state");
+  const state = s.call("HGET", jobKey(base, id), "state");
   if (state === false) return 0;
   if (isLinked(s, base, id, values, 2, values[1])) return 1;
   // The parent already knows of a dead job's failure, and needs the outcome of its retry.
@@ -93,11 +94,11 @@ function markAwaited(s: Server, base: Bytes, values: Bytes[], open: boolean): By
   const parents: Bytes[] = [];
   const stop = values.length;
   for (let i = 1; i < stop; i += 1) {
-    const row = `${base}job:${values[i]}`;
+    const row = jobKey(base, values[i]);
     const fields = call("HMGET", row, "state", "group");
     const group = fields[LANE];
     if (fields[STATE] !== false && fields[STATE] !== "completed") {
-      if (openIn(s, call("GET", `${row}:dependencies`)) > 0) parents[parents.length] = values[i];
+      if (openIn(s, call("GET", dependenciesKey(row))) > 0) parents[parents.length] = values[i];
       // Deletes before writing, so that it works at `maxmemory`.
       call("HDEL", row, "awaited_by");
       call("HSET", row, "awaited_by", values[0]);
@@ -126,12 +127,12 @@ function checkHeldLane(s: Server, base: Bytes, group: Bytes, open: boolean): num
  * @cold
  */
 function resumeJob(s: Server, base: Bytes, id: Bytes): number {
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   const state = s.call("HGET", row, "state");
   const isAtStep = state === "scheduled" && resumesSteps(s, row, s.call("HGET", row, "attempts"));
   if (state !== "awaiting_children" && !isAtStep) return 0;
-  s.call("ZREM", `${base}schedule`, id);
-  s.call("ZADD", `${base}schedule`, s.now(), id);
+  s.call("ZREM", scheduleKey(base), id);
+  s.call("ZADD", scheduleKey(base), s.now(), id);
   pushIfHead(s, base, id);
   return 1;
 }

@@ -27,6 +27,7 @@ import { linkFields } from "../logic/flow/link.ts";
 import { readLanes } from "../logic/lane/lane.ts";
 import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { awaitingKey, childrenKey, jobKey, pendingKey, scheduleKey, ttlKey, wakeKey } from "../store/keys.ts";
 
 /** The children's keys follow this one. */
 const ROWS_AT = 3;
@@ -61,7 +62,7 @@ function groupsOf(args: Bytes[], jobs: number[]): number[][] {
 function isLaidOut(keys: Bytes[], args: Bytes[], jobs: number[]): boolean {
   const stop = jobs.length;
   if (keys.length !== ROWS_AT + stop) return false;
-  for (let i = 0; i < stop; i += 1) if (keys[ROWS_AT + i] !== `${keys[2]}job:${args[jobs[i] + 1]}`) return false;
+  for (let i = 0; i < stop; i += 1) if (keys[ROWS_AT + i] !== jobKey(keys[2], args[jobs[i] + 1])) return false;
   return true;
 }
 
@@ -107,10 +108,10 @@ function readPlaces(s: Server, base: Bytes, args: Bytes[], jobs: number[]): void
     const lane = laneOf(args, at);
     if (lane !== false) lanes[lanes.length] = lane;
   }
-  call("ZCARD", `${base}pending`);
-  call("ZCARD", `${base}schedule`);
-  call("ZCARD", `${base}awaiting`);
-  call("ZCARD", `${base}ttl`);
+  call("ZCARD", pendingKey(base));
+  call("ZCARD", scheduleKey(base));
+  call("ZCARD", awaitingKey(base));
+  call("ZCARD", ttlKey(base));
   readLanes(s, base, lanes, 1);
 }
 
@@ -153,10 +154,10 @@ export function flow(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
       if (!isDirect && writeJob(s, base, args, at, links) === "scheduled") later[`s:${id}`] = true;
     }
   }
-  writePairs(s, `${keys[0]}:children`, known);
+  writePairs(s, childrenKey(keys[0]), known);
   indexNewParent(s, keys[0], known);
   pushIfClaimable(s, base, open);
-  const head = s.call("ZRANGE", `${base}schedule`, 0, 0);
-  if (head.length > 0 && later[`s:${head[0]}`] === true) push(s, `${base}wake`);
+  const head = s.call("ZRANGE", scheduleKey(base), 0, 0);
+  if (head.length > 0 && later[`s:${head[0]}`] === true) push(s, wakeKey(base));
   return jobs.length;
 }

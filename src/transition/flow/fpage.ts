@@ -17,6 +17,14 @@ import {
 } from "../logic/flow/child-index.ts";
 import { openIn } from "../logic/flow/parent.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import {
+  childrenKey,
+  childStatesKey,
+  dependenciesKey,
+  failedKey,
+  processedKey,
+  unsuccessfulKey,
+} from "../store/keys.ts";
 
 const NO_INDEX = -1;
 
@@ -29,10 +37,10 @@ function scoreOfState(word: Bytes): number {
 
 /** Counts the children in a state without the index. `total` is the number of all children. */
 function countInState(s: Server, row: Bytes, state: number, total: number): number {
-  const blocking = openIn(s, s.call("GET", `${row}:dependencies`));
-  const failed = s.call("HLEN", `${row}:failed`);
-  const ignored = s.call("HLEN", `${row}:unsuccessful`);
-  const done = s.call("HLEN", `${row}:processed`);
+  const blocking = openIn(s, s.call("GET", dependenciesKey(row)));
+  const failed = s.call("HLEN", failedKey(row));
+  const ignored = s.call("HLEN", unsuccessfulKey(row));
+  const done = s.call("HLEN", processedKey(row));
   if (state === CHILD_OPEN) return blocking - failed;
   if (state === CHILD_FAILED) return failed;
   if (state === CHILD_IGNORED) return ignored;
@@ -46,9 +54,9 @@ export function fpage(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const call = s.call;
   const row = keys[0];
   if (!hasChildIndex(s, row)) return NO_INDEX;
-  const index = `${row}:states`;
+  const index = childStatesKey(row);
   const state = scoreOfState(args[1]);
-  const total = call("HLEN", `${row}:children`);
+  const total = call("HLEN", childrenKey(row));
   const count = call("ZCOUNT", index, state, state);
   if (call("ZCARD", index) !== total || count !== countInState(s, row, state, total)) return NO_INDEX;
   const offset = s.num(args[2]);
@@ -57,7 +65,7 @@ export function fpage(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (size <= 0) return [count, page];
   const first = call("ZCOUNT", index, "-inf", `(${s.text(state)}`) + offset;
   for (const child of call("ZRANGE", index, first, first + size - 1)) {
-    const entry = call("HGET", `${row}:children`, child);
+    const entry = call("HGET", childrenKey(row), child);
     if (entry === false || stateOfChild(s, row, child, entry) !== state) return NO_INDEX;
     page[page.length] = child;
     page[page.length] = entry;

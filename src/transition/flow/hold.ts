@@ -17,6 +17,7 @@ import { rejection } from "../logic/flow/flow-steps.ts";
 import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/link.ts";
 import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { awaitingKey, childrenKey, jobKey, ttlKey } from "../store/keys.ts";
 
 /** The positions of parent links, starting at `from`. */
 function linksOf(args: Bytes[], from: number): number[] {
@@ -51,7 +52,7 @@ export function hold(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
 export function addParentJob(s: Server, base: Bytes, args: Bytes[], isStep: boolean): TransitionReply {
   const call = s.call;
   const id = args[2];
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   if (!isJobId(id)) return rejection(s, NO_JOB_ID, isStep);
   const from = 1 + widthOfJob(args[1]);
   const links = linksOf(args, from);
@@ -61,15 +62,15 @@ export function addParentJob(s: Server, base: Bytes, args: Bytes[], isStep: bool
     const full = links.length > 0 ? linkExisting(s, base, id, args, links, known === "" ? id : known) : "";
     return full === "" ? 0 : rejection(s, full, isStep);
   }
-  call("ZCARD", `${base}awaiting`);
-  call("ZCARD", `${base}ttl`);
+  call("ZCARD", awaitingKey(base));
+  call("ZCARD", ttlKey(base));
   if (findAudience(s, base) > 0) emitAdded(s, base, args, 1, "awaiting_children");
   const childId = known === id ? "" : known;
   const first: Bytes[] = links.length > 0 ? linkFields(base, args, links[0], childId) : [];
   writeParent(s, base, args, 1, first, s.num(args[0]));
   for (let i = 1; i < links.length; i += 1) addParent(s, base, row, args, links[i], childId);
   const children = childrenOf(base, args, from);
-  writePairs(s, `${row}:children`, children);
+  writePairs(s, childrenKey(row), children);
   indexNewParent(s, row, children);
   return 1;
 }

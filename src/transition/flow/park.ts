@@ -18,30 +18,31 @@ import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import { kill } from "../logic/retry/requeue.ts";
 import { countOf } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { awaitingKey, dependenciesKey, failedKey, jobKey, scheduleKey } from "../store/keys.ts";
 
 /** Returns the child error that fails the parent, or an empty list. */
 function failureOf(s: Server, row: Bytes): Bytes[] {
-  const failed = s.call("HKEYS", `${row}:failed`);
+  const failed = s.call("HKEYS", failedKey(row));
   if (failed.length === 0) return [];
-  const error = s.call("HGET", `${row}:failed`, failed[0]);
+  const error = s.call("HGET", failedKey(row), failed[0]);
   return [failed[0], error === false ? "" : error];
 }
 
 /** Suspends the parent for up to `timeout` ms; 0 for no limit. */
 function waitForChildren(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], timeout: number): void {
   const call = s.call;
-  const row = `${base}job:${id}`;
-  call("ZCARD", `${base}awaiting`);
-  call("ZCARD", `${base}schedule`);
+  const row = jobKey(base, id);
+  call("ZCARD", awaitingKey(base));
+  call("ZCARD", scheduleKey(base));
   readPlace(s, base, holder[JOB_LANE]);
   endLease(s, base, id, holder);
   call("HSET", row, "state", "awaiting_children", "deferred", countOf(s, holder[JOB_DEFERRED]) + 1);
-  call("ZADD", `${base}awaiting`, s.now(), id);
+  call("ZADD", awaitingKey(base), s.now(), id);
   if (timeout === 0) {
     call("HDEL", row, "wait_until");
   } else {
     call("HSET", row, "wait_until", dueIn(s, timeout));
-    call("ZADD", `${base}schedule`, dueIn(s, timeout), id);
+    call("ZADD", scheduleKey(base), dueIn(s, timeout), id);
   }
 }
 
@@ -74,7 +75,7 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     if (frees) pushIfClaimable(s, base, open);
     return "dead";
   }
-  const left = openIn(s, call("GET", `${row}:dependencies`));
+  const left = openIn(s, call("GET", dependenciesKey(row)));
   // The flag applies to one wait, even if all children have finished.
   if (call("HDEL", row, "eager") === 1 || left === 0) {
     // An earlier timeout does not carry over to the next wait.

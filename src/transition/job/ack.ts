@@ -4,6 +4,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkAck } from "../check/job/ack.generated.ts";
 import { jobPolicy, readOptions } from "../logic/options/job-policy.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { activeKey, jobKey } from "../store/keys.ts";
 import { completeWith } from "./complete.ts";
 
 /** Keys: base, pending. Arguments: id, token, optionally a result. Returns 1, or 0 when the job is gone. */
@@ -11,7 +12,7 @@ export function ack(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkAck(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const base = keys[0];
-  const row = `${base}job:${args[0]}`;
-  const completeKeys: Bytes[] = [`${base}active`, row, base];
+  const row = jobKey(base, args[0]);
+  const completeKeys: Bytes[] = [activeKey(base), row, base];
   return completeWith(s, completeKeys, args, jobPolicy(s, readOptions(s, row)));
 }

@@ -22,6 +22,7 @@ import { readHolder } from "../logic/finish/settle.ts";
 import { keepResultOf, readOptions } from "../logic/options/job-policy.ts";
 import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { listenersKey, metaKey } from "../store/keys.ts";
 
 /**
  * Reads queue settings and subscribers for a completion. Returns whether finishing any job can unblock another.
@@ -39,7 +40,7 @@ export function completeWith(s: Server, keys: Bytes[], args: Bytes[], policy: Re
   const id = args[0];
   const base = keys[2];
   const holder = readHolder(s, keys[1]);
-  const isSet = s.call("EXISTS", `${base}meta`, `${base}listeners`) > 0;
+  const isSet = s.call("EXISTS", metaKey(base), listenersKey(base)) > 0;
   const isCapped = isSet && readForCompletion(s, base, policy);
   const frees = isCapped || holder[JOB_LANE] !== false;
   const open = !isSet || !frees || isOpen(s, base);

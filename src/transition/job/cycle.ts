@@ -10,6 +10,7 @@ import { isOpen } from "../logic/claim/pause.ts";
 import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { ALL } from "../logic/finish/retention.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { activeKey, pendingKey, ringKey, wakeKey } from "../store/keys.ts";
 
 /** Runs a validated `CYCLE`. Tests turn off `usesShortcuts` to compare the results. */
 export function runCycle(s: Server, keys: Bytes[], args: Bytes[], usesShortcuts: boolean): TransitionReply {
@@ -44,10 +45,10 @@ export function runCycle(s: Server, keys: Bytes[], args: Bytes[], usesShortcuts:
   finished += endFinishing(s, batch, run, points);
   if (taking.tokens.length > 0) takeJobs(s, batch, taking, args, usesShortcuts);
   const isIdle = finished > 0 && taking.jobs.length + taking.limitedMs + taking.nextAt === 0;
-  if (isIdle && s.call("EXISTS", `${base}pending`, `${base}ring`, `${base}active`) === 0)
+  if (isIdle && s.call("EXISTS", pendingKey(base), ringKey(base), activeKey(base)) === 0)
     logChange(batch, "drained", "", "", "");
   endBatch(s, batch);
-  if (s.call("EXISTS", `${base}wake`) === 0) pushIfClaimable(s, base, isOpen(s, base));
+  if (s.call("EXISTS", wakeKey(base)) === 0) pushIfClaimable(s, base, isOpen(s, base));
   return [batch.signalled, verdicts, taking.jobs, taking.limitedMs, taking.nextAt];
 }
 

@@ -10,6 +10,7 @@ import { removeMembers } from "../logic/bulk.ts";
 import { writeLeases } from "../logic/claim/lease.ts";
 import { isCurrent } from "../logic/finish/settle.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { jobKey } from "../store/keys.ts";
 
 /** Positions in the fields that {@link extendm} reads. */
 const ATTEMPTS = 0;
@@ -26,7 +27,7 @@ export function extendm(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const stop = args.length;
   for (let i = 1; i < stop; i += 2) {
     const id = args[i];
-    const fields = call("HMGET", `${keys[1]}job:${id}`, "attempts", "cancel");
+    const fields = call("HMGET", jobKey(keys[1], id), "attempts", "cancel");
     if (!isCurrent(fields[ATTEMPTS], args[i + 1]) || call("ZSCORE", keys[0], id) === false) {
       failed[failed.length] = id;
     } else {

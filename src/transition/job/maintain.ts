@@ -4,6 +4,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkMaintain } from "../check/job/maintain.generated.ts";
 import { DEAD_KEPT } from "../logic/options/job-policy.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { activeKey, deadKey, outboxKey } from "../store/keys.ts";
 import { sweepQueue } from "./sweep.ts";
 
 const DEFAULT_STALL_LIMIT = "3";
@@ -20,10 +21,10 @@ export function maintain(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const rejection = checkMaintain(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const base = keys[0];
-  const outbox = `${base}flow:outbox`;
+  const outbox = outboxKey(base);
   // Type-check before the first write.
   s.call("LLEN", outbox);
-  const sweepKeys: Bytes[] = [`${base}active`, keys[1], `${base}dead`, base];
+  const sweepKeys: Bytes[] = [activeKey(base), keys[1], deadKey(base), base];
   const sweepArgs: Bytes[] = [args.length > 0 ? args[0] : DEFAULT_STALL_LIMIT, SWEPT_MAX, s.text(DEAD_KEPT)];
   sweepQueue(s, sweepKeys, sweepArgs, TIMED_MAX);
   const signals: Bytes[] = [];

@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkMeasure } from "../check/job/measure.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { activeKey, metricsKey, metricsMinutesKey, ringKey, scheduleKey } from "../store/keys.ts";
 
 const STATS_NAMES_MAX = 50;
 const OTHER_NAME = "{other}";
@@ -48,10 +49,10 @@ export function measure(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   if (args[0] !== `m${s.text(Math.floor(now / STATS_MINUTE_MS))}`) return now;
   if (args[1] !== `h${s.text(Math.floor(now / STATS_HOUR_MS))}`) return now;
   // A late call must not recreate an obliterated queue.
-  const finished = call("EXISTS", `${base}metrics:completed`, `${base}metrics:failed`);
-  if (finished === 0 && call("EXISTS", `${base}schedule`, `${base}active`, keys[1], `${base}ring`) === 0) return now;
-  const minute = `${base}metrics:${args[0]}:minutes`;
-  const hour = `${base}metrics:${args[1]}:minutes`;
+  const finished = call("EXISTS", metricsKey(base, "completed"), metricsKey(base, "failed"));
+  if (finished === 0 && call("EXISTS", scheduleKey(base), activeKey(base), keys[1], ringKey(base)) === 0) return now;
+  const minute = metricsMinutesKey(base, args[0]);
+  const hour = metricsMinutesKey(base, args[1]);
   call("HLEN", minute);
   call("HLEN", hour);
   addAmounts(s, minute, args);

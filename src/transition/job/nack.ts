@@ -8,6 +8,7 @@ import { jobPolicy, readOptions } from "../logic/options/job-policy.ts";
 import { attemptLimit, retryDelay } from "../logic/options/retry-policy.ts";
 import { failureNumber } from "../logic/retry/requeue.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { activeKey, deadKey, jobKey, scheduleKey } from "../store/keys.ts";
 import { retry } from "./retry.ts";
 
 /** Keys: base, pending. Arguments: id, token, error, optionally a mode. Returns `scheduled` or `dead`. */
@@ -16,13 +17,13 @@ export function nack(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   if (rejection !== "") return s.error(rejection);
   const base = keys[0];
   const id = args[0];
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   const holder = readHolder(s, row);
   const opts = readOptions(s, row);
   const policy = jobPolicy(s, opts);
   const reason = holder[JOB_CANCEL];
   const limit = args.length > 3 && args[3] === "final" ? 0 : attemptLimit(s, opts);
-  const retryKeys: Bytes[] = [`${base}active`, `${base}schedule`, `${base}dead`, row, base];
+  const retryKeys: Bytes[] = [activeKey(base), scheduleKey(base), deadKey(base), row, base];
   const retryArgs: Bytes[] = [
     id,
     args[1],

@@ -11,6 +11,7 @@ import { removeMembers } from "../logic/bulk.ts";
 import { PAYLOAD_MAX } from "../logic/claim/claim-state.ts";
 import { writeLeases } from "../logic/claim/lease.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { jobKey } from "../store/keys.ts";
 
 /** Maximum leases examined from either end. */
 const FROM_EITHER_END = 500;
@@ -43,7 +44,7 @@ export function owned(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const jobs: (Bytes | number)[] = [];
   let bytes = 0;
   for (const id of ids) {
-    const row = `${keys[1]}job:${id}`;
+    const row = jobKey(keys[1], id);
     // The owner is read first, so that other workers' payloads are not copied.
     if (known[`s:${id}`] !== true && bytes < PAYLOAD_MAX && call("HGET", row, "owner") === args[0]) {
       const fields = call("HMGET", row, "attempts", "payload", "name", "opts", "group", "stalled", "deferred");

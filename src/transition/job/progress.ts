@@ -8,6 +8,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkProgress } from "../check/job/progress.generated.ts";
 import { isCurrent } from "../logic/finish/settle.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { eventsChannel } from "../store/keys.ts";
 
 /** Positions in the fields that {@link progress} reads. */
 const ATTEMPTS = 0;
@@ -24,7 +25,7 @@ export function progress(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   if (args.length > 2 && !isCurrent(attempts, args[2])) return s.error("EMQSTALE progress token mismatch");
   const job = s.json(args[1]);
   const progress = s.json(args[0]);
-  s.call("PUBLISH", `${keys[1]}events`, `{"event":"progress","job":${job},"progress":${progress}${alias}}`);
+  s.call("PUBLISH", eventsChannel(keys[1]), `{"event":"progress","job":${job},"progress":${progress}${alias}}`);
   s.call("HSET", keys[0], "progress", args[0]);
   return 1;
 }

@@ -9,6 +9,7 @@ import { flushTail, type Putting, putJob } from "../logic/batch/put-job.ts";
 import { isBareAdd, putSignature } from "../logic/batch/step-syntax.ts";
 import { pushIfClaimable } from "../logic/claim/wake.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { metaKey, pendingKey } from "../store/keys.ts";
 
 /** @cold */
 function runOtherStep(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at: number): Bytes {
@@ -33,11 +34,11 @@ const PAUSED = 2;
  */
 export function generalPut(s: Server, base: Bytes, args: Bytes[], from: number, replies: TransitionReply[]): number {
   const batch = startBatch(s, base, args[0]);
-  const settings = s.call("HMGET", `${base}meta`, "serial", "order", "paused");
+  const settings = s.call("HMGET", metaKey(base), "serial", "order", "paused");
   const putting: Putting = { serial: wholeOr(s, settings[SERIAL], 0), dedupAt: 0, parentAt: 0, tail: [], level: "0" };
-  s.call("ZCARD", `${base}pending`);
+  s.call("ZCARD", pendingKey(base));
   // The first write allocates memory, so a server at `maxmemory` rejects the whole call.
-  s.call("HSET", `${base}meta`, "order", settings[ORDER] === false ? "fifo" : settings[ORDER]);
+  s.call("HSET", metaKey(base), "order", settings[ORDER] === false ? "fifo" : settings[ORDER]);
   let isBare = false;
   let group = startGroup(s, base, "");
   let at = from;
@@ -60,7 +61,7 @@ export function generalPut(s: Server, base: Bytes, args: Bytes[], from: number, 
   }
   appendReply(replies, group, isBare);
   flushTail(s, base, putting);
-  s.call("HSET", `${base}meta`, "serial", putting.serial);
+  s.call("HSET", metaKey(base), "serial", putting.serial);
   endBatch(s, batch);
   pushIfClaimable(s, base, settings[PAUSED] === false);
   return batch.signalled;

@@ -8,6 +8,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRelay } from "../check/job/relay.generated.ts";
 import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { deduplicationKey, jobKey } from "../store/keys.ts";
 
 /** Whether a job exists with one of the IDs in `runs`. */
 function hasTakenId(s: Server, base: Bytes, runs: Bytes[]): boolean {
@@ -17,7 +18,7 @@ function hasTakenId(s: Server, base: Bytes, runs: Bytes[]): boolean {
   while (at < stop) {
     const width = 2 + runs[at].length;
     const past = at + 2 + s.num(runs[at + 1]) * width;
-    for (let row = at + 2; row < past; row += width) jobs[jobs.length] = `${base}job:${runs[row]}`;
+    for (let row = at + 2; row < past; row += width) jobs[jobs.length] = jobKey(base, runs[row]);
     at = past;
   }
   return s.call("EXISTS", ...jobs) > 0;
@@ -28,7 +29,7 @@ export function relay(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const rejection = checkRelay(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const base = keys[0];
-  const receipt = `${base}de:${args[0]}`;
+  const receipt = deduplicationKey(base, args[0]);
   const stored = s.call("GET", receipt);
   const position = stored === false ? "0" : stored;
   if (position !== args[1]) return position;

@@ -14,6 +14,7 @@ import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import { erase } from "../logic/remove/erase.ts";
 import { heldDedup } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { lockKey } from "../store/keys.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -31,7 +32,7 @@ export function remove(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const base = keys[5];
   const fields = call("HMGET", keys[0], "state", "group", "dedup", "lock");
   if (fields[STATE] === false && call("EXISTS", keys[0]) === 0) return -1;
-  const locked = fields[LOCK] !== false || call("EXISTS", `${keys[0]}:lock`) === 1;
+  const locked = fields[LOCK] !== false || call("EXISTS", lockKey(keys[0])) === 1;
   if (locked && args.length < 3) return s.error("EMQLOCK job is locked");
   const open = isOpen(s, base);
   const frees = fields[LANE] !== false || hasCeiling(s, base);

@@ -9,6 +9,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkResult } from "../check/job/result.generated.ts";
 import { addWaiter, waitedUntil } from "../logic/finish/result.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { jobKey, resultKey } from "../store/keys.ts";
 
 /** Positions of the job's fields, as they are read below. */
 const STATE = 0;
@@ -28,7 +29,7 @@ export function result(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const fields = call("HMGET", keys[0], "state", "wait", "result", "last_error", "waiters");
   const state = fields[STATE];
   if (state === false) {
-    const left = call("GET", `${keys[1]}job:${args[0]}:result`);
+    const left = call("GET", resultKey(jobKey(keys[1], args[0])));
     return ["absent", left === false ? "" : left];
   }
   if (state === "completed") return [state, fields[RESULT] === false ? "c" : `r${fields[RESULT]}`];

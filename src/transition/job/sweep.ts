@@ -19,25 +19,38 @@ import { endRewoundCooldowns } from "../logic/rate-limit/clock-correction.ts";
 import { takeBack } from "../logic/retry/stalled.ts";
 import { repeatIn } from "../logic/scheduler/repeat-record.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import {
+  awaitingKey,
+  cronKey,
+  heldLanesKey,
+  implicitLanesKey,
+  outboxKey,
+  queueKey,
+  repeatsKey,
+  restKey,
+  scheduleKey,
+  ttlKey,
+  wakeKey,
+} from "../store/keys.ts";
 
 /** Whether a scheduled job or the end of a cooldown is due. */
 function isDue(s: Server, base: Bytes): boolean {
   const call = s.call;
-  if (call("ZRANGEBYSCORE", `${base}schedule`, "-inf", s.now(), "LIMIT", 0, 1).length > 0) return true;
-  return call("ZRANGEBYSCORE", `${base}rest`, "-inf", s.now(), "LIMIT", 0, 1).length > 0;
+  if (call("ZRANGEBYSCORE", scheduleKey(base), "-inf", s.now(), "LIMIT", 0, 1).length > 0) return true;
+  return call("ZRANGEBYSCORE", restKey(base), "-inf", s.now(), "LIMIT", 0, 1).length > 0;
 }
 
 /** How much of `limit` expired leases use first. Counted only if other work needs the remainder. */
 function stalledCount(s: Server, active: Bytes, base: Bytes, limit: number): number {
-  if (s.call("ZCARD", `${base}ttl`) === 0) return limit;
+  if (s.call("ZCARD", ttlKey(base)) === 0) return limit;
   return Math.min(limit, s.call("ZCOUNT", active, "-inf", s.now()));
 }
 
 /** Returns 1 if parents wait or lanes are held, plus 2 if implicit lanes are due for a check. */
 function upkeepOf(s: Server, base: Bytes): number {
-  const implicit = `${base}gimplicit`;
+  const implicit = implicitLanesKey(base);
   // `EXISTS` counts a repeated key each time.
-  const found = s.call("EXISTS", `${base}awaiting`, `${base}gheld`, implicit, implicit, implicit);
+  const found = s.call("EXISTS", awaitingKey(base), heldLanesKey(base), implicit, implicit, implicit);
   if (found < 3) return Math.min(1, found);
   return Math.min(1, found - 3) + (hasLaneToCheck(s, base) ? 2 : 0);
 }
@@ -52,7 +65,7 @@ function nextDeadlineIn(s: Server, base: Bytes, horizon: number, hasUpkeep: bool
   if (hasUpkeep) sets[sets.length] = "gimplicit";
   const until = Math.min(s.now() + horizon, NUMBER_MAX);
   for (const set of sets) {
-    const head = s.call("ZRANGE", `${base}${set}`, 0, until, "BYSCORE", "LIMIT", 0, 1, "WITHSCORES");
+    const head = s.call("ZRANGE", queueKey(base, set), 0, until, "BYSCORE", "LIMIT", 0, 1, "WITHSCORES");
     if (head.length > 0) least = Math.min(least, s.scaled(head[1], 1) - s.now());
   }
   return Math.max(0, least);
@@ -82,13 +95,13 @@ export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
 /** Runs a validated `SWEEP` that examines at most `timedMax` entries of `ttl`. */
 export function sweepQueue(s: Server, keys: Bytes[], args: Bytes[], timedMax: number): TransitionReply {
   const base = keys[3];
-  const wake = `${base}wake`;
+  const wake = wakeKey(base);
   const open = isOpen(s, base);
   const limit = s.num(args[1]);
   const due = isDue(s, base);
   const upkeep = args.length > 6 ? upkeepOf(s, base) : 0;
-  const hasCooldowns = args.length > 2 && s.call("ZCARD", `${base}rest`) > 0;
-  const repeats = args.length > 2 && s.call("EXISTS", `${base}repeat`, `${base}cron`) > 0 ? repeatIn(s, base) : -1;
+  const hasCooldowns = args.length > 2 && s.call("ZCARD", restKey(base)) > 0;
+  const repeats = args.length > 2 && s.call("EXISTS", repeatsKey(base), cronKey(base)) > 0 ? repeatIn(s, base) : -1;
   const expired = findExpired(s, base, args.length > 2 ? limit : 0);
   const policy = deadPolicy(s, args, 2);
   const timed = args.length > 2 ? Math.min(timedMax, limit - stalledCount(s, keys[0], base, limit)) : 0;
@@ -102,7 +115,7 @@ export function sweepQueue(s: Server, keys: Bytes[], args: Bytes[], timedMax: nu
   if (args.length === 2) return [expiredLeases.recovered, expiredLeases.dead];
   const scanned = expiredLeases.recovered.length + expiredLeases.dead.length + expiredLeases.dropped;
   const gone = dropExpired(s, base, expired, limit - scanned - untimely.ids.length);
-  const outbox = `${base}flow:outbox`;
+  const outbox = outboxKey(base);
   const found = s.call("EXISTS", wake, outbox, outbox);
   const signals = found >= 2 ? 1 : 0;
   const tokens = found - signals * 2;

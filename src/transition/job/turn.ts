@@ -36,6 +36,7 @@ import { claimRound } from "../logic/lane/round-robin.ts";
 import { endCooldowns } from "../logic/rate-limit/lane-cooldown.ts";
 import { appendJournal } from "../logic/steps/resumed-journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { cursorKey, ringKey } from "../store/keys.ts";
 
 /** Positions of the keys and of the fixed arguments. */
 const PENDING = 0;
@@ -86,7 +87,7 @@ function releaseDue(s: Server, claim: Claim, schedule: Bytes): number {
     claim.head = false;
     moved = promoted.moved;
     readSchedule(s, base, features);
-    if (promoted.hasLanes) features.lanes = s.call("LLEN", `${base}ring`);
+    if (promoted.hasLanes) features.lanes = s.call("LLEN", ringKey(base));
     if (features.lanes > 0) features.restrictsClaims = true;
   }
   const ended = features.hasCooldowns ? endCooldowns(s, base, features) : 0;
@@ -130,7 +131,7 @@ function claimAndReply(s: Server, keys: Bytes[], claim: Claim, settled: Settled,
   else if (room > 0 && hasLanes) claimRound(s, claim, room);
   else if (claimFrom(s, claim, keys[PENDING], "", room) > 0 && features.hasCursor) {
     // The claim that emptied the ring may have kept this turn for `pending`.
-    s.call("DEL", `${claim.base}cursor`);
+    s.call("DEL", cursorKey(claim.base));
   }
   const isSatisfied = claim.jobs.length >= room * CLAIMED_WIDTH || claim.stop === BUDGET_SPENT;
   const granted = settled.ahead < 0 ? 0 : prefetch(s, claim, keys[PENDING], settled.ahead);

@@ -7,6 +7,7 @@ import { checkGcap } from "../check/lane/gcap.generated.ts";
 import { isExemptionFull, LANE_SETTINGS_MAX, SETTINGS_FULL } from "../logic/lane/lane.ts";
 import { EXEMPT_BACKLOG, markTenancy, setFlag } from "../logic/lane/lane-defaults.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { metaKey } from "../store/keys.ts";
 
 /** Keys: gcap, base. Arguments: group, cap or 0, optionally `exempt`. Returns 1. */
 export function gcap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -19,7 +20,7 @@ export function gcap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const known = call("HEXISTS", keys[0], lane) === 1;
   if (args[1] !== "0" && !known && call("HLEN", keys[0]) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);
   if (isExemptionFull(s, base, lane, isExempt)) return s.error(SETTINGS_FULL);
-  call("HLEN", `${base}meta`);
+  call("HLEN", metaKey(base));
   call("HDEL", keys[0], lane);
   if (args[1] !== "0") call("HSET", keys[0], lane, args[1]);
   setFlag(s, base, lane, EXEMPT_BACKLOG, isExempt);

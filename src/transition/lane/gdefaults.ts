@@ -9,6 +9,7 @@ import { markTenancy } from "../logic/lane/lane-defaults.ts";
 import { hasLaneIndex, renewIndex } from "../logic/lane/lane-index.ts";
 import { burstOf } from "../logic/rate-limit/limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { inheritedLimitsKey, laneCapsKey, restKey } from "../store/keys.ts";
 
 /** Positions in the arguments. */
 const CONCURRENCY = 0;
@@ -45,9 +46,9 @@ export function gdefaults(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   if (rejection !== "") return s.error(rejection);
   const meta = keys[0];
   const base = keys[1];
-  const full = s.call("HLEN", `${base}ginherited`);
-  const cooling = s.call("ZCOUNT", `${base}rest`, "0", "+inf");
-  s.call("HLEN", `${base}gcap`);
+  const full = s.call("HLEN", inheritedLimitsKey(base));
+  const cooling = s.call("ZCOUNT", restKey(base), "0", "+inf");
+  s.call("HLEN", laneCapsKey(base));
   const concurrency = store(s, meta, "lane_concurrency", args[CONCURRENCY], "0");
   const order = store(s, meta, "lane_ordered", args[ORDERED], "0");
   const rate = storeRate(s, meta, args);

@@ -17,6 +17,7 @@ import { leaveRing } from "../logic/lane/ring.ts";
 import { lastToken, rememberTokens } from "../logic/remove/tokens.ts";
 import { deleteRow } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { jobKey, ttlKey } from "../store/keys.ts";
 
 /** Positions in a job's fields. */
 const STATE = 0;
@@ -49,7 +50,7 @@ export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const notices: Notice[] = [];
   const notified = startNotified();
   for (const id of ids) {
-    const fields = call("HMGET", `${base}job:${id}`, "state", "group", "dedup", "wait", "attempts", "parent");
+    const fields = call("HMGET", jobKey(base, id), "state", "group", "dedup", "wait", "attempts", "parent");
     if (fields[STATE] === "pending" && fields[LANE] === group) {
       gone[gone.length] = id;
       tokens[tokens.length] = lastToken(s, base, fields[ATTEMPTS]);
@@ -61,13 +62,13 @@ export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
       if (waitedUntil(s, fields[WAIT], 0) > 0) waited[waited.length] = id;
     }
   }
-  call("ZCARD", `${base}ttl`);
+  call("ZCARD", ttlKey(base));
   for (const id of waited) notifyWaiters(s, base, id);
   // Remove by member: the operator ACL omits removal by rank to prevent claiming.
   removeMembers(s, keys[0], ids);
   laneChanged(s, base, group);
-  removeMembers(s, `${base}ttl`, ids);
-  for (const id of gone) deleteRow(s, `${base}job:${id}`);
+  removeMembers(s, ttlKey(base), ids);
+  for (const id of gone) deleteRow(s, jobKey(base, id));
   rememberTokens(s, base, gone, tokens);
   for (const notice of notices) notifyRemoved(s, base, notice);
   for (const names of held) releaseNames(s, base, names);

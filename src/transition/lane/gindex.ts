@@ -21,6 +21,7 @@ import {
 import { type LanePage, scanLanes } from "../logic/lane/lane-scan.ts";
 import { RING_MAX, type Rotation, readRotation, readRotationRange } from "../logic/lane/ring.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { laneAgesKey, laneDepthsKey, laneKey, laneNamesKey, restKey } from "../store/keys.ts";
 
 /** Lanes per page of the ring or the index. */
 const INDEX_PAGE = 100;
@@ -50,16 +51,16 @@ function rotationPage(s: Server, base: Bytes, rotation: Rotation, cursor: number
 
 /** `paused` is read before and after the ring, so that a lane is found even if it is paused or resumed meanwhile. */
 function pageOfStage(s: Server, base: Bytes, rotation: Rotation, stage: number, cursor: number): LanePage {
-  if (stage === 1) return pageBefore(s, `${base}gindex:names`, 0, cursor);
+  if (stage === 1) return pageBefore(s, laneNamesKey(base), 0, cursor);
   if (stage === RING_STAGE) return rotationPage(s, base, rotation, cursor);
-  if (stage === COOLDOWN_STAGE) return pageBefore(s, `${base}rest`, rotation.size - rotation.onRing, cursor);
+  if (stage === COOLDOWN_STAGE) return pageBefore(s, restKey(base), rotation.size - rotation.onRing, cursor);
   return scanLanes(s, base, stage === 3 ? "glimit" : stage === 4 ? "rate" : "paused", s.text(cursor));
 }
 
 function resetIndex(s: Server, base: Bytes): void {
-  const depths = `${base}gindex:depths`;
-  const names = `${base}gindex:names`;
-  const ages = `${base}gindex:ages`;
+  const depths = laneDepthsKey(base);
+  const names = laneNamesKey(base);
+  const ages = laneAgesKey(base);
   // Without a needless delete, a full server rejects the first write.
   if (s.call("EXISTS", depths, names, ages) > 0) s.call("UNLINK", depths, names, ages);
   createIndex(s, base);
@@ -71,7 +72,7 @@ function indexAges(s: Server, base: Bytes, lanes: Bytes[]): void {
 
 /** Keeps the ages for another hour. Older scripts leave outdated ones, which collect at the start. */
 function renewAges(s: Server, base: Bytes): void {
-  const ages = `${base}gindex:ages`;
+  const ages = laneAgesKey(base);
   s.call("ZADD", ages, -1, "");
   s.call("PEXPIRE", ages, INDEX_TTL_MS);
   indexAges(s, base, s.call("ZRANGE", ages, 1, AGES_VERIFIED));
@@ -79,7 +80,7 @@ function renewAges(s: Server, base: Bytes): void {
 
 /** Whether an older script has appended lanes to a full ring before the index's first pass. */
 function hasMissedLanes(s: Server, base: Bytes, onRing: number): boolean {
-  return onRing > RING_MAX && s.call("ZSCORE", `${base}gindex:depths`, "{passes}") === false;
+  return onRing > RING_MAX && s.call("ZSCORE", laneDepthsKey(base), "{passes}") === false;
 }
 
 /**
@@ -91,22 +92,22 @@ export function gindex(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const base = keys[1];
-  const depths = `${base}gindex:depths`;
-  const names = `${base}gindex:names`;
+  const depths = laneDepthsKey(base);
+  const names = laneNamesKey(base);
   const rotation = readRotation(s, base);
   const onRing = rotation.onRing;
   const exists = hasLaneIndex(s, base);
-  const hasAges = exists && call("ZCARD", `${base}gindex:ages`) > 0;
+  const hasAges = exists && call("ZCARD", laneAgesKey(base)) > 0;
   // New ages need a whole pass too.
   const continues = exists && (hasAges || args.length === 0) && !hasMissedLanes(s, base, onRing);
-  const stages = call("ZCARD", `${base}rest`) > rotation.size - onRing ? COOLDOWN_STAGE + 1 : COOLDOWN_STAGE;
+  const stages = call("ZCARD", restKey(base)) > rotation.size - onRing ? COOLDOWN_STAGE + 1 : COOLDOWN_STAGE;
   let stage = continues ? indexValue(s, base, "{stage}") : 0;
   const page = pageOfStage(s, base, rotation, stage, continues ? indexValue(s, base, "{cursor}") : 0);
   const lanes: Bytes[] = [];
   for (const group of page.lanes) if (s.name(group)) lanes[lanes.length] = group;
   if (!exists) {
     // Type-checks the lanes before the first write, as `indexLanes` does.
-    for (const group of lanes) call("ZCARD", `${base}g:${group}:pending`);
+    for (const group of lanes) call("ZCARD", laneKey(base, group));
     resetIndex(s, base);
   }
   // The overflow may have outdated entries, so it counts only once an older script has appended to a full ring.

@@ -21,6 +21,7 @@ import { EXEMPT_ORDER, hasFlag, setFlag, storedFlags } from "../logic/lane/lane-
 import { reopenLane, verifyHold } from "../logic/lane/lane-hold.ts";
 import { reviewLimit } from "../logic/lane/lane-review.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { heldLanesKey, metaKey } from "../store/keys.ts";
 
 /**
  * Keys: gordered, glimit, gactive, ring, paused, wake, base. Arguments: group, on or off, optionally `inherit`. Returns
@@ -35,7 +36,7 @@ export function gorder(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const wanted = args[1] === "on";
   const changes = hasOwnOrder(s, base, group) !== wanted;
   // Programs also turn ordering off to free the setting, so an exemption is stored only where it has an effect.
-  const isExempt = !wanted && args.length === 2 && call("HEXISTS", `${base}meta`, "lane_ordered") === 1;
+  const isExempt = !wanted && args.length === 2 && call("HEXISTS", metaKey(base), "lane_ordered") === 1;
   if (isExemptionFull(s, base, group, isExempt)) return s.error(SETTINGS_FULL);
   if (!changes && hasFlag(storedFlags(s, base, group), EXEMPT_ORDER) === isExempt) return 1;
   if (wanted && changes) {
@@ -45,13 +46,13 @@ export function gorder(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   }
   const open = isOpen(s, base);
   readLanes(s, base, [group], 1);
-  call("ZCARD", `${base}gheld`);
+  call("ZCARD", heldLanesKey(base));
   reviewLimit(s, base, group);
   if (changes) setLimit(s, base, group, wanted ? 1 : 0);
   setFlag(s, base, group, EXEMPT_ORDER, isExempt);
   if (wanted) call("SADD", keys[0], group);
   else call("SREM", keys[0], group);
-  if (call("ZSCORE", `${base}gheld`, group) !== false && !verifyHold(s, base, group)) reopenLane(s, base, group);
+  if (call("ZSCORE", heldLanesKey(base), group) !== false && !verifyHold(s, base, group)) reopenLane(s, base, group);
   pushIfClaimable(s, base, open);
   return 1;
 }

@@ -14,6 +14,7 @@ import { EXEMPT_RATE, setFlag } from "../logic/lane/lane-defaults.ts";
 import { endLaneCooldown } from "../logic/lane/lane-review.ts";
 import { burstOf, changesCounting, forgetSpent } from "../logic/rate-limit/limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { backoffKey } from "../store/keys.ts";
 
 /** Maximum fields in `rate`. A lane needs three before any usage, and six in a sliding window. */
 const FIELDS_MAX = 3 * LANE_SETTINGS_MAX;
@@ -51,7 +52,7 @@ export function grate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (isWanted && before[DURATION] === false && call("HLEN", rate) >= FIELDS_MAX) return s.error(SETTINGS_FULL);
   const isExempt = args.length > 5 && !isWanted;
   if (isExemptionFull(s, base, lane, isExempt)) return s.error(SETTINGS_FULL);
-  call("ZCARD", `${base}gbackoff`);
+  call("ZCARD", backoffKey(base));
   const open = isOpen(s, base);
   readLanes(s, base, [lane], 1);
   endLaneCooldown(s, base, lane);

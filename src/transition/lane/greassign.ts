@@ -8,8 +8,9 @@ import { isOpen } from "../logic/claim/pause.ts";
 import { placeReady } from "../logic/claim/waiting.ts";
 import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { hasTenancy, laneRoom, readDefaultCap } from "../logic/enqueue/backlog.ts";
-import { laneKey, leaveLane, readLanes } from "../logic/lane/lane.ts";
+import { leaveLane, readLanes } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { laneKey } from "../store/keys.ts";
 
 /** Positions in the fields that {@link greassign} reads. */
 const GROUP = 0;

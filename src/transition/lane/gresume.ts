@@ -4,9 +4,10 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGresume } from "../check/lane/gresume.generated.ts";
 import { isOpen } from "../logic/claim/pause.ts";
 import { pushIfClaimable } from "../logic/claim/wake.ts";
-import { isServable, laneKey } from "../logic/lane/lane.ts";
+import { isServable } from "../logic/lane/lane.ts";
 import { joinRing } from "../logic/lane/ring.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { laneKey, restKey } from "../store/keys.ts";
 
 /** Keys: paused, ring, glimit, gactive, wake, base. Arguments: group. Returns 1. */
 export function gresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -20,7 +21,7 @@ export function gresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   call("LLEN", keys[1]);
   call("HGET", keys[2], group);
   call("HGET", keys[3], group);
-  call("ZCARD", `${base}rest`);
+  call("ZCARD", restKey(base));
   if (call("SREM", keys[0], group) === 0) return 1;
   if (waits && isServable(s, base, group)) {
     joinRing(s, base, group);

@@ -13,6 +13,7 @@ import { endLaneCooldown, reviewLimit } from "../logic/lane/lane-review.ts";
 import { scanLanes } from "../logic/lane/lane-scan.ts";
 import { overflowSize } from "../logic/lane/overflow.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { heldLanesKey, ratesKey, restKey } from "../store/keys.ts";
 
 /** Cooldowns examined per call. */
 const PAGE = 100;
@@ -21,11 +22,11 @@ const PAGE = 100;
 function reviewLimits(s: Server, base: Bytes, cursor: Bytes): number {
   const page = scanLanes(s, base, "ginherited", cursor);
   readLanes(s, base, page.lanes, 1);
-  s.call("ZCARD", `${base}gheld`);
+  s.call("ZCARD", heldLanesKey(base));
   for (const lane of page.lanes) {
     reviewLimit(s, base, lane);
     // A hold ends with the ordering.
-    if (s.call("ZSCORE", `${base}gheld`, lane) !== false) verifyHold(s, base, lane);
+    if (s.call("ZSCORE", heldLanesKey(base), lane) !== false) verifyHold(s, base, lane);
   }
   return page.cursor === "0" ? -1 : s.num(page.cursor);
 }
@@ -33,11 +34,11 @@ function reviewLimits(s: Server, base: Bytes, cursor: Bytes): number {
 /** Ends a page of the cooldowns that the default rate caused. The cursor counts those that stay. */
 function reviewRates(s: Server, base: Bytes, cursor: number): number {
   const from = overflowSize(s, base) + cursor;
-  const lanes = s.call("ZRANGE", `${base}rest`, from, from + PAGE - 1);
+  const lanes = s.call("ZRANGE", restKey(base), from, from + PAGE - 1);
   readLanes(s, base, lanes, 1);
   let kept = cursor;
   for (const lane of lanes) {
-    if (lane === "" || s.call("HEXISTS", `${base}rate`, `d${lane}`) === 1 || isBackingOff(s, base, lane)) kept += 1;
+    if (lane === "" || s.call("HEXISTS", ratesKey(base), `d${lane}`) === 1 || isBackingOff(s, base, lane)) kept += 1;
     else endLaneCooldown(s, base, lane);
   }
   return lanes.length < PAGE ? -1 : kept;

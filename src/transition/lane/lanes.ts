@@ -9,12 +9,13 @@ import { checkLanes } from "../check/lane/lanes.generated.ts";
 import { isInOverflow } from "../logic/lane/overflow.ts";
 import { type Rotation, readRotation, readRotationRange } from "../logic/lane/ring.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { restKey, ringKey } from "../store/keys.ts";
 
 /** Returns a lane's index in the rotation, or -1. */
 function indexOf(s: Server, base: Bytes, rotation: Rotation, lane: Bytes): number {
-  const rank = isInOverflow(s, base, lane) ? s.call("ZRANK", `${base}rest`, lane) : false;
+  const rank = isInOverflow(s, base, lane) ? s.call("ZRANK", restKey(base), lane) : false;
   if (rank !== false) return rotation.onRing + rank;
-  const found = s.call("LPOS", `${base}ring`, lane, "COUNT", 1);
+  const found = s.call("LPOS", ringKey(base), lane, "COUNT", 1);
   return found.length === 0 ? -1 : found[0];
 }
 

@@ -7,7 +7,7 @@ import { checkLanestatus } from "../check/lane/lanestatus.generated.ts";
 import { NUMBER_MAX } from "../logic/bound.ts";
 import { capOf, readDefaultCap } from "../logic/enqueue/backlog.ts";
 import { countDelayed } from "../logic/lane/away-jobs.ts";
-import { hasOwnOrder, laneKey } from "../logic/lane/lane.ts";
+import { hasOwnOrder } from "../logic/lane/lane.ts";
 import { type LaneCounts, readLaneCounts } from "../logic/lane/lane-counts.ts";
 import { type LaneDefaults, readLaneDefaults, storedFlags } from "../logic/lane/lane-defaults.ts";
 import { isSuspended } from "../logic/lane/lane-hold.ts";
@@ -15,6 +15,7 @@ import { storedReadyTime } from "../logic/lane/lane-index.ts";
 import { isBackingOff, readEffectiveRate } from "../logic/lane/lane-rate.ts";
 import { numberIn, type Rate, rateLimitedUntil } from "../logic/rate-limit/limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { inheritedLimitsKey, jobKey, laneCapsKey, laneHoldKey, laneKey, laneLimitsKey } from "../store/keys.ts";
 
 /** The flags of the settings that a lane has itself. */
 const OWN_LIMIT = 1;
@@ -23,9 +24,9 @@ const OWN_ORDER = 4;
 const OWN_CAP = 8;
 
 function ownFlags(s: Server, base: Bytes, lane: Bytes, rate: Rate | false): number {
-  const limit = s.call("HGET", `${base}glimit`, lane);
-  let flags = OWN_CAP * s.call("HEXISTS", `${base}gcap`, lane);
-  if (limit !== false && limit !== s.call("HGET", `${base}ginherited`, lane)) flags += OWN_LIMIT;
+  const limit = s.call("HGET", laneLimitsKey(base), lane);
+  let flags = OWN_CAP * s.call("HEXISTS", laneCapsKey(base), lane);
+  if (limit !== false && limit !== s.call("HGET", inheritedLimitsKey(base), lane)) flags += OWN_LIMIT;
   if (rate !== false && rate.counting === "") flags += OWN_RATE;
   return hasOwnOrder(s, base, lane) ? flags + OWN_ORDER : flags;
 }
@@ -33,8 +34,8 @@ function ownFlags(s: Server, base: Bytes, lane: Bytes, rate: Rate | false): numb
 /** Whether the next job of an ordered lane is not due. In a held lane, another job may pass it. */
 function awaitsDelay(s: Server, base: Bytes, lane: Bytes): boolean {
   const head = s.call("ZRANGE", laneKey(base, lane), 0, 0);
-  if (head.length === 0 || s.call("ZCARD", `${base}g:${lane}:hold`) > 0) return false;
-  return numberIn(s, s.call("HGET", `${base}job:${head[0]}`, "due"), NUMBER_MAX, 0) > s.now();
+  if (head.length === 0 || s.call("ZCARD", laneHoldKey(base, lane)) > 0) return false;
+  return numberIn(s, s.call("HGET", jobKey(base, head[0]), "due"), NUMBER_MAX, 0) > s.now();
 }
 
 /** Returns why a lane can start no job, or an empty string. */

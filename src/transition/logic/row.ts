@@ -4,6 +4,22 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { Server } from "../server.ts";
+import {
+  childrenKey,
+  childStatesKey,
+  deduplicationKey,
+  dependenciesKey,
+  failedKey,
+  jobPartKey,
+  lockKey,
+  logsKey,
+  parentsKey,
+  processedKey,
+  resultKey,
+  sentKey,
+  stepsKey,
+  unsuccessfulKey,
+} from "../store/keys.ts";
 
 /** Keys per `DEL`: as many as fit the server's script argument cache. */
 const KEYS_PER_DELETE = 28;
@@ -49,7 +65,7 @@ export function setCount(s: Server, row: Bytes, field: Bytes, count: number): vo
 
 /** Deletes a job's steps, messages and child index. Such a job has a child count, so other jobs need no call. */
 function deleteRareKeys(s: Server, row: Bytes): void {
-  s.call("DEL", `${row}:steps`, `${row}:sent`, `${row}:states`);
+  s.call("DEL", stepsKey(row), sentKey(row), childStatesKey(row));
 }
 
 /** Deletes a job hash, `extra` and the keys of {@link SIDE_TYPES}. Every deletion runs this, so it builds no list. */
@@ -58,21 +74,21 @@ function deleteWith(s: Server, row: Bytes, extra: Bytes): void {
     "DEL",
     row,
     extra,
-    `${row}:logs`,
-    `${row}:lock`,
-    `${row}:dependencies`,
-    `${row}:processed`,
-    `${row}:failed`,
-    `${row}:unsuccessful`,
-    `${row}:children`,
-    `${row}:parents`,
+    logsKey(row),
+    lockKey(row),
+    dependenciesKey(row),
+    processedKey(row),
+    failedKey(row),
+    unsuccessfulKey(row),
+    childrenKey(row),
+    parentsKey(row),
   );
   if (deleted > 1) deleteRareKeys(s, row);
 }
 
 /** Deletes a job hash and all its related keys. */
 export function deleteRow(s: Server, row: Bytes): void {
-  deleteWith(s, row, `${row}:result`);
+  deleteWith(s, row, resultKey(row));
 }
 
 /** Deletes a retained job and its related keys. A stored outcome is left to expire. */
@@ -104,9 +120,9 @@ export function deleteRows(s: Server, rows: Bytes[], withOutcomes: boolean): voi
   for (let i = 0; i < stop; i += 1) {
     const row = rows[i];
     toDelete[at] = row;
-    toDelete[at + 1] = `${row}:logs`;
-    toDelete[at + 2] = `${row}:lock`;
-    toDelete[at + 3] = `${row}:dependencies`;
+    toDelete[at + 1] = logsKey(row);
+    toDelete[at + 2] = lockKey(row);
+    toDelete[at + 3] = dependenciesKey(row);
     at += 4;
     if (at === KEYS_PER_DELETE || i === stop - 1) {
       const jobs = at / 4;
@@ -121,8 +137,8 @@ export function deleteRows(s: Server, rows: Bytes[], withOutcomes: boolean): voi
 /** Appends a job hash and all its related keys to a deletion list. */
 export function gatherRow(toDelete: Bytes[], row: Bytes): void {
   toDelete[toDelete.length] = row;
-  toDelete[toDelete.length] = `${row}:result`;
-  for (const type of SIDE_TYPES) toDelete[toDelete.length] = `${row}:${type}`;
+  toDelete[toDelete.length] = resultKey(row);
+  for (const type of SIDE_TYPES) toDelete[toDelete.length] = jobPartKey(row, type);
 }
 
 /**
@@ -131,6 +147,6 @@ export function gatherRow(toDelete: Bytes[], row: Bytes): void {
  */
 export function heldDedup(s: Server, base: Bytes, dedup: Bytes | false, id: Bytes): Bytes {
   if (dedup === false || dedup === "") return "";
-  const key = `${base}de:${dedup}`;
+  const key = deduplicationKey(base, dedup);
   return s.call("GET", key) === id ? key : "";
 }

@@ -11,9 +11,9 @@ import { isOpen } from "../logic/claim/pause.ts";
 import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { emitJobEvent, findAudience } from "../logic/event/event.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
-import { laneKey } from "../logic/lane/lane.ts";
 import { discard } from "../logic/remove/erase.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { awaitingKey, jobKey, laneKey, lockKey, pendingKey, queueKey, scheduleKey } from "../store/keys.ts";
 
 /** Positions in a job's fields. */
 const STATE = 0;
@@ -23,10 +23,10 @@ const LOCK = 3;
 
 /** Returns the set that holds jobs with this state and lane. */
 function placeOf(base: Bytes, state: Bytes, group: Bytes | false): Bytes {
-  if (state === "dead" || state === "completed") return `${base}${state}`;
-  if (state === "awaiting_children") return `${base}awaiting`;
-  if (state === "scheduled") return `${base}schedule`;
-  return group === false ? `${base}pending` : laneKey(base, group);
+  if (state === "dead" || state === "completed") return queueKey(base, state);
+  if (state === "awaiting_children") return awaitingKey(base);
+  if (state === "scheduled") return scheduleKey(base);
+  return group === false ? pendingKey(base) : laneKey(base, group);
 }
 
 /** Keys: pending, schedule, dead, base. Arguments: state, ids, optionally `fail`. Returns how many were removed. */
@@ -43,9 +43,9 @@ export function clean(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   let removed = 0;
   for (let i = 1; i < stop; i += 1) {
     const id = args[i];
-    const row = `${base}job:${id}`;
+    const row = jobKey(base, id);
     const fields = call("HMGET", row, "state", "group", "dedup", "lock");
-    if (fields[STATE] === state && fields[LOCK] === false && call("EXISTS", `${row}:lock`) === 0) {
+    if (fields[STATE] === state && fields[LOCK] === false && call("EXISTS", lockKey(row)) === 0) {
       if (call("ZSCORE", placeOf(base, state, fields[LANE]), id) !== false) {
         if (audience > 0) emitJobEvent(s, base, "removed", id, fields[DEDUP], ["state", state]);
         discard(s, base, id, fields[LANE], fields[DEDUP], fails ? DISCARDED_ERROR : "");

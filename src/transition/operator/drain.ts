@@ -12,22 +12,22 @@ import { markDrained } from "../logic/claim/reservation.ts";
 import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { findAudience } from "../logic/event/event.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
-import { laneKey } from "../logic/lane/lane.ts";
 import { laneChanged } from "../logic/lane/lane-index.ts";
 import { type LaneSettings, scanLanes } from "../logic/lane/lane-scan.ts";
 import { RING_MAX, refillRing } from "../logic/lane/ring.ts";
 import { type Drain, drainScheduled, drainWaiting } from "../logic/remove/drain.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { laneKey, ringKey } from "../store/keys.ts";
 
 /** Fills the ring from the overflow. Returns how many lanes joined it. */
 function fillRing(s: Server, base: Bytes): number {
-  return refillRing(s, base, RING_MAX - s.call("LLEN", `${base}ring`));
+  return refillRing(s, base, RING_MAX - s.call("LLEN", ringKey(base)));
 }
 
 /** Drains lanes from the head of the ring and drops the emptied ones. Returns the number of jobs removed. */
 function drainRing(s: Server, base: Bytes, budget: number, how: Drain): number {
   const call = s.call;
-  const ring = `${base}ring`;
+  const ring = ringKey(base);
   let drained = 0;
   let empty = 0;
   while (drained < budget && empty < budget) {
@@ -85,7 +85,7 @@ export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     drained += drainRing(s, base, budget - drained, how);
     fillRing(s, base);
     // Lanes on the ring must be drained through it, so that their ring entries are removed too.
-    if (s.call("LLEN", `${base}ring`) === 0) {
+    if (s.call("LLEN", ringKey(base)) === 0) {
       drained += drainNamed(s, base, "paused", budget - drained, how);
       drained += drainNamed(s, base, "glimit", budget - drained, how);
       // Lanes with a rate limit may be in cooldown.

@@ -11,6 +11,7 @@ import { isOpen } from "../logic/claim/pause.ts";
 import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { burstOf, changesCounting, forgetSpent } from "../logic/rate-limit/limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { activeKey, ratesKey, restKey } from "../store/keys.ts";
 
 /** Sets or removes the rate limit. */
 function setRate(s: Server, keys: Bytes[], args: Bytes[]): void {
@@ -19,7 +20,7 @@ function setRate(s: Server, keys: Bytes[], args: Bytes[]): void {
   const before = call("HMGET", keys[0], "duration", "burst");
   const burst = burstOf(args, 1);
   const isAnew = args[1] === "0" || changesCounting(before, args[2], burst);
-  call("ZREM", `${base}rest`, "");
+  call("ZREM", restKey(base), "");
   call("DEL", keys[1]);
   if (isAnew) forgetSpent(s, base, "");
   call("HDEL", keys[0], "max", "duration", "burst");
@@ -35,9 +36,9 @@ export function limits(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const call = s.call;
   const base = keys[3];
   const open = isOpen(s, base);
-  call("ZCARD", `${base}rest`);
-  call("HLEN", `${base}rate`);
-  call("ZCARD", `${base}active`);
+  call("ZCARD", restKey(base));
+  call("HLEN", ratesKey(base));
+  call("ZCARD", activeKey(base));
   if (args[5] !== "rate") {
     call("HDEL", keys[0], "concurrency");
     if (args[0] !== "0") call("HSET", keys[0], "concurrency", args[0]);

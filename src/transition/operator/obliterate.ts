@@ -13,10 +13,19 @@ import { isOpen } from "../logic/claim/pause.ts";
 import { type Notice, noteLast, notifyRemoved } from "../logic/flow/notify-parents.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { startNotified } from "../logic/flow/parent-links.ts";
-import { laneKey } from "../logic/lane/lane.ts";
 import { type LaneSettings, scanLanes } from "../logic/lane/lane-scan.ts";
 import { gatherRow } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import {
+  activeKey,
+  jobKey,
+  laneAgesKey,
+  laneDepthsKey,
+  laneKey,
+  laneNamesKey,
+  queueKey,
+  ringKey,
+} from "../store/keys.ts";
 
 /** Keys that name lanes which may not be on the ring. */
 const LANE_SETTINGS: LaneSettings[] = ["paused", "glimit", "gweight", "gactive", "rate", "rest"];
@@ -30,7 +39,7 @@ function noteGone(s: Server, base: Bytes, ids: Bytes[], failure: Bytes): Notice[
   const notices: Notice[] = [];
   const notified = startNotified();
   for (const id of ids) {
-    const row = `${base}job:${id}`;
+    const row = jobKey(base, id);
     const fields: (Bytes | false)[] =
       s.holds(row) === "hash" ? s.call("HMGET", row, "state", "parent") : [false, false];
     const state = fields[STATE];
@@ -49,7 +58,7 @@ function wipe(s: Server, base: Bytes, set: Bytes, most: number, failure: Bytes):
   const ids = s.call("ZRANGE", set, 0, most - 1);
   const toDelete: Bytes[] = [];
   const notices = noteGone(s, base, ids, failure);
-  for (const id of ids) gatherRow(toDelete, `${base}job:${id}`);
+  for (const id of ids) gatherRow(toDelete, jobKey(base, id));
   deleteKeys(s, "UNLINK", toDelete);
   removeMembers(s, set, ids);
   for (const notice of notices) notifyRemoved(s, base, notice);
@@ -59,7 +68,7 @@ function wipe(s: Server, base: Bytes, set: Bytes, most: number, failure: Bytes):
 /** Empties lanes from the head of the ring. Returns the remaining budget. */
 function wipeRing(s: Server, base: Bytes, budget: number, failure: Bytes): number {
   const call = s.call;
-  const ring = `${base}ring`;
+  const ring = ringKey(base);
   let left = budget;
   while (left > 0) {
     const group = call("LINDEX", ring, 0);
@@ -74,7 +83,7 @@ function wipeRing(s: Server, base: Bytes, budget: number, failure: Bytes): numbe
 /** Empties the lanes in a settings key and deletes their settings. Returns the remaining budget. */
 function wipeNamed(s: Server, base: Bytes, settings: LaneSettings, budget: number, failure: Bytes): number {
   const call = s.call;
-  const key = base + settings;
+  const key = queueKey(base, settings);
   let left = budget;
   let cursor = "0";
   while (left > 0) {
@@ -104,12 +113,12 @@ export function obliterate(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   if (rejection !== "") return s.error(rejection);
   const base = keys[1];
   if (isOpen(s, base)) return s.error("EMQSTATE not paused");
-  if (args[0] === "" && s.call("ZCARD", `${base}active`) > 0) return s.error("EMQSTATE active jobs present");
+  if (args[0] === "" && s.call("ZCARD", activeKey(base)) > 0) return s.error("EMQSTATE active jobs present");
   const failure = args.length > 2 ? DISCARDED_ERROR : "";
   let left = s.num(args[1]);
   for (const set of ["active", "pending", "schedule", "awaiting", "dead", "completed"])
-    left -= wipe(s, base, `${base}${set}`, left, failure);
-  s.call("UNLINK", `${base}gindex:depths`, `${base}gindex:names`, `${base}gindex:ages`);
+    left -= wipe(s, base, queueKey(base, set), left, failure);
+  s.call("UNLINK", laneDepthsKey(base), laneNamesKey(base), laneAgesKey(base));
   left = wipeRing(s, base, left, failure);
   for (const settings of LANE_SETTINGS) left = wipeNamed(s, base, settings, left, failure);
   return left > 0 ? 0 : 1;

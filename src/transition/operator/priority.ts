@@ -7,8 +7,8 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPriority } from "../check/operator/priority.generated.ts";
 import { FRONT, orderOf, placeOne, sideOf } from "../logic/claim/waiting.ts";
-import { laneKey } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { laneKey } from "../store/keys.ts";
 
 /** Positions in the fields that {@link priority} reads. */
 const STATE = 0;

@@ -13,6 +13,7 @@ import { pushIfHead } from "../logic/claim/wake.ts";
 import { isSuccessor } from "../logic/deduplication/successor.ts";
 import { isSuspended, moveSleeps } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { jobKey, ttlKey } from "../store/keys.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -27,9 +28,9 @@ function moveStart(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[],
   const before = fields[field === "due" ? DUE : FOLLOW_AT];
   const expires = fields[EXPIRES];
   const from = before !== false && s.int(before, 0, NUMBER_MAX) ? s.num(before) : s.now();
-  s.call("ZCARD", `${base}ttl`);
-  s.call("HDEL", `${base}job:${id}`, field);
-  s.call("HSET", `${base}job:${id}`, field, due);
+  s.call("ZCARD", ttlKey(base));
+  s.call("HDEL", jobKey(base, id), field);
+  s.call("HSET", jobKey(base, id), field, due);
   if (expires !== false) moveTime(s, base, id, expires, due - from);
   return 1;
 }
@@ -52,7 +53,7 @@ export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   const before = call("ZSCORE", keys[1], id);
   if (state !== "scheduled" || before === false) return s.error("EMQSTATE not scheduled");
   if (keepsTurn && isSuccessor(s, base, id)) return moveStart(s, base, id, fields, "follow_at", due);
-  if (expires !== false) call("ZCARD", `${base}ttl`);
+  if (expires !== false) call("ZCARD", ttlKey(base));
   call("ZREM", keys[1], id);
   // A job at a step still resumes at its old time, because a wait may time out then.
   const isAtStep = isSuspended(fields[STEPS], fields[ATTEMPTS]);

@@ -11,6 +11,7 @@ import { isOpen } from "../logic/claim/pause.ts";
 import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { FINISHED_ATTEMPTS, FINISHED_STATE, readFinished, reviveDead } from "../logic/retry/revive.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { jobKey } from "../store/keys.ts";
 
 /** Keys: dead, pending, base. Arguments: ids. Returns the number of jobs requeued. */
 export function revive(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -22,7 +23,7 @@ export function revive(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   let revived = 0;
   for (const id of args) {
     if (call("ZSCORE", keys[0], id) !== false) {
-      const fields = readFinished(s, `${base}job:${id}`);
+      const fields = readFinished(s, jobKey(base, id));
       if (fields[FINISHED_ATTEMPTS] !== false && fields[FINISHED_STATE] === "dead") {
         reviveDead(s, base, id, fields);
         revived += 1;

@@ -4,18 +4,18 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkCounts } from "../check/read/counts.generated.ts";
-import { laneKey } from "../logic/lane/lane.ts";
 import { UNINDEXED_MAX } from "../logic/lane/lane-index.ts";
 import { countOf } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { laneKey, laneLimitsKey, metricsKey, pausedLanesKey, restKey, ringKey } from "../store/keys.ts";
 
 /** Counts waiting jobs in lanes, on or off the ring. Returns -1 if there are too many lanes for one call. */
 function countLanes(s: Server, base: Bytes): number {
   const call = s.call;
-  const ring = `${base}ring`;
-  const paused = `${base}paused`;
-  const limits = `${base}glimit`;
-  const rest = `${base}rest`;
+  const ring = ringKey(base);
+  const paused = pausedLanesKey(base);
+  const limits = laneLimitsKey(base);
+  const rest = restKey(base);
   const names = call("LLEN", ring) + call("SCARD", paused) + call("HLEN", limits) + call("ZCARD", rest);
   if (names > UNINDEXED_MAX) return -1;
   const seen: Record<string, boolean> = {};
@@ -46,7 +46,7 @@ export function counts(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   for (let i = 1; i < sets; i += 1) out[out.length] = s.call("ZCARD", keys[i]);
   for (const counter of args) {
     if (counter === "lanes") out[out.length] = countLanes(s, keys[0]);
-    else out[out.length] = countOf(s, s.call("HGET", `${keys[0]}metrics:${counter}`, "count"));
+    else out[out.length] = countOf(s, s.call("HGET", metricsKey(keys[0], counter), "count"));
   }
   return out;
 }

@@ -4,8 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExplain } from "../check/read/explain.generated.ts";
-import { laneKey } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { completedKey, laneKey, metaKey } from "../store/keys.ts";
 
 /** Where a job is. */
 interface Place {
@@ -49,9 +49,9 @@ export function explain(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
     place.state = fields[STATE];
   } else if (fields[STATE] !== false) {
     if (group !== false) findIn(s, place, laneKey(base, group), id, "pending");
-    findIn(s, place, `${base}completed`, id, "completed");
+    findIn(s, place, completedKey(base), id, "completed");
   }
-  const paused = call("HEXISTS", `${base}meta`, "paused");
+  const paused = call("HEXISTS", metaKey(base), "paused");
   const score = place.score === false ? "" : place.score;
   const out: (Bytes | number)[] = [s.now(), place.state, score, place.rank, paused, call("ZCARD", keys[1])];
   for (let i = 0; i < 8; i += 1) {

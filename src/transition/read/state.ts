@@ -4,8 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkState } from "../check/read/state.generated.ts";
-import { laneKey } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { completedKey, laneKey } from "../store/keys.ts";
 
 /** Positions in the fields that {@link state} reads. */
 const STATE = 0;
@@ -27,6 +27,6 @@ export function state(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (state === false) return "absent";
   if (state === "awaiting_children") return state;
   if (group !== false && call("ZSCORE", laneKey(keys[5], group), id) !== false) return "pending";
-  if (call("ZSCORE", `${keys[5]}completed`, id) !== false) return "completed";
+  if (call("ZSCORE", completedKey(keys[5]), id) !== false) return "completed";
   return "unknown";
 }

@@ -6,16 +6,17 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkDue } from "../check/repeat/due.generated.ts";
 import { ENDED_AT } from "../logic/scheduler/repeat-record.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { queueKey, schedulerKey } from "../store/keys.ts";
 
 /** Appends entries for up to `limit` due schedulers in a set, skipping the first `offset`. */
 function addDue(s: Server, entries: Bytes[], base: Bytes, type: Bytes, offset: number, limit: number): void {
   if (limit === 0) return;
   const call = s.call;
-  const set = `${base}${type}`;
+  const set = queueKey(base, type);
   const due = call("ZRANGEBYSCORE", set, "-inf", s.now(), "LIMIT", offset, limit);
   for (const name of due) {
     const score = call("ZSCORE", set, name);
-    const record = `${base}${type}:${name}`;
+    const record = schedulerKey(set, name);
     const fields = call("HMGET", record, "every_ms", "rev", "rule", "policy", "limit", "until", "fired");
     const size = entries.length;
     entries[size] = type;

@@ -11,6 +11,7 @@ import { freeLane, mayFreeLane } from "../logic/scheduler/repeat-lane.ts";
 import { pairOf } from "../logic/scheduler/repeat-pairs.ts";
 import { ENDED_AT, numberOf, pausedOccurrence } from "../logic/scheduler/repeat-record.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { controlChannel } from "../store/keys.ts";
 
 /** Maximum schedulers per set, so that abandoned ones cannot fill the server. */
 const REPEATS_MAX = 100000;
@@ -149,7 +150,7 @@ export function upsertRepeat(s: Server, keys: Bytes[], args: Bytes[]): Transitio
   const occurrence = nextAfterChange(s, before, kept === false ? score : kept, args, fired);
   const next = kept === false ? occurrence : ENDED_AT;
   const lane = leavesLane(s, keys[2], before, args) ? before[GROUP_AT] : false;
-  if (isFirst(s, keys[0], next)) call("PUBLISH", `${keys[2]}control`, "r");
+  if (isFirst(s, keys[0], next)) call("PUBLISH", controlChannel(keys[2]), "r");
   call("ZADD", keys[0], next, name);
   const rev = mayReplace ? Math.max(s.now(), numberOf(s, before[REV_AT]) + 1) : 0;
   writeContent(s, keys[1], fields, before, args, rev);

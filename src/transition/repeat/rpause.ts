@@ -17,6 +17,7 @@ import {
   withinEnd,
 } from "../logic/scheduler/repeat-record.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { controlChannel } from "../store/keys.ts";
 
 /** Keys: set, record, base. Arguments: name, on or off, rev, next_at. Returns 1, 0 or -1. */
 export function rpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -38,7 +39,7 @@ export function rpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   }
   const keptAt = numberOf(s, kept);
   const next = withinEnd(s, fields, keptAt > s.now() ? keptAt : s.num(args[3]), numberOf(s, fields[FIRED_FIELD]));
-  call("PUBLISH", `${keys[2]}control`, "r");
+  call("PUBLISH", controlChannel(keys[2]), "r");
   call("HDEL", keys[1], "paused");
   call("ZADD", keys[0], next, name);
   return 1;

@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkShow } from "../check/repeat/show.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { schedulerKey } from "../store/keys.ts";
 
 /** Keys: set, base. Arguments: names. Returns each scheduler's score (or an empty string) and record. */
 export function show(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -17,7 +18,7 @@ export function show(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     const one: Bytes[] = [score === false ? "" : score];
     // An invalid name has no record.
     if (s.name(name)) {
-      for (const part of call("HGETALL", `${keys[0]}:${name}`)) one[one.length] = part;
+      for (const part of call("HGETALL", schedulerKey(keys[0], name))) one[one.length] = part;
     }
     shown[shown.length] = one;
   }

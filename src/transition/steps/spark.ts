@@ -19,6 +19,7 @@ import { defer } from "../logic/retry/requeue.ts";
 import { countOf } from "../logic/row.ts";
 import { counterIn, hasStarted } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { jobKey, scheduleKey, stepsKey } from "../store/keys.ts";
 
 /** Positions in the journal's fields. */
 const VERSION = 0;
@@ -30,11 +31,11 @@ const CANCELLED = 1;
  * @cold
  */
 function deferHolder(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], group: Bytes, due: number): void {
-  s.call("ZCARD", `${base}schedule`);
+  s.call("ZCARD", scheduleKey(base));
   readPlace(s, base, group);
   endLease(s, base, id, holder);
-  s.call("HSET", `${base}job:${id}`, "state", "scheduled", "deferred", countOf(s, holder[JOB_DEFERRED]) + 1);
-  s.call("ZADD", `${base}schedule`, due, id);
+  s.call("HSET", jobKey(base, id), "state", "scheduled", "deferred", countOf(s, holder[JOB_DEFERRED]) + 1);
+  s.call("ZADD", scheduleKey(base), due, id);
   holdLane(s, base, id, group);
 }
 
@@ -50,7 +51,7 @@ export function spark(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const verdict = judge(holder, args[1], "EMQSTALE job gone", "EMQSTALE step token mismatch");
   if (verdict !== "") return s.error(verdict);
   if (!hasStarted(call("HGET", row, "steps"))) return s.error("EMQSTATE job has no steps");
-  const journal = call("HMGET", `${row}:steps`, "version", "cancelled");
+  const journal = call("HMGET", stepsKey(row), "version", "cancelled");
   if (counterIn(s, journal[VERSION]) !== s.num(args[2])) return 0;
   if (holder[JOB_CANCEL] !== false && journal[CANCELLED] === false) return 0;
   const open = isOpen(s, base);
@@ -60,8 +61,8 @@ export function spark(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (group !== false && args[4] === "1") deferHolder(s, base, id, holder, group, due);
   else defer(s, base, id, holder, due, findAudience(s, base));
   call("HSET", row, "steps", args[1]);
-  if (args[5] === "") call("HDEL", `${row}:steps`, "awaits");
-  else call("HSET", `${row}:steps`, "awaits", args[5]);
+  if (args[5] === "") call("HDEL", stepsKey(row), "awaits");
+  else call("HSET", stepsKey(row), "awaits", args[5]);
   if (frees) pushIfClaimable(s, base, open);
   if (due < PARKED_AT) pushIfHead(s, base, id);
   return 1;

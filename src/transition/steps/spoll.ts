@@ -6,6 +6,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSpoll } from "../check/steps/spoll.generated.ts";
 import { counterIn, MESSAGES_MAX } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { processedKey, stepsKey, unsuccessfulKey } from "../store/keys.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -21,7 +22,7 @@ function messagesAfter(s: Server, row: Bytes, seen: number, sent: number): Bytes
   const messages: Bytes[] = [];
   for (let number = Math.max(seen, sent - MESSAGES_MAX); number < sent; number += 1) {
     const field = `m:${s.text(number + 1)}`;
-    const message = s.call("HGET", `${row}:steps`, field);
+    const message = s.call("HGET", stepsKey(row), field);
     if (message !== false) {
       messages[messages.length] = field;
       messages[messages.length] = message;
@@ -35,8 +36,8 @@ function childOutcomes(s: Server, row: Bytes, args: Bytes[]): Bytes[] {
   const outcomes: Bytes[] = [];
   const stop = args.length;
   for (let i = 2; i < stop; i += 1) {
-    const result = s.call("HGET", `${row}:processed`, args[i]);
-    const value = result === false ? s.call("HGET", `${row}:unsuccessful`, args[i]) : result;
+    const result = s.call("HGET", processedKey(row), args[i]);
+    const value = result === false ? s.call("HGET", unsuccessfulKey(row), args[i]) : result;
     if (value !== false) {
       outcomes[outcomes.length] = args[i];
       outcomes[outcomes.length] = result === false ? "failed" : "done";
@@ -57,7 +58,7 @@ export function spoll(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const fields = s.call("HMGET", row, "state", "cancel", "steps");
   if (fields[STATE] === false) return -1;
   const counters: (Bytes | false)[] =
-    fields[STEPS] === false ? [false, false] : s.call("HMGET", `${row}:steps`, "version", "sent");
+    fields[STEPS] === false ? [false, false] : s.call("HMGET", stepsKey(row), "version", "sent");
   const messages = messagesAfter(s, row, s.num(args[1]), counterIn(s, counters[SENT]));
   return [s.now(), fields[CANCEL], counterIn(s, counters[VERSION]), messages, childOutcomes(s, row, args)];
 }

@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSread } from "../check/steps/sread.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { stepsKey } from "../store/keys.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -20,6 +21,6 @@ export function sread(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (rejection !== "") return s.error(rejection);
   const fields = s.call("HMGET", keys[0], "state", "cancel", "steps");
   if (fields[STATE] === false) return -1;
-  const journal: Bytes[] = fields[STEPS] === false ? [] : s.call("HGETALL", `${keys[0]}:steps`);
+  const journal: Bytes[] = fields[STEPS] === false ? [] : s.call("HGETALL", stepsKey(keys[0]));
   return [s.now(), fields[CANCEL], fields[STATE], journal];
 }

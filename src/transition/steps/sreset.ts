@@ -13,6 +13,15 @@ import { defer } from "../logic/retry/requeue.ts";
 import { counterIn, createJournal } from "../logic/steps/journal.ts";
 import { resumeSteps } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import {
+  childrenKey,
+  childStatesKey,
+  dependenciesKey,
+  failedKey,
+  processedKey,
+  stepsKey,
+  unsuccessfulKey,
+} from "../store/keys.ts";
 
 /** Returns the fields and values that outlast a restart, with the next epoch. */
 function lastingFields(s: Server, journal: Bytes): Bytes[] {
@@ -41,12 +50,12 @@ export function sreset(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (holder[JOB_CANCEL] !== false) return 0;
   const open = isOpen(s, base);
   if (call("HEXISTS", row, "steps") === 0) createJournal(s, row);
-  const kept = lastingFields(s, `${row}:steps`);
+  const kept = lastingFields(s, stepsKey(row));
   defer(s, base, args[0], holder, s.now(), NO_AUDIENCE);
-  call("DEL", `${row}:steps`, `${row}:children`, `${row}:processed`, `${row}:unsuccessful`, `${row}:failed`);
-  call("DEL", `${row}:states`);
-  call("SET", `${row}:dependencies`, 0);
-  writePairs(s, `${row}:steps`, kept);
+  call("DEL", stepsKey(row), childrenKey(row), processedKey(row), unsuccessfulKey(row), failedKey(row));
+  call("DEL", childStatesKey(row));
+  call("SET", dependenciesKey(row), 0);
+  writePairs(s, stepsKey(row), kept);
   call("HDEL", row, "stalled", "last_error");
   call("HSET", row, "steps", args[1], "suspended", "1", "deferred", args[1]);
   if (args.length > 2) call("HSET", row, "payload", args[2]);

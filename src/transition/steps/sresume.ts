@@ -7,6 +7,7 @@ import { checkSresume } from "../check/steps/sresume.generated.ts";
 import { isOpen } from "../logic/claim/pause.ts";
 import { resumeSteps } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { stepsKey } from "../store/keys.ts";
 
 /** Keys: row, base. Arguments: id, token, calls. Returns 1, or 0 if that token did not make the latest suspension. */
 export function sresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -14,8 +15,8 @@ export function sresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   if (rejection !== "") return s.error(rejection);
   if (s.call("HGET", keys[0], "steps") !== args[1]) return 0;
   const open = isOpen(s, keys[1]);
-  s.call("HDEL", `${keys[0]}:steps`, "busy");
-  s.call("HSET", `${keys[0]}:steps`, "busy", args[2]);
+  s.call("HDEL", stepsKey(keys[0]), "busy");
+  s.call("HSET", stepsKey(keys[0]), "busy", args[2]);
   resumeSteps(s, keys[1], args[0], open);
   return 1;
 }

@@ -6,6 +6,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSrewind } from "../check/steps/srewind.generated.ts";
 import { hasStarted } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { stepsKey } from "../store/keys.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -15,7 +16,7 @@ const STEPS = 1;
 export function srewind(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSrewind(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const journal = `${keys[0]}:steps`;
+  const journal = stepsKey(keys[0]);
   const step = args[2];
   const fields = s.call("HMGET", keys[0], "state", "steps");
   if (fields[STATE] === false) return "gone";

@@ -12,6 +12,7 @@ import { countOf } from "../logic/row.ts";
 import { endOfChanges } from "../logic/steps/change-syntax.ts";
 import { counterIn, createJournal, hasStarted, STARTED } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { stepsKey } from "../store/keys.ts";
 
 /** Positions in the job's fields. */
 const ATTEMPTS = 0;
@@ -43,7 +44,7 @@ export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const row = keys[0];
-  const journal = `${row}:steps`;
+  const journal = stepsKey(row);
   const fields = call("HMGET", row, "attempts", "state", "steps", "cancel", "stalled", "deferred", "owner");
   if (fields[ATTEMPTS] === false) return s.error("EMQSTALE job gone");
   if (!isCurrent(fields[ATTEMPTS], args[1])) return s.error("EMQSTALE step token mismatch");

@@ -10,6 +10,7 @@ import { notifyWorkers } from "../logic/event/control.ts";
 import { counterIn, createJournal, MESSAGE_BYTES_MAX, MESSAGES_MAX, ONLY_MESSAGES } from "../logic/steps/journal.ts";
 import { resumeSteps } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { sentKey, stepsKey } from "../store/keys.ts";
 
 /** How many of a job's latest message keys are remembered. */
 const KEYS_MAX = 10000;
@@ -38,11 +39,11 @@ export function ssend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const state = fields[STATE];
   if (state === false) return "gone";
   const isFirst = fields[STEPS] === false;
-  if (!isFirst && key !== "" && call("ZSCORE", `${row}:sent`, key) !== false) return "duplicate";
+  if (!isFirst && key !== "" && call("ZSCORE", sentKey(row), key) !== false) return "duplicate";
   if (state === "dead" || state === "completed") return "finished";
   const journal: (Bytes | false)[] = isFirst
     ? [false, false, false, false, false]
-    : call("HMGET", `${row}:steps`, "sent", "buffered", "buffered_bytes", "version", "awaits");
+    : call("HMGET", stepsKey(row), "sent", "buffered", "buffered_bytes", "version", "awaits");
   const message = `${s.text(s.now())}\0${args[1]}\0${args[2]}`;
   const buffered = counterIn(s, journal[BUFFERED]) + 1;
   const bytes = counterIn(s, journal[BUFFERED_BYTES]) + message.length;
@@ -62,7 +63,7 @@ export function ssend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const field = `m:${s.text(number)}`;
   call(
     "HSET",
-    `${row}:steps`,
+    stepsKey(row),
     field,
     message,
     "sent",
@@ -74,8 +75,8 @@ export function ssend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     "version",
     version,
   );
-  if (key !== "") call("ZADD", `${row}:sent`, number, key);
-  if (key !== "" && call("ZCARD", `${row}:sent`) > KEYS_MAX) call("ZREMRANGEBYRANK", `${row}:sent`, 0, 0);
+  if (key !== "") call("ZADD", sentKey(row), number, key);
+  if (key !== "" && call("ZCARD", sentKey(row)) > KEYS_MAX) call("ZREMRANGEBYRANK", sentKey(row), 0, 0);
   if (resumes) resumeSteps(s, base, args[0], open);
   return "sent";
 }

@@ -2,6 +2,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { activeKey, changesKey, deduplicationKey, jobKey, metaKey, queueKey } from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { emitJobEvent, eventField, findAudience, publishEvent } from "../event/event.ts";
 
@@ -34,7 +35,7 @@ export function startBatch(s: Server, base: Bytes, now: Bytes): Batch {
     base,
     now: s.num(now),
     audience,
-    mirrored: audience > 0 && s.call("HEXISTS", `${base}meta`, "events_bytes") === 1,
+    mirrored: audience > 0 && s.call("HEXISTS", metaKey(base), "events_bytes") === 1,
     entries: [],
     logged: 0,
     signalled: 0,
@@ -52,23 +53,26 @@ export function wholeOr(s: Server, field: Bytes | false, fallback: number): numb
 
 /** A reference is a job ID or an alias. Returns the ID, or an empty string. */
 export function resolveRef(s: Server, base: Bytes, ref: Bytes): Bytes {
-  if (ref.slice(0, 1) === "%") return orEmpty(s.call("GET", `${base}de:${ref}`));
+  if (ref.slice(0, 1) === "%") return orEmpty(s.call("GET", deduplicationKey(base, ref)));
   return ref !== "" && s.branded(ref) ? ref : "";
 }
 
 export function refOf(s: Server, base: Bytes, id: Bytes): Bytes {
-  const alias = s.call("HGET", `${base}job:${id}`, "alias");
+  const alias = s.call("HGET", jobKey(base, id), "alias");
   return alias === false ? id : alias;
 }
 
 /** A write that changes nothing. After it, a server at `maxmemory` allows the call's other writes. */
 export function allowWrites(s: Server, base: Bytes): void {
-  s.call("ZREM", `${base}active`, "");
+  s.call("ZREM", activeKey(base), "");
 }
 
 /** Type-checks the set of a state. Call before a job leaves its old state, so that an error cannot lose it. */
 export function readState(s: Server, base: Bytes, state: Bytes): void {
-  s.call("ZCARD", `${base}${state === "scheduled" ? "schedule" : state === "awaiting_children" ? "awaiting" : state}`);
+  s.call(
+    "ZCARD",
+    queueKey(base, state === "scheduled" ? "schedule" : state === "awaiting_children" ? "awaiting" : state),
+  );
 }
 
 /** Positions in a change log entry. */
@@ -102,18 +106,18 @@ const LOG_SINCE = 1;
  * @cold
  */
 function trimChanges(s: Server, batch: Batch): void {
-  const key = `${batch.base}stream:changes`;
-  const settings = s.call("HMGET", `${batch.base}meta`, "changes_max", "changes_since");
+  const key = changesKey(batch.base);
+  const settings = s.call("HMGET", metaKey(batch.base), "changes_max", "changes_since");
   const most = Math.max(CHANGES_MIN, wholeOr(s, settings[LOG_SIZE], CHANGES_DEFAULT));
   s.call("XTRIM", key, "MINID", Math.min(wholeOr(s, settings[LOG_SINCE], 0), s.now()));
   // Bounds the log even if the clock stands still.
   s.call("XTRIM", key, "MAXLEN", Math.max(most, batch.logged));
-  s.call("HSET", `${batch.base}meta`, "changes_left", most, "changes_since", s.now());
+  s.call("HSET", metaKey(batch.base), "changes_left", most, "changes_since", s.now());
 }
 
 export function endBatch(s: Server, batch: Batch): void {
-  for (const entry of batch.entries) s.call("XADD", `${batch.base}stream:changes`, "*", ...entry);
-  if (batch.logged > 0 && s.call("HINCRBY", `${batch.base}meta`, "changes_left", -batch.logged) <= 0)
+  for (const entry of batch.entries) s.call("XADD", changesKey(batch.base), "*", ...entry);
+  if (batch.logged > 0 && s.call("HINCRBY", metaKey(batch.base), "changes_left", -batch.logged) <= 0)
     trimChanges(s, batch);
 }
 

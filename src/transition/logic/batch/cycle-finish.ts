@@ -2,6 +2,19 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  activeKey,
+  completedKey,
+  deduplicationKey,
+  dependenciesKey,
+  failedKey,
+  jobKey,
+  logsKey,
+  metaKey,
+  metricsKey,
+  metricsPointsKey,
+  queueKey,
+} from "../../store/keys.ts";
 import { addAtScore, removeMembers } from "../bulk.ts";
 import { aliasesOf } from "../deduplication/dedup.ts";
 import { EVENT_RESULT_BYTES_MAX } from "../event/event.ts";
@@ -48,8 +61,8 @@ export function startFinishing(time: Bytes, count: number, cutoff: number, limit
 
 function filePlain(s: Server, batch: Batch, run: Finishing): void {
   if (run.plain.length === 0) return;
-  if (run.count > 0) addAtScore(s, `${batch.base}completed`, batch.now, run.plain);
-  removeMembers(s, `${batch.base}active`, run.plain);
+  if (run.count > 0) addAtScore(s, completedKey(batch.base), batch.now, run.plain);
+  removeMembers(s, activeKey(batch.base), run.plain);
   tally(s, batch.base, "completed", run.plain.length);
   run.plain = [];
 }
@@ -57,7 +70,7 @@ function filePlain(s: Server, batch: Batch, run: Finishing): void {
 /** Finishes a job that failed, or has a lane, a deduplication ID, relatives or a waiting caller. */
 function finishLinked(s: Server, batch: Batch, run: Finishing, id: Bytes, isDone: boolean, value: Bytes): void {
   const base = batch.base;
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   const holder = readHolder(s, row);
   const next = s.call("HGET", row, "next");
   const policy = defaultPolicy();
@@ -71,18 +84,18 @@ function finishLinked(s: Server, batch: Batch, run: Finishing, id: Bytes, isDone
   if (isDone) completeOne(s, base, id, orEmpty(holder[JOB_TOKEN]), holder, value, policy);
   else kill(s, base, id, holder, value, policy);
   if (run.count > 0) fileFinished(s, base, id, isDone ? "completed" : "dead", batch.now);
-  if (next !== false && s.call("HGET", `${base}job:${next}`, "state") === "scheduled") {
-    logChange(batch, "added", refOf(s, base, next), "", orEmpty(s.call("HGET", `${base}job:${next}`, "name")));
+  if (next !== false && s.call("HGET", jobKey(base, next), "state") === "scheduled") {
+    logChange(batch, "added", refOf(s, base, next), "", orEmpty(s.call("HGET", jobKey(base, next), "name")));
     // The successor counts as added now: it uses up a number and has no previous state.
-    s.call("HINCRBY", `${base}meta`, "serial", 1);
-    s.call("HDEL", `${base}job:${next}`, "state");
+    s.call("HINCRBY", metaKey(base), "serial", 1);
+    s.call("HDEL", jobKey(base, next), "state");
     startOrDelay(s, batch, next, "back");
   }
 }
 
 /** @cold */
 function publishCompleted(s: Server, batch: Batch, id: Bytes, ref: Bytes, result: Bytes): void {
-  const attempts = orEmpty(s.call("HGET", `${batch.base}job:${id}`, "attempts"));
+  const attempts = orEmpty(s.call("HGET", jobKey(batch.base, id), "attempts"));
   const isLarge = result.length > EVENT_RESULT_BYTES_MAX;
   const shown = isLarge ? s.text(result.length) : result;
   publishByRef(s, batch, "completed", id, ref, [
@@ -100,7 +113,7 @@ export function areChildless(s: Server, base: Bytes, args: Bytes[], from: number
   while (at < args.length) {
     if (args[at] === "done") {
       if (args[at + 1].length !== 14 || !isJobId(args[at + 1])) return false;
-      keys[keys.length] = `${base}job:${args[at + 1]}:dependencies`;
+      keys[keys.length] = dependenciesKey(jobKey(base, args[at + 1]));
     }
     at += cycleWidth(args[at]);
   }
@@ -121,12 +134,12 @@ function finishAnyDone(s: Server, batch: Batch, run: Finishing, args: Bytes[], a
   filePlain(s, batch, run);
   const id = resolveRef(s, batch.base, args[at + 1]);
   if (id === "") return "gone";
-  const row = `${batch.base}job:${id}`;
+  const row = jobKey(batch.base, id);
   const fields = s.call("HMGET", row, "state", "owner", "alias");
   if (fields[ANY_STATE] === false) return "gone";
-  const open = s.call("GET", `${row}:dependencies`);
+  const open = s.call("GET", dependenciesKey(row));
   if (open !== false && open !== "0")
-    return wholeOr(s, open, 0) > s.call("HLEN", `${row}:failed`) ? "children" : "failed_child";
+    return wholeOr(s, open, 0) > s.call("HLEN", failedKey(row)) ? "children" : "failed_child";
   const fault = ownerFault(fields[ANY_STATE], fields[ANY_OWNER], args[at + 2]);
   if (fault !== "") return fault;
   const ref = fields[ANY_ALIAS] === false ? id : fields[ANY_ALIAS];
@@ -161,7 +174,7 @@ export function finishDone(
   const base = batch.base;
   const id = args[at + 1];
   const result = args[at + 3];
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   const fields = call("HMGET", row, "state", "owner", "group", "dedup", "wait", "parent", "alias");
   const ref = fields[DONE_ALIAS];
   const isPlain =
@@ -175,9 +188,9 @@ export function finishDone(
   if (batch.audience > 0) publishCompleted(s, batch, id, ref, result);
   run.completed += 1;
   run.plain[run.plain.length] = id;
-  if (run.count === 0) call("DEL", row, `${row}:logs`, `${base}de:${ref}`);
+  if (run.count === 0) call("DEL", row, logsKey(row), deduplicationKey(base, ref));
   else {
-    if (run.plain.length === 1) call("ZCARD", `${base}completed`);
+    if (run.plain.length === 1) call("ZCARD", completedKey(base));
     call("HDEL", row, "owner");
     call("HSET", row, "state", "completed", "finished_at", run.time, "result", result);
   }
@@ -198,7 +211,7 @@ export function finishFailed(s: Server, batch: Batch, run: Finishing, args: Byte
   const id = resolveRef(s, batch.base, args[at + 1]);
   if (id === "") return "gone";
   const ref = refOf(s, batch.base, id);
-  const row = `${batch.base}job:${id}`;
+  const row = jobKey(batch.base, id);
   const fields = s.call("HMGET", row, "state", "owner", "attempts", "stalled", "deferred");
   const fault =
     fields[FAILED_STATE] === false ? "gone" : ownerFault(fields[FAILED_STATE], fields[FAILED_OWNER], args[at + 2]);
@@ -220,13 +233,13 @@ export function finishFailed(s: Server, batch: Batch, run: Finishing, args: Byte
 /** @cold */
 function evictFinished(s: Server, batch: Batch, run: Finishing, state: Bytes, added: number): void {
   const base = batch.base;
-  const key = `${base}${state}`;
+  const key = queueKey(base, state);
   const size = s.call("ZCARD", key);
   const most = Math.min(size, Math.min(EVICT_MAX, Math.min(run.limit, EVICT_MAX) * added));
   let count = Math.max(0, Math.min(size - run.count, EVICT_MAX));
   while (run.cutoff > 0 && count < most) {
     const oldest = s.call("ZRANGE", key, count, count);
-    if (wholeOr(s, s.call("HGET", `${base}job:${oldest[0]}`, "finished_at"), 0) > run.cutoff) break;
+    if (wholeOr(s, s.call("HGET", jobKey(base, oldest[0]), "finished_at"), 0) > run.cutoff) break;
     count += 1;
   }
   if (count === 0) return;
@@ -243,7 +256,7 @@ const SAMPLED_BEFORE = 1;
 /** Counts jobs, and closes one data point for each minute that has passed. @cold */
 function sampleMinutes(s: Server, batch: Batch, which: Bytes, added: number, points: number): void {
   const call = s.call;
-  const key = `${batch.base}metrics:${which}`;
+  const key = metricsKey(batch.base, which);
   const before = call("HINCRBY", key, "sampled", added) - added;
   const last = call("HMGET", key, "sampled_at", "sampled_before");
   const minutes = Math.min(
@@ -252,8 +265,8 @@ function sampleMinutes(s: Server, batch: Batch, which: Bytes, added: number, poi
   );
   if (last[SAMPLED_AT] !== false && minutes <= 0) return;
   for (let i = 0; i < minutes; i += 1)
-    call("LPUSH", `${key}:points`, i === 0 ? before - wholeOr(s, last[SAMPLED_BEFORE], 0) : 0);
-  call("LTRIM", `${key}:points`, 0, points - 1);
+    call("LPUSH", metricsPointsKey(batch.base, which), i === 0 ? before - wholeOr(s, last[SAMPLED_BEFORE], 0) : 0);
+  call("LTRIM", metricsPointsKey(batch.base, which), 0, points - 1);
   call("HSET", key, "sampled_at", batch.now, "sampled_before", before);
 }
 

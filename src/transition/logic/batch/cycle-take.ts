@@ -2,6 +2,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server, TransitionReply } from "../../server.ts";
+import { activeKey, jobKey, pendingKey, rateWindowKey, wakeKey } from "../../store/keys.ts";
 import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { claimFrom } from "../claim/claim.ts";
 import {
@@ -90,7 +91,7 @@ function assignTokens(s: Server, batch: Batch, taking: Taking, claim: Claim, arg
   let charged = 0;
   for (let i = 0; i < stop; i += 1) {
     const id = claim.jobs[i * CLAIMED_WIDTH] as Bytes;
-    const row = `${batch.base}job:${id}`;
+    const row = jobKey(batch.base, id);
     const fields = call("HMGET", row, ...usual);
     const ref = fields[USUAL_ALIAS] === false ? id : fields[USUAL_ALIAS];
     const more: Bytes[] = [];
@@ -123,7 +124,7 @@ function assignTokens(s: Server, batch: Batch, taking: Taking, claim: Claim, arg
 function takeAny(s: Server, batch: Batch, taking: Taking, args: Bytes[], found: Features): void {
   const call = s.call;
   const base = batch.base;
-  const limiter = `${base}limiter`;
+  const limiter = rateWindowKey(base);
   const isDue = found.firstScheduled !== "" && found.firstDueAt <= batch.now;
   if (isDue) promoteByCaller(s, batch);
   const features = isDue ? readFeatures(s, base) : found;
@@ -139,7 +140,7 @@ function takeAny(s: Server, batch: Batch, taking: Taking, args: Bytes[], found: 
   if (features.hasCooldowns) endCooldowns(s, base, features);
   const room = allowedJobs(s, claim, want);
   if (room > 0 && features.lanes > 0) claimRound(s, claim, room);
-  else claimFrom(s, claim, `${base}pending`, "", room);
+  else claimFrom(s, claim, pendingKey(base), "", room);
   const limitedMs = endClaim(s, claim);
   const charged = assignTokens(s, batch, taking, claim, args);
   if (max > 0 && queueMax === false && charged > 0) {
@@ -172,7 +173,7 @@ function takeFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[]): bool
   const call = s.call;
   const base = batch.base;
   const jobs: TransitionReply[] = [];
-  const ids = call("ZRANGE", `${base}pending`, "0", taking.tokens.length - 1);
+  const ids = call("ZRANGE", pendingKey(base), "0", taking.tokens.length - 1);
   if (ids.length === 0) return true;
   const rows: Bytes[] = [];
   const none: Bytes[] = [];
@@ -180,7 +181,7 @@ function takeFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[]): bool
   let bytes = 0;
   for (const id of ids) {
     const i = taken.length;
-    const row = `${base}job:${id}`;
+    const row = jobKey(base, id);
     const fields = call("HMGET", row, "state", "attempts", "alias", "payload", "name", "opts", "dedup");
     const ref = fields[ALIAS];
     const payload = fields[PAYLOAD];
@@ -215,9 +216,9 @@ function leaseFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[], ids:
   const base = batch.base;
   const jobs = taking.jobs;
   const stop = ids.length;
-  call("ZREMRANGEBYRANK", `${base}pending`, "0", stop - 1);
-  if (stop >= UNPACK_MIN) unpackLeases(s, `${base}active`);
-  writeLeases(s, `${base}active`, ids, s.num(args[LEASE_MS]));
+  call("ZREMRANGEBYRANK", pendingKey(base), "0", stop - 1);
+  if (stop >= UNPACK_MIN) unpackLeases(s, activeKey(base));
+  writeLeases(s, activeKey(base), ids, s.num(args[LEASE_MS]));
   for (let i = 0; i < stop; i += 1) {
     const ref = jobs[i * TAKEN_WIDTH + TAKEN_REFERENCE] as Bytes;
     const token = taking.tokens[i];
@@ -253,11 +254,11 @@ function leaseFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[], ids:
 export function takeJobs(s: Server, batch: Batch, taking: Taking, args: Bytes[], usesShortcut: boolean): void {
   const base = batch.base;
   const features = readFeatures(s, base);
-  s.call("ZCARD", `${base}active`);
+  s.call("ZCARD", activeKey(base));
   const due = features.firstScheduled === "" ? NUMBER_MAX : features.firstDueAt;
   const isSimple = args[RATE_MAX] === "0" && due > batch.now && !deniesTakeFresh(features);
   if (!usesShortcut || !isSimple || !takeFresh(s, batch, taking, args)) takeAny(s, batch, taking, args, features);
   else if (due < NUMBER_MAX) taking.nextAt = due;
   // This worker may be busy by then, so wake an idle one to set a timer too.
-  if (taking.nextAt > 0 && taking.jobs.length > 0) push(s, `${base}wake`);
+  if (taking.nextAt > 0 && taking.jobs.length > 0) push(s, wakeKey(base));
 }

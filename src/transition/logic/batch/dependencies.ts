@@ -5,6 +5,20 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  childrenKey,
+  childStatesKey,
+  deduplicationKey,
+  dependenciesKey,
+  failedKey,
+  jobKey,
+  jobPartKey,
+  pendingKey,
+  processedKey,
+  scheduleKey,
+  ttlKey,
+  unsuccessfulKey,
+} from "../../store/keys.ts";
 import { doomJob } from "../claim/ttl.ts";
 import {
   CHILD_DONE,
@@ -26,45 +40,45 @@ import { moveJob, startOrDelay } from "./move-job.ts";
 export const UNSEALED = "JOB00000000000";
 
 function addOpen(s: Server, row: Bytes, change: number): void {
-  s.call("SET", `${row}:dependencies`, Math.max(0, wholeOr(s, s.call("GET", `${row}:dependencies`), 0) + change));
+  s.call("SET", dependenciesKey(row), Math.max(0, wholeOr(s, s.call("GET", dependenciesKey(row)), 0) + change));
 }
 
 export function isOpenChild(s: Server, row: Bytes, child: Bytes): boolean {
-  const entry = s.call("HGET", `${row}:children`, child);
+  const entry = s.call("HGET", childrenKey(row), child);
   if (entry === false || isForgotten(s, entry)) return false;
   for (const side of ["processed", "unsuccessful", "failed"]) {
-    if (s.call("HEXISTS", `${row}:${side}`, child) === 1) return false;
+    if (s.call("HEXISTS", jobPartKey(row, side), child) === 1) return false;
   }
   return true;
 }
 
 export function isUnblocked(s: Server, row: Bytes): boolean {
-  return s.call("GET", `${row}:dependencies`) === "0" && s.call("HGET", row, "state") === "awaiting_children";
+  return s.call("GET", dependenciesKey(row)) === "0" && s.call("HGET", row, "state") === "awaiting_children";
 }
 
 function resumeParent(s: Server, batch: Batch, parent: Bytes): void {
-  startOrDelay(s, batch, parent, s.call("HEXISTS", `${batch.base}job:${parent}`, "priority") === 1 ? "back" : "front");
+  startOrDelay(s, batch, parent, s.call("HEXISTS", jobKey(batch.base, parent), "priority") === 1 ? "back" : "front");
 }
 
 export function resumeIfUnblocked(s: Server, batch: Batch, parent: Bytes): void {
-  if (isUnblocked(s, `${batch.base}job:${parent}`)) resumeParent(s, batch, parent);
+  if (isUnblocked(s, jobKey(batch.base, parent))) resumeParent(s, batch, parent);
 }
 
 function applyPolicy(s: Server, batch: Batch, parent: Bytes, child: Bytes, entry: Bytes, error: Bytes): void {
   const call = s.call;
-  const row = `${batch.base}job:${parent}`;
+  const row = jobKey(batch.base, parent);
   const policy = entry.slice(0, 2);
   const state = call("HGET", row, "state");
   if (policy === "wt") return;
   if (policy === "fp") {
-    call("HSET", `${row}:failed`, child, error);
+    call("HSET", failedKey(row), child, error);
     if (state === "scheduled") call("HDEL", row, "delay");
     if (state === "scheduled" || state === "awaiting_children") resumeParent(s, batch, parent);
     if (state !== "dead") doomJob(s, batch.base, parent, entry);
     return;
   }
-  if (policy === "rm") call("HSET", `${row}:children`, child, `-${entry.slice(2)}`);
-  else call("HSET", `${row}:unsuccessful`, child, error);
+  if (policy === "rm") call("HSET", childrenKey(row), child, `-${entry.slice(2)}`);
+  else call("HSET", unsuccessfulKey(row), child, error);
   addOpen(s, row, -1);
   if (policy === "co" && state === "awaiting_children") resumeParent(s, batch, parent);
 }
@@ -72,20 +86,19 @@ function applyPolicy(s: Server, batch: Batch, parent: Bytes, child: Bytes, entry
 /** Records that a child is `done`, `failed`, `removed` or `reopened`. Returns whether the parent was waiting for it. */
 export function recordChild(s: Server, batch: Batch, parent: Bytes, child: Bytes, how: Bytes, value: Bytes): boolean {
   const call = s.call;
-  const row = `${batch.base}job:${parent}`;
+  const row = jobKey(batch.base, parent);
   if (call("EXISTS", row) === 0) return false;
-  const entry = call("HGET", `${row}:children`, child);
+  const entry = call("HGET", childrenKey(row), child);
   if (entry === false) {
     // A child in another queue can end before `expect` arrives, which then picks this up.
     addOpen(s, row, 0);
-    if (how === "removed") indexAdded(s, row, call("HSET", `${row}:children`, child, "-\0"), [child], CHILD_FORGOTTEN);
-    else if (how !== "reopened")
-      call("HSET", how === "done" ? `${row}:processed` : `${row}:unsuccessful`, child, value);
+    if (how === "removed") indexAdded(s, row, call("HSET", childrenKey(row), child, "-\0"), [child], CHILD_FORGOTTEN);
+    else if (how !== "reopened") call("HSET", how === "done" ? processedKey(row) : unsuccessfulKey(row), child, value);
     return false;
   }
   if (how === "reopened") {
-    call("HDEL", `${row}:failed`, child);
-    addOpen(s, row, call("HDEL", `${row}:processed`, child) + call("HDEL", `${row}:unsuccessful`, child));
+    call("HDEL", failedKey(row), child);
+    addOpen(s, row, call("HDEL", processedKey(row), child) + call("HDEL", unsuccessfulKey(row), child));
     reindexChild(s, row, child);
     return false;
   }
@@ -94,8 +107,8 @@ export function recordChild(s: Server, batch: Batch, parent: Bytes, child: Bytes
     applyPolicy(s, batch, parent, child, entry, value);
     reindexChild(s, row, child);
   } else {
-    if (how === "done") call("HSET", `${row}:processed`, child, value);
-    else call("HSET", `${row}:children`, child, `-${entry.slice(2)}`);
+    if (how === "done") call("HSET", processedKey(row), child, value);
+    else call("HSET", childrenKey(row), child, `-${entry.slice(2)}`);
     addOpen(s, row, -1);
     markChild(s, row, child, how === "done" ? CHILD_DONE : CHILD_FORGOTTEN);
   }
@@ -113,27 +126,27 @@ export function adoptChild(
   ref: Bytes,
 ): void {
   const call = s.call;
-  const row = `${batch.base}job:${parent}`;
-  const known = call("HGET", `${row}:children`, child);
+  const row = jobKey(batch.base, parent);
+  const known = call("HGET", childrenKey(row), child);
   if (known !== false && (known === "-\0" || !isForgotten(s, known))) return;
   const home = queue === "" ? queueOf(batch.base) : queue;
-  const added = call("HSET", `${row}:children`, child, `${policy}\0${queue}\0\0${home}:${ref}`);
-  const isDone = call("HEXISTS", `${row}:processed`, child) === 1;
+  const added = call("HSET", childrenKey(row), child, `${policy}\0${queue}\0\0${home}:${ref}`);
+  const isDone = call("HEXISTS", processedKey(row), child) === 1;
   indexAdded(s, row, added, [child], isDone ? CHILD_DONE : CHILD_OPEN);
   if (isDone) return;
   addOpen(s, row, 1);
-  const error = call("HGET", `${row}:unsuccessful`, child);
+  const error = call("HGET", unsuccessfulKey(row), child);
   if (error === false) return;
-  call("HDEL", `${row}:unsuccessful`, child);
+  call("HDEL", unsuccessfulKey(row), child);
   recordChild(s, batch, parent, child, "failed", error);
 }
 
 export function sealParent(s: Server, batch: Batch, parent: Bytes): void {
-  const row = `${batch.base}job:${parent}`;
+  const row = jobKey(batch.base, parent);
   if (batch.incomplete[row] === true) return;
-  if (s.call("HDEL", `${row}:children`, UNSEALED) === 1) {
+  if (s.call("HDEL", childrenKey(row), UNSEALED) === 1) {
     addOpen(s, row, -1);
-    if (hasChildIndex(s, row)) s.call("ZREM", `${row}:states`, UNSEALED);
+    if (hasChildIndex(s, row)) s.call("ZREM", childStatesKey(row), UNSEALED);
   }
   resumeIfUnblocked(s, batch, parent);
 }
@@ -141,7 +154,7 @@ export function sealParent(s: Server, batch: Batch, parent: Bytes): void {
 /** Reports a job's outcome to its parents. Returns the parent in this queue if it was waiting for the job. */
 export function reportToParents(s: Server, batch: Batch, id: Bytes, how: Bytes, value: Bytes): Bytes {
   const base = batch.base;
-  const parent = s.call("HGET", `${base}job:${id}`, "parent");
+  const parent = s.call("HGET", jobKey(base, id), "parent");
   if (parent === false) return "";
   const links = readParentLinks(s, base, id, parent, true);
   if (links.far.length > 0 && how !== "reopened") {
@@ -186,11 +199,11 @@ function isUnlinked(fields: (Bytes | false)[]): boolean {
 
 /** Does what `erase` would do, in a quarter of the commands. */
 function eraseUnlinked(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[]): void {
-  const alias = `${base}de:${orEmpty(fields[ALIAS])}`;
+  const alias = deduplicationKey(base, orEmpty(fields[ALIAS]));
   const ownsAlias = s.call("GET", alias) === id;
-  s.call("ZREM", `${base}ttl`, id);
-  s.call("ZREM", fields[STATE] === "pending" ? `${base}pending` : `${base}schedule`, id);
-  deleteRow(s, `${base}job:${id}`);
+  s.call("ZREM", ttlKey(base), id);
+  s.call("ZREM", fields[STATE] === "pending" ? pendingKey(base) : scheduleKey(base), id);
+  deleteRow(s, jobKey(base, id));
   if (ownsAlias) s.call("DEL", alias);
 }
 
@@ -203,14 +216,14 @@ function discardOne(s: Server, batch: Batch, id: Bytes, fields: (Bytes | false)[
     return "";
   }
   const parent = reportToParents(s, batch, id, "removed", "");
-  unlinkParent(s, `${base}job:${id}`);
+  unlinkParent(s, jobKey(base, id));
   erase(s, base, id, fields[LANE], fields[DEDUP]);
-  return parent !== "" && isUnblocked(s, `${base}job:${parent}`) ? parent : "";
+  return parent !== "" && isUnblocked(s, jobKey(base, parent)) ? parent : "";
 }
 
 /** Removes the duplicate that is held back until `leader` finishes, which would otherwise become a job. @cold */
 function discardSuccessor(s: Server, batch: Batch, leader: Bytes, next: Bytes): void {
-  const row = `${batch.base}job:${next}`;
+  const row = jobKey(batch.base, next);
   if (s.call("HGET", row, "follows") !== leader) return;
   const parent = discardOne(s, batch, next, readForRemoval(s, row));
   if (parent !== "") moveJob(s, batch, parent, "front", 0);
@@ -221,7 +234,7 @@ export function discardJob(s: Server, batch: Batch, first: Bytes, mode: Bytes): 
   const base = batch.base;
   let id = first;
   while (id !== "") {
-    const fields = readForRemoval(s, `${base}job:${id}`);
+    const fields = readForRemoval(s, jobKey(base, id));
     const next = fields[NEXT];
     if (next !== false) discardSuccessor(s, batch, id, next);
     if (mode === "logged")

@@ -2,6 +2,16 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  activeKey,
+  deduplicationNoteKey,
+  dependenciesKey,
+  failedKey,
+  jobKey,
+  logsKey,
+  seriesKey,
+  seriesRecordsKey,
+} from "../../store/keys.ts";
 import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { notePresence } from "../claim/presence.ts";
 import { doomJob } from "../claim/ttl.ts";
@@ -44,25 +54,25 @@ export const REPLY_REF = 1;
 
 export function startGroup(s: Server, base: Bytes, ref: Bytes): StepGroup {
   const id = resolveRef(s, base, ref);
-  const isFound = ref === "" || (id !== "" && s.call("HEXISTS", `${base}job:${id}`, "state") === 1);
+  const isFound = ref === "" || (id !== "" && s.call("HEXISTS", jobKey(base, id), "state") === 1);
   return { id, reply: [isFound ? "ok" : "gone"] };
 }
 
 function waitFault(s: Server, row: Bytes, child: Bytes): Bytes {
-  if (s.call("HLEN", `${row}:failed`) > 0) return "failed_child";
-  const waits = child === "" ? wholeOr(s, s.call("GET", `${row}:dependencies`), 0) > 0 : isOpenChild(s, row, child);
+  if (s.call("HLEN", failedKey(row)) > 0) return "failed_child";
+  const waits = child === "" ? wholeOr(s, s.call("GET", dependenciesKey(row)), 0) > 0 : isOpenChild(s, row, child);
   return waits ? "" : "no_children";
 }
 
 /** Compares and sets a series record. An empty record is an absent one. */
 function swapSeries(s: Server, base: Bytes, args: Bytes[], at: number): Bytes {
   const name = args[at + 1];
-  if (orEmpty(s.call("HGET", `${base}series:records`, name)) !== args[at + 2]) return "changed";
-  s.call("ZREM", `${base}series`, name);
-  if (args[at + 3] === "") s.call("HDEL", `${base}series:records`, name);
+  if (orEmpty(s.call("HGET", seriesRecordsKey(base), name)) !== args[at + 2]) return "changed";
+  s.call("ZREM", seriesKey(base), name);
+  if (args[at + 3] === "") s.call("HDEL", seriesRecordsKey(base), name);
   else {
-    s.call("HSET", `${base}series:records`, name, args[at + 3]);
-    s.call("ZADD", `${base}series`, args[at + 4], name);
+    s.call("HSET", seriesRecordsKey(base), name, args[at + 3]);
+    s.call("ZADD", seriesKey(base), args[at + 4], name);
   }
   return "";
 }
@@ -70,12 +80,12 @@ function swapSeries(s: Server, base: Bytes, args: Bytes[], at: number): Bytes {
 function emitChange(s: Server, batch: Batch, id: Bytes, event: Bytes, value: Bytes): void {
   allowWrites(s, batch.base);
   logChange(batch, event, id === "" ? "" : refOf(s, batch.base, id), "", value);
-  if (id !== "" && event === "stalled") recordAttempt(s, `${batch.base}job:${id}`, "", false);
+  if (id !== "" && event === "stalled") recordAttempt(s, jobKey(batch.base, id), "", false);
   if (id !== "" && (event === "progress" || event === "stalled")) publishChange(s, batch, event, id, [event, value]);
 }
 
 function noteFailure(s: Server, batch: Batch, id: Bytes, error: Bytes): void {
-  const row = `${batch.base}job:${id}`;
+  const row = jobKey(batch.base, id);
   s.call("HSET", row, "last_error", error);
   recordAttempt(s, row, "", error);
   publishChange(s, batch, "failed", id, ["attempts", orEmpty(s.call("HGET", row, "attempts")), "error", error]);
@@ -97,16 +107,16 @@ const GROUP = 1;
 const HELD = 2;
 
 function reprioritize(s: Server, base: Bytes, id: Bytes, level: number, side: Bytes): void {
-  const fields = s.call("HMGET", `${base}job:${id}`, "state", "group", "held");
-  setCount(s, `${base}job:${id}`, "priority", level);
+  const fields = s.call("HMGET", jobKey(base, id), "state", "group", "held");
+  setCount(s, jobKey(base, id), "priority", level);
   if (fields[STATE] === "pending" && fields[HELD] === false)
     placeOne(s, base, id, fields[GROUP], level, sideOf("fifo", true, side === "front"));
 }
 
 function appendLog(s: Server, row: Bytes, line: Bytes, most: number): number {
-  const lines = s.call("RPUSH", `${row}:logs`, line);
+  const lines = s.call("RPUSH", logsKey(row), line);
   if (most === 0 || lines <= most) return lines;
-  s.call("LTRIM", `${row}:logs`, -most, -1);
+  s.call("LTRIM", logsKey(row), -most, -1);
   return most;
 }
 
@@ -156,7 +166,7 @@ function readJob(s: Server, row: Bytes, group: StepGroup, isWhole: boolean): voi
 }
 
 function setField(s: Server, base: Bytes, id: Bytes, field: Bytes, value: Bytes): void {
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   s.call("HDEL", row, field);
   if (value !== "" && field === "doomed") doomJob(s, base, id, value);
   else if (value !== "" || field === "payload") s.call("HSET", row, field, value);
@@ -167,7 +177,7 @@ function changeJob(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at:
   const op = args[at];
   const base = batch.base;
   const id = group.id;
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   if (op === "set") setField(s, base, id, args[at + 1], args[at + 2]);
   else if (op === "count") {
     const count = Math.min(countOf(s, call("HGET", row, args[at + 1])) + s.num(args[at + 2]), NUMBER_MAX);
@@ -181,7 +191,7 @@ function changeJob(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at:
     discardJob(s, batch, id, args[at + 1]);
     group.id = "";
   } else if (op === "extend") {
-    if (call("ZREM", `${base}active`, id) === 1) call("ZADD", `${base}active`, dueIn(s, s.num(args[at + 1])), id);
+    if (call("ZREM", activeKey(base), id) === 1) call("ZADD", activeKey(base), dueIn(s, s.num(args[at + 1])), id);
   } else if (op === "log")
     group.reply[group.reply.length] = s.text(appendLog(s, row, args[at + 1], s.num(args[at + 2])));
   else if (op === "reset") resetCounter(s, row, args[at + 1]);
@@ -198,18 +208,18 @@ function runJobStep(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at
   const call = s.call;
   const op = args[at];
   const base = batch.base;
-  const row = `${base}job:${group.id}`;
+  const row = jobKey(base, group.id);
   if (op === "state") return call("HGET", row, "state") === args[at + 1] ? "" : "state";
   if (op === "equal") return orEmpty(call("HGET", row, args[at + 1])) === args[at + 2] ? "" : "changed";
   if (op === "owner") return ownerFault(call("HGET", row, "state"), call("HGET", row, "owner"), args[at + 1]);
   if (op === "waits") return waitFault(s, row, args[at + 1]);
-  if (op === "idle") return countOf(s, call("ZSCORE", `${base}active`, group.id)) > s.now() ? "locked" : "";
+  if (op === "idle") return countOf(s, call("ZSCORE", activeKey(base), group.id)) > s.now() ? "locked" : "";
   if (op === "signal") {
     if (!recordChild(s, batch, group.id, args[at + 1], args[at + 2], args[at + 3])) return "no_children";
     resumeIfUnblocked(s, batch, group.id);
   } else if (op === "undedup") {
     const key = heldDedup(s, base, args[at + 1], group.id);
-    if (key !== "") call("DEL", key, `${base}de:%of:${args[at + 1]}`);
+    if (key !== "") call("DEL", key, deduplicationNoteKey(base, args[at + 1]));
     group.reply[group.reply.length] = key === "" ? "0" : "1";
   } else changeJob(s, batch, group, args, at);
   return "";

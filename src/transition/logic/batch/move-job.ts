@@ -2,6 +2,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { awaitingKey, expiryKey, jobKey, queueKey, resultKey, scheduleKey } from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { promoteJob } from "../claim/promote-due.ts";
 import { placeOne, readPlace, sideOf, stopWaiting } from "../claim/waiting.ts";
@@ -17,7 +18,7 @@ const DUE_MAX = 1000;
 
 function leaveState(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
   const call = s.call;
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   const state = holder[JOB_STATE];
   const group = holder[JOB_LANE];
   if (state === "active") endLease(s, base, id, holder);
@@ -25,14 +26,14 @@ function leaveState(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]
     stopWaiting(s, base, id, group);
     call("HDEL", row, "owner", "held");
   } else if (state === "completed" || state === "dead") {
-    call("ZREM", `${base}expiry`, id);
-    call("ZREM", `${base}${orEmpty(state)}`, id);
+    call("ZREM", expiryKey(base), id);
+    call("ZREM", queueKey(base, orEmpty(state)), id);
     call("HDEL", row, "finished_at", "cancel", "failed_child");
-    call("DEL", `${row}:result`);
+    call("DEL", resultKey(row));
   } else {
-    call("ZCARD", `${base}awaiting`);
-    call("ZREM", `${base}schedule`, id);
-    call("ZREM", `${base}awaiting`, id);
+    call("ZCARD", awaitingKey(base));
+    call("ZREM", scheduleKey(base), id);
+    call("ZREM", awaitingKey(base), id);
     if (group !== false) endAbsence(s, base, id, group);
     if (group !== false && call("HDEL", row, "held") === 1) releaseLane(s, base, group);
   }
@@ -40,14 +41,14 @@ function leaveState(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]
 
 /** Stores a finished job with the finish time `at`. */
 export function fileFinished(s: Server, base: Bytes, id: Bytes, state: Bytes, at: number): void {
-  s.call("HSET", `${base}job:${id}`, "state", state, "finished_at", at);
-  s.call("ZADD", `${base}${state}`, at, id);
+  s.call("HSET", jobKey(base, id), "state", state, "finished_at", at);
+  s.call("ZADD", queueKey(base, state), at, id);
 }
 
 /** `target` is `back`, `front` or a state. `at` is the due time, or the time at which the job entered the state. */
 export function moveJob(s: Server, batch: Batch, id: Bytes, target: Bytes, at: number): void {
   const base = batch.base;
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   const holder = readHolder(s, row);
   const state = target === "back" || target === "front" ? "pending" : target;
   readState(s, base, state);
@@ -62,15 +63,15 @@ export function moveJob(s: Server, batch: Batch, id: Bytes, target: Bytes, at: n
   if (state === "pending")
     placeOne(s, base, id, holder[JOB_LANE], scoreOf(s, holder[JOB_PRIORITY]), sideOf("fifo", true, target === "front"));
   else if (state === "scheduled") {
-    s.call("ZADD", `${base}schedule`, at, id);
+    s.call("ZADD", scheduleKey(base), at, id);
     publishChange(s, batch, "scheduled", id, ["dueAt", s.text(at)]);
     pushIfHead(s, base, id);
-  } else s.call("ZADD", `${base}awaiting`, at, id);
+  } else s.call("ZADD", awaitingKey(base), at, id);
 }
 
 /** Makes a job ready, or schedules it if it has a `delay`. */
 export function startOrDelay(s: Server, batch: Batch, id: Bytes, side: Bytes): void {
-  const delay = wholeOr(s, s.call("HGET", `${batch.base}job:${id}`, "delay"), 0);
+  const delay = wholeOr(s, s.call("HGET", jobKey(batch.base, id), "delay"), 0);
   moveJob(s, batch, id, delay > 0 ? "scheduled" : side, Math.min(batch.now + delay, NUMBER_MAX));
 }
 
@@ -85,15 +86,15 @@ const GROUP = 1;
  */
 export function promoteByCaller(s: Server, batch: Batch): void {
   const base = batch.base;
-  const due = s.call("ZRANGEBYSCORE", `${base}schedule`, "-inf", batch.now, "LIMIT", 0, DUE_MAX);
+  const due = s.call("ZRANGEBYSCORE", scheduleKey(base), "-inf", batch.now, "LIMIT", 0, DUE_MAX);
   for (const id of due) {
-    const fields = s.call("HMGET", `${base}job:${id}`, "state", "group", "priority", "owner");
+    const fields = s.call("HMGET", jobKey(base, id), "state", "group", "priority", "owner");
     readPlace(s, base, fields[GROUP]);
-    if (fields[STATE] === "awaiting_children") s.call("ZREM", `${base}awaiting`, id);
-    s.call("ZREM", `${base}schedule`, id);
+    if (fields[STATE] === "awaiting_children") s.call("ZREM", awaitingKey(base), id);
+    s.call("ZREM", scheduleKey(base), id);
     if (fields[STATE] === "scheduled" || fields[STATE] === "awaiting_children") {
       promoteJob(s, base, id, fields);
-      s.call("HDEL", `${base}job:${id}`, "delay");
+      s.call("HDEL", jobKey(base, id), "delay");
       logChange(batch, "pending", refOf(s, base, id), "scheduled", "");
     }
   }

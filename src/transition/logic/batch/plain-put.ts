@@ -5,6 +5,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server, TransitionReply } from "../../server.ts";
+import { changesKey, deduplicationKey, jobKey, listenersKey, metaKey } from "../../store/keys.ts";
 import { areDistinct } from "../bulk.ts";
 import { placeAll, sideOf } from "../claim/waiting.ts";
 import { pushIfClaimable } from "../claim/wake.ts";
@@ -57,7 +58,7 @@ export function plainPut(s: Server, keys: Bytes[], args: Bytes[], from: number, 
   const call = s.call;
   const base = keys[0];
   const level = args[from + 8];
-  const settings = call("HMGET", `${base}meta`, "serial", "changes_left", "order", "paused");
+  const settings = call("HMGET", metaKey(base), "serial", "changes_left", "order", "paused");
   const serial = wholeOr(s, settings[SERIAL], 0);
   const ids: Bytes[] = [""];
   const free: Bytes[] = ["", ""];
@@ -70,8 +71,8 @@ export function plainPut(s: Server, keys: Bytes[], args: Bytes[], from: number, 
     if (ref === "") ref = `%id:${s.text(serial + count + 1)}`;
     else hasAliases = true;
     ids[count] = args[at + 3];
-    free[count * 2] = `${base}job:${args[at + 3]}`;
-    free[count * 2 + 1] = `${base}de:${ref}`;
+    free[count * 2] = jobKey(base, args[at + 3]);
+    free[count * 2 + 1] = deduplicationKey(base, ref);
     changes[count * 2] = ref;
     changes[count * 2 + 1] = args[at + 5];
     count += 1;
@@ -79,15 +80,15 @@ export function plainPut(s: Server, keys: Bytes[], args: Bytes[], from: number, 
   }
   const left = wholeOr(s, settings[CHANGES_LEFT], 0) - count;
   if (left <= 0 || settings[ORDER] === false || !areDistinct(hasAliases ? free : ids)) return from;
-  const hasAudience = call("EXISTS", `${base}listeners`, ...free) > 0;
+  const hasAudience = call("EXISTS", listenersKey(base), ...free) > 0;
   if (hasAudience && call("EXISTS", ...free) > 0) return from;
   appendNew(s, keys, ids, level);
   for (let i = 0; i < count; i += 1) {
     storeNew(s, free[i * 2], free[i * 2 + 1], changes[i * 2], "", args, from + i * BARE_ADD_WIDTH + 2);
     replies[replies.length] = changes[i * 2];
   }
-  call("HSET", `${base}meta`, "serial", serial + count, "changes_left", left);
-  call("XADD", `${base}stream:changes`, "*", "event", "enqueued", "from", "", ...changes);
+  call("HSET", metaKey(base), "serial", serial + count, "changes_left", left);
+  call("XADD", changesKey(base), "*", "event", "enqueued", "from", "", ...changes);
   pushIfClaimable(s, base, settings[PAUSED] === false);
   if (hasAudience) publishAdded(s, base, args[0], ids, changes);
   return at;

@@ -2,6 +2,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { deduplicationKey, deduplicationNoteKey, jobKey } from "../../store/keys.ts";
 import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { setCount } from "../row.ts";
 import { type Batch, logChange, orEmpty, refOf } from "./batch.ts";
@@ -19,25 +20,25 @@ export interface DedupRule {
 /** A timed key can outlive its job, so a second key remembers the job's reference. */
 function holdDedup(s: Server, base: Bytes, name: Bytes, id: Bytes, ref: Bytes, ms: number): void {
   if (ms > 0) {
-    s.call("SET", `${base}de:${name}`, id, "PXAT", dueIn(s, ms));
-    s.call("SET", `${base}de:%of:${name}`, `${id}${ref}`, "PXAT", dueIn(s, ms));
-  } else s.call("SET", `${base}de:${name}`, id);
+    s.call("SET", deduplicationKey(base, name), id, "PXAT", dueIn(s, ms));
+    s.call("SET", deduplicationNoteKey(base, name), `${id}${ref}`, "PXAT", dueIn(s, ms));
+  } else s.call("SET", deduplicationKey(base, name), id);
 }
 
 /** Returns the reference of the job that deduplicates the new one, or an empty string. `at` is the `add` step. @cold */
 export function applyDedup(s: Server, batch: Batch, rule: DedupRule, ref: Bytes, args: Bytes[], at: number): Bytes {
   const call = s.call;
   const base = batch.base;
-  const key = `${base}de:${rule.name}`;
+  const key = deduplicationKey(base, rule.name);
   const holder = orEmpty(call("GET", key));
-  const row = `${base}job:${holder}`;
+  const row = jobKey(base, holder);
   const state = call("HGET", row, "state");
   const left = call("PTTL", key);
   if (holder === "" || (state === false && left < 0)) {
     holdDedup(s, base, rule.name, args[at + 1], ref, rule.ttl);
     return "";
   }
-  const noted = orEmpty(call("GET", `${base}de:%of:${rule.name}`));
+  const noted = orEmpty(call("GET", deduplicationNoteKey(base, rule.name)));
   const held = noted.slice(0, 14) === holder ? noted.slice(14) : refOf(s, base, holder);
   const replaces = rule.flags.indexOf("r") >= 0;
   const renews = rule.flags.indexOf("e") >= 0 && rule.ttl > 0;

@@ -2,6 +2,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { awaitingKey, childrenKey, deduplicationKey, dependenciesKey, jobKey, scheduleKey } from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { FRONT, placeAll, placeOne, sideOf } from "../claim/waiting.ts";
 import { pushIfHead } from "../claim/wake.ts";
@@ -31,7 +32,7 @@ export function flushTail(s: Server, base: Bytes, putting: Putting): void {
 
 /** `at` is the `parent` step. The caller tells a parent in another queue with `expect`. @cold */
 function attachParent(s: Server, batch: Batch, id: Bytes, ref: Bytes, parent: Bytes, args: Bytes[], at: number): void {
-  const row = `${batch.base}job:${id}`;
+  const row = jobKey(batch.base, id);
   const policy = args[at + 3] === "fp" || args[at + 3] === "wt" ? "fp" : "id";
   unlinkParent(s, row);
   s.call("HSET", row, "parent", parent, "parent_policy", policy, "parent_info", args[at + 4]);
@@ -46,9 +47,9 @@ const RESULT = 2;
 
 /** Gives an existing job a parent. Returns false if it has another one. @cold */
 function reparent(s: Server, batch: Batch, id: Bytes, ref: Bytes, parent: Bytes, args: Bytes[], at: number): boolean {
-  const fields = s.call("HMGET", `${batch.base}job:${id}`, "parent", "state", "result");
+  const fields = s.call("HMGET", jobKey(batch.base, id), "parent", "state", "result");
   if (id === parent || (fields[PARENT] !== false && fields[PARENT] !== parent)) {
-    batch.incomplete[`${batch.base}job:${parent}`] = true;
+    batch.incomplete[jobKey(batch.base, parent)] = true;
     return false;
   }
   attachParent(s, batch, id, ref, parent, args, at);
@@ -74,12 +75,12 @@ function placeElsewhere(s: Server, batch: Batch, putting: Putting, ref: Bytes, a
     placeOne(s, base, id, false, s.num(args[at + 6]), FRONT);
   } else if (state === "scheduled") {
     due = s.text(Math.min(s.num(args[at + 7]) + s.num(args[at + 8]), NUMBER_MAX - 1));
-    s.call("ZADD", `${base}schedule`, due, id);
+    s.call("ZADD", scheduleKey(base), due, id);
     pushIfHead(s, base, id);
   } else {
-    s.call("ZADD", `${base}awaiting`, args[at + 7], id);
-    s.call("HSET", `${base}job:${id}:children`, UNSEALED, "wt\0");
-    s.call("SET", `${base}job:${id}:dependencies`, 1);
+    s.call("ZADD", awaitingKey(base), args[at + 7], id);
+    s.call("HSET", childrenKey(jobKey(base, id)), UNSEALED, "wt\0");
+    s.call("SET", dependenciesKey(jobKey(base, id)), 1);
   }
   logChange(batch, state, ref, "", due);
 }
@@ -136,7 +137,7 @@ function nextAlias(s: Server, base: Bytes, putting: Putting, given: Bytes): Byte
   putting.serial += 1;
   if (given !== "") return given;
   let alias = `%id:${s.text(putting.serial)}`;
-  while (s.call("EXISTS", `${base}de:${alias}`) === 1) {
+  while (s.call("EXISTS", deduplicationKey(base, alias)) === 1) {
     putting.serial += 1;
     alias = `%id:${s.text(putting.serial)}`;
   }
@@ -177,11 +178,11 @@ function putUnlessHeld(
     leader = rule.leader;
   }
   if (args[at + 9] !== "back" && args[at + 9] !== "front") readState(s, base, args[at + 9]);
-  storeNew(s, `${base}job:${id}`, `${base}de:${ref}`, ref, dedup, args, at);
+  storeNew(s, jobKey(base, id), deduplicationKey(base, ref), ref, dedup, args, at);
   if (leader === "") placeNew(s, batch, putting, ref, args, at);
   else {
-    s.call("HSET", `${base}job:${id}`, "state", "scheduled", "follows", leader);
-    s.call("ZADD", `${base}schedule`, PARKED_AT, id);
+    s.call("HSET", jobKey(base, id), "state", "scheduled", "follows", leader);
+    s.call("ZADD", scheduleKey(base), PARKED_AT, id);
   }
   if (link > 0) attachParent(s, batch, id, ref, parent, args, link);
   replyWithJob(group, id, held === "" ? ref : held);
@@ -197,8 +198,8 @@ export function putJob(s: Server, batch: Batch, putting: Putting, group: StepGro
   const base = batch.base;
   const id = args[at + 1];
   const link = putting.parentAt;
-  if (s.call("EXISTS", `${base}job:${id}`) === 1) {
-    const stored = s.call("HMGET", `${base}job:${id}`, "payload", "opts");
+  if (s.call("EXISTS", jobKey(base, id)) === 1) {
+    const stored = s.call("HMGET", jobKey(base, id), "payload", "opts");
     replyWithJob(group, id, refOf(s, base, id));
     return stored[STORED_PAYLOAD] === args[at + 4] && stored[STORED_OPTS] === args[at + 5] ? "duplicate" : "collision";
   }
@@ -206,11 +207,11 @@ export function putJob(s: Server, batch: Batch, putting: Putting, group: StepGro
   if (link > 0) {
     const isLocal = args[link + 2] === "";
     parent = resolveRef(s, base, args[link + 1]);
-    if (parent === "" || (isLocal && s.call("EXISTS", `${base}job:${parent}`) === 0)) return "no_parent";
+    if (parent === "" || (isLocal && s.call("EXISTS", jobKey(base, parent)) === 0)) return "no_parent";
   }
   const ref = nextAlias(s, base, putting, args[at + 2]);
   const twin = args[at + 2] === "" ? "" : resolveRef(s, base, ref);
-  if (twin !== "" && s.call("EXISTS", `${base}job:${twin}`) === 1) {
+  if (twin !== "" && s.call("EXISTS", jobKey(base, twin)) === 1) {
     replyWithJob(group, twin, ref);
     if (link > 0 && !reparent(s, batch, twin, ref, parent, args, link)) return "other_parent";
     logChange(batch, "duplicated", ref, "", "");

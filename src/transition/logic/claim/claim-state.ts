@@ -3,6 +3,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { activeKey } from "../../store/keys.ts";
 import type { Rate } from "../rate-limit/limit.ts";
 import type { Features } from "./features.generated.ts";
 
@@ -87,7 +88,7 @@ export interface Effects {
 export function startClaim(base: Bytes, features: Features, worker: Bytes, leaseMs: number): Claim {
   return {
     base,
-    active: `${base}active`,
+    active: activeKey(base),
     worker,
     leaseMs,
     features,

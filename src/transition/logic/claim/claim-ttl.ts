@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { deadKey, jobKey, ttlKey } from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { defaultPolicy } from "../finish/retention.ts";
 import { startNotified } from "../flow/parent-links.ts";
@@ -28,9 +29,9 @@ export function holdExpired(s: Server, claim: Claim, pass: Pass, id: Bytes, job:
 function noteExpired(s: Server, claim: Claim, pass: Pass, id: Bytes): boolean {
   const base = claim.base;
   const effects = effectsOf(claim);
-  if (effects.takesDoomed && s.call("HEXISTS", `${base}job:${id}`, "doomed") === 1) return false;
+  if (effects.takesDoomed && s.call("HEXISTS", jobKey(base, id), "doomed") === 1) return false;
   const expired: Overdue[] = pass.expired === false ? [] : pass.expired;
-  if (expired.length === 0) s.call("ZCARD", `${base}dead`);
+  if (expired.length === 0) s.call("ZCARD", deadKey(base));
   const notified = expired.length > 0 ? expired[0].notified : startNotified();
   expired[expired.length] = readOverdue(s, base, id, readTimed(s, base, id), defaultPolicy(), notified);
   pass.expired = expired;
@@ -86,12 +87,12 @@ function clearDeadlines(s: Server, claim: Claim, started: (Bytes | number)[]): v
     const id = claim.jobs[at] as Bytes;
     const token = claim.jobs[at + CLAIMED_TOKEN] as number;
     const expires = started[i + 1] as Bytes;
-    const row = `${claim.base}job:${id}`;
+    const row = jobKey(claim.base, id);
     ids[ids.length] = id;
     s.call("HDEL", row, "expires");
     if (hasOwner) s.call("HSET", row, "claim_expires", `${token === 1 ? "1" : s.text(token)} ${expires}`);
   }
-  s.call("ZREM", `${claim.base}ttl`, ...ids);
+  s.call("ZREM", ttlKey(claim.base), ...ids);
 }
 
 /**
@@ -103,14 +104,14 @@ export function restoreDeadlines(s: Server, base: Bytes, args: Bytes[], from: nu
   const call = s.call;
   const past = from + count * 3;
   for (let at = from; at < past; at += 3) {
-    const row = `${base}job:${args[at]}`;
+    const row = jobKey(base, args[at]);
     const isHeld = call("HGET", row, "attempts") === args[at + 1] && call("HGET", row, "state") === "active";
     // A cancelled job is not requeued, and a later retry must not find its old deadline.
     if (isHeld && call("HEXISTS", row, "cancel") === 0) {
       // A server at maxmemory accepts the writes only after a deletion.
-      call("ZREM", `${base}ttl`, args[at]);
+      call("ZREM", ttlKey(base), args[at]);
       call("HSET", row, "expires", args[at + 2]);
-      call("ZADD", `${base}ttl`, args[at + 2], args[at]);
+      call("ZADD", ttlKey(base), args[at + 2], args[at]);
     }
   }
 }

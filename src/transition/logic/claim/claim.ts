@@ -10,6 +10,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey } from "../../store/keys.ts";
 import { occupyLane, readLanes } from "../lane/lane.ts";
 import {
   BUDGET_SPENT,
@@ -127,7 +128,6 @@ function takeJob(
 
 /** Reads up to `room` waiting jobs into the claim, and returns how many IDs leave the set. */
 function readWaiting(s: Server, claim: Claim, pass: Pass, ids: Bytes[], room: number): number {
-  const prefix = `${claim.base}job:`;
   const lane = pass.lane;
   const isChecked = checksJobs(claim, pass);
   const width = jobWidth(claim, pass);
@@ -135,7 +135,7 @@ function readWaiting(s: Server, claim: Claim, pass: Pass, ids: Bytes[], room: nu
   const count = Math.min(room, ids.length);
   for (let i = 0; i < count; i += 1) {
     const id = ids[i];
-    const row = `${prefix}${id}`;
+    const row = jobKey(claim.base, id);
     const job = readJob(s, claim, row, width);
     const payload = job[WAITING_PAYLOAD] === false ? "" : job[WAITING_PAYLOAD];
     const size = payload.length;

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { activeCountsKey } from "../../store/keys.ts";
 import { addAtScore } from "../bulk.ts";
 import { CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim } from "./claim-state.ts";
 import type { Pass } from "./pass.generated.ts";
@@ -47,5 +48,5 @@ export function leaseJobs(s: Server, claim: Claim, pass: Pass): void {
     leases[i * 2 + 1] = jobs[at];
   }
   call("ZADD", claim.active, ...leases);
-  if (pass.lane !== "") call("HINCRBY", `${claim.base}gactive`, pass.lane, count);
+  if (pass.lane !== "") call("HINCRBY", activeCountsKey(claim.base), pass.lane, count);
 }

@@ -11,6 +11,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { workersKey } from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 
 /** The run's arguments: `w`, `1`, heartbeat interval in ms, concurrency (0 deregisters), names. */
@@ -105,7 +106,7 @@ function pruneWorkers(s: Server, key: Bytes, now: number): void {
  */
 export function notePresence(s: Server, base: Bytes, worker: Bytes, args: Bytes[], at: number): number {
   const call = s.call;
-  const key = `${base}workers`;
+  const key = workersKey(base);
   const now = s.now();
   const entry = call("HGET", key, worker);
   const isListed = entry !== false;

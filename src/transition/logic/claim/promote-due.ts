@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { awaitingKey, jobKey, pendingKey } from "../../store/keys.ts";
 import { removeMembers } from "../bulk.ts";
 import { readLanes, releaseLane } from "../lane/lane.ts";
 import { resumeHolder } from "../lane/lane-hold.ts";
@@ -31,13 +32,13 @@ function readDue(s: Server, base: Bytes, due: Bytes[]): (Bytes | false)[][] {
   const rows: (Bytes | false)[][] = [];
   const groups: Bytes[] = [];
   for (const id of due) {
-    const fields = s.call("HMGET", `${base}job:${id}`, "state", "group", "priority", "owner");
+    const fields = s.call("HMGET", jobKey(base, id), "state", "group", "priority", "owner");
     const group = fields[GROUP];
     if (group !== false) groups[groups.length] = group;
-    if (fields[STATE] === "awaiting_children") s.call("ZCARD", `${base}awaiting`);
+    if (fields[STATE] === "awaiting_children") s.call("ZCARD", awaitingKey(base));
     rows[rows.length] = fields;
   }
-  s.call("ZCARD", `${base}pending`);
+  s.call("ZCARD", pendingKey(base));
   readLanes(s, base, groups, 1);
   return rows;
 }
@@ -48,7 +49,7 @@ function readDue(s: Server, base: Bytes, due: Bytes[]): (Bytes | false)[][] {
  * @cold
  */
 function endWait(s: Server, base: Bytes, id: Bytes): void {
-  s.call("ZREM", `${base}awaiting`, id);
+  s.call("ZREM", awaitingKey(base), id);
 }
 
 /** Positions in the fields that decide a job's place in its lane. */
@@ -59,7 +60,7 @@ const STEPS = 2;
 /** Promotes a job into its lane. A job that was blocking the lane goes to the front. */
 function enterAgain(s: Server, base: Bytes, id: Bytes, group: Bytes, priority: Bytes | false): void {
   const call = s.call;
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   const order = call("HMGET", row, "held", "due", "steps");
   if (order[DUE] !== false) call("HDEL", row, "due");
   if (order[HELD] === false) {
@@ -72,7 +73,7 @@ function enterAgain(s: Server, base: Bytes, id: Bytes, group: Bytes, priority: B
 
 /** Promotes a job. Clears any `owner` left by another implementation, which would validate an old token. */
 export function promoteJob(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[]): void {
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   s.call("HSET", row, "state", "pending", "ready_at", s.now());
   if (fields[OWNER] !== false) s.call("HDEL", row, "owner");
   const group = fields[GROUP];

@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { activeKey, jobKey } from "../../store/keys.ts";
 import {
   JOB_CANCEL,
   JOB_DEDUP,
@@ -36,7 +37,7 @@ const STALLED = 1;
  */
 export function reserveSuspects(s: Server, base: Bytes, ids: Bytes[], suspectAt: number): void {
   for (const id of ids) {
-    const row = `${base}job:${id}`;
+    const row = jobKey(base, id);
     const fields = s.call("HMGET", row, "attempts", "stalled");
     const token = fields[ATTEMPTS];
     if (token !== false && countOf(s, fields[STALLED]) >= suspectAt) s.call("HSET", row, "reserved", token);
@@ -51,7 +52,7 @@ export function reserveSuspects(s: Server, base: Bytes, ids: Bytes[], suspectAt:
 export function confirmStarts(s: Server, base: Bytes, args: Bytes[], from: number, count: number): void {
   const past = from + count * 2;
   for (let at = from; at < past; at += 2) {
-    const row = `${base}job:${args[at]}`;
+    const row = jobKey(base, args[at]);
     if (s.call("HGET", row, "reserved") === args[at + 1]) s.call("HDEL", row, "reserved", "drained");
   }
 }
@@ -61,7 +62,7 @@ export function confirmStarts(s: Server, base: Bytes, args: Bytes[], from: numbe
  * cancelled or drained meanwhile is deleted, as it would have been while waiting.
  */
 export function unclaim(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], worker: Bytes): Bytes {
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   const token = holder[JOB_TOKEN];
   // The next claim gets the same token again, so the token alone does not identify the caller.
   const isOwner = holder[JOB_OWNER] === worker || holder[JOB_OWNER] === "";
@@ -82,9 +83,9 @@ export function unclaim(s: Server, base: Bytes, id: Bytes, holder: (Bytes | fals
 /** Marks reserved jobs as drained. Only their workers know whether they have started, so none is deleted here. */
 export function markDrained(s: Server, base: Bytes): void {
   const call = s.call;
-  if (s.holds(`${base}active`) !== "zset") return;
-  for (const id of call("ZRANGE", `${base}active`, -DRAIN_SCANS_MAX, -1)) {
-    const row = `${base}job:${id}`;
+  if (s.holds(activeKey(base)) !== "zset") return;
+  for (const id of call("ZRANGE", activeKey(base), -DRAIN_SCANS_MAX, -1)) {
+    const row = jobKey(base, id);
     const token = s.holds(row) === "hash" ? call("HGET", row, "reserved") : false;
     if (token !== false) {
       // A server at maxmemory accepts the write only after a deletion.

@@ -7,9 +7,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey, laneKey, workersKey } from "../../store/keys.ts";
 import { notifyWorkers } from "../event/control.ts";
 import { JOB_LANE, JOB_PRIORITY } from "../finish/job-fields.ts";
-import { laneKey } from "../lane/lane.ts";
 import { requeueHeld } from "../retry/requeue.ts";
 import { scoreOf } from "../row.ts";
 import { isPausedEntry, isSilent } from "./presence.ts";
@@ -42,7 +42,7 @@ function listsName(entry: Bytes, quoted: Bytes): boolean {
  * write.
  */
 export function startRouting(s: Server, base: Bytes, worker: Bytes): Routing | false {
-  const workers = `${base}workers`;
+  const workers = workersKey(base);
   const entry = s.holds(workers) === "hash" ? s.call("HGET", workers, worker) : false;
   if (entry === false || namesIn(entry) === "") return false;
   const routing: Routing = { base, own: entry, listed: [], handled: {} };
@@ -58,7 +58,7 @@ function isForOthers(s: Server, routing: Routing, name: Bytes): boolean {
   const listed = routing.listed;
   if (listed.length === 0) {
     listed[0] = routing.own;
-    const entries = s.call("HGETALL", `${routing.base}workers`);
+    const entries = s.call("HGETALL", workersKey(routing.base));
     const stop = entries.length;
     for (let i = 1; i < stop; i += 2) {
       if (!isPausedEntry(entries[i]) && !isSilent(s, entries[i], s.now())) listed[listed.length] = namesIn(entries[i]);
@@ -73,7 +73,7 @@ function isForOthers(s: Server, routing: Routing, name: Bytes): boolean {
 }
 
 function readJobName(s: Server, base: Bytes, id: Bytes): Bytes {
-  const name = s.call("HGET", `${base}job:${id}`, "name");
+  const name = s.call("HGET", jobKey(base, id), "name");
   return name === false ? "default" : name;
 }
 

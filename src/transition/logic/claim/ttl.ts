@@ -11,6 +11,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { awaitingKey, deadKey, expiryKey, jobKey, pendingKey, scheduleKey, ttlKey } from "../../store/keys.ts";
 import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { removeMembers } from "../bulk.ts";
 import { aliasesOf, type Names, readNames, releaseNames } from "../deduplication/dedup.ts";
@@ -35,8 +36,8 @@ const CHILD_ERROR = "a child job failed";
 /** Sets a TTL of `ms` from the job's due time (-1 for now). */
 export function limitTime(s: Server, base: Bytes, id: Bytes, due: number, ms: Bytes): void {
   const until = Math.min(Math.max(due, s.now()) + s.num(ms), NUMBER_MAX);
-  s.call("HSET", `${base}job:${id}`, "expires", until);
-  s.call("ZADD", `${base}ttl`, until, id);
+  s.call("HSET", jobKey(base, id), "expires", until);
+  s.call("ZADD", ttlKey(base), until, id);
 }
 
 /**
@@ -46,7 +47,7 @@ export function limitTime(s: Server, base: Bytes, id: Bytes, due: number, ms: By
  * @cold
  */
 export function doomJob(s: Server, base: Bytes, id: Bytes, reason: Bytes): void {
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   const state = s.call("HGET", row, "state");
   s.call("HSET", row, "doomed", reason);
   if (state === "pending" || state === "scheduled") limitTime(s, base, id, -1, "0");
@@ -54,8 +55,8 @@ export function doomJob(s: Server, base: Bytes, id: Bytes, reason: Bytes): void 
 
 /** Removes a job's TTL. */
 export function unlimitTime(s: Server, base: Bytes, id: Bytes): void {
-  s.call("HDEL", `${base}job:${id}`, "expires");
-  s.call("ZREM", `${base}ttl`, id);
+  s.call("HDEL", jobKey(base, id), "expires");
+  s.call("ZREM", ttlKey(base), id);
 }
 
 /**
@@ -66,9 +67,9 @@ export function unlimitTime(s: Server, base: Bytes, id: Bytes): void {
 export function moveTime(s: Server, base: Bytes, id: Bytes, expires: Bytes, byMs: number): void {
   if (!s.int(expires, 0, NUMBER_MAX)) return;
   const until = Math.max(0, Math.min(s.num(expires) + byMs, NUMBER_MAX));
-  s.call("ZREM", `${base}ttl`, id);
-  s.call("HSET", `${base}job:${id}`, "expires", until);
-  s.call("ZADD", `${base}ttl`, until, id);
+  s.call("ZREM", ttlKey(base), id);
+  s.call("HSET", jobKey(base, id), "expires", until);
+  s.call("ZADD", ttlKey(base), until, id);
 }
 
 /** Whether `expires` has passed. */
@@ -114,7 +115,7 @@ const HELD = 9;
 
 /** Reads a job that has an entry in `ttl`. */
 export function readTimed(s: Server, base: Bytes, id: Bytes): (Bytes | false)[] {
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   return s.call(
     "HMGET",
     row,
@@ -165,13 +166,13 @@ export function readOverdue(
 
 /** Fails an expired job that has left its set, and releases its names. */
 export function endOverdue(s: Server, base: Bytes, job: Overdue, names: Names | false, policy: RetentionPolicy): void {
-  s.call("HDEL", `${base}job:${job.id}`, "expires", "owner", "doomed", "held");
+  s.call("HDEL", jobKey(base, job.id), "expires", "owner", "doomed", "held");
   if (job.state === "scheduled" && job.group !== false) {
     endAbsence(s, base, job.id, job.group);
     if (job.isHeld) releaseLane(s, base, job.group);
   }
   if (job.state === "awaiting_children" || job.error === CHILD_ERROR)
-    s.call("HSET", `${base}job:${job.id}`, "failed_child", "");
+    s.call("HSET", jobKey(base, job.id), "failed_child", "");
   deadLetter(s, base, job.id, job.error, policy, job.until);
   notifyDead(s, base, job.notice, job.error);
   releaseNames(s, base, names);
@@ -195,7 +196,7 @@ export interface Untimely {
 /** Finds up to `limit` due entries and notifies callers waiting for the expired jobs. */
 export function findUntimely(s: Server, base: Bytes, limit: number, policy: RetentionPolicy): Untimely {
   const call = s.call;
-  const key = `${base}ttl`;
+  const key = ttlKey(base);
   const none: Bytes[] = [];
   const ids = limit > 0 ? call("ZRANGEBYSCORE", key, "-inf", s.now(), "LIMIT", 0, limit) : none;
   const overdue: Overdue[] = [];
@@ -224,9 +225,9 @@ export function findUntimely(s: Server, base: Bytes, limit: number, policy: Rete
     return { ids, overdue, ended, aliases: [], later, untils, oldest: { ids: [], aliases: [] } };
   }
   readLanes(s, base, lanes, 1);
-  call("ZCARD", `${base}pending`);
-  call("ZCARD", `${base}schedule`);
-  call("ZCARD", `${base}awaiting`);
+  call("ZCARD", pendingKey(base));
+  call("ZCARD", scheduleKey(base));
+  call("ZCARD", awaitingKey(base));
   const notified = startNotified();
   const oldest = readDeaths(s, base, policy, waiting.length);
   const aliases = policy.deadCount === 0 ? aliasesOf(s, base, ended) : [];
@@ -238,12 +239,12 @@ export function findUntimely(s: Server, base: Bytes, limit: number, policy: Rete
 /** Applies retention to a job that a claim expired. */
 function settleEnded(s: Server, base: Bytes, id: Bytes, policy: RetentionPolicy): void {
   if (policy.deadCount === 0) {
-    const token = lastToken(s, base, s.call("HGET", `${base}job:${id}`, "attempts"));
-    s.call("ZREM", `${base}dead`, id);
-    deleteKept(s, `${base}job:${id}`);
+    const token = lastToken(s, base, s.call("HGET", jobKey(base, id), "attempts"));
+    s.call("ZREM", deadKey(base), id);
+    deleteKept(s, jobKey(base, id));
     rememberTokens(s, base, [id], [token]);
-  } else if (policy.deadMs > 0 && s.call("ZSCORE", `${base}dead`, id) !== false) {
-    s.call("ZADD", `${base}expiry`, dueIn(s, policy.deadMs), id);
+  } else if (policy.deadMs > 0 && s.call("ZSCORE", deadKey(base), id) !== false) {
+    s.call("ZADD", expiryKey(base), dueIn(s, policy.deadMs), id);
   }
 }
 
@@ -251,12 +252,12 @@ function settleEnded(s: Server, base: Bytes, id: Bytes, policy: RetentionPolicy)
 export function endUntimely(s: Server, base: Bytes, found: Untimely, policy: RetentionPolicy): Bytes[] {
   const call = s.call;
   const dead: Bytes[] = [];
-  removeMembers(s, `${base}ttl`, found.ids);
+  removeMembers(s, ttlKey(base), found.ids);
   const stop = found.later.length;
-  for (let i = 0; i < stop; i += 1) call("ZADD", `${base}ttl`, found.untils[i], found.later[i]);
+  for (let i = 0; i < stop; i += 1) call("ZADD", ttlKey(base), found.untils[i], found.later[i]);
   for (const job of found.overdue) {
-    if (job.state === "awaiting_children") call("ZREM", `${base}awaiting`, job.id);
-    if (job.state === "scheduled" || job.state === "awaiting_children") call("ZREM", `${base}schedule`, job.id);
+    if (job.state === "awaiting_children") call("ZREM", awaitingKey(base), job.id);
+    if (job.state === "scheduled" || job.state === "awaiting_children") call("ZREM", scheduleKey(base), job.id);
     else stopWaiting(s, base, job.id, job.group);
     // Read again: its predecessor may have finished and passed it a name.
     const names = readNames(s, base, job.id, job.dedup, policy.deadCount === 0);

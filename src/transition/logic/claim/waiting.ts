@@ -4,9 +4,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey, laneKey, metaKey, orderedLanesKey, pendingKey } from "../../store/keys.ts";
 import { PRIORITY_MAX } from "../bound.ts";
 import { endAbsence } from "../lane/away-jobs.ts";
-import { BEGUN_SCORE, enterLane, hasOwnOrder, isServable, laneKey, leaveLane, readLanes } from "../lane/lane.ts";
+import { BEGUN_SCORE, enterLane, hasOwnOrder, isServable, leaveLane, readLanes } from "../lane/lane.ts";
 import { inheritsOrder } from "../lane/lane-defaults.ts";
 import { allowPass } from "../lane/lane-hold.ts";
 import { laneChanged } from "../lane/lane-index.ts";
@@ -28,16 +29,16 @@ const YIELDING = 3;
 
 /** Type-checks a job's waiting set. Call before the first write. */
 export function readPlace(s: Server, base: Bytes, group: Bytes | false): void {
-  if (group === false) s.call("ZCARD", `${base}pending`);
+  if (group === false) s.call("ZCARD", pendingKey(base));
   else readLanes(s, base, [group], 1);
 }
 
 /** Returns `fifo`, `lifo`, or the empty string for ID order. Never raises, so it may follow a write. */
 export function orderOf(s: Server, base: Bytes, group: Bytes | false): Bytes {
-  if (group !== false && s.holds(`${base}gordered`) === "set" && hasOwnOrder(s, base, group)) return "fifo";
-  if (s.holds(`${base}meta`) !== "hash") return "";
-  const order = s.call("HGET", `${base}meta`, "order");
-  if (group !== false && order !== "fifo" && s.call("HEXISTS", `${base}meta`, "lane_ordered") === 1) {
+  if (group !== false && s.holds(orderedLanesKey(base)) === "set" && hasOwnOrder(s, base, group)) return "fifo";
+  if (s.holds(metaKey(base)) !== "hash") return "";
+  const order = s.call("HGET", metaKey(base), "order");
+  if (group !== false && order !== "fifo" && s.call("HEXISTS", metaKey(base), "lane_ordered") === 1) {
     if (inheritsOrder(s, base, group)) return "fifo";
   }
   return order === "fifo" ? "fifo" : order === "lifo" ? "lifo" : "";
@@ -51,7 +52,7 @@ export function sideOf(order: Bytes, isNew: boolean, isLifo: boolean): number {
 
 /** Returns the waiting set's key: the lane, or `pending`. */
 export function waitingKey(base: Bytes, group: Bytes | false): Bytes {
-  return group === false ? `${base}pending` : laneKey(base, group);
+  return group === false ? pendingKey(base) : laneKey(base, group);
 }
 
 /**
@@ -87,7 +88,7 @@ export function placeOne(
   side: number,
 ): void {
   if (side !== BY_ID) placeAll(s, base, [id], group, priority, side);
-  else if (group === false) s.call("ZADD", `${base}pending`, priority, id);
+  else if (group === false) s.call("ZADD", pendingKey(base), priority, id);
   else enterLane(s, base, group, id, priority);
 }
 
@@ -104,7 +105,7 @@ const READY_AWAITED_BY = 2;
 
 /** Places a stored job that becomes ready: it is due, retried, moved, or its children have finished. */
 export function placeReady(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
-  const fields = s.call("HMGET", `${base}job:${id}`, "attempts", "lifo", "awaited_by");
+  const fields = s.call("HMGET", jobKey(base, id), "attempts", "lifo", "awaited_by");
   const side = sideOf(orderOf(s, base, group), fields[READY_ATTEMPTS] === "0", fields[READY_LIFO] !== false);
   const awaitedBy = fields[READY_AWAITED_BY];
   placeOne(s, base, id, group, scoreOf(s, priority), side);
@@ -119,7 +120,7 @@ const DUE_AWAITED_BY = 3;
 
 /** Places a job that leaves the schedule. In ID order, one that keeps snoozing yields to the jobs that wait. */
 export function placeDue(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
-  const fields = s.call("HMGET", `${base}job:${id}`, "attempts", "lifo", "deferred", "awaited_by");
+  const fields = s.call("HMGET", jobKey(base, id), "attempts", "lifo", "deferred", "awaited_by");
   const side = sideOf(orderOf(s, base, group), fields[DUE_ATTEMPTS] === "0", fields[DUE_LIFO] !== false);
   const keepsSnoozing = fields[DUE_DEFERRED] !== false && fields[DUE_DEFERRED] !== "1";
   placeOne(s, base, id, group, scoreOf(s, priority), side === BY_ID && keepsSnoozing ? YIELDING : side);
@@ -129,7 +130,7 @@ export function placeDue(s: Server, base: Bytes, id: Bytes, group: Bytes | false
 
 /** Returns a claimed job to its place: by ID, or to the front from which it was taken. The caller sets its state. */
 export function placeReturned(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
-  const isById = orderOf(s, base, group) === "" && s.call("HEXISTS", `${base}job:${id}`, "lifo") === 0;
+  const isById = orderOf(s, base, group) === "" && s.call("HEXISTS", jobKey(base, id), "lifo") === 0;
   placeOne(s, base, id, group, scoreOf(s, priority), isById ? BY_ID : FRONT);
 }
 
@@ -144,7 +145,7 @@ const RESTORED_STATE = 4;
 export function restoreOrder(s: Server, base: Bytes, ids: Bytes[]): void {
   const isById = orderOf(s, base, false) === "";
   for (let i = ids.length - 2; i >= 0; i -= 1) {
-    const fields = s.call("HMGET", `${base}job:${ids[i]}`, "group", "priority", "held", "lifo", "state");
+    const fields = s.call("HMGET", jobKey(base, ids[i]), "group", "priority", "held", "lifo", "state");
     if (
       fields[RESTORED_STATE] === "pending" &&
       fields[RESTORED_HELD] === false &&
@@ -160,7 +161,7 @@ export function moveToLanes(s: Server, base: Bytes, ids: Bytes[], lanes: Bytes[]
   const sides: number[] = [];
   const stop = ids.length;
   for (let i = 0; i < stop; i += 1) {
-    const row = `${base}job:${ids[i]}`;
+    const row = jobKey(base, ids[i]);
     s.call("HSET", row, "group", lanes[i]);
     sides[i] = sideOf(orderOf(s, base, lanes[i]), true, s.call("HEXISTS", row, "lifo") === 1);
     if (sides[i] !== FRONT) placeOne(s, base, ids[i], lanes[i], priorities[i], sides[i]);
@@ -186,12 +187,12 @@ export function takeTurns(s: Server, base: Bytes, lane: Bytes, count: number): v
 
 /** Places a started job at the front of its ordered lane. */
 export function placeAtLaneFront(s: Server, base: Bytes, id: Bytes, group: Bytes): void {
-  s.call("HSET", `${base}job:${id}`, "held", "1");
+  s.call("HSET", jobKey(base, id), "held", "1");
   enterLane(s, base, group, id, BEGUN_SCORE);
 }
 
 /** Removes a job from its waiting set. Returns 1 if it was there. */
 export function stopWaiting(s: Server, base: Bytes, id: Bytes, group: Bytes | false): number {
-  if (group === false) return s.call("ZREM", `${base}pending`, id);
+  if (group === false) return s.call("ZREM", pendingKey(base), id);
   return leaveLane(s, base, group, id);
 }

@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { pendingKey, ringKey, scheduleKey, wakeKey } from "../../store/keys.ts";
 import { isLimited, mayBeLimited } from "./blocked.generated.ts";
 
 /** The list stays within 64 tokens for other implementations; 62 is the last index kept before one more is pushed. */
@@ -38,9 +39,9 @@ function isHeldBack(s: Server, base: Bytes): boolean {
  */
 export function pushIfClaimable(s: Server, base: Bytes, open: boolean): void {
   const call = s.call;
-  const wake = `${base}wake`;
+  const wake = wakeKey(base);
   // Checked first, because a busy queue almost always has a pending signal.
-  if (!open || call("EXISTS", wake) === 1 || call("EXISTS", `${base}pending`, `${base}ring`) === 0) return;
+  if (!open || call("EXISTS", wake) === 1 || call("EXISTS", pendingKey(base), ringKey(base)) === 0) return;
   if (mayBeLimited(s, base) && isHeldBack(s, base)) return;
   push(s, wake);
 }
@@ -53,6 +54,6 @@ export function pushOfLane(s: Server, wake: Bytes): void {
 
 /** Wakes a worker if a job that this call scheduled is now first in the schedule. */
 export function pushIfHead(s: Server, base: Bytes, id: Bytes): void {
-  const head = s.call("ZRANGE", `${base}schedule`, 0, 0);
-  if (head.length > 0 && head[0] === id) push(s, `${base}wake`);
+  const head = s.call("ZRANGE", scheduleKey(base), 0, 0);
+  if (head.length > 0 && head[0] === id) push(s, wakeKey(base));
 }

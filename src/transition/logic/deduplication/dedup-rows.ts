@@ -11,6 +11,17 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  activeCountsKey,
+  deduplicationKey,
+  inheritedLimitsKey,
+  jobKey,
+  laneLimitsKey,
+  queueKey,
+  ringKey,
+  scheduleKey,
+  ttlKey,
+} from "../../store/keys.ts";
 import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { limitTime, unlimitTime } from "../claim/ttl.ts";
 import { stopWaiting } from "../claim/waiting.ts";
@@ -58,14 +69,14 @@ function readRow(s: Server, row: Bytes): (Bytes | false)[] {
 
 /** Returns a name's cache slot. */
 function slotOf(s: Server, base: Bytes, named: Named, name: Bytes): Slot {
-  const key = `${base}de:${name}`;
+  const key = deduplicationKey(base, name);
   const known = named.slots[key];
   if (known !== undefined) return known;
   const id = s.call("GET", key);
   const slot: Slot = {
     key,
     id: id === false ? "" : id,
-    fields: id === false ? [false] : readRow(s, `${base}job:${id}`),
+    fields: id === false ? [false] : readRow(s, jobKey(base, id)),
     entry: false,
     follower: false,
     nextId: "",
@@ -111,8 +122,8 @@ function seekNext(s: Server, base: Bytes, slot: Slot): void {
   if (slot.sought) return;
   slot.sought = true;
   if (slot.entry !== false || next === false || next === undefined) return;
-  const fields = readRow(s, `${base}job:${next}`);
-  const score = s.call("ZSCORE", `${base}schedule`, next);
+  const fields = readRow(s, jobKey(base, next));
+  const score = s.call("ZSCORE", scheduleKey(base), next);
   if (fields[STATE] !== "scheduled" || score === false || s.num(score) !== PARKED_AT) return;
   slot.nextId = next;
   slot.nextFields = fields;
@@ -183,7 +194,7 @@ function addEntry(
   const latest = stored.length > 0 ? stored[LATEST] : false;
   const entry: Entry = {
     id,
-    row: `${admission.base}job:${id}`,
+    row: jobKey(admission.base, id),
     stored,
     follows,
     run,
@@ -401,9 +412,9 @@ function judgeRow(
 
 /** Whether a lane's limit is only the copy of a higher default, which ends when the lane has a free slot. */
 function replacesCopy(s: Server, admission: Admission, lane: Bytes, limit: Bytes): boolean {
-  const copy = admission.hasTenancy ? s.call("HGET", `${admission.base}ginherited`, lane) : false;
+  const copy = admission.hasTenancy ? s.call("HGET", inheritedLimitsKey(admission.base), lane) : false;
   if (copy === false || !s.int(copy, s.num(limit) + 1, NUMBER_MAX)) return false;
-  return s.call("HGET", `${admission.base}glimit`, lane) === copy;
+  return s.call("HGET", laneLimitsKey(admission.base), lane) === copy;
 }
 
 /** Records a row's lane limit unless the lane has one. Returns false if lane settings are full. */
@@ -411,7 +422,7 @@ function noteLimit(s: Server, admission: Admission, named: Named, run: Run, args
   const offset = run.limit;
   if (offset === 0 || run.lane === 0) return true;
   const lane = args[at + run.lane];
-  const limits = `${admission.base}glimit`;
+  const limits = laneLimitsKey(admission.base);
   if (admission.backlog !== false && admission.backlog.queueRoom <= 0) return true;
   if (admission.hasTenancy && storedFlags(s, admission.base, lane) < DEDUPLICATION_LANE) {
     named.unmarked[named.unmarked.length] = lane;
@@ -426,8 +437,8 @@ function noteLimit(s: Server, admission: Admission, named: Named, run: Run, args
   if (s.call("HEXISTS", limits, lane) === 1 && !replacesCopy(s, admission, lane, args[at + offset])) return true;
   if (countOwnLimits(s, admission.base) + named.limits.length / 2 >= LANE_SETTINGS_MAX) return false;
   // Type-check before the first write, because applying a lane limit touches these keys.
-  s.call("HGET", `${admission.base}gactive`, lane);
-  s.call("LLEN", `${admission.base}ring`);
+  s.call("HGET", activeCountsKey(admission.base), lane);
+  s.call("LLEN", ringKey(admission.base));
   named.limited[`l:${lane}`] = true;
   named.limits[named.limits.length] = lane;
   named.limits[named.limits.length] = args[at + offset];
@@ -496,11 +507,11 @@ export function placeNamed(s: Server, admission: Admission, args: Bytes[]): void
     admission.admitted[entry.id] = entry.state;
   }
   if (movesStored) {
-    s.call("ZCARD", `${admission.base}schedule`);
-    s.call("ZCARD", `${admission.base}ttl`);
+    s.call("ZCARD", scheduleKey(admission.base));
+    s.call("ZCARD", ttlKey(admission.base));
   }
   if (named.finished.length > 0) {
-    for (const set of ["active", "dead", "completed", "expiry"]) s.call("ZCARD", admission.base + set);
+    for (const set of ["active", "dead", "completed", "expiry"]) s.call("ZCARD", queueKey(admission.base, set));
   }
 }
 
@@ -511,7 +522,7 @@ function leaveOldPlace(s: Server, base: Bytes, entry: Entry, args: Bytes[]): voi
   const group = stored[GROUP];
   const lane = entry.run.lane > 0 ? args[entry.at + entry.run.lane] : false;
   if (stored[STATE] === "scheduled") {
-    if (!later) s.call("ZREM", `${base}schedule`, entry.id);
+    if (!later) s.call("ZREM", scheduleKey(base), entry.id);
     if (group !== false && (!later || group !== lane)) endAbsence(s, base, entry.id, group);
   } else if (later || group !== lane) stopWaiting(s, base, entry.id, group);
 }
@@ -519,7 +530,7 @@ function leaveOldPlace(s: Server, base: Bytes, entry: Entry, args: Bytes[]): voi
 /** Links a predecessor to its new successor, whichever job ends up holding the name. */
 function linkPredecessor(s: Server, base: Bytes, entry: Entry): void {
   const call = s.call;
-  const leader = `${base}job:${entry.follows}`;
+  const leader = jobKey(base, entry.follows);
   // A job added under a window has no name, but successors are looked up only if this field exists.
   if (call("HEXISTS", leader, "dedup") === 0) call("HSET", leader, "dedup", "");
   call("HSET", leader, "next", entry.id);
@@ -576,8 +587,8 @@ function limitLanes(s: Server, base: Bytes, limits: Bytes[]): void {
   const stop = limits.length;
   for (let i = 0; i < stop; i += 2) {
     const lane = limits[i];
-    call("HSET", `${base}glimit`, lane, limits[i + 1]);
-    const active = call("HGET", `${base}gactive`, lane);
+    call("HSET", laneLimitsKey(base), lane, limits[i + 1]);
+    const active = call("HGET", activeCountsKey(base), lane);
     if (active !== false && s.num(active) >= s.num(limits[i + 1])) leaveRing(s, base, lane, 0);
   }
 }

@@ -8,6 +8,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { deduplicationKey, jobKey, scheduleKey, wakeKey } from "../../store/keys.ts";
 import { pushIfHead } from "../claim/wake.ts";
 
 /** The schedule score of a successor. It is never due, until its predecessor finishes or it is promoted. */
@@ -48,28 +49,28 @@ const NEXT_DEDUP = 3;
  */
 function readNamesOf(s: Server, base: Bytes, id: Bytes, dedup: Bytes, rowGoes: boolean): Names {
   const call = s.call;
-  const own = call("HMGET", `${base}job:${id}`, "alias", "next");
+  const own = call("HMGET", jobKey(base, id), "alias", "next");
   const keys: Bytes[] = [];
-  let key = dedup === "" ? "" : `${base}de:${dedup}`;
+  let key = dedup === "" ? "" : deduplicationKey(base, dedup);
   const holder = key === "" ? false : call("GET", key);
   if (holder === id) keys[0] = key;
   if (!isFree(holder, id)) key = "";
   if (rowGoes && own[OWN_ALIAS] !== false && own[OWN_ALIAS] !== "") {
-    const alias = `${base}de:${own[OWN_ALIAS]}`;
+    const alias = deduplicationKey(base, own[OWN_ALIAS]);
     if (call("GET", alias) === id) keys[keys.length] = alias;
   }
   const next = own[OWN_NEXT];
   if (next === false) return { keys, key, next: "", at: false, alias: "" };
-  const fields = call("HMGET", `${base}job:${next}`, "state", "alias", "follow_at", "dedup");
+  const fields = call("HMGET", jobKey(base, next), "state", "alias", "follow_at", "dedup");
   // A successor under another name (this job's alias) would never release this one.
   if (fields[NEXT_DEDUP] !== dedup) key = "";
-  const score = call("ZSCORE", `${base}schedule`, next);
+  const score = call("ZSCORE", scheduleKey(base), next);
   if (fields[NEXT_STATE] !== "scheduled" || score === false || s.num(score) !== PARKED_AT) {
     return { keys, key, next: "", at: false, alias: "" };
   }
   let alias = "";
   if (fields[NEXT_ALIAS] !== false && fields[NEXT_ALIAS] !== "") {
-    alias = `${base}de:${fields[NEXT_ALIAS]}`;
+    alias = deduplicationKey(base, fields[NEXT_ALIAS]);
     if (!isFree(call("GET", alias), id)) alias = "";
   }
   return { keys, key, next, at: fields[NEXT_FOLLOW_AT], alias };
@@ -92,10 +93,10 @@ function startNext(s: Server, base: Bytes, names: Names): void {
   const call = s.call;
   const next = names.next;
   const now = s.now();
-  call("HDEL", `${base}job:${next}`, "follows", "follow_at");
+  call("HDEL", jobKey(base, next), "follows", "follow_at");
   if (names.key !== "") call("SET", names.key, next);
   if (names.alias !== "") call("SET", names.alias, next);
-  call("ZADD", `${base}schedule`, names.at === false ? now : Math.max(now, s.num(names.at)), next);
+  call("ZADD", scheduleKey(base), names.at === false ? now : Math.max(now, s.num(names.at)), next);
   pushIfHead(s, base, next);
 }
 
@@ -123,21 +124,21 @@ const LEADER_NEXT = 1;
  */
 export function readStray(s: Server, base: Bytes, id: Bytes): Names | false {
   const call = s.call;
-  const own = call("HMGET", `${base}job:${id}`, "state", "follows", "follow_at", "dedup", "alias");
+  const own = call("HMGET", jobKey(base, id), "state", "follows", "follow_at", "dedup", "alias");
   const leader = own[STRAY_FOLLOWS];
-  const score = call("ZSCORE", `${base}schedule`, id);
+  const score = call("ZSCORE", scheduleKey(base), id);
   if (own[STRAY_STATE] !== "scheduled" || leader === false || score === false || s.num(score) !== PARKED_AT)
     return false;
-  const led: (Bytes | false)[] = s.branded(leader) ? call("HMGET", `${base}job:${leader}`, "state", "next") : [false];
+  const led: (Bytes | false)[] = s.branded(leader) ? call("HMGET", jobKey(base, leader), "state", "next") : [false];
   const isOver = led[LEADER_STATE] === false || led[LEADER_STATE] === "dead" || led[LEADER_STATE] === "completed";
   if (!isOver && led[LEADER_NEXT] === id) return false;
-  let key = own[STRAY_DEDUP] === false || own[STRAY_DEDUP] === "" ? "" : `${base}de:${own[STRAY_DEDUP]}`;
-  let alias = own[STRAY_ALIAS] === false || own[STRAY_ALIAS] === "" ? "" : `${base}de:${own[STRAY_ALIAS]}`;
+  let key = own[STRAY_DEDUP] === false || own[STRAY_DEDUP] === "" ? "" : deduplicationKey(base, own[STRAY_DEDUP]);
+  let alias = own[STRAY_ALIAS] === false || own[STRAY_ALIAS] === "" ? "" : deduplicationKey(base, own[STRAY_ALIAS]);
   // The predecessor keeps its name until it finishes.
   const holder = isOver ? leader : id;
   if (key !== "" && !isFree(call("GET", key), holder)) key = "";
   if (alias !== "" && !isFree(call("GET", alias), holder)) alias = "";
-  call("LLEN", `${base}wake`);
+  call("LLEN", wakeKey(base));
   return { keys: [], key, next: id, at: own[STRAY_FOLLOW_AT], alias };
 }
 
@@ -153,9 +154,9 @@ export function aliasesOf(s: Server, base: Bytes, ids: Bytes[]): Bytes[] {
   const call = s.call;
   const keys: Bytes[] = [];
   for (const id of ids) {
-    const fields = call("HMGET", `${base}job:${id}`, "dedup", "alias");
+    const fields = call("HMGET", jobKey(base, id), "dedup", "alias");
     if (fields[DEDUP] !== false && fields[ALIAS] !== false) {
-      const alias = `${base}de:${fields[ALIAS]}`;
+      const alias = deduplicationKey(base, fields[ALIAS]);
       if (call("GET", alias) === id) keys[keys.length] = alias;
     }
   }

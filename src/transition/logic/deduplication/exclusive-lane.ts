@@ -8,9 +8,19 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  activeCountsKey,
+  implicitLanesKey,
+  jobKey,
+  laneAwayKey,
+  laneHoldKey,
+  laneKey,
+  laneLimitsKey,
+  orderedLanesKey,
+} from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { hasTenancy } from "../enqueue/backlog.ts";
-import { isOrdered, laneKey, readLanes, setLimit } from "../lane/lane.ts";
+import { isOrdered, readLanes, setLimit } from "../lane/lane.ts";
 import { DEDUPLICATION_LANE, markDeduplicationLane, setFlag } from "../lane/lane-defaults.ts";
 import { isExclusive } from "./exclusive-job.ts";
 
@@ -25,7 +35,7 @@ const AWAY_SCANS = 10;
 export function keepsLane(s: Server, base: Bytes, id: Bytes, group: Bytes | false): boolean {
   if (group === false) return false;
   if (isOrdered(s, base, group)) return true;
-  return s.call("HGET", `${base}glimit`, group) === "1" && isExclusive(s.call("HGET", `${base}job:${id}`, "opts"));
+  return s.call("HGET", laneLimitsKey(base), group) === "1" && isExclusive(s.call("HGET", jobKey(base, id), "opts"));
 }
 
 function isOdd(s: Server, score: Bytes | false): boolean {
@@ -34,38 +44,38 @@ function isOdd(s: Server, score: Bytes | false): boolean {
 
 /** Deletes before writing, so that it works at `maxmemory`. */
 function checkIn(s: Server, base: Bytes, lane: Bytes, ms: number, ownsLimit: boolean): void {
-  s.call("ZREM", `${base}gimplicit`, lane);
-  s.call("ZADD", `${base}gimplicit`, Math.floor((s.now() + ms) / 2) * 2 + (ownsLimit ? 1 : 0), lane);
+  s.call("ZREM", implicitLanesKey(base), lane);
+  s.call("ZADD", implicitLanesKey(base), Math.floor((s.now() + ms) / 2) * 2 + (ownsLimit ? 1 : 0), lane);
 }
 
 /** Type-checks the keys that {@link listExclusive} writes. @cold */
 export function readExclusive(s: Server, base: Bytes, lane: Bytes): void {
-  s.call("ZCARD", `${base}gimplicit`);
-  s.call("ZCARD", `${base}g:${lane}:away`);
+  s.call("ZCARD", implicitLanesKey(base));
+  s.call("ZCARD", laneAwayKey(base, lane));
 }
 
 /** Lists a job's lane, and the job `away` unless that is empty. `isNewLimit`: this call has set the limit. @cold */
 export function listExclusive(s: Server, base: Bytes, lane: Bytes, away: Bytes, isNewLimit: boolean): void {
-  const key = `${base}gimplicit`;
+  const key = implicitLanesKey(base);
   if (isNewLimit || s.call("ZSCORE", key, lane) === false) {
     s.call("ZADD", key, Math.floor((s.now() + CHECK_MS) / 2) * 2 + (isNewLimit ? 1 : 0), lane);
   }
-  if (away !== "") s.call("ZADD", `${base}g:${lane}:away`, 0, away);
+  if (away !== "") s.call("ZADD", laneAwayKey(base, lane), 0, away);
 }
 
 /** Gives a retried job's lane its limit back. Call before any other write. @cold */
 export function restoreExclusive(s: Server, base: Bytes, id: Bytes, lane: Bytes): void {
   readExclusive(s, base, lane);
-  const isNewLimit = s.call("HEXISTS", `${base}glimit`, lane) === 0;
+  const isNewLimit = s.call("HEXISTS", laneLimitsKey(base), lane) === 0;
   if (isNewLimit) setLimit(s, base, lane, 1);
-  else s.call("ZREM", `${base}g:${lane}:away`, id);
+  else s.call("ZREM", laneAwayKey(base, lane), id);
   listExclusive(s, base, lane, id, isNewLimit);
   if (hasTenancy(s, base)) markDeduplicationLane(s, base, lane);
 }
 
 /** Whether a lane's limit would be dropped. Call before the first write. */
 export function isLimitImplicit(s: Server, base: Bytes, lane: Bytes): boolean {
-  return isOdd(s, s.call("ZSCORE", `${base}gimplicit`, lane));
+  return isOdd(s, s.call("ZSCORE", implicitLanesKey(base), lane));
 }
 
 /** Makes an implicit limit an explicit setting, which stays. */
@@ -77,10 +87,10 @@ export function keepLimit(s: Server, base: Bytes, lane: Bytes): void {
  * Forgets listed jobs that older scripts have finished. Returns the time until the next check, or 0 if none is left.
  */
 function pruneAway(s: Server, base: Bytes, lane: Bytes): number {
-  const key = `${base}g:${lane}:away`;
+  const key = laneAwayKey(base, lane);
   let isAway = false;
   for (const id of s.call("ZRANGE", key, 0, AWAY_SCANS - 1)) {
-    const state = s.branded(id) ? s.call("HGET", `${base}job:${id}`, "state") : false;
+    const state = s.branded(id) ? s.call("HGET", jobKey(base, id), "state") : false;
     if (state === false || state === "dead" || state === "completed") s.call("ZREM", key, id);
     else isAway = true;
   }
@@ -94,19 +104,19 @@ export function isSchedulerLane(lane: Bytes): boolean {
 
 /** Whether a lane has waiting, running or suspended jobs. */
 export function isInUse(s: Server, base: Bytes, lane: Bytes): boolean {
-  if (s.call("ZCARD", laneKey(base, lane)) > 0 || s.call("HEXISTS", `${base}gactive`, lane) === 1) return true;
-  return s.call("ZCARD", `${base}g:${lane}:hold`) > 0;
+  if (s.call("ZCARD", laneKey(base, lane)) > 0 || s.call("HEXISTS", activeCountsKey(base), lane) === 1) return true;
+  return s.call("ZCARD", laneHoldKey(base, lane)) > 0;
 }
 
 /** Whether a lane is due for {@link dropUnusedLanes}. */
 export function hasLaneToCheck(s: Server, base: Bytes): boolean {
-  return s.call("ZRANGEBYSCORE", `${base}gimplicit`, "-inf", s.now(), "LIMIT", 0, 1).length > 0;
+  return s.call("ZRANGEBYSCORE", implicitLanesKey(base), "-inf", s.now(), "LIMIT", 0, 1).length > 0;
 }
 
 /** Checks up to `most` due lanes, and drops the implicit limits of those without jobs. Returns how many. @cold */
 export function dropUnusedLanes(s: Server, base: Bytes, most: number): number {
   const call = s.call;
-  const key = `${base}gimplicit`;
+  const key = implicitLanesKey(base);
   const lanes = call("ZRANGEBYSCORE", key, "-inf", s.now(), "LIMIT", 0, most);
   // However many lanes are in use, about 1000 are checked per second.
   const waitMs = Math.max(CHECK_MS, call("ZCARD", key));
@@ -121,12 +131,12 @@ export function dropUnusedLanes(s: Server, base: Bytes, most: number): number {
       if (ownsLimit && isSchedulerLane(lane)) {
         // Unlisted first, so that a missing permission for `SREM` does not block the lanes behind it.
         call("ZREM", key, lane);
-        call("SREM", `${base}gordered`, lane);
+        call("SREM", orderedLanesKey(base), lane);
       }
-      if (ownsLimit && call("HGET", `${base}glimit`, lane) === "1" && !isOrdered(s, base, lane)) {
+      if (ownsLimit && call("HGET", laneLimitsKey(base), lane) === "1" && !isOrdered(s, base, lane)) {
         setLimit(s, base, lane, 0);
       }
-      if (isLane && call("HEXISTS", `${base}glimit`, lane) === 0) setFlag(s, base, lane, DEDUPLICATION_LANE, false);
+      if (isLane && call("HEXISTS", laneLimitsKey(base), lane) === 0) setFlag(s, base, lane, DEDUPLICATION_LANE, false);
       call("ZREM", key, lane);
     }
   }

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { deduplicationKey, jobKey, queueKey, scheduleKey, schedulerKey } from "../../store/keys.ts";
 import { PARKED_AT } from "./dedup.ts";
 
 /** Maximum successors that one retry passes to find its place. */
@@ -14,21 +15,19 @@ const OCCURRENCE_PREFIX = '{"repeat":"';
 
 /** Whether a job waits for its predecessor to finish. */
 export function isSuccessor(s: Server, base: Bytes, id: Bytes): boolean {
-  const score = s.call("ZSCORE", `${base}schedule`, id);
-  return (
-    score !== false && s.int(score, PARKED_AT, PARKED_AT) && s.call("HEXISTS", `${base}job:${id}`, "follows") === 1
-  );
+  const score = s.call("ZSCORE", scheduleKey(base), id);
+  return score !== false && s.int(score, PARKED_AT, PARKED_AT) && s.call("HEXISTS", jobKey(base, id), "follows") === 1;
 }
 
 function isUnfinished(s: Server, base: Bytes, id: Bytes): boolean {
-  const state = s.branded(id) ? s.call("HGET", `${base}job:${id}`, "state") : false;
+  const state = s.branded(id) ? s.call("HGET", jobKey(base, id), "state") : false;
   return state !== false && state !== "dead" && state !== "completed";
 }
 
 /** Returns a job's waiting successor, or an empty string. */
 function successorOf(s: Server, base: Bytes, id: Bytes): Bytes {
-  const next = s.call("HGET", `${base}job:${id}`, "next");
-  return next !== false && s.call("HGET", `${base}job:${next}`, "follows") === id ? next : "";
+  const next = s.call("HGET", jobKey(base, id), "next");
+  return next !== false && s.call("HGET", jobKey(base, next), "follows") === id ? next : "";
 }
 
 /** Returns the record of the scheduler that created a job, if it forbids overlap; otherwise an empty string. */
@@ -44,7 +43,8 @@ function exclusiveScheduler(s: Server, base: Bytes, opts: Bytes | false): Bytes 
   }
   if (!s.name(name)) return "";
   for (const kind of ["cron", "repeat"]) {
-    if (s.call("HGET", `${base}${kind}:${name}`, "overlap") === "skip") return `${base}${kind}:${name}`;
+    if (s.call("HGET", schedulerKey(queueKey(base, kind), name), "overlap") === "skip")
+      return schedulerKey(queueKey(base, kind), name);
   }
   return "";
 }
@@ -65,9 +65,9 @@ export function reclaimExclusivity(
   const call = s.call;
   const record = exclusiveScheduler(s, base, opts);
   const last = record === "" ? false : call("HGET", record, "last");
-  const key = dedup === false || dedup === "" ? "" : `${base}de:${dedup}`;
+  const key = dedup === false || dedup === "" ? "" : deduplicationKey(base, dedup);
   const holder = key === "" ? false : call("GET", key);
-  call("HDEL", `${base}job:${id}`, "next");
+  call("HDEL", jobKey(base, id), "next");
   if (record !== "") call("HSET", record, "last", id);
   if (holder !== false && holder !== id && isUnfinished(s, base, holder)) return holder;
   if (key !== "") call("SET", key, id);
@@ -93,12 +93,12 @@ export function followJob(s: Server, base: Bytes, id: Bytes, first: Bytes, tails
   tails[`t:${first}`] = id;
   // Successors are looked up only for jobs that have this field.
   for (const each of [tail, id]) {
-    if (call("HEXISTS", `${base}job:${each}`, "dedup") === 0) call("HSET", `${base}job:${each}`, "dedup", "");
+    if (call("HEXISTS", jobKey(base, each), "dedup") === 0) call("HSET", jobKey(base, each), "dedup", "");
   }
-  call("HSET", `${base}job:${tail}`, "next", id);
-  call("HSET", `${base}job:${id}`, "state", "scheduled", "follows", tail);
-  call("ZADD", `${base}schedule`, PARKED_AT, id);
+  call("HSET", jobKey(base, tail), "next", id);
+  call("HSET", jobKey(base, id), "state", "scheduled", "follows", tail);
+  call("ZADD", scheduleKey(base), PARKED_AT, id);
   if (next === "") return;
-  call("HSET", `${base}job:${id}`, "next", next);
-  call("HSET", `${base}job:${next}`, "follows", id);
+  call("HSET", jobKey(base, id), "next", next);
+  call("HSET", jobKey(base, next), "follows", id);
 }

@@ -4,9 +4,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey } from "../../store/keys.ts";
 import { emitEvent, eventField, LIVE_ONLY, publishEvent } from "../event/event.ts";
-import type { Named } from "./admission.ts";
-import { type Admission, offsetOf, stateOf } from "./admission.ts";
+import { type Admission, type Named, offsetOf, stateOf } from "./admission.ts";
 import type { Run } from "./run.ts";
 
 /** A value of the row at `at`, empty where the shape has no such value. */
@@ -37,7 +37,7 @@ function wordOf(code: Bytes | number): Bytes {
 function holderAlias(s: Server, base: Bytes, known: Record<string, Bytes>, id: Bytes): Bytes {
   const planned = known[`s:${id}`];
   if (planned !== undefined) return planned;
-  const stored = s.call("HGET", `${base}job:${id}`, "alias");
+  const stored = s.call("HGET", jobKey(base, id), "alias");
   return stored === false ? "" : stored;
 }
 

@@ -7,6 +7,19 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  jobKey,
+  laneKey,
+  laneLimitsKey,
+  listenersKey,
+  metaKey,
+  pausedLanesKey,
+  restKey,
+  ringKey,
+  scheduleKey,
+  ttlKey,
+  wakeKey,
+} from "../../store/keys.ts";
 import { SPREAD_MAX } from "../bound.ts";
 import { addMembers } from "../bulk.ts";
 import { countSettings, isLimited, OTHER_KEY_COUNT } from "../claim/blocked.generated.ts";
@@ -15,7 +28,7 @@ import { limitTime } from "../claim/ttl.ts";
 import { push, pushIfClaimable } from "../claim/wake.ts";
 import { judgeNamed, placeNamed, writeNamed } from "../deduplication/dedup-rows.ts";
 import { LIVE_ONLY, NO_AUDIENCE } from "../event/event.ts";
-import { isServable, laneKey, readLanes } from "../lane/lane.ts";
+import { isServable, readLanes } from "../lane/lane.ts";
 import { hasLaneIndex, indexLanes } from "../lane/lane-index.ts";
 import { joinRingTogether } from "../lane/ring.ts";
 import { isJobId, NO_JOB_ID } from "../row.ts";
@@ -99,13 +112,12 @@ function judgeRun(s: Server, admission: Admission, args: Bytes[], at: number, po
   const width = 2 + shape.length;
   const first = at + 2;
   const past = first + s.num(args[at + 1]) * width;
-  const prefix = `${admission.base}job:`;
   const keys: Bytes[] = [];
   let count = 0;
   for (let row = first; row < past; row += width) {
     const id = args[row];
     if (!isJobId(id)) return NO_JOB_ID;
-    keys[count] = `${prefix}${id}`;
+    keys[count] = jobKey(admission.base, id);
     count += 1;
   }
   const existing = countExisting(s, keys);
@@ -173,7 +185,7 @@ function addToLanes(s: Server, admission: Admission): void {
   const base = admission.base;
   const lanes = admission.lanes;
   const stop = lanes.length;
-  const mayBeBlocked = call("EXISTS", `${base}paused`, `${base}glimit`, `${base}rest`) > 0;
+  const mayBeBlocked = call("EXISTS", pausedLanesKey(base), laneLimitsKey(base), restKey(base)) > 0;
   const changed: Bytes[] = [];
   const opened: Bytes[] = [];
   for (let i = 0; i < stop; i += 2) {
@@ -185,7 +197,7 @@ function addToLanes(s: Server, admission: Admission): void {
     }
   }
   if (hasLaneIndex(s, base)) indexLanes(s, base, changed);
-  if (opened.length > 0) joinRingTogether(s, base, opened, call("LLEN", `${base}ring`));
+  if (opened.length > 0) joinRingTogether(s, base, opened, call("LLEN", ringKey(base)));
 }
 
 /**
@@ -195,7 +207,7 @@ function addToLanes(s: Server, admission: Admission): void {
  */
 function readTargets(s: Server, admission: Admission, pending: Bytes): void {
   s.call("ZCARD", pending);
-  s.call("ZCARD", `${admission.base}schedule`);
+  s.call("ZCARD", scheduleKey(admission.base));
   readLanes(s, admission.base, admission.lanes, 2);
 }
 
@@ -205,7 +217,7 @@ function readTargets(s: Server, admission: Admission, pending: Bytes): void {
  * @cold
  */
 function readSettings(s: Server, admission: Admission): void {
-  const order = s.call("HGET", `${admission.base}meta`, "order");
+  const order = s.call("HGET", metaKey(admission.base), "order");
   if (order === "fifo" || order === "lifo") admission.order = order;
   admission.hasTenancy = hasTenancy(s, admission.base);
   if (admission.hasTenancy && !admission.ignoresCaps) admission.backlog = readBacklog(s, admission.base);
@@ -214,7 +226,7 @@ function readSettings(s: Server, admission: Admission): void {
 /** Reads subscribers and job order into the plan. Returns whether the queue has settings or cooldowns. */
 function readAddSettings(s: Server, admission: Admission): boolean {
   const base = admission.base;
-  const found = countSettings(s, base, `${base}listeners`);
+  const found = countSettings(s, base, listenersKey(base));
   const hasSettings = found !== 0 && found !== OTHER_KEY_COUNT;
   if (found >= OTHER_KEY_COUNT) admission.audience = hasSettings ? 1 : 1 + LIVE_ONLY;
   if (hasSettings) readSettings(s, admission);
@@ -284,23 +296,23 @@ function writeRuns(s: Server, admission: Admission, pending: Bytes, args: Bytes[
   const named = admission.named !== false;
   if (named) placeNamed(s, admission, args);
   const open = !hasSettings || isOpen(s, base);
-  for (const run of admission.runs) if (run.expire > 0) s.call("ZCARD", `${base}ttl`);
+  for (const run of admission.runs) if (run.expire > 0) s.call("ZCARD", ttlKey(base));
   if (admission.later.length + admission.lanes.length > 0) readTargets(s, admission, pending);
   if (admission.audience > 0) emitAddEvents(s, admission, args);
   addMembers(s, pending, admission.flat);
-  if (admission.later.length > 0) addMembers(s, `${base}schedule`, admission.later);
+  if (admission.later.length > 0) addMembers(s, scheduleKey(base), admission.later);
   for (const run of admission.runs) writeRun(s, admission, run, args);
   if (admission.lanes.length > 0) addToLanes(s, admission);
   if (admission.arrivals.length > 0) placeArrivals(s, admission, args);
   if (named) writeNamed(s, admission, args);
   const isPending = admission.flat.length > 0 || (!named && admission.arrivals.length > 0 && admission.lastLane === "");
   if (!isPending) pushIfClaimable(s, base, open);
-  else if (open && s.call("EXISTS", `${base}wake`) === 0 && !(hasSettings && isLimited(s, base))) {
-    s.call("LPUSH", `${base}wake`, "1");
+  else if (open && s.call("EXISTS", wakeKey(base)) === 0 && !(hasSettings && isLimited(s, base))) {
+    s.call("LPUSH", wakeKey(base), "1");
   }
   if (admission.later.length > 0) {
     if (admission.hasTenancy) countTowardsCaps(s, admission);
-    const head = s.call("ZRANGE", `${base}schedule`, 0, 0);
-    if (head.length > 0 && admission.admitted[head[0]] === "scheduled") push(s, `${base}wake`);
+    const head = s.call("ZRANGE", scheduleKey(base), 0, 0);
+    if (head.length > 0 && admission.admitted[head[0]] === "scheduled") push(s, wakeKey(base));
   }
 }

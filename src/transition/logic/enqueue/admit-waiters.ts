@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey } from "../../store/keys.ts";
 import { addWaiter } from "../finish/result.ts";
 import { type Admission, offsetOf } from "./admission.ts";
 
@@ -48,7 +49,7 @@ export function markAwaited(s: Server, admission: Admission, args: Bytes[]): voi
         if (code >= ALIAS_TAKEN && code <= REPLACED) id = verdict[1] as Bytes;
         next += 2;
       }
-      if (waitAt > 0) markUnfinished(s, `${admission.base}job:${id}`, s.num(args[row + waitAt]));
+      if (waitAt > 0) markUnfinished(s, jobKey(admission.base, id), s.num(args[row + waitAt]));
       position += 1;
     }
     at = past;

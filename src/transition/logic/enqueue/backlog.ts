@@ -8,9 +8,18 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  jobKey,
+  laneCapsKey,
+  laneDepthsKey,
+  laneKey,
+  laneNamesKey,
+  metaKey,
+  pendingKey,
+  scheduleKey,
+} from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { countDelayed, listDelayed } from "../lane/away-jobs.ts";
-import { laneKey } from "../lane/lane.ts";
 import { inheritsCap } from "../lane/lane-defaults.ts";
 import { createIndex, hasLaneIndex, indexValue } from "../lane/lane-index.ts";
 import { numberIn } from "../rate-limit/limit.ts";
@@ -27,32 +36,32 @@ export interface Backlog {
 
 /** Whether the queue has lane defaults or caps. */
 export function hasTenancy(s: Server, base: Bytes): boolean {
-  return s.call("HEXISTS", `${base}meta`, "tenancy") === 1;
+  return s.call("HEXISTS", metaKey(base), "tenancy") === 1;
 }
 
 function countWaiting(s: Server, base: Bytes): number {
-  const outsideLanes = s.call("ZCARD", `${base}pending`) + s.call("ZCARD", `${base}schedule`);
+  const outsideLanes = s.call("ZCARD", pendingKey(base)) + s.call("ZCARD", scheduleKey(base));
   if (hasLaneIndex(s, base)) return outsideLanes + indexValue(s, base, "{total}");
   // A lost index starts again, and counts each lane from its next change.
-  if (s.call("EXISTS", `${base}gindex:depths`, `${base}gindex:names`) === 0) createIndex(s, base);
+  if (s.call("EXISTS", laneDepthsKey(base), laneNamesKey(base)) === 0) createIndex(s, base);
   return outsideLanes;
 }
 
 /** Returns the default cap of lanes; 0 for none. */
 export function readDefaultCap(s: Server, base: Bytes): number {
-  return numberIn(s, s.call("HGET", `${base}meta`, "lane_max_waiting"), NUMBER_MAX, 0);
+  return numberIn(s, s.call("HGET", metaKey(base), "lane_max_waiting"), NUMBER_MAX, 0);
 }
 
 /** @cold */
 export function readBacklog(s: Server, base: Bytes): Backlog {
-  const cap = numberIn(s, s.call("HGET", `${base}meta`, "max_waiting"), NUMBER_MAX, 0);
+  const cap = numberIn(s, s.call("HGET", metaKey(base), "max_waiting"), NUMBER_MAX, 0);
   const laneCap = readDefaultCap(s, base);
   return { base, queueRoom: cap === 0 ? NUMBER_MAX : cap - countWaiting(s, base), laneCap, laneRooms: {} };
 }
 
 /** Returns a lane's own cap, or else the default if it inherits that; 0 for none. @cold */
 export function capOf(s: Server, base: Bytes, lane: Bytes, defaultCap: number): number {
-  const own = numberIn(s, s.call("HGET", `${base}gcap`, lane), NUMBER_MAX, 0);
+  const own = numberIn(s, s.call("HGET", laneCapsKey(base), lane), NUMBER_MAX, 0);
   if (own > 0 || defaultCap === 0) return own;
   return inheritsCap(s, base, lane) ? defaultCap : 0;
 }
@@ -78,7 +87,7 @@ export function laneRoom(s: Server, base: Bytes, lane: Bytes, defaultCap: number
 
 /** Makes a job that was just stored as scheduled count towards the cap of its lane, if there is one. @cold */
 export function occupyBacklog(s: Server, base: Bytes, id: Bytes, due: number): void {
-  const lane = s.call("HGET", `${base}job:${id}`, "group");
+  const lane = s.call("HGET", jobKey(base, id), "group");
   if (lane !== false && capOf(s, base, lane, readDefaultCap(s, base)) > 0) listDelayed(s, base, id, lane, due);
 }
 

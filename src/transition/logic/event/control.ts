@@ -8,8 +8,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { controlChannel } from "../../store/keys.ts";
 
 /** Notifies workers of a change to `name`. */
 export function notifyWorkers(s: Server, base: Bytes, letter: Bytes, name: Bytes): void {
-  s.call("PUBLISH", `${base}control`, `${letter}${name}`);
+  s.call("PUBLISH", controlChannel(base), `${letter}${name}`);
 }

@@ -11,6 +11,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { eventStreamKey, metaKey } from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 
 /** The smallest allowed size limit in bytes. */
@@ -54,10 +55,10 @@ const EVENTS_MS = 1;
  * @cold
  */
 export function mirror(s: Server, base: Bytes, event: Bytes, id: Bytes, more: Bytes[], bytes: number): void {
-  const settings = s.call("HMGET", `${base}meta`, "events_bytes", "events_ms");
+  const settings = s.call("HMGET", metaKey(base), "events_bytes", "events_ms");
   const most = settings[EVENTS_BYTES];
   if (most === false || !s.int(most, MIRROR_BYTES_MIN, NUMBER_MAX)) return;
-  const key = `${base}stream:events`;
+  const key = eventStreamKey(base);
   const age = settings[EVENTS_MS];
   const now = s.now();
   const from = age !== false && s.int(age, 1, now) ? now - s.num(age) : 0;

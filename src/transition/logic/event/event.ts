@@ -11,6 +11,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { eventsChannel, jobKey, listenersKey } from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { mirror } from "./event-stream.ts";
 
@@ -34,14 +35,14 @@ export const EVENT_RESULT_BYTES_MAX = 16384;
  * results are wanted.
  */
 export function readAudience(s: Server, base: Bytes): number {
-  const until = s.call("GET", `${base}listeners`);
+  const until = s.call("GET", listenersKey(base));
   if (until === false) return NO_AUDIENCE;
   return s.int(until, 1, NUMBER_MAX) && s.num(until) > s.now() ? WITH_RESULTS : 1;
 }
 
 /** Like {@link readAudience}, but needs no `GET` permission without subscribers. Call before the first write. */
 export function findAudience(s: Server, base: Bytes): number {
-  return s.call("EXISTS", `${base}listeners`) === 0 ? NO_AUDIENCE : readAudience(s, base);
+  return s.call("EXISTS", listenersKey(base)) === 0 ? NO_AUDIENCE : readAudience(s, base);
 }
 
 /** Formats one member of an event, with its leading comma. An empty value is omitted. */
@@ -53,7 +54,7 @@ export function eventField(s: Server, name: Bytes, value: Bytes): Bytes {
 
 /** Emits an event of a queue without an event stream. `fields` come from {@link eventField}. */
 export function publishEvent(s: Server, base: Bytes, event: Bytes, id: Bytes, fields: Bytes): void {
-  s.call("PUBLISH", `${base}events`, `{"event":"${event}","job":${s.json(id)}${fields}}`);
+  s.call("PUBLISH", eventsChannel(base), `{"event":"${event}","job":${s.json(id)}${fields}}`);
 }
 
 /**
@@ -67,13 +68,13 @@ export function emitEvent(s: Server, base: Bytes, event: Bytes, id: Bytes, more:
   for (let i = 0; i < stop; i += 2) text = `${text}${eventField(s, more[i], more[i + 1])}`;
   // Store first, so that an add rejected at `maxmemory` publishes nothing.
   mirror(s, base, event, id, more, text.length);
-  s.call("PUBLISH", `${base}events`, `${text}}`);
+  s.call("PUBLISH", eventsChannel(base), `${text}}`);
 }
 
 /** Returns a job's alias, or an empty string. A job without the `dedup` field has none. */
 export function aliasOfRow(s: Server, base: Bytes, id: Bytes, dedup: Bytes | false): Bytes {
   if (dedup === false) return "";
-  const alias = s.call("HGET", `${base}job:${id}`, "alias");
+  const alias = s.call("HGET", jobKey(base, id), "alias");
   return alias === false ? "" : alias;
 }
 

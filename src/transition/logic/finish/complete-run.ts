@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { activeKey, completedKey, deduplicationKey, expiryKey, jobKey, parentsKey } from "../../store/keys.ts";
 import { areDistinct } from "../bulk.ts";
 import { readPlace } from "../claim/waiting.ts";
 import { readNames, releaseNames } from "../deduplication/dedup.ts";
@@ -42,15 +43,15 @@ export function completeOne(
   policy: RetentionPolicy,
 ): Bytes {
   const call = s.call;
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   const verdict = judge(holder, token, "0", "EMQSTALE complete token mismatch");
   if (verdict !== "") return verdict;
   const isKept = policy.doneCount > 0;
   const names = readNames(s, base, id, holder[JOB_DEDUP], !isKept);
   readPlace(s, base, holder[JOB_LANE]);
   if (isKept) {
-    call("ZCARD", `${base}completed`);
-    call("ZCARD", `${base}expiry`);
+    call("ZCARD", completedKey(base));
+    call("ZCARD", expiryKey(base));
   }
   const until = waitedUntil(s, holder[JOB_WAIT], policy.resultMs);
   if (until > 0) notifyResult(s, base, id, result, policy.resultMs);
@@ -127,12 +128,12 @@ interface Completing {
 function completeAlone(s: Server, base: Bytes, settled: Settled, run: Completing, at: number, position: number): void {
   const id = run.args[at];
   const result = run.hasResults ? run.args[at + 2] : false;
-  const holder = readHolder(s, `${base}job:${id}`);
-  s.call("ZCARD", `${base}active`);
+  const holder = readHolder(s, jobKey(base, id));
+  s.call("ZCARD", activeKey(base));
   const verdict = completeOne(s, base, id, run.args[at + 1], holder, result, retentionFor(s, settled));
   if (verdict !== "") except(settled, position, verdict);
   // A missing job may have left a member in `active`.
-  if (verdict === "0") s.call("ZREM", `${base}active`, id);
+  if (verdict === "0") s.call("ZREM", activeKey(base), id);
   const isLinked = holder[JOB_LANE] !== false || holder[JOB_DEDUP] !== false || holder[JOB_PARENT] !== false;
   if (isLinked || holder[JOB_STATE] !== "active") settled.hasMovedJobs = true;
 }
@@ -151,12 +152,12 @@ function gatherNames(
   if (fields[SUCCESSOR] !== false) return false;
   const names: Bytes[] = run.names === false ? [] : run.names;
   run.names = names;
-  const key = dedup === "" ? "" : `${base}de:${dedup}`;
+  const key = dedup === "" ? "" : deduplicationKey(base, dedup);
   if (key !== "" && s.call("GET", key) === id) names[names.length] = key;
   const alias = fields[ALIAS];
   if (alias === false) return true;
   // The alias lasts as long as the job hash.
-  const aliasKey = policy.doneCount > 0 ? "" : `${base}de:${alias}`;
+  const aliasKey = policy.doneCount > 0 ? "" : deduplicationKey(base, alias);
   if (aliasKey !== "" && s.call("GET", aliasKey) === id) names[names.length] = aliasKey;
   if (policy.audience > 0) {
     const aliases: Record<Bytes, Bytes> = run.aliases === false ? {} : run.aliases;
@@ -208,7 +209,7 @@ function writeCompletions(s: Server, base: Bytes, settled: Settled, run: Complet
   const releases = run.lanes === false ? false : planReleases(s, base, settled.features, run.lanes);
   const allLinks = children === false ? false : noteRun(s, base, children);
   if (details !== false && policy.audience > 0) emitRun(s, base, run, details.positions, policy.audience);
-  s.call("ZREM", `${base}active`, ...run.ids);
+  s.call("ZREM", activeKey(base), ...run.ids);
   let retained = 0;
   if (details !== false && policy.doneCount > 0) {
     for (let i = 0; i < count; i += 1) {
@@ -220,7 +221,7 @@ function writeCompletions(s: Server, base: Bytes, settled: Settled, run: Complet
   if (releases !== false) releaseLanes(s, base, settled.features, releases);
   tally(s, base, "completed", count);
   if (children === false || allLinks === false) return retained;
-  for (const id of children.ids) s.call("DEL", `${base}job:${id}:parents`);
+  for (const id of children.ids) s.call("DEL", parentsKey(jobKey(base, id)));
   notifyRunCompleted(s, base, allLinks, children.results);
   settled.hasMovedJobs = true;
   return retained;
@@ -258,7 +259,6 @@ function completeBatch(
   position: number,
   policy: RetentionPolicy,
 ): number {
-  const prefix = `${base}job:`;
   const keeps = policy.doneCount > 0;
   const details = keeps || policy.audience > 0 ? noDetails() : false;
   const goesTogether = policy.resultMs === 0 && (past - from === width || areDistinctAt(args, from, past, width));
@@ -279,7 +279,7 @@ function completeBatch(
   for (let at = from; at < past; at += width) {
     const id = args[at];
     const token = args[at + 1];
-    const row = `${prefix}${id}`;
+    const row = jobKey(base, id);
     const job = readCompleting(s, row, keeps);
     const dedup = job[DEDUP];
     const isActive = job[TOKEN] === token && token !== "0" && job[STATE] === "active";
@@ -319,8 +319,8 @@ export function completeRun(
   const policy = retentionFor(s, settled);
   const keeps = policy.doneCount > 0;
   // These reads also type-check the sets.
-  const before = keeps ? s.call("ZCARD", `${base}completed`) : 0;
-  const hasExpiry = keeps && s.call("ZCARD", `${base}expiry`) + policy.doneMs > 0;
+  const before = keeps ? s.call("ZCARD", completedKey(base)) : 0;
+  const hasExpiry = keeps && s.call("ZCARD", expiryKey(base)) + policy.doneMs > 0;
   let retained = 0;
   for (let done = 0; done < count; done += BATCH_MAX) {
     const next = done + BATCH_MAX;
@@ -328,6 +328,6 @@ export function completeRun(
     retained += completeBatch(s, base, settled, args, from + done * width, past, width, position + done, policy);
   }
   if (!keeps || before + count <= policy.doneCount) return;
-  const size = retained === count ? before + count : s.call("ZCARD", `${base}completed`);
+  const size = retained === count ? before + count : s.call("ZCARD", completedKey(base));
   if (size > policy.doneCount) evictCompleted(s, base, size - policy.doneCount, count, hasExpiry);
 }

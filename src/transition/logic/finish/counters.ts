@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { metricsKey, metricsMinutesKey } from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 
 /**
@@ -31,8 +32,8 @@ function dropOld(s: Server, minutes: Bytes, minute: number): void {
 
 /** Counts jobs that ended `completed` or `failed`. Never raises, so a damaged counter stops no job. */
 export function tally(s: Server, base: Bytes, which: Bytes, count: number): void {
-  const minutes = `${base}metrics:${which}:minutes`;
+  const minutes = metricsMinutesKey(base, which);
   const minute = Math.floor(s.now() / MINUTE_MS);
-  s.increment(`${base}metrics:${which}`, "count", count);
+  s.increment(metricsKey(base, which), "count", count);
   if (s.increment(minutes, minute, count) === count) dropOld(s, minutes, minute);
 }

@@ -9,6 +9,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey, resultKey, resultNameKey, resultsChannel } from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 
 /** Maximum stored result size. Larger results are recorded only as too large. */
@@ -31,7 +32,7 @@ export function waitedUntil(s: Server, wait: Bytes | false, resultMs: number): n
 
 /** Notifies waiting callers that a job finished. */
 export function notifyWaiters(s: Server, base: Bytes, id: Bytes): void {
-  s.call("PUBLISH", `${base}results`, id);
+  s.call("PUBLISH", resultsChannel(base), id);
 }
 
 /** Records a caller that waits `ms` for an unfinished job. `wait` and `waiters` are the job's stored fields. */
@@ -42,10 +43,10 @@ export function addWaiter(s: Server, row: Bytes, wait: Bytes | false, waiters: B
 
 /** Notifies waiting callers that a job completed. Call it before the job's hash is deleted. */
 export function notifyResult(s: Server, base: Bytes, id: Bytes, result: Bytes | false, resultMs: number): void {
-  const waiters = s.call("HGET", `${base}job:${id}`, "waiters");
+  const waiters = s.call("HGET", jobKey(base, id), "waiters");
   if (waiters !== false) {
     const outcome = result !== false && result.length > PUBLISHED_BYTES_MAX ? "" : doneOutcome(result);
-    s.call("PUBLISH", `${base}results`, `${id} ${waiters} ${s.text(resultMs)} ${outcome}`);
+    s.call("PUBLISH", resultsChannel(base), `${id} ${waiters} ${s.text(resultMs)} ${outcome}`);
   }
   notifyWaiters(s, base, id);
 }
@@ -63,11 +64,11 @@ export function doneOutcome(result: Bytes | false): Bytes {
  * @cold
  */
 export function resultAliasKey(s: Server, base: Bytes, id: Bytes): Bytes {
-  const alias = s.call("HGET", `${base}job:${id}`, "alias");
-  return alias !== false && alias.slice(0, 4) === "%id:" ? `${base}de:%rs:${alias.slice(4)}` : "";
+  const alias = s.call("HGET", jobKey(base, id), "alias");
+  return alias !== false && alias.slice(0, 4) === "%id:" ? resultNameKey(base, alias.slice(4)) : "";
 }
 
 /** Stores a finished job's outcome. */
 export function leaveOutcome(s: Server, base: Bytes, id: Bytes, outcome: Bytes, until: number): void {
-  s.call("SET", `${base}job:${id}:result`, outcome, "PXAT", until);
+  s.call("SET", resultKey(jobKey(base, id)), outcome, "PXAT", until);
 }

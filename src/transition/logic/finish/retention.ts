@@ -10,6 +10,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { completedKey, deadKey, expiryKey, jobKey, metaKey, queueKey, tokensKey } from "../../store/keys.ts";
 import { deleteKeys, removeMembers } from "../bulk.ts";
 import { aliasesOf } from "../deduplication/dedup.ts";
 import { lastToken, rememberTokens } from "../remove/tokens.ts";
@@ -74,7 +75,7 @@ const STORED_KEEP_MS = 1;
 /** Fills unspecified retention of completed jobs from the queue's settings. */
 export function readQueueRetention(s: Server, base: Bytes, policy: RetentionPolicy): void {
   if (policy.doneCount >= 0) return;
-  const settings = s.call("HMGET", `${base}meta`, "keep_n", "keep_ms");
+  const settings = s.call("HMGET", metaKey(base), "keep_n", "keep_ms");
   applyRetention(s, policy, settings[STORED_KEEP_N], settings[STORED_KEEP_MS]);
 }
 
@@ -90,8 +91,8 @@ export function applyRetention(s: Server, policy: RetentionPolicy, count: Bytes 
 /** Adds a finished job to its set by finish time, and to `expiry` if it has an age limit. */
 export function keep(s: Server, base: Bytes, set: Bytes, id: Bytes, ms: number): void {
   const now = s.now();
-  s.call("ZADD", `${base}${set}`, now, id);
-  if (ms > 0) s.call("ZADD", `${base}expiry`, Math.min(now + ms, ALL), id);
+  s.call("ZADD", queueKey(base, set), now, id);
+  if (ms > 0) s.call("ZADD", expiryKey(base), Math.min(now + ms, ALL), id);
 }
 
 /** Retained jobs to evict, with their aliases. */
@@ -106,9 +107,9 @@ export interface Leavers {
  */
 export function findOldest(s: Server, base: Bytes, set: Bytes, count: number, adding: number, added: number): Leavers {
   const call = s.call;
-  const key = `${base}${set}`;
+  const key = queueKey(base, set);
   const size = call("ZCARD", key);
-  call("ZCARD", `${base}expiry`);
+  call("ZCARD", expiryKey(base));
   const excess = count >= ALL ? 0 : Math.min(size + adding - count, adding + added + TRIM_MAX - 1, size);
   if (excess <= 0) return { ids: [], aliases: [] };
   const ids = call("ZRANGE", key, 0, excess - 1);
@@ -118,11 +119,11 @@ export function findOldest(s: Server, base: Bytes, set: Bytes, count: number, ad
 /** Evicts the jobs that {@link findOldest} returned. */
 export function dropOldest(s: Server, base: Bytes, set: Bytes, leavers: Leavers): void {
   if (leavers.ids.length === 0) return;
-  removeMembers(s, `${base}${set}`, leavers.ids);
-  removeMembers(s, `${base}expiry`, leavers.ids);
+  removeMembers(s, queueKey(base, set), leavers.ids);
+  removeMembers(s, expiryKey(base), leavers.ids);
   const tokens: number[] = [];
   for (const id of leavers.ids) {
-    const row = `${base}job:${id}`;
+    const row = jobKey(base, id);
     tokens[tokens.length] = set === "dead" ? lastToken(s, base, s.call("HGET", row, "attempts")) : 0;
     deleteKept(s, row);
   }
@@ -152,14 +153,14 @@ export function findExpired(s: Server, base: Bytes, limit: number): Expired {
   const tokens: Record<string, number> = {};
   const aliases: Record<string, Bytes[]> = {};
   if (limit <= 0) return { ids: [], over, tokens, aliases };
-  const ids = call("ZRANGEBYSCORE", `${base}expiry`, "-inf", s.now(), "LIMIT", 0, limit);
+  const ids = call("ZRANGEBYSCORE", expiryKey(base), "-inf", s.now(), "LIMIT", 0, limit);
   if (ids.length > 0) {
-    call("ZCARD", `${base}completed`);
-    call("ZCARD", `${base}dead`);
-    call("ZCARD", `${base}tokens`);
+    call("ZCARD", completedKey(base));
+    call("ZCARD", deadKey(base));
+    call("ZCARD", tokensKey(base));
   }
   for (const id of ids) {
-    const fields = call("HMGET", `${base}job:${id}`, "state", "attempts");
+    const fields = call("HMGET", jobKey(base, id), "state", "attempts");
     over[`over:${id}`] = fields[STATE] === "completed" || fields[STATE] === "dead";
     tokens[`over:${id}`] = fields[STATE] === "dead" ? lastToken(s, base, fields[ATTEMPTS]) : 0;
     aliases[`over:${id}`] = aliasesOf(s, base, [id]);
@@ -186,10 +187,10 @@ export function dropExpired(s: Server, base: Bytes, expired: Expired, limit: num
       }
     }
   }
-  removeMembers(s, `${base}expiry`, ids);
-  removeMembers(s, `${base}completed`, over);
-  removeMembers(s, `${base}dead`, over);
-  for (const id of over) deleteKept(s, `${base}job:${id}`);
+  removeMembers(s, expiryKey(base), ids);
+  removeMembers(s, completedKey(base), over);
+  removeMembers(s, deadKey(base), over);
+  for (const id of over) deleteKept(s, jobKey(base, id));
   rememberTokens(s, base, over, tokens);
   deleteKeys(s, "DEL", aliases);
   return ids.length;

@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { activeKey, jobKey } from "../../store/keys.ts";
 import { stopWaiting } from "../claim/waiting.ts";
 import { occupyLane, releaseLane } from "../lane/lane.ts";
 import { countOf, setCount } from "../row.ts";
@@ -69,15 +70,15 @@ export function judge(holder: (Bytes | false)[], token: Bytes, gone: Bytes, stal
 /** Removes a stalled job from its waiting set and reverts the stall count, since its worker did not crash. */
 function leaveWaiting(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
   stopWaiting(s, base, id, holder[JOB_LANE]);
-  setCount(s, `${base}job:${id}`, "stalled", countOf(s, holder[JOB_STALLED]) - 1);
-  if (holder[JOB_RESERVED] !== false) setCount(s, `${base}job:${id}`, "deferred", countOf(s, holder[JOB_DEFERRED]));
+  setCount(s, jobKey(base, id), "stalled", countOf(s, holder[JOB_STALLED]) - 1);
+  if (holder[JOB_RESERVED] !== false) setCount(s, jobKey(base, id), "deferred", countOf(s, holder[JOB_DEFERRED]));
 }
 
 /** Removes an acknowledged job from its set without updating its hash, which is about to be deleted. */
 export function leavePlace(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
   const group = holder[JOB_LANE];
   if (holder[JOB_STATE] === "active") {
-    s.call("ZREM", `${base}active`, id);
+    s.call("ZREM", activeKey(base), id);
     if (group !== false) releaseLane(s, base, group);
   } else leaveWaiting(s, base, id, holder);
 }
@@ -85,7 +86,7 @@ export function leavePlace(s: Server, base: Bytes, id: Bytes, holder: (Bytes | f
 /** Releases an acknowledged job's lease. A late acknowledgement also reverts the stall. */
 export function endLease(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
   const group = holder[JOB_LANE];
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   leavePlace(s, base, id, holder);
   if (group === false) s.call("HDEL", row, "owner");
   else s.call("HDEL", row, "owner", "held");
@@ -94,11 +95,11 @@ export function endLease(s: Server, base: Bytes, id: Bytes, holder: (Bytes | fal
 
 /** Releases an acknowledged job's lease but keeps it counted as active, so that it blocks its ordered lane. */
 export function keepLane(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], group: Bytes): void {
-  if (holder[JOB_STATE] === "active") s.call("ZREM", `${base}active`, id);
+  if (holder[JOB_STATE] === "active") s.call("ZREM", activeKey(base), id);
   else {
     leaveWaiting(s, base, id, holder);
     occupyLane(s, base, group);
   }
-  s.call("HDEL", `${base}job:${id}`, "owner");
-  s.call("HSET", `${base}job:${id}`, "held", "1");
+  s.call("HDEL", jobKey(base, id), "owner");
+  s.call("HSET", jobKey(base, id), "held", "1");
 }

@@ -15,6 +15,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey, restKey } from "../../store/keys.ts";
 import { dueIn } from "../bound.ts";
 import { restoreDeadlines } from "../claim/claim-ttl.ts";
 import type { Features } from "../claim/features.generated.ts";
@@ -67,7 +68,7 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
   const op = run.op;
   const id = args[at];
   if ((op === "d" || op === "a") && !isJobId(id)) return NO_JOB_ID;
-  const holder = readHolder(s, `${base}job:${id}`);
+  const holder = readHolder(s, jobKey(base, id));
   const rejection = judge(holder, args[at + 1], "EMQSTALE job gone", staleText(op));
   if (rejection !== "") return rejection;
   const hadMovedJobs = settled.hasMovedJobs;
@@ -83,7 +84,7 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     return "";
   }
   if (op === "l") {
-    s.call("ZCARD", `${base}rest`);
+    s.call("ZCARD", restKey(base));
     requeueHeld(s, base, id, holder);
     run.returned[run.returned.length] = id;
     startCooldown(s, base, "", dueIn(s, s.num(args[at + 2])));

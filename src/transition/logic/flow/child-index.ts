@@ -8,6 +8,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { childrenKey, childStatesKey, failedKey, processedKey, unsuccessfulKey } from "../../store/keys.ts";
 import { addAtScore, addMembers } from "../bulk.ts";
 import { isForgotten } from "./child-list.ts";
 
@@ -25,32 +26,32 @@ export const CHILD_DONE = 4;
 const MOVES_MAX = 1000;
 
 export function hasChildIndex(s: Server, row: Bytes): boolean {
-  return s.holds(`${row}:states`) === "zset";
+  return s.holds(childStatesKey(row)) === "zset";
 }
 
 function mayWriteIndex(s: Server, row: Bytes): boolean {
-  const type = s.holds(`${row}:states`);
+  const type = s.holds(childStatesKey(row));
   return type === "none" || type === "zset";
 }
 
 /** Returns the state of a registered child by the parent's other keys. @cold */
 export function stateOfChild(s: Server, row: Bytes, child: Bytes, entry: Bytes): number {
   if (isForgotten(s, entry)) return CHILD_FORGOTTEN;
-  if (s.call("HEXISTS", `${row}:processed`, child) === 1) return CHILD_DONE;
-  if (s.call("HEXISTS", `${row}:failed`, child) === 1) return CHILD_FAILED;
-  return s.call("HEXISTS", `${row}:unsuccessful`, child) === 1 ? CHILD_IGNORED : CHILD_OPEN;
+  if (s.call("HEXISTS", processedKey(row), child) === 1) return CHILD_DONE;
+  if (s.call("HEXISTS", failedKey(row), child) === 1) return CHILD_FAILED;
+  return s.call("HEXISTS", unsuccessfulKey(row), child) === 1 ? CHILD_IGNORED : CHILD_OPEN;
 }
 
 /** Records a child's new state, if the parent has an index. */
 export function markChild(s: Server, row: Bytes, child: Bytes, state: number): void {
-  if (hasChildIndex(s, row)) s.call("ZADD", `${row}:states`, state, child);
+  if (hasChildIndex(s, row)) s.call("ZADD", childStatesKey(row), state, child);
 }
 
 /** Like {@link markChild}, but looks the state up. @cold */
 export function reindexChild(s: Server, row: Bytes, child: Bytes): void {
   if (!hasChildIndex(s, row)) return;
-  const entry = s.call("HGET", `${row}:children`, child);
-  if (entry !== false) s.call("ZADD", `${row}:states`, stateOfChild(s, row, child, entry), child);
+  const entry = s.call("HGET", childrenKey(row), child);
+  if (entry !== false) s.call("ZADD", childStatesKey(row), stateOfChild(s, row, child, entry), child);
 }
 
 /** Gives the first of each pair, a child, a state in the index. @cold */
@@ -58,14 +59,14 @@ export function markPairs(s: Server, row: Bytes, pairs: Bytes[], state: number):
   const children: Bytes[] = [];
   const stop = pairs.length;
   for (let i = 0; i < stop; i += 2) children[children.length] = pairs[i];
-  addAtScore(s, `${row}:states`, state, children);
+  addAtScore(s, childStatesKey(row), state, children);
 }
 
 /** Gives all failed children another state. Call before deleting `:failed`. @cold */
 export function markFailures(s: Server, row: Bytes, state: number): void {
-  if (!hasChildIndex(s, row) || s.holds(`${row}:failed`) !== "hash") return;
-  if (s.call("HLEN", `${row}:failed`) > MOVES_MAX) return;
-  addAtScore(s, `${row}:states`, state, s.call("HKEYS", `${row}:failed`));
+  if (!hasChildIndex(s, row) || s.holds(failedKey(row)) !== "hash") return;
+  if (s.call("HLEN", failedKey(row)) > MOVES_MAX) return;
+  addAtScore(s, childStatesKey(row), state, s.call("HKEYS", failedKey(row)));
 }
 
 /** Indexes a new parent, if it is wide. `pairs` is its list of children. */
@@ -80,10 +81,10 @@ function noteOutcomes(s: Server, key: Bytes, states: Record<string, number>, sta
 /** Indexes every child of a parent that has just become wide. @cold */
 function indexAllChildren(s: Server, row: Bytes): void {
   const states: Record<string, number> = {};
-  noteOutcomes(s, `${row}:unsuccessful`, states, CHILD_IGNORED);
-  noteOutcomes(s, `${row}:failed`, states, CHILD_FAILED);
-  noteOutcomes(s, `${row}:processed`, states, CHILD_DONE);
-  const pairs = s.call("HGETALL", `${row}:children`);
+  noteOutcomes(s, unsuccessfulKey(row), states, CHILD_IGNORED);
+  noteOutcomes(s, failedKey(row), states, CHILD_FAILED);
+  noteOutcomes(s, processedKey(row), states, CHILD_DONE);
+  const pairs = s.call("HGETALL", childrenKey(row));
   const members: (Bytes | number)[] = [];
   const stop = pairs.length;
   for (let i = 0; i < stop; i += 2) {
@@ -92,14 +93,14 @@ function indexAllChildren(s: Server, row: Bytes): void {
     members[i] = isForgotten(s, pairs[i + 1]) ? CHILD_FORGOTTEN : state;
     members[i + 1] = pairs[i];
   }
-  addMembers(s, `${row}:states`, members);
+  addMembers(s, childStatesKey(row), members);
 }
 
 /** Call after a parent's list has grown by `added` children. Those in `children` have the given state. @cold */
 export function indexAdded(s: Server, row: Bytes, added: number, children: Bytes[], state: number): void {
-  const total = s.call("HLEN", `${row}:children`);
+  const total = s.call("HLEN", childrenKey(row));
   if (total <= UNINDEXED_MAX) return;
   if (total - added <= UNINDEXED_MAX) {
     if (mayWriteIndex(s, row)) indexAllChildren(s, row);
-  } else if (hasChildIndex(s, row)) addAtScore(s, `${row}:states`, state, children);
+  } else if (hasChildIndex(s, row)) addAtScore(s, childStatesKey(row), state, children);
 }

@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { awaitingKey, dependenciesKey, jobKey, pendingKey, scheduleKey, ttlKey } from "../../store/keys.ts";
 import { dueIn } from "../bound.ts";
 import { addAtScore } from "../bulk.ts";
 import { limitTime } from "../claim/ttl.ts";
@@ -95,8 +96,8 @@ export function stateOf(s: Server, base: Bytes, args: Bytes[], at: number): Byte
 
 /** Type-checks the destination keys of the job at `at`. */
 export function readJobPlace(s: Server, base: Bytes, args: Bytes[], at: number): void {
-  s.call("ZCARD", `${base}schedule`);
-  s.call("ZCARD", `${base}ttl`);
+  s.call("ZCARD", scheduleKey(base));
+  s.call("ZCARD", ttlKey(base));
   readPlace(s, base, laneOf(args, at));
 }
 
@@ -142,7 +143,7 @@ function fieldsOf(args: Bytes[], at: number, state: Bytes, links: Bytes[]): Byte
 
 function writeRow(s: Server, base: Bytes, args: Bytes[], at: number, state: Bytes, links: Bytes[]): void {
   const id = args[at + 1];
-  s.call("HSET", `${base}job:${id}`, ...fieldsOf(args, at, state, links));
+  s.call("HSET", jobKey(base, id), ...fieldsOf(args, at, state, links));
   const expire = valueOf(args, at, "x");
   if (expire !== "") limitTime(s, base, id, dueAt(s, args, at), expire);
 }
@@ -152,7 +153,7 @@ export function writeJob(s: Server, base: Bytes, args: Bytes[], at: number, link
   const id = args[at + 1];
   const due = dueAt(s, args, at);
   const state = stateOf(s, base, args, at);
-  if (state === "scheduled") s.call("ZADD", `${base}schedule`, due, id);
+  if (state === "scheduled") s.call("ZADD", scheduleKey(base), due, id);
   else {
     const lane = laneOf(args, at);
     const side = sideOf(orderOf(s, base, lane), true, valueOf(args, at, "f") !== "");
@@ -160,7 +161,7 @@ export function writeJob(s: Server, base: Bytes, args: Bytes[], at: number, link
   }
   writeRow(s, base, args, at, state, links);
   if (state === "scheduled" && hasTenancy(s, base)) occupyBacklog(s, base, id, due);
-  if (state === "pending" && due >= 0) s.call("HSET", `${base}job:${id}`, "due", due);
+  if (state === "pending" && due >= 0) s.call("HSET", jobKey(base, id), "due", due);
   return state;
 }
 
@@ -175,18 +176,17 @@ export function writeAlike(s: Server, base: Bytes, args: Bytes[], jobs: number[]
   const call = s.call;
   const first = jobs[0];
   const fields = fieldsOf(args, first, "pending", links);
-  const prefix = `${base}job:`;
   const ids: Bytes[] = [];
   const stop = jobs.length;
   for (let i = 0; i < stop; i += 1) {
     const at = jobs[i];
     ids[i] = args[at + 1];
     fields[PAYLOAD_AT] = args[at + 2];
-    call("HSET", prefix + args[at + 1], ...fields);
+    call("HSET", jobKey(base, args[at + 1]), ...fields);
   }
   const priority = scoreOf(s, priorityOf(args, first));
   const side = sideOf(orderOf(s, base, false), true, valueOf(args, first, "f") !== "");
-  if (side === BY_ID) addAtScore(s, `${base}pending`, priority, ids);
+  if (side === BY_ID) addAtScore(s, pendingKey(base), priority, ids);
   else placeAll(s, base, ids, false, priority, side);
 }
 
@@ -196,8 +196,8 @@ export function writeAlike(s: Server, base: Bytes, args: Bytes[], jobs: number[]
  */
 export function writeParent(s: Server, base: Bytes, args: Bytes[], at: number, links: Bytes[], open: number): void {
   const id = args[at + 1];
-  s.call("ZADD", `${base}awaiting`, s.now(), id);
+  s.call("ZADD", awaitingKey(base), s.now(), id);
   addField(links, "delay", valueOf(args, at, "i"), "0");
   writeRow(s, base, args, at, "awaiting_children", links);
-  s.call("SET", `${base}job:${id}:dependencies`, open);
+  s.call("SET", dependenciesKey(jobKey(base, id)), open);
 }

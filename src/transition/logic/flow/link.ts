@@ -8,6 +8,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey, parentsKey } from "../../store/keys.ts";
 import {
   callDeliverer,
   FORGET,
@@ -67,7 +68,7 @@ export function linkFields(base: Bytes, args: Bytes[], at: number, childId: Byte
 /** Stores the link at `at` as an additional parent. */
 export function addParent(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number, childId: Bytes): void {
   const field = childId === "" ? args[at] : `${args[at]}\0${childId}`;
-  s.call("HSET", `${row}:parents`, field, `${storedPolicy(args[at + 2])}\0${storedQueue(base, args[at + 1])}`);
+  s.call("HSET", parentsKey(row), field, `${storedPolicy(args[at + 2])}\0${storedQueue(base, args[at + 1])}`);
 }
 
 /** Positions in the fields that {@link isLinked} reads. */
@@ -77,18 +78,18 @@ const LINK_PARENT_AS = 2;
 
 /** Whether a job is linked to the parent of the link at `at` under this id. */
 export function isLinked(s: Server, base: Bytes, id: Bytes, args: Bytes[], at: number, childId: Bytes): boolean {
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   const fields = s.call("HMGET", row, "parent", "parent_queue", "parent_as");
   const queue = fields[LINK_PARENT_QUEUE] === false ? "" : fields[LINK_PARENT_QUEUE];
   const known = fields[LINK_PARENT_AS] === false ? id : fields[LINK_PARENT_AS];
   if (fields[LINK_PARENT] === args[at] && queue === storedQueue(base, args[at + 1]) && known === childId) return true;
-  return s.call("HEXISTS", `${row}:parents`, childId === id ? args[at] : `${args[at]}\0${childId}`) === 1;
+  return s.call("HEXISTS", parentsKey(row), childId === id ? args[at] : `${args[at]}\0${childId}`) === 1;
 }
 
 /** Returns the positions of links that the job lacks, and type-checks their keys. */
 function missingLinks(s: Server, base: Bytes, id: Bytes, args: Bytes[], links: number[], childId: Bytes): number[] {
   const missing: number[] = [];
-  s.call("HLEN", `${base}job:${id}:parents`);
+  s.call("HLEN", parentsKey(jobKey(base, id)));
   for (const at of links) if (!isLinked(s, base, id, args, at, childId)) missing[missing.length] = at;
   return missing;
 }
@@ -130,7 +131,7 @@ function signalOutcome(
  */
 export function linkExisting(s: Server, base: Bytes, id: Bytes, args: Bytes[], links: number[], childId: Bytes): Bytes {
   const missing = missingLinks(s, base, id, args, links, childId);
-  const fields = s.call("HMGET", `${base}job:${id}`, "state", "result", "last_error");
+  const fields = s.call("HMGET", jobKey(base, id), "state", "result", "last_error");
   if (fields[STATE] === "completed" || fields[STATE] === "dead") {
     // A linked parent is signalled too, because it may have been removed and added again since the job finished.
     signalOutcome(s, base, fields, args, links, childId);
@@ -141,8 +142,8 @@ export function linkExisting(s: Server, base: Bytes, id: Bytes, args: Bytes[], l
 
 /** Stores the links at these positions, which the job lacks. Returns an error or an empty string. */
 export function storeLinks(s: Server, base: Bytes, id: Bytes, args: Bytes[], missing: number[], childId: Bytes): Bytes {
-  const row = `${base}job:${id}`;
-  if (s.call("HLEN", `${row}:parents`) + missing.length > PARENTS_MAX) return PARENTS_FULL;
+  const row = jobKey(base, id);
+  if (s.call("HLEN", parentsKey(row)) + missing.length > PARENTS_MAX) return PARENTS_FULL;
   const name = childId === id ? "" : childId;
   let hasFirst = s.call("HEXISTS", row, "parent") === 1;
   for (const at of missing) {

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { childrenKey, processedKey, unsuccessfulKey } from "../../store/keys.ts";
 import { isForgotten } from "./child-list.ts";
 
 /**
@@ -14,9 +15,9 @@ import { isForgotten } from "./child-list.ts";
 export function countOpen(s: Server, row: Bytes): number {
   const call = s.call;
   const ended: Record<string, boolean> = {};
-  for (const id of call("HKEYS", `${row}:processed`)) ended[`c:${id}`] = true;
-  for (const id of call("HKEYS", `${row}:unsuccessful`)) ended[`c:${id}`] = true;
-  const children = call("HGETALL", `${row}:children`);
+  for (const id of call("HKEYS", processedKey(row))) ended[`c:${id}`] = true;
+  for (const id of call("HKEYS", unsuccessfulKey(row))) ended[`c:${id}`] = true;
+  const children = call("HGETALL", childrenKey(row));
   const stop = children.length;
   let open = 0;
   for (let i = 0; i < stop; i += 2) {

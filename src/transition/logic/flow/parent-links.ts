@@ -12,6 +12,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { controlChannel, jobKey, outboxKey, parentsKey } from "../../store/keys.ts";
 
 /** Failure policies. Only the parent knows the last two; signals carry `id` for them. */
 export const FAIL_PARENT = "fp";
@@ -61,10 +62,10 @@ const PARENT_AS = 2;
  */
 export function readParentLinks(s: Server, base: Bytes, id: Bytes, parent: Bytes, near: boolean): ParentLinks {
   const call = s.call;
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   const own = queueOf(base);
   const fields = call("HMGET", row, "parent_queue", "parent_policy", "parent_as");
-  const further = call("HGETALL", `${row}:parents`);
+  const further = call("HGETALL", parentsKey(row));
   const far: Bytes[] = [];
   const child = fields[PARENT_AS] === false ? id : fields[PARENT_AS];
   const policy = policyOf(fields[PARENT_POLICY]);
@@ -112,7 +113,7 @@ export function startNotified(): Notified {
 export function callDeliverer(s: Server, base: Bytes, notified: Notified): void {
   if (notified.outbox) return;
   notified.outbox = true;
-  if (s.call("LLEN", `${base}flow:outbox`) === 0) s.call("PUBLISH", `${base}control`, "f");
+  if (s.call("LLEN", outboxKey(base)) === 0) s.call("PUBLISH", controlChannel(base), "f");
 }
 
 /**
@@ -125,14 +126,14 @@ export function signalDone(s: Server, base: Bytes, links: ParentLinks, result: B
   const stop = far.length;
   for (let i = 0; i < stop; i += 4) {
     const signalled = result === false ? far[i + 2] : result;
-    s.call("RPUSH", `${base}flow:outbox`, `${far[i]}\0${far[i + 1]}\0${far[i + 2]}\0${signalled}`);
+    s.call("RPUSH", outboxKey(base), `${far[i]}\0${far[i + 1]}\0${far[i + 2]}\0${signalled}`);
   }
 }
 
 /** Writes a failure signal for the link at `at`. */
 function signalOne(s: Server, base: Bytes, far: Bytes[], at: number, policy: Bytes, error: Bytes): void {
   const head = `\0fail\0${far[at]}\0${far[at + 1]}\0${far[at + 2]}`;
-  s.call("RPUSH", `${base}flow:outbox`, `${head}\0${policy}\0${error}`);
+  s.call("RPUSH", outboxKey(base), `${head}\0${policy}\0${error}`);
 }
 
 /**

@@ -11,6 +11,19 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  awaitingKey,
+  childrenKey,
+  deadKey,
+  dependenciesKey,
+  failedKey,
+  jobKey,
+  parentsKey,
+  processedKey,
+  scheduleKey,
+  ttlKey,
+  unsuccessfulKey,
+} from "../../store/keys.ts";
 import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { isOpen } from "../claim/pause.ts";
 import { placeReady, readPlace } from "../claim/waiting.ts";
@@ -82,11 +95,11 @@ function readKill(
   notified: Notified,
 ): void {
   const call = s.call;
-  call("ZCARD", `${base}dead`);
-  call("ZCARD", `${base}ttl`);
+  call("ZCARD", deadKey(base));
+  call("ZCARD", ttlKey(base));
   readNames(s, base, parent, fields[READ_DEDUP], false);
   if (fields[READ_PARENT] !== false) {
-    call("HLEN", `${base}job:${parent}:parents`);
+    call("HLEN", parentsKey(jobKey(base, parent)));
     callDeliverer(s, base, notified);
   }
   if (waitedUntil(s, fields[READ_WAIT], 0) > 0) notifyWaiters(s, base, parent);
@@ -110,20 +123,20 @@ export function readParent(
   notified: Notified,
 ): void {
   const call = s.call;
-  const row = `${base}job:${parent}`;
+  const row = jobKey(base, parent);
   // Only a failure can decide the parent's outcome, so other outcomes need just one check.
   if (how !== "failed" && notified.read[`p:${parent}`] === true) return;
   notified.read[`p:${parent}`] = true;
   const fields = call("HMGET", row, "state", "group", "dedup", "wait", "parent");
   if (fields[READ_STATE] === false) return;
-  const known = call("HGET", `${row}:children`, child);
-  const isDone = call("HEXISTS", `${row}:processed`, child) === 1;
-  const isIgnored = call("HEXISTS", `${row}:unsuccessful`, child) === 1;
-  const isFailed = call("HEXISTS", `${row}:failed`, child) === 1;
-  call("GET", `${row}:dependencies`);
+  const known = call("HGET", childrenKey(row), child);
+  const isDone = call("HEXISTS", processedKey(row), child) === 1;
+  const isIgnored = call("HEXISTS", unsuccessfulKey(row), child) === 1;
+  const isFailed = call("HEXISTS", failedKey(row), child) === 1;
+  call("GET", dependenciesKey(row));
   if (fields[READ_STATE] !== "awaiting_children") return;
-  call("ZCARD", `${base}awaiting`);
-  call("ZCARD", `${base}schedule`);
+  call("ZCARD", awaitingKey(base));
+  call("ZCARD", scheduleKey(base));
   readPlace(s, base, fields[READ_LANE]);
   if (how === "done" || isDone || isIgnored || isForgotten(s, known)) return;
   const word = policyFor(known, policy, how === "removed", error);
@@ -136,8 +149,8 @@ export function readParent(
 
 /** Removes a parent from the sets where it waits for children. */
 function stopAwaiting(s: Server, base: Bytes, parent: Bytes): void {
-  s.call("ZREM", `${base}awaiting`, parent);
-  s.call("ZREM", `${base}schedule`, parent);
+  s.call("ZREM", awaitingKey(base), parent);
+  s.call("ZREM", scheduleKey(base), parent);
 }
 
 /** The fields needed to release a parent. */
@@ -145,8 +158,8 @@ const RELEASE_FIELDS = ["state", "group", "priority", "wait_until", "attempts", 
 
 /** Schedules a parent's own delay, which starts now that its children have finished. */
 function delayParent(s: Server, base: Bytes, parent: Bytes, delay: Bytes): void {
-  s.call("HSET", `${base}job:${parent}`, "state", "scheduled");
-  s.call("ZADD", `${base}schedule`, dueIn(s, s.num(delay)), parent);
+  s.call("HSET", jobKey(base, parent), "state", "scheduled");
+  s.call("ZADD", scheduleKey(base), dueIn(s, s.num(delay)), parent);
   pushIfHead(s, base, parent);
 }
 
@@ -161,8 +174,8 @@ function releaseParent(s: Server, base: Bytes, parent: Bytes, fields: (Bytes | f
     delayParent(s, base, parent, delay);
     return;
   }
-  if (fields[WAIT_UNTIL] !== false) s.call("HDEL", `${base}job:${parent}`, "wait_until");
-  s.call("HSET", `${base}job:${parent}`, "state", "pending", "ready_at", s.now());
+  if (fields[WAIT_UNTIL] !== false) s.call("HDEL", jobKey(base, parent), "wait_until");
+  s.call("HSET", jobKey(base, parent), "state", "pending", "ready_at", s.now());
   const group = fields[LANE];
   if (group === false || !resumeHolder(s, base, parent, group)) placeReady(s, base, parent, group, fields[PRIORITY]);
   if (open) pushIfClaimable(s, base, true);
@@ -176,7 +189,7 @@ function releaseParent(s: Server, base: Bytes, parent: Bytes, fields: (Bytes | f
  */
 function killParent(s: Server, base: Bytes, parent: Bytes, child: Bytes, error: Bytes): boolean {
   const call = s.call;
-  const row = `${base}job:${parent}`;
+  const row = jobKey(base, parent);
   const fields = call("HMGET", row, "state", "group", "dedup", "wait", "parent");
   const names = readNames(s, base, parent, fields[READ_DEDUP], false);
   const group = fields[READ_LANE];
@@ -184,7 +197,7 @@ function killParent(s: Server, base: Bytes, parent: Bytes, child: Bytes, error: 
   if (group !== false && endHold(s, base, parent, group)) pushIfClaimable(s, base, isOpen(s, base));
   call("HDEL", row, "expires");
   call("HSET", row, "failed_child", child);
-  call("ZADD", `${base}ttl`, s.now(), parent);
+  call("ZADD", ttlKey(base), s.now(), parent);
   deadLetter(s, base, parent, error, defaultPolicy(), waitedUntil(s, fields[READ_WAIT], 0));
   const own = fields[READ_PARENT];
   if (own !== false) signalFailed(s, base, readParentLinks(s, base, parent, own, false), error);
@@ -194,8 +207,8 @@ function killParent(s: Server, base: Bytes, parent: Bytes, child: Bytes, error: 
 
 /** The unfinished child count. Every parent keeps this key, because deletion uses it to detect the others. */
 function countIn(s: Server, row: Bytes): Bytes | false {
-  const count = s.call("GET", `${row}:dependencies`);
-  if (count === false) s.call("SET", `${row}:dependencies`, 0);
+  const count = s.call("GET", dependenciesKey(row));
+  if (count === false) s.call("SET", dependenciesKey(row), 0);
   return count;
 }
 
@@ -204,7 +217,7 @@ function countDown(s: Server, row: Bytes, by: number): number {
   const count = countIn(s, row);
   if (count === false || by === 0) return -1;
   const left = Math.max(0, openIn(s, count) - by);
-  s.call("SET", `${row}:dependencies`, left);
+  s.call("SET", dependenciesKey(row), left);
   return left;
 }
 
@@ -221,9 +234,9 @@ interface Gathered {
 /** Selects the unrecorded completions among up to {@link CHILDREN_AT_ONCE} children. */
 function gatherNews(s: Server, row: Bytes, children: Bytes[], results: Bytes[]): Gathered {
   const call = s.call;
-  const known = call("HMGET", `${row}:children`, ...children);
-  const done = call("HMGET", `${row}:processed`, ...children);
-  const ignored = call("HMGET", `${row}:unsuccessful`, ...children);
+  const known = call("HMGET", childrenKey(row), ...children);
+  const done = call("HMGET", processedKey(row), ...children);
+  const ignored = call("HMGET", unsuccessfulKey(row), ...children);
   const gathered: Gathered = { pairs: [], healed: [], counted: 0 };
   const stop = children.length;
   let isListed = -1;
@@ -231,7 +244,7 @@ function gatherNews(s: Server, row: Bytes, children: Bytes[], results: Bytes[]):
     if (done[i] === false && !isForgotten(s, known[i])) {
       gathered.pairs[gathered.pairs.length] = children[i];
       gathered.pairs[gathered.pairs.length] = results[i];
-      if (known[i] === false && isListed < 0) isListed = call("EXISTS", `${row}:children`);
+      if (known[i] === false && isListed < 0) isListed = call("EXISTS", childrenKey(row));
       if (ignored[i] !== false) gathered.healed[gathered.healed.length] = children[i];
       else if (known[i] !== false || isListed === 0) gathered.counted += 1;
     }
@@ -252,7 +265,7 @@ export function childrenDone(
   open: boolean,
 ): number {
   const call = s.call;
-  const row = `${base}job:${parent}`;
+  const row = jobKey(base, parent);
   const fields = call("HMGET", row, ...RELEASE_FIELDS);
   if (fields[STATE] === false) return 0;
   let news = 0;
@@ -266,9 +279,9 @@ export function childrenDone(
     if (part.length >= CHILDREN_AT_ONCE || i === stop - 1) {
       const gathered = gatherNews(s, row, part, partResults);
       if (gathered.pairs.length > 0) {
-        call("HDEL", `${row}:failed`, ...part);
-        call("HSET", `${row}:processed`, ...gathered.pairs);
-        if (gathered.healed.length > 0) call("HDEL", `${row}:unsuccessful`, ...gathered.healed);
+        call("HDEL", failedKey(row), ...part);
+        call("HSET", processedKey(row), ...gathered.pairs);
+        if (gathered.healed.length > 0) call("HDEL", unsuccessfulKey(row), ...gathered.healed);
         if (hasChildIndex(s, row)) markPairs(s, row, gathered.pairs, CHILD_DONE);
         news += gathered.pairs.length / 2;
         counted += gathered.counted;
@@ -296,10 +309,10 @@ export function childDone(s: Server, base: Bytes, parent: Bytes, child: Bytes, r
 /** Records a non-fatal child failure and returns whether it releases the parent. */
 function ignoreFailure(s: Server, row: Bytes, child: Bytes, error: Bytes, known: Bytes | false, word: Bytes): boolean {
   const call = s.call;
-  if (word === FORGET && known !== false) call("HSET", `${row}:children`, child, FORGOTTEN + known.slice(2));
-  else call("HSET", `${row}:unsuccessful`, child, error);
+  if (word === FORGET && known !== false) call("HSET", childrenKey(row), child, FORGOTTEN + known.slice(2));
+  else call("HSET", unsuccessfulKey(row), child, error);
   reindexChild(s, row, child);
-  const isCounted = known !== false || call("EXISTS", `${row}:children`) === 0;
+  const isCounted = known !== false || call("EXISTS", childrenKey(row)) === 0;
   return countDown(s, row, isCounted ? 1 : 0) === 0 || word === CONTINUE;
 }
 
@@ -320,25 +333,25 @@ export function childFailed(
   open: boolean,
 ): number {
   const call = s.call;
-  const row = `${base}job:${parent}`;
+  const row = jobKey(base, parent);
   const fields = call("HMGET", row, ...RELEASE_FIELDS);
   const state = fields[STATE];
-  if (state === false || call("HEXISTS", `${row}:processed`, child) === 1) return 0;
-  if (call("HEXISTS", `${row}:unsuccessful`, child) === 1) return 0;
-  const known = call("HGET", `${row}:children`, child);
+  if (state === false || call("HEXISTS", processedKey(row), child) === 1) return 0;
+  if (call("HEXISTS", unsuccessfulKey(row), child) === 1) return 0;
+  const known = call("HGET", childrenKey(row), child);
   if (isForgotten(s, known)) return 0;
   const word = policyFor(known, policy, isRemoved, error);
   if (word === KEEP_WAITING) return 0;
   if (word === FAIL_PARENT) {
-    if (call("HEXISTS", `${row}:failed`, child) === 1) return 0;
-    call("HDEL", `${row}:processed`, child);
-    call("HSET", `${row}:failed`, child, error);
+    if (call("HEXISTS", failedKey(row), child) === 1) return 0;
+    call("HDEL", processedKey(row), child);
+    call("HSET", failedKey(row), child, error);
     reindexChild(s, row, child);
-    if (call("EXISTS", `${row}:dependencies`) === 0) call("SET", `${row}:dependencies`, 0);
+    if (call("EXISTS", dependenciesKey(row)) === 0) call("SET", dependenciesKey(row), 0);
     if (state === "awaiting_children" && killParent(s, base, parent, child, error)) return 2;
     return 1;
   }
-  call("HDEL", `${row}:failed`, child);
+  call("HDEL", failedKey(row), child);
   const mayRun = ignoreFailure(s, row, child, error, known, word);
   const isWaiting = state === "awaiting_children";
   // A delayed parent that has run will check again whether to wait; one that never ran has not checked yet.

@@ -7,37 +7,38 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { laneAwayKey, scheduleKey } from "../../store/keys.ts";
 
 /** Maximum outdated entries deleted with each job that leaves the list. */
 const PRUNED_MAX = 10;
 
 /** Lists a scheduled job. Never raises, so it may follow a write. @cold */
 export function listDelayed(s: Server, base: Bytes, id: Bytes, lane: Bytes, due: number): void {
-  const key = `${base}g:${lane}:away`;
+  const key = laneAwayKey(base, lane);
   const type = s.holds(key);
   if (type === "zset" || type === "none") s.call("ZADD", key, Math.max(1, due), id);
 }
 
 /** Counts a lane's listed jobs. An outdated list counts as empty, because it could keep the lane full for good. */
 export function countDelayed(s: Server, base: Bytes, lane: Bytes): number {
-  const key = `${base}g:${lane}:away`;
+  const key = laneAwayKey(base, lane);
   const first = s.call("ZRANGE", key, 0, 0);
-  return first.length === 0 || s.call("ZSCORE", `${base}schedule`, first[0]) === false ? 0 : s.call("ZCARD", key);
+  return first.length === 0 || s.call("ZSCORE", scheduleKey(base), first[0]) === false ? 0 : s.call("ZCARD", key);
 }
 
 /** Deletes the first entries of delayed jobs while they are not scheduled. @cold */
 function pruneDelayed(s: Server, base: Bytes, key: Bytes): void {
-  const type = s.holds(`${base}schedule`);
+  const type = s.holds(scheduleKey(base));
   if (type !== "zset" && type !== "none") return;
   for (const id of s.call("ZRANGE", key, 1, "+inf", "BYSCORE", "LIMIT", 0, PRUNED_MAX)) {
-    if (s.call("ZSCORE", `${base}schedule`, id) !== false) return;
+    if (s.call("ZSCORE", scheduleKey(base), id) !== false) return;
     s.call("ZREM", key, id);
   }
 }
 
 /** Takes a job off its lane's list. Never raises, so it may follow a write. @cold */
 export function endAbsence(s: Server, base: Bytes, id: Bytes, lane: Bytes): void {
-  const key = `${base}g:${lane}:away`;
+  const key = laneAwayKey(base, lane);
   if (s.holds(key) !== "zset") return;
   s.call("ZREM", key, id);
   pruneDelayed(s, base, key);

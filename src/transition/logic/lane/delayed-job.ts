@@ -5,6 +5,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { activeCountsKey, jobKey, scheduleKey } from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { type Claim, effectsOf, LANE_HELD } from "../claim/claim-state.ts";
 import { WAITING_DUE } from "../claim/features.generated.ts";
@@ -16,7 +17,7 @@ export function noteDelayed(s: Server, claim: Claim, pass: Pass, id: Bytes, job:
   const due = job[WAITING_DUE];
   if (due === false || !s.int(due, s.now() + 1, NUMBER_MAX)) return false;
   const delayed: Bytes[] = pass.delayed === false ? [] : pass.delayed;
-  if (delayed.length === 0) s.call("ZCARD", `${claim.base}schedule`);
+  if (delayed.length === 0) s.call("ZCARD", scheduleKey(claim.base));
   delayed[delayed.length] = id;
   delayed[delayed.length] = due;
   pass.delayed = delayed;
@@ -33,13 +34,13 @@ export function delayJobs(s: Server, claim: Claim, pass: Pass): void {
   const stop = delayed.length;
   for (let i = 0; i < stop; i += 2) {
     const id = delayed[i];
-    const row = `${claim.base}job:${id}`;
+    const row = jobKey(claim.base, id);
     if (claim.stop === LANE_HELD) {
       call("HSET", row, "state", "scheduled", "held", "1");
-      call("HINCRBY", `${claim.base}gactive`, pass.lane, 1);
+      call("HINCRBY", activeCountsKey(claim.base), pass.lane, 1);
     } else call("HSET", row, "state", "scheduled");
     call("HDEL", row, "owner");
-    call("ZADD", `${claim.base}schedule`, delayed[i + 1], id);
+    call("ZADD", scheduleKey(claim.base), delayed[i + 1], id);
     scheduled[scheduled.length] = id;
   }
 }

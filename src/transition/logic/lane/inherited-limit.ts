@@ -10,28 +10,29 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { activeCountsKey, inheritedLimitsKey, laneLimitsKey } from "../../store/keys.ts";
 import { CLAIMED_WIDTH, type Claim } from "../claim/claim-state.ts";
 
 /** Whether the ring has over twice as many lanes as are active or about to be, in a claim for `want` jobs. */
 export function keepsFullLanes(s: Server, claim: Claim, want: number): boolean {
   const lanes = claim.features.lanes;
   if (lanes <= 2 * want) return false;
-  return lanes > 2 * (s.call("HLEN", `${claim.base}gactive`) + want - claim.jobs.length / CLAIMED_WIDTH);
+  return lanes > 2 * (s.call("HLEN", activeCountsKey(claim.base)) + want - claim.jobs.length / CLAIMED_WIDTH);
 }
 
 /** @cold */
 export function inheritLimit(s: Server, base: Bytes, lane: Bytes, limit: number, hasWritten: boolean): void {
   // A full server accepts the copies only after a write that needs no memory.
-  if (!hasWritten) s.call("HDEL", `${base}ginherited`, lane);
-  s.call("HSET", `${base}ginherited`, lane, limit);
-  s.call("HSET", `${base}glimit`, lane, limit);
+  if (!hasWritten) s.call("HDEL", inheritedLimitsKey(base), lane);
+  s.call("HSET", inheritedLimitsKey(base), lane, limit);
+  s.call("HSET", laneLimitsKey(base), lane, limit);
 }
 
 /** Deletes a lane's limit if it is a copy. An older client may have replaced the copy with a setting. @cold */
 export function dropInheritedLimit(s: Server, base: Bytes, lane: Bytes): void {
-  const copy = s.call("HGET", `${base}ginherited`, lane);
+  const copy = s.call("HGET", inheritedLimitsKey(base), lane);
   if (copy === false) return;
-  const isCurrent = copy === s.call("HGET", `${base}glimit`, lane);
-  s.call("HDEL", `${base}ginherited`, lane);
-  if (isCurrent) s.call("HDEL", `${base}glimit`, lane);
+  const isCurrent = copy === s.call("HGET", laneLimitsKey(base), lane);
+  s.call("HDEL", inheritedLimitsKey(base), lane);
+  if (isCurrent) s.call("HDEL", laneLimitsKey(base), lane);
 }

@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { pendingKey, ringKey } from "../../store/keys.ts";
 import { claimFrom } from "../claim/claim.ts";
 import {
   CLAIMED_LANE,
@@ -57,14 +58,14 @@ function finishOwnerless(s: Server, claim: Claim, withLanes: boolean): (Bytes | 
 /** Claims up to `want` jobs from `pending`, within the queue's limits. */
 export function claimPending(s: Server, base: Bytes, leaseMs: number, want: number): (Bytes | number)[][] {
   const claim = startOwnerless(s, base, leaseMs);
-  claimFrom(s, claim, `${base}pending`, "", allowedJobs(s, claim, want));
+  claimFrom(s, claim, pendingKey(base), "", allowedJobs(s, claim, want));
   return finishOwnerless(s, claim, false);
 }
 
 /** Claims from the first lane on the ring that has a claimable job. `most` is a number of jobs, or `BY_WEIGHT`. */
 export function claimLane(s: Server, base: Bytes, leaseMs: number, most: number): (Bytes | number)[][] {
   const call = s.call;
-  const ring = `${base}ring`;
+  const ring = ringKey(base);
   const claim = startOwnerless(s, base, leaseMs);
   const room = allowedJobs(s, claim, SCANS_MAX);
   if (claim.features.hasCooldowns) endCooldowns(s, base, claim.features);

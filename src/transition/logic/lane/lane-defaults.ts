@@ -6,6 +6,16 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  exemptLanesKey,
+  heldLanesKey,
+  inheritedLimitsKey,
+  jobKey,
+  laneCapsKey,
+  laneKey,
+  laneLimitsKey,
+  metaKey,
+} from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { isExclusive } from "../deduplication/exclusive-job.ts";
 import { numberIn } from "../rate-limit/limit.ts";
@@ -38,7 +48,7 @@ export interface LaneDefaults {
 /** Reads the defaults, given the fields and values of `meta`, and whether a lane may be exempt or held. @cold */
 export function laneDefaultsIn(s: Server, base: Bytes, meta: Bytes[], mayHaveExceptions: boolean): LaneDefaults {
   // `EXISTS` counts a repeated key each time.
-  const found = mayHaveExceptions ? s.call("EXISTS", `${base}gexempt`, `${base}gheld`, `${base}gheld`) : 0;
+  const found = mayHaveExceptions ? s.call("EXISTS", exemptLanesKey(base), heldLanesKey(base), heldLanesKey(base)) : 0;
   const defaults: LaneDefaults = {
     concurrency: 0,
     isOrdered: false,
@@ -64,7 +74,7 @@ export function laneDefaultsIn(s: Server, base: Bytes, meta: Bytes[], mayHaveExc
 
 /** @cold */
 export function readLaneDefaults(s: Server, base: Bytes): LaneDefaults {
-  return laneDefaultsIn(s, base, s.call("HGETALL", `${base}meta`), true);
+  return laneDefaultsIn(s, base, s.call("HGETALL", metaKey(base)), true);
 }
 
 export function hasFlag(flags: number, flag: number): boolean {
@@ -73,16 +83,16 @@ export function hasFlag(flags: number, flag: number): boolean {
 
 /** Reads a lane's score in `gexempt`. @cold */
 export function storedFlags(s: Server, base: Bytes, lane: Bytes): number {
-  return numberIn(s, s.call("ZSCORE", `${base}gexempt`, lane), DEDUPLICATION_LANE + EXEMPT_ALL, 0);
+  return numberIn(s, s.call("ZSCORE", exemptLanesKey(base), lane), DEDUPLICATION_LANE + EXEMPT_ALL, 0);
 }
 
 /** Whether one claim could take a job from a lane that has no deduplication policy. @cold */
 function leadsWithTenantJob(s: Server, base: Bytes, lane: Bytes): boolean {
-  const limit = numberIn(s, s.call("HGET", `${base}glimit`, lane), NUMBER_MAX, 0);
+  const limit = numberIn(s, s.call("HGET", laneLimitsKey(base), lane), NUMBER_MAX, 0);
   // A deduplication lane has a limit of its own.
   if (limit === 0) return true;
-  for (const id of s.call("ZRANGE", `${base}g:${lane}:pending`, 0, Math.min(limit, LEADING_JOBS_MAX) - 1)) {
-    if (s.branded(id) && !isExclusive(s.call("HGET", `${base}job:${id}`, "opts"))) return true;
+  for (const id of s.call("ZRANGE", laneKey(base, lane), 0, Math.min(limit, LEADING_JOBS_MAX) - 1)) {
+    if (s.branded(id) && !isExclusive(s.call("HGET", jobKey(base, id), "opts"))) return true;
   }
   return false;
 }
@@ -113,14 +123,14 @@ export function inheritsCap(s: Server, base: Bytes, lane: Bytes): boolean {
 export function setFlag(s: Server, base: Bytes, lane: Bytes, flag: number, isSet: boolean): void {
   const flags = storedFlags(s, base, lane);
   if (hasFlag(flags, flag) === isSet) return;
-  s.call("ZREM", `${base}gexempt`, lane);
-  if (isSet || flags > flag) s.call("ZADD", `${base}gexempt`, isSet ? flags + flag : flags - flag, lane);
+  s.call("ZREM", exemptLanesKey(base), lane);
+  if (isSet || flags > flag) s.call("ZADD", exemptLanesKey(base), isSet ? flags + flag : flags - flag, lane);
 }
 
 /** Flags the lane of a deduplication policy, with a command that producers may use. @cold */
 export function markDeduplicationLane(s: Server, base: Bytes, lane: Bytes): void {
   const flags = storedFlags(s, base, lane);
-  if (flags < DEDUPLICATION_LANE) s.call("ZADD", `${base}gexempt`, flags + DEDUPLICATION_LANE, lane);
+  if (flags < DEDUPLICATION_LANE) s.call("ZADD", exemptLanesKey(base), flags + DEDUPLICATION_LANE, lane);
 }
 
 /** Returns the concurrency limit of a lane that has none of its own; 0 for none. @cold */
@@ -136,13 +146,13 @@ export function defaultLimit(defaults: LaneDefaults, exemptions: number): number
 export function inheritsOrder(s: Server, base: Bytes, lane: Bytes): boolean {
   const exemptions = exemptionsOf(s, base, lane, true);
   if (hasFlag(exemptions, EXEMPT_ORDER) || hasFlag(exemptions, EXEMPT_CONCURRENCY)) return false;
-  const limit = s.call("HGET", `${base}glimit`, lane);
-  return limit === false || limit === "1" || s.call("HGET", `${base}ginherited`, lane) === limit;
+  const limit = s.call("HGET", laneLimitsKey(base), lane);
+  return limit === false || limit === "1" || s.call("HGET", inheritedLimitsKey(base), lane) === limit;
 }
 
 /** Sets the field of `meta` that tells adds and claims to read the settings of this file and of backlog.ts. @cold */
 export function markTenancy(s: Server, base: Bytes): void {
-  const meta = `${base}meta`;
+  const meta = metaKey(base);
   const names: Bytes[] = [
     "lane_concurrency",
     "lane_ordered",
@@ -151,7 +161,7 @@ export function markTenancy(s: Server, base: Bytes): void {
     "max_waiting",
     "fairness",
   ];
-  let isUsed = s.call("HLEN", `${base}gcap`) > 0;
+  let isUsed = s.call("HLEN", laneCapsKey(base)) > 0;
   for (const value of s.call("HMGET", meta, ...names)) if (value !== false) isUsed = true;
   s.call("HDEL", meta, "tenancy");
   if (isUsed) s.call("HSET", meta, "tenancy", "1");

@@ -11,13 +11,14 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { heldLanesKey, jobKey, laneHoldKey, laneKey, laneLimitsKey } from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { removeMembers } from "../bulk.ts";
 import { keepsLane } from "../deduplication/exclusive-lane.ts";
 import { scoreOf } from "../row.ts";
 import { resumesSteps } from "../steps/journal.ts";
 import { dropInheritedLimit } from "./inherited-limit.ts";
-import { BEGUN_SCORE, enterLane, isOrdered, isServable, laneKey } from "./lane.ts";
+import { BEGUN_SCORE, enterLane, isOrdered, isServable } from "./lane.ts";
 import { isUnderLimit } from "./lane-limit.ts";
 import { joinRing, leaveRing } from "./ring.ts";
 
@@ -26,10 +27,6 @@ const STALE_MAX = 1000;
 
 /** Bytes in a job ID. */
 const ID_BYTES = 14;
-
-function holdKey(base: Bytes, group: Bytes): Bytes {
-  return `${base}g:${group}:hold`;
-}
 
 /**
  * Puts a lane that a claim found held back on the ring.
@@ -50,7 +47,7 @@ function firstHolder(s: Server, key: Bytes): Bytes[] {
 
 /** Whether a job waits for children, as a parent or at a step. */
 function canHold(s: Server, base: Bytes, id: Bytes): boolean {
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   const state = s.call("HGET", row, "state");
   return (
     state === "awaiting_children" || (state === "scheduled" && resumesSteps(s, row, s.call("HGET", row, "attempts")))
@@ -59,8 +56,8 @@ function canHold(s: Server, base: Bytes, id: Bytes): boolean {
 
 /** Deletes what is left of a hold without holders. */
 function clearHold(s: Server, base: Bytes, group: Bytes): void {
-  const key = holdKey(base, group);
-  s.call("ZREM", `${base}gheld`, group);
+  const key = laneHoldKey(base, group);
+  s.call("ZREM", heldLanesKey(base), group);
   removeMembers(s, key, s.call("ZRANGE", key, 0, -1));
 }
 
@@ -70,8 +67,8 @@ function clearHold(s: Server, base: Bytes, group: Bytes): void {
  * @cold
  */
 export function verifyHold(s: Server, base: Bytes, group: Bytes): boolean {
-  const key = holdKey(base, group);
-  let scans = isOrdered(s, base, group) || s.call("HGET", `${base}glimit`, group) === "1" ? 0 : STALE_MAX;
+  const key = laneHoldKey(base, group);
+  let scans = isOrdered(s, base, group) || s.call("HGET", laneLimitsKey(base), group) === "1" ? 0 : STALE_MAX;
   while (scans < STALE_MAX) {
     const first = firstHolder(s, key);
     scans = first.length === 0 ? STALE_MAX : scans + 1;
@@ -87,8 +84,8 @@ export function verifyHold(s: Server, base: Bytes, group: Bytes): boolean {
 /** Makes a suspended job hold its lane, if the lane is ordered or the job is exclusive. */
 export function holdLane(s: Server, base: Bytes, id: Bytes, group: Bytes): void {
   if (!keepsLane(s, base, id, group)) return;
-  s.call("ZADD", holdKey(base, group), 0, id);
-  s.call("ZADD", `${base}gheld`, s.now(), group);
+  s.call("ZADD", laneHoldKey(base, group), 0, id);
+  s.call("ZADD", heldLanesKey(base), s.now(), group);
 }
 
 /**
@@ -97,7 +94,7 @@ export function holdLane(s: Server, base: Bytes, id: Bytes, group: Bytes): void 
  * @cold
  */
 export function endHold(s: Server, base: Bytes, id: Bytes, group: Bytes): boolean {
-  const key = holdKey(base, group);
+  const key = laneHoldKey(base, group);
   if (s.call("ZSCORE", key, id) !== "0") return false;
   s.call("ZREM", key, id);
   if (firstHolder(s, key).length === 0) clearHold(s, base, group);
@@ -107,7 +104,7 @@ export function endHold(s: Server, base: Bytes, id: Bytes, group: Bytes): boolea
 
 /** Makes a pending job the next of its lane. */
 function moveToFront(s: Server, base: Bytes, id: Bytes, group: Bytes): void {
-  s.call("HSET", `${base}job:${id}`, "held", "1");
+  s.call("HSET", jobKey(base, id), "held", "1");
   enterLane(s, base, group, id, BEGUN_SCORE);
 }
 
@@ -130,17 +127,17 @@ export function resumeHolder(s: Server, base: Bytes, id: Bytes, group: Bytes): b
  */
 export function allowPass(s: Server, base: Bytes, id: Bytes, group: Bytes, awaitedBy: Bytes): void {
   const call = s.call;
-  const key = holdKey(base, group);
+  const key = laneHoldKey(base, group);
   if (call("ZCARD", key) === 0) return;
   if (awaitedBy.length === ID_BYTES && !canHold(s, base, awaitedBy)) return;
-  const score = 1 + scoreOf(s, call("HGET", `${base}job:${id}`, "priority"));
+  const score = 1 + scoreOf(s, call("HGET", jobKey(base, id), "priority"));
   if (call("ZADD", key, score, id) === 1) reopenLane(s, base, group);
 }
 
 /** Whether a job waits in its lane and a claim would not expire it, which would let the next job through. */
 function canStart(s: Server, base: Bytes, id: Bytes, group: Bytes): boolean {
   if (s.call("ZSCORE", laneKey(base, group), id) === false) return false;
-  const expires = s.call("HGET", `${base}job:${id}`, "expires");
+  const expires = s.call("HGET", jobKey(base, id), "expires");
   return expires === false || !s.int(expires, 0, NUMBER_MAX) || s.num(expires) > s.now();
 }
 
@@ -151,7 +148,7 @@ function canStart(s: Server, base: Bytes, id: Bytes, group: Bytes): boolean {
  */
 function advancePassing(s: Server, base: Bytes, group: Bytes): boolean {
   const call = s.call;
-  const key = holdKey(base, group);
+  const key = laneHoldKey(base, group);
   const started = call("ZRANGEBYSCORE", laneKey(base, group), BEGUN_SCORE, BEGUN_SCORE, "LIMIT", 0, 1);
   if (started.length > 0) return canStart(s, base, started[0], group);
   for (let i = 0; i < STALE_MAX; i += 1) {
@@ -168,13 +165,13 @@ function advancePassing(s: Server, base: Bytes, group: Bytes): boolean {
 
 /** Whether a claim must skip a lane with limit 1. If not, the job at its head may run. */
 export function isLaneHeld(s: Server, base: Bytes, group: Bytes): boolean {
-  if (s.call("ZCARD", `${base}g:${group}:hold`) === 0) return false;
+  if (s.call("ZCARD", laneHoldKey(base, group)) === 0) return false;
   return verifyHold(s, base, group) && !advancePassing(s, base, group);
 }
 
 /** Whether a suspended job holds a lane and no job may pass it. Writes nothing. */
 export function isSuspended(s: Server, base: Bytes, group: Bytes): boolean {
-  const key = holdKey(base, group);
+  const key = laneHoldKey(base, group);
   const first = firstHolder(s, key);
   if (first.length === 0 || !canHold(s, base, first[0])) return false;
   return s.call("ZCOUNT", key, 1, "+inf") + s.call("ZCOUNT", laneKey(base, group), BEGUN_SCORE, BEGUN_SCORE) === 0;

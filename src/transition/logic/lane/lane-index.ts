@@ -8,6 +8,18 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  jobKey,
+  laneAgesKey,
+  laneDepthsKey,
+  laneKey,
+  laneLimitsKey,
+  laneNamesKey,
+  metaKey,
+  pausedLanesKey,
+  restKey,
+  ringKey,
+} from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { addAtScore, addMembers } from "../bulk.ts";
 
@@ -35,14 +47,14 @@ const UNITS_PER_SPAN = 262144;
 
 /** Creates an empty index. The empty name keeps its key, and so its expiry, alive without lanes. @cold */
 export function createIndex(s: Server, base: Bytes): void {
-  s.call("ZADD", `${base}gindex:depths`, 0, "{total}");
-  s.call("ZADD", `${base}gindex:names`, 0, "");
+  s.call("ZADD", laneDepthsKey(base), 0, "{total}");
+  s.call("ZADD", laneNamesKey(base), 0, "");
 }
 
 /** Creates an index that lacks only the first `head` lanes of the ring, and those off the ring. @cold */
 export function createIndexAfter(s: Server, base: Bytes, head: number): void {
   createIndex(s, base);
-  s.call("ZADD", `${base}gindex:depths`, RING_STAGE, "{stage}", head, "{cursor}");
+  s.call("ZADD", laneDepthsKey(base), RING_STAGE, "{stage}", head, "{cursor}");
 }
 
 /**
@@ -52,24 +64,24 @@ export function createIndexAfter(s: Server, base: Bytes, head: number): void {
  * @cold
  */
 function needsIndex(s: Server, base: Bytes): boolean {
-  let lanes = s.holds(`${base}ring`) === "list" ? s.call("LLEN", `${base}ring`) : 0;
-  if (s.holds(`${base}paused`) === "set") lanes += s.call("SCARD", `${base}paused`);
-  if (s.holds(`${base}glimit`) === "hash") lanes += s.call("HLEN", `${base}glimit`);
-  if (s.holds(`${base}rest`) === "zset") lanes += s.call("ZCARD", `${base}rest`);
+  let lanes = s.holds(ringKey(base)) === "list" ? s.call("LLEN", ringKey(base)) : 0;
+  if (s.holds(pausedLanesKey(base)) === "set") lanes += s.call("SCARD", pausedLanesKey(base));
+  if (s.holds(laneLimitsKey(base)) === "hash") lanes += s.call("HLEN", laneLimitsKey(base));
+  if (s.holds(restKey(base)) === "zset") lanes += s.call("ZCARD", restKey(base));
   if (lanes * 2 > UNINDEXED_MAX) return true;
-  return s.holds(`${base}meta`) === "hash" && s.call("HEXISTS", `${base}meta`, "max_waiting") === 1;
+  return s.holds(metaKey(base)) === "hash" && s.call("HEXISTS", metaKey(base), "max_waiting") === 1;
 }
 
 /** Postpones the expiry of an existing index. @cold */
 export function renewIndex(s: Server, base: Bytes): void {
   const ms = needsIndex(s, base) ? NEEDED_TTL_MS : INDEX_TTL_MS;
-  s.call("PEXPIRE", `${base}gindex:depths`, ms);
-  s.call("PEXPIRE", `${base}gindex:names`, ms);
+  s.call("PEXPIRE", laneDepthsKey(base), ms);
+  s.call("PEXPIRE", laneNamesKey(base), ms);
 }
 
 /** Lets an existing index expire once it is not needed, and stops that once it is needed again. @cold */
 export function reviewIndexExpiry(s: Server, base: Bytes): void {
-  const ms = s.call("PTTL", `${base}gindex:depths`);
+  const ms = s.call("PTTL", laneDepthsKey(base));
   const isKept = ms < 0 || ms > INDEX_TTL_MS;
   if (isKept !== needsIndex(s, base)) renewIndex(s, base);
 }
@@ -86,7 +98,7 @@ function timeOfId(s: Server, id: Bytes): number {
 /** Returns when a job's last delay or wait ended or will end; 0 if it had none. @cold */
 export function storedReadyTime(s: Server, base: Bytes, id: Bytes): number {
   let latest = 0;
-  for (const time of s.call("HMGET", `${base}job:${id}`, "ready_at", "due")) {
+  for (const time of s.call("HMGET", jobKey(base, id), "ready_at", "due")) {
     if (time !== false && s.int(time, 0, NUMBER_MAX)) latest = Math.max(latest, s.num(time));
   }
   return latest;
@@ -94,65 +106,65 @@ export function storedReadyTime(s: Server, base: Bytes, id: Bytes): number {
 
 /** Records since when a lane's next job has been ready, in an existing `gindex:ages`. @cold */
 export function indexAge(s: Server, base: Bytes, group: Bytes): void {
-  const head = s.call("ZRANGE", `${base}g:${group}:pending`, 0, 0);
+  const head = s.call("ZRANGE", laneKey(base, group), 0, 0);
   if (head.length === 0 || !s.branded(head[0])) {
-    s.call("ZREM", `${base}gindex:ages`, group);
+    s.call("ZREM", laneAgesKey(base), group);
     return;
   }
-  s.call("ZADD", `${base}gindex:ages`, Math.max(timeOfId(s, head[0]), storedReadyTime(s, base, head[0])), group);
+  s.call("ZADD", laneAgesKey(base), Math.max(timeOfId(s, head[0]), storedReadyTime(s, base, head[0])), group);
 }
 
 /** Whether the queue has a lane index. Never raises, so it may follow a write. */
 export function hasLaneIndex(s: Server, base: Bytes): boolean {
-  return s.holds(`${base}gindex:depths`) === "zset" && s.holds(`${base}gindex:names`) === "zset";
+  return s.holds(laneDepthsKey(base)) === "zset" && s.holds(laneNamesKey(base)) === "zset";
 }
 
 /** Reads a lane's recorded depth, or a number of the index itself, such as `{total}`. A missing one is 0. */
 export function indexValue(s: Server, base: Bytes, member: Bytes): number {
-  const score = s.call("ZSCORE", `${base}gindex:depths`, member);
+  const score = s.call("ZSCORE", laneDepthsKey(base), member);
   return score !== false && s.int(score, 0, NUMBER_MAX) ? s.num(score) : 0;
 }
 
 /** Deletes an empty lane from an existing index. @cold */
 export function unindexLane(s: Server, base: Bytes, group: Bytes): void {
   const call = s.call;
-  const depths = `${base}gindex:depths`;
+  const depths = laneDepthsKey(base);
   const recorded = call("ZSCORE", depths, group);
   if (recorded === false) return;
   call("ZREM", depths, group);
-  call("ZREM", `${base}gindex:names`, group);
+  call("ZREM", laneNamesKey(base), group);
   if (s.int(recorded, 1, NUMBER_MAX)) call("ZADD", depths, "INCR", `-${recorded}`, "{total}");
-  if (s.holds(`${base}gindex:ages`) === "zset") call("ZREM", `${base}gindex:ages`, group);
+  if (s.holds(laneAgesKey(base)) === "zset") call("ZREM", laneAgesKey(base), group);
 }
 
 /** Records a lane's depth in an existing index. @cold */
 export function indexLane(s: Server, base: Bytes, group: Bytes): void {
   const call = s.call;
-  const depth = call("ZCARD", `${base}g:${group}:pending`);
+  const depth = call("ZCARD", laneKey(base, group));
   if (depth === 0) {
     unindexLane(s, base, group);
     return;
   }
   const recorded = indexValue(s, base, group);
   if (depth === recorded) return;
-  call("ZADD", `${base}gindex:depths`, depth, group, indexValue(s, base, "{total}") + depth - recorded, "{total}");
-  if (recorded === 0) call("ZADD", `${base}gindex:names`, 0, group);
+  call("ZADD", laneDepthsKey(base), depth, group, indexValue(s, base, "{total}") + depth - recorded, "{total}");
+  if (recorded === 0) call("ZADD", laneNamesKey(base), 0, group);
   // A job that is added behind others does not change the lane's age.
-  if ((recorded === 0 || depth < recorded) && s.holds(`${base}gindex:ages`) === "zset") indexAge(s, base, group);
+  if ((recorded === 0 || depth < recorded) && s.holds(laneAgesKey(base)) === "zset") indexAge(s, base, group);
 }
 
 /** Like {@link indexLane}, for a lane that has just received its only job. */
 export function indexFirstJob(s: Server, base: Bytes, group: Bytes): void {
   const call = s.call;
-  const depths = `${base}gindex:depths`;
+  const depths = laneDepthsKey(base);
   // The lane is still listed if a client without the index emptied it.
-  if (call("ZADD", `${base}gindex:names`, "0", group) === 0) {
+  if (call("ZADD", laneNamesKey(base), "0", group) === 0) {
     indexLane(s, base, group);
     return;
   }
   call("ZADD", depths, "1", group);
   call("ZADD", depths, "INCR", "1", "{total}");
-  if (s.holds(`${base}gindex:ages`) === "zset") indexAge(s, base, group);
+  if (s.holds(laneAgesKey(base)) === "zset") indexAge(s, base, group);
 }
 
 /** Like {@link indexLane} for each of these lanes, with shared writes. Returns whether any had changed. @cold */
@@ -163,7 +175,7 @@ export function indexLanes(s: Server, base: Bytes, groups: Bytes[]): boolean {
   const shrunk: Bytes[] = [];
   let growth = 0;
   for (const group of groups) {
-    const key = `${base}g:${group}:pending`;
+    const key = laneKey(base, group);
     if (seen[key] !== true) {
       seen[key] = true;
       const depth = s.call("ZCARD", key);
@@ -181,10 +193,10 @@ export function indexLanes(s: Server, base: Bytes, groups: Bytes[]): boolean {
   if (growth === 0) return shrunk.length > 0;
   scores[scores.length] = indexValue(s, base, "{total}") + growth;
   scores[scores.length] = "{total}";
-  addMembers(s, `${base}gindex:depths`, scores);
+  addMembers(s, laneDepthsKey(base), scores);
   if (added.length === 0) return true;
-  addAtScore(s, `${base}gindex:names`, 0, added);
-  if (s.holds(`${base}gindex:ages`) === "zset") for (const group of added) indexAge(s, base, group);
+  addAtScore(s, laneNamesKey(base), 0, added);
+  if (s.holds(laneAgesKey(base)) === "zset") for (const group of added) indexAge(s, base, group);
   return true;
 }
 

@@ -7,8 +7,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { backoffKey, laneKey, laneUsageKey } from "../../store/keys.ts";
 import { type Rate, rateOf, readLaneRate, startCooldown } from "../rate-limit/limit.ts";
-import { isServable, laneKey } from "./lane.ts";
+import { isServable } from "./lane.ts";
 import { EXEMPT_RATE, exemptionsOf, hasFlag, type LaneDefaults } from "./lane-defaults.ts";
 import { leaveRing } from "./ring.ts";
 
@@ -27,7 +28,7 @@ export function readDefaultRate(
   if (duration === false || hasFlag(exemptions, EXEMPT_RATE)) return false;
   const burst = defaults.rateBurst;
   const counting = burst === false ? duration : `${duration}/${burst}`;
-  const stored = s.call("HMGET", `${base}g:${lane}:usage`, "a", "l", "p", "c");
+  const stored = s.call("HMGET", laneUsageKey(base, lane), "a", "l", "p", "c");
   const unused: (Bytes | false)[] = [false, false, false];
   const rate = rateOf(s, lane, defaults.rateMax, duration, burst, stored[COUNTING] === counting ? stored : unused);
   if (rate !== false) rate.counting = counting;
@@ -43,16 +44,16 @@ export function readEffectiveRate(s: Server, base: Bytes, lane: Bytes, defaults:
 
 /** Whether a lane's cooldown is a back-off that has not ended. @cold */
 export function isBackingOff(s: Server, base: Bytes, lane: Bytes): boolean {
-  const until = s.call("ZSCORE", `${base}gbackoff`, lane);
+  const until = s.call("ZSCORE", backoffKey(base), lane);
   return until !== false && s.num(until) > s.now();
 }
 
 /** Keeps a lane off the ring until a time. A longer cooldown stays. The lane's keys must be type-checked. @cold */
 export function backOffLane(s: Server, base: Bytes, lane: Bytes, until: number): void {
-  const before = s.call("ZSCORE", `${base}gbackoff`, lane);
+  const before = s.call("ZSCORE", backoffKey(base), lane);
   if (s.call("ZCARD", laneKey(base, lane)) > 0 && isServable(s, base, lane)) leaveRing(s, base, lane, 0);
   startCooldown(s, base, lane, until);
   if (before !== false && s.num(before) >= until) return;
-  s.call("ZREM", `${base}gbackoff`, lane);
-  s.call("ZADD", `${base}gbackoff`, until, lane);
+  s.call("ZREM", backoffKey(base), lane);
+  s.call("ZADD", backoffKey(base), until, lane);
 }

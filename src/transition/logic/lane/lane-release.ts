@@ -4,10 +4,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { activeCountsKey, inheritedLimitsKey, laneKey, laneLimitsKey, pausedLanesKey } from "../../store/keys.ts";
 import type { Features } from "../claim/features.generated.ts";
 import { isThrottled } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
-import { laneKey } from "./lane.ts";
 import { joinRingTogether, RING_MAX } from "./ring.ts";
 
 /** The writes that free the slots. Most calls need few of the lists, so each is `false` while it is empty. */
@@ -55,7 +55,7 @@ function planOpening(
   if (copy === limit) plan.copied = append(plan.copied, lane);
   else if (copy !== false) plan.replaced = append(plan.replaced, lane);
   if (s.call("ZCARD", laneKey(base, lane)) === 0 || (features.hasCooldowns && isThrottled(s, base, lane))) return;
-  if (s.call("SISMEMBER", `${base}paused`, lane) === 0) plan.reopened = append(plan.reopened, lane);
+  if (s.call("SISMEMBER", pausedLanesKey(base), lane) === 0) plan.reopened = append(plan.reopened, lane);
 }
 
 /** Plans the release of one slot for each of `groups`, and type-checks their keys before the first write. @cold */
@@ -63,8 +63,8 @@ export function planReleases(s: Server, base: Bytes, features: Features, groups:
   const call = s.call;
   const finished: Record<string, number> = {};
   const lanes = groups.length === 1 ? groups : countByLane(groups, finished);
-  const actives = call("HMGET", `${base}gactive`, ...lanes);
-  const limits = features.laneKeys === 0 ? false : call("HMGET", `${base}glimit`, ...lanes);
+  const actives = call("HMGET", activeCountsKey(base), ...lanes);
+  const limits = features.laneKeys === 0 ? false : call("HMGET", laneLimitsKey(base), ...lanes);
   let copies: (Bytes | false)[] | false = false;
   const plan: Releases = { idle: false, counts: false, reopened: false, copied: false, replaced: false };
   const stop = lanes.length;
@@ -78,7 +78,7 @@ export function planReleases(s: Server, base: Bytes, features: Features, groups:
     else plan.counts = append(append(plan.counts, lane), s.text(after));
     const most = countOf(s, limit);
     if (limit !== false && before >= most && after < most) {
-      if (copies === false && features.tenancy !== false) copies = call("HMGET", `${base}ginherited`, ...lanes);
+      if (copies === false && features.tenancy !== false) copies = call("HMGET", inheritedLimitsKey(base), ...lanes);
       const copy = copies === false ? false : copies[i];
       planOpening(s, base, features, plan, lane, limit, copy);
     }
@@ -89,12 +89,12 @@ export function planReleases(s: Server, base: Bytes, features: Features, groups:
 /** Applies a plan from {@link planReleases}. The lanes must not have changed since. @cold */
 export function releaseLanes(s: Server, base: Bytes, features: Features, plan: Releases): void {
   const call = s.call;
-  if (plan.idle !== false) call("HDEL", `${base}gactive`, ...plan.idle);
-  if (plan.counts !== false) call("HSET", `${base}gactive`, ...plan.counts);
-  if (plan.replaced !== false) call("HDEL", `${base}ginherited`, ...plan.replaced);
+  if (plan.idle !== false) call("HDEL", activeCountsKey(base), ...plan.idle);
+  if (plan.counts !== false) call("HSET", activeCountsKey(base), ...plan.counts);
+  if (plan.replaced !== false) call("HDEL", inheritedLimitsKey(base), ...plan.replaced);
   if (plan.copied !== false) {
-    call("HDEL", `${base}ginherited`, ...plan.copied);
-    call("HDEL", `${base}glimit`, ...plan.copied);
+    call("HDEL", inheritedLimitsKey(base), ...plan.copied);
+    call("HDEL", laneLimitsKey(base), ...plan.copied);
   }
   if (plan.reopened === false) return;
   features.lanes = joinRingTogether(s, base, plan.reopened, features.lanes);

@@ -5,6 +5,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { queueKey, restKey } from "../../store/keys.ts";
 import { ratedLane } from "../rate-limit/limit.ts";
 
 /** Names requested per scan page. */
@@ -24,7 +25,7 @@ export interface LanePage {
 
 /** Reads one page of the lanes in cooldown. The cursor is a rank. */
 function scanCooldowns(s: Server, base: Bytes, from: number): LanePage {
-  const found = s.call("ZRANGE", `${base}rest`, from, from + NAMES - 1);
+  const found = s.call("ZRANGE", restKey(base), from, from + NAMES - 1);
   const lanes: Bytes[] = [];
   for (const lane of found) if (lane !== "") lanes[lanes.length] = lane;
   return { cursor: s.text(found.length < NAMES ? 0 : from + NAMES), lanes, entries: lanes };
@@ -34,7 +35,7 @@ function scanCooldowns(s: Server, base: Bytes, from: number): LanePage {
 export function scanLanes(s: Server, base: Bytes, settings: LaneSettings, cursor: Bytes): LanePage {
   if (settings === "rest") return scanCooldowns(s, base, s.num(cursor));
   const call = s.call;
-  const key = base + settings;
+  const key = queueKey(base, settings);
   const isSet = settings === "paused";
   const page = isSet ? call("SSCAN", key, cursor, "COUNT", NAMES) : call("HSCAN", key, cursor, "COUNT", NAMES);
   const found = page[1];

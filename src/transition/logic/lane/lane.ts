@@ -11,6 +11,18 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  activeCountsKey,
+  exemptLanesKey,
+  inheritedLimitsKey,
+  laneKey,
+  laneLimitsKey,
+  metaKey,
+  orderedLanesKey,
+  pausedLanesKey,
+  restKey,
+  ringKey,
+} from "../../store/keys.ts";
 import { isThrottled } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
 import { dropInheritedLimit } from "./inherited-limit.ts";
@@ -29,11 +41,6 @@ export const SETTINGS_FULL = "EMQFULL settings of lanes";
 /** The score of a started job in an ordered lane, which sorts before priority 0. */
 export const BEGUN_SCORE = -1;
 
-/** The sorted set of a lane's waiting jobs. */
-export function laneKey(base: Bytes, group: Bytes): Bytes {
-  return `${base}g:${group}:pending`;
-}
-
 /** Whether a lane is unpaused, under its concurrency limit, and neither rate-limited nor in the overflow. */
 export function isServable(s: Server, base: Bytes, group: Bytes): boolean {
   return isUnderLimit(s, base, group) && !isThrottled(s, base, group);
@@ -45,11 +52,11 @@ export function readLanes(s: Server, base: Bytes, groups: Bytes[], step: number)
   const stop = groups.length;
   if (stop === 0) return;
   const seen: Record<string, boolean> = {};
-  call("LLEN", `${base}ring`);
-  call("ZCARD", `${base}rest`);
-  call("SISMEMBER", `${base}paused`, groups[0]);
-  call("HGET", `${base}glimit`, groups[0]);
-  call("HGET", `${base}gactive`, groups[0]);
+  call("LLEN", ringKey(base));
+  call("ZCARD", restKey(base));
+  call("SISMEMBER", pausedLanesKey(base), groups[0]);
+  call("HGET", laneLimitsKey(base), groups[0]);
+  call("HGET", activeCountsKey(base), groups[0]);
   for (let i = 0; i < stop; i += step) {
     const lane = laneKey(base, groups[i]);
     if (seen[lane] !== true) {
@@ -61,27 +68,27 @@ export function readLanes(s: Server, base: Bytes, groups: Bytes[], step: number)
 
 /** Whether a lane is strictly ordered by a setting of its own. */
 export function hasOwnOrder(s: Server, base: Bytes, group: Bytes): boolean {
-  return s.call("SISMEMBER", `${base}gordered`, group) === 1;
+  return s.call("SISMEMBER", orderedLanesKey(base), group) === 1;
 }
 
 /** Whether a job's lane is strictly ordered, by itself or by default. Call before the first write. */
 export function isOrdered(s: Server, base: Bytes, group: Bytes | false): boolean {
   if (group === false) return false;
   if (hasOwnOrder(s, base, group)) return true;
-  return s.call("HEXISTS", `${base}meta`, "lane_ordered") === 1 && inheritsOrder(s, base, group);
+  return s.call("HEXISTS", metaKey(base), "lane_ordered") === 1 && inheritsOrder(s, base, group);
 }
 
 /** Whether a lane needs an entry in `gexempt` and there is no room. Also type-checks the keys of lane defaults. */
 export function isExemptionFull(s: Server, base: Bytes, group: Bytes, isExempt: boolean): boolean {
-  s.call("HLEN", `${base}ginherited`);
-  const isFull = s.call("ZCARD", `${base}gexempt`) >= LANE_SETTINGS_MAX;
-  return isExempt && isFull && s.call("ZSCORE", `${base}gexempt`, group) === false;
+  s.call("HLEN", inheritedLimitsKey(base));
+  const isFull = s.call("ZCARD", exemptLanesKey(base)) >= LANE_SETTINGS_MAX;
+  return isExempt && isFull && s.call("ZSCORE", exemptLanesKey(base), group) === false;
 }
 
 /** Counts the lanes with a concurrency limit of their own. */
 export function countOwnLimits(s: Server, base: Bytes): number {
-  const count = s.call("HLEN", `${base}glimit`);
-  return count === 0 ? 0 : count - s.call("HLEN", `${base}ginherited`);
+  const count = s.call("HLEN", laneLimitsKey(base));
+  return count === 0 ? 0 : count - s.call("HLEN", inheritedLimitsKey(base));
 }
 
 /** Adds a job to its lane. A claimable lane joins the ring with its first job. */
@@ -115,23 +122,23 @@ export function leaveLane(s: Server, base: Bytes, group: Bytes, id: Bytes): numb
 /** Decrements the active count. A lane that drops below its limit rejoins the ring. */
 export function releaseLane(s: Server, base: Bytes, group: Bytes): void {
   const call = s.call;
-  const active = call("HINCRBY", `${base}gactive`, group, -1);
-  if (active <= 0) call("HDEL", `${base}gactive`, group);
-  const limit = call("HGET", `${base}glimit`, group);
+  const active = call("HINCRBY", activeCountsKey(base), group, -1);
+  if (active <= 0) call("HDEL", activeCountsKey(base), group);
+  const limit = call("HGET", laneLimitsKey(base), group);
   if (limit === false) return;
   const ceiling = s.num(limit);
   if (active >= ceiling || active + 1 < ceiling) return;
   dropInheritedLimit(s, base, group);
   if (call("ZCARD", laneKey(base, group)) === 0) return;
-  if (call("SISMEMBER", `${base}paused`, group) === 1 || isThrottled(s, base, group)) return;
+  if (call("SISMEMBER", pausedLanesKey(base), group) === 1 || isThrottled(s, base, group)) return;
   joinRing(s, base, group);
 }
 
 /** Increments the active count for a lane job claimed from `pending`. A lane that reaches its limit leaves the ring. */
 export function occupyLane(s: Server, base: Bytes, group: Bytes): void {
   const call = s.call;
-  const active = call("HINCRBY", `${base}gactive`, group, 1);
-  const limit = call("HGET", `${base}glimit`, group);
+  const active = call("HINCRBY", activeCountsKey(base), group, 1);
+  const limit = call("HGET", laneLimitsKey(base), group);
   if (limit === false || active !== s.num(limit)) return;
   if (call("ZCARD", laneKey(base, group)) > 0) leaveRing(s, base, group, 1);
 }
@@ -139,15 +146,15 @@ export function occupyLane(s: Server, base: Bytes, group: Bytes): void {
 /** Sets a lane's limit (0 for none) and updates the ring. All reads precede the first write, which uses no memory. */
 export function setLimit(s: Server, base: Bytes, group: Bytes, limit: number): void {
   const call = s.call;
-  const before = call("HGET", `${base}glimit`, group);
-  const active = countOf(s, call("HGET", `${base}gactive`, group));
-  const mayWait = call("SISMEMBER", `${base}paused`, group) === 0 && !isThrottled(s, base, group);
+  const before = call("HGET", laneLimitsKey(base), group);
+  const active = countOf(s, call("HGET", activeCountsKey(base), group));
+  const mayWait = call("SISMEMBER", pausedLanesKey(base), group) === 0 && !isThrottled(s, base, group);
   const waits = mayWait && call("ZCARD", laneKey(base, group)) > 0;
-  call("LLEN", `${base}ring`);
+  call("LLEN", ringKey(base));
   const was = waits && (before === false || active < s.num(before));
   const is = waits && (limit === 0 || active < limit);
-  call("HDEL", `${base}glimit`, group);
-  if (limit > 0) call("HSET", `${base}glimit`, group, limit);
+  call("HDEL", laneLimitsKey(base), group);
+  if (limit > 0) call("HSET", laneLimitsKey(base), group, limit);
   if (was && !is) leaveRing(s, base, group, 1);
   if (is && !was) joinRing(s, base, group);
 }

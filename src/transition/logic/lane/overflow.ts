@@ -10,6 +10,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { laneDepthsKey, laneKey, laneLimitsKey, pausedLanesKey, restKey } from "../../store/keys.ts";
 import { addMembers, removeMembers } from "../bulk.ts";
 import { hasLaneIndex, indexLanes } from "./lane-index.ts";
 import { isUnderLimit } from "./lane-limit.ts";
@@ -25,23 +26,23 @@ const OUTDATED_MAX = 100;
 
 /** Counts the lanes in the overflow. They come first in `rest`, so this is also the rank of the first cooldown. */
 export function overflowSize(s: Server, base: Bytes): number {
-  return s.call("ZCOUNT", `${base}rest`, "-inf", "-1");
+  return s.call("ZCOUNT", restKey(base), "-inf", "-1");
 }
 
 export function isInOverflow(s: Server, base: Bytes, lane: Bytes): boolean {
-  const score = s.call("ZSCORE", `${base}rest`, lane);
+  const score = s.call("ZSCORE", restKey(base), lane);
   return score !== false && s.char(score, 0) === "-";
 }
 
 /** Returns the score that follows the last lane's. @cold */
 export function nextPlace(s: Server, base: Bytes): number {
-  const last = s.call("ZRANGE", `${base}rest`, "-1", "-inf", "BYSCORE", "REV", "LIMIT", "0", "1", "WITHSCORES");
+  const last = s.call("ZRANGE", restKey(base), "-1", "-inf", "BYSCORE", "REV", "LIMIT", "0", "1", "WITHSCORES");
   return last.length === 0 ? NO_PLACE : s.num(last[1]) + 1;
 }
 
 /** Like {@link nextPlace} and cheaper, but also returns {@link NO_PLACE} if `rest` holds a cooldown. */
 export function nextPlaceWithoutCooldowns(s: Server, base: Bytes): number {
-  const last = s.call("ZRANGE", `${base}rest`, "-1", "-1", "WITHSCORES");
+  const last = s.call("ZRANGE", restKey(base), "-1", "-1", "WITHSCORES");
   return last.length > 0 && s.char(last[1], 0) === "-" ? s.num(last[1]) + 1 : NO_PLACE;
 }
 
@@ -54,33 +55,33 @@ export function addToOverflow(s: Server, base: Bytes, lanes: Bytes[], from: numb
   for (let i = from; i < stop; i += 1) {
     places[places.length] = place + i - from;
     places[places.length] = lanes[i];
-    if (isIndexed && s.call("ZSCORE", `${base}gindex:depths`, lanes[i]) === false) {
+    if (isIndexed && s.call("ZSCORE", laneDepthsKey(base), lanes[i]) === false) {
       unindexed[unindexed.length] = lanes[i];
     }
   }
-  addMembers(s, `${base}rest`, places);
+  addMembers(s, restKey(base), places);
   if (unindexed.length > 0) indexLanes(s, base, unindexed);
 }
 
 /** Removes a lane from the overflow. Returns whether it was there. @cold */
 export function leaveOverflow(s: Server, base: Bytes, lane: Bytes): boolean {
-  return isInOverflow(s, base, lane) && s.call("ZREM", `${base}rest`, lane) === 1;
+  return isInOverflow(s, base, lane) && s.call("ZREM", restKey(base), lane) === 1;
 }
 
 /** Removes the first lanes until `most` of them can be served, and returns those. @cold */
 export function takeFromOverflow(s: Server, base: Bytes, most: number): Bytes[] {
-  const rest = `${base}rest`;
+  const rest = restKey(base);
   const taken: Bytes[] = [];
   const servable: Bytes[] = [];
   let hasMore = true;
   while (hasMore && servable.length < most && taken.length - servable.length < OUTDATED_MAX) {
     const count = most - servable.length;
     const lanes = s.call("ZRANGE", rest, "-inf", "-1", "BYSCORE", "LIMIT", taken.length, count);
-    const mayBeBlocked = lanes.length > 0 && s.call("EXISTS", `${base}paused`, `${base}glimit`) > 0;
+    const mayBeBlocked = lanes.length > 0 && s.call("EXISTS", pausedLanesKey(base), laneLimitsKey(base)) > 0;
     for (const lane of lanes) {
       taken[taken.length] = lane;
       // `EXISTS` cannot raise for a damaged lane, and a claim has already leased its jobs.
-      const waits = s.call("EXISTS", `${base}g:${lane}:pending`) === 1;
+      const waits = s.call("EXISTS", laneKey(base, lane)) === 1;
       if (waits && (!mayBeBlocked || isUnderLimit(s, base, lane))) servable[servable.length] = lane;
     }
     hasMore = lanes.length === count;

@@ -8,6 +8,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { laneDepthsKey, laneNamesKey, restKey, ringKey } from "../../store/keys.ts";
 import { SPREAD_MAX } from "../bound.ts";
 import { createIndexAfter } from "./lane-index.ts";
 import {
@@ -25,7 +26,7 @@ export const RING_MAX = 1024;
 
 /** Appends the lanes from index `from` to before `past` to the list. Returns its length. @cold */
 function pushEach(s: Server, base: Bytes, lanes: Bytes[], from: number, past: number): number {
-  const ring = `${base}ring`;
+  const ring = ringKey(base);
   if (from === 0 && past === lanes.length && past <= SPREAD_MAX) return s.call("RPUSH", ring, ...lanes);
   let length = 0;
   for (let i = from; i < past; i += 1) length = s.call("RPUSH", ring, lanes[i]);
@@ -34,8 +35,8 @@ function pushEach(s: Server, base: Bytes, lanes: Bytes[], from: number, past: nu
 
 /** Creates the lane index for a new overflow, unless it exists or a longer list needs a whole pass anyway. @cold */
 function startIndex(s: Server, base: Bytes): void {
-  if (s.call("EXISTS", `${base}gindex:depths`, `${base}gindex:names`) > 0) return;
-  if (s.call("LLEN", `${base}ring`) <= RING_MAX) createIndexAfter(s, base, RING_MAX);
+  if (s.call("EXISTS", laneDepthsKey(base), laneNamesKey(base)) > 0) return;
+  if (s.call("LLEN", ringKey(base)) <= RING_MAX) createIndexAfter(s, base, RING_MAX);
 }
 
 /** Appends the lanes from index `from` on behind a full ring. @cold */
@@ -52,13 +53,13 @@ export function joinBehindRing(s: Server, base: Bytes, lanes: Bytes[], from: num
 
 /** Appends a lane that is not on a ring of `length` lanes. */
 export function joinRingOf(s: Server, base: Bytes, lane: Bytes, length: number): void {
-  if (length < RING_MAX) s.call("RPUSH", `${base}ring`, lane);
+  if (length < RING_MAX) s.call("RPUSH", ringKey(base), lane);
   else joinBehindRing(s, base, [lane], 0);
 }
 
 /** Appends a lane that is not on the ring. */
 export function joinRing(s: Server, base: Bytes, lane: Bytes): void {
-  joinRingOf(s, base, lane, s.call("LLEN", `${base}ring`));
+  joinRingOf(s, base, lane, s.call("LLEN", ringKey(base)));
 }
 
 /** Appends one or more lanes that are not on a ring of `length` lanes. Returns its new length. */
@@ -71,7 +72,7 @@ export function joinRingTogether(s: Server, base: Bytes, lanes: Bytes[], length:
 
 /** Moves `lane`, the first on the ring, behind all others. The caller refills a ring that `wasFull`. */
 export function rotateRing(s: Server, base: Bytes, lane: Bytes, wasFull: boolean): void {
-  const ring = `${base}ring`;
+  const ring = ringKey(base);
   if (wasFull) {
     s.call("LPOP", ring);
     joinBehindRing(s, base, [lane], 0);
@@ -92,14 +93,14 @@ export function refillRing(s: Server, base: Bytes, most: number): number {
  * @cold
  */
 export function refillAfter(s: Server, base: Bytes, before: number): number {
-  const length = s.call("LLEN", `${base}ring`);
+  const length = s.call("LLEN", ringKey(base));
   const half = Math.floor((before - length + s.now()) / 2) - Math.floor(s.now() / 2);
   return length + refillRing(s, base, Math.max(RING_MAX - length, half));
 }
 
 /** Removes a lane from the ring or the overflow. `count` is that of `LREM`, so 0 also finds a duplicate. @cold */
 export function leaveRing(s: Server, base: Bytes, lane: Bytes, count: number): void {
-  const ring = `${base}ring`;
+  const ring = ringKey(base);
   const length = s.call("LLEN", ring);
   if (length >= RING_MAX && leaveOverflow(s, base, lane) && count > 0) return;
   const removed = s.call("LREM", ring, count, lane);
@@ -113,7 +114,7 @@ export interface Rotation {
 }
 
 export function readRotation(s: Server, base: Bytes): Rotation {
-  const onRing = s.call("LLEN", `${base}ring`);
+  const onRing = s.call("LLEN", ringKey(base));
   return { onRing, size: onRing + overflowSize(s, base) };
 }
 
@@ -122,10 +123,10 @@ export function readRotationRange(s: Server, base: Bytes, rotation: Rotation, fr
   const onRing = rotation.onRing;
   const lanes: Bytes[] = [];
   if (from < Math.min(past, onRing)) {
-    for (const lane of s.call("LRANGE", `${base}ring`, from, past - 1)) lanes[lanes.length] = lane;
+    for (const lane of s.call("LRANGE", ringKey(base), from, past - 1)) lanes[lanes.length] = lane;
   }
   if (past > Math.max(from, onRing)) {
-    const ranked = s.call("ZRANGE", `${base}rest`, Math.max(0, from - onRing), past - onRing - 1);
+    const ranked = s.call("ZRANGE", restKey(base), Math.max(0, from - onRing), past - onRing - 1);
     for (const lane of ranked) lanes[lanes.length] = lane;
   }
   return lanes;

@@ -13,6 +13,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { cursorKey, pendingKey, ringKey, wakeKey } from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-state.ts";
@@ -68,7 +69,7 @@ function endRound(round: Round): void {
 function serveHead(s: Server, claim: Claim, round: Round, room: number): number {
   const call = s.call;
   const base = claim.base;
-  const ring = `${base}ring`;
+  const ring = ringKey(base);
   const group = call("LINDEX", ring, "0");
   if (group === false) {
     round.lanes = 0;
@@ -98,7 +99,7 @@ function serveHead(s: Server, claim: Claim, round: Round, room: number): number 
 function servePending(s: Server, claim: Claim, round: Round, room: number): number {
   const share = Math.max(round.share, claim.laneBatch);
   const rest = round.credit < 0 ? Math.min(-round.credit, share) : share;
-  const got = claimFrom(s, claim, `${claim.base}pending`, "", Math.min(rest, room));
+  const got = claimFrom(s, claim, pendingKey(claim.base), "", Math.min(rest, room));
   if (got >= rest || got < room) endRound(round);
   else round.credit = got - rest;
   round.hasServedPending = true;
@@ -108,7 +109,7 @@ function servePending(s: Server, claim: Claim, round: Round, room: number): numb
 
 /** Skips the lane at the head of the ring if its next job is for other workers. Returns whether it did. @cold */
 function skipHead(s: Server, routing: Routing, round: Round): boolean {
-  const ring = `${routing.base}ring`;
+  const ring = ringKey(routing.base);
   const group = s.call("LINDEX", ring, 0);
   if (group === false || !isLaneForOthers(s, routing, group)) return false;
   // The trim changes nothing, but a full server accepts the move only after a write that cannot grow.
@@ -124,7 +125,7 @@ function skipHead(s: Server, routing: Routing, round: Round): boolean {
 
 /** Returns skipped lanes to the head of the ring, because they have not had their turn. @cold */
 function restoreSkipped(s: Server, base: Bytes, skipped: Bytes[]): void {
-  const ring = `${base}ring`;
+  const ring = ringKey(base);
   for (let i = skipped.length - 1; i >= 0; i -= 1) {
     if (s.call("LREM", ring, -1, skipped[i]) === 1) s.call("LPUSH", ring, skipped[i]);
   }
@@ -133,7 +134,7 @@ function restoreSkipped(s: Server, base: Bytes, skipped: Bytes[]): void {
 /** Moves skipped lanes from the tail of a full ring behind the overflow, whose lanes may be for this worker. @cold */
 function deferSkipped(s: Server, base: Bytes, skipped: Bytes[]): void {
   const moved: Bytes[] = [];
-  for (const lane of skipped) if (s.call("LREM", `${base}ring`, -1, lane) === 1) moved[moved.length] = lane;
+  for (const lane of skipped) if (s.call("LREM", ringKey(base), -1, lane) === 1) moved[moved.length] = lane;
   joinBehindRing(s, base, moved, 0);
 }
 
@@ -143,12 +144,12 @@ function endSkips(s: Server, base: Bytes, round: Round, skipped: Bytes[], skips:
   if (skips < SKIPS_MAX) restoreSkipped(s, base, skipped);
   else if (round.service.isRingFull) deferSkipped(s, base, skipped);
   // An idle turn sends no signal: workers without a handler would pass it around forever.
-  if (hasMovedJobs) push(s, `${base}wake`);
+  if (hasMovedJobs) push(s, wakeKey(base));
 }
 
 /** Returns the fields of `cursor`, or `false` if it has none of them. */
 function readCursor(s: Server, base: Bytes): (Bytes | false)[] | false {
-  const place = s.call("HMGET", `${base}cursor`, "passed", "credit", "share", "ahead");
+  const place = s.call("HMGET", cursorKey(base), "passed", "credit", "share", "ahead");
   return place[PASSED] === false && place[CREDIT] === false && place[SHARE] === false ? false : place;
 }
 
@@ -186,7 +187,7 @@ function saveCursor(
   if (stored !== false && countOf(s, stored[PASSED]) === round.passed && countOf(s, stored[CREDIT]) === round.credit) {
     if (countOf(s, stored[SHARE]) === round.share && aheadOf(s, stored) === ahead) return;
   }
-  s.call("HSET", `${base}cursor`, "passed", round.passed, "credit", round.credit, "share", round.share, "ahead", ahead);
+  s.call("HSET", cursorKey(base), "passed", round.passed, "credit", round.credit, "share", round.share, "ahead", ahead);
 }
 
 /** Claims up to `want` jobs round-robin, until it has enough, has visited every lane or reaches its budget. */
@@ -236,7 +237,7 @@ function claimInTurns(
   claim.features.lanes = round.lanes;
   if (round.skipped !== false) endSkips(s, base, round, round.skipped, skips, hasMovedJobs);
   if (needsCursor(round, hasPending)) saveCursor(s, base, round, place, hasPending);
-  else if (place !== false) s.call("DEL", `${base}cursor`);
+  else if (place !== false) s.call("DEL", cursorKey(base));
 }
 
 /**
@@ -246,7 +247,7 @@ function claimInTurns(
  * @cold
  */
 export function claimRound(s: Server, claim: Claim, want: number): void {
-  const hasPending = claim.head === false ? s.call("ZCARD", `${claim.base}pending`) > 0 : claim.head.length > 0;
+  const hasPending = claim.head === false ? s.call("ZCARD", pendingKey(claim.base)) > 0 : claim.head.length > 0;
   // Serving a lane can change `pending`.
   claim.head = false;
   const lanes = claim.features.lanes;

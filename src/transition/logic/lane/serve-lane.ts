@@ -4,13 +4,13 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { activeCountsKey, laneKey, laneLimitsKey, laneWeightsKey } from "../../store/keys.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { type Claim, LANE_HELD, RUNNING } from "../claim/claim-state.ts";
 import { spend } from "../rate-limit/claim-limits.ts";
 import { type Rate, readLaneRate, saveUsage } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
 import { inheritLimit, keepsFullLanes } from "./inherited-limit.ts";
-import { laneKey } from "./lane.ts";
 import { defaultLimit, exemptionsOf, hasInternalName, type LaneDefaults, laneDefaultsIn } from "./lane-defaults.ts";
 import { countLaneKeys, LANE_KEY_COUNT } from "./lane-detection.ts";
 import { isLaneHeld } from "./lane-hold.ts";
@@ -71,12 +71,12 @@ export function startLaneService(s: Server, claim: Claim): LaneService {
 
 /** @cold */
 export function laneWeight(s: Server, base: Bytes, lane: Bytes): number {
-  return Math.max(1, countOf(s, s.call("HGET", `${base}gweight`, lane)));
+  return Math.max(1, countOf(s, s.call("HGET", laneWeightsKey(base), lane)));
 }
 
 /** Returns how many more jobs a lane with this limit may run. @cold */
 function freeSlots(s: Server, base: Bytes, lane: Bytes, limit: number, defaults: LaneDefaults | false): number {
-  const active = countOf(s, s.call("HGET", `${base}gactive`, lane));
+  const active = countOf(s, s.call("HGET", activeCountsKey(base), lane));
   const free = active < limit ? limit - active : 0;
   const mayBeHeld = limit === 1 && free === 1 && (defaults === false || defaults.hasHolds);
   return mayBeHeld && isLaneHeld(s, base, lane) ? 0 : free;
@@ -104,7 +104,7 @@ function spendLaneRate(s: Server, claim: Claim, rate: Rate): boolean {
 
 /** Type-checks `gactive` once per call, because a lease writes it last. */
 function readCounts(s: Server, base: Bytes, service: LaneService): void {
-  if (!service.hasReadCounts) s.call("HLEN", `${base}gactive`);
+  if (!service.hasReadCounts) s.call("HLEN", activeCountsKey(base));
   service.hasReadCounts = true;
 }
 
@@ -129,7 +129,7 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   const defaults = service.defaults;
   const mayBeExempt = defaults !== false && (defaults.hasExemptions || hasInternalName(s, lane));
   const exemptions = mayBeExempt ? exemptionsOf(s, base, lane, true) : 0;
-  const stored = service.hasLimits ? s.call("HGET", `${base}glimit`, lane) : false;
+  const stored = service.hasLimits ? s.call("HGET", laneLimitsKey(base), lane) : false;
   const inherited = stored !== false || defaults === false ? 0 : defaultLimit(defaults, exemptions);
   const isLimited = stored !== false || inherited > 0;
   const limit = stored === false ? inherited : s.num(stored);

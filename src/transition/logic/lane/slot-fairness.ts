@@ -8,6 +8,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { activeCountsKey, cursorKey, laneWeightsKey, pendingKey, ringKey, wakeKey } from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-state.ts";
@@ -56,7 +57,7 @@ function loadOf(candidate: Candidate): number {
 
 /** Returns `pending` as a candidate. Beside too many busy lanes, it gets one turn per round. */
 function pendingCandidate(s: Server, claim: Claim, isItsTurn: boolean): Candidate {
-  const counts = `${claim.base}gactive`;
+  const counts = activeCountsKey(claim.base);
   let active = s.call("ZCARD", claim.active);
   if (s.call("HLEN", counts) <= BUSY_LANES_MAX) {
     const pairs = s.call("HGETALL", counts);
@@ -76,11 +77,11 @@ function readCandidates(s: Server, claim: Claim, sharing: Sharing): Candidate[] 
   let idle = 0;
   let read = 0;
   while (read < count && idle < sharing.room) {
-    const names = s.call("LRANGE", `${base}ring`, read, Math.min(read + WINDOW_STEP, count) - 1);
+    const names = s.call("LRANGE", ringKey(base), read, Math.min(read + WINDOW_STEP, count) - 1);
     const stop = names.length;
     if (stop === 0) break;
-    const actives = s.call("HMGET", `${base}gactive`, ...names);
-    const weights = sharing.service.hasWeights ? s.call("HMGET", `${base}gweight`, ...names) : actives;
+    const actives = s.call("HMGET", activeCountsKey(base), ...names);
+    const weights = sharing.service.hasWeights ? s.call("HMGET", laneWeightsKey(base), ...names) : actives;
     for (let i = 0; i < stop; i += 1) {
       if (read + i === pendingAt) candidates[candidates.length] = pendingCandidate(s, claim, pendingAt === 0);
       const weight = sharing.service.hasWeights ? Math.max(1, countOf(s, weights[i])) : 1;
@@ -100,7 +101,7 @@ function serveCandidate(s: Server, claim: Claim, sharing: Sharing, candidate: Ca
   const lane = candidate.lane;
   let got = 0;
   if (lane === "") {
-    got = claimFrom(s, claim, `${claim.base}pending`, "", want);
+    got = claimFrom(s, claim, pendingKey(claim.base), "", want);
     sharing.hasPending = claim.hasMore;
     sharing.passed = 0;
     candidate.isOpen = claim.hasMore && got === want;
@@ -114,7 +115,7 @@ function serveCandidate(s: Server, claim: Claim, sharing: Sharing, candidate: Ca
     const service = sharing.service;
     got = serveLane(s, claim, service, lane, want);
     const features = claim.features;
-    if (service.isDone) features.lanes -= s.call("LREM", `${claim.base}ring`, 1, lane);
+    if (service.isDone) features.lanes -= s.call("LREM", ringKey(claim.base), 1, lane);
     if (got > 0 && !candidate.movesBack) sharing.passed += 1;
     candidate.isOpen = !service.isDone && got === want;
     candidate.movesBack = !service.isDone && (got > 0 || candidate.movesBack);
@@ -147,7 +148,7 @@ function serveLeastLoaded(s: Server, claim: Claim, sharing: Sharing, candidates:
 
 /** Moves the lanes that have had their turn to the tail. Returns how many of the candidates are lanes. */
 function moveServedBack(s: Server, base: Bytes, candidates: Candidate[], isRingFull: boolean): number {
-  const ring = `${base}ring`;
+  const ring = ringKey(base);
   const behind: Bytes[] = [];
   let lanes = 0;
   for (const candidate of candidates) {
@@ -176,7 +177,7 @@ export function claimBySlots(
   stored: Bytes | false,
 ): void {
   const base = claim.base;
-  const cursor = `${base}cursor`;
+  const cursor = cursorKey(base);
   const hasMovedJobs = claim.scans > 0;
   const sharing: Sharing = {
     service,
@@ -198,7 +199,7 @@ export function claimBySlots(
   }
   claim.hasMore = sharing.hasPending;
   // An idle turn sends no signal: workers without a handler would pass it around forever.
-  if (sharing.hasSkipped && hasMovedJobs) push(s, `${base}wake`);
+  if (sharing.hasSkipped && hasMovedJobs) push(s, wakeKey(base));
   const needsCursor = claim.features.lanes > 0 || (sharing.hasPending && sharing.passed > 0);
   if (needsCursor && hasPending && sharing.room < want) s.call("HSET", cursor, "passed", sharing.passed);
   else if (!needsCursor && stored !== false) s.call("DEL", cursor);

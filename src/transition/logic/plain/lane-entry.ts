@@ -4,8 +4,17 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  laneDepthsKey,
+  laneKey,
+  laneLimitsKey,
+  orderedLanesKey,
+  pausedLanesKey,
+  restKey,
+  ringKey,
+} from "../../store/keys.ts";
 import { placeInOrder } from "../claim/position.ts";
-import { hasOwnOrder, isOrdered, isServable, laneKey } from "../lane/lane.ts";
+import { hasOwnOrder, isOrdered, isServable } from "../lane/lane.ts";
 import { hasLaneIndex, indexFirstJob, indexLane } from "../lane/lane-index.ts";
 import { NO_PLACE, nextPlaceWithoutCooldowns } from "../lane/overflow.ts";
 import { joinRingOf, RING_MAX } from "../lane/ring.ts";
@@ -38,17 +47,17 @@ export function readLaneEntry(
 ): LaneEntry {
   const call = s.call;
   const key = laneKey(base, lane);
-  const ring = `${base}ring`;
+  const ring = ringKey(base);
   let left = call(
     "EXISTS",
     ring,
     key,
     row,
-    `${base}gordered`,
-    `${base}paused`,
-    `${base}glimit`,
-    `${base}rest`,
-    `${base}gindex:depths`,
+    orderedLanesKey(base),
+    pausedLanesKey(base),
+    laneLimitsKey(base),
+    restKey(base),
+    laneDepthsKey(base),
   );
   const lanes = left > 0 ? call("LLEN", ring) : 0;
   if (lanes > 0) left -= 1;
@@ -76,5 +85,5 @@ export function enterSingle(s: Server, base: Bytes, entry: LaneEntry, id: Bytes,
   else if (entry.isIndexed) indexLane(s, base, entry.lane);
   if (!entry.opens) return;
   if (entry.place === NO_PLACE) joinRingOf(s, base, entry.lane, entry.lanes);
-  else s.call("ZADD", `${base}rest`, entry.place, entry.lane);
+  else s.call("ZADD", restKey(base), entry.place, entry.lane);
 }

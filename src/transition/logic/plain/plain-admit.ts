@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey, listenersKey, wakeKey } from "../../store/keys.ts";
 import { areDistinct } from "../bulk.ts";
 import { countSettings, OTHER_KEY_COUNT } from "../claim/blocked.generated.ts";
 import { writePlainRow } from "../enqueue/admit-jobs.ts";
@@ -35,7 +36,7 @@ export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]
   const isPlain = isAwaited || isPlainShape(shape);
   if (count > (isPlain ? JOBS_MAX : 1) || args.length !== 2 + count * width) return false;
   const call = s.call;
-  const found = countSettings(s, base, `${base}listeners`);
+  const found = countSettings(s, base, listenersKey(base));
   const hasSettings = found !== 0 && found !== OTHER_KEY_COUNT;
   if (hasSettings || !isPlain) return count === 1 && admitSingle(s, base, args, hasSettings, found >= OTHER_KEY_COUNT);
   const ids: Bytes[] = [""];
@@ -45,7 +46,7 @@ export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]
     const id = args[2 + i * width];
     if (!isJobId(id)) return false;
     ids[i] = id;
-    rows[i] = `${base}job:${id}`;
+    rows[i] = jobKey(base, id);
     members[i * 2] = "0";
     members[i * 2 + 1] = id;
   }
@@ -65,7 +66,7 @@ export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]
     );
     if (isAwaited) call("HSET", rows[i], "wait", s.now() + s.num(args[at + width - 1]), "waiters", "1");
   }
-  const wake = `${base}wake`;
+  const wake = wakeKey(base);
   if (call("EXISTS", wake) === 0) call("LPUSH", wake, "1");
   return true;
 }

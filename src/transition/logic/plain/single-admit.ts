@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { deduplicationKey, jobKey, metaKey, pendingKey, ttlKey, wakeKey } from "../../store/keys.ts";
 import { dueIn } from "../bound.ts";
 import { needsSignal } from "../claim/blocked.generated.ts";
 import { isOpen } from "../claim/pause.ts";
@@ -30,7 +31,7 @@ function isSupported(run: Run): boolean {
 
 /** The key of the name at this offset of the row; empty if the row has none. */
 function nameKey(base: Bytes, args: Bytes[], offset: number): Bytes {
-  return offset > 0 ? `${base}de:${args[ROW + offset]}` : "";
+  return offset > 0 ? deduplicationKey(base, args[ROW + offset]) : "";
 }
 
 /** Whether the job's hash or one of its names exists. An empty key stands for no name. */
@@ -72,18 +73,18 @@ function writeHash(s: Server, row: Bytes, run: Run, args: Bytes[], expires: numb
 function writeJob(s: Server, base: Bytes, row: Bytes, run: Run, args: Bytes[]): void {
   const expires = run.expire > 0 ? dueIn(s, s.num(args[ROW + run.expire])) : 0;
   writeHash(s, row, run, args, expires);
-  if (expires > 0) s.call("ZADD", `${base}ttl`, expires, args[ROW]);
+  if (expires > 0) s.call("ZADD", ttlKey(base), expires, args[ROW]);
 }
 
 /** Returns the queue's order, as `orderOf` does. */
 function readOrder(s: Server, base: Bytes, hasSettings: boolean): Bytes {
   if (!hasSettings) return "";
-  const order = s.call("HGET", `${base}meta`, "order");
+  const order = s.call("HGET", metaKey(base), "order");
   return order === "fifo" || order === "lifo" ? order : "";
 }
 
 function wakeWorker(s: Server, base: Bytes, mayBeBlocked: boolean, hasSettings: boolean): void {
-  const wake = `${base}wake`;
+  const wake = wakeKey(base);
   if (mayBeBlocked) pushIfClaimable(s, base, isOpen(s, base));
   else if (hasSettings ? needsSignal(s, base, wake) : s.call("EXISTS", wake) === 0) s.call("LPUSH", wake, "1");
 }
@@ -101,7 +102,7 @@ export function admitSingle(
   hasAudience: boolean,
 ): boolean {
   const id = args[ROW];
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   const run = startRun(s, args[0], [row]);
   if (!isSupported(run) || !isJobId(id)) return false;
   const dedupKey = nameKey(base, args, run.dedup);
@@ -113,10 +114,10 @@ export function admitSingle(
   if ((entry === false || entry.hasOtherKeys || run.isNamed) && isTaken(s, row, dedupKey, aliasKey)) return false;
   if (isTenanted && takeRoom(s, readBacklog(s, base), lane) !== "") return false;
   const priority = priorityOf(s, run, args);
-  if (run.expire > 0) s.call("ZCARD", `${base}ttl`);
+  if (run.expire > 0) s.call("ZCARD", ttlKey(base));
 
   if (hasAudience) emitAdded(s, base, run, args, ROW, id, "pending");
-  if (entry === false) placeInOrder(s, `${base}pending`, order, id, priority);
+  if (entry === false) placeInOrder(s, pendingKey(base), order, id, priority);
   else enterSingle(s, base, entry, id, priority);
   writeJob(s, base, row, run, args);
   if (dedupKey !== "") s.call("SET", dedupKey, id);

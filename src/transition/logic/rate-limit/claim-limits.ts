@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey, ratesKey } from "../../store/keys.ts";
 import { type Claim, effectsOf, JOB_BLOCKED } from "../claim/claim-state.ts";
 import {
   type Features,
@@ -22,15 +23,15 @@ export const RATE_LIMITED_NAMES = 3;
 
 /** Reads `rate` for a queue with a rate limit. Returns whether that shows that the key exists. */
 export function readQueueUsage(s: Server, base: Bytes, features: Features): boolean {
-  const rates = s.call("HMGET", `${base}rate`, "a", "l", "p", "n");
+  const rates = s.call("HMGET", ratesKey(base), "a", "l", "p", "n");
   features.rates = rates;
   return rates[ANY_USAGE] !== false;
 }
 
 /** Reads `rate` for a queue on which only lanes may have rate limits. Returns whether it did. */
 export function readLaneRates(s: Server, base: Bytes, features: Features): boolean {
-  if (features.rates !== false || s.call("HLEN", `${base}rate`) === 0) return false;
-  features.rates = s.call("HMGET", `${base}rate`, "a", "l", "p", "n");
+  if (features.rates !== false || s.call("HLEN", ratesKey(base)) === 0) return false;
+  features.rates = s.call("HMGET", ratesKey(base), "a", "l", "p", "n");
   return true;
 }
 
@@ -62,7 +63,7 @@ export function roomUnderRate(s: Server, claim: Claim, want: number): number {
  */
 export function chargeJob(s: Server, claim: Claim, id: Bytes, job: (Bytes | false)[]): boolean {
   const attempts = job[WAITING_ATTEMPTS];
-  if (attempts !== "0" && isContinued(s, `${claim.base}job:${id}`, attempts)) return true;
+  if (attempts !== "0" && isContinued(s, jobKey(claim.base, id), attempts)) return true;
   const cost = job[WAITING_COST];
   const ofLane = claim.laneRate;
   const ofQueue = claim.queueRate;

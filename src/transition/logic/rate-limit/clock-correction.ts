@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { metaKey, ratesKey, restKey } from "../../store/keys.ts";
 import { readLaneDefaults } from "../lane/lane-defaults.ts";
 import { isBackingOff, readEffectiveRate } from "../lane/lane-rate.ts";
 import { overflowSize } from "../lane/overflow.ts";
@@ -19,8 +20,8 @@ const PAGE = 100;
 function endIfRewound(s: Server, base: Bytes, rate: Rate | false): boolean {
   if (rate === false || !rate.isRewound || rateLimitedUntil(s, base, rate.subject) <= s.now()) return false;
   // A server at maxmemory accepts the write only after a deletion.
-  s.call("ZREM", `${base}rest`, rate.subject);
-  s.call("ZADD", `${base}rest`, s.now(), rate.subject);
+  s.call("ZREM", restKey(base), rate.subject);
+  s.call("ZADD", restKey(base), s.now(), rate.subject);
   return true;
 }
 
@@ -32,22 +33,22 @@ const BURST = 2;
 /** Returns whether a cooldown became due. `meta` and `rest` must be type-checked. @cold */
 export function endRewoundCooldowns(s: Server, base: Bytes): boolean {
   const call = s.call;
-  const hasDefault = call("HEXISTS", `${base}meta`, "lane_max") === 1;
-  const type = s.holds(`${base}rate`);
+  const hasDefault = call("HEXISTS", metaKey(base), "lane_max") === 1;
+  const type = s.holds(ratesKey(base));
   if (type !== "hash" && (type !== "none" || !hasDefault)) return false;
   const defaults = hasDefault ? readLaneDefaults(s, base) : false;
-  const settings = call("HMGET", `${base}meta`, "max", "duration", "burst");
-  const usage = call("HMGET", `${base}rate`, "a", "l", "p");
+  const settings = call("HMGET", metaKey(base), "max", "duration", "burst");
+  const usage = call("HMGET", ratesKey(base), "a", "l", "p");
   let hasEnded = endIfRewound(
     s,
     base,
     readQueueRate(s, base, settings[MAX], settings[DURATION], settings[BURST], usage),
   );
   const first = overflowSize(s, base);
-  const pages = Math.max(1, Math.ceil((call("ZCARD", `${base}rest`) - first) / PAGE));
+  const pages = Math.max(1, Math.ceil((call("ZCARD", restKey(base)) - first) / PAGE));
   const second = Math.floor(s.now() / 1000);
   const from = first + (second - Math.floor(second / pages) * pages) * PAGE;
-  for (const lane of call("ZRANGE", `${base}rest`, from, from + PAGE - 1)) {
+  for (const lane of call("ZRANGE", restKey(base), from, from + PAGE - 1)) {
     const isRated = lane !== "" && !isBackingOff(s, base, lane);
     if (isRated && endIfRewound(s, base, readEffectiveRate(s, base, lane, defaults))) hasEnded = true;
   }

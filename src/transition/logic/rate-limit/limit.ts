@@ -21,6 +21,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { laneUsageKey, ratesKey, rateWindowKey, restKey } from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 
 /** The largest `max` and burst. */
@@ -125,20 +126,20 @@ export function freeAt(s: Server, rate: Rate, need: number): number {
 
 /** The cooldown end of a lane, or of the queue for an empty name; 0 for none, and negative in the overflow. */
 export function rateLimitedUntil(s: Server, base: Bytes, subject: Bytes): number {
-  const until = s.call("ZSCORE", `${base}rest`, subject);
+  const until = s.call("ZSCORE", restKey(base), subject);
   return until === false ? 0 : s.num(until);
 }
 
 /** Whether a lane is in the overflow or in a cooldown, including a due one that no claim has ended yet. */
 export function isThrottled(s: Server, base: Bytes, lane: Bytes): boolean {
-  return s.call("ZSCORE", `${base}rest`, lane) !== false;
+  return s.call("ZSCORE", restKey(base), lane) !== false;
 }
 
 /** Starts or extends a lane or queue cooldown. Deletes before writing, so that it works at `maxmemory`. */
 export function startCooldown(s: Server, base: Bytes, subject: Bytes, until: number): void {
   if (rateLimitedUntil(s, base, subject) >= until) return;
-  s.call("ZREM", `${base}rest`, subject);
-  s.call("ZADD", `${base}rest`, until, subject);
+  s.call("ZREM", restKey(base), subject);
+  s.call("ZADD", restKey(base), until, subject);
 }
 
 /** Parses a rate limit, whose usage (`at`, `level` and `before`) starts the list `usage`. */
@@ -179,7 +180,16 @@ export function rateOf(
 
 /** Returns a lane's rate limit and remaining capacity, or `false`. @cold */
 export function readLaneRate(s: Server, base: Bytes, lane: Bytes): Rate | false {
-  const fields = s.call("HMGET", `${base}rate`, `a${lane}`, `l${lane}`, `p${lane}`, `m${lane}`, `d${lane}`, `b${lane}`);
+  const fields = s.call(
+    "HMGET",
+    ratesKey(base),
+    `a${lane}`,
+    `l${lane}`,
+    `p${lane}`,
+    `m${lane}`,
+    `d${lane}`,
+    `b${lane}`,
+  );
   return rateOf(s, lane, fields[LANE_MAX], fields[LANE_DURATION], fields[LANE_BURST], fields);
 }
 
@@ -196,10 +206,10 @@ export function readQueueRate(
 ): Rate | false {
   const rate = rateOf(s, "", max, duration, burst, usage);
   if (rate === false || rate.burst !== WINDOW || rate.level > 0) return rate;
-  if (s.holds(`${base}limiter`) !== "string") return rate;
-  const count = numberIn(s, s.call("GET", `${base}limiter`), RATE_MAX, 0);
+  if (s.holds(rateWindowKey(base)) !== "string") return rate;
+  const count = numberIn(s, s.call("GET", rateWindowKey(base)), RATE_MAX, 0);
   if (count === 0) return rate;
-  const left = s.call("PTTL", `${base}limiter`);
+  const left = s.call("PTTL", rateWindowKey(base));
   if (left <= 0 || left > rate.duration) return rate;
   rate.at = s.now() + left;
   rate.level = count;
@@ -214,7 +224,7 @@ export function priceOf(s: Server, rate: Rate, cost: Bytes): number {
 
 /** Stores a lane's usage of the default rate until it no longer affects a claim. @cold */
 function saveDefaultUsage(s: Server, base: Bytes, rate: Rate): void {
-  const key = `${base}g:${rate.subject}:usage`;
+  const key = laneUsageKey(base, rate.subject);
   const lasts = rate.burst > 0 ? Math.ceil(rate.level / rate.max) : rate.burst === 0 ? 2 * rate.duration : 0;
   s.call("HSET", key, "a", rate.at, "l", rate.level, "p", rate.before, "c", rate.counting);
   s.call("PEXPIREAT", key, rate.at + lasts);
@@ -230,9 +240,9 @@ export function saveUsage(s: Server, base: Bytes, rate: Rate): void {
     saveDefaultUsage(s, base, rate);
     return;
   }
-  s.call("HSET", `${base}rate`, `a${subject}`, rate.at, `l${subject}`, rate.level);
-  if (rate.burst === 0) s.call("HSET", `${base}rate`, `p${subject}`, rate.before);
-  if (subject === "" && rate.burst === WINDOW) s.call("SET", `${base}limiter`, rate.level, "PXAT", rate.at);
+  s.call("HSET", ratesKey(base), `a${subject}`, rate.at, `l${subject}`, rate.level);
+  if (rate.burst === 0) s.call("HSET", ratesKey(base), `p${subject}`, rate.before);
+  if (subject === "" && rate.burst === WINDOW) s.call("SET", rateWindowKey(base), rate.level, "PXAT", rate.at);
 }
 
 /** Starts a cooldown until the limit allows the next job's known cost. @cold */
@@ -242,7 +252,7 @@ export function coolDown(s: Server, base: Bytes, rate: Rate): void {
   // A bucket refills only from a time that has passed.
   if (rate.isRewound) saveUsage(s, base, rate);
   // Protocol 3 clients see an exhausted counter that expires when claims resume.
-  if (rate.subject === "") s.call("SET", `${base}limiter`, Math.max(rate.max, rate.level), "PXAT", until);
+  if (rate.subject === "") s.call("SET", rateWindowKey(base), Math.max(rate.max, rate.level), "PXAT", until);
 }
 
 /** Returns the lane that a field of `rate` configures, or an empty string for other fields. */
@@ -271,5 +281,5 @@ export function changesCounting(before: (Bytes | false)[], duration: Bytes, burs
 
 /** Resets a rate limit's usage. */
 export function forgetSpent(s: Server, base: Bytes, subject: Bytes): void {
-  s.call("HDEL", `${base}rate`, `a${subject}`, `l${subject}`, `p${subject}`);
+  s.call("HDEL", ratesKey(base), `a${subject}`, `l${subject}`, `p${subject}`);
 }

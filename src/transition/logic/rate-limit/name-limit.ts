@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey, ratesKey } from "../../store/keys.ts";
 import { BUDGET_SPENT, type Claim, effectsOf } from "../claim/claim-state.ts";
 import { WAITING_LANE, WAITING_NAME } from "../claim/features.generated.ts";
 import type { Pass } from "../claim/pass.generated.ts";
@@ -22,13 +23,13 @@ export function noteRouted(s: Server, claim: Claim, pass: Pass, id: Bytes, job: 
   const base = claim.base;
   const name = job[WAITING_NAME];
   const lane = name === false ? "@default" : `@${name}`;
-  if (s.call("HEXISTS", `${base}rate`, `m${lane}`) === 0) return false;
+  if (s.call("HEXISTS", ratesKey(base), `m${lane}`) === 0) return false;
   readLanes(s, base, [lane], 1);
   const routed: Bytes[] = pass.routed === false ? [] : pass.routed;
   routed[routed.length] = id;
   routed[routed.length] = lane;
   // Parsed now, because an invalid priority must abort before the ID leaves the set.
-  routed[routed.length] = s.text(scoreOf(s, s.call("HGET", `${base}job:${id}`, "priority")));
+  routed[routed.length] = s.text(scoreOf(s, s.call("HGET", jobKey(base, id), "priority")));
   pass.routed = routed;
   const effects = effectsOf(claim);
   effects.routed += 1;

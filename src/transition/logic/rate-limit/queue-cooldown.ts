@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { restKey } from "../../store/keys.ts";
 import type { Claim } from "../claim/claim-state.ts";
 import { rateLimitedUntil } from "./limit.ts";
 
@@ -13,5 +14,5 @@ export function roomAfterCooldown(s: Server, claim: Claim, want: number): number
 }
 
 export function isCoolingDown(s: Server, base: Bytes): boolean {
-  return s.holds(`${base}rest`) === "zset" && rateLimitedUntil(s, base, "") > s.now();
+  return s.holds(restKey(base)) === "zset" && rateLimitedUntil(s, base, "") > s.now();
 }

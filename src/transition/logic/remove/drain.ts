@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey, scheduleKey, ttlKey } from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { deleteKeys, removeMembers } from "../bulk.ts";
 import { type Names, readNames, releaseNames } from "../deduplication/dedup.ts";
@@ -52,7 +53,7 @@ export function drainWaiting(s: Server, base: Bytes, set: Bytes, most: number, d
   const notices: Notice[] = [];
   const notified = startNotified();
   for (const id of ids) {
-    const row = `${base}job:${id}`;
+    const row = jobKey(base, id);
     const fields = s.call("HMGET", row, "dedup", "group", "wait", "attempts", "parent");
     tokens[tokens.length] = lastToken(s, base, fields[ATTEMPTS]);
     const names = readNames(s, base, id, fields[DEDUP], true);
@@ -63,10 +64,10 @@ export function drainWaiting(s: Server, base: Bytes, set: Bytes, most: number, d
     gatherRow(toDelete, row);
     if (names !== false) held[held.length] = names;
   }
-  const timed = s.call("ZCARD", `${base}ttl`);
+  const timed = s.call("ZCARD", ttlKey(base));
   for (const id of waited) notifyWaiters(s, base, id);
   removeMembers(s, set, ids);
-  if (timed > 0) removeMembers(s, `${base}ttl`, ids);
+  if (timed > 0) removeMembers(s, ttlKey(base), ids);
   deleteKeys(s, "DEL", toDelete);
   rememberTokens(s, base, ids, tokens);
   for (const notice of notices) notifyRemoved(s, base, notice);
@@ -83,8 +84,8 @@ export function drainScheduled(s: Server, base: Bytes, from: number, most: numbe
   const call = s.call;
   const first = Math.max(0, from);
   let removed = 0;
-  for (const id of call("ZRANGE", `${base}schedule`, first, Math.min(first + most - 1, NUMBER_MAX))) {
-    const fields = call("HMGET", `${base}job:${id}`, "dedup", "group", "steps", "attempts");
+  for (const id of call("ZRANGE", scheduleKey(base), first, Math.min(first + most - 1, NUMBER_MAX))) {
+    const fields = call("HMGET", jobKey(base, id), "dedup", "group", "steps", "attempts");
     if (from < 0 || !isSuspended(fields[STEPS], fields[ATTEMPTS])) {
       if (drain.audience > 0) emitRemoved(s, base, id, fields[DEDUP], "scheduled");
       discard(s, base, id, fields[LANE], fields[DEDUP], drain.failure);

@@ -5,6 +5,17 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  activeKey,
+  awaitingKey,
+  completedKey,
+  deadKey,
+  expiryKey,
+  jobKey,
+  pendingKey,
+  scheduleKey,
+  ttlKey,
+} from "../../store/keys.ts";
 import { readNames, releaseNames } from "../deduplication/dedup.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { noteRemoval, notifyRemoved } from "../flow/notify-parents.ts";
@@ -39,38 +50,38 @@ export function discard(
   failure: Bytes,
 ): void {
   const call = s.call;
-  call("ZCARD", `${base}active`);
-  call("ZCARD", `${base}schedule`);
-  call("ZCARD", `${base}dead`);
-  call("ZCARD", `${base}completed`);
-  call("ZCARD", `${base}expiry`);
-  call("ZCARD", `${base}ttl`);
+  call("ZCARD", activeKey(base));
+  call("ZCARD", scheduleKey(base));
+  call("ZCARD", deadKey(base));
+  call("ZCARD", completedKey(base));
+  call("ZCARD", expiryKey(base));
+  call("ZCARD", ttlKey(base));
   if (group !== false) readLanes(s, base, [group], 1);
-  const holds = group !== false && call("HEXISTS", `${base}job:${id}`, "held") === 1;
+  const holds = group !== false && call("HEXISTS", jobKey(base, id), "held") === 1;
   const names = readNames(s, base, id, dedup, true);
-  const fields = call("HMGET", `${base}job:${id}`, "wait", "attempts", "state", "parent", "steps");
+  const fields = call("HMGET", jobKey(base, id), "wait", "attempts", "state", "parent", "steps");
   const token = lastToken(s, base, fields[ATTEMPTS]);
   const state = fields[STATE];
   const isAwaiting = state === "awaiting_children";
-  if (isAwaiting) call("ZCARD", `${base}awaiting`);
+  if (isAwaiting) call("ZCARD", awaitingKey(base));
   if (state === "dead" || state === "completed") fields[PARENT] = false;
   const notice = noteRemoval(s, base, id, fields[PARENT], failure, false);
   if (waitedUntil(s, fields[WAIT], 0) > 0) notifyWaiters(s, base, id);
-  call("ZREM", `${base}pending`, id);
-  const wasActive = call("ZREM", `${base}active`, id);
-  const wasScheduled = call("ZREM", `${base}schedule`, id);
-  call("ZREM", `${base}dead`, id);
-  call("ZREM", `${base}completed`, id);
-  call("ZREM", `${base}expiry`, id);
-  call("ZREM", `${base}ttl`, id);
-  if (isAwaiting) call("ZREM", `${base}awaiting`, id);
+  call("ZREM", pendingKey(base), id);
+  const wasActive = call("ZREM", activeKey(base), id);
+  const wasScheduled = call("ZREM", scheduleKey(base), id);
+  call("ZREM", deadKey(base), id);
+  call("ZREM", completedKey(base), id);
+  call("ZREM", expiryKey(base), id);
+  call("ZREM", ttlKey(base), id);
+  if (isAwaiting) call("ZREM", awaitingKey(base), id);
   if (group !== false) {
     leaveLane(s, base, group, id);
     if (wasScheduled === 1) endAbsence(s, base, id, group);
     if (wasActive === 1 || (wasScheduled === 1 && holds)) releaseLane(s, base, group);
     if (isAwaiting || fields[STEPS] !== false) endHold(s, base, id, group);
   }
-  deleteRow(s, `${base}job:${id}`);
+  deleteRow(s, jobKey(base, id));
   rememberTokens(s, base, [id], [token]);
   notifyRemoved(s, base, notice);
   releaseNames(s, base, names);

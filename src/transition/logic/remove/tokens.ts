@@ -12,6 +12,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { tokensKey } from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { removeMembers } from "../bulk.ts";
 
@@ -32,7 +33,7 @@ const MINUTE_MS = 60000;
 /** Enforces the set's size limit and expiry. Returns whether anything changed. */
 export function boundTokens(s: Server, base: Bytes): boolean {
   const call = s.call;
-  const key = `${base}tokens`;
+  const key = tokensKey(base);
   const over = call("ZCARD", key) - TOKENS_MAX;
   if (over <= 0 && call("PTTL", key) !== -1) return false;
   // A very large set is trimmed over several calls.
@@ -47,14 +48,14 @@ export function boundTokens(s: Server, base: Bytes): boolean {
  */
 export function lastToken(s: Server, base: Bytes, attempts: Bytes | false): number {
   if (attempts === false || !s.int(attempts, 1, NUMBER_MAX)) return 0;
-  s.call("ZCARD", `${base}tokens`);
+  s.call("ZCARD", tokensKey(base));
   return Math.min(s.num(attempts), TOKEN_SPAN - 1);
 }
 
 /** Saves the last token of each deleted job, skipping zeros. */
 export function rememberTokens(s: Server, base: Bytes, ids: Bytes[], tokens: number[]): void {
   const call = s.call;
-  const key = `${base}tokens`;
+  const key = tokensKey(base);
   const stop = ids.length;
   let kept = 0;
   for (let i = 0; i < stop; i += 1) {

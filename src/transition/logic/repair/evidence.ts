@@ -6,8 +6,33 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server, TransitionReply } from "../../server.ts";
+import {
+  activeCountsKey,
+  activeKey,
+  awaitingKey,
+  backoffKey,
+  childrenKey,
+  completedKey,
+  deadKey,
+  deduplicationKey,
+  dependenciesKey,
+  expiryKey,
+  jobKey,
+  jobPartKey,
+  laneKey,
+  laneLimitsKey,
+  laneWeightsKey,
+  metaKey,
+  orderedLanesKey,
+  pausedLanesKey,
+  pendingKey,
+  ratesKey,
+  resultKey,
+  ringKey,
+  scheduleKey,
+  ttlKey,
+} from "../../store/keys.ts";
 import { countOpen } from "../flow/open-children.ts";
-import { laneKey } from "../lane/lane.ts";
 import { isInOverflow } from "../lane/overflow.ts";
 import { isThrottled } from "../rate-limit/limit.ts";
 import { SIDE_TYPES } from "../row.ts";
@@ -20,9 +45,9 @@ export function sideKeysOf(s: Server, row: Bytes): Bytes[] {
   const call = s.call;
   const present: Bytes[] = [];
   for (const type of SIDE_TYPES) {
-    if (call("EXISTS", `${row}:${type}`) === 1) present[present.length] = type;
+    if (call("EXISTS", jobPartKey(row, type)) === 1) present[present.length] = type;
   }
-  if (call("PTTL", `${row}:result`) === -1) present[present.length] = "result";
+  if (call("PTTL", resultKey(row)) === -1) present[present.length] = "result";
   return present;
 }
 
@@ -30,7 +55,7 @@ export function sideKeysOf(s: Server, row: Bytes): Bytes[] {
 function leaderOf(s: Server, base: Bytes, row: Bytes): (Bytes | false)[] {
   const leader = s.call("HGET", row, "follows");
   if (leader === false) return [];
-  return s.branded(leader) ? s.call("HMGET", `${base}job:${leader}`, "state", "next") : [false, false];
+  return s.branded(leader) ? s.call("HMGET", jobKey(base, leader), "state", "next") : [false, false];
 }
 
 /** The remaining budget for examining children. */
@@ -44,9 +69,9 @@ export interface ChildBudget {
  */
 function familyOf(s: Server, row: Bytes, budget: ChildBudget): (Bytes | number)[] {
   const call = s.call;
-  const count = call("GET", `${row}:dependencies`);
+  const count = call("GET", dependenciesKey(row));
   if (count === false) return [];
-  const children = call("HLEN", `${row}:children`);
+  const children = call("HLEN", childrenKey(row));
   if (children > budget.left) return [count, -1, children];
   budget.left -= children;
   return [count, countOpen(s, row), children];
@@ -62,7 +87,7 @@ const GIVEN_LANE_SCORE = 6;
 /** Returns a job's field values, field names, set scores, orphaned keys, predecessor and child counts. */
 export function examineJob(s: Server, base: Bytes, id: Bytes, lane: Bytes, budget: ChildBudget): TransitionReply[] {
   const call = s.call;
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   let fields: (Bytes | false)[] = [];
   let names: Bytes[] = [];
   let side: Bytes[] = [];
@@ -97,16 +122,16 @@ export function examineJob(s: Server, base: Bytes, id: Bytes, lane: Bytes, budge
     }
   }
   const scores: (Bytes | false)[] = [
-    call("ZSCORE", `${base}pending`, id),
-    call("ZSCORE", `${base}active`, id),
-    call("ZSCORE", `${base}schedule`, id),
-    call("ZSCORE", `${base}dead`, id),
-    call("ZSCORE", `${base}completed`, id),
+    call("ZSCORE", pendingKey(base), id),
+    call("ZSCORE", activeKey(base), id),
+    call("ZSCORE", scheduleKey(base), id),
+    call("ZSCORE", deadKey(base), id),
+    call("ZSCORE", completedKey(base), id),
     false,
     false,
-    call("ZSCORE", `${base}expiry`, id),
-    call("ZSCORE", `${base}awaiting`, id),
-    call("ZSCORE", `${base}ttl`, id),
+    call("ZSCORE", expiryKey(base), id),
+    call("ZSCORE", awaitingKey(base), id),
+    call("ZSCORE", ttlKey(base), id),
   ];
   if (group !== false && s.name(group)) scores[OWN_LANE_SCORE] = call("ZSCORE", laneKey(base, group), id);
   if (lane !== "" && lane !== group) scores[GIVEN_LANE_SCORE] = call("ZSCORE", laneKey(base, lane), id);
@@ -120,12 +145,12 @@ const LEASED_STATE = 1;
 /** Counts a lane's leased jobs. Returns -1 if there are too many leases to examine. */
 export function countLeased(s: Server, base: Bytes, lane: Bytes): number {
   const call = s.call;
-  const active = `${base}active`;
+  const active = activeKey(base);
   if (call("ZCARD", active) > LEASED_MAX) return -1;
   let count = 0;
   for (const id of call("ZRANGE", active, 0, -1)) {
     if (s.branded(id)) {
-      const fields = call("HMGET", `${base}job:${id}`, "group", "state");
+      const fields = call("HMGET", jobKey(base, id), "group", "state");
       if (fields[LEASED_GROUP] === lane && fields[LEASED_STATE] === "active") count += 1;
     }
   }
@@ -134,7 +159,7 @@ export function countLeased(s: Server, base: Bytes, lane: Bytes): number {
 
 /** Counts a lane's ring entries, up to 2. More than one is invalid. */
 export function ringPlaces(s: Server, base: Bytes, lane: Bytes): number {
-  return s.call("LPOS", `${base}ring`, lane, "COUNT", 2).length;
+  return s.call("LPOS", ringKey(base), lane, "COUNT", 2).length;
 }
 
 /**
@@ -143,9 +168,9 @@ export function ringPlaces(s: Server, base: Bytes, lane: Bytes): number {
  */
 export function cooldownOf(s: Server, base: Bytes, lane: Bytes): number {
   if (!isThrottled(s, base, lane)) return 0;
-  if (isInOverflow(s, base, lane) || s.call("HEXISTS", `${base}rate`, `m${lane}`) === 1) return 1;
-  const hasDefault = s.call("HEXISTS", `${base}meta`, "lane_max") === 1;
-  return hasDefault || s.call("ZSCORE", `${base}gbackoff`, lane) !== false ? 1 : 2;
+  if (isInOverflow(s, base, lane) || s.call("HEXISTS", ratesKey(base), `m${lane}`) === 1) return 1;
+  const hasDefault = s.call("HEXISTS", metaKey(base), "lane_max") === 1;
+  return hasDefault || s.call("ZSCORE", backoffKey(base), lane) !== false ? 1 : 2;
 }
 
 /** Returns a lane's depth, pause, limit, counter, weight, ordering, ring entries, leased jobs and cooldown. */
@@ -155,11 +180,11 @@ export function examineLane(s: Server, base: Bytes, lane: Bytes, count: Bytes): 
   if (count === "1") leased = countLeased(s, base, lane);
   return [
     call("ZCARD", laneKey(base, lane)),
-    call("SISMEMBER", `${base}paused`, lane),
-    call("HGET", `${base}glimit`, lane),
-    call("HGET", `${base}gactive`, lane),
-    call("HGET", `${base}gweight`, lane),
-    call("SISMEMBER", `${base}gordered`, lane),
+    call("SISMEMBER", pausedLanesKey(base), lane),
+    call("HGET", laneLimitsKey(base), lane),
+    call("HGET", activeCountsKey(base), lane),
+    call("HGET", laneWeightsKey(base), lane),
+    call("SISMEMBER", orderedLanesKey(base), lane),
     ringPlaces(s, base, lane),
     leased,
     cooldownOf(s, base, lane),
@@ -169,10 +194,10 @@ export function examineLane(s: Server, base: Bytes, lane: Bytes, count: Bytes): 
 /** Returns a deduplication key's holder, whether that job exists, and whether the key expires. */
 export function examineDedup(s: Server, base: Bytes, dedup: Bytes): TransitionReply[] {
   const call = s.call;
-  const key = `${base}de:${dedup}`;
+  const key = deduplicationKey(base, dedup);
   const holder = call("GET", key);
   if (holder === false) return [];
-  const isAlive = s.branded(holder) ? call("EXISTS", `${base}job:${holder}`) : 0;
+  const isAlive = s.branded(holder) ? call("EXISTS", jobKey(base, holder)) : 0;
   // The exact expiry is omitted because it differs between engines.
   const ends = call("PTTL", key) >= 0 ? 1 : 0;
   return [holder, isAlive, ends];

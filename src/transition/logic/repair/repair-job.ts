@@ -7,12 +7,22 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  childrenKey,
+  dependenciesKey,
+  expiryKey,
+  jobKey,
+  jobPartKey,
+  laneKey,
+  queueKey,
+  ttlKey,
+} from "../../store/keys.ts";
 import { NUMBER_MAX, PRIORITY_MAX } from "../bound.ts";
 import { isScoreOf } from "../claim/position.ts";
 import { readStray, releaseNames } from "../deduplication/dedup.ts";
 import { countOpen } from "../flow/open-children.ts";
 import { openIn } from "../flow/parent.ts";
-import { BEGUN_SCORE, enterLane, laneKey, leaveLane, readLanes } from "../lane/lane.ts";
+import { BEGUN_SCORE, enterLane, leaveLane, readLanes } from "../lane/lane.ts";
 import { RATE_MAX } from "../rate-limit/limit.ts";
 import { erase } from "../remove/erase.ts";
 import { sideKeysOf } from "./evidence.ts";
@@ -90,9 +100,9 @@ function leavePlaces(s: Server, found: Found, state: Bytes): number {
   for (const set of SETS) {
     // A parent with a timeout is also in the schedule.
     const isTime = set === "schedule" && state === "awaiting_children";
-    if ((set !== own && !isTime) || waitsInLane) left += call("ZREM", `${found.base}${set}`, found.id);
+    if ((set !== own && !isTime) || waitsInLane) left += call("ZREM", queueKey(found.base, set), found.id);
   }
-  if (state !== "dead" && state !== "completed") left += call("ZREM", `${found.base}expiry`, found.id);
+  if (state !== "dead" && state !== "completed") left += call("ZREM", expiryKey(found.base), found.id);
   if (found.group !== "" && !waitsInLane) left += leaveLane(s, found.base, found.group, found.id);
   if (found.lane !== "" && found.lane !== found.group) left += leaveLane(s, found.base, found.lane, found.id);
   return left;
@@ -103,7 +113,7 @@ function enterSet(s: Server, found: Found, set: Bytes, score: number, isAny: boo
   const present = found.scores[at];
   if (present !== false && isAny && s.int(present, 0, NUMBER_MAX)) return 0;
   if (present !== false && !isAny && s.int(present, 0, NUMBER_MAX) && s.num(present) === score) return 0;
-  s.call("ZADD", `${found.base}${set}`, score, found.id);
+  s.call("ZADD", queueKey(found.base, set), score, found.id);
   return 1;
 }
 
@@ -183,23 +193,23 @@ function dropGhost(s: Server, found: Found, mayDestroy: boolean): number {
   const left = leavePlaces(s, found, "");
   if (side.length === 0) return left > 0 ? REPAIRED : RIGHT;
   if (!mayDestroy) return LEFT;
-  for (const type of side) s.call("DEL", `${found.row}:${type}`);
+  for (const type of side) s.call("DEL", jobPartKey(found.row, type));
   return REPAIRED;
 }
 
 /** Reads a job and type-checks the keys that a repair writes. */
 function find(s: Server, base: Bytes, id: Bytes, lane: Bytes, group: Bytes): Found {
   const scores: (Bytes | false)[] = [];
-  for (const set of SETS) scores[scores.length] = s.call("ZSCORE", `${base}${set}`, id);
-  s.call("ZCARD", `${base}expiry`);
-  s.call("ZCARD", `${base}ttl`);
+  for (const set of SETS) scores[scores.length] = s.call("ZSCORE", queueKey(base, set), id);
+  s.call("ZCARD", expiryKey(base));
+  s.call("ZCARD", ttlKey(base));
   let laneScore: Bytes | false = false;
   if (group !== "") {
     readLanes(s, base, [group], 1);
     laneScore = s.call("ZSCORE", laneKey(base, group), id);
   }
   if (lane !== "") readLanes(s, base, [lane], 1);
-  return { base, id, row: `${base}job:${id}`, group, lane, scores, laneScore };
+  return { base, id, row: jobKey(base, id), group, lane, scores, laneScore };
 }
 
 /**
@@ -208,16 +218,16 @@ function find(s: Server, base: Bytes, id: Bytes, lane: Bytes, group: Bytes): Fou
  * @cold
  */
 function repairCount(s: Server, row: Bytes, count: Bytes): number {
-  if (s.call("EXISTS", `${row}:children`) === 0) return 0;
+  if (s.call("EXISTS", childrenKey(row)) === 0) return 0;
   const open = countOpen(s, row);
   if (s.int(count, 0, NUMBER_MAX) && s.num(count) === open) return 0;
-  s.call("SET", `${row}:dependencies`, open);
+  s.call("SET", dependenciesKey(row), open);
   return 1;
 }
 
 /** Whether a waiting parent has no unfinished children. */
 function hasNoOpenChildren(s: Server, row: Bytes): boolean {
-  return openIn(s, s.call("GET", `${row}:dependencies`)) === 0;
+  return openIn(s, s.call("GET", dependenciesKey(row))) === 0;
 }
 
 /** Indexes a waiting job's TTL deadline, if any. Returns the number of entries written. */
@@ -225,10 +235,10 @@ function listTime(s: Server, found: Found, state: Bytes): number {
   const expires = s.call("HGET", found.row, "expires");
   const waits = state === "pending" || state === "scheduled" || state === "awaiting_children";
   if (!waits || expires === false || !s.int(expires, 0, NUMBER_MAX)) return 0;
-  const listed = s.call("ZSCORE", `${found.base}ttl`, found.id);
+  const listed = s.call("ZSCORE", ttlKey(found.base), found.id);
   if (listed !== false && s.int(listed, 0, NUMBER_MAX) && s.num(listed) <= s.num(expires)) return 0;
-  s.call("ZREM", `${found.base}ttl`, found.id);
-  s.call("ZADD", `${found.base}ttl`, expires, found.id);
+  s.call("ZREM", ttlKey(found.base), found.id);
+  s.call("ZADD", ttlKey(found.base), expires, found.id);
   return 1;
 }
 
@@ -237,7 +247,7 @@ function repairRow(s: Server, found: Found, fields: (Bytes | false)[], more: Byt
   const call = s.call;
   const word = fields[STATE];
   let state: Bytes = word !== false && isState(word) ? word : stateByPlace(found.scores);
-  const count = call("GET", `${found.row}:dependencies`);
+  const count = call("GET", dependenciesKey(found.row));
   let changes = count === false ? 0 : repairCount(s, found.row, count);
   if (state === "awaiting_children" && hasNoOpenChildren(s, found.row)) state = "pending";
   changes += leavePlaces(s, found, state);
@@ -258,7 +268,7 @@ function repairRow(s: Server, found: Found, fields: (Bytes | false)[], more: Byt
 /** Repairs one job. `lane` is another lane it was found in, and `more` lists fields to delete. */
 export function repairJob(s: Server, base: Bytes, id: Bytes, lane: Bytes, mayDestroy: boolean, more: Bytes[]): number {
   const call = s.call;
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   if (!s.branded(id) || call("EXISTS", row) === 0) return dropGhost(s, find(s, base, id, lane, ""), mayDestroy);
   const fields = call("HMGET", row, "state", "attempts", "group", "priority", "owner", "held", "finished_at");
   const named = fields[GROUP];

@@ -4,6 +4,20 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  cursorKey,
+  deduplicationKey,
+  jobKey,
+  metaKey,
+  metricsKey,
+  pendingKey,
+  queueKey,
+  rateWindowKey,
+  ringKey,
+  schedulerKey,
+  wakeKey,
+  workersKey,
+} from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { isLimited } from "../claim/blocked.generated.ts";
 import { boundTokens } from "../remove/tokens.ts";
@@ -22,8 +36,8 @@ export function repairTokens(s: Server, base: Bytes): number {
 
 /** Clears an oversized registry. Live workers register again at their next heartbeat. */
 export function repairWorkers(s: Server, base: Bytes): number {
-  if (s.call("HLEN", `${base}workers`) <= WORKERS_MAX) return RIGHT;
-  s.call("DEL", `${base}workers`);
+  if (s.call("HLEN", workersKey(base)) <= WORKERS_MAX) return RIGHT;
+  s.call("DEL", workersKey(base));
   return REPAIRED;
 }
 
@@ -33,9 +47,9 @@ export function repairWorkers(s: Server, base: Bytes): number {
  */
 export function repairWake(s: Server, base: Bytes, open: boolean): number {
   const call = s.call;
-  const wake = `${base}wake`;
+  const wake = wakeKey(base);
   if (call("LLEN", wake) === 0) {
-    return open && call("EXISTS", `${base}pending`, `${base}ring`) > 0 && !isLimited(s, base) ? REPAIRED : RIGHT;
+    return open && call("EXISTS", pendingKey(base), ringKey(base)) > 0 && !isLimited(s, base) ? REPAIRED : RIGHT;
   }
   let isWrong = call("LLEN", wake) > WAKE_TOKENS_MAX;
   for (const token of call("LRANGE", wake, 0, WAKE_TOKENS_MAX)) if (token !== "1") isWrong = true;
@@ -48,10 +62,10 @@ export function repairWake(s: Server, base: Bytes, open: boolean): number {
 export function repairDedup(s: Server, base: Bytes, dedup: Bytes): number {
   const call = s.call;
   if (!s.name(dedup)) return RIGHT;
-  const key = `${base}de:${dedup}`;
+  const key = deduplicationKey(base, dedup);
   const holder = call("GET", key);
   if (holder === false || call("PTTL", key) !== -1) return RIGHT;
-  if (s.branded(holder) && call("EXISTS", `${base}job:${holder}`) === 1) return RIGHT;
+  if (s.branded(holder) && call("EXISTS", jobKey(base, holder)) === 1) return RIGHT;
   call("DEL", key);
   return REPAIRED;
 }
@@ -74,16 +88,16 @@ const SHARE = 2;
 
 /** Resets a malformed round-robin cursor. */
 export function repairCursor(s: Server, base: Bytes): number {
-  const fields = s.call("HMGET", `${base}cursor`, "passed", "credit", "share");
+  const fields = s.call("HMGET", cursorKey(base), "passed", "credit", "share");
   if (isCount(s, fields[PASSED]) && isSigned(s, fields[CREDIT]) && isCount(s, fields[SHARE])) return RIGHT;
-  s.call("DEL", `${base}cursor`);
+  s.call("DEL", cursorKey(base));
   return REPAIRED;
 }
 
 /** Resets a counter that cannot be incremented. */
 export function repairCounter(s: Server, base: Bytes, which: Bytes, mayDestroy: boolean): number {
   if (which !== "completed" && which !== "failed") return RIGHT;
-  const key = `${base}metrics:${which}`;
+  const key = metricsKey(base, which);
   const count = s.call("HGET", key, "count");
   if (count === false || s.int(count, 0, NUMBER_MAX)) return RIGHT;
   if (!mayDestroy) return LEFT;
@@ -93,7 +107,7 @@ export function repairCounter(s: Server, base: Bytes, which: Bytes, mayDestroy: 
 
 /** Deletes a rate limit counter that is non-numeric or has no expiry. */
 export function repairLimiter(s: Server, base: Bytes): number {
-  const limiter = `${base}limiter`;
+  const limiter = rateWindowKey(base);
   const count = s.call("GET", limiter);
   if (count === false || (s.int(count, 0, NUMBER_MAX) && s.call("PTTL", limiter) !== -1)) return RIGHT;
   s.call("DEL", limiter);
@@ -104,10 +118,10 @@ export function repairLimiter(s: Server, base: Bytes): number {
 export function repairSetting(s: Server, base: Bytes, field: Bytes, mayDestroy: boolean): number {
   const isOne = field === "concurrency" || field === "max" || field === "duration" || field === "burst";
   if (!isOne && field !== "keep_n" && field !== "keep_ms") return RIGHT;
-  const text = s.call("HGET", `${base}meta`, field);
+  const text = s.call("HGET", metaKey(base), field);
   if (text === false || s.int(text, 0, NUMBER_MAX)) return RIGHT;
   if (!mayDestroy) return LEFT;
-  s.call("HDEL", `${base}meta`, field);
+  s.call("HDEL", metaKey(base), field);
   return REPAIRED;
 }
 
@@ -115,8 +129,8 @@ export function repairSetting(s: Server, base: Bytes, field: Bytes, mayDestroy: 
 export function repairRepeat(s: Server, base: Bytes, set: Bytes, name: Bytes): number {
   if (set !== "repeat" && set !== "cron") return RIGHT;
   const call = s.call;
-  const key = `${base}${set}`;
-  const record = `${key}:${name}`;
+  const key = queueKey(base, set);
+  const record = schedulerKey(key, name);
   const score = call("ZSCORE", key, name);
   if (s.name(name) && call("HEXISTS", record, "template") === 1) {
     if (score !== false && s.int(score, 0, NUMBER_MAX)) return RIGHT;

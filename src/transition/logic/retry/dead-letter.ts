@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey, tokensKey } from "../../store/keys.ts";
 import { tally } from "../finish/counters.ts";
 import { leaveOutcome } from "../finish/result.ts";
 import { ALL, findOldest, keep, type Leavers, type RetentionPolicy } from "../finish/retention.ts";
@@ -15,7 +16,7 @@ import { deleteRow } from "../row.ts";
  * fails it, so it can be inspected.
  */
 export function readDeaths(s: Server, base: Bytes, policy: RetentionPolicy, deaths: number): Leavers {
-  s.call("ZCARD", `${base}tokens`);
+  s.call("ZCARD", tokensKey(base));
   return findOldest(s, base, "dead", policy.deadCount === 0 ? ALL : policy.deadCount, deaths, 0);
 }
 
@@ -29,7 +30,7 @@ export function deadLetter(
   until: number,
 ): void {
   const call = s.call;
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   if (policy.deadCount === 0) {
     const token = lastToken(s, base, call("HGET", row, "attempts"));
     deleteRow(s, row);

@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey, scheduleKey } from "../../store/keys.ts";
 import { dueIn } from "../bound.ts";
 import { placeAtLaneFront, placeReturned, readPlace } from "../claim/waiting.ts";
 import { readNames, releaseNames } from "../deduplication/dedup.ts";
@@ -40,7 +41,7 @@ import { recordAttempt } from "./history.ts";
  */
 function leaveForSchedule(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
   const group = holder[JOB_LANE];
-  s.call("ZCARD", `${base}schedule`);
+  s.call("ZCARD", scheduleKey(base));
   if (group !== false) readLanes(s, base, [group], 1);
   if (group !== false && keepsLane(s, base, id, group)) keepLane(s, base, id, holder, group);
   else endLease(s, base, id, holder);
@@ -71,17 +72,17 @@ export function defer(
   audience: number,
 ): void {
   const call = s.call;
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   if (audience > 0) emitScheduled(s, base, id, holder, due);
   leaveForSchedule(s, base, id, holder);
   call("HSET", row, "state", "scheduled", "deferred", countOf(s, holder[JOB_DEFERRED]) + 1);
-  call("ZADD", `${base}schedule`, due, id);
+  call("ZADD", scheduleKey(base), due, id);
 }
 
 /** Requeues an acknowledged job at its position and counts the interruption. */
 export function requeueHeld(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
   const call = s.call;
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   const group = holder[JOB_LANE];
   readPlace(s, base, group);
   const ordered = keepsLane(s, base, id, group);
@@ -111,7 +112,7 @@ export function kill(
     emitJobEvent(s, base, "dead", id, holder[JOB_DEDUP], ["error", error]);
   }
   endLease(s, base, id, holder);
-  if (policy.deadCount !== 0) recordAttempt(s, `${base}job:${id}`, holder[JOB_OWNER], error);
+  if (policy.deadCount !== 0) recordAttempt(s, jobKey(base, id), holder[JOB_OWNER], error);
   deadLetter(s, base, id, error, policy, until);
   notifyDead(s, base, notice, error);
   dropOldest(s, base, "dead", oldest);
@@ -140,7 +141,7 @@ export function fail(
   policy: RetentionPolicy,
 ): Bytes {
   const call = s.call;
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   if (failureNumber(s, holder) >= max || holder[JOB_CANCEL] !== false) {
     kill(s, base, id, holder, error, policy);
     return "dead";
@@ -153,6 +154,6 @@ export function fail(
   leaveForSchedule(s, base, id, holder);
   call("HSET", row, "state", "scheduled", "last_error", error);
   recordAttempt(s, row, holder[JOB_OWNER], error);
-  call("ZADD", `${base}schedule`, due, id);
+  call("ZADD", scheduleKey(base), due, id);
   return "scheduled";
 }

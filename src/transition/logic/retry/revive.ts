@@ -8,6 +8,18 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  awaitingKey,
+  childrenKey,
+  deadKey,
+  dependenciesKey,
+  expiryKey,
+  failedKey,
+  jobKey,
+  processedKey,
+  ttlKey,
+  unsuccessfulKey,
+} from "../../store/keys.ts";
 import { writePairs } from "../bulk.ts";
 import { placeReady, readPlace } from "../claim/waiting.ts";
 import { isExclusive } from "../deduplication/exclusive-job.ts";
@@ -29,36 +41,36 @@ const PARENT_AS = 1;
  */
 function reopenChild(s: Server, base: Bytes, id: Bytes, parent: Bytes): void {
   const call = s.call;
-  const own = call("HMGET", `${base}job:${id}`, "parent_queue", "parent_as");
+  const own = call("HMGET", jobKey(base, id), "parent_queue", "parent_as");
   const isNear = own[PARENT_QUEUE] === false || own[PARENT_QUEUE] === "" || own[PARENT_QUEUE] === queueOf(base);
   if (!isNear || !s.branded(parent)) return;
-  const row = `${base}job:${parent}`;
+  const row = jobKey(base, parent);
   const child = own[PARENT_AS] === false ? id : own[PARENT_AS];
-  if (call("HDEL", `${row}:failed`, child) === 1) reindexChild(s, row, child);
+  if (call("HDEL", failedKey(row), child) === 1) reindexChild(s, row, child);
 }
 
 /** Counts a parent's failed children as finished, keeping their errors. Returns the number still unfinished. */
 function acceptFailures(s: Server, row: Bytes): number {
   const call = s.call;
-  const failed = call("HGETALL", `${row}:failed`);
-  writePairs(s, `${row}:unsuccessful`, failed);
+  const failed = call("HGETALL", failedKey(row));
+  writePairs(s, unsuccessfulKey(row), failed);
   markFailures(s, row, CHILD_IGNORED);
-  call("DEL", `${row}:failed`);
-  let left = Math.max(0, openIn(s, call("GET", `${row}:dependencies`)) - failed.length / 2);
+  call("DEL", failedKey(row));
+  let left = Math.max(0, openIn(s, call("GET", dependenciesKey(row))) - failed.length / 2);
   // Some may have failed before they were registered.
-  if (call("EXISTS", `${row}:children`) === 1) left = countOpen(s, row);
-  call("SET", `${row}:dependencies`, left);
+  if (call("EXISTS", childrenKey(row)) === 1) left = countOpen(s, row);
+  call("SET", dependenciesKey(row), left);
   return left;
 }
 
 /** Type-checks the keys that {@link acceptFailures} writes. */
 function readFailures(s: Server, base: Bytes, row: Bytes): void {
-  s.call("HLEN", `${row}:failed`);
-  s.call("HLEN", `${row}:unsuccessful`);
-  s.call("HLEN", `${row}:processed`);
-  s.call("HLEN", `${row}:children`);
-  s.call("GET", `${row}:dependencies`);
-  s.call("ZCARD", `${base}awaiting`);
+  s.call("HLEN", failedKey(row));
+  s.call("HLEN", unsuccessfulKey(row));
+  s.call("HLEN", processedKey(row));
+  s.call("HLEN", childrenKey(row));
+  s.call("GET", dependenciesKey(row));
+  s.call("ZCARD", awaitingKey(base));
 }
 
 /**
@@ -67,12 +79,12 @@ function readFailures(s: Server, base: Bytes, row: Bytes): void {
  * @cold
  */
 function awaitAgain(s: Server, base: Bytes, id: Bytes): boolean {
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   s.call("HDEL", row, "failed_child");
-  s.call("ZREM", `${base}ttl`, id);
+  s.call("ZREM", ttlKey(base), id);
   if (acceptFailures(s, row) === 0) return false;
   s.call("HSET", row, "state", "awaiting_children");
-  s.call("ZADD", `${base}awaiting`, s.now(), id);
+  s.call("ZADD", awaitingKey(base), s.now(), id);
   return true;
 }
 
@@ -82,9 +94,9 @@ function awaitAgain(s: Server, base: Bytes, id: Bytes): boolean {
  * @cold
  */
 function readFamily(s: Server, base: Bytes, id: Bytes, parent: Bytes | false, isParent: boolean): void {
-  if (isParent) readFailures(s, base, `${base}job:${id}`);
-  if (parent !== false && s.branded(parent)) s.call("HLEN", `${base}job:${parent}:failed`);
-  s.call("ZCARD", `${base}ttl`);
+  if (isParent) readFailures(s, base, jobKey(base, id));
+  if (parent !== false && s.branded(parent)) s.call("HLEN", failedKey(jobKey(base, parent)));
+  s.call("ZCARD", ttlKey(base));
 }
 
 /** Positions in the fields that {@link readFinished} returns. */
@@ -118,17 +130,17 @@ export function readFinished(s: Server, row: Bytes): (Bytes | false)[] {
 /** Takes a job out of `dead` and resets its retry count. The caller places it. */
 export function resetFinished(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[]): void {
   const call = s.call;
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   const attempts = fields[FINISHED_ATTEMPTS];
   readPlace(s, base, fields[FINISHED_LANE]);
-  call("ZCARD", `${base}expiry`);
+  call("ZCARD", expiryKey(base));
   const parent = fields[FINISHED_PARENT];
   const isParent = fields[FINISHED_FAILED_CHILD] !== false;
   if (isParent || parent !== false) readFamily(s, base, id, parent, isParent);
   const lane = fields[FINISHED_LANE];
   if (lane !== false && isExclusive(fields[FINISHED_OPTS])) restoreExclusive(s, base, id, lane);
-  call("ZREM", `${base}dead`, id);
-  call("ZREM", `${base}expiry`, id);
+  call("ZREM", deadKey(base), id);
+  call("ZREM", expiryKey(base), id);
   call("HDEL", row, "last_error", "stalled", "cancel", "owner", "finished_at", "suspended");
   if (attempts !== false) call("HSET", row, "state", "pending", "deferred", attempts, "ready_at", s.now());
   if (attempts !== false && call("HDEL", row, "started_at") === 1) call("HSET", row, "retried_after", attempts);

@@ -8,6 +8,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey, pendingKey } from "../../store/keys.ts";
 import { removeMembers } from "../bulk.ts";
 import { placeAtLaneFront, placeReturned, restoreOrder } from "../claim/waiting.ts";
 import { type Names, readNames, releaseNames } from "../deduplication/dedup.ts";
@@ -42,7 +43,7 @@ function killStalled(
   until: number,
 ): void {
   const call = s.call;
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   recordAttempt(s, row, call("HGET", row, "owner"), false);
   call("HDEL", row, "owner", "held");
   call("HSET", row, "stalled", stalled);
@@ -84,7 +85,7 @@ function countDoomed(s: Server, rows: (Bytes | false)[][], maxStalled: number): 
 /** Requeues a stalled job, at the front in an ordered lane. */
 function recover(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[], stalled: number): void {
   const group = fields[GROUP];
-  const row = `${base}job:${id}`;
+  const row = jobKey(base, id);
   const token = fields[ATTEMPTS];
   if (token !== false && isReserved(fields)) {
     s.call(
@@ -115,7 +116,7 @@ function readStalled(s: Server, base: Bytes, ids: Bytes[]): (Bytes | false)[][] 
   for (const id of ids) {
     const fields = call(
       "HMGET",
-      `${base}job:${id}`,
+      jobKey(base, id),
       "state",
       "group",
       "priority",
@@ -129,13 +130,13 @@ function readStalled(s: Server, base: Bytes, ids: Bytes[]): (Bytes | false)[][] 
       "attempts",
     );
     // A cancelled job with steps runs again, to finish its clean-up.
-    if (fields[CANCEL] !== false && hasStarted(call("HGET", `${base}job:${id}`, "steps"))) fields[CANCEL] = false;
+    if (fields[CANCEL] !== false && hasStarted(call("HGET", jobKey(base, id), "steps"))) fields[CANCEL] = false;
     const group = fields[GROUP];
     if (group !== false) groups[groups.length] = group;
     fields[KEEPS_LANE] = keepsLane(s, base, id, group) ? "1" : false;
     rows[rows.length] = fields;
   }
-  call("ZCARD", `${base}pending`);
+  call("ZCARD", pendingKey(base));
   readLanes(s, base, groups, 1);
   return rows;
 }
@@ -283,7 +284,7 @@ export function takeBackLane(s: Server, active: Bytes, base: Bytes, lane: Bytes,
   const expiredLeases = call("ZRANGEBYSCORE", active, "-inf", s.now(), "LIMIT", 0, LANE_SCANS_MAX);
   const ids: Bytes[] = [];
   for (const id of expiredLeases) {
-    if (ids.length < limit && call("HGET", `${base}job:${id}`, "group") === lane) ids[ids.length] = id;
+    if (ids.length < limit && call("HGET", jobKey(base, id), "group") === lane) ids[ids.length] = id;
   }
   if (ids.length === 0) return 0;
   const rows = readStalled(s, base, ids);

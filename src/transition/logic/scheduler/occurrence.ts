@@ -7,10 +7,11 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey, laneKey, laneLimitsKey, orderedLanesKey, pendingKey } from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { BACKLOG_FULL } from "../enqueue/admission.ts";
 import { admitRuns, startAdmission } from "../enqueue/admit-jobs.ts";
-import { countOwnLimits, isOrdered, LANE_SETTINGS_MAX, laneKey, SETTINGS_FULL, setLimit } from "../lane/lane.ts";
+import { countOwnLimits, isOrdered, LANE_SETTINGS_MAX, SETTINGS_FULL, setLimit } from "../lane/lane.ts";
 import { GROUP_FIELD, LAST_FIELD, OVERLAP_FIELD, TEMPLATE_FIELD } from "./repeat-record.ts";
 
 /** Maximum occurrences that wait in the lane of a scheduler. */
@@ -26,7 +27,7 @@ export const NO_ROOM = 4;
 /** Whether the previous occurrence's job is unfinished. */
 function isLastAlive(s: Server, base: Bytes, last: Bytes | false): boolean {
   if (last === false || !s.branded(last)) return false;
-  const state = s.call("HGET", `${base}job:${last}`, "state");
+  const state = s.call("HGET", jobKey(base, last), "state");
   return state === "pending" || state === "active" || state === "scheduled" || state === "awaiting_children";
 }
 
@@ -99,8 +100,8 @@ function occurrenceRow(
 export function orderRejection(s: Server, base: Bytes, fields: (Bytes | false)[]): Bytes {
   const group = fields[GROUP_FIELD];
   if (fields[OVERLAP_FIELD] !== "queue" || group === false || isOrdered(s, base, group)) return "";
-  if (s.call("SCARD", `${base}gordered`) >= LANE_SETTINGS_MAX) return SETTINGS_FULL;
-  const known = s.call("HEXISTS", `${base}glimit`, group) === 1;
+  if (s.call("SCARD", orderedLanesKey(base)) >= LANE_SETTINGS_MAX) return SETTINGS_FULL;
+  const known = s.call("HEXISTS", laneLimitsKey(base), group) === 1;
   return !known && countOwnLimits(s, base) >= LANE_SETTINGS_MAX ? SETTINGS_FULL : "";
 }
 
@@ -109,7 +110,7 @@ function putInOrder(s: Server, base: Bytes, fields: (Bytes | false)[]): void {
   const group = fields[GROUP_FIELD];
   if (fields[OVERLAP_FIELD] !== "queue" || group === false || isOrdered(s, base, group)) return;
   setLimit(s, base, group, 1);
-  s.call("SADD", `${base}gordered`, group);
+  s.call("SADD", orderedLanesKey(base), group);
 }
 
 /** Validates and enqueues an occurrence's job. Returns the outcome or an error. */
@@ -128,7 +129,7 @@ export function admitOccurrence(
   const template = fields[TEMPLATE_FIELD];
   const admission = startAdmission(base);
   const row = occurrenceRow(s, record, name, id, template === false ? "" : template, slot, delayMs);
-  const verdict = admitRuns(s, admission, `${base}pending`, row);
+  const verdict = admitRuns(s, admission, pendingKey(base), row);
   if (verdict !== "") return verdict;
   if (admission.exceptions.length > 0) {
     const outcome = (admission.exceptions[1] as (Bytes | number)[])[0];

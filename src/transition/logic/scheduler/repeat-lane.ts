@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { implicitLanesKey, laneHoldKey, orderedLanesKey } from "../../store/keys.ts";
 import { isInUse, isSchedulerLane, listExclusive } from "../deduplication/exclusive-lane.ts";
 import { readLanes, setLimit } from "../lane/lane.ts";
 
@@ -11,9 +12,9 @@ import { readLanes, setLimit } from "../lane/lane.ts";
 export function mayFreeLane(s: Server, base: Bytes, overlap: Bytes | false, group: Bytes | false): boolean {
   if (overlap !== "queue" || group === false) return false;
   readLanes(s, base, [group], 1);
-  s.call("SCARD", `${base}gordered`);
-  s.call("ZCARD", `${base}gimplicit`);
-  s.call("ZCARD", `${base}g:${group}:hold`);
+  s.call("SCARD", orderedLanesKey(base));
+  s.call("ZCARD", implicitLanesKey(base));
+  s.call("ZCARD", laneHoldKey(base, group));
   return true;
 }
 
@@ -21,6 +22,6 @@ export function mayFreeLane(s: Server, base: Bytes, overlap: Bytes | false, grou
 export function freeLane(s: Server, base: Bytes, group: Bytes): void {
   if (!isInUse(s, base, group)) {
     setLimit(s, base, group, 0);
-    s.call("SREM", `${base}gordered`, group);
+    s.call("SREM", orderedLanesKey(base), group);
   } else if (isSchedulerLane(group)) listExclusive(s, base, group, "", true);
 }

@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { cronKey, repeatsKey } from "../../store/keys.ts";
 import { emitEvent } from "../event/event.ts";
 
 /** The score of an ended scheduler, which is never due. */
@@ -102,6 +103,6 @@ function firstOf(s: Server, set: Bytes): number {
  * @cold
  */
 export function repeatIn(s: Server, base: Bytes): number {
-  const first = Math.min(firstOf(s, `${base}repeat`), firstOf(s, `${base}cron`));
+  const first = Math.min(firstOf(s, repeatsKey(base)), firstOf(s, cronKey(base)));
   return first === ENDED_AT ? -1 : Math.max(0, first - s.now());
 }

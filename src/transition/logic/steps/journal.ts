@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { dependenciesKey, sentKey, stepsKey } from "../../store/keys.ts";
 import { NUMBER_MAX } from "../bound.ts";
 
 /** Values of the field `steps`. While the job is suspended, the value is its fencing token instead. */
@@ -44,8 +45,8 @@ export function counterIn(s: Server, field: Bytes | false): number {
  * @cold
  */
 export function createJournal(s: Server, row: Bytes): void {
-  s.call("DEL", `${row}:steps`, `${row}:sent`);
-  if (s.call("EXISTS", `${row}:dependencies`) === 0) s.call("SET", `${row}:dependencies`, 0);
+  s.call("DEL", stepsKey(row), sentKey(row));
+  if (s.call("EXISTS", dependenciesKey(row)) === 0) s.call("SET", dependenciesKey(row), 0);
 }
 
 /**
@@ -54,8 +55,8 @@ export function createJournal(s: Server, row: Bytes): void {
  * @cold
  */
 export function moveSleeps(s: Server, row: Bytes, due: number): void {
-  s.call("HDEL", `${row}:steps`, "due");
-  s.call("HSET", `${row}:steps`, "due", due);
+  s.call("HDEL", stepsKey(row), "due");
+  s.call("HSET", stepsKey(row), "due", due);
 }
 
 /**
@@ -64,6 +65,6 @@ export function moveSleeps(s: Server, row: Bytes, due: number): void {
  * @cold
  */
 export function noteRetry(s: Server, row: Bytes, state: Bytes): void {
-  s.call("HSET", `${row}:steps`, "retry", state);
+  s.call("HSET", stepsKey(row), "retry", state);
   s.call("HSET", row, "steps", STARTED, "suspended", "1");
 }

@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { awaitingKey, jobKey, scheduleKey, stepsKey } from "../../store/keys.ts";
 import { promoteJob } from "../claim/promote-due.ts";
 import { readPlace } from "../claim/waiting.ts";
 import { pushIfClaimable } from "../claim/wake.ts";
@@ -26,10 +27,10 @@ const STEPS = 2;
  * @cold
  */
 export function resumeNow(s: Server, base: Bytes, id: Bytes, open: boolean): void {
-  const fields = s.call("HMGET", `${base}job:${id}`, "state", "group", "priority", "owner");
+  const fields = s.call("HMGET", jobKey(base, id), "state", "group", "priority", "owner");
   readPlace(s, base, fields[LANE]);
-  s.call("ZREM", `${base}schedule`, id);
-  if (fields[STATE] === "awaiting_children") s.call("ZREM", `${base}awaiting`, id);
+  s.call("ZREM", scheduleKey(base), id);
+  if (fields[STATE] === "awaiting_children") s.call("ZREM", awaitingKey(base), id);
   promoteJob(s, base, id, fields);
   pushIfClaimable(s, base, open);
 }
@@ -40,7 +41,7 @@ export function resumeNow(s: Server, base: Bytes, id: Bytes, open: boolean): voi
  * @cold
  */
 export function resumeSteps(s: Server, base: Bytes, id: Bytes, open: boolean): void {
-  const fields = s.call("HMGET", `${base}job:${id}`, "state", "attempts", "steps");
+  const fields = s.call("HMGET", jobKey(base, id), "state", "attempts", "steps");
   if (fields[STATE] === "scheduled" && isSuspended(fields[STEPS], fields[ATTEMPTS])) resumeNow(s, base, id, open);
 }
 
@@ -50,6 +51,6 @@ export function resumeSteps(s: Server, base: Bytes, id: Bytes, open: boolean): v
  * @cold
  */
 export function signalSteps(s: Server, base: Bytes, id: Bytes, open: boolean): void {
-  s.call("HINCRBY", `${base}job:${id}:steps`, "version", 1);
+  s.call("HINCRBY", stepsKey(jobKey(base, id)), "version", 1);
   resumeSteps(s, base, id, open);
 }

@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server, TransitionReply } from "../../server.ts";
+import { jobKey, stepsKey } from "../../store/keys.ts";
 import { CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim } from "../claim/claim-state.ts";
 
 /** Positions in the job's fields. */
@@ -20,8 +21,8 @@ const JOURNAL = 7;
 export function appendJournal(s: Server, claim: Claim, reply: TransitionReply[], fieldsMax: number): void {
   const jobs = claim.jobs;
   if (jobs.length !== CLAIMED_WIDTH || (jobs[CLAIMED_TOKEN] as number) === 1) return;
-  const row = `${claim.base}job:${jobs[0] as Bytes}`;
-  const journal = `${row}:steps`;
+  const row = jobKey(claim.base, jobs[0] as Bytes);
+  const journal = stepsKey(row);
   const fields = s.call("HMGET", row, "cancel", "steps");
   // The job is already leased, so a damaged journal must not fail this call.
   if (fields[STEPS] === false || s.holds(journal) !== "hash" || s.call("HLEN", journal) > fieldsMax) return;

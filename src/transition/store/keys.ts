@@ -1,0 +1,368 @@
+/**
+ * The name of every key and channel. `spec/keys.json` describes what each holds.
+ *
+ * `base` is the queue's prefix, `emq:{name}:`. The Lua build inlines these functions.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+
+// Jobs by state.
+
+/** Ready jobs without a lane. */
+export function pendingKey(base: Bytes): Bytes {
+  return `${base}pending`;
+}
+
+/** Leased jobs, by the end of the lease. */
+export function activeKey(base: Bytes): Bytes {
+  return `${base}active`;
+}
+
+/** Delayed jobs, by due time. */
+export function scheduleKey(base: Bytes): Bytes {
+  return `${base}schedule`;
+}
+
+/** Parents that wait for children. */
+export function awaitingKey(base: Bytes): Bytes {
+  return `${base}awaiting`;
+}
+
+/** Retained completed jobs, by finish time. */
+export function completedKey(base: Bytes): Bytes {
+  return `${base}completed`;
+}
+
+/** Jobs that failed for good, by failure time. */
+export function deadKey(base: Bytes): Bytes {
+  return `${base}dead`;
+}
+
+/** Finished jobs with an age limit, by deletion time. */
+export function expiryKey(base: Bytes): Bytes {
+  return `${base}expiry`;
+}
+
+/** Waiting jobs that must start before a deadline. */
+export function ttlKey(base: Bytes): Bytes {
+  return `${base}ttl`;
+}
+
+/** Any of the queue's keys, for code that treats several alike. `type` is its name in `spec/keys.json`. */
+export function queueKey(base: Bytes, type: Bytes): Bytes {
+  return `${base}${type}`;
+}
+
+// One job. `job` is the key of the job hash.
+
+/** The job hash. */
+export function jobKey(base: Bytes, id: Bytes): Bytes {
+  return `${base}job:${id}`;
+}
+
+/** A job's log lines. */
+export function logsKey(job: Bytes): Bytes {
+  return `${job}:logs`;
+}
+
+/** The lock marker that another implementation sets on a job. */
+export function lockKey(job: Bytes): Bytes {
+  return `${job}:lock`;
+}
+
+/** A finished job's result, kept for callers that wait. */
+export function resultKey(job: Bytes): Bytes {
+  return `${job}:result`;
+}
+
+/** A job's journal of steps. */
+export function stepsKey(job: Bytes): Bytes {
+  return `${job}:steps`;
+}
+
+/** The keys of the messages that a job has received. */
+export function sentKey(job: Bytes): Bytes {
+  return `${job}:sent`;
+}
+
+/** A parent's registered children. */
+export function childrenKey(job: Bytes): Bytes {
+  return `${job}:children`;
+}
+
+/** A large parent's children, by outcome. */
+export function childStatesKey(job: Bytes): Bytes {
+  return `${job}:states`;
+}
+
+/** The number of children that a parent still waits for. */
+export function dependenciesKey(job: Bytes): Bytes {
+  return `${job}:dependencies`;
+}
+
+/** The results of a parent's completed children. */
+export function processedKey(job: Bytes): Bytes {
+  return `${job}:processed`;
+}
+
+/** The errors of the children that failed their parent. */
+export function failedKey(job: Bytes): Bytes {
+  return `${job}:failed`;
+}
+
+/** The errors of the children whose failure the parent ignores. */
+export function unsuccessfulKey(job: Bytes): Bytes {
+  return `${job}:unsuccessful`;
+}
+
+/** The additional parents of a shared child. */
+export function parentsKey(job: Bytes): Bytes {
+  return `${job}:parents`;
+}
+
+/** Any of the keys above, for code that treats several alike. */
+export function jobPartKey(job: Bytes, part: Bytes): Bytes {
+  return `${job}:${part}`;
+}
+
+// Lanes.
+
+/** A lane's ready jobs. */
+export function laneKey(base: Bytes, lane: Bytes): Bytes {
+  return `${base}g:${lane}:pending`;
+}
+
+/** The suspended jobs that block an ordered lane, and the ready jobs that may pass them. */
+export function laneHoldKey(base: Bytes, lane: Bytes): Bytes {
+  return `${base}g:${lane}:hold`;
+}
+
+/** A lane's jobs that wait in the schedule. */
+export function laneAwayKey(base: Bytes, lane: Bytes): Bytes {
+  return `${base}g:${lane}:away`;
+}
+
+/** A lane's usage of the default rate limit. */
+export function laneUsageKey(base: Bytes, lane: Bytes): Bytes {
+  return `${base}g:${lane}:usage`;
+}
+
+/** Claimable lanes in round-robin order. */
+export function ringKey(base: Bytes): Bytes {
+  return `${base}ring`;
+}
+
+/** The round-robin position. */
+export function cursorKey(base: Bytes): Bytes {
+  return `${base}cursor`;
+}
+
+/** Paused lanes. */
+export function pausedLanesKey(base: Bytes): Bytes {
+  return `${base}paused`;
+}
+
+/** The number of active jobs in each lane. */
+export function activeCountsKey(base: Bytes): Bytes {
+  return `${base}gactive`;
+}
+
+/** Each lane's concurrency limit. */
+export function laneLimitsKey(base: Bytes): Bytes {
+  return `${base}glimit`;
+}
+
+/** The lanes whose concurrency limit is a copy of the default. */
+export function inheritedLimitsKey(base: Bytes): Bytes {
+  return `${base}ginherited`;
+}
+
+/** Each lane's weight. */
+export function laneWeightsKey(base: Bytes): Bytes {
+  return `${base}gweight`;
+}
+
+/** Each lane's backlog cap. */
+export function laneCapsKey(base: Bytes): Bytes {
+  return `${base}gcap`;
+}
+
+/** Strictly ordered lanes. */
+export function orderedLanesKey(base: Bytes): Bytes {
+  return `${base}gordered`;
+}
+
+/** Lanes that are exempt from defaults. */
+export function exemptLanesKey(base: Bytes): Bytes {
+  return `${base}gexempt`;
+}
+
+/** Ordered lanes that a suspended job blocks. */
+export function heldLanesKey(base: Bytes): Bytes {
+  return `${base}gheld`;
+}
+
+/** The lanes of exclusive jobs. */
+export function implicitLanesKey(base: Bytes): Bytes {
+  return `${base}gimplicit`;
+}
+
+/** The lane index by number of ready jobs. */
+export function laneDepthsKey(base: Bytes): Bytes {
+  return `${base}gindex:depths`;
+}
+
+/** The lane index by age. */
+export function laneAgesKey(base: Bytes): Bytes {
+  return `${base}gindex:ages`;
+}
+
+/** The lane index by name. */
+export function laneNamesKey(base: Bytes): Bytes {
+  return `${base}gindex:names`;
+}
+
+// Settings and limits.
+
+/** The queue's settings. */
+export function metaKey(base: Bytes): Bytes {
+  return `${base}meta`;
+}
+
+/** The number of claims in the current window of the queue's rate limit. */
+export function rateWindowKey(base: Bytes): Bytes {
+  return `${base}limiter`;
+}
+
+/** Rate limits and their usage. */
+export function ratesKey(base: Bytes): Bytes {
+  return `${base}rate`;
+}
+
+/** Lanes that are off the ring until a given time. */
+export function restKey(base: Bytes): Bytes {
+  return `${base}rest`;
+}
+
+/** The lanes whose cooldown a handler requested. */
+export function backoffKey(base: Bytes): Bytes {
+  return `${base}gbackoff`;
+}
+
+// Names.
+
+/** The ID of the job that owns a deduplication ID or an alias. */
+export function deduplicationKey(base: Bytes, name: Bytes): Bytes {
+  return `${base}de:${name}`;
+}
+
+/** The BullMQ backend's note of which job owns a deduplication ID. */
+export function deduplicationNoteKey(base: Bytes, name: Bytes): Bytes {
+  return `${base}de:%of:${name}`;
+}
+
+/** Finds the result of a removed job by its custom ID. */
+export function resultNameKey(base: Bytes, alias: Bytes): Bytes {
+  return `${base}de:%rs:${alias}`;
+}
+
+/** The last fencing tokens of removed jobs. */
+export function tokensKey(base: Bytes): Bytes {
+  return `${base}tokens`;
+}
+
+// Schedulers.
+
+/** Plain repeats, by next run. */
+export function repeatsKey(base: Bytes): Bytes {
+  return `${base}repeat`;
+}
+
+/** Schedulers with options, by next occurrence. */
+export function cronKey(base: Bytes): Bytes {
+  return `${base}cron`;
+}
+
+/** One scheduler. `set` is the key of the sorted set that lists it, `repeat` or `cron`. */
+export function schedulerKey(set: Bytes, name: Bytes): Bytes {
+  return `${set}:${name}`;
+}
+
+/** Schedules that clients advance themselves, by next run. */
+export function seriesKey(base: Bytes): Bytes {
+  return `${base}series`;
+}
+
+/** The client's record of each such schedule. */
+export function seriesRecordsKey(base: Bytes): Bytes {
+  return `${base}series:records`;
+}
+
+// Flows across queues.
+
+/** Outcomes to deliver to parents in other queues. */
+export function outboxKey(base: Bytes): Bytes {
+  return `${base}flow:outbox`;
+}
+
+/** Malformed outbox entries. */
+export function badSignalsKey(base: Bytes): Bytes {
+  return `${base}flow:outbox:bad`;
+}
+
+// Workers, events and metrics.
+
+/** Wake-up signals for idle workers. */
+export function wakeKey(base: Bytes): Bytes {
+  return `${base}wake`;
+}
+
+/** The worker registry. */
+export function workersKey(base: Bytes): Bytes {
+  return `${base}workers`;
+}
+
+/** Exists while the queue has event subscribers. */
+export function listenersKey(base: Bytes): Bytes {
+  return `${base}listeners`;
+}
+
+/** The channel of events. */
+export function eventsChannel(base: Bytes): Bytes {
+  return `${base}events`;
+}
+
+/** The channel of awaited results. */
+export function resultsChannel(base: Bytes): Bytes {
+  return `${base}results`;
+}
+
+/** The channel of cancellations and other notices to workers. */
+export function controlChannel(base: Bytes): Bytes {
+  return `${base}control`;
+}
+
+/** The stored events. */
+export function eventStreamKey(base: Bytes): Bytes {
+  return `${base}stream:events`;
+}
+
+/** The BullMQ backend's change log. */
+export function changesKey(base: Bytes): Bytes {
+  return `${base}stream:changes`;
+}
+
+/** The number of jobs that finished with an outcome, `completed` or `failed`. */
+export function metricsKey(base: Bytes, outcome: Bytes): Bytes {
+  return `${base}metrics:${outcome}`;
+}
+
+/** Counts per minute of an outcome, or the statistics of one minute or hour. */
+export function metricsMinutesKey(base: Bytes, which: Bytes): Bytes {
+  return `${base}metrics:${which}:minutes`;
+}
+
+/** The BullMQ backend's counts per minute of an outcome. */
+export function metricsPointsKey(base: Bytes, outcome: Bytes): Bytes {
+  return `${base}metrics:${outcome}:points`;
+}
