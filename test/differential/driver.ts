@@ -26,7 +26,7 @@ const QUEUE = "twin";
 const CHANNELS = [`emq:{${QUEUE}}:events`, `emq:{${QUEUE}}:results`, `emq:{${QUEUE}}:control`];
 
 /** When a run's clock starts. It is in 2060, so that no key expires by the server's real clock. */
-const START_AT = 2_840_140_800_000;
+export const START_AT = 2_840_140_800_000;
 
 /** Steps that a report shows before the one that differed. */
 const HISTORY = 12;
@@ -205,13 +205,15 @@ function review(what: "limits" | "rates"): Step {
 }
 
 /** A reply, or an error's text. */
-type CommandReply = Reply | { readonly refused: string };
+export type CommandReply = Reply | { readonly refused: string };
 
 /** The reply with its field names sorted, because hashes have no defined order. */
-function orderless(command: Verb, reply: Reply): Reply {
+export function orderless(command: Verb, reply: Reply): Reply {
   // The rest of a rate limit is a key's time to live, which follows the server's real clock.
   if (command === "CYCLE") return (reply as readonly Reply[]).map((part, at) => (at === 3 ? 0 : part));
   if (command === "PARK") return sortedPairs(reply);
+  if (command === "SHOW")
+    return (reply as readonly (readonly Reply[])[]).map(([score = null, ...record]) => [score, sortedPairs(record)]);
   if (command === "SREAD") return withSortedJournal(reply);
   if (command === "TURN") return mapItem(reply, 7, withSortedJournal);
   if (command !== "EXAMINE") return reply;
@@ -242,12 +244,12 @@ function sortedPairs(flat: Reply): Reply {
   return pairs.sort(([one], [other]) => (one < other ? -1 : 1)).flat();
 }
 
-function isRejected(reply: CommandReply): reply is { readonly refused: string } {
+export function isRejected(reply: CommandReply): reply is { readonly refused: string } {
   return typeof reply === "object" && reply !== null && "refused" in reply;
 }
 
 /** EchoMQ's errors are compared in full, and the server's by their first word. */
-async function replyOf(reply: Promise<Reply>): Promise<CommandReply> {
+export async function replyOf(reply: Promise<Reply>): Promise<CommandReply> {
   try {
     return await reply;
   } catch (error) {

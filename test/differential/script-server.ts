@@ -54,10 +54,10 @@ export class ScriptServer implements ClockedEngine {
   }
 
   /** Connects and loads every script. */
-  static async open(server: TestServer, ports: Ports): Promise<ScriptServer> {
+  static async open(server: TestServer, ports: Ports, scripts = SCRIPTS): Promise<ScriptServer> {
     const client = await server.client();
     const heads = new Map<Verb, readonly string[]>();
-    for (const [command, { text }] of Object.entries(SCRIPTS)) {
+    for (const [command, { text }] of Object.entries(scripts)) {
       const reading = text.replace(CLOCK_LINES, `T = tonumber(redis.call("GET", "${CLOCK_KEY}"))`);
       if (reading.includes('"TIME"'))
         throw new Error(`the clock of ${command} is read in a line that the driver missed`);

@@ -35,6 +35,12 @@ export type Release = keyof typeof COMMITS;
 
 export const RELEASES = Object.keys(COMMITS) as Release[];
 
+/** The only release whose running processes can share a queue with this checkout. */
+export const LATEST_RELEASE = "0.3.0" satisfies Release;
+
+/** Building a release includes installing its dependencies. */
+export const BUILD_MS_MAX = 600_000;
+
 /** The folder with data that a release wrote. See README.md in the parent folder. */
 export function fixturesOf(release: Release): string {
   return join(root, "test/upgrade/fixtures", release);

@@ -1,0 +1,49 @@
+/**
+ * Every way in which the current transitions are meant to differ from those of the latest release. Keep each entry as
+ * narrow as the change, and empty the list at each release.
+ *
+ * After such a call, the comparison copies the release's data to the current side and goes on.
+ */
+
+import type { Reply } from "../../../src/core/engine/engine.ts";
+import type { Operation } from "../../../src/storage/valkey/call/pending-call.ts";
+
+type Entries = Readonly<Record<string, Reply>>;
+
+/** A key that differs after a call, with its fields or members. A missing key has none. */
+export interface KeyDifference {
+  /** The part after `emq:{queue}:`. */
+  readonly name: string;
+  readonly before: Entries;
+  readonly released: Entries;
+  readonly current: Entries;
+  /** The fields or members that differ. */
+  readonly changed: readonly string[];
+}
+
+export interface Difference extends Operation {
+  /** Which of `reply`, `messages` and `atMaxmemory` differ. */
+  readonly outcomes: readonly string[];
+  readonly stored: readonly KeyDifference[];
+}
+
+/** The differing step journals, and the differing hashes of jobs that have one. */
+function workflows({ stored }: Difference): KeyDifference[] {
+  return stored.filter(
+    ({ name, before }) => /^job:\w+:steps$/.test(name) || (/^job:\w+$/.test(name) && "steps" in before),
+  );
+}
+
+/** A call may differ in any way if one of these accepts it. */
+export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
+  "A cancellation has a place in a workflow's journal": (difference) =>
+    difference.command === "CANCEL" && workflows(difference).length > 0,
+  "Draining spares a workflow that is cleaning up": (difference) =>
+    ["DRAIN", "GDRAIN", "CLEAN"].includes(difference.command) &&
+    workflows(difference).some(({ before }) => "cancel" in before),
+  "A retry does not go forward over a workflow's clean-up": (difference) =>
+    ["REPROCESS", "REVIVE", "FEDIT", "SREWIND"].includes(difference.command) && workflows(difference).length > 0,
+};
+
+/** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */
+export const NEW_DATA: readonly { readonly key: RegExp; readonly field: RegExp }[] = [];
