@@ -5,12 +5,15 @@ function(a,b)local c if#a~=2 then c="ERR EMQ.EXPECT takes 2 keys"elseif#b<2 then
 function(a,b,c,d)local e=S("HLEN",a..":children")if e<=200 then return end if e-b<=200 then b=redis.call("TYPE",a..":states").ok if b=="none"or b=="zset"then local f={nil,nil,nil,nil};s[6](a..":unsuccessful",f,2);s[6](a..":failed",f,1);s[6](a..":processed",f,4)local g=S("HGETALL",a..":children")local h={nil,nil,nil,nil}for i=0,#g-1,2 do b=f["c:"..g[i+1]]c=i+1 d=g[i+2]if d and string.sub(d,1,1)=="-"then h[c]=3 else h[c]=b==nil and 0 or b end h[i+2]=g[i+1]end;(
 function(a,b)local c={nil,nil,nil,nil}local d=#b if d>0 and d<=400 then S("ZADD",a,unpack(b))return end for e=0,d-1 do c[#c+1]=b[e+1]if#c>=400 or e==d-1 then S("ZADD",a,unpack(c))c={nil,nil,nil,nil}end end end)(a..":states",h)end elseif redis.call("TYPE",a..":states").ok=="zset"then (
 function(a,b,c)if#c==1 then return S("ZADD",a,b,c[1])end local d={nil,nil,nil,nil}local e=0 local f=0 local g=#c-1 while g>=0 do d[e+1]=b d[e+2]=c[g+1]e=e+2 if e>=400 or g==0 then f=f+S("ZADD",a,unpack(d))d={nil,nil,nil,nil}e=0 end g=g-1 end return f end)(a..":states",d,c)end end)(c,S("HLEN",c..":children")-f,i,0)if redis.call("TYPE",c..":failed").ok=="hash"then for j,k in ipairs(i)do s[5](c,k)end end end return h end,
-function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end a=a+0 return a>=b and a<=c end,
+function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 then return false end if string.find(a,"^[1-9]%d*$")then if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end elseif#a<4 or not string.find(a,"^[1-9]%.?%d*e%+%d%d?$")or a%1e8~=0 then return false end a=a+0 return a>=b and a<=c end,
 function(a)if#a~=14 or not string.find(a,"^[A-Z][A-Z][A-Z][0-9A-Za-z]+$")then return false end for b=1,11 do local c=string.byte(a,b+3)local d=string.byte("AzL8n0Y58m7",b)if c~=d then return c<d end end return true end,
 function(a,b,c,d,e)local f if b[c+2]==string.sub(a,6,-3)then f=""else f=b[c+2]end a=b[c+3].."\0"..f if e~=""then return a.."\0"..d.."\0"..e end return d==""and a or a.."\0"..d end,
 __index=function(s,k)local f if k<=5 then
 f=function(a,b)if redis.call("TYPE",a..":states").ok~="zset"then return end local c=S("HGET",a..":children",b)if c then local d if c and string.sub(c,1,1)=="-"then d=3 elseif S("HEXISTS",a..":processed",b)==1 then d=4 elseif S("HEXISTS",a..":failed",b)==1 then d=1 elseif S("HEXISTS",a..":unsuccessful",b)==1 then d=2 else d=0 end S("ZADD",a..":states",d,b)end end else
 f=function(a,b,c)if redis.call("TYPE",a).ok=="hash"then for d,e in ipairs(S("HKEYS",a))do b["c:"..e]=c end end end end s[k]=f return f end}setmetatable(s,s)
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

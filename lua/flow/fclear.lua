@@ -2,6 +2,9 @@
 -- EMQ.FCLEAR. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local S,T,s=redis.call s={
 function(a,b)local c if#a~=2 then c="ERR EMQ.FCLEAR takes 2 keys"elseif#b<1 then c="ERR wrong number of arguments for 'EMQ.FCLEAR' command"elseif b[1]~="done"and b[1]~="bad"then c="ERR EMQ.FCLEAR bad argument mode"elseif#b>1001 then c="ERR EMQ.FCLEAR bad argument signals"else local d=a[2]if string.find(d,"^emq:{[^{}%z]*}:$")==nil or a[1]~=d.."flow:outbox"then c="ERR EMQ.FCLEAR keys do not match the wire-4 layout"else c=""end end if c~=""then return redis.error_reply(c)end c=a[2].."flow:outbox:bad"local d=b[1]=="bad"local e=#b local f=0 if d then S("LLEN",c)end for g=2,e do if S("LREM",a[1],1,b[g])==1 then f=f+1 if d then S("RPUSH",c,b[g])end end end if d then S("LTRIM",c,-1000,-1)end return f end}
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

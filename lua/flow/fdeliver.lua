@@ -25,7 +25,7 @@ f=function(a,b)if b then (
 function(a,b,c)local d=#b if d==0 then return end local e={nil,nil,nil,nil}S("LLEN",a.."ring")S("ZCARD",a.."rest")S("SISMEMBER",a.."paused",b[1])S("HGET",a.."glimit",b[1])S("HGET",a.."gactive",b[1])for f=1,d,c do local g=a.."g:"..b[f]..":pending"if e[g]~=true then e[g]=true S("ZCARD",g)end end end)(a,{b},1)else S("ZCARD",a.."pending")end end else
 f=function(a,b,c)if#c==1 then return S("ZADD",a,b,c[1])end local d={nil,nil,nil,nil}local e=0 local f=0 local g=#c-1 while g>=0 do d[e+1]=b d[e+2]=c[g+1]e=e+2 if e>=400 or g==0 then f=f+S("ZADD",a,unpack(d))d={nil,nil,nil,nil}e=0 end g=g-1 end return f end end else if k<=4 then
 f=function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T end else
-f=function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end a=a+0 return a>=b and a<=c end end end else if k<=7 then if k<=6 then
+f=function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 then return false end if string.find(a,"^[1-9]%d*$")then if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end elseif#a<4 or not string.find(a,"^[1-9]%.?%d*e%+%d%d?$")or a%1e8~=0 then return false end a=a+0 return a>=b and a<=c end end end else if k<=7 then if k<=6 then
 f=function(a,b,c)if not (
 function(a,b,c)local d=a.."g:"..c..":hold"if S("ZSCORE",d,b)~="0"then return false end S("ZREM",d,b)if#S("ZRANGEBYSCORE",d,0,0,"LIMIT",0,1)==0 then b=a.."g:"..c..":hold"S("ZREM",a.."gheld",c);s[16](b,S("ZRANGE",b,0,-1))end;s[17](a,c)return true end)(a,b,c)then return false end S("HSET",a.."job:"..b,"held","1");s[10](a,c,b,-1)return true end else
 f=function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest")>0 and (
@@ -72,6 +72,9 @@ function(a,b)local c={nil,nil,nil,nil}local d={nil,nil,nil,nil}local e={nil,nil,
 f=function(a,b,c,d)a=a.."ring"if c==0 and d==#b and d<=400 then return S("RPUSH",a,unpack(b))end local e=0 for f=c+1,d do e=S("RPUSH",a,b[f])end return e end else if k<=34 then
 f=function(a,b)if b==0 then return string.format("%.0f",a[6])end b=a[6]*a[2]+math.max(-a[4],math.min(a[4],b))if b<0 then return"-"..string.format("%.0f",-b)..a[3]else return string.format("%.0f",b)..a[3]end end else
 f=function(a,b)local c={nil,nil,nil,nil}local d=#b if d>0 and d<=400 then S("ZADD",a,unpack(b))return end for e=0,d-1 do c[#c+1]=b[e+1]if#c>=400 or e==d-1 then S("ZADD",a,unpack(c))c={nil,nil,nil,nil}end end end end end end end end end s[k]=f return f end}setmetatable(s,s)
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

@@ -5,7 +5,10 @@ function(a,b)local c if#a~=2 then c="ERR EMQ.EXTENDM takes 2 keys"elseif#b<1 the
 function(a,b)local c=#b if c>0 and c<=400 then S("ZREM",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then S("ZREM",a,unpack(d))d={nil,nil,nil,nil}end end end)(a[1],f)b=b[1]+0;(
 function(a,b,c)if#c==1 then return S("ZADD",a,b,c[1])end local d={nil,nil,nil,nil}local e=0 local f=0 local g=#c-1 while g>=0 do d[e+1]=b d[e+2]=c[g+1]e=e+2 if e>=400 or g==0 then f=f+S("ZADD",a,unpack(d))d={nil,nil,nil,nil}e=0 end g=g-1 end return f end)(a[1],(T or (
 function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T end)())+b,f)return{d,e}end,
-function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end a=a+0 return a>=b and a<=c end}
+function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 then return false end if string.find(a,"^[1-9]%d*$")then if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end elseif#a<4 or not string.find(a,"^[1-9]%.?%d*e%+%d%d?$")or a%1e8~=0 then return false end a=a+0 return a>=b and a<=c end}
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

@@ -9,7 +9,7 @@ function(a,b)local c=S("HINCRBY",a.."gactive",b,-1)if c<=0 then S("HDEL",a.."gac
 function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest")>0 and (
 function(a)if redis.call("TYPE",a.."rest").ok=="zset"then local b=S("ZSCORE",a.."rest","")if(not b and 0 or tonumber(b))>(T or s[3]())then return true end end local b=S("HGET",a.."meta","concurrency")if b then b=b and s[2](b,0,9007199254740991)and tonumber(b)or 0 if b>0 and redis.call("TYPE",a.."active").ok=="zset"and S("ZCARD",a.."active")>=b then return true end end return false end)(a)then return end;(
 function(a)if S("EXISTS",a)==0 then S("LTRIM",a,0,62)S("LPUSH",a,"1")end end)(c)end)(a[4],d)return 1 end,
-function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end a=a+0 return a>=b and a<=c end,
+function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 then return false end if string.find(a,"^[1-9]%d*$")then if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end elseif#a<4 or not string.find(a,"^[1-9]%.?%d*e%+%d%d?$")or a%1e8~=0 then return false end a=a+0 return a>=b and a<=c end,
 function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T end,
 function(a,b,c,d)local e=S("HMGET",a.."job:"..b,"attempts","lifo","deferred","awaited_by")local f=(
 function(a,b,c)if b and(c or a=="lifo")then return 1 end return a==""and 0 or 2 end)((
@@ -53,6 +53,9 @@ function(a,b,c)if#c==1 then return S("ZADD",a,b,c[1])end local d={nil,nil,nil,ni
 f=function(a,b,c,d)a=a.."ring"if c==0 and d==#b and d<=400 then return S("RPUSH",a,unpack(b))end local e=0 for f=c+1,d do e=S("RPUSH",a,b[f])end return e end else if k<=24 then
 f=function(a,b)if b==0 then return string.format("%.0f",a[6])end b=a[6]*a[2]+math.max(-a[4],math.min(a[4],b))if b<0 then return"-"..string.format("%.0f",-b)..a[3]else return string.format("%.0f",b)..a[3]end end else
 f=function(a,b)local c={nil,nil,nil,nil}local d=#b if d>0 and d<=400 then S("ZADD",a,unpack(b))return end for e=0,d-1 do c[#c+1]=b[e+1]if#c>=400 or e==d-1 then S("ZADD",a,unpack(c))c={nil,nil,nil,nil}end end end end end end end end s[k]=f return f end}setmetatable(s,s)
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

@@ -14,11 +14,14 @@ function(a,b,c)if#c==1 then return S("ZADD",a,b,c[1])end local d={nil,nil,nil,ni
 function(a)local b=redis.call("TYPE",a.."ring").ok=="list"and S("LLEN",a.."ring")or 0 if redis.call("TYPE",a.."paused").ok=="set"then b=b+S("SCARD",a.."paused")end if redis.call("TYPE",a.."glimit").ok=="hash"then b=b+S("HLEN",a.."glimit")end if redis.call("TYPE",a.."rest").ok=="zset"then b=b+S("ZCARD",a.."rest")end return b*2>1000 or redis.call("TYPE",a.."meta").ok=="hash"and S("HEXISTS",a.."meta","max_waiting")==1 end)(a)and 3155760000000 or 3600000 S("PEXPIRE",a.."gindex:depths",c)S("PEXPIRE",a.."gindex:names",c)return{s[2](a,"{total}"),b,m}end,
 function(a,b)local c=S("ZSCORE",a.."gindex:depths",b)return c and s[4](c,0,9007199254740991)and tonumber(c)or 0 end,
 function(a,b,c)local d=S("ZCARD",a)-b c=c==0 and d or(c<d and c or d)local e=math.max(0,c-100)a=c==0 and{nil,nil,nil,nil}or S("ZRANGE",a,b+e,b+c-1)return{[1]=string.format("%.0f",e),[3]=a,[2]=a}end,
-function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end a=a+0 return a>=b and a<=c end,
+function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 then return false end if string.find(a,"^[1-9]%d*$")then if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end elseif#a<4 or not string.find(a,"^[1-9]%.?%d*e%+%d%d?$")or a%1e8~=0 then return false end a=a+0 return a>=b and a<=c end,
 __index=function(s,k)local f
 f=function(a,b)local c=S("ZRANGE",a.."g:"..b..":pending",0,0)if#c==0 or not (
 function(a)if#a~=14 or not string.find(a,"^[A-Z][A-Z][A-Z][0-9A-Za-z]+$")then return false end for b=1,11 do local c=string.byte(a,b+3)local d=string.byte("AzL8n0Y58m7",b)if c~=d then return c<d end end return true end)(c[1])then S("ZREM",a.."gindex:ages",b)return end local d=c[1]local e=0 for f=3,9 do e=e*62+((string.find("0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz",string.sub(d,f+1,f+1),nil,true)or 0)-1)end local f=math.floor(e/262144)d=1704067200000+f*923521+math.floor((e-f*262144)*923521/262144)e=0 for g,h in ipairs(S("HMGET",(
 function(a,b)return a.."job:"..b end)(a,c[1]),"ready_at","due"))do if h and s[4](h,0,9007199254740991)then e=math.max(e,tonumber(h))end end S("ZADD",a.."gindex:ages",d>e and d or e,b)end s[k]=f return f end}setmetatable(s,s)
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

@@ -9,7 +9,7 @@ function(a,b,c)local d=S("HGET",a.."glimit",b)local e=S("HGET",a.."gactive",b)e=
 function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest")>0 and (
 function(a)if redis.call("TYPE",a.."rest").ok=="zset"then local b=S("ZSCORE",a.."rest","")if(not b and 0 or tonumber(b))>(T or s[3]())then return true end end local b=S("HGET",a.."meta","concurrency")if b then b=b and s[2](b,0,9007199254740991)and tonumber(b)or 0 if b>0 and redis.call("TYPE",a.."active").ok=="zset"and S("ZCARD",a.."active")>=b then return true end end return false end)(a)then return end;(
 function(a)if S("EXISTS",a)==0 then S("LTRIM",a,0,62)S("LPUSH",a,"1")end end)(c)end)(c,e)return 1 end,
-function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end a=a+0 return a>=b and a<=c end,
+function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 then return false end if string.find(a,"^[1-9]%d*$")then if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end elseif#a<4 or not string.find(a,"^[1-9]%.?%d*e%+%d%d?$")or a%1e8~=0 then return false end a=a+0 return a>=b and a<=c end,
 function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T end,
 function(a,b)if S("LLEN",a.."ring")<1024 then S("RPUSH",a.."ring",b)else (
 function(a,b,c)local d=S("ZRANGE",a.."rest","-1","-inf","BYSCORE","REV","LIMIT","0","1","WITHSCORES")d=#d==0 and 0 or tonumber(d[2])+1 if d~=0 then s[9](a,b,c,d)else local e=redis.pcall("GET","{emq}:version")if type(e)=="string"and string.sub(e,1,9)=="echomq:3."then s[8](a,b,c,#b)else if not(S("EXISTS",a.."gindex:depths",a.."gindex:names")>0)and S("LLEN",a.."ring")<=1024 then S("ZADD",a.."gindex:depths",0,"{total}")S("ZADD",a.."gindex:names",0,"")S("ZADD",a.."gindex:depths",2,"{stage}",1024,"{cursor}")end;s[9](a,b,c,-99999999999999)end end end)(a,{b},0)end end,
@@ -32,6 +32,9 @@ f=function(a,b)local c=S("ZSCORE",a.."gindex:depths",b)return c and s[2](c,0,900
 f=function(a,b)local c=S("ZRANGE",a.."g:"..b..":pending",0,0)if#c==0 or not (
 function(a)if#a~=14 or not string.find(a,"^[A-Z][A-Z][A-Z][0-9A-Za-z]+$")then return false end for b=1,11 do local c=string.byte(a,b+3)local d=string.byte("AzL8n0Y58m7",b)if c~=d then return c<d end end return true end)(c[1])then S("ZREM",a.."gindex:ages",b)return end local d=c[1]local e=0 for f=3,9 do e=e*62+((string.find("0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz",string.sub(d,f+1,f+1),nil,true)or 0)-1)end local f=math.floor(e/262144)d=1704067200000+f*923521+math.floor((e-f*262144)*923521/262144)e=0 for g,h in ipairs(S("HMGET",(
 function(a,b)return a.."job:"..b end)(a,c[1]),"ready_at","due"))do if h and s[2](h,0,9007199254740991)then e=math.max(e,tonumber(h))end end S("ZADD",a.."gindex:ages",d>e and d or e,b)end end end end s[k]=f return f end}setmetatable(s,s)
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

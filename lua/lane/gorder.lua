@@ -25,7 +25,7 @@ function(a,b)local c=a.."rest"local d={nil,nil,nil,nil}local e={nil,nil,nil,nil}
 f=function(a,b)local c=S("HGET",a.."ginherited",b)if not c then return end c=c==S("HGET",a.."glimit",b)S("HDEL",a.."ginherited",b)if c then S("HDEL",a.."glimit",b)end end else if k<=7 then
 f=function(a,b)return s[4](a,b)and not S("ZSCORE",a.."rest",b)end else
 f=function(a,b)local c=#b if c>0 and c<=400 then S("ZREM",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then S("ZREM",a,unpack(d))d={nil,nil,nil,nil}end end end end end end else if k<=11 then if k<=9 then
-f=function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end a=a+0 return a>=b and a<=c end else if k<=10 then
+f=function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 then return false end if string.find(a,"^[1-9]%d*$")then if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end elseif#a<4 or not string.find(a,"^[1-9]%.?%d*e%+%d%d?$")or a%1e8~=0 then return false end a=a+0 return a>=b and a<=c end else if k<=10 then
 f=function(a,b,c,d)a=a.."ring"if c==0 and d==#b and d<=400 then return S("RPUSH",a,unpack(b))end local e=0 for f=c+1,d do e=S("RPUSH",a,b[f])end return e end else
 f=function(a,b,c,d)local e=(
 function(a)return redis.call("TYPE",a.."gindex:depths").ok=="zset"and redis.call("TYPE",a.."gindex:names").ok=="zset"end)(a)local f={nil,nil,nil,nil}local g={nil,nil,nil,nil}for h=c,#b-1 do f[#f+1]=d+h-c f[#f+1]=b[h+1]if e and not S("ZSCORE",a.."gindex:depths",b[h+1])then g[#g+1]=b[h+1]end end;s[12](a.."rest",f)if#g>0 then (
@@ -38,6 +38,9 @@ f=function(a)if#a~=14 or not string.find(a,"^[A-Z][A-Z][A-Z][0-9A-Za-z]+$")then 
 f=function(a,b)local c=S("ZSCORE",a.."gindex:depths",b)return c and s[9](c,0,9007199254740991)and tonumber(c)or 0 end else
 f=function(a,b)local c=S("ZRANGE",a.."g:"..b..":pending",0,0)if#c==0 or not s[13](c[1])then S("ZREM",a.."gindex:ages",b)return end local d=c[1]local e=0 for f=3,9 do e=e*62+((string.find("0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz",string.sub(d,f+1,f+1),nil,true)or 0)-1)end local f=math.floor(e/262144)d=1704067200000+f*923521+math.floor((e-f*262144)*923521/262144)e=0 for g,h in ipairs(S("HMGET",(
 function(a,b)return a.."job:"..b end)(a,c[1]),"ready_at","due"))do if h and s[9](h,0,9007199254740991)then e=math.max(e,tonumber(h))end end S("ZADD",a.."gindex:ages",d>e and d or e,b)end end end end end s[k]=f return f end}setmetatable(s,s)
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

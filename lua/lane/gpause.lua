@@ -7,6 +7,9 @@ function(a,b)local c=a.."rest"local d={nil,nil,nil,nil}local e={nil,nil,nil,nil}
 function(a,b)if S("SISMEMBER",a.."paused",b)==1 then return false end local c=S("HGET",a.."glimit",b)if not c then return true end local d=S("HGET",a.."gactive",b)return(not d and 0 or tonumber(d))<tonumber(c)end)(a,k))then e[#e+1]=k end end f=#h==g end;(
 function(a,b)local c=#b if c>0 and c<=400 then S("ZREM",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then S("ZREM",a,unpack(d))d={nil,nil,nil,nil}end end end)(c,d)if#e>0 then (
 function(a,b,c,d)a=a.."ring"if c==0 and d==#b and d<=400 then return S("RPUSH",a,unpack(b))end local e=0 for f=c+1,d do e=S("RPUSH",a,b[f])end return e end)(a,e,0,#e)end return#e end)(a,g)end end)(a[3],b[1],0)end S("SADD",a[1],b[1])return 1 end}
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

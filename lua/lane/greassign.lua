@@ -23,7 +23,7 @@ function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pen
 function(a)if redis.call("TYPE",a.."rest").ok=="zset"then local b=S("ZSCORE",a.."rest","")if(not b and 0 or tonumber(b))>(T or (
 function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T end)())then return true end end local b=S("HGET",a.."meta","concurrency")if b then b=b and s[2](b,0,9007199254740991)and tonumber(b)or 0 if b>0 and redis.call("TYPE",a.."active").ok=="zset"and S("ZCARD",a.."active")>=b then return true end end return false end)(a)then return end;(
 function(a)if S("EXISTS",a)==0 then S("LTRIM",a,0,62)S("LPUSH",a,"1")end end)(c)end)(c,g)return 1 end,
-function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end a=a+0 return a>=b and a<=c end,
+function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 then return false end if string.find(a,"^[1-9]%d*$")then if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end elseif#a<4 or not string.find(a,"^[1-9]%.?%d*e%+%d%d?$")or a%1e8~=0 then return false end a=a+0 return a>=b and a<=c end,
 function(a)return redis.call("TYPE",a.."gindex:depths").ok=="zset"and redis.call("TYPE",a.."gindex:names").ok=="zset"end,
 function(a,b)if S("SISMEMBER",a.."paused",b)==1 then return false end local c=S("HGET",a.."glimit",b)if not c then return true end local d=S("HGET",a.."gactive",b)return(not d and 0 or tonumber(d))<tonumber(c)end,
 function(a,b)return s[4](a,b)and not S("ZSCORE",a.."rest",b)end,
@@ -50,6 +50,9 @@ f=function(a,b,c,d)local e=s[3](a)local f={nil,nil,nil,nil}local g={nil,nil,nil,
 function(a,b)local c={nil,nil,nil,nil}local d={nil,nil,nil,nil}local e={nil,nil,nil,nil}local f={nil,nil,nil,nil}local g=0 for h,i in ipairs(b)do local j=a.."g:"..i..":pending"if c[j]~=true then c[j]=true local k=S("ZCARD",j)local l=s[11](a,i)if k<l then f[#f+1]=i elseif k>l then g=g+(k-l)d[#d+1]=k d[#d+1]=i if l==0 then e[#e+1]=i end end end end for h,i in ipairs(f)do s[8](a,i)end if g==0 then return#f>0 end d[#d+1]=s[11](a,"{total}")+g d[#d+1]="{total}";s[21](a.."gindex:depths",d)if#e==0 then return true end;(
 function(a,b,c)if#c==1 then return S("ZADD",a,b,c[1])end local d={nil,nil,nil,nil}local e=0 local f=0 local g=#c-1 while g>=0 do d[e+1]=b d[e+2]=c[g+1]e=e+2 if e>=400 or g==0 then f=f+S("ZADD",a,unpack(d))d={nil,nil,nil,nil}e=0 end g=g-1 end return f end)(a.."gindex:names",0,e)if redis.call("TYPE",a.."gindex:ages").ok=="zset"then for h,i in ipairs(e)do s[12](a,i)end end return true end)(a,g)end end else
 f=function(a,b)local c={nil,nil,nil,nil}local d=#b if d>0 and d<=400 then S("ZADD",a,unpack(b))return end for e=0,d-1 do c[#c+1]=b[e+1]if#c>=400 or e==d-1 then S("ZADD",a,unpack(c))c={nil,nil,nil,nil}end end end end end end end s[k]=f return f end}setmetatable(s,s)
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

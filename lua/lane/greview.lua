@@ -15,7 +15,7 @@ function(a,b)a=a.."job:"..b local c=S("HGET",a,"state")b=c=="awaiting_children"i
 function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest")>0 and (
 function(a)if redis.call("TYPE",a.."rest").ok=="zset"then local b=S("ZSCORE",a.."rest","")if(not b and 0 or tonumber(b))>(T or s[8]())then return true end end local b=S("HGET",a.."meta","concurrency")if b then b=b and s[2](b,0,9007199254740991)and tonumber(b)or 0 if b>0 and redis.call("TYPE",a.."active").ok=="zset"and S("ZCARD",a.."active")>=b then return true end end return false end)(a)then return end;(
 function(a)if S("EXISTS",a)==0 then S("LTRIM",a,0,62)S("LPUSH",a,"1")end end)(c)end)(a,c)return d end,
-function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end a=a+0 return a>=b and a<=c end,
+function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 then return false end if string.find(a,"^[1-9]%d*$")then if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end elseif#a<4 or not string.find(a,"^[1-9]%.?%d*e%+%d%d?$")or a%1e8~=0 then return false end a=a+0 return a>=b and a<=c end,
 function(a,b,c)local d=#b if d==0 then return end local e={nil,nil,nil,nil}S("LLEN",a.."ring")S("ZCARD",a.."rest")S("SISMEMBER",a.."paused",b[1])S("HGET",a.."glimit",b[1])S("HGET",a.."gactive",b[1])for f=1,d,c do local g=a.."g:"..b[f]..":pending"if e[g]~=true then e[g]=true S("ZCARD",g)end end end,
 __index=function(s,k)local f if k<=8 then if k<=5 then if k<=4 then
 f=function(a,b)if S("SISMEMBER",a.."paused",b)==1 then return false end local c=S("HGET",a.."glimit",b)if not c then return true end local d=S("HGET",a.."gactive",b)return(not d and 0 or tonumber(d))<tonumber(c)end else
@@ -36,6 +36,9 @@ f=function(a)if#a~=14 or not string.find(a,"^[A-Z][A-Z][A-Z][0-9A-Za-z]+$")then 
 f=function(a,b)local c=S("ZSCORE",a.."gindex:depths",b)return c and s[2](c,0,9007199254740991)and tonumber(c)or 0 end else
 f=function(a,b)local c=S("ZRANGE",a.."g:"..b..":pending",0,0)if#c==0 or not s[12](c[1])then S("ZREM",a.."gindex:ages",b)return end local d=c[1]local e=0 for f=3,9 do e=e*62+((string.find("0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz",string.sub(d,f+1,f+1),nil,true)or 0)-1)end local f=math.floor(e/262144)d=1704067200000+f*923521+math.floor((e-f*262144)*923521/262144)e=0 for g,h in ipairs(S("HMGET",(
 function(a,b)return a.."job:"..b end)(a,c[1]),"ready_at","due"))do if h and s[2](h,0,9007199254740991)then e=math.max(e,tonumber(h))end end S("ZADD",a.."gindex:ages",d>e and d or e,b)end end end end end s[k]=f return f end}setmetatable(s,s)
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

@@ -2,6 +2,9 @@
 -- EMQ.GROUTE. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local S,T,s=redis.call s={
 function(a,b)if#a~=4 then return redis.error_reply("ERR EMQ.GROUTE takes 4 keys")elseif#b~=1 then return redis.error_reply("ERR wrong number of arguments for 'EMQ.GROUTE' command")else local c=b[1]if not(#c>=1 and#c<=256)or string.find(c,"[{}%z]")then return redis.error_reply("ERR EMQ.GROUTE bad argument group")else local d=string.sub(a[1],1,-5)if string.find(d,"^emq:{[^{}%z]*}:$")==nil or a[1]~=d.."rate"or a[2]~=d.."glimit"or a[3]~=d.."gweight"or a[4]~=d.."paused"then return redis.error_reply("ERR EMQ.GROUTE keys do not match the wire-4 layout")end end end local c=a[1]b=b[1]if string.sub(b,1,1)~="@"then return 0 end a=S("HEXISTS",a[2],b)+S("HEXISTS",a[3],b)+S("SISMEMBER",a[4],b)local d=S("HEXISTS",c,"d"..b)==1 local e=S("HDEL",c,"s"..b)==1 if a==0 then if not d then S("HDEL",c,"m"..b)end if e and S("HINCRBY",c,"n",-1)<=0 then S("HDEL",c,"n")end return 0 end S("HSET",c,"s"..b,"1")if not d then S("HSET",c,"m"..b,"0")end if not e then S("HINCRBY",c,"n",1)end return 1 end}
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

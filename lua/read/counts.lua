@@ -2,6 +2,9 @@
 -- EMQ.COUNTS. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local S,T,s=redis.call s={
 function(a,b)local c if#a<2 then c="ERR EMQ.COUNTS takes 2 keys"else local d=false local e=0 while e<#b do if b[e+1]~="completed"and b[e+1]~="failed"and b[e+1]~="lanes"then c="ERR EMQ.COUNTS bad argument counter"d=true break end e=e+1 end if not d then e=a[1]if string.find(e,"^emq:{[^{}%z]*}:$")==nil or a[2]~=e.."pending"then c="ERR EMQ.COUNTS keys do not match the wire-4 layout"else local f=2 while f<#a do if a[f+1]~=e.."active"and a[f+1]~=e.."schedule"and a[f+1]~=e.."awaiting"and a[f+1]~=e.."dead"and a[f+1]~=e.."completed"then c="ERR EMQ.COUNTS keys do not match the wire-4 layout"d=true break end f=f+1 end if not d then c=""end end end end if c~=""then return redis.error_reply(c)end local d={nil,nil,nil,nil}for e=2,#a do d[#d+1]=S("ZCARD",a[e])end for e,f in ipairs(b)do if f=="lanes"then c=#d+1 local g=a[1]local h=g.."ring"local i=g.."paused"local j=g.."glimit"local k=g.."rest"local l if S("LLEN",h)+S("SCARD",i)+S("HLEN",j)+S("ZCARD",k)>1000 then l=-1 else local m={nil,nil,nil,nil}l=0 for n,o in ipairs({S("LRANGE",h,0,-1),S("SMEMBERS",i),S("HKEYS",j),S("ZRANGE",k,0,-1)})do for p,q in ipairs(o)do local r=g.."g:"..q..":pending"if m[r]~=true then m[r]=true l=l+S("ZCARD",r)end end end end d[c]=l else c=#d+1 local g=S("HGET",a[1].."metrics:"..f,"count")d[c]=not g and 0 or tonumber(g)end end return d end}
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

@@ -4,6 +4,9 @@ local S,T,s=redis.call s={
 function(a,b)if#a~=6 then return redis.error_reply("ERR EMQ.EXPLAIN takes 6 keys")elseif#b~=1 then return redis.error_reply("ERR wrong number of arguments for 'EMQ.EXPLAIN' command")else local c=a[6]if string.find(c,"^emq:{[^{}%z]*}:$")==nil or a[1]~=c.."pending"or a[2]~=c.."active"or a[3]~=c.."schedule"or a[4]~=c.."dead"or a[5]~=c.."job:"..b[1]then return redis.error_reply("ERR EMQ.EXPLAIN keys do not match the wire-4 layout")end end b=b[1]local c=a[6]local d=S("HMGET",a[5],unpack({"attempts","name","group","owner","last_error","stalled","deferred","cancel","state"}))local e=d[3]local f={false,-1,nil,not d[9]and"absent"or"unknown"};s[2](f,a[1],b,"pending");s[2](f,a[2],b,"active");s[2](f,a[3],b,"scheduled");s[2](f,a[4],b,"dead")if d[9]=="awaiting_children"and not f[1]then f[4]=d[9]elseif d[9]then if e then s[2](f,c.."g:"..e..":pending",b,"pending")end;s[2](f,c.."completed",b,"completed")end local g=S("HEXISTS",c.."meta","paused")b=f[1]or""local h={T or (
 function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T end)(),f[4],b,f[2],g,S("ZCARD",a[2])}for i=0,7 do a=d[i+1]h[#h+1]=a or""end return h end,
 function(a,b,c,d)if a[1]then return end a[1]=S("ZSCORE",b,c)if not a[1]then return end a[4]=d if d=="dead"then a[1]="0"end local e=S("ZRANK",b,c)if e and(d=="pending"or d=="scheduled")then a[2]=e end end}
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

@@ -2,7 +2,10 @@
 -- EMQ.RATETTL. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local S,T,s=redis.call s={
 function(a,b)if#a~=2 then return redis.error_reply("ERR EMQ.RATETTL takes 2 keys")elseif#b~=1 then return redis.error_reply("ERR wrong number of arguments for 'EMQ.RATETTL' command")elseif s[2](b[1],0,9007199254740991)then local c=string.sub(a[1],1,-8)if string.find(c,"^emq:{[^{}%z]*}:$")==nil or a[1]~=c.."limiter"or a[2]~=c.."meta"then return redis.error_reply("ERR EMQ.RATETTL keys do not match the wire-4 layout")end else return redis.error_reply("ERR EMQ.RATETTL bad argument max")end b=b[1]if b=="0"then b=S("HGET",a[2],"max")end if not b or not s[2](b,1,9007199254740991)then return 0 end local c=S("GET",a[1])if not c or not s[2](c,0,9007199254740991)or tonumber(c)<tonumber(b)then return 0 end return math.max(0,S("PTTL",a[1]))end,
-function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end a=a+0 return a>=b and a<=c end}
+function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 then return false end if string.find(a,"^[1-9]%d*$")then if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end elseif#a<4 or not string.find(a,"^[1-9]%.?%d*e%+%d%d?$")or a%1e8~=0 then return false end a=a+0 return a>=b and a<=c end}
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

@@ -2,6 +2,9 @@
 -- EMQ.STATE. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local S,T,s=redis.call s={
 function(a,b)if#a~=6 then return redis.error_reply("ERR EMQ.STATE takes 6 keys")elseif#b~=1 then return redis.error_reply("ERR wrong number of arguments for 'EMQ.STATE' command")else local c=a[6]if string.find(c,"^emq:{[^{}%z]*}:$")==nil or a[1]~=c.."pending"or a[2]~=c.."active"or a[3]~=c.."schedule"or a[4]~=c.."dead"or a[5]~=c.."job:"..b[1]then return redis.error_reply("ERR EMQ.STATE keys do not match the wire-4 layout")end end b=b[1]if S("ZSCORE",a[1],b)then return"pending"end if S("ZSCORE",a[2],b)then return"active"end if S("ZSCORE",a[3],b)then return"scheduled"end if S("ZSCORE",a[4],b)then return"dead"end local c=S("HMGET",a[5],"state","group")local d=c[1]c=c[2]if not d then return"absent"end if d=="awaiting_children"then return d end if c and S("ZSCORE",a[6].."g:"..c..":pending",b)then return"pending"end if S("ZSCORE",a[6].."completed",b)then return"completed"end return"unknown"end}
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

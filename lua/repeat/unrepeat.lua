@@ -24,7 +24,10 @@ f=function(a,b)local c=S("ZSCORE",a.."gindex:depths",b)return c and s[7](c,0,900
 f=function(a,b)local c=S("ZRANGE",a.."g:"..b..":pending",0,0)if#c==0 or not (
 function(a)if#a~=14 or not string.find(a,"^[A-Z][A-Z][A-Z][0-9A-Za-z]+$")then return false end for b=1,11 do local c=string.byte(a,b+3)local d=string.byte("AzL8n0Y58m7",b)if c~=d then return c<d end end return true end)(c[1])then S("ZREM",a.."gindex:ages",b)return end local d=c[1]local e=0 for f=3,9 do e=e*62+((string.find("0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz",string.sub(d,f+1,f+1),nil,true)or 0)-1)end local f=math.floor(e/262144)d=1704067200000+f*923521+math.floor((e-f*262144)*923521/262144)e=0 for g,h in ipairs(S("HMGET",(
 function(a,b)return a.."job:"..b end)(a,c[1]),"ready_at","due"))do if h and s[7](h,0,9007199254740991)then e=math.max(e,tonumber(h))end end S("ZADD",a.."gindex:ages",d>e and d or e,b)end else
-f=function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end a=a+0 return a>=b and a<=c end end end end s[k]=f return f end}setmetatable(s,s)
+f=function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 then return false end if string.find(a,"^[1-9]%d*$")then if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end elseif#a<4 or not string.find(a,"^[1-9]%.?%d*e%+%d%d?$")or a%1e8~=0 then return false end a=a+0 return a>=b and a<=c end end end end s[k]=f return f end}setmetatable(s,s)
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

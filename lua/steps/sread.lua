@@ -3,6 +3,9 @@
 local S,T,s=redis.call s={
 function(a,b)if#a~=2 then return redis.error_reply("ERR EMQ.SREAD takes 2 keys")elseif#b~=1 then return redis.error_reply("ERR wrong number of arguments for 'EMQ.SREAD' command")else local c=a[2]if string.find(c,"^emq:{[^{}%z]*}:$")==nil or a[1]~=c.."job:"..b[1]then return redis.error_reply("ERR EMQ.SREAD keys do not match the wire-4 layout")end end local c=S("HMGET",a[1],"state","cancel","steps")if not c[1]then return-1 end if c[3]then b=S("HGETALL",a[1]..":steps")else b={nil,nil,nil,nil}end return{T or (
 function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T end)(),c[2],c[1],b}end}
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

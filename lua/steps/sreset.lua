@@ -16,7 +16,7 @@ function(a,b,c)local d=a.."job:"..b S("HSET",d,"state","pending","ready_at",T or
 function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest")>0 and (
 function(a)if redis.call("TYPE",a.."rest").ok=="zset"then local b=S("ZSCORE",a.."rest","")if(not b and 0 or tonumber(b))>(T or s[3]())then return true end end local b=S("HGET",a.."meta","concurrency")if b then b=b and s[2](b,0,9007199254740991)and tonumber(b)or 0 if b>0 and redis.call("TYPE",a.."active").ok=="zset"and S("ZCARD",a.."active")>=b then return true end end return false end)(a)then return end;(
 function(a)if S("EXISTS",a)==0 then S("LTRIM",a,0,62)S("LPUSH",a,"1")end end)(c)end)(a,c)end)(a,b,e)end end return 1 end,
-function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end a=a+0 return a>=b and a<=c end,
+function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 then return false end if string.find(a,"^[1-9]%d*$")then if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end elseif#a<4 or not string.find(a,"^[1-9]%.?%d*e%+%d%d?$")or a%1e8~=0 then return false end a=a+0 return a>=b and a<=c end,
 function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T end,
 function(a,b,c)local d=#b if d==0 then return end local e={nil,nil,nil,nil}S("LLEN",a.."ring")S("ZCARD",a.."rest")S("SISMEMBER",a.."paused",b[1])S("HGET",a.."glimit",b[1])S("HGET",a.."gactive",b[1])for f=1,d,c do local g=a.."g:"..b[f]..":pending"if e[g]~=true then e[g]=true S("ZCARD",g)end end end,
 function(a,b,c)local d=c[4]if d then (
@@ -64,6 +64,9 @@ f=function(a,b,c,d)local e={nil,nil,nil,nil}local f=s[31](a,c)local g=#b for h=0
 f=function(a,b,c,d)local e=s[31](a,b)local f=s[31](a,c)b=b<c and S("ZRANGE",a[1],e,f,"BYSCORE","LIMIT",0,1,"WITHSCORES")or S("ZRANGE",a[1],e,f,"BYSCORE","REV","LIMIT",0,1,"WITHSCORES")c=#b==0 and d if not c then d=a[2]c=math.floor(tonumber(b[2])*d+0.5)-a[6]*a[2]end return c end else if k<=30 then
 f=function(a,b)local c={nil,nil,nil,nil}local d=#b if d>0 and d<=400 then S("ZADD",a,unpack(b))return end for e=0,d-1 do c[#c+1]=b[e+1]if#c>=400 or e==d-1 then S("ZADD",a,unpack(c))c={nil,nil,nil,nil}end end end else
 f=function(a,b)if b==0 then return string.format("%.0f",a[6])end b=a[6]*a[2]+math.max(-a[4],math.min(a[4],b))if b<0 then return"-"..string.format("%.0f",-b)..a[3]else return string.format("%.0f",b)..a[3]end end end end end end end s[k]=f return f end}setmetatable(s,s)
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

@@ -2,6 +2,9 @@
 -- EMQ.SREWIND. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local S,T,s=redis.call s={
 function(a,b)local c repeat if#a~=2 then c="ERR EMQ.SREWIND takes 2 keys"break end if#b~=3 then c="ERR wrong number of arguments for 'EMQ.SREWIND' command"break end if b[2]~="dead"and b[2]~="completed"then c="ERR EMQ.SREWIND bad argument state"break end if b[3]~=""then local d=b[3]if not(#d>=1 and#d<=256)or string.find(d,"[{}%z]")then c="ERR EMQ.SREWIND bad argument step"break end end local d=a[2]if string.find(d,"^emq:{[^{}%z]*}:$")==nil or a[1]~=d.."job:"..b[1]then c="ERR EMQ.SREWIND keys do not match the wire-4 layout"break end c=""until true if c~=""then return redis.error_reply(c)end c=a[1]..":steps"local d=b[3]local e=S("HMGET",a[1],"state","steps")if not e[1]then return"gone"end if e[1]~=b[2]then return"wrong_state"end if d~=""then a=e[2]if not a or a=="messages"or S("HEXISTS",c,"s:"..d)==0 then return"no_step"end end S("HDEL",c,"from")if d~=""then S("HSET",c,"from",d)end return"ok"end}
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

@@ -2,6 +2,9 @@
 -- EMQ.SLEAVE. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local S,T,s=redis.call s={
 function(a,b)if#a~=2 then return redis.error_reply("ERR EMQ.SLEAVE takes 2 keys")elseif#b~=3 then return redis.error_reply("ERR wrong number of arguments for 'EMQ.SLEAVE' command")else local c=b[1]if not(#c>=1 and#c<=256)or string.find(c,"[{}%z]")then return redis.error_reply("ERR EMQ.SLEAVE bad argument name")else c=a[2]if string.find(c,"^emq:{[^{}%z]*}:$")==nil or a[1]~=c.."stream:"..b[1]then return redis.error_reply("ERR EMQ.SLEAVE keys do not match the wire-4 layout")end end end if#S("XPENDING",a[1],b[2],"-","+",1,b[3])>0 then return 0 end S("XGROUP","DELCONSUMER",a[1],b[2],b[3])return 1 end}
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

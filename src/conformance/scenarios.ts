@@ -109,6 +109,7 @@ import { historyScenarios } from "./rule/history.ts";
 import { laneHoldScenarios } from "./rule/lane-holds.ts";
 import { laneScenarios } from "./rule/lanes.ts";
 import { limitScenarios } from "./rule/limits.ts";
+import { numberScenarios } from "./rule/numbers.ts";
 import { orderScenarios } from "./rule/order.ts";
 import { prefetchScenarios } from "./rule/prefetch.ts";
 import { priorityScenarios } from "./rule/priority.ts";
@@ -255,6 +256,7 @@ const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[
     prefetchScenarios,
     orderScenarios,
     bytesScenarios,
+    numberScenarios,
     sideKeyScenarios,
     tokenScenarios,
     fieldExpiryScenarios,

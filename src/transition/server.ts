@@ -98,7 +98,10 @@ export interface Server {
   readonly scaled: (this: void, score: Bytes, factor: number) => number;
   /** The server time in Unix milliseconds, constant during an operation. */
   readonly now: (this: void) => number;
-  /** Whether text is a canonical decimal integer (no sign but for negatives, no leading zero) from `min` to `max`. */
+  /**
+   * Whether text is a canonical decimal integer (no sign but for negatives, no leading zero) from `min` to `max`. It
+   * also accepts the exponent form of old stored values (`src/protocol/stored-integer.ts`), which `num` parses.
+   */
   readonly int: (this: void, text: Bytes, min: number, max: number) => boolean;
   /**
    * Whether a string is a base key `emq:{q}:` whose name has no braces or NUL. The embedded engine and native module

@@ -1,12 +1,14 @@
-/** The conformance suite on the oldest and newest supported servers. */
+/** The conformance suite on the oldest available patch of each supported minor version. */
 
-import { CONDA_SERVERS, condaServer } from "../server/conda-server.ts";
-import { describeSuite } from "./describe-suite.ts";
+import { CONDA_SERVERS, condaProgram, OLDEST_PATCHES } from "../server/conda-server.ts";
+import { describeClientSuite, describeSuite } from "./describe-suite.ts";
 import { serverTarget } from "./server-target.ts";
 
-for (const name of Object.keys(CONDA_SERVERS) as (keyof typeof CONDA_SERVERS)[]) {
-  describeSuite(
-    `conformance of ${name}`,
-    async () => await serverTarget({ ...(await condaServer(name)), client: "iovalkey", protocol: 2 }),
-  );
+for (const { kind, version } of OLDEST_PATCHES) {
+  // The versions between the oldest and newest omit the two slowest scenarios, except in the stress run.
+  const isOutermost = Object.values(CONDA_SERVERS).some((server) => server.version === version);
+  (isOutermost ? describeSuite : describeClientSuite)(`conformance of ${kind} ${version}`, async () => {
+    const program = await condaProgram({ name: `${kind}-server`, version });
+    return await serverTarget({ kind, program, client: "iovalkey", protocol: 2 });
+  });
 }

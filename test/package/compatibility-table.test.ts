@@ -1,7 +1,7 @@
 /** Every row in the compatibility tables is backed by a test. */
 
 import { expect, it } from "vitest";
-import { CONDA_SERVERS } from "../server/conda-server.ts";
+import { CONDA_SERVERS, OLDEST_PATCHES } from "../server/conda-server.ts";
 import { readJson, readText, trackedFiles } from "../tidy/repository.ts";
 
 /** The manifest that pins the packages of each test file. */
@@ -59,7 +59,8 @@ function installedVersions(name: string, file: string): string[] {
     return [dependencies[PACKAGES[name] ?? name.toLowerCase()] ?? []].flat();
   }
   if (name === "Node.js") return [...(text.match(/(?<=")\d+\.\d+\.\d+(?=")/g) ?? [])];
-  const servers = text.includes("condaServer(") ? Object.values(CONDA_SERVERS) : [];
+  const outermost = text.includes("condaServer(") ? Object.values(CONDA_SERVERS) : [];
+  const servers = text.includes("OLDEST_PATCHES") ? OLDEST_PATCHES : outermost;
   return servers.filter(({ kind }) => name.toLowerCase().startsWith(kind)).map(({ version }) => version);
 }
 

@@ -9,8 +9,21 @@ import type { ServerOptions } from "./start-server.ts";
 
 const CACHE = fileURLToPath(new URL("../../node_modules/.cache/echomq/", import.meta.url));
 
+/** The oldest patch on conda-forge of each supported minor version. It has no Valkey 8, or Redis 8.0 to 8.4. */
+export const OLDEST_PATCHES = [
+  { kind: "redis", version: "6.2.5" },
+  { kind: "redis", version: "7.0.0" },
+  { kind: "redis", version: "7.2.0" },
+  { kind: "redis", version: "7.4.0" },
+  { kind: "redis", version: "8.6.0" },
+  { kind: "redis", version: "8.8.0" },
+  { kind: "valkey", version: "9.0.3" },
+  { kind: "valkey", version: "9.1.0" },
+] as const;
+
+/** The oldest and newest supported servers. */
 export const CONDA_SERVERS = {
-  "Redis 6.2": { kind: "redis", version: "6.2.6" },
+  "Redis 6.2": { kind: "redis", version: "6.2.5" },
   "Redis 8": { kind: "redis", version: "8.8.0" },
   "Valkey 9": { kind: "valkey", version: "9.1.0" },
 } as const;

@@ -49,14 +49,27 @@ pub fn is_branded(text: &[u8]) -> bool {
         && payload <= BRANDED_PAYLOAD_MAX
 }
 
-/// Whether a string is a canonical decimal integer in the given range.
+/// Parses the exponent form of old stored values, such as `1.8e+12` (src/protocol/stored-integer.ts).
+#[cold]
+fn round_integer(text: &[u8]) -> Option<i64> {
+    let is_digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());
+    let text = std::str::from_utf8(text).ok().filter(|text| text.len() <= INTEGER_DIGITS_MAX)?;
+    let (mantissa, exponent) = text.split_once("e+")?;
+    let fraction = mantissa.strip_prefix(|first| matches!(first, '1'..='9'))?;
+    if !is_digits(fraction.strip_prefix('.').unwrap_or(fraction)) || !is_digits(exponent) || exponent.len() > 2 {
+        return None;
+    }
+    text.parse::<f64>().ok().filter(|number| number % 1e8 == 0.0).map(|number| number as i64)
+}
+
+/// Whether a string is a canonical decimal integer, or an old stored one with an exponent, in the given range.
 pub fn is_integer(text: &[u8], min: i64, max: i64) -> bool {
     let (is_negative, digits) = match text.split_first() {
         Some((b'-', rest)) => (true, rest),
         _ => (false, text),
     };
     if digits.is_empty() || digits.len() > INTEGER_DIGITS_MAX || !digits.iter().all(u8::is_ascii_digit) {
-        return false;
+        return round_integer(text).is_some_and(|value| value >= min && value <= max);
     }
     // Leading zeros and `-0` are not canonical.
     if digits[0] == b'0' && text.len() > 1 {
@@ -105,6 +118,14 @@ mod tests {
         assert!(is_integer(b"0", 0, 10) && is_integer(b"10", 0, 10) && is_integer(b"-3", -5, 0));
         for text in [&b""[..], b"-", b"-0", b"01", b"11", b"1.0", b" 1", b"+1", b"12345678901234567"] {
             assert!(!is_integer(text, 0, 10));
+        }
+    }
+
+    #[test]
+    fn only_round_integers_may_have_an_exponent() {
+        assert!(is_integer(b"9e+8", 900_000_000, 900_000_000) && is_integer(b"1.8e+12", 0, 1_800_000_000_000));
+        for text in [&b"1e+3"[..], b"9e8", b"9E+8", b"0e+8", b"-1e+8", b"1e+", b"1e+008", b"1..e+8", b"1e+16"] {
+            assert!(!is_integer(text, -(1 << 53), 1 << 53));
         }
     }
 

@@ -7,7 +7,7 @@ import type { ScenarioDraft } from "../scenario.ts";
 import type { Trial } from "../trial.ts";
 
 /** Starts with a wrong time, which the reply corrects. */
-const measure = (t: Trial, pairs: string[]) =>
+export const measure = (t: Trial, pairs: string[]): Promise<number> =>
   sendMeasure({ act: (command, _, args) => t.act(command, args) }, "", pairs, 0);
 
 export const measureScenarios: readonly ScenarioDraft[] = [

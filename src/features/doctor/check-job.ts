@@ -7,6 +7,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { JOB_STATES, RECORD_FIELDS } from "../../protocol/registry.generated.ts";
 import { PARKED_AT, PRIORITY_MAX } from "../../protocol/score.ts";
+import { storedInteger } from "../../protocol/stored-integer.ts";
 import { type JobEvidence, laneSuffix } from "./evidence.ts";
 import type { Fault, FindingCode, RepairSubject } from "./finding.ts";
 
@@ -21,8 +22,6 @@ const OPEN_STATES: ReadonlySet<string> = new Set(["pending", "active", "schedule
 
 /** Maximum rate limit cost of a claim. */
 const COST_MAX = 1_048_576;
-
-const CANONICAL = /^(?:0|[1-9][0-9]*)$/;
 
 /** The set for each state except `pending`. */
 const SETS: Readonly<Record<string, string>> = {
@@ -115,7 +114,9 @@ function numberProblems({ fields }: JobEvidence): Problem[] {
   const found: Problem[] = [];
   for (const [field, min, max] of NUMBERS) {
     const text = fields.get(field);
-    if (text === undefined || (CANONICAL.test(text) && Number(text) >= min && Number(text) <= max)) continue;
+    if (text === undefined) continue;
+    const number = storedInteger(text);
+    if (number !== undefined && number >= min && number <= max) continue;
     found.push({ code: "row-numbers", member: field, detail: `has an invalid ${field}: ${text}` });
   }
   return found;
@@ -172,7 +173,7 @@ function familyProblems({ id, fields, family }: JobEvidence): Problem[] {
   if (children > 0 && open !== undefined && count !== String(open)) {
     return [{ code: "flow-count", suffix, detail: `counts ${count} unfinished children instead of ${open}` }];
   }
-  if (!waits || (CANONICAL.test(count) && count !== "0")) return [];
+  if (!waits || (storedInteger(count) ?? 0) > 0) return [];
   return [{ code: "flow-count", suffix, detail: `counts ${count} unfinished children, but the job is still waiting` }];
 }
 
@@ -180,7 +181,7 @@ function familyProblems({ id, fields, family }: JobEvidence): Problem[] {
 function timeProblems({ id, fields, timedAt }: JobEvidence): Problem[] {
   const expires = fields.get("expires");
   const mayExpire = WAITING_STATES.has(fields.get("state") ?? "");
-  if (!mayExpire || expires === undefined || !CANONICAL.test(expires)) return [];
+  if (!mayExpire || expires === undefined || storedInteger(expires) === undefined) return [];
   if (timedAt !== undefined && timedAt <= Number(expires)) return [];
   const detail =
     timedAt === undefined
@@ -229,7 +230,7 @@ function isRightScore(fields: ReadonlyMap<Bytes, Bytes>, suffix: Bytes, score: n
       if (score === BEGUN_SCORE && fields.has("held") && suffix !== "pending") return true;
       const priority = fields.get("priority") ?? "0";
       // An invalid priority is reported by a separate check.
-      return !CANONICAL.test(priority) || Math.round(score) === Number(priority);
+      return storedInteger(priority) === undefined || Math.round(score) === Number(priority);
     }
   }
 }

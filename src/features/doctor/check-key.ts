@@ -1,6 +1,7 @@
 /** Checks singleton and deduplication keys. Each check uses one atomic read, so it never sees a partial update. */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { storedInteger } from "../../protocol/stored-integer.ts";
 import type { DedupEvidence } from "./evidence.ts";
 import type { Fault } from "./finding.ts";
 
@@ -12,8 +13,6 @@ const TOKENS_KEPT_MAX = 10_000;
 
 /** Maximum registry entries: 1000 workers plus the last-pruned timestamp. */
 const WORKERS_MAX = 1001;
-
-const WHOLE = /^(?:0|[1-9][0-9]*)$/;
 
 /** The numeric settings in `meta`. */
 export const NUMBER_SETTINGS = [
@@ -53,7 +52,7 @@ export function judgeWake(length: number, tokens: readonly Bytes[], most: number
 /** Checks the round-robin cursor. */
 export function judgeCursor(passed: Bytes | undefined, credit: Bytes | undefined, share: Bytes | undefined): Fault[] {
   const numbers = [passed, credit?.replace(/^-/, ""), share];
-  if (numbers.every((number) => WHOLE.test(number ?? "0"))) return [];
+  if (numbers.every((number) => isWhole(number ?? "0"))) return [];
   const detail = `passed is ${passed ?? "absent"}, credit ${credit ?? "absent"}, share ${share ?? "absent"}`;
   const subject = { kind: "cursor", name: "" } as const;
   return [{ code: "cursor-value", suffix: "cursor", member: "", detail, destroys: false, subject }];
@@ -128,5 +127,5 @@ export function judgeDedup(dedup: DedupEvidence): Fault[] {
 }
 
 function isWhole(text: Bytes): boolean {
-  return WHOLE.test(text) && Number.isSafeInteger(Number(text));
+  return storedInteger(text) !== undefined;
 }

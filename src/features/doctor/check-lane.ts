@@ -1,10 +1,11 @@
 /** Checks a lane's settings, active counter and ring membership. */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { storedInteger } from "../../protocol/stored-integer.ts";
 import type { LaneEvidence } from "./evidence.ts";
 import type { Fault, FindingCode } from "./finding.ts";
 
-const POSITIVE = /^[1-9][0-9]*$/;
+const isPositive = (text: string): boolean => (storedInteger(text) ?? 0) > 0;
 
 /** Returns all faults of a lane. The counter is checked only if leased jobs were counted. */
 export function judgeLane(lane: LaneEvidence): Fault[] {
@@ -20,7 +21,7 @@ export function judgeLaneName(name: Bytes, suffix: Bytes): Fault {
 
 /** Returns the lane's active counter, or 0 if it is not numeric. */
 function activeOf({ active }: LaneEvidence): number {
-  return active !== undefined && POSITIVE.test(active) ? Number(active) : 0;
+  return active !== undefined && isPositive(active) ? Number(active) : 0;
 }
 
 function faultOf(
@@ -37,7 +38,7 @@ function settingFaults(lane: LaneEvidence): Fault[] {
     ["gweight", lane.weight],
   ] as const;
   const faults = settings.flatMap(([suffix, text]) =>
-    text === undefined || POSITIVE.test(text)
+    text === undefined || isPositive(text)
       ? []
       : [faultOf(lane, { code: "lane-settings", suffix, detail: `is not a positive integer: ${text}` })],
   );
@@ -79,7 +80,7 @@ function whyNotServable(lane: LaneEvidence): string | undefined {
   if (lane.depth === 0) return "it has no waiting jobs";
   if (lane.isPaused) return "it is paused";
   const { limit } = lane;
-  return limit !== undefined && POSITIVE.test(limit) && activeOf(lane) >= Number(limit)
+  return limit !== undefined && isPositive(limit) && activeOf(lane) >= Number(limit)
     ? "it is at its limit"
     : lane.isThrottled
       ? RATE_LIMITED

@@ -8,6 +8,7 @@ import type { Engine, Reply } from "../../core/engine/engine.ts";
 import { assertOwnWire } from "../../core/engine/shared-mode.ts";
 import { MS_MAX } from "../../core/support/defaults.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
+import { storedInteger } from "../../protocol/stored-integer.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import {
@@ -74,6 +75,6 @@ export async function readQueueRetention({ engine, queue }: RetentionPlace): Pro
 
 function whole(field: Reply): number | undefined {
   const text = field === null ? "" : bytesReply(field);
-  const number = /^(?:0|[1-9][0-9]{0,15})$/.test(text) ? Number(text) : MS_MAX + 1;
+  const number = storedInteger(text) ?? MS_MAX + 1;
   return number <= MS_MAX ? number : undefined;
 }

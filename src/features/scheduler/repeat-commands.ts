@@ -8,6 +8,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { assertName } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { storedInteger } from "../../protocol/stored-integer.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
 import { rethrowForQueue } from "../command/backlog-full.ts";
 import { type Data, dataBytes, decimal } from "../command/command-arguments.ts";
@@ -330,8 +331,7 @@ function shownRepeat([score = "", ...parts]: readonly Bytes[]): ShownRepeat | un
 
 /** Parses an integer; `undefined` if invalid. */
 export function wholeOf(text: Bytes | undefined): number | undefined {
-  const number = text === undefined || !/^\d+$/.test(text) ? Number.NaN : Number(text);
-  return Number.isSafeInteger(number) ? number : undefined;
+  return text === undefined ? undefined : storedInteger(text);
 }
 
 function wordOf<const Words extends Readonly<Record<string, string>>>(

@@ -6,6 +6,7 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { storedInteger } from "../../protocol/stored-integer.ts";
 import type { Argument, Command, CommandReply, Server } from "../../transition/server.ts";
 import type { CommandTable } from "./command/command-table.ts";
 import { jsonText } from "./json-text.ts";
@@ -70,13 +71,18 @@ function isInteger(text: Bytes, min: number, max: number): boolean {
   let number = 0;
   for (let at = start; at < text.length; at++) {
     const digit = text.charCodeAt(at) - ZERO;
-    if (digit < 0 || digit > 9) return false;
+    if (digit < 0 || digit > 9) return isStoredInteger(text, min, max);
     number = number * 10 + digit;
   }
   // Leading zeros and negative zero are not canonical.
   if (text.charCodeAt(start) === ZERO && text.length > 1) return false;
   const value = negative ? -number : number;
   return value >= min && value <= max;
+}
+
+function isStoredInteger(text: Bytes, min: number, max: number): boolean {
+  const value = storedInteger(text);
+  return value !== undefined && value >= min && value <= max;
 }
 
 function isBase(text: Bytes): boolean {

@@ -72,6 +72,19 @@ it("reads scores as text where Lua gets them as numbers, as on Dragonfly", async
   expect(await server.command("EVAL", dragonfly + script, "0")).toEqual(["1798194989534", ["a", "0.5"], 1]);
 });
 
+it.for([
+  { server: "Redis 6.2", versions: "", sent: "number" },
+  { server: "Redis 7.0", versions: "REDIS_VERSION_NUM=0x7000f", sent: "number" },
+  { server: "Redis 7.2.4", versions: "REDIS_VERSION_NUM=0x70204", sent: "string" },
+  { server: "Redis 7.2.5", versions: "REDIS_VERSION_NUM=0x70205", sent: "number" },
+  { server: "Valkey 7.2", versions: "REDIS_VERSION_NUM=0x70204,VALKEY_VERSION_NUM=0x70205", sent: "string" },
+  { server: "Valkey 8.0", versions: "REDIS_VERSION_NUM=0x70204,VALKEY_VERSION_NUM=0x80000", sent: "number" },
+])("passes a number to $server as a $sent", async ({ versions, sent }) => {
+  const imitation = `local redis={call=function(_,n) return {type(n),n..""} end,${versions}}\n`;
+  const script = linkScript("X", "main", { main: '()return S("ECHO",9e8)end' });
+  expect(await (await ownServer()).command("EVAL", imitation + script, "0")).toEqual([sent, "900000000"]);
+});
+
 it("stays within 3,999 arguments per request", async () => {
   const limit: Restriction = (parts) => (parts.length > 3999 ? "ERR too many arguments" : undefined);
   const connection = await restrictingProxy(await ownServer(), limit);

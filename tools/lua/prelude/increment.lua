@@ -1,5 +1,6 @@
---- Adds to a hash field and returns the sum, or 0 if the server rejects that.
+--- Adds to a hash field and returns the sum, or 0 if the server rejects that. `redis.pcall` would bypass the linker's
+--- number formatting.
 local function increment(key, field, amount)
-    local sum = redis.pcall("HINCRBY", key, field, amount)
-    return type(sum) == "number" and sum or 0
+    local isAdded, sum = pcall(s.call, "HINCRBY", key, field, amount)
+    return isAdded and sum or 0
 end

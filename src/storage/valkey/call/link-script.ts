@@ -44,6 +44,15 @@ export const ABBREVIATIONS: readonly string[] = [
 const REFERENCE = /(`+)(\w+)/g;
 
 /**
+ * Formats number arguments on servers that would write 900000000 as `9e+8`, which is not an integer to commands or to
+ * other clients. These are Redis 7.2.0 to 7.2.4 and the servers derived from them. Valkey reports Redis 7.2.4 in every
+ * version, and is correct from 8.0. Every command with a number passes through `S`, so transitions need no care.
+ */
+const EXACT_NUMBERS = `local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end`;
+
+/**
  * Runs the command on Dragonfly, whose Lua 5.4 has `math.type`. It gives scores to scripts as numbers instead of text,
  * and would reply with text for a whole number that came from a division.
  */
@@ -81,7 +90,7 @@ export function linkScript(command: string, entry: string, shipped: Definitions)
     `local S,T,s=redis.call s={${creator.length > 0 ? "n=nil,".repeat(3) : ""}`,
     `${[...functions.slice(0, hot.length), ...creator].join(",\n")}}${creator.length > 0 ? "setmetatable(s,s)" : ""}`,
   ];
-  return `${lines.join("\n").replaceAll(" \n", "\n")}\n${LUA_54}\nreturn s[1](KEYS,ARGV)\n`;
+  return `${lines.join("\n").replaceAll(" \n", "\n")}\n${EXACT_NUMBERS}\n${LUA_54}\nreturn s[1](KEYS,ARGV)\n`;
 }
 
 /** Returns the definitions that `entry` reaches, without abbreviations. */
