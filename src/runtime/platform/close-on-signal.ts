@@ -8,10 +8,10 @@
 import { WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
-import { within } from "../../core/support/with-deadline.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { nodePorts } from "./node-ports.ts";
+import { type DrainedServer, ServerDrain } from "./server-drain.ts";
 import { onShutdownSignal } from "./shutdown-signals.ts";
 
 /** A worker (recognised by `isRunning`), a queue, or any object with a compatible `close`. */
@@ -20,7 +20,7 @@ export interface Closable {
   close(options?: { readonly timeout?: Duration }): Promise<void>;
 }
 
-/** A server of `node:http`, `node:https` or `node:net`. */
+/** A server of `node:http`, `node:https`, `node:http2` or `node:net`. */
 export interface ClosableServer {
   readonly listening: boolean;
   close(onClosed?: () => void): unknown;
@@ -45,7 +45,7 @@ const EXIT_CODES: Readonly<Partial<Record<string, number>>> = { SIGHUP: 129, SIG
 
 /**
  * Shuts down gracefully on the first signal. Closes workers and servers first, then queues, so running handlers and
- * requests can still add jobs.
+ * requests can still add jobs. An HTTP server answers the requests that reach it, and ends its keep-alive connections.
  *
  * @example
  * closeOnSignal([worker, queue], { timeout: "20s" });
@@ -59,9 +59,11 @@ export function closeOnSignal(
   assertKnownOptions(options, { owner: "closeOnSignal", known: ["timeout", "signals", "onClosed"] });
   const { signals = ["SIGTERM", "SIGINT"], onClosed } = options;
   const timeoutMs = durationMs(options.timeout ?? WORKER_CLOSE_MS_DEFAULT, "timeout");
-  const all = checked(what);
+  const parts = checked(what);
+  const drains = parts.filter(isServer).map((server) => new ServerDrain(server, nodePorts().clock));
+  const all = [...parts.filter((one): one is Closable => !isServer(one)), ...drains.map(closableOf)];
   let isClosing = false;
-  const stop = onShutdownSignal(signals, (signal) => {
+  const stopListening = onShutdownSignal(signals, (signal) => {
     if (isClosing) process.exit(EXIT_CODES[signal] ?? 1);
     isClosing = true;
     void closeAll(all, timeoutMs).then((faults) => {
@@ -69,31 +71,31 @@ export function closeOnSignal(
       onClosed?.(faults);
     });
   });
+  const stop = (): void => {
+    stopListening();
+    for (const drain of drains) drain.detach();
+  };
   return stop;
 }
 
-function checked(what: Closable | ClosableServer | readonly (Closable | ClosableServer)[]): readonly Closable[] {
-  const all = (Array.isArray(what) ? what : [what]) as readonly (Closable | ClosableServer)[];
+type Part = Closable | ClosableServer;
+
+function checked(what: Part | readonly Part[]): readonly Part[] {
+  const all = (Array.isArray(what) ? what : [what]) as readonly Part[];
   for (const one of all as readonly unknown[]) {
     if (typeof (one as { close?: unknown } | null | undefined)?.close === "function") continue;
     throw new EchoMQError("invalid_option", `closeOnSignal closes workers, queues and servers, not ${quote(one)}`);
   }
-  return all.map((one) => (isServer(one) ? closableOf(one) : one));
+  return all;
 }
 
-function isServer(one: Closable | ClosableServer): one is ClosableServer {
+function isServer(one: Part): one is ClosableServer & DrainedServer {
   return "listening" in one && "getConnections" in one;
 }
 
-/** A server closes with the workers. Requests that outlast the timeout lose their connection. */
-function closableOf(server: ClosableServer): Closable {
-  return {
-    isRunning: () => server.listening,
-    async close({ timeout = 0 } = {}) {
-      const closed = new Promise<void>((resolve) => server.close(() => resolve()));
-      if (!(await within(nodePorts().clock, closed, durationMs(timeout, "timeout")))) server.closeAllConnections?.();
-    },
-  };
+/** A server closes with the workers. */
+function closableOf(drain: ServerDrain): Closable {
+  return { isRunning: () => true, close: ({ timeout = 0 } = {}) => drain.close(durationMs(timeout, "timeout")) };
 }
 
 /** Returns the close errors. */
