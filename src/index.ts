@@ -37,31 +37,20 @@ export type { ExportedQueue, ExportReport } from "./features/admin/transfer/expo
 export type { ExportChunks } from "./features/admin/transfer/export-reader.ts";
 export type { ImportedQueue, ImportReport } from "./features/admin/transfer/import-queues.ts";
 export type { WorkerInfo } from "./features/admin/worker-registry.ts";
-export type { AdmitOutcome } from "./features/command/admit-rows.ts";
 export type { IdPage } from "./features/command/id-page.ts";
-export {
-  type AdmitRow,
-  type ClaimedJob,
-  type DedupMode,
-  type DedupRequest,
-  Jobs,
-  type KeepRequest,
-  type TurnRequest,
-} from "./features/command/job-commands.ts";
-export { type LaneClaimedJob, type LaneCounts, Lanes, type RingPart } from "./features/command/lane-commands.ts";
+export type { LaneCounts } from "./features/command/lane-commands.ts";
 export type { CleanedState } from "./features/command/operator-commands.ts";
 export type { QueueNamesOptions } from "./features/command/queue-names.ts";
 export type { PriorityOptions, QueueOrder } from "./features/command/queue-order.ts";
-export type { Keep, Retention, TermsSource } from "./features/command/retention-policy.ts";
+export type { Keep, Retention } from "./features/command/retention-policy.ts";
 export type { CountName, ListedState } from "./features/command/state-names.ts";
-export type { Presence, Settlement, TurnJob, TurnReply } from "./features/command/turn-call.ts";
 export type {
   DebounceOptions,
   DeduplicationOptions,
   DedupPolicy,
   UniqueOptions,
 } from "./features/deduplication/dedup-options.ts";
-export { type DoctorReport, type InspectOptions, inspectQueue } from "./features/doctor/doctor.ts";
+export type { DoctorReport } from "./features/doctor/doctor.ts";
 export {
   FINDINGS,
   type Finding,
@@ -72,15 +61,6 @@ export {
 export type { EventKeeping, EventsOption } from "./features/event/event-storage.ts";
 export type { AnyQueueEvent, JobEvent, QueueEventMap, QueueEventName } from "./features/event/event-types.ts";
 export type { QueueEventListener, QueueEventsMap } from "./features/event/queue-events.ts";
-export {
-  type ChildOutcome,
-  type Delivered,
-  type Expected,
-  Flows,
-  type KnownChild,
-  type ParentLink,
-  type Parked,
-} from "./features/flow/flow-commands.ts";
 export type {
   AnyQueues,
   BatchCallback,
@@ -145,17 +125,6 @@ export {
   type UpsertOutcome,
 } from "./features/scheduler/job-scheduler.ts";
 export type { DstRule } from "./features/scheduler/recurrence.ts";
-export {
-  type DueRepeat,
-  type DueRepeats,
-  type Firing,
-  type FiringOutcome,
-  type FiringPlan,
-  type RepeatContent,
-  type RepeatSet,
-  Repeats,
-  type Skipped,
-} from "./features/scheduler/repeat-commands.ts";
 export type {
   Instant,
   MissedPolicy,
@@ -182,26 +151,13 @@ export type { StepInfo } from "./features/steps/read-steps.ts";
 export type { SendArguments, SendOptions } from "./features/steps/send-message.ts";
 export type { Step, StepContext, StepMessage, StepRunOptions, StepWaitOptions } from "./features/steps/step.ts";
 export type { SendOutcome } from "./features/steps/step-commands.ts";
-export {
-  type AppendOutcome,
-  type ReadRange,
-  type RecordDraft,
-  Streams,
-  type TrimWindow,
-} from "./features/stream/stream-commands.ts";
 export type {
   FailedRecord,
   StreamConsumerEvents,
   StreamContext,
   StreamHandler,
 } from "./features/stream/stream-events.ts";
-export {
-  type Delivery,
-  type DeliveryPage,
-  type GroupPlace,
-  type GroupState,
-  StreamGroup,
-} from "./features/stream/stream-group.ts";
+export type { Delivery } from "./features/stream/stream-group.ts";
 export type { RecordFields, StreamRecord } from "./features/stream/stream-record.ts";
 export type { TailOptions, TailSignal } from "./features/stream/stream-tail.ts";
 export type { AppendVerdict } from "./features/stream/stream-writer.ts";
@@ -221,6 +177,94 @@ export type { PoisonHook } from "./features/worker/lease/poison-reporter.ts";
 export type { Handler, Handlers, JobOf, WorkerEvents, WorkerListener } from "./features/worker/worker-events.ts";
 export type { NotConsuming, WorkerHealth } from "./features/worker/worker-health.ts";
 export type { WorkerState } from "./features/worker/worker-state.ts";
+export {
+  /** @deprecated Import it from `echomq/low-level`. */
+  type AdmitOutcome,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type AdmitRow,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type AppendOutcome,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type ChildOutcome,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type ClaimedJob,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type DedupMode,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type DedupRequest,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type Delivered,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type DeliveryPage,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type DueRepeat,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type DueRepeats,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type Expected,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type Firing,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type FiringOutcome,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type FiringPlan,
+  /** @deprecated Import it from `echomq/low-level`. */
+  Flows,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type GroupPlace,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type GroupState,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type InspectOptions,
+  /** @deprecated Import it from `echomq/low-level`. */
+  inspectQueue,
+  /** @deprecated Import it from `echomq/low-level`. */
+  Jobs,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type KeepRequest,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type KnownChild,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type LaneClaimedJob,
+  /** @deprecated Import it from `echomq/low-level`. */
+  Lanes,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type ParentLink,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type Parked,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type Presence,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type ReadRange,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type RecordDraft,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type RepeatContent,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type RepeatSet,
+  /** @deprecated Import it from `echomq/low-level`. */
+  Repeats,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type RingPart,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type Settlement,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type Skipped,
+  /** @deprecated Import it from `echomq/low-level`. */
+  StreamGroup,
+  /** @deprecated Import it from `echomq/low-level`. */
+  Streams,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type TermsSource,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type TrimWindow,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type TurnJob,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type TurnReply,
+  /** @deprecated Import it from `echomq/low-level`. */
+  type TurnRequest,
+} from "./low-level.ts";
 export type { ErrorCode } from "./protocol/error-codes.generated.ts";
 export { EchoMQError, isEchoMQError } from "./protocol/errors.ts";
 export { createIdGenerator, type IdGenerator } from "./protocol/id-generator.ts";

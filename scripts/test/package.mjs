@@ -15,7 +15,8 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 
 /** What the tarball may contain besides package.json. Source maps are excluded because the sources are not shipped. */
 const ALLOWED = [
-  /^dist\/.+\.(?:c?js|d\.c?ts)$/,
+  /^dist\/.+\.c?js$/,
+  /^dist\/(?:cjs|entry)\/.+\.d\.ts$/,
   /^dist\/cjs\/package\.json$/,
   /^dist\/(?:playground\/.+|integrations\/dashboard\/LICENSES\.txt)$/,
   /^(?:acl|lua|spec|docs\/protocol)\/.+/,
@@ -37,15 +38,18 @@ function pack(folder) {
   return { tarball: join(folder, filename), paths: files.map((file) => file.path) };
 }
 
+/** The paths in `exports`, under every condition. */
+function targetsOf(target) {
+  return typeof target === "string" ? [target] : Object.values(target).flatMap(targetsOf);
+}
+
 function problemsOf(paths, manifest) {
   const strange = paths.filter((path) => path !== "package.json" && !ALLOWED.some((pattern) => pattern.test(path)));
-  const targets = Object.values(manifest.exports).flatMap((target) =>
-    typeof target === "string" ? target : Object.values(target),
-  );
+  const targets = targetsOf(manifest.exports);
   const promised = [...targets, ...Object.values(manifest.bin)].map((path) => path.slice(2));
   const missing = promised.filter((path) => !paths.includes(path));
-  const entries = targets.filter((path) => path.endsWith(".js"));
-  const untyped = entries.filter((path) => !paths.includes(path.slice(2).replace(/js$/, "d.ts")));
+  const entries = Object.entries(manifest.exports).filter(([subpath]) => subpath !== "./package.json");
+  const untyped = entries.filter(([, target]) => target.types === undefined).map(([subpath]) => subpath);
   return [
     ...strange.map((path) => `${path} should not be in the package`),
     ...missing.map((path) => `${path} is listed in package.json but missing from the package`),

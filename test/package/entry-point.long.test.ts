@@ -22,6 +22,7 @@ const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as
 const ENTRY_POINTS: readonly (readonly [string, readonly string[]])[] = [
   ["echomq", ["Queue", "Worker"]],
   ["echomq/codec", ["json", "bytes", "withCompression", "withEncryption"]],
+  ["echomq/low-level", ["Jobs", "Lanes", "Flows", "Repeats", "Streams", "StreamGroup"]],
   ["echomq/protocol", ["queueKey", "createIdGenerator", "parseId", "checkLayout", "WIRE_VERSION"]],
   ["echomq/server", ["createServer"]],
   ["echomq/testing", ["VirtualClock", "createTestPorts", "checkInvariants", "dumpQueue", "Signal"]],
@@ -72,6 +73,15 @@ describe.each(ENTRY_POINTS)("%s", (specifier, wanted) => {
     const path = manifest.exports[specifier.replace("echomq", ".")]!.default;
     expect(existsSync(join(root, path.replace(/\.js$/, ".d.ts")))).toBe(true);
   });
+});
+
+it("echomq still exports the values of echomq/low-level", () => {
+  const program = `
+    const [main, lowLevel] = [require("echomq"), require("echomq/low-level")];
+    process.stdout.write(JSON.stringify(Object.keys(lowLevel).filter((name) => main[name] === lowLevel[name])));
+  `;
+  const same = JSON.parse(execFileSync(process.execPath, ["--eval", program], { cwd: root, encoding: "utf8" }));
+  expect(same).toEqual(["Flows", "Jobs", "Lanes", "Repeats", "StreamGroup", "Streams", "inspectQueue"]);
 });
 
 describe("the built files", () => {

@@ -13,6 +13,7 @@ const LAYERS = [
   ["storage", "features"],
   ["runtime"],
   ["api"],
+  ["low-level.ts"],
   ["index.ts"],
   ["integrations", "conformance"],
   ["cli"],

@@ -15,6 +15,7 @@ import { INDEX_PAGE, INTRODUCTIONS } from "./index-page.mjs";
 import { arrange } from "./sections.mjs";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
+const LOW_LEVEL = "echomq/low-level";
 const target = join(root, "docs/reference/api");
 
 /** The import name of each entry point, by the path of its declarations. */
@@ -61,6 +62,8 @@ async function generate(out) {
   const entries = app
     .getEntryPoints()
     .map((entry) => ({ ...entry, displayName: names.get(entry.sourceFile.fileName) }));
+  // TypeDoc documents a name under the first entry point that exports it.
+  entries.sort((one, other) => Number(other.displayName === LOW_LEVEL) - Number(one.displayName === LOW_LEVEL));
   app.converter.on(Converter.EVENT_CREATE_DECLARATION, showValues);
   app.renderer.on("endPage", (page) => {
     const text = page.model.isProject() ? INDEX_PAGE : tidied(page.contents, page.model.name);

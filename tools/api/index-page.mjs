@@ -1,8 +1,8 @@
-/** The first page of the API reference, and the opening lines of the two pages that are not entry points. */
+/** The first page of the API reference, and the opening lines of the pages that need an introduction. */
 
 export const INTRODUCTIONS = {
   "echomq/low-level":
-    "These names are exported by `echomq`. Use them to [build tools or custom workers](../../guide/low-level-api.md).",
+    "Use these names to [build tools or custom workers](../../guide/low-level-api.md). Importing them from `echomq` is deprecated.",
   "echomq/deprecated": "These names are exported by `echomq` and keep working. Each entry names its replacement.",
 };
 
@@ -18,7 +18,7 @@ export const INDEX_PAGE = `# API reference
 | [echomq/prometheus](echomq.prometheus.md), [echomq/opentelemetry](echomq.opentelemetry.md) | Metrics and traces |
 | [echomq/bullmq](echomq.bullmq.md) | The backend for BullMQ |
 | [echomq/server](echomq.server.md) | The built-in server |
-| [Low-level API](echomq.low-level.md), [echomq/protocol](echomq.protocol.md) | Protocol commands, engines, keys and IDs |
+| [echomq/low-level](echomq.low-level.md), [echomq/protocol](echomq.protocol.md) | Protocol commands, keys and IDs |
 | [Deprecated names](echomq.deprecated.md) | Earlier names and their replacements |
 
 ## What is stable

@@ -1,4 +1,4 @@
-/** Arranges the exports of `echomq` by task, and moves low-level and deprecated names to their own pages. */
+/** Arranges the exports of `echomq` by task, and moves deprecated names to their own page. */
 
 import { DeclarationReflection, ReflectionGroup, ReflectionKind } from "typedoc";
 
@@ -13,15 +13,8 @@ const SECTIONS = [
   ["Events and streams", /\/(?:event|stream|queue-events)/],
   ["Job data", /\/payload\//],
   ["Managing queues", /\/(?:admin|doctor|search|stats|retention|command|transfer|list-queues|slice-options)/],
-  ["Connections, errors and telemetry", /./],
+  ["Connections, IDs, errors and telemetry", /./],
 ];
-
-const LOW_LEVEL_FILES =
-  /(?:-commands|admit-rows|turn-call|stream-group|engine\/(?:engine|ports)|engine-lease|\/id-generator)\./;
-const LOW_LEVEL_NAMES = /#(?:TermsSource|connect|ConnectOptions|inspectQueue|InspectOptions|FINDINGS|FindingMeaning)$/;
-
-/** Types in those files that the high-level API uses too. */
-const EVERYDAY_NAMES = /#(?:LaneCounts|Logger|CleanedState)$/;
 
 const FIRST = ["Queue", "QueueOptions", "Worker", "WorkerOptions"];
 const KINDS = [ReflectionKind.Class, ReflectionKind.Function, ReflectionKind.Variable];
@@ -29,11 +22,9 @@ const KINDS = [ReflectionKind.Class, ReflectionKind.Function, ReflectionKind.Var
 export function arrange(project) {
   const main = project.getChildByName("echomq");
   const placeOf = (child) => `${project.getSymbolIdFromReflection(child)?.packagePath}#${child.name}`;
+  // The deprecated re-exports of `echomq/low-level` are on that entry point's page.
+  for (const child of main.children.filter((each) => each.isReference())) project.removeReflection(child);
   moveOut(main, "echomq/deprecated", isDeprecated);
-  moveOut(main, "echomq/low-level", (child) => {
-    const place = placeOf(child);
-    return (LOW_LEVEL_FILES.test(place) || LOW_LEVEL_NAMES.test(place)) && !EVERYDAY_NAMES.test(place);
-  });
   const titleOf = (child) => SECTIONS.find(([, pattern]) => pattern.test(placeOf(child)))[0];
   main.groups = SECTIONS.map(([title]) =>
     groupOf(

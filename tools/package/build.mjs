@@ -50,7 +50,10 @@ async function bundle(entries) {
   return output;
 }
 
-/** Copies a declaration file and those it imports. TypeScript takes their module format from the folder. */
+/**
+ * Copies a declaration file and those it imports. These copies are the only declarations that the package ships.
+ * TypeScript takes their module format from the folder, and both formats can import CommonJS.
+ */
 function addTypes(files, module) {
   const path = module.replace(/\.[jt]s$/, ".d.ts");
   if (files.has(`cjs/types/${path}`)) return;

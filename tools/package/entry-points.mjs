@@ -14,7 +14,14 @@ export function entryPoints(root) {
     .map(([subpath, target]) => {
       const name = subpath === "." ? "index" : subpath.slice(2);
       const module = target.default ?? target;
-      const expected = { module, require: `./dist/cjs/${name}.js`, node: `./dist/entry/${name}.js`, default: module };
+      const types = { require: `./dist/cjs/${name}.d.ts`, default: `./dist/entry/${name}.d.ts` };
+      const expected = {
+        types,
+        module,
+        require: `./dist/cjs/${name}.js`,
+        node: `./dist/entry/${name}.js`,
+        default: module,
+      };
       if (JSON.stringify(target) !== JSON.stringify(expected)) {
         throw new Error(`exports["${subpath}"] in package.json must be ${JSON.stringify(expected, undefined, 2)}`);
       }

@@ -5,8 +5,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { onTestFinished } from "vitest";
 import type { Ports } from "../../../src/core/engine/ports.ts";
-import { type Handler, type Handlers, Jobs, Queue, Worker, type WorkerOptions } from "../../../src/index.ts";
+import { type Handler, type Handlers, Queue, Worker, type WorkerOptions } from "../../../src/index.ts";
 import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts";
+import { Jobs } from "../../../src/low-level.ts";
 import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
 import { ValkeyEngine } from "../../../src/storage/valkey/valkey-engine.ts";
 import type { TestServer } from "../../server/start-server.ts";

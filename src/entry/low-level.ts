@@ -1,0 +1,3 @@
+/** The `echomq/low-level` entry point for Node.js. */
+
+export * from "../low-level.ts";
