@@ -37,7 +37,7 @@ await new Promise((resolve) => {
   });
 });
 await first.close();
-const { pending, active } = await pages.getJobCounts("pending", "active");
+const { pending, active } = (await pages.getOverview()).counts;
 console.log(`closed: ${done.first + pending === 200 && active === 0 ? "nothing is lost" : "something is missing"}`);
 
 const second = new Worker("pages", render, { connection, concurrency: 10 });

@@ -47,7 +47,7 @@ async function work(count, keys) {
 
 for (const line of await work(2, [winter])) console.log(`with one key, ${line}`);
 // Dead jobs can be retried once the cause is fixed.
-for (const dead of await after.getJobs("dead")) await dead.retry();
+await after.retryJobs({});
 for (const line of await work(1, [spring, winter])) console.log(`with both keys, ${line}`);
 
 await after.close();

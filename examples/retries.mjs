@@ -57,8 +57,8 @@ await orders.addBulk([
 await ended;
 
 // Dead jobs are kept so that you can retry or remove them.
-const [dead] = await orders.getJobs("dead");
-console.log(`kept: ${dead.name}, ${await dead.remove()}`);
+const [dead] = (await orders.searchJobs({ state: "dead" })).jobs;
+console.log(`kept: ${dead.name}, ${await orders.remove(dead.id)}`);
 
 await worker.close();
 await orders.close();

@@ -26,8 +26,8 @@ const worker = new Worker(
 await backups.add("nightly", {}, { delay: "8h" });
 await ports.clock.advance(24 * 3_600_000);
 
-const { pending, schedule, completed } = await backups.getJobCounts();
-console.log(`after a day: ${pending + schedule} left, ${completed} completed`);
+const { counts, completedTotal } = await backups.getOverview();
+console.log(`after a day: ${counts.pending + counts.scheduled} left, ${completedTotal} completed`);
 console.log(`invariant violations: ${(await checkInvariants(engine, "backups")).length}`);
 
 const closed = worker.close();

@@ -67,16 +67,24 @@ function weakestResults() {
   const [[, feature, mode, , ratio]] = rows
     .filter(([, , jobs]) => jobs === "single" || jobs === "backlog")
     .sort(([, , , , one], [, , , , other]) => Number(one) - Number(other));
-  const slower = rows.filter(([, name, , , bee]) => ["add to start", "addAndWait"].includes(name) && Number(bee) < 1);
-  const [, , , , server, client] = rows.find(([, name]) => name === "ordinary-single") ?? [];
-  const cheaper = Object.entries({ server, client }).filter(([, bee]) => bee && Number(bee) < 1);
-  return [
-    [
-      `In our worst feature row (${feature}, ${mode}), BullMQ uses ${ratio} times our server CPU with Lua.`,
-      ...slower.map(([, name, , , bee]) => `bee-queue needs ${bee} times our median time for ${name}.`),
-      ...cheaper.map(([side, bee]) => `bee-queue needs ${bee} times our ${side} CPU for ordinary single adds.`),
-    ].join("\n"),
-  ];
+  const worst = `In our worst feature row (${feature}, ${mode}), BullMQ uses ${ratio} times our server CPU with Lua.`;
+  return [[worst, ...beeQueueLead(rows)].join("\n")];
+}
+
+/** One sentence with the measures in which bee-queue beats EchoMQ in some row, if there are any. */
+function beeQueueLead(rows) {
+  const ratios = (name, column) => rows.flatMap((row) => (name.test(row[1]) && row[column] ? [row[column]] : []));
+  const leads = Object.entries({
+    latency: ratios(/^(?:add to start|addAndWait)/, 4),
+    "server CPU": ratios(/^ordinary-/, 4),
+    "client CPU": ratios(/^ordinary-/, 5),
+  })
+    .map(([measure, all]) => [measure, all.toSorted((one, other) => one - other)])
+    .filter(([, all]) => all[0] < 1)
+    .map(([measure, all]) => `${[...new Set([all[0], all.at(-1)])].join(" to ")} times our ${measure}`);
+  if (leads.length === 0) return [];
+  const list = new Intl.ListFormat("en-GB").format(leads);
+  return [`For plain jobs that arrive one at a time, bee-queue needs ${list}.`];
 }
 
 /** Each page with its up-to-date text. */

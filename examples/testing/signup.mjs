@@ -13,8 +13,9 @@ export function createSignup({ connection, send }) {
   });
   return {
     async signUp(user) {
-      await mail.add("welcome", { to: user.email }, { idempotencyKey: `welcome ${user.email}` });
-      await mail.add("tips", { to: user.email }, { delay: "3d", idempotencyKey: `tips ${user.email}` });
+      const once = (name) => ({ id: `${name} ${user.email}`, ttl: "30d" });
+      await mail.add("welcome", { to: user.email }, { deduplication: once("welcome") });
+      await mail.add("tips", { to: user.email }, { delay: "3d", deduplication: once("tips") });
     },
     async close() {
       await worker.close({ timeout: 0 });
