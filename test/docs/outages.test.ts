@@ -56,6 +56,7 @@ const COVERAGE: readonly (readonly [situation: string, file: string, title: stri
   ["`READONLY`", "fault/rejected-writes", "another server taking over an address"],
   ["Sentinel failover", "integration/connection/sentinel", "follows a failover"],
   ["Cluster primary down", "cluster/failover", "loses a primary"],
+  ["Cluster primary down", "cluster/primary-down", "a running process serves the other queues"],
   ["Resharding", "cluster/moving-slot", "loses no job"],
   ["`WRONGTYPE`", "fault/rejected-writes", "wrong type"],
   [

@@ -22,6 +22,8 @@ export interface ClusterOptions {
   readonly hasReplicas?: boolean;
   /** After how much silence a node counts as failed, in ms; default 15,000. */
   readonly nodeTimeoutMs?: number;
+  /** The first hash slot of each primary, ascending from 0. By default they get equal shares. */
+  readonly firstSlots?: readonly number[];
   /** For every node. */
   readonly server?: ServerOptions;
 }
@@ -46,11 +48,12 @@ export interface TestCluster {
 /** Starts the nodes, makes them one cluster and resolves when all agree that it is whole. */
 export async function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
   const count = options.primaries ?? 3;
+  const { firstSlots = Array.from({ length: count }, (_, at) => Math.round((at * SLOTS) / count)) } = options;
   const total = options.hasReplicas === false ? count : count * 2;
   const nodes = await Promise.all(Array.from({ length: total }, () => startServer(nodeOptions(options))));
   const stop = async () => void (await Promise.all(nodes.map((node) => node.stop())));
   try {
-    await join(nodes, count);
+    await join(nodes, firstSlots);
   } catch (error) {
     await stop();
     throw error;
@@ -77,11 +80,12 @@ function nodeOptions({ server: own = {}, nodeTimeoutMs = NODE_TIMEOUT_MS_DEFAULT
   return { ...own, tcp: true, hasBus: true, config };
 }
 
-async function join(nodes: readonly TestServer[], count: number): Promise<void> {
+async function join(nodes: readonly TestServer[], firstSlots: readonly number[]): Promise<void> {
+  const count = firstSlots.length;
   const [first] = nodes as [TestServer];
   for (const [at, node] of nodes.entries()) {
     await node.command("CLUSTER", "SET-CONFIG-EPOCH", String(at + 1));
-    if (at < count) await node.command("CLUSTER", "ADDSLOTSRANGE", ...slotsOf(at, count));
+    if (at < count) await node.command("CLUSTER", "ADDSLOTSRANGE", ...slotsOf(at, firstSlots));
     if (node !== first) await first.command("CLUSTER", "MEET", "127.0.0.1", String(node.port), String(node.busPort));
   }
   await untilAll(nodes, async (node) => Number(await infoOf(node, "cluster_known_nodes")) === nodes.length);
@@ -98,9 +102,8 @@ async function join(nodes: readonly TestServer[], count: number): Promise<void> 
   await untilAll(nodes, async (node) => ((await node.command("CLUSTER", "SLOTS")) as unknown[]).length === count);
 }
 
-function slotsOf(at: number, count: number): [string, string] {
-  const share = SLOTS / count;
-  return [String(Math.round(at * share)), String(Math.round((at + 1) * share) - 1)];
+function slotsOf(at: number, firstSlots: readonly number[]): [string, string] {
+  return [String(firstSlots[at]), String((firstSlots[at + 1] ?? SLOTS) - 1)];
 }
 
 async function infoOf(node: TestServer, field: string): Promise<string | undefined> {

@@ -6,6 +6,7 @@
 
 import { Command } from "commander";
 import type { Engine } from "../../core/engine/engine.ts";
+import { unlessNodeDown } from "../../core/engine/node-status.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
 import { assertQueueExists } from "../../features/command/queue-names.ts";
@@ -129,7 +130,8 @@ export async function assertPresent({ spec, queue }: QueueCall, engine: Engine):
 /** Waits one call timeout for a reply, so a wrong address fails before work with a longer timeout starts. */
 export async function firstContact(engine: Engine): Promise<void> {
   // Every ACL role can read this key.
-  await engine.command(["GET", reserveKey("version")]);
+  const key = reserveKey("version");
+  await unlessNodeDown(engine, key, () => engine.command(["GET", key]));
 }
 
 /** An engine for a call; the caller closes it. */

@@ -66,16 +66,30 @@ export interface Subscription {
   close(): Promise<void>;
 }
 
-export interface Engine {
+/** Whether a server can be reached. */
+export interface ConnectionStatus {
+  readonly state: EngineState;
+  /** The last connection error. `undefined` before any failure, while ready, after close, and for embedded engines. */
+  readonly whyDown?: unknown;
+
+  /**
+   * Resolves once connected and version-checked. Keeps waiting while the server is unreachable. Rejects with an
+   * `EchoMQError` on close or permanent failure (wrong version or password).
+   */
+  ready(): Promise<void>;
+
+  /** Calls `listener` on every change of `state`; returns a function that stops it. */
+  onState(listener: (state: EngineState) => void): () => void;
+}
+
+/** A connection to a store. On a cluster, it is `ready` while any primary is reachable; see {@link Engine.nodeStatus}. */
+export interface Engine extends ConnectionStatus {
   /** The engine type, for messages and capability checks. */
   readonly kind: "embedded" | "valkey";
   /** The protocol version, as stored in `{emq}:version` (docs/protocol/fence.md). */
   readonly wireVersion: string;
   /** The clock, randomness and logger for all users of this engine. */
   readonly ports: Ports;
-  readonly state: EngineState;
-  /** The last connection error. `undefined` before any failure, while ready, after close, and for embedded engines. */
-  readonly whyDown?: unknown;
   /** Whether the server is `echomq serve` 0.1.0, which runs only that release's transitions. Known once connected. */
   readonly isLegacyServer?: boolean;
   /** The server's release, if it is an earlier `echomq serve`. Known once connected. */
@@ -84,10 +98,10 @@ export interface Engine {
   readonly server?: { readonly address: string; readonly port?: number | undefined } | undefined;
 
   /**
-   * Resolves once connected and version-checked. Keeps waiting while the server is unreachable. Rejects with an
-   * `EchoMQError` on close or permanent failure (wrong version or password).
+   * The status of the cluster primary that holds `key`, which follows the key through failovers. Without a key, a
+   * status that is `ready` only while every primary is reachable. May be absent for a single server.
    */
-  ready(): Promise<void>;
+  nodeStatus?(key?: Bytes): ConnectionStatus;
 
   /**
    * Runs one atomic operation.
@@ -132,9 +146,6 @@ export interface Engine {
    * @param onResumed called when delivery continues after a reconnect, during which messages were lost.
    */
   subscribe(channel: Bytes, onMessage: (payload: Bytes) => void, onResumed?: () => void): Promise<Subscription>;
-
-  /** Calls `listener` on every change of `state`; returns a function that stops it. */
-  onState(listener: (state: EngineState) => void): () => void;
 
   /** Closes the engine and rejects pending calls with `closed`. Idempotent. */
   close(): Promise<void>;

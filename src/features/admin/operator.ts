@@ -5,6 +5,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { unlessNodeDown } from "../../core/engine/node-status.ts";
 import { FLOW_DELIVERY_MAX } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { assertBoolean, assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
@@ -157,7 +158,10 @@ export class Operator {
       onProgress(done);
     };
     await this.#takeAll(force, onSlice);
-    await this.#engine.command(["SREM", QUEUES_KEY, bytesOf(this.#queue)]);
+    // The queue is gone either way. If the registry's cluster primary is down, only its name stays listed.
+    await unlessNodeDown(this.#engine, QUEUES_KEY, () =>
+      this.#engine.command(["SREM", QUEUES_KEY, bytesOf(this.#queue)]),
+    );
   }
 
   /** Removes jobs in a state by age and returns the count. */

@@ -1,6 +1,7 @@
 /** Reads the lane index, which makes counting and listing independent of the number of lanes. */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { statusOf } from "../../core/engine/node-status.ts";
 import { isSharedMode } from "../../core/engine/shared-mode.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
@@ -42,7 +43,7 @@ export async function refreshLaneIndex(engine: Engine, keys: QueueKeys, part?: "
     }
   } catch (error) {
     // A read-only connection, a full server and an old `echomq serve` reject the write but can still be read.
-    if (!isEchoMQError(error) || engine.state !== "ready") throw error;
+    if (!isEchoMQError(error) || statusOf(engine, base).state !== "ready") throw error;
     return await readIndexedTotal(engine, keys, part);
   }
   return undefined;

@@ -6,6 +6,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { unlessNodeDown } from "../../core/engine/node-status.ts";
 import { assertBoolean, assertKnownOptions, nearestName } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
@@ -60,9 +61,10 @@ async function queueExists(engine: Engine, queue: string): Promise<boolean> {
   return false;
 }
 
-/** Whether a queue is registered. False if ACL permissions deny reading the registry. */
+/** Whether a queue is registered. False if ACL permissions deny reading the registry, or its primary is down. */
 async function isListed(engine: Engine, queue: string): Promise<boolean> {
-  return (await unlessForbidden(engine.command(["SISMEMBER", QUEUES_KEY, bytesOf(queue)]))) === 1;
+  const read = () => unlessForbidden(engine.command(["SISMEMBER", QUEUES_KEY, bytesOf(queue)]));
+  return (await unlessNodeDown(engine, QUEUES_KEY, read)) === 1;
 }
 
 /**

@@ -6,6 +6,7 @@
 
 import type { Engine, Subscription } from "../../core/engine/engine.ts";
 import { onFatalError, reportUnhandledFatal } from "../../core/engine/fatal-error.ts";
+import { queueStatus } from "../../core/engine/node-status.ts";
 import type { Logger, Timer } from "../../core/engine/ports.ts";
 import { HEARTBEAT_MS_MAX, HEARTBEAT_MS_MIN, WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
@@ -70,7 +71,7 @@ export class QueueServices<S extends PeriodicService> {
   readonly #logger: Logger;
   readonly #services: readonly S[];
   readonly #subscriptions: Promise<Subscription | undefined>[] = [];
-  readonly #stopWatching: () => void;
+  readonly #stopWatching: (() => void)[] = [];
   readonly #loggedAt = new Map<string, number>();
   readonly #stopWatchingFatal: () => void;
   readonly #life: Timer | undefined;
@@ -102,9 +103,6 @@ export class QueueServices<S extends PeriodicService> {
     this.#lease = lease;
     this.#logger = checkedLogger(options.logger, engine.ports.logger);
     this.#services = this.queueNames.map((queue) => this.#start(engine, queue, heartbeatMs));
-    this.#stopWatching = engine.onState((state) => {
-      if (state === "ready") for (const service of this.#services) service.kick();
-    });
     this.#stopWatchingFatal = onFatalError(engine, (error) => this.#giveUp(error));
     this.#life = kind.keepsProcessAlive === true ? engine.ports.clock.after(NEVER_MS, () => {}) : undefined;
   }
@@ -143,6 +141,11 @@ export class QueueServices<S extends PeriodicService> {
         return undefined;
       }),
     );
+    this.#stopWatching.push(
+      queueStatus(engine, queue).onState((state) => {
+        if (state === "ready") service.kick();
+      }),
+    );
     service.start();
     return service;
   }
@@ -159,7 +162,7 @@ export class QueueServices<S extends PeriodicService> {
   async #close(timeoutMs: number): Promise<void> {
     this.#life?.cancel();
     this.#stopWatchingFatal();
-    this.#stopWatching();
+    for (const stop of this.#stopWatching) stop();
     const { clock } = this.#lease.engine.ports;
     const deadlineAt = clock.now() + timeoutMs;
     const { beforeStop } = this.#kind;

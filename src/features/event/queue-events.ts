@@ -9,6 +9,7 @@
 
 import type { Engine, Subscription } from "../../core/engine/engine.ts";
 import { onFatalError, reportUnhandledFatal } from "../../core/engine/fatal-error.ts";
+import { queueStatus } from "../../core/engine/node-status.ts";
 import type { Logger, Timer } from "../../core/engine/ports.ts";
 import { warnIfShared } from "../../core/engine/shared-mode-warnings.ts";
 import { Emitter } from "../../core/support/emitter.ts";
@@ -102,7 +103,7 @@ export class QueueEventsCore implements AsyncDisposable {
     this.#ready = this.#begin();
     // Emit `error` for callers that do not await readiness.
     this.#ready.catch((error: unknown) => this.#reportFatal(error));
-    this.#stopWatching = engine.onState((state) => {
+    this.#stopWatching = queueStatus(engine, name).onState((state) => {
       if (state === "ready") this.#renew();
     });
   }

@@ -5,7 +5,8 @@
  * backs off during outages. Any number may share a queue.
  */
 
-import type { Engine } from "../../core/engine/engine.ts";
+import type { ConnectionStatus, Engine } from "../../core/engine/engine.ts";
+import { queueStatus } from "../../core/engine/node-status.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { FLOW_DELIVERY_MAX } from "../../core/support/defaults.ts";
 import { type PeriodicOptions, PeriodicService } from "../../core/support/service.ts";
@@ -33,6 +34,7 @@ export interface ChildResultRelayOptions extends PeriodicOptions {
 /** The outbox relay of one queue. */
 export class ChildResultRelay extends PeriodicService {
   readonly #options: ChildResultRelayOptions;
+  readonly #status: ConnectionStatus;
   #retryMs = 0;
   #isEnded = false;
   /** The last round ended before the outbox was empty. */
@@ -41,11 +43,12 @@ export class ChildResultRelay extends PeriodicService {
   constructor(options: ChildResultRelayOptions) {
     super(options);
     this.#options = options;
+    this.#status = queueStatus(options.engine, options.queue);
   }
 
   /** For shutdown: resolves when the outbox is empty or blocked, and starts nothing afterwards. */
   async drained(): Promise<void> {
-    if (!this.isRunning || this.#options.engine.state !== "ready") return;
+    if (!this.isRunning || this.#status.state !== "ready") return;
     await super.stop();
     await this.#relayAll();
   }
@@ -66,7 +69,7 @@ export class ChildResultRelay extends PeriodicService {
   }
 
   protected override async round(): Promise<void> {
-    if (this.#options.engine.state !== "ready") return;
+    if (this.#status.state !== "ready") return;
     this.#isBehind = false;
     // Assume failure until the round succeeds.
     this.#retryMs = Math.min(Math.max(this.#retryMs * 2, RELAY_RETRY_MS_MIN), RELAY_RETRY_MS_MAX);

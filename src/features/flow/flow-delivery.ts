@@ -8,10 +8,13 @@
 
 import { isOutage } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
+import { isNodeDown } from "../../core/engine/node-status.ts";
 import { FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { baseKey } from "../../protocol/key.ts";
+import { quote } from "../../protocol/quote.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { Flows } from "./flow-commands.ts";
@@ -137,6 +140,11 @@ class Pass {
 
   /** Delivers the signals for one queue in one call. If the server rejects it, single calls isolate the cause. */
   async #deliverGroup(queue: Bytes, signals: readonly Signal[]): Promise<Delivery[]> {
+    if (isNodeDown(this.#engine, baseKey(queue))) {
+      // Waiting for the calls to time out would hold up the signals for other queues.
+      const error = new EchoMQError("disconnected", `The cluster primary of queue ${quote(textOf(queue))} is down.`);
+      return signals.map((signal) => this.#postpone(signal, error));
+    }
     if (signals.length > 1 && !this.#unreachable.has(queue)) {
       const steps = mergedSteps(signals);
       try {

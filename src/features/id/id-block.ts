@@ -7,9 +7,13 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { unlessNodeDown } from "../../core/engine/node-status.ts";
 import { NODE_MAX, SEQUENCES, type SuffixRange } from "../../protocol/id-generator.ts";
 import { numberReply } from "../command/command-reply.ts";
 import { readServerNow } from "../command/server-clock.ts";
+
+/** The hash with the counters of blocks and of schedulers. */
+export const ID_COUNTERS_KEY = "{emq}:ids";
 
 /** Suffixes in a normal block, and in the block of a producer that generates IDs in bursts. */
 export const BLOCK_NARROW = 64;
@@ -35,8 +39,20 @@ export interface IdBlock extends SuffixRange {
   readonly offsetMs: number;
 }
 
-/** Reserves between half of `size` and `size` suffixes. Throws the engine's errors. */
+/**
+ * Reserves between half of `size` and `size` suffixes. Throws the engine's errors.
+ *
+ * While the counter's cluster primary is down, the queues of the others must go on. The block is then chosen at random,
+ * and collision handling covers the small chance that another producer uses it too.
+ */
 export async function reserveBlock(engine: Engine, size: number): Promise<IdBlock> {
+  const reserved = await unlessNodeDown(engine, ID_COUNTERS_KEY, () => reserveFromCounter(engine, size));
+  if (reserved !== undefined) return reserved;
+  const end = size * (1 + Math.floor(engine.ports.random() * (RING / size)));
+  return { ...rangeBefore(end, size), ...(await compareClocks(engine)) };
+}
+
+async function reserveFromCounter(engine: Engine, size: number): Promise<IdBlock> {
   let end = await advance(engine, size);
   // A new counter jumps to a random position, because producers may still use blocks of a counter that was lost.
   if (end === size) end = await advance(engine, size + Math.floor(engine.ports.random() * (NODE_MAX + 1)) * PER_NODE);
@@ -49,7 +65,7 @@ export async function reserveBlock(engine: Engine, size: number): Promise<IdBloc
 }
 
 async function advance(engine: Engine, count: number): Promise<number> {
-  return numberReply(await engine.command(["HINCRBY", "{emq}:ids", "next", String(count)]));
+  return numberReply(await engine.command(["HINCRBY", ID_COUNTERS_KEY, "next", String(count)]));
 }
 
 /** The `size` ring positions before `end`. If they span two nodes, returns the larger part. */

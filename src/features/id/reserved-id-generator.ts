@@ -6,12 +6,13 @@
  * cluster, the counter's shard may be down while the queue's shard is healthy.
  */
 
-import type { Engine } from "../../core/engine/engine.ts";
+import type { ConnectionStatus, Engine } from "../../core/engine/engine.ts";
+import { statusOf } from "../../core/engine/node-status.ts";
 import type { Timer } from "../../core/engine/ports.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { encodableMs, IdCounter } from "../../protocol/id-generator.ts";
 import { shareClass } from "../../protocol/package-copies.ts";
-import { BLOCK_MS, BLOCK_NARROW, BLOCK_WIDE, type IdBlock, reserveBlock } from "./id-block.ts";
+import { BLOCK_MS, BLOCK_NARROW, BLOCK_WIDE, ID_COUNTERS_KEY, type IdBlock, reserveBlock } from "./id-block.ts";
 
 /** The age at which a block is replaced in the background, in ms. */
 const REFRESH_MS = 40_000;
@@ -46,6 +47,7 @@ export class ReservedIdGenerator {
   }
 
   readonly #engine: Engine;
+  readonly #counterStatus: ConnectionStatus;
   readonly #onError: (error: unknown) => void;
   #holding: Holding | undefined;
   #nextSize = BLOCK_NARROW;
@@ -58,6 +60,7 @@ export class ReservedIdGenerator {
   /** @param onError receives the errors of failed replacements. */
   constructor(engine: Engine, onError: (error: unknown) => void) {
     this.#engine = engine;
+    this.#counterStatus = statusOf(engine, ID_COUNTERS_KEY);
     this.#onError = onError;
   }
 
@@ -117,7 +120,7 @@ export class ReservedIdGenerator {
     const ageMs = localMs - holding.reservedAt;
     if (ageMs >= 0 && ageMs < REFRESH_MS && holding.status === "valid") return;
     if (ageMs < 0 || ageMs >= BLOCK_MS) this.#expire();
-    if (this.#engine.state !== "ready") holding.status = "overdue";
+    if (this.#counterStatus.state !== "ready") holding.status = "overdue";
     else if (Math.abs(localMs - this.#refreshedAt) >= RETRY_MS_MAX) void this.#refresh();
   }
 
@@ -187,7 +190,7 @@ export class ReservedIdGenerator {
     this.#holding = { ...block, counter: new IdCounter(block), floorMs, status: "valid" };
     this.#nextSize = BLOCK_NARROW;
     // A restart or failover may have reset the counter, which then hands out this block again.
-    this.#stopWatching ??= this.#engine.onState((state) => {
+    this.#stopWatching ??= this.#counterStatus.onState((state) => {
       if (state === "ready" && this.#holding !== undefined) this.#holding.status = "stale";
     });
   }

@@ -9,8 +9,10 @@
  */
 
 import type { Engine, Subscription } from "../../core/engine/engine.ts";
+import { queueStatus } from "../../core/engine/node-status.ts";
 import type { Timer } from "../../core/engine/ports.ts";
 import { RESULT_WAITS_MAX } from "../../core/support/defaults.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -317,17 +319,19 @@ export class ResultWaits {
 
   async #subscribe(): Promise<Subscription | "refused" | "unreachable"> {
     const { engine, queue } = this.#options;
-    this.#stopWatching ??= engine.onState((state) => {
+    this.#stopWatching ??= queueStatus(engine, queue).onState((state) => {
       if (state === "ready") this.#pollAll();
     });
+    const onMessage = (text: Bytes): void => {
+      const message = resultMessage(text);
+      const wait = this.#waits.get(message.id);
+      this.#early.hold(message);
+      this.#delivered.receive(message);
+      if (wait !== undefined) this.#receive(wait, message);
+    };
     try {
-      return await engine.subscribe(this.#keys.results, (text) => {
-        const message = resultMessage(text);
-        const wait = this.#waits.get(message.id);
-        this.#early.hold(message);
-        this.#delivered.receive(message);
-        if (wait !== undefined) this.#receive(wait, message);
-      });
+      // The subscriber can reconnect by itself, as when it was on another cluster node than the queue.
+      return await engine.subscribe(this.#keys.results, onMessage, () => this.#pollAll());
     } catch (error) {
       engine.ports.logger.debug("Could not subscribe to job results; polling instead", { queue, error });
       return isEchoMQError(error) && error.retryable ? "unreachable" : "refused";

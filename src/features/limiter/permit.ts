@@ -1,6 +1,7 @@
 /** One permit of a limiter, from the first request until its release. */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { statusOf } from "../../core/engine/node-status.ts";
 import type { Timer } from "../../core/engine/ports.ts";
 import { LEASE_MS_MAX } from "../../core/support/defaults.ts";
 import type { SignalLike } from "../../core/support/signal.ts";
@@ -94,7 +95,7 @@ export class Permit {
       if (this.#grantedAt !== undefined)
         log.warn("release", "could not release a permit, which will expire.", { error });
     });
-    if (engine.state === "ready") await within(clock, released, RELEASE_WAIT_MS);
+    if (statusOf(engine, this.#keys[0] ?? "").state === "ready") await within(clock, released, RELEASE_WAIT_MS);
     return true;
   }
 

@@ -9,6 +9,7 @@
  * Input is validated before any write. Expected outcomes (duplicate, gone, locked) are returned, not thrown.
  */
 
+import { queueStatus } from "../../core/engine/node-status.ts";
 import { CLOSE_TIMEOUT_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
@@ -59,7 +60,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
 
   /** Resolves when the connection is ready. Rejects if it fails permanently. */
   waitUntilReady(): Promise<void> {
-    return this.#lease.engine.ready();
+    return queueStatus(this.#lease.engine, this.name).ready();
   }
 
   /**

@@ -7,11 +7,13 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { unlessNodeDown } from "../../core/engine/node-status.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { idFromParts } from "../../protocol/id.ts";
 import { encodableMs, NODE_MAX, SEQUENCES } from "../../protocol/id-generator.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
+import { ID_COUNTERS_KEY } from "../id/id-block.ts";
 import { type DueRepeat, Repeats, wholeOf } from "./repeat-commands.ts";
 import type { StoredScheduler } from "./stored-schedulers.ts";
 
@@ -59,9 +61,9 @@ export class OccurrenceIds {
     { set, name }: Pick<DueRepeat, "set" | "name">,
     mode: "create" | "replace",
   ): Promise<number | undefined> {
-    let count = await this.#advance(1);
-    // A new counter jumps to a random position, because imported schedulers keep the suffixes of another one.
-    if (count === 1) count = await this.#advance(1 + Math.floor(this.#engine.ports.random() * SUFFIXES));
+    // A scheduler must not wait for the counter's cluster primary, which its queue does not depend on.
+    const count =
+      (await unlessNodeDown(this.#engine, ID_COUNTERS_KEY, () => this.#nextCount())) ?? this.#randomSuffix();
     return await new Repeats(this.#engine).storeSuffix(
       this.#queue,
       textOf(name),
@@ -70,8 +72,18 @@ export class OccurrenceIds {
     );
   }
 
+  async #nextCount(): Promise<number> {
+    const count = await this.#advance(1);
+    // A new counter jumps to a random position, because imported schedulers keep the suffixes of another one.
+    return count === 1 ? await this.#advance(1 + this.#randomSuffix()) : count;
+  }
+
+  #randomSuffix(): number {
+    return Math.floor(this.#engine.ports.random() * SUFFIXES);
+  }
+
   async #advance(count: number): Promise<number> {
-    return numberReply(await this.#engine.command(["HINCRBY", "{emq}:ids", "schedulers", String(count)]));
+    return numberReply(await this.#engine.command(["HINCRBY", ID_COUNTERS_KEY, "schedulers", String(count)]));
   }
 }
 

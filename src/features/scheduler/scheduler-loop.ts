@@ -8,7 +8,8 @@
  * and firing has no effect.
  */
 
-import type { Engine } from "../../core/engine/engine.ts";
+import type { ConnectionStatus, Engine } from "../../core/engine/engine.ts";
+import { queueStatus } from "../../core/engine/node-status.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { type PeriodicOptions, PeriodicService } from "../../core/support/service.ts";
 import { textOf } from "../../protocol/bytes.ts";
@@ -67,6 +68,7 @@ interface Round {
 /** Fires one queue's schedulers. */
 export class SchedulerLoop extends PeriodicService {
   readonly #options: SchedulerLoopOptions;
+  readonly #status: ConnectionStatus;
   readonly #repeats: Repeats;
   readonly #ids: OccurrenceIds;
   readonly #correction: ClockCorrection;
@@ -85,6 +87,7 @@ export class SchedulerLoop extends PeriodicService {
   constructor(options: SchedulerLoopOptions) {
     super(options);
     this.#options = options;
+    this.#status = queueStatus(options.engine, options.queue);
     this.#repeats = new Repeats(options.engine);
     this.#ids = new OccurrenceIds(options.engine, options.queue);
     this.#correction = new ClockCorrection(options.engine, options.queue, options.logger);
@@ -114,7 +117,7 @@ export class SchedulerLoop extends PeriodicService {
   }
 
   protected override async round(): Promise<void> {
-    if (this.#options.engine.state !== "ready") return;
+    if (this.#status.state !== "ready") return;
     // Assume failure until the round succeeds.
     this.#retryMs = Math.min(Math.max(this.#retryMs * 2, RETRY_MS_MIN), RETRY_MS_MAX);
     const round: Round = { tried: new Set(), offsets: { repeat: 0, cron: 0 }, failure: undefined };

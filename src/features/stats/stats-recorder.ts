@@ -5,6 +5,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { statusOf } from "../../core/engine/node-status.ts";
 import type { Logger, Timer } from "../../core/engine/ports.ts";
 import { NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { fromBase62 } from "../../protocol/base62.ts";
@@ -96,7 +97,7 @@ export class StatsRecorder {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
-    if (this.#engine.state === "ready") await this.#flush();
+    if (statusOf(this.#engine, this.#base).state === "ready") await this.#flush();
   }
 
   async #flush(): Promise<void> {

@@ -9,6 +9,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { onFatalError, reportUnhandledFatal } from "../../core/engine/fatal-error.ts";
+import { queueStatus } from "../../core/engine/node-status.ts";
 import { Waits } from "../../core/support/condition-waits.ts";
 import { WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
@@ -211,7 +212,7 @@ export class StreamConsumerCore implements AsyncDisposable {
     for (const held of this.#inFlight.running())
       abortHandler(held, "closing", "The consumer is closing and will release the record");
     this.#renewer.stop();
-    if (this.#engine.state === "ready") await within(clock, this.#giveAllBack(), LAST_MS);
+    if (queueStatus(this.#engine, this.queueName).state === "ready") await within(clock, this.#giveAllBack(), LAST_MS);
     this.#waits.end();
     await this.#lease.release();
     this.#emitter.emit("closed");

@@ -3,7 +3,8 @@
  * reporter. It starts nothing: worker-lifecycle.ts does.
  */
 
-import type { Engine } from "../../core/engine/engine.ts";
+import type { ConnectionStatus, Engine } from "../../core/engine/engine.ts";
+import { queueStatus } from "../../core/engine/node-status.ts";
 import type { Ports } from "../../core/engine/ports.ts";
 import { isSharedMode } from "../../core/engine/shared-mode.ts";
 import { FLOW_DEPTH_DEFAULT } from "../../core/support/defaults.ts";
@@ -70,6 +71,8 @@ interface WorkerPartsOptions {
 
 /** A worker's components. Disabled components are `undefined`. */
 export class WorkerParts {
+  /** The status of the server that holds the queue. */
+  readonly status: ConnectionStatus;
   readonly host: HandlerHost | undefined;
   readonly tracker: HandlerTracker;
   readonly runner: HandlerRunner;
@@ -102,6 +105,7 @@ export class WorkerParts {
     this.#ports = engine.ports;
     this.#settings = settings;
     this.#reporter = options.reporter;
+    this.status = queueStatus(engine, name);
     this.host = handlers.host;
     this.tracker = new HandlerTracker(engine.ports, options.workerId);
     this.#attachHost();
@@ -212,7 +216,7 @@ export class WorkerParts {
   /** Whether the engine already logs this disconnect to the same logger. */
   #isLoggedByEngine(error: unknown): boolean {
     const isSameLog = this.#settings.logger === this.#ports.logger;
-    return isSameLog && this.#engine.state === "down" && isEchoMQError(error, "disconnected");
+    return isSameLog && this.status.state === "down" && isEchoMQError(error, "disconnected");
   }
 
   #createRunner(
@@ -223,6 +227,7 @@ export class WorkerParts {
     const { codec, resultBytesMax } = this.#settings;
     const calls = new HandlerCalls({
       engine: this.#engine,
+      status: this.status,
       log: this.#reporter.log,
       onLost: (attempt, why) => this.#loseLease(attempt, why),
     });
@@ -440,7 +445,7 @@ export class WorkerParts {
 
   #onServiceError(what: string, error: unknown): void {
     // The turn loop already reports an unreachable server.
-    if (this.outage.isOn || this.#engine.state !== "ready" || this.#options.isClosing()) return;
+    if (this.outage.isOn || this.status.state !== "ready" || this.#options.isClosing()) return;
     this.#reporter.serviceFailed(what, error);
   }
 }

@@ -162,7 +162,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
     const { running, stuck, buffered, unsettled, concurrency, lastRequestAt, lastReplyAt } = this.#parts.loop;
     return judgeHealth({
       state: this.#life.state,
-      engine: this.#engine.state,
+      engine: this.#parts.status.state,
       now: this.#engine.ports.clock.now(),
       heartbeatMs: this.#settings.heartbeatMs,
       pollMs: this.#parts.pace.recentIntervalMs,
@@ -171,7 +171,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
       lastReplyAt,
       isFailing: this.#parts.outage.isOn,
       // An idle worker sends nothing during an outage, so fall back to the connection error.
-      lastError: this.#parts.outage.lastError ?? this.#engine.whyDown,
+      lastError: this.#parts.outage.lastError ?? this.#parts.status.whyDown,
       concurrency,
       running,
       stuck,

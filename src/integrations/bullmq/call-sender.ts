@@ -4,7 +4,7 @@
  */
 
 import { isCut, isOutage, isUncertain } from "../../core/engine/connection-errors.ts";
-import type { Engine } from "../../core/engine/engine.ts";
+import type { ConnectionStatus, Engine } from "../../core/engine/engine.ts";
 import type { Timer } from "../../core/engine/ports.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { connectionClosed } from "./errors.ts";
@@ -38,6 +38,7 @@ export class CallSender {
   /** Whether a call has failed because of an outage. */
   hasGivenUp = false;
   readonly #engine: Engine;
+  readonly #status: ConnectionStatus;
   readonly #outageWait: SenderOptions["outageWait"];
   /** Until when calls that would fail fast wait for the first connection. */
   readonly #holdsUntil: number;
@@ -46,15 +47,17 @@ export class CallSender {
   #recheck: (() => void) | undefined;
   #isStopped = false;
 
-  constructor(engine: Engine, { outageWait, failsFast = false }: SenderOptions) {
+  constructor(engine: Engine, status: ConnectionStatus, { outageWait, failsFast = false }: SenderOptions) {
     this.#engine = engine;
+    this.#status = status;
     this.#outageWait = outageWait;
     this.#holdsUntil = failsFast ? engine.ports.clock.now() + FIRST_CONNECTION_MS : Number.NEGATIVE_INFINITY;
   }
 
   /** Whether a call would have to wait for the connection. */
   get mustWait(): boolean {
-    const { kind, state, ports } = this.#engine;
+    const { kind, ports } = this.#engine;
+    const { state } = this.#status;
     if (this.#connecting !== undefined) return true;
     if (kind === "embedded") return false;
     if (this.#outageWait !== undefined) return state === "connecting" || state === "down";
@@ -118,13 +121,12 @@ export class CallSender {
   }
 
   async #waitForConnection(): Promise<boolean> {
-    const engine = this.#engine;
-    const { clock } = engine.ports;
-    const wasDown = engine.state === "down";
+    const { clock } = this.#engine.ports;
+    const wasDown = this.#status.state === "down";
     let timer: Timer | undefined;
     const shouldSend = await new Promise<boolean>((resolve) => {
       const send = () => resolve(true);
-      engine.ready().then(send, send);
+      this.#status.ready().then(send, send);
       if (this.#outageWait === undefined) timer = clock.after(this.#holdsUntil - clock.now(), send);
       const setDeadline = () => {
         const waitMs = this.#outageWait?.() ?? Number.POSITIVE_INFINITY;

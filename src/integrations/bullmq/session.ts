@@ -1,6 +1,7 @@
 /** One BullMQ object's share of an engine. */
 
-import type { Engine } from "../../core/engine/engine.ts";
+import type { ConnectionStatus, Engine } from "../../core/engine/engine.ts";
+import { queueStatus } from "../../core/engine/node-status.ts";
 import type { Clock, Timer } from "../../core/engine/ports.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { NamedQueues } from "../../features/command/queue-names.ts";
@@ -10,6 +11,8 @@ import { CallSender, FIRST_CONNECTION_MS, type SenderOptions } from "./call-send
 import { connectionClosed, translateError } from "./errors.ts";
 
 export interface SessionOptions extends SenderOptions {
+  /** The queue whose server the session waits for; `undefined` for a flow producer, which has none. */
+  readonly queue?: string | undefined;
   /** Receives the errors of work that no caller awaits. */
   readonly report: (error: unknown) => void;
   /** Whether calls after `close` may connect again. Jobs outlive their `Queue` while a shared client is open. */
@@ -19,6 +22,7 @@ export interface SessionOptions extends SenderOptions {
 /** Everything that belongs to one engine lease. */
 interface Connection {
   readonly lease: EngineLease;
+  readonly status: ConnectionStatus;
   readonly sender: CallSender;
   readonly names: NamedQueues;
   ids?: IdGeneratorSource;
@@ -32,6 +36,7 @@ export class Session {
   readonly report: (error: unknown) => void;
   readonly #open: () => EngineLease;
   readonly #mayReconnect: (() => boolean) | undefined;
+  readonly #queue: string | undefined;
   readonly #failsFast: boolean | undefined;
   readonly #clock: Clock;
   /** The last unfinished work of each key of {@link Session.inOrder}. */
@@ -43,17 +48,22 @@ export class Session {
   #linger: Timer | undefined;
   #isClosed = false;
 
-  constructor(open: () => EngineLease, { report, outageWait, failsFast, mayReconnect }: SessionOptions) {
+  constructor(open: () => EngineLease, { queue, report, outageWait, failsFast, mayReconnect }: SessionOptions) {
     this.report = report;
     this.#open = open;
+    this.#queue = queue;
     this.#mayReconnect = mayReconnect;
     this.#failsFast = failsFast;
-    this.#connection = connectionOver(open(), { outageWait, failsFast });
+    this.#connection = connectionOver(open(), queue, { outageWait, failsFast });
     this.#clock = (this.engine.kind === "embedded" ? this.engine.ports : nodePorts()).clock;
   }
 
   get engine(): Engine {
     return this.#connection.lease.engine;
+  }
+
+  get status(): ConnectionStatus {
+    return this.#connection.status;
   }
 
   get names(): NamedQueues {
@@ -129,7 +139,7 @@ export class Session {
 
   async close(force: boolean): Promise<void> {
     let isUnreachable = false;
-    const mustWait = () => this.#running > 0 && !force && !isUnreachable && this.engine.state !== "down";
+    const mustWait = () => this.#running > 0 && !force && !isUnreachable && this.status.state !== "down";
     while (mustWait()) isUnreachable = await this.#nextChange();
     this.#isClosed = true;
     await release(this.#connection);
@@ -137,13 +147,13 @@ export class Session {
 
   /** Waits until the work is done or the engine's state changes. Resolves to true if it did not connect in time. */
   async #nextChange(): Promise<boolean> {
-    const { engine } = this;
+    const { engine, status } = this;
     let stop = (): void => undefined;
     let timer: Timer | undefined;
     const hasTimedOut = await new Promise<boolean>((resolve) => {
       this.#onIdle = () => resolve(false);
-      stop = engine.onState(() => resolve(false));
-      if (engine.kind !== "embedded" && engine.state === "connecting")
+      stop = status.onState(() => resolve(false));
+      if (engine.kind !== "embedded" && status.state === "connecting")
         timer = engine.ports.clock.after(FIRST_CONNECTION_MS, () => resolve(true));
     });
     stop();
@@ -161,7 +171,7 @@ export class Session {
     if (this.#mayReconnect?.() !== true) throw connectionClosed();
     this.#linger?.cancel();
     if (this.#connection.isReleased !== true) return;
-    const connection = connectionOver(this.#open(), { failsFast: this.#failsFast });
+    const connection = connectionOver(this.#open(), this.#queue, { failsFast: this.#failsFast });
     this.#connection = connection;
     this.#onIdle = () => {
       this.#linger = this.engine.ports.clock.after(LINGER_MS, () => void release(connection).catch(this.report));
@@ -169,8 +179,10 @@ export class Session {
   }
 }
 
-function connectionOver(lease: EngineLease, options: SenderOptions): Connection {
-  return { lease, sender: new CallSender(lease.engine, options), names: new NamedQueues(lease.engine) };
+function connectionOver(lease: EngineLease, queue: string | undefined, options: SenderOptions): Connection {
+  const { engine } = lease;
+  const status = queue === undefined ? engine : queueStatus(engine, queue);
+  return { lease, status, sender: new CallSender(engine, status, options), names: new NamedQueues(engine) };
 }
 
 async function release(connection: Connection): Promise<void> {

@@ -1,8 +1,9 @@
 /** Discovers queues and keeps one open instance of each. */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { isNodeDown } from "../../core/engine/node-status.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
-import { readQueueNames } from "../../features/command/queue-names.ts";
+import { QUEUES_KEY, readQueueNames } from "../../features/command/queue-names.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
@@ -66,6 +67,8 @@ export class QueueDirectory {
   }
 
   async #readNames(): Promise<string[]> {
+    // The known queues stay visible while the cluster primary with the registry is down.
+    if (this.#names.size > 0 && isNodeDown(this.#engine, QUEUES_KEY)) return [...this.#names];
     const names = await readQueueNames(this.#engine, { scan: "never" });
     return names.length > 0
       ? names

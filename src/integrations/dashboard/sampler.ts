@@ -5,13 +5,16 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { unlessNodeDown } from "../../core/engine/node-status.ts";
 import { within } from "../../core/support/with-deadline.ts";
 import type { MinuteCount } from "../../features/admin/queue-queries.ts";
 import type { WorkerInfo } from "../../features/admin/worker-registry.ts";
 import { readServerNow } from "../../features/command/server-clock.ts";
 import type { QueueOverview } from "../../index.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
+import { baseKey } from "../../protocol/key.ts";
 import type { QueueDirectory } from "./queue-directory.ts";
 
 /** The page's polling interval, and how early a poll may arrive. */
@@ -136,13 +139,18 @@ export class Sampler {
   async #readEach(left: string[]): Promise<void> {
     for (let name = left.pop(); name !== undefined; name = left.pop()) {
       try {
-        await this.read(name);
+        const sample = await unlessNodeDown(this.#engine, baseKey(bytesOf(name)), () => this.read(name));
+        if (sample === undefined) this.#setError(name, "The cluster primary of this queue is down.");
       } catch (error) {
         if (isEchoMQError(error) && (error.retryable || error.code === "closed")) throw error;
-        this.samples.delete(name);
-        this.errors.set(name, causeText(error));
+        this.#setError(name, causeText(error));
       }
       await new Promise<void>((resolve) => this.#engine.ports.later(resolve));
     }
+  }
+
+  #setError(name: string, text: string): void {
+    this.samples.delete(name);
+    this.errors.set(name, text);
   }
 }

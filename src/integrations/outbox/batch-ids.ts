@@ -9,7 +9,8 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { BLOCK_MS, BLOCK_WIDE, type IdBlock, reserveBlock } from "../../features/id/id-block.ts";
+import { statusOf } from "../../core/engine/node-status.ts";
+import { BLOCK_MS, BLOCK_WIDE, ID_COUNTERS_KEY, type IdBlock, reserveBlock } from "../../features/id/id-block.ts";
 import { idFromParts } from "../../protocol/id.ts";
 import { encodableMs, SEQUENCES } from "../../protocol/id-generator.ts";
 import { BATCH_ROWS_MAX } from "./store.ts";
@@ -49,7 +50,7 @@ export class BatchTokens {
   constructor(engine: Engine) {
     this.#engine = engine;
     // A restart or failover may have reset the counter, which then hands out this block again.
-    this.#stopWatching = engine.onState(() => this.replaceBlock());
+    this.#stopWatching = statusOf(engine, ID_COUNTERS_KEY).onState(() => this.replaceBlock());
   }
 
   /** Returns a token with IDs for a full batch. Throws the engine's errors. */

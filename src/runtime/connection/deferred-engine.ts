@@ -7,6 +7,7 @@
  */
 
 import type {
+  ConnectionStatus,
   Engine,
   EngineState,
   EntryHandle,
@@ -121,12 +122,36 @@ export class DeferredEngine implements Engine {
   }
 
   onState(listener: (state: EngineState) => void): () => void {
-    if (this.#engine !== undefined) return this.#engine.onState(listener);
+    return this.#watch(listener, (engine) => engine);
+  }
+
+  nodeStatus(key?: Bytes): ConnectionStatus {
+    let status: ConnectionStatus | undefined;
+    const statusIn = (engine: Engine): ConnectionStatus => {
+      status ??= engine.nodeStatus?.(key) ?? engine;
+      return status;
+    };
+    const current = (): ConnectionStatus =>
+      this.#engine === undefined || this.#isClosed ? this : statusIn(this.#engine);
+    return {
+      get state() {
+        return current().state;
+      },
+      get whyDown() {
+        return current().whyDown;
+      },
+      ready: async () => await statusIn(await this.#loaded()).ready(),
+      onState: (listener) => this.#watch(listener, statusIn),
+    };
+  }
+
+  #watch(listener: (state: EngineState) => void, statusIn: (engine: Engine) => ConnectionStatus): () => void {
+    if (this.#engine !== undefined) return statusIn(this.#engine).onState(listener);
     let stop = (): void => void this.#early.delete(listener);
     this.#early.add(listener);
     void this.#arrival.then((engine) => {
       // Listeners removed during loading are no longer in the set.
-      if (this.#early.delete(listener)) stop = engine.onState(listener);
+      if (this.#early.delete(listener)) stop = statusIn(engine).onState(listener);
     });
     return () => stop();
   }

@@ -120,14 +120,16 @@ export function publishConnectionState(engine: Engine): void {
   const connection = ++connections.count;
   connections.numbers.set(engine, connection);
   const { kind } = engine;
+  // A cluster counts as down while any of its primaries is.
+  const status = engine.nodeStatus?.() ?? engine;
   const publishState = (state: EngineState) => {
     const { connectionUp: up, connectionDown: down, connectionClose: close } = channels;
     if (state === "ready" && up.hasSubscribers) up.publish({ connection, kind });
-    if (state === "down" && down.hasSubscribers) down.publish({ connection, kind, error: engine.whyDown });
+    if (state === "down" && down.hasSubscribers) down.publish({ connection, kind, error: status.whyDown });
     if (state === "closed" && close.hasSubscribers) close.publish({ connection, kind });
   };
-  if (engine.state === "ready") publishState("ready");
-  engine.onState(publishState);
+  if (status.state === "ready") publishState("ready");
+  status.onState(publishState);
 }
 
 /** Queue actions that are published. */

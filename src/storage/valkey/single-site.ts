@@ -73,7 +73,11 @@ export class SingleSite implements Site {
     });
   }
 
-  get cause(): unknown {
+  isUp(): boolean {
+    return this.#isUp;
+  }
+
+  causeOf(): unknown {
     return this.#links.get("command")?.cause;
   }
 
@@ -132,7 +136,7 @@ export class SingleSite implements Site {
   }
 
   #newLink(role: SingleRole, client: Client): Link {
-    const { ports, dispatcher, durableWrites, subscriber, fence, onReady, onDown, onFinal } = this.#options;
+    const { ports, dispatcher, durableWrites, subscriber, fence, onChange, onFinal } = this.#options;
     const common = { client, role, ports, onFinal };
     if (role === "command") {
       return new Link({
@@ -142,11 +146,11 @@ export class SingleSite implements Site {
           this.#isUp = true;
           durableWrites?.onUp(session, client);
           dispatcher.onUp(session);
-          onReady();
+          onChange();
         },
         onDown: (cause, session) => {
           this.#isUp = false;
-          onDown();
+          onChange();
           durableWrites?.onDown(session, cause);
           dispatcher.onDown(cause);
         },

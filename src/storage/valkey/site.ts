@@ -21,24 +21,29 @@ export interface SiteOptions {
   /** Notified of each command session when `durability` is set. */
   readonly durableWrites: DurableWrites | undefined;
   readonly subscriber: Subscriber;
+  /** The protocol version that `fence` expects. */
+  readonly wireVersion: string;
   /** Runs the version check on a new session. Rejects like `passFence`. */
   readonly fence: (runCommand: RunCommand) => Promise<void>;
   /** Checks that the server is supported, after a new session passes the version check. */
   readonly inspect: (runCommand: RunCommand) => Promise<void>;
   /** Probes each new session for the native module, and again after cluster slots move. */
   readonly probe: (runCommand: RunCommand) => Promise<void>;
-  /** All required servers are reachable. May be called repeatedly. */
-  readonly onReady: () => void;
-  /** A required server is unreachable. May be called repeatedly. */
-  readonly onDown: () => void;
+  /** The result of {@link Site.isUp} may have changed. */
+  readonly onChange: () => void;
   /** The connection failed permanently. */
   readonly onFinal: (error: EchoMQError) => void;
 }
 
+/** Part of a cluster: the owner of one hash slot, any primary or every primary. All are the same for a single server. */
+export type Scope = number | "any" | "every";
+
 /** The sockets of an engine. */
 export interface Site {
-  /** Why there is no connection, for messages; `undefined` when nothing has failed yet. */
-  readonly cause: unknown;
+  /** Whether commands can be sent to `scope`. */
+  isUp(scope: Scope): boolean;
+  /** Why there is no connection to `scope`, for messages; `undefined` when nothing has failed yet. */
+  causeOf(scope: Scope): unknown;
   /** Starts connecting. Called once. */
   start(): void;
   /** Reconnects, because a read-only server may no longer be the primary. */

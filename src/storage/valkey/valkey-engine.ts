@@ -1,9 +1,10 @@
 /**
- * The engine for Valkey and Redis. Combines the dispatcher, the subscriber and the site that owns the sockets, and
- * tracks the connection state.
+ * The engine for Valkey and Redis. Combines the dispatcher, the subscriber, the site that owns the sockets and the
+ * board that tracks their state.
  */
 
 import type {
+  ConnectionStatus,
   Engine,
   EngineState,
   EntryHandle,
@@ -25,6 +26,7 @@ import { Dispatcher, type Route } from "./call/dispatch.ts";
 import { NativeForm, type NativeMode } from "./call/native-form.ts";
 import { loadClient, loadNodes } from "./client.ts";
 import type { CallerClient } from "./client-types.ts";
+import { keySlot } from "./cluster/call-slot.ts";
 import { ClusterMap } from "./cluster/cluster-map.ts";
 import { ClusterSite } from "./cluster/cluster-site.ts";
 import { behindNat, borrowNodes, type NodeSource } from "./cluster/node-source.ts";
@@ -39,6 +41,7 @@ import { SCRIPTS } from "./scripts.generated.ts";
 import { borrowClient, borrowNode, isLibraryClient, isLibraryCluster } from "./session/borrowed-client.ts";
 import { SingleSite } from "./single-site.ts";
 import type { Site, SiteOptions } from "./site.ts";
+import { StatusBoard } from "./status-board.ts";
 import { Subscriber } from "./subscriber.ts";
 import { assertSuitable } from "./suitability.ts";
 
@@ -100,14 +103,12 @@ export class ValkeyEngine implements Engine {
   readonly #subscriber: Subscriber;
   readonly #native: NativeForm;
   readonly #durableWrites: DurableWrites | undefined;
-  #hasBeenReady = false;
   readonly #site: Site;
-  readonly #listeners = new Set<(state: EngineState) => void>();
-  #state: EngineState = "connecting";
+  readonly #isCluster: boolean;
+  readonly #board: StatusBoard;
+  readonly #status: ConnectionStatus;
   /** The permanent failure, if any. */
   #rejection: EchoMQError | undefined;
-  /** Pending `ready` calls. */
-  #waiters: { resolve(): void; reject(error: EchoMQError): void }[] = [];
   #closed: Promise<void> | undefined;
 
   /**
@@ -123,11 +124,12 @@ export class ValkeyEngine implements Engine {
     this.wireVersion = options.wireVersion ?? WIRE_VERSION;
     this.#isReadonly = options.isReadonly ?? false;
     const { name, route, open } = placeOf(connection, ports);
+    this.#isCluster = route !== undefined;
     this.#native = new NativeForm({
       mode: options.native ?? "auto",
       wireVersion: this.wireVersion,
       logger: ports.logger,
-      isCluster: route !== undefined,
+      isCluster: this.#isCluster,
     });
     this.#durableWrites = durability === undefined ? undefined : new DurableWrites(durability, ports);
     this.claimTimeoutMs = durability?.claims ? durability.timeoutMs : undefined;
@@ -138,7 +140,7 @@ export class ValkeyEngine implements Engine {
       timeoutMs,
       pendingMax: options.maxPending ?? PENDING_MAX_DEFAULT,
       unconfirmedCount: () => this.#durableWrites?.pendingCount ?? 0,
-      whyDown: () => this.#site.cause,
+      whyDown: (slot) => this.#site.causeOf(slot ?? "any"),
       onReadonly: () => this.#site.renew(),
       form: this.#native,
       ...(route === undefined ? {} : { route }),
@@ -150,22 +152,24 @@ export class ValkeyEngine implements Engine {
       dispatcher: this.#dispatcher,
       durableWrites: this.#durableWrites,
       subscriber: this.#subscriber,
+      wireVersion: this.wireVersion,
       fence: (runCommand) => this.#fence(runCommand),
       inspect: async (runCommand) => {
         await assertSuitable(runCommand, ports.logger);
         // A misconfigured node that joins later fails its own adds, not the whole connection.
-        if (durability !== undefined && !this.#hasBeenReady) await assertCanConfirm(durability, runCommand);
+        if (durability !== undefined && !this.#board.hasBeenReady) await assertCanConfirm(durability, runCommand);
       },
       probe: (runCommand) => this.#native.probe(runCommand),
-      onReady: () => this.#risen(),
-      onDown: () => this.#setState("down"),
+      onChange: () => this.#board.update(),
       onFinal: (error) => this.#rejectAll(error),
     });
+    this.#board = new StatusBoard(this.#site, ports.logger);
+    this.#status = this.#board.of("any");
     this.#site.start();
   }
 
   get state(): EngineState {
-    return this.#state;
+    return this.#status.state;
   }
 
   get isLegacyServer(): boolean {
@@ -177,14 +181,16 @@ export class ValkeyEngine implements Engine {
   }
 
   get whyDown(): unknown {
-    if (this.#state === "ready" || this.#state === "closed") return undefined;
-    return this.#rejection ?? this.#site.cause;
+    return this.#status.whyDown;
   }
 
   ready(): Promise<void> {
-    if (this.#rejection !== undefined) return Promise.reject(this.#rejection);
-    if (this.#state === "ready") return Promise.resolve();
-    return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));
+    return this.#status.ready();
+  }
+
+  nodeStatus(key?: Bytes): ConnectionStatus {
+    if (!this.#isCluster) return this.#status;
+    return this.#board.of(key === undefined ? "every" : keySlot(key));
   }
 
   act(command: Verb, keys: readonly Bytes[], args: readonly Bytes[], isLast?: boolean): Promise<Reply> {
@@ -254,8 +260,7 @@ export class ValkeyEngine implements Engine {
   }
 
   onState(listener: (state: EngineState) => void): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    return this.#status.onState(listener);
   }
 
   close(): Promise<void> {
@@ -266,21 +271,12 @@ export class ValkeyEngine implements Engine {
   async #shut(): Promise<void> {
     const reason = new EchoMQError("closed", "The engine was closed.");
     this.#rejection = reason;
-    this.#setState("closed");
-    this.#notifyWaiters(reason);
+    this.#board.end("closed", reason);
     // Ending waits needs the command socket, to unblock them and to return tokens.
     await this.#site.endWaits();
     this.#dispatcher.rejectAll(reason);
     this.#subscriber.rejectAll(reason);
     await Promise.all([this.#site.close(), this.#durableWrites?.close(reason)]);
-    this.#listeners.clear();
-  }
-
-  #risen(): void {
-    if (this.#rejection !== undefined) return;
-    this.#hasBeenReady = true;
-    this.#setState("ready");
-    this.#notifyWaiters(undefined);
   }
 
   #fence(runCommand: RunCommand): Promise<void> {
@@ -294,31 +290,9 @@ export class ValkeyEngine implements Engine {
     this.ports.logger.error(error.message, { code: error.code });
     this.#dispatcher.rejectAll(error);
     this.#subscriber.rejectAll(error);
-    this.#setState("down");
-    this.#notifyWaiters(error);
+    this.#board.end("down", error);
     void this.#site.close();
     void this.#durableWrites?.close(error);
-  }
-
-  #notifyWaiters(error: EchoMQError | undefined): void {
-    const waiters = this.#waiters;
-    this.#waiters = [];
-    for (const waiter of waiters) {
-      if (error === undefined) waiter.resolve();
-      else waiter.reject(error);
-    }
-  }
-
-  #setState(state: EngineState): void {
-    if (this.#state === state || this.#state === "closed") return;
-    this.#state = state;
-    for (const listener of this.#listeners) {
-      try {
-        listener(state);
-      } catch (error) {
-        this.ports.logger.error("A connection state listener threw an error.", { error });
-      }
-    }
   }
 }
 

@@ -10,7 +10,8 @@
  */
 
 import { isUncertain } from "../../../core/engine/connection-errors.ts";
-import type { Engine, Reply } from "../../../core/engine/engine.ts";
+import type { ConnectionStatus, Engine, Reply } from "../../../core/engine/engine.ts";
+import { statusOf } from "../../../core/engine/node-status.ts";
 import type { Clock } from "../../../core/engine/ports.ts";
 import { Waits } from "../../../core/support/condition-waits.ts";
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
@@ -115,6 +116,7 @@ function schedules(op: SettlementOp | undefined): boolean {
 export class TurnLoop {
   readonly #options: TurnLoopOptions;
   readonly #engine: Engine;
+  readonly #status: ConnectionStatus;
   readonly #clock: Clock;
   readonly #turnKeys: readonly Bytes[];
   readonly #workerBytes: Bytes;
@@ -146,6 +148,7 @@ export class TurnLoop {
   constructor(options: TurnLoopOptions) {
     this.#options = options;
     this.#engine = options.engine;
+    this.#status = statusOf(options.engine, options.keys.base);
     this.#clock = options.engine.ports.clock;
     this.#concurrency = options.concurrency;
     this.#settled = new SettlementQueue(options.retention);
@@ -512,7 +515,7 @@ export class TurnLoop {
 
   #isConnected(): boolean {
     const { outage } = this.#options;
-    return this.#isActive() && !this.#recovery.isRunning && !outage.isWaiting && this.#engine.state === "ready";
+    return this.#isActive() && !this.#recovery.isRunning && !outage.isWaiting && this.#status.state === "ready";
   }
 
   /** Whether jobs may be waiting, and this worker has a slot for one. */
@@ -741,7 +744,7 @@ export class TurnLoop {
   #isQuiet(): boolean {
     if (this.#held.size > 0 || this.#held.running > 0 || this.#settled.length > 0) return false;
     // Only wait for an unreachable server if jobs are affected.
-    if (!this.#isActive() || this.#engine.state !== "ready") return true;
+    if (!this.#isActive() || this.#status.state !== "ready") return true;
     return (
       this.#inFlight === 0 &&
       !this.#recovery.isRunning &&

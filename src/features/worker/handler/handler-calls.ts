@@ -5,7 +5,7 @@
  * jobs finish. Other calls are retried for as long as the attempt lasts, because failing would repeat finished work.
  */
 
-import type { Engine } from "../../../core/engine/engine.ts";
+import type { ConnectionStatus, Engine } from "../../../core/engine/engine.ts";
 import { isServerTrouble } from "../../../core/support/server-trouble.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import { within } from "../../../core/support/with-deadline.ts";
@@ -23,6 +23,8 @@ const OVERDUE_WRITES_MAX = 1000;
 /** Dependencies of {@link HandlerCalls}. */
 export interface HandlerCallsOptions {
   readonly engine: Engine;
+  /** The status of the server that holds the queue. */
+  readonly status: ConnectionStatus;
   readonly log: ThrottledLog;
   /** Called when a reply shows that a running attempt no longer holds its job. */
   readonly onLost: (attempt: Attempt, why: string) => void;
@@ -50,7 +52,7 @@ export class HandlerCalls {
   }
 
   async #write<Reply>(attempt: Attempt, write: () => Promise<Reply>, fallback: Reply): Promise<Reply> {
-    const { engine, log } = this.#options;
+    const { engine, status, log } = this.#options;
     const drop = (error: unknown): Reply => {
       const message = `could not store progress or a log line of job ${attempt.id}. The job continues without it.`;
       log.warn("dropped-write", message, { error });
@@ -62,7 +64,7 @@ export class HandlerCalls {
       if (isTransient(error)) return drop(error);
       throw error;
     });
-    const waitMs = engine.state === "ready" && !this.#isStalled ? OVERDUE_MS : 0;
+    const waitMs = status.state === "ready" && !this.#isStalled ? OVERDUE_MS : 0;
     if (await within(engine.ports.clock, reply, waitMs)) return await reply;
     if (waitMs > 0) this.#isStalled = true;
     this.#overdueWrites += 1;
@@ -99,14 +101,14 @@ export class HandlerCalls {
 
   /** Makes one call, and records on the attempt what it reveals about the server and the lease. */
   async #send<Reply>(attempt: Attempt, call: () => Promise<Reply>): Promise<Reply> {
-    const { engine, onLost } = this.#options;
+    const { status, onLost } = this.#options;
     assertNotLost(attempt);
     const noteWait = (): void => {
       attempt.hasWaitedForServer = true;
     };
-    if (engine.state !== "ready") noteWait();
+    if (status.state !== "ready") noteWait();
     // Only an attempt with a timeout needs to know that it was held up.
-    const stopWatching = attempt.timer === undefined ? undefined : engine.onState(noteWait);
+    const stopWatching = attempt.timer === undefined ? undefined : status.onState(noteWait);
     try {
       const reply = await call();
       this.#isStalled = false;

@@ -7,6 +7,7 @@
  */
 
 import type { Engine, Reply } from "../../../core/engine/engine.ts";
+import { statusOf } from "../../../core/engine/node-status.ts";
 import type { Timer } from "../../../core/engine/ports.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
@@ -102,7 +103,7 @@ export class LeaseKeeper extends PeriodicService {
     this.#hasFailed = true;
     if (attempts.length > 0) this.#watchExpiry();
     try {
-      if (this.#options.engine.state === "ready") {
+      if (statusOf(this.#options.engine, this.#options.keys.base).state === "ready") {
         for (let at = 0; at < attempts.length; at += LEASES_PER_CALL_MAX) {
           await this.#renew(attempts.slice(at, at + LEASES_PER_CALL_MAX));
         }

@@ -9,6 +9,7 @@
  */
 
 import type { Engine, Reply } from "../../../core/engine/engine.ts";
+import { statusOf } from "../../../core/engine/node-status.ts";
 import type { Logger } from "../../../core/engine/ports.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
 import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
@@ -73,10 +74,10 @@ export class StalledJobSweeper extends PeriodicService {
 
   /** Sweeps instead of polling if a round is due within half a polling interval. Returns whether it did. */
   sweepIfDue(): boolean {
-    const { clock, pace, engine } = this.#options;
+    const { clock, pace } = this.#options;
     const sinceMs = clock.now() - this.#beganAt;
     const isDue = sinceMs < 0 || this.#isBehind || sinceMs >= (HEARTBEATS_PER_SWEEP - 0.5) * pace.intervalMs();
-    if (!isDue || this.#isSweeping || !this.isRunning || engine.state !== "ready") return false;
+    if (!isDue || this.#isSweeping || !this.isRunning || !this.#isServerUp()) return false;
     this.kick();
     return true;
   }
@@ -101,14 +102,18 @@ export class StalledJobSweeper extends PeriodicService {
     this.#isSweeping = true;
     this.#isBehind = false;
     try {
-      for (let sweeps = 0; sweeps < SWEEPS_PER_ROUND_MAX && this.#options.engine.state === "ready"; sweeps++) {
+      for (let sweeps = 0; sweeps < SWEEPS_PER_ROUND_MAX && this.#isServerUp(); sweeps++) {
         // A full reply means that there may be more.
         if ((await this.#sweep()) < JOBS_PER_SWEEP || !this.isRunning) return;
       }
-      this.#isBehind = this.#options.engine.state === "ready";
+      this.#isBehind = this.#isServerUp();
     } finally {
       this.#isSweeping = false;
     }
+  }
+
+  #isServerUp(): boolean {
+    return statusOf(this.#options.engine, this.#options.keys.base).state === "ready";
   }
 
   /** Sends one sweep. Returns the number of leases and expired jobs processed. */

@@ -7,6 +7,7 @@
  */
 
 import type { Engine } from "../../../core/engine/engine.ts";
+import { statusOf } from "../../../core/engine/node-status.ts";
 import type { Logger } from "../../../core/engine/ports.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -48,7 +49,7 @@ export class SharedModeRepairer extends PeriodicService {
 
   protected override async round(): Promise<void> {
     for (const [task, step] of this.#steps) {
-      if (!this.isRunning || this.#options.engine.state !== "ready") return;
+      if (!this.isRunning || statusOf(this.#options.engine, this.#options.base).state !== "ready") return;
       await step().catch((error: unknown) => this.#failed(task, error));
     }
   }

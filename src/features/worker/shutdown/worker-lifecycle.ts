@@ -2,7 +2,7 @@
  * A worker's state, and the order in which its parts start, recover from an outage and shut down.
  */
 
-import type { Engine, EngineState } from "../../../core/engine/engine.ts";
+import type { ConnectionStatus, EngineState } from "../../../core/engine/engine.ts";
 import { FOLDER_RETRY_MS, isFolderUnavailable, reportUnhandledFatal } from "../../../core/engine/fatal-error.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
 import type { EngineLease } from "../../../core/support/engine-lease.ts";
@@ -23,7 +23,7 @@ export const CLOSE_FLUSH_MS_MAX = 1000;
 /** Starts, pauses and closes one worker. */
 export class WorkerLifecycle {
   readonly #lease: EngineLease;
-  readonly #engine: Engine;
+  readonly #status: ConnectionStatus;
   readonly #ports: Ports;
   readonly #parts: WorkerParts;
   readonly #reporter: WorkerReporter;
@@ -40,11 +40,11 @@ export class WorkerLifecycle {
 
   constructor(lease: EngineLease, parts: WorkerParts, reporter: WorkerReporter) {
     this.#lease = lease;
-    this.#engine = lease.engine;
+    this.#status = parts.status;
     this.#ports = lease.engine.ports;
     this.#parts = parts;
     this.#reporter = reporter;
-    this.#stopWatching = lease.engine.onState((state) => this.#onEngineState(state));
+    this.#stopWatching = parts.status.onState((state) => this.#onEngineState(state));
   }
 
   get state(): WorkerState {
@@ -68,8 +68,8 @@ export class WorkerLifecycle {
   /** Resolves when the engine has connected and any sandboxed handlers have loaded. */
   ready(): Promise<void> {
     const { host } = this.#parts;
-    if (host === undefined) return this.#engine.ready();
-    return Promise.all([this.#engine.ready(), host.ready()]).then(() => {});
+    if (host === undefined) return this.#status.ready();
+    return Promise.all([this.#status.ready(), host.ready()]).then(() => {});
   }
 
   /** Starts the worker once. Resolves when it closes or fails permanently. */
@@ -175,7 +175,7 @@ export class WorkerLifecycle {
     } else if (state === "down" && !this.#isAwaitingReturn) {
       // The outage may be permanent if the password or protocol version changed.
       this.#isAwaitingReturn = true;
-      this.#engine.ready().then(
+      this.#status.ready().then(
         () => {
           this.#isAwaitingReturn = false;
         },
@@ -249,10 +249,10 @@ export class WorkerLifecycle {
   async #flush(until: { readonly deadlineAt: number; readonly endAt: number }): Promise<void> {
     const { clock } = this.#ports;
     // Only wait past the deadline if the server is reachable.
-    const leftMs = () => (this.#engine.state === "ready" ? until.endAt : until.deadlineAt) - clock.now();
+    const leftMs = () => (this.#status.state === "ready" ? until.endAt : until.deadlineAt) - clock.now();
     await within(clock, this.#parts.loop.quiet(), leftMs());
     await within(clock, this.#parts.wake.stop(), until.endAt - clock.now());
-    if (this.#engine.state === "ready") {
+    if (this.#status.state === "ready") {
       this.#parts.wake.requireTurn();
       this.#parts.loop.wakeUp();
       await within(clock, this.#parts.loop.quiet(), leftMs());

@@ -65,19 +65,25 @@ export class BackendConnection extends EventEmitter {
       source instanceof QueueStore
         ? source.other(queue)
         : new QueueStore(
-            new Session(source, { report: (error) => this.#report(error), outageWait, failsFast, mayReconnect }),
+            new Session(source, {
+              queue: name === "" ? undefined : queue,
+              report: (error) => this.#report(error),
+              outageWait,
+              failsFast,
+              mayReconnect,
+            }),
             queue,
           );
-    const { engine } = this.store.session;
+    const { engine, status } = this.store.session;
     this.keyNames = new KeyNames(this.qualifiedName, engine.ports);
     this.keys = this.keyNames.keys;
     this.held = new HeldJobs(this.store);
     this.cycles = new CycleBatcher(this.store, opts, this.held);
     this.wakeup = new Wakeup(engine.ports.clock);
     if (source instanceof QueueStore) return;
-    this.#stopWatching = engine.onState((state) => {
+    this.#stopWatching = status.onState((state) => {
       if (state === "ready") this.emit("ready");
-      if (state === "down") this.#report(engine.whyDown ?? connectionClosed());
+      if (state === "down") this.#report(status.whyDown ?? connectionClosed());
     });
     if (isWorker)
       this.presence = new Presence(
@@ -105,11 +111,11 @@ export class BackendConnection extends EventEmitter {
   }
 
   async waitUntilReady(): Promise<void> {
-    const { engine } = this.store.session;
+    const { engine, status } = this.store.session;
     if (this.closing !== undefined) return;
     // A worker asks before it finishes each job.
-    if (this.#hasStarted && this.#reader === undefined && engine.state === "ready") return;
-    await engine.ready().catch((error: unknown) => {
+    if (this.#hasStarted && this.#reader === undefined && status.state === "ready") return;
+    await status.ready().catch((error: unknown) => {
       // `waitUntilFinished` cannot pass this rejection on to its caller.
       if (this.closing === undefined) throw translateError(error);
     });

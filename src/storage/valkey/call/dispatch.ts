@@ -59,6 +59,8 @@ export interface Route {
    * Handles a cluster routing error. `moved` and `ask` are recorded and retried at once; `wait` retries after a delay.
    */
   follow(call: PendingCall, text: Bytes): "moved" | "ask" | "wait";
+  /** A call that was sent on `session` has timed out. */
+  noteTimeout(session: Session): void;
 }
 
 /** Dependencies of {@link Dispatcher}. */
@@ -74,8 +76,8 @@ export interface DispatcherOptions {
   readonly pendingMax: number;
   /** Calls that have a reply but are not finished, which count towards `pendingMax`. */
   readonly unconfirmedCount?: () => number;
-  /** Why there is no connection, for messages. */
-  readonly whyDown: () => unknown;
+  /** Why there is no connection, for messages. In a cluster, `slot` is the hash slot of the call. */
+  readonly whyDown: (slot: number | undefined) => unknown;
   /** A replica rejected a write, so the connection may point to the wrong server. */
   readonly onReadonly: () => void;
   /** Chooses the form of each operation when it is sent. Without it, calls are sent as given. */
@@ -134,7 +136,7 @@ export class Dispatcher implements CallOwner {
     }
     const call = new PendingCall(this, end, content);
     const session = this.#sessionFor(call);
-    if (session === undefined && offline === "fail") return end.onFailed(this.#unreachableError(undefined));
+    if (session === undefined && offline === "fail") return end.onFailed(this.#unreachableError(call, undefined));
     call.deadlineAt = ports.clock.now() + timeoutMs;
     // On a busy connection, other queues and workers are likely to call in this tick too.
     call.isAlone = isLast && this.#pending.count === 0;
@@ -175,7 +177,7 @@ export class Dispatcher implements CallOwner {
     for (const call of this.#all()) {
       if (call.place === "sent" && call.session === over) this.#fail(call, lost(cause));
       else if (call.place === "waiting" && this.#options.offline === "fail" && this.#sessionFor(call) === undefined) {
-        this.#fail(call, this.#unreachableError(cause));
+        this.#fail(call, this.#unreachableError(call, cause));
       }
     }
     this.#watchAnew();
@@ -257,7 +259,7 @@ export class Dispatcher implements CallOwner {
 
   /** Nothing was written, so the call can safely wait for the next session. */
   #unsent(call: PendingCall, cause: unknown): void {
-    if (this.#options.offline === "fail") return this.#fail(call, this.#unreachableError(cause));
+    if (this.#options.offline === "fail") return this.#fail(call, this.#unreachableError(call, cause));
     this.#pending.replace(call, call.again());
     this.#watchAnew();
   }
@@ -353,6 +355,7 @@ export class Dispatcher implements CallOwner {
     let call = this.#pending.first;
     const latest = now + this.#options.timeoutMs;
     while (call !== undefined && (call.deadlineAt <= now || call.deadlineAt > latest)) {
+      if (call.place === "sent" && call.session !== undefined) this.#options.route?.noteTimeout(call.session);
       this.#fail(call, this.#expired(call));
       call = this.#pending.first;
     }
@@ -361,7 +364,7 @@ export class Dispatcher implements CallOwner {
 
   #expired(call: PendingCall): EchoMQError {
     const { timeoutMs, name } = this.#options;
-    if (call.place === "waiting" && call.busyText === "") return this.#unreachableError(undefined);
+    if (call.place === "waiting" && call.busyText === "") return this.#unreachableError(call, undefined);
     if (call.place === "sent") {
       const before = call.busyText === "" ? "" : ` Its last error was: ${textOf(call.busyText)}`;
       const text = `${name} did not reply within ${timeoutMs} ms.${before}`;
@@ -371,8 +374,8 @@ export class Dispatcher implements CallOwner {
   }
 
   /** The error of a call that was never sent. */
-  #unreachableError(cause: unknown): EchoMQError {
-    const reason = cause ?? this.#options.whyDown();
+  #unreachableError(call: PendingCall, cause: unknown): EchoMQError {
+    const reason = cause ?? this.#options.whyDown(call.slot);
     const why = reason instanceof Error ? ` (${reason.message})` : "";
     return new EchoMQError("disconnected", `There is no connection to ${this.#options.name}${why}; nothing was sent.`, {
       details: { sent: false },

@@ -84,6 +84,14 @@ export class ClusterMap implements Route {
     return this.sessionOf(this.#owners.get(call.slot));
   }
 
+  /** Calls without a key use the first session, so a node that has gone silent moves to the end. */
+  noteTimeout(session: Session): void {
+    const address = this.#addressOf(session);
+    if (address === undefined) return;
+    this.#sessions.delete(address);
+    this.#sessions.set(address, session);
+  }
+
   follow(call: PendingCall, text: Bytes): "moved" | "ask" | "wait" {
     const word = errorPrefix(text);
     if (word === "MOVED") {
@@ -115,8 +123,12 @@ export class ClusterMap implements Route {
     return true;
   }
 
+  #addressOf(session: Session | undefined): string | undefined {
+    return [...this.#sessions].find(([, each]) => each === session)?.[0];
+  }
+
   #named(text: Bytes, from: Session | undefined): string | undefined {
-    const queried = [...this.#sessions].find(([, session]) => session === from)?.[0] ?? "";
+    const queried = this.#addressOf(from) ?? "";
     const address = parseAddress(text.split(" ")[2] ?? "", queried.slice(0, queried.lastIndexOf(":")));
     return address === undefined ? undefined : addressText(address);
   }

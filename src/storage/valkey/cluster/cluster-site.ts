@@ -1,8 +1,8 @@
 /**
  * Manages cluster sockets: one per primary for commands, one or two blocking sockets per queue, and one for Pub/Sub.
  *
- * Invariant: **no primary is used before its connection passes the version check**, which queries the node that owns
- * the version key. This includes promoted and new primaries.
+ * Invariant: **no primary is used before its connection passes the version check** (cluster-fence.ts). This includes
+ * promoted and new primaries. Each primary is up or down by itself, so the loss of one affects only its hash slots.
  *
  * Clusters do not announce changes. After an error or disconnect, the map is refreshed until all owners are connected,
  * backing off from 100 ms to 1 s.
@@ -21,9 +21,10 @@ import { runOnSession } from "../call/run-on-session.ts";
 import type { Client, Session } from "../client-types.ts";
 import { isFinalRejection, type RunCommand } from "../fence.ts";
 import { Link } from "../session/link.ts";
-import type { Site, SiteOptions } from "../site.ts";
+import type { Scope, Site, SiteOptions } from "../site.ts";
 import { parseAddress } from "./address.ts";
 import { keySlot } from "./call-slot.ts";
+import { ClusterFence } from "./cluster-fence.ts";
 import type { ClusterMap } from "./cluster-map.ts";
 import type { NodeSource } from "./node-source.ts";
 import { type SlotRange, slotRanges } from "./slot-ranges.ts";
@@ -40,7 +41,10 @@ const REFRESH_MS_MAX = 1000;
 const REFRESH_TIMEOUT_MS = 3000;
 
 /** How long a connection waits for the node that owns the version key, in ms. */
-const FENCE_OWNER_MS_MAX = 5000;
+const FENCE_OWNER_MS_MAX = 3000;
+
+/** How long the primaries that have connected wait for the others before they first report that they are up, in ms. */
+const STARTUP_MS_MAX = 2000;
 
 /** How long to keep a node without slots, in ms. Allows for replies in flight and slots migrating to it. */
 const SPARE_MS = 10_000;
@@ -54,6 +58,10 @@ interface Node {
   /** When the node was last needed. */
   neededAt: number;
   isInspected: boolean;
+  /** Whether an attempt to connect has ended, with or without success. */
+  hasTried: boolean;
+  /** Callbacks that wait for the end of the current attempt. */
+  readonly waiters: Set<() => void>;
 }
 
 /** Owns an engine's cluster sockets. */
@@ -62,14 +70,16 @@ export class ClusterSite implements Site {
   readonly #loadSource: () => Promise<NodeSource>;
   readonly #map: ClusterMap;
   readonly #fenceSlot = keySlot(reserveKey("version"));
+  readonly #fence: ClusterFence;
   readonly #nodes = new Map<string, Node>();
   readonly #lines = new Map<Bytes, WakeLine>();
   #source: NodeSource | undefined;
   #subscriberLink: Link | undefined;
   #subscriberAddress = "";
   #isSubscriberWanted = false;
-  /** Callbacks waiting for a node to connect. */
-  #risenWaiters: (() => void)[] = [];
+  #startupTimer: Timer | undefined;
+  /** Whether every primary has been tried once, or the time for that is over. */
+  #isStarted = false;
   #refreshTimer: Timer | undefined;
   #refreshMs = 0;
   #isChecking = false;
@@ -84,11 +94,25 @@ export class ClusterSite implements Site {
     this.#options = options;
     this.#map = map;
     this.#loadSource = loadSource;
+    this.#fence = new ClusterFence({
+      wireVersion: options.wireVersion,
+      check: options.fence,
+      reachOwner: (askedAddress) => this.#reachFenceOwner(askedAddress),
+    });
     map.events = { onStale: () => this.#doubt(), onNamed: (address) => this.#need(address) };
   }
 
-  get cause(): unknown {
-    for (const address of this.#map.addresses) {
+  isUp(scope: Scope): boolean {
+    if (!this.#isStarted) return false;
+    if (scope === "every") return this.#isWhole();
+    if (scope !== "any") return this.#map.sessionOf(this.#map.ownerOf(scope)) !== undefined;
+    const owners = this.#map.addresses;
+    return this.#map.upAddresses.some((address) => owners.has(address));
+  }
+
+  causeOf(scope: Scope): unknown {
+    const owner = typeof scope === "number" ? this.#map.ownerOf(scope) : undefined;
+    for (const address of owner === undefined ? this.#map.addresses : [owner]) {
       if (this.#map.sessionOf(address) === undefined) return this.#nodes.get(address)?.link.cause ?? this.#cause;
     }
     return this.#cause;
@@ -151,7 +175,8 @@ export class ClusterSite implements Site {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#refreshTimer?.cancel();
-    this.#wakeWaiters();
+    this.#startupTimer?.cancel();
+    for (const node of this.#nodes.values()) wakeWaiters(node);
     const links = [...this.#nodes.values()].map((node) => node.link);
     if (this.#subscriberLink !== undefined) links.push(this.#subscriberLink);
     await Promise.all([...links, ...this.#lines.values()].map((each) => each.close()));
@@ -250,6 +275,7 @@ export class ClusterSite implements Site {
     if (this.#map.takeChange()) this.#vouch();
     for (const address of this.#map.addresses) this.#need(address);
     this.#dropSpare();
+    this.#startupTimer ??= this.#options.ports.clock.after(STARTUP_MS_MAX, () => this.#endStartup(), BACKGROUND);
     this.#settle();
     if (this.#isSubscriberWanted) this.startSubscriber();
   }
@@ -274,17 +300,21 @@ export class ClusterSite implements Site {
 
   /** Reroutes waiting calls and reports the state to the engine. */
   #settle(): void {
-    const { dispatcher, onReady, onDown } = this.#options;
     for (const line of this.#lines.values()) line.settle();
-    dispatcher.resume();
-    if (this.#isWhole()) {
-      this.#refreshMs = 0;
+    this.#options.dispatcher.resume();
+    if (this.#isWhole()) this.#refreshMs = 0;
+    this.#isStarted ||= [...this.#nodes.values()].every((node) => node.hasTried);
+    if (this.isUp("any")) {
       this.#hasBeenReady = true;
       this.#isOutageLogged = false;
-      onReady();
-    } else if (this.#hasBeenReady) {
-      onDown();
     }
+    this.#options.onChange();
+  }
+
+  #endStartup(): void {
+    if (this.#isStarted) return;
+    this.#isStarted = true;
+    this.#settle();
   }
 
   // Nodes.
@@ -306,9 +336,16 @@ export class ClusterSite implements Site {
       prepare: (runCommand) => this.#prepare(runCommand, address),
       onUp: (session) => this.#risen(address, session),
       onDown: (cause) => this.#fallen(address, cause),
+      onFailedAttempt: () => this.#attemptEnded(address),
       onFinal: (error) => this.#options.onFinal(error),
     });
-    this.#nodes.set(address, { link, neededAt: ports.clock.now(), isInspected: false });
+    this.#nodes.set(address, {
+      link,
+      neededAt: ports.clock.now(),
+      isInspected: false,
+      hasTried: false,
+      waiters: new Set(),
+    });
     link.start();
   }
 
@@ -324,11 +361,12 @@ export class ClusterSite implements Site {
       this.#forget(address, new Error("the node no longer owns any slots"));
       void node.link.close();
     }
-    if (isAnyKept) this.#options.ports.clock.after(SPARE_MS, () => this.#isClosed || this.#dropSpare(), SPARE_TIMER);
+    if (isAnyKept) this.#options.ports.clock.after(SPARE_MS, () => this.#isClosed || this.#dropSpare(), BACKGROUND);
   }
 
   async #prepare(runCommand: RunCommand, address: string): Promise<void> {
-    await this.#passFence(runCommand, address);
+    await this.#fence.pass(runCommand, address);
+    this.#fence.mark(runCommand);
     await this.#options.probe(runCommand);
     const node = this.#nodes.get(address);
     if (node === undefined || node.isInspected) return;
@@ -350,13 +388,22 @@ export class ClusterSite implements Site {
     this.#map.setSession(address, session);
     this.#options.durableWrites?.onUp(session, this.#sourceNow().client(address));
     this.#options.dispatcher.onUp(session);
-    this.#wakeWaiters();
+    this.#attemptEnded(address);
+  }
+
+  #attemptEnded(address: string): void {
+    const node = this.#nodes.get(address);
+    if (node === undefined) return;
+    node.hasTried = true;
+    wakeWaiters(node);
     this.#settle();
   }
 
   #fallen(address: string, cause: unknown): void {
     this.#forget(address, cause);
-    if (this.#map.addresses.has(address) && this.#hasBeenReady) this.#options.onDown();
+    // The subscriber serves the queues of all nodes, and would take longer to notice a silent one by itself.
+    if (address === this.#subscriberAddress) this.#subscriberLink?.reopen("its node is unreachable");
+    this.#options.onChange();
     this.#doubt();
   }
 
@@ -370,42 +417,31 @@ export class ClusterSite implements Site {
 
   // Version check.
 
-  async #passFence(runCommand: RunCommand, address: string): Promise<void> {
-    try {
-      await this.#options.fence(runCommand);
-    } catch (error) {
-      const owner = this.#map.ownerOf(this.#fenceSlot);
-      if (!isRedirect(error)) throw error;
-      if (owner === undefined || owner === address) {
-        this.#doubt();
-        throw error;
-      }
-      await this.#options.fence(this.#question(await this.#sessionSoon(owner, error), FENCE_OWNER_MS_MAX));
+  /** Resolves to a command runner for the owner of the version key, or to `undefined` if a new attempt fails. */
+  async #reachFenceOwner(askedAddress: string): Promise<RunCommand | undefined> {
+    const owner = this.#map.ownerOf(this.#fenceSlot);
+    const node = this.#nodes.get(owner ?? "");
+    if (node === undefined || owner === askedAddress) {
+      this.#doubt();
+      throw new EchoMQError("server_busy", "The hash slot of the version key is moving to another node.");
     }
+    if (this.#map.sessionOf(owner) === undefined && !this.#isClosed) await this.#nextAttempt(node);
+    const session = this.#map.sessionOf(owner);
+    return session === undefined ? undefined : this.#question(session, FENCE_OWNER_MS_MAX);
   }
 
-  async #sessionSoon(address: string, reason: unknown): Promise<Session> {
-    const { clock } = this.#options.ports;
-    const deadline = clock.now() + FENCE_OWNER_MS_MAX;
-    for (;;) {
-      const session = this.#map.sessionOf(address);
-      if (session !== undefined) return session;
-      const leftMs = deadline - clock.now();
-      if (leftMs <= 0 || this.#isClosed) throw reason;
-      await new Promise<void>((resolve) => {
-        const timer = clock.after(leftMs, resolve);
-        this.#risenWaiters.push(() => {
-          timer.cancel();
-          resolve();
-        });
-      });
-    }
-  }
-
-  #wakeWaiters(): void {
-    const waiters = this.#risenWaiters;
-    this.#risenWaiters = [];
-    for (const wake of waiters) wake();
+  /** Resolves when the node has connected or failed to, or after {@link FENCE_OWNER_MS_MAX}. */
+  #nextAttempt(node: Node): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        node.waiters.delete(end);
+        timer.cancel();
+        resolve();
+      };
+      const timer = this.#options.ports.clock.after(FENCE_OWNER_MS_MAX, end);
+      node.waiters.add(end);
+      node.link.retryNow();
+    });
   }
 
   #question(session: Session, timeoutMs: number): RunCommand {
@@ -445,7 +481,7 @@ export class ClusterSite implements Site {
       ownerOf: (slot) => (this.#source === undefined ? undefined : this.#map.ownerOf(slot)),
       clientOf: (address) => this.#sourceNow().client(address),
       isNodeUp: (address) => this.#map.sessionOf(address) !== undefined,
-      fence: (runCommand, address) => this.#passFence(runCommand, address),
+      fence: (runCommand, address) => this.#fence.pass(runCommand, address),
       runAt: (address, parts) => this.#runAt(address, parts),
       run: (parts) => dispatcher.run(parts),
       onRedirect: (text, from) => {
@@ -507,7 +543,7 @@ export class ClusterSite implements Site {
       },
       role: "subscriber",
       ports,
-      prepare: (runCommand) => this.#passFence(runCommand, this.#subscriberAddress),
+      prepare: (runCommand) => this.#fence.pass(runCommand, this.#subscriberAddress),
       onUp: (session) => subscriber.onUp(session),
       onDown: () => subscriber.onDown(),
       onMessage: (channel, payload) => subscriber.onMessage(channel, payload),
@@ -516,12 +552,10 @@ export class ClusterSite implements Site {
   }
 }
 
-const SPARE_TIMER = { background: true } as const;
+const BACKGROUND = { background: true } as const;
 
-function isRedirect(error: unknown): boolean {
-  if (!isEchoMQError(error, "server_busy")) return false;
-  const word = errorPrefix(error.message);
-  return word === "MOVED" || word === "ASK";
+function wakeWaiters(node: Node): void {
+  for (const wake of node.waiters) wake();
 }
 
 /** Translates the generic error that a standalone server returns for cluster commands. */

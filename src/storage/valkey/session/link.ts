@@ -56,6 +56,8 @@ export interface LinkOptions {
   readonly onUp: (session: Session) => void;
   /** A connected session has ended. */
   readonly onDown: (cause: unknown, session: Session) => void;
+  /** An attempt to connect has failed. */
+  readonly onFailedAttempt?: () => void;
   /**
    * Whether the command socket is up; absent on that socket itself. Other sockets log only failures it does not share,
    * from their second failure on.
@@ -110,6 +112,13 @@ export class Link {
   /** Starts connecting. Idempotent. */
   start(): void {
     if (this.#state === "idle") this.#open();
+  }
+
+  /** Skips the rest of the delay before the next attempt to connect. */
+  retryNow(): void {
+    if (this.#state !== "pausing") return;
+    this.#setTimer(undefined);
+    this.#open();
   }
 
   /**
@@ -252,6 +261,7 @@ export class Link {
     this.#cause = cause;
     this.#pause(cause);
     if (wasUp) this.#options.onDown(cause, session);
+    else this.#options.onFailedAttempt?.();
   }
 
   #pause(cause: unknown): void {

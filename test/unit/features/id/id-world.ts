@@ -17,21 +17,24 @@ export function startWorld() {
   const startProcess = (seed: number) => {
     const ports = createTestPorts({ clock, seed });
     const errors: unknown[] = [];
+    const listeners = new Set<(state: string) => void>();
     const process = {
       skewMs: 0,
       isAway: false,
       /** Called before each command of this process reaches the server. */
       before: (_parts: readonly string[]): Promise<void> | void => undefined,
       errors,
-      reconnect: (): void => undefined,
+      reconnect: () => {
+        for (const listener of listeners) listener("ready");
+      },
     };
     const engine = {
       kind: "valkey",
       state: "ready",
       ports: { ...ports, clock: { now: () => clock.now() + process.skewMs, after: clock.after.bind(clock) } },
       onState: (listener: (state: string) => void) => {
-        process.reconnect = () => listener("ready");
-        return () => undefined;
+        listeners.add(listener);
+        return () => listeners.delete(listener);
       },
       command: async (parts: readonly string[]): Promise<Reply> => {
         await process.before(parts);
