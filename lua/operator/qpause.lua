@@ -1,7 +1,7 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.QPAUSE. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local S,T,s=redis.call s={
-function(a,b)if#a~=1 then return redis.error_reply("ERR EMQ.QPAUSE takes 1 keys")elseif#b~=0 then return redis.error_reply("ERR wrong number of arguments for 'EMQ.QPAUSE' command")else local c=string.sub(a[1],1,-5)if string.find(c,"^emq:{[^{}%z]*}:$")==nil or a[1]~=c.."meta"then return redis.error_reply("ERR EMQ.QPAUSE keys do not match the wire-4 layout")end end S("HDEL",a[1],"paused")S("HSET",a[1],"paused","1")return 1 end}
+function(a,b)if#a~=1 then return redis.error_reply("ERR EMQ.QPAUSE takes 1 keys")elseif#b~=0 then return redis.error_reply("ERR wrong number of arguments for 'EMQ.QPAUSE' command")else local c=string.sub(a[1],1,-5)if string.find(c,"^emq:{[^{}%z]*}:$")==nil or a[1]~=c.."meta"then return redis.error_reply("ERR EMQ.QPAUSE keys do not match the wire-4 layout")end end local c=string.sub(a[1],1,-5)S("HDEL",c.."meta","paused")S("HSET",c.."meta","paused","1")return 1 end}
 local v=redis.REDIS_VERSION_NUM or 0
 if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
 for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end

@@ -1,7 +1,7 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.MAXED. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local S,T,s=redis.call s={
-function(a,b)if#a~=2 then return redis.error_reply("ERR EMQ.MAXED takes 2 keys")elseif#b~=0 then return redis.error_reply("ERR wrong number of arguments for 'EMQ.MAXED' command")else local c=string.sub(a[1],1,-5)if string.find(c,"^emq:{[^{}%z]*}:$")==nil or a[1]~=c.."meta"or a[2]~=c.."active"then return redis.error_reply("ERR EMQ.MAXED keys do not match the wire-4 layout")end end local c=S("HGET",a[1],"concurrency")b=not c and 0 or tonumber(c)if b>0 and S("ZCARD",a[2])>=b then return redis.error_reply("EMQRATE at concurrency ceiling")end return 0 end}
+function(a,b)if#a~=2 then return redis.error_reply("ERR EMQ.MAXED takes 2 keys")elseif#b~=0 then return redis.error_reply("ERR wrong number of arguments for 'EMQ.MAXED' command")else local c=string.sub(a[1],1,-5)if string.find(c,"^emq:{[^{}%z]*}:$")==nil or a[1]~=c.."meta"or a[2]~=c.."active"then return redis.error_reply("ERR EMQ.MAXED keys do not match the wire-4 layout")end end local c=string.sub(a[1],1,-5)local d=S("HGET",c.."meta","concurrency")a=not d and 0 or tonumber(d)if a>0 and S("ZCARD",c.."active")>=a then return redis.error_reply("EMQRATE at concurrency ceiling")end return 0 end}
 local v=redis.REDIS_VERSION_NUM or 0
 if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
 for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end

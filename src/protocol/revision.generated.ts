@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "3c1d5ecc921cd0e7";
+export const REVISION: string = "c110ad6a859b4129";

@@ -7,7 +7,6 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkChild } from "../check/flow/child.generated.ts";
-import { dueIn } from "../logic/bound.ts";
 import { isOpen } from "../logic/claim/pause.ts";
 import { pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
 import { findAudience } from "../logic/event/event.ts";
@@ -17,7 +16,8 @@ import { rejection } from "../logic/flow/flow-steps.ts";
 import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/link.ts";
 import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { deduplicationKey, jobKey } from "../store/keys.ts";
+import { jobKey } from "../store/keys.ts";
+import { assignName, assignNameFor, nameOwner } from "../store/names.ts";
 
 /** The job's position in the arguments. */
 const JOB_AT = 3;
@@ -38,7 +38,7 @@ function linksOf(args: Bytes[]): number[] {
 
 /** Returns the ID and state of an alias's holder, or an empty list if its hash is missing. */
 function holderOf(s: Server, base: Bytes, name: Bytes): Bytes[] {
-  const id = s.call("GET", deduplicationKey(base, name));
+  const id = nameOwner(s, base, name);
   if (id === false || !s.branded(id)) return [];
   const state = s.call("HGET", jobKey(base, id), "state");
   return state === false ? [] : [id, state];
@@ -47,9 +47,9 @@ function holderOf(s: Server, base: Bytes, name: Bytes): Bytes[] {
 /** Points the child's names at it. */
 function writeNames(s: Server, base: Bytes, id: Bytes, dedup: Bytes, ms: Bytes, alias: Bytes): void {
   if (dedup !== "" && ms !== "") {
-    s.call("SET", deduplicationKey(base, dedup), id, "PXAT", dueIn(s, s.num(ms)));
-  } else if (dedup !== "") s.call("SET", deduplicationKey(base, dedup), id);
-  if (alias !== "") s.call("SET", deduplicationKey(base, alias), id);
+    assignNameFor(s, base, dedup, id, s.num(ms));
+  } else if (dedup !== "") assignName(s, base, dedup, id);
+  if (alias !== "") assignName(s, base, alias, id);
 }
 
 /** Substitutes job `id` for the child. Returns `reply` or an error. `receiptAt` counts from the end, or is 0. */
@@ -69,7 +69,7 @@ function awaitSubstitute(
   if (full !== "") return rejection(s, full, isStep);
   const stop = args.length;
   if (known !== "" && receiptAt > 0 && args[stop - RECEIPT_MS] !== "") {
-    s.call("SET", deduplicationKey(base, args[stop - receiptAt]), id, "PXAT", dueIn(s, s.num(args[stop - RECEIPT_MS])));
+    assignNameFor(s, base, args[stop - receiptAt], id, s.num(args[stop - RECEIPT_MS]));
   }
   return reply;
 }

@@ -7,32 +7,50 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExpect } from "../check/flow/expect.generated.ts";
 import { hasOtherOwner, isCurrent } from "../logic/finish/settle.ts";
-import { CHILD_OPEN, indexAdded, reindexChild, UNINDEXED_MAX } from "../logic/flow/child-index.ts";
-import { CHILDREN_MAX, childEntry, FORGOTTEN, isForgotten } from "../logic/flow/child-list.ts";
-import { openIn } from "../logic/flow/parent.ts";
+import { childEntry } from "../logic/flow/flow-job.ts";
 import { CONTINUE, FORGET } from "../logic/flow/parent-links.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { childrenKey, dependenciesKey, failedKey, jobPartKey, processedKey, unsuccessfulKey } from "../store/keys.ts";
+import {
+  CHILD_OPEN,
+  indexAdded,
+  reindexChild,
+  stateOfChild,
+  UNINDEXED_CHILDREN_MAX,
+} from "../store/flows/child-index.ts";
+import {
+  CHILDREN_MAX,
+  clearIgnoredError,
+  countChildren,
+  detachChild,
+  isChildDone,
+  isChildIgnored,
+  isForgotten,
+  openChildCount,
+  readChildEntry,
+  registerChild,
+  typeCheckOutcomes,
+  writeOpenCount,
+} from "../store/flows/children.ts";
+import { failedKey } from "../store/keys.ts";
 
 /** Registers the child at `at`. Returns 0 if finished, 1 if unfinished, or 2 if unfinished and new. */
 function expectOne(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number): number {
   const call = s.call;
   const id = args[at];
   const policy = args[at + 2];
-  const children = childrenKey(row);
-  const known = call("HGET", children, id);
+  const known = readChildEntry(s, row, id);
   if (isForgotten(s, known)) return 0;
-  const isIgnored = call("HEXISTS", unsuccessfulKey(row), id) === 1;
-  const hasEnded = isIgnored || call("HEXISTS", processedKey(row), id) === 1;
+  const isIgnored = isChildIgnored(s, row, id);
+  const hasEnded = isIgnored || isChildDone(s, row, id);
   if (known === false && isIgnored && policy === FORGET) {
-    call("HDEL", unsuccessfulKey(row), id);
+    clearIgnoredError(s, row, id);
     const entry = childEntry(base, args, at, args[at + 3], args[at + 4]);
-    call("HSET", children, id, FORGOTTEN + entry.slice(2));
+    detachChild(s, row, id, entry);
     reindexChild(s, row, id);
     return 0;
   }
   if (known === false || args[at + 3] !== "")
-    call("HSET", children, id, childEntry(base, args, at, args[at + 3], args[at + 4]));
+    registerChild(s, row, id, childEntry(base, args, at, args[at + 3], args[at + 4]));
   if (known === false && isIgnored && policy === CONTINUE) call("HSET", row, "eager", "1");
   if (known === false && hasEnded) reindexChild(s, row, id);
   if (hasEnded) return 0;
@@ -41,16 +59,11 @@ function expectOne(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number
 
 /** Returns the given registered, unfinished children of a parent that was released early and may wait again. */
 function openOnes(s: Server, row: Bytes, args: Bytes[]): Bytes[] {
-  const call = s.call;
   const open: Bytes[] = [];
   for (let at = 2; at + 5 <= args.length; at += 5) {
     const id = args[at];
-    const known = call("HGET", childrenKey(row), id);
-    let isOpen = known !== false && !isForgotten(s, known);
-    for (const side of ["processed", "unsuccessful", "failed"]) {
-      if (isOpen && call("HEXISTS", jobPartKey(row, side), id) === 1) isOpen = false;
-    }
-    if (isOpen) open[open.length] = id;
+    const known = readChildEntry(s, row, id);
+    if (known !== false && stateOfChild(s, row, id, known) === CHILD_OPEN) open[open.length] = id;
   }
   return open;
 }
@@ -77,11 +90,10 @@ export function expect(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   }
   const stop = 2 + Math.floor((args.length - 2) / 5) * 5;
   if (stop < args.length && hasOtherOwner(fields[OWNER], args[stop])) return s.error("EMQSTALE expect token mismatch");
-  const listed = call("HLEN", childrenKey(row));
+  const listed = countChildren(s, row);
   if (listed + (stop - 2) / 5 > CHILDREN_MAX) return s.error("EMQFULL children of a job");
-  const left = openIn(s, call("GET", dependenciesKey(row)));
-  call("HLEN", processedKey(row));
-  call("HLEN", unsuccessfulKey(row));
+  const left = openChildCount(s, row);
+  typeCheckOutcomes(s, row);
   const open: Bytes[] = [];
   const added: Bytes[] = [];
   for (let at = 2; at < stop; at += 5) {
@@ -89,9 +101,9 @@ export function expect(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
     if (found > 0) open[open.length] = args[at];
     if (found === 2) added[added.length] = args[at];
   }
-  call("SET", dependenciesKey(row), left + added.length);
-  if (listed + (stop - 2) / 5 > UNINDEXED_MAX) {
-    indexAdded(s, row, call("HLEN", childrenKey(row)) - listed, added, CHILD_OPEN);
+  writeOpenCount(s, row, left + added.length);
+  if (listed + (stop - 2) / 5 > UNINDEXED_CHILDREN_MAX) {
+    indexAdded(s, row, countChildren(s, row) - listed, added, CHILD_OPEN);
     // A child can fail its parent before it is registered.
     if (s.holds(failedKey(row)) === "hash") for (const id of added) reindexChild(s, row, id);
   }

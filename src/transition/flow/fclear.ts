@@ -7,27 +7,28 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFclear } from "../check/flow/fclear.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { badSignalsKey } from "../store/keys.ts";
-
-/** How many of the newest undeliverable signals to keep. */
-const BAD_MAX = 1000;
+import {
+  keepUndeliverable,
+  removeFromOutbox,
+  trimUndeliverable,
+  typeCheckUndeliverable,
+} from "../store/flows/outbox.ts";
 
 /** Keys: outbox, base. Arguments: mode, signals. Returns how many were removed. */
 export function fclear(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkFclear(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
-  const bad = badSignalsKey(keys[1]);
+  const base = keys[1];
   const isBad = args[0] === "bad";
   const stop = args.length;
   let removed = 0;
-  if (isBad) call("LLEN", bad);
+  if (isBad) typeCheckUndeliverable(s, base);
   for (let i = 1; i < stop; i += 1) {
-    if (call("LREM", keys[0], 1, args[i]) === 1) {
+    if (removeFromOutbox(s, base, args[i])) {
       removed += 1;
-      if (isBad) call("RPUSH", bad, args[i]);
+      if (isBad) keepUndeliverable(s, base, args[i]);
     }
   }
-  if (isBad) call("LTRIM", bad, -BAD_MAX, -1);
+  if (isBad) trimUndeliverable(s, base);
   return removed;
 }

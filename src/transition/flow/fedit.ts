@@ -9,13 +9,14 @@ import { pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
 import { dropUnusedLanes } from "../logic/deduplication/exclusive-lane.ts";
 import { stepValues } from "../logic/flow/flow-steps.ts";
 import { isLinked, linkExisting, storeLinks } from "../logic/flow/link.ts";
-import { childFailed, childrenDone, openIn, readParent } from "../logic/flow/parent.ts";
+import { childFailed, childrenDone, readParent } from "../logic/flow/parent.ts";
 import { IGNORE, startNotified } from "../logic/flow/parent-links.ts";
-import { allowPass, reopenLane, verifyHold } from "../logic/lane/lane-hold.ts";
 import { retryFinished } from "../logic/retry/retry-finished.ts";
 import { resumesSteps } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { dependenciesKey, jobKey, scheduleKey } from "../store/keys.ts";
+import { openChildCount } from "../store/flows/children.ts";
+import { jobKey, scheduleKey } from "../store/keys.ts";
+import { allowPass, reopenLane, verifyHold } from "../store/lanes/lane-hold.ts";
 import { deliverFailure } from "./ffail.ts";
 
 /** Positions in the fields of an awaited job. */
@@ -98,7 +99,7 @@ function markAwaited(s: Server, base: Bytes, values: Bytes[], open: boolean): By
     const fields = call("HMGET", row, "state", "group");
     const group = fields[LANE];
     if (fields[STATE] !== false && fields[STATE] !== "completed") {
-      if (openIn(s, call("GET", dependenciesKey(row))) > 0) parents[parents.length] = values[i];
+      if (openChildCount(s, row) > 0) parents[parents.length] = values[i];
       // Deletes before writing, so that it works at `maxmemory`.
       call("HDEL", row, "awaited_by");
       call("HSET", row, "awaited_by", values[0]);

@@ -10,7 +10,6 @@ import { isOpen } from "../logic/claim/pause.ts";
 import { push, pushIfClaimable } from "../logic/claim/wake.ts";
 import { backlogError, hasTenancy, readBacklog, takeRoom } from "../logic/enqueue/backlog.ts";
 import { findAudience } from "../logic/event/event.ts";
-import { indexNewParent } from "../logic/flow/child-index.ts";
 import { childrenAt } from "../logic/flow/flow-args.ts";
 import {
   emitAdded,
@@ -24,10 +23,11 @@ import {
   writeParent,
 } from "../logic/flow/flow-job.ts";
 import { linkFields } from "../logic/flow/link.ts";
-import { readLanes } from "../logic/lane/lane.ts";
 import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { indexNewParent } from "../store/flows/child-index.ts";
 import { awaitingKey, childrenKey, jobKey, pendingKey, scheduleKey, ttlKey, wakeKey } from "../store/keys.ts";
+import { readLanes } from "../store/lanes/lane.ts";
 
 /** The children's keys follow this one. */
 const ROWS_AT = 3;

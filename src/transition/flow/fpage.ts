@@ -6,25 +6,27 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFpage } from "../check/flow/fpage.generated.ts";
+import type { Server, TransitionReply } from "../server.ts";
 import {
   CHILD_DONE,
   CHILD_FAILED,
   CHILD_FORGOTTEN,
   CHILD_IGNORED,
   CHILD_OPEN,
+  countIndexedChildren,
+  countIndexedInState,
   hasChildIndex,
+  indexedChildren,
   stateOfChild,
-} from "../logic/flow/child-index.ts";
-import { openIn } from "../logic/flow/parent.ts";
-import type { Server, TransitionReply } from "../server.ts";
+} from "../store/flows/child-index.ts";
 import {
-  childrenKey,
-  childStatesKey,
-  dependenciesKey,
-  failedKey,
-  processedKey,
-  unsuccessfulKey,
-} from "../store/keys.ts";
+  countChildren,
+  countDoneChildren,
+  countFailedChildren,
+  countIgnoredChildren,
+  openChildCount,
+  readChildEntry,
+} from "../store/flows/children.ts";
 
 const NO_INDEX = -1;
 
@@ -37,10 +39,10 @@ function scoreOfState(word: Bytes): number {
 
 /** Counts the children in a state without the index. `total` is the number of all children. */
 function countInState(s: Server, row: Bytes, state: number, total: number): number {
-  const blocking = openIn(s, s.call("GET", dependenciesKey(row)));
-  const failed = s.call("HLEN", failedKey(row));
-  const ignored = s.call("HLEN", unsuccessfulKey(row));
-  const done = s.call("HLEN", processedKey(row));
+  const blocking = openChildCount(s, row);
+  const failed = countFailedChildren(s, row);
+  const ignored = countIgnoredChildren(s, row);
+  const done = countDoneChildren(s, row);
   if (state === CHILD_OPEN) return blocking - failed;
   if (state === CHILD_FAILED) return failed;
   if (state === CHILD_IGNORED) return ignored;
@@ -51,21 +53,19 @@ function countInState(s: Server, row: Bytes, state: number, total: number): numb
 export function fpage(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkFpage(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
   const row = keys[0];
   if (!hasChildIndex(s, row)) return NO_INDEX;
-  const index = childStatesKey(row);
   const state = scoreOfState(args[1]);
-  const total = call("HLEN", childrenKey(row));
-  const count = call("ZCOUNT", index, state, state);
-  if (call("ZCARD", index) !== total || count !== countInState(s, row, state, total)) return NO_INDEX;
+  const total = countChildren(s, row);
+  const count = countIndexedInState(s, row, state);
+  if (countIndexedChildren(s, row) !== total || count !== countInState(s, row, state, total)) return NO_INDEX;
   const offset = s.num(args[2]);
   const size = Math.min(s.num(args[3]), count - offset);
   const page: Bytes[] = [];
   if (size <= 0) return [count, page];
-  const first = call("ZCOUNT", index, "-inf", `(${s.text(state)}`) + offset;
-  for (const child of call("ZRANGE", index, first, first + size - 1)) {
-    const entry = call("HGET", childrenKey(row), child);
+
+  for (const child of indexedChildren(s, row, state, offset, size)) {
+    const entry = readChildEntry(s, row, child);
     if (entry === false || stateOfChild(s, row, child, entry) !== state) return NO_INDEX;
     page[page.length] = child;
     page[page.length] = entry;

@@ -12,21 +12,13 @@ import { findAudience } from "../logic/event/event.ts";
 import { JOB_DEFERRED, JOB_LANE } from "../logic/finish/job-fields.ts";
 import { deadPolicy } from "../logic/finish/retention.ts";
 import { endLease, judge, readHolder } from "../logic/finish/settle.ts";
-import { openIn } from "../logic/flow/parent.ts";
-import { holdLane } from "../logic/lane/lane-hold.ts";
 import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import { kill } from "../logic/retry/requeue.ts";
 import { countOf } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { awaitingKey, dependenciesKey, failedKey, jobKey, scheduleKey } from "../store/keys.ts";
-
-/** Returns the child error that fails the parent, or an empty list. */
-function failureOf(s: Server, row: Bytes): Bytes[] {
-  const failed = s.call("HKEYS", failedKey(row));
-  if (failed.length === 0) return [];
-  const error = s.call("HGET", failedKey(row), failed[0]);
-  return [failed[0], error === false ? "" : error];
-}
+import { FAILED_CHILD, FAILED_ERROR, firstChildFailure, openChildCount } from "../store/flows/children.ts";
+import { awaitingKey, jobKey, scheduleKey } from "../store/keys.ts";
+import { holdLane } from "../store/lanes/lane-hold.ts";
 
 /** Suspends the parent for up to `timeout` ms; 0 for no limit. */
 function waitForChildren(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], timeout: number): void {
@@ -46,10 +38,6 @@ function waitForChildren(s: Server, base: Bytes, id: Bytes, holder: (Bytes | fal
   }
 }
 
-/** Positions in the reply of {@link failureOf}. */
-const FAILED_CHILD = 0;
-const FAILED_ERROR = 1;
-
 /**
  * Keys: active, row, base. Arguments: id, token, timeout_ms, optionally dead_n, dead_ms, result_ms and `hold`. Returns
  * 1 parked, 0 nothing to wait for, or `dead`.
@@ -66,7 +54,7 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   if (verdict !== "") return s.error(verdict);
   const open = isOpen(s, base);
   const frees = holder[JOB_LANE] !== false || hasCeiling(s, base);
-  const failure = failureOf(s, row);
+  const failure = firstChildFailure(s, row);
   if (failure.length > 0) {
     const policy = deadPolicy(s, args, 3);
     policy.audience = findAudience(s, base);
@@ -75,7 +63,7 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     if (frees) pushIfClaimable(s, base, open);
     return "dead";
   }
-  const left = openIn(s, call("GET", dependenciesKey(row)));
+  const left = openChildCount(s, row);
   // The flag applies to one wait, even if all children have finished.
   if (call("HDEL", row, "eager") === 1 || left === 0) {
     // An earlier timeout does not carry over to the next wait.

@@ -12,9 +12,9 @@ import { notifyWorkers } from "../logic/event/control.ts";
 import { emitJobEvent, findAudience } from "../logic/event/event.ts";
 import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import { erase } from "../logic/remove/erase.ts";
-import { heldDedup } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { lockKey } from "../store/keys.ts";
+import { heldDedup } from "../store/names.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;

@@ -14,10 +14,8 @@ import { endUntimely, findUntimely } from "../logic/claim/ttl.ts";
 import { push, pushIfClaimable } from "../logic/claim/wake.ts";
 import { hasLaneToCheck } from "../logic/deduplication/exclusive-lane.ts";
 import { deadPolicy, dropExpired, findExpired } from "../logic/finish/retention.ts";
-import { hasLaneIndex, reviewIndexExpiry } from "../logic/lane/lane-index.ts";
 import { endRewoundCooldowns } from "../logic/rate-limit/clock-correction.ts";
 import { takeBack } from "../logic/retry/stalled.ts";
-import { repeatIn } from "../logic/scheduler/repeat-record.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   awaitingKey,
@@ -32,6 +30,8 @@ import {
   ttlKey,
   wakeKey,
 } from "../store/keys.ts";
+import { hasLaneIndex, reviewIndexExpiry } from "../store/lanes/lane-index.ts";
+import { repeatIn } from "../store/schedulers.ts";
 
 /** Whether a scheduled job or the end of a cooldown is due. */
 function isDue(s: Server, base: Bytes): boolean {

@@ -30,13 +30,13 @@ import { emitIfDrained } from "../logic/event/claim-event.ts";
 import { NO_AUDIENCE } from "../logic/event/event.ts";
 import type { Settled } from "../logic/finish/settled.ts";
 import { settleAll, startsWithCompletions } from "../logic/finish/settlements.ts";
-import { countLaneKeysAndPending } from "../logic/lane/lane-detection.ts";
-import { RING_MAX } from "../logic/lane/ring.ts";
 import { claimRound } from "../logic/lane/round-robin.ts";
 import { endCooldowns } from "../logic/rate-limit/lane-cooldown.ts";
 import { appendJournal } from "../logic/steps/resumed-journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { cursorKey, ringKey } from "../store/keys.ts";
+import { countLaneKeysAndPending } from "../store/lanes/lane-settings.ts";
+import { RING_MAX } from "../store/lanes/ring.ts";
 
 /** Positions of the keys and of the fixed arguments. */
 const PENDING = 0;

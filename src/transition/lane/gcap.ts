@@ -4,10 +4,16 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGcap } from "../check/lane/gcap.generated.ts";
-import { isExemptionFull, LANE_SETTINGS_MAX, SETTINGS_FULL } from "../logic/lane/lane.ts";
-import { EXEMPT_BACKLOG, markTenancy, setFlag } from "../logic/lane/lane-defaults.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { metaKey } from "../store/keys.ts";
+import { EXEMPT_BACKLOG, isExemptionFull, markTenancy, setFlag } from "../store/lanes/lane-defaults.ts";
+import {
+  countLaneCaps,
+  hasLaneCap,
+  LANE_SETTINGS_MAX,
+  SETTINGS_FULL,
+  setLaneCap,
+} from "../store/lanes/lane-settings.ts";
 
 /** Keys: gcap, base. Arguments: group, cap or 0, optionally `exempt`. Returns 1. */
 export function gcap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -17,12 +23,11 @@ export function gcap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const base = keys[1];
   const lane = args[0];
   const isExempt = args.length > 2 && args[1] === "0";
-  const known = call("HEXISTS", keys[0], lane) === 1;
-  if (args[1] !== "0" && !known && call("HLEN", keys[0]) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);
+  const known = hasLaneCap(s, base, lane);
+  if (args[1] !== "0" && !known && countLaneCaps(s, base) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);
   if (isExemptionFull(s, base, lane, isExempt)) return s.error(SETTINGS_FULL);
   call("HLEN", metaKey(base));
-  call("HDEL", keys[0], lane);
-  if (args[1] !== "0") call("HSET", keys[0], lane, args[1]);
+  setLaneCap(s, base, lane, args[1]);
   setFlag(s, base, lane, EXEMPT_BACKLOG, isExempt);
   markTenancy(s, base);
   return 1;

@@ -5,11 +5,13 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGdefaults } from "../check/lane/gdefaults.generated.ts";
-import { markTenancy } from "../logic/lane/lane-defaults.ts";
-import { hasLaneIndex, renewIndex } from "../logic/lane/lane-index.ts";
-import { burstOf } from "../logic/rate-limit/limit.ts";
+import { burstOf } from "../logic/rate-limit/rate.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { inheritedLimitsKey, laneCapsKey, restKey } from "../store/keys.ts";
+import { countInheritedLimits } from "../store/lanes/inherited-limits.ts";
+import { markTenancy } from "../store/lanes/lane-defaults.ts";
+import { hasLaneIndex, renewIndex } from "../store/lanes/lane-index.ts";
+import { typeCheckLaneCaps } from "../store/lanes/lane-settings.ts";
+import { countCooldowns } from "../store/limits/cooldowns.ts";
 
 /** Positions in the arguments. */
 const CONCURRENCY = 0;
@@ -46,9 +48,9 @@ export function gdefaults(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   if (rejection !== "") return s.error(rejection);
   const meta = keys[0];
   const base = keys[1];
-  const full = s.call("HLEN", inheritedLimitsKey(base));
-  const cooling = s.call("ZCOUNT", restKey(base), "0", "+inf");
-  s.call("HLEN", laneCapsKey(base));
+  const full = countInheritedLimits(s, base);
+  const cooling = countCooldowns(s, base);
+  typeCheckLaneCaps(s, base);
   const concurrency = store(s, meta, "lane_concurrency", args[CONCURRENCY], "0");
   const order = store(s, meta, "lane_ordered", args[ORDERED], "0");
   const rate = storeRate(s, meta, args);

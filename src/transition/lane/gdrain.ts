@@ -5,19 +5,20 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGdrain } from "../check/lane/gdrain.generated.ts";
 import { removeMembers } from "../logic/bulk.ts";
-import { type Names, readNames, releaseNames } from "../logic/deduplication/dedup.ts";
 import { emitJobEvent, findAudience } from "../logic/event/event.ts";
 import { notifyWaiters, waitedUntil } from "../logic/finish/result.ts";
 import { type Notice, noteRemoval, notifyRemoved } from "../logic/flow/notify-parents.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { startNotified } from "../logic/flow/parent-links.ts";
-import { laneChanged } from "../logic/lane/lane-index.ts";
-import { isUnderLimit } from "../logic/lane/lane-limit.ts";
-import { leaveRing } from "../logic/lane/ring.ts";
 import { lastToken, rememberTokens } from "../logic/remove/tokens.ts";
 import { deleteRow } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { jobKey, ttlKey } from "../store/keys.ts";
+import { laneChanged } from "../store/lanes/lane-index.ts";
+import { firstInLane, laneDepth } from "../store/lanes/lane-jobs.ts";
+import { isUnderLimit } from "../store/lanes/lane-settings.ts";
+import { leaveRing, typeCheckRing } from "../store/lanes/ring.ts";
+import { type Names, readNames, releaseNames } from "../store/name-release.ts";
 
 /** Positions in a job's fields. */
 const STATE = 0;
@@ -36,10 +37,10 @@ export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const call = s.call;
   const base = keys[2];
   const group = args[0];
-  const ids = call("ZRANGE", keys[0], 0, s.num(args[1]) - 1);
+  const ids = firstInLane(s, base, group, s.num(args[1]));
   const stop = ids.length;
   if (stop === 0) return 0;
-  call("LLEN", keys[1]);
+  typeCheckRing(s, base);
   const servable = isUnderLimit(s, base, group);
   const audience = findAudience(s, base);
   const failure = args.length > 2 ? DISCARDED_ERROR : "";
@@ -72,6 +73,6 @@ export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   rememberTokens(s, base, gone, tokens);
   for (const notice of notices) notifyRemoved(s, base, notice);
   for (const names of held) releaseNames(s, base, names);
-  if (servable && call("ZCARD", keys[0]) === 0) leaveRing(s, base, group, 1);
+  if (servable && laneDepth(s, base, group) === 0) leaveRing(s, base, group, 1);
   return stop;
 }

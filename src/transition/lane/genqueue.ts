@@ -9,9 +9,13 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGenqueue } from "../check/lane/genqueue.generated.ts";
 import { pushOfLane } from "../logic/claim/wake.ts";
-import { isUnderLimit } from "../logic/lane/lane-limit.ts";
 import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { wakeKey } from "../store/keys.ts";
+import { addToLaneOnly } from "../store/lanes/lane.ts";
+import { laneDepth } from "../store/lanes/lane-jobs.ts";
+import { isUnderLimit } from "../store/lanes/lane-settings.ts";
+import { appendToRing, typeCheckRing } from "../store/lanes/ring.ts";
 
 /**
  * Keys: row, lane, ring, paused, glimit, gactive, wake. Arguments: id, payload, group. Returns 1, or 0 for a duplicate.
@@ -19,20 +23,21 @@ import type { Server, TransitionReply } from "../server.ts";
 export function genqueue(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGenqueue(s, keys, args);
   if (rejection !== "") return s.error(rejection);
+  const row = keys[0];
   const id = args[0];
   const group = args[2];
   if (!isJobId(id)) return s.error(NO_JOB_ID);
   const call = s.call;
-  if (call("EXISTS", keys[0]) === 1) return 0;
+  if (call("EXISTS", row) === 1) return 0;
   const base = keys[2].slice(0, -4);
-  const first = call("ZCARD", keys[1]) === 0;
-  call("LLEN", keys[2]);
-  call("LLEN", keys[6]);
+  const first = laneDepth(s, base, group) === 0;
+  typeCheckRing(s, base);
+  call("LLEN", wakeKey(base));
   const servable = isUnderLimit(s, base, group);
-  call("ZADD", keys[1], 0, id);
-  call("HSET", keys[0], "state", "pending", "attempts", "0", "payload", args[1], "group", group);
+  addToLaneOnly(s, base, group, id);
+  call("HSET", row, "state", "pending", "attempts", "0", "payload", args[1], "group", group);
   if (first && servable) {
-    call("RPUSH", keys[2], group);
+    appendToRing(s, base, group);
     pushOfLane(s, keys[6]);
   }
   return 1;

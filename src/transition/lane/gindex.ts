@@ -8,20 +8,26 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGindex } from "../check/lane/gindex.generated.ts";
+import type { Server, TransitionReply } from "../server.ts";
 import {
-  createIndex,
+  countIndexedNames,
+  hasIndexedAges,
   hasLaneIndex,
-  INDEX_TTL_MS,
-  indexAge,
+  indexAges,
+  indexedNames,
   indexLanes,
   indexValue,
+  isInIndex,
   RING_STAGE,
+  renewAges,
   renewIndex,
-} from "../logic/lane/lane-index.ts";
-import { type LanePage, scanLanes } from "../logic/lane/lane-scan.ts";
-import { RING_MAX, type Rotation, readRotation, readRotationRange } from "../logic/lane/ring.ts";
-import type { Server, TransitionReply } from "../server.ts";
-import { laneAgesKey, laneDepthsKey, laneKey, laneNamesKey, restKey } from "../store/keys.ts";
+  resetIndex,
+  saveIndexProgress,
+} from "../store/lanes/lane-index.ts";
+import { typeCheckLaneJobs } from "../store/lanes/lane-jobs.ts";
+import { type LanePage, scanLanes } from "../store/lanes/lane-scan.ts";
+import { RING_MAX, type Rotation, readRotation, readRotationRange } from "../store/lanes/ring.ts";
+import { countThrottled, throttledLanes } from "../store/limits/cooldowns.ts";
 
 /** Lanes per page of the ring or the index. */
 const INDEX_PAGE = 100;
@@ -29,58 +35,50 @@ const INDEX_PAGE = 100;
 /** The last stage of a pass, which runs only if there are cooldowns; see `pageOfStage`. */
 const COOLDOWN_STAGE = 6;
 
-/** The oldest lanes whose ages each call verifies. */
-const AGES_VERIFIED = 20;
-
-/** Reads a page of a sorted set backwards, without its first `skipped` members. */
-function pageBefore(s: Server, key: Bytes, skipped: number, cursor: number): LanePage {
-  const size = s.call("ZCARD", key) - skipped;
-  const stop = cursor === 0 ? size : Math.min(cursor, size);
-  const start = Math.max(0, stop - INDEX_PAGE);
-  const lanes: Bytes[] = stop === 0 ? [] : s.call("ZRANGE", key, skipped + start, skipped + stop - 1);
-  return { cursor: s.text(start), lanes, entries: lanes };
+/** Returns the first position of the page that ends before `past`. */
+function pageStart(past: number): number {
+  return Math.max(0, past - INDEX_PAGE);
 }
 
-/** Reads a page of the rotation backwards, because claims shift the remaining lanes towards the head. */
+/** Returns the position before which a page of `size` lanes ends. Pages run backwards, and cursor 0 is the last. */
+function pageEnd(size: number, cursor: number): number {
+  return cursor === 0 ? size : Math.min(cursor, size);
+}
+
+function pageOf(s: Server, past: number, lanes: Bytes[]): LanePage {
+  return { cursor: s.text(pageStart(past)), lanes, entries: lanes };
+}
+
+function indexedPage(s: Server, base: Bytes, cursor: number): LanePage {
+  const past = pageEnd(countIndexedNames(s, base), cursor);
+  const lanes: Bytes[] = past === 0 ? [] : indexedNames(s, base, pageStart(past), past - 1);
+  return pageOf(s, past, lanes);
+}
+
+/** Reads a page of the lanes in cooldown, which follow the `overflow` lanes of the ring's overflow. */
+function cooldownPage(s: Server, base: Bytes, overflow: number, cursor: number): LanePage {
+  const past = pageEnd(countThrottled(s, base) - overflow, cursor);
+  const lanes: Bytes[] = past === 0 ? [] : throttledLanes(s, base, overflow + pageStart(past), overflow + past - 1);
+  return pageOf(s, past, lanes);
+}
+
+/** Reads a page of the rotation. It runs backwards because claims shift the remaining lanes towards the head. */
 function rotationPage(s: Server, base: Bytes, rotation: Rotation, cursor: number): LanePage {
-  const stop = cursor === 0 ? rotation.size : Math.min(cursor, rotation.size);
-  const start = Math.max(0, stop - INDEX_PAGE);
-  const lanes = readRotationRange(s, base, rotation, start, stop);
-  return { cursor: s.text(start), lanes, entries: lanes };
+  const past = pageEnd(rotation.size, cursor);
+  return pageOf(s, past, readRotationRange(s, base, rotation, pageStart(past), past));
 }
 
 /** `paused` is read before and after the ring, so that a lane is found even if it is paused or resumed meanwhile. */
 function pageOfStage(s: Server, base: Bytes, rotation: Rotation, stage: number, cursor: number): LanePage {
-  if (stage === 1) return pageBefore(s, laneNamesKey(base), 0, cursor);
+  if (stage === 1) return indexedPage(s, base, cursor);
   if (stage === RING_STAGE) return rotationPage(s, base, rotation, cursor);
-  if (stage === COOLDOWN_STAGE) return pageBefore(s, restKey(base), rotation.size - rotation.onRing, cursor);
+  if (stage === COOLDOWN_STAGE) return cooldownPage(s, base, rotation.size - rotation.onRing, cursor);
   return scanLanes(s, base, stage === 3 ? "glimit" : stage === 4 ? "rate" : "paused", s.text(cursor));
-}
-
-function resetIndex(s: Server, base: Bytes): void {
-  const depths = laneDepthsKey(base);
-  const names = laneNamesKey(base);
-  const ages = laneAgesKey(base);
-  // Without a needless delete, a full server rejects the first write.
-  if (s.call("EXISTS", depths, names, ages) > 0) s.call("UNLINK", depths, names, ages);
-  createIndex(s, base);
-}
-
-function indexAges(s: Server, base: Bytes, lanes: Bytes[]): void {
-  for (const group of lanes) if (s.name(group)) indexAge(s, base, group);
-}
-
-/** Keeps the ages for another hour. Older scripts leave outdated ones, which collect at the start. */
-function renewAges(s: Server, base: Bytes): void {
-  const ages = laneAgesKey(base);
-  s.call("ZADD", ages, -1, "");
-  s.call("PEXPIRE", ages, INDEX_TTL_MS);
-  indexAges(s, base, s.call("ZRANGE", ages, 1, AGES_VERIFIED));
 }
 
 /** Whether an older script has appended lanes to a full ring before the index's first pass. */
 function hasMissedLanes(s: Server, base: Bytes, onRing: number): boolean {
-  return onRing > RING_MAX && s.call("ZSCORE", laneDepthsKey(base), "{passes}") === false;
+  return onRing > RING_MAX && !isInIndex(s, base, "{passes}");
 }
 
 /**
@@ -90,28 +88,25 @@ function hasMissedLanes(s: Server, base: Bytes, onRing: number): boolean {
 export function gindex(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGindex(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
   const base = keys[1];
-  const depths = laneDepthsKey(base);
-  const names = laneNamesKey(base);
   const rotation = readRotation(s, base);
   const onRing = rotation.onRing;
   const exists = hasLaneIndex(s, base);
-  const hasAges = exists && call("ZCARD", laneAgesKey(base)) > 0;
+  const hasAges = exists && hasIndexedAges(s, base);
   // New ages need a whole pass too.
   const continues = exists && (hasAges || args.length === 0) && !hasMissedLanes(s, base, onRing);
-  const stages = call("ZCARD", restKey(base)) > rotation.size - onRing ? COOLDOWN_STAGE + 1 : COOLDOWN_STAGE;
+  const stages = countThrottled(s, base) > rotation.size - onRing ? COOLDOWN_STAGE + 1 : COOLDOWN_STAGE;
   let stage = continues ? indexValue(s, base, "{stage}") : 0;
   const page = pageOfStage(s, base, rotation, stage, continues ? indexValue(s, base, "{cursor}") : 0);
   const lanes: Bytes[] = [];
   for (const group of page.lanes) if (s.name(group)) lanes[lanes.length] = group;
   if (!exists) {
     // Type-checks the lanes before the first write, as `indexLanes` does.
-    for (const group of lanes) call("ZCARD", laneKey(base, group));
+    for (const group of lanes) typeCheckLaneJobs(s, base, group);
     resetIndex(s, base);
   }
   // The overflow may have outdated entries, so it counts only once an older script has appended to a full ring.
-  const lacksLanes = call("ZCARD", names) - 1 < (onRing > RING_MAX ? rotation.size : onRing);
+  const lacksLanes = countIndexedNames(s, base) - 1 < (onRing > RING_MAX ? rotation.size : onRing);
   const isWrong = indexLanes(s, base, lanes) || lacksLanes;
   if (args.length > 0) renewAges(s, base);
   if (hasAges || args.length > 0) indexAges(s, base, lanes);
@@ -129,7 +124,7 @@ export function gindex(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
     cursor = 0;
     passes += 1;
   }
-  call("ZADD", depths, stage, "{stage}", cursor, "{cursor}", ready, "{ready}", passes, "{passes}");
+  saveIndexProgress(s, base, stage, cursor, ready, passes);
   renewIndex(s, base);
   return [indexValue(s, base, "{total}"), ready, passes];
 }

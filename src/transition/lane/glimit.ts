@@ -6,30 +6,22 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGlimit } from "../check/lane/glimit.generated.ts";
 import { isOpen } from "../logic/claim/pause.ts";
 import { pushIfClaimable } from "../logic/claim/wake.ts";
-import { isLimitImplicit, keepLimit } from "../logic/deduplication/exclusive-lane.ts";
-import {
-  countOwnLimits,
-  hasOwnOrder,
-  isExemptionFull,
-  LANE_SETTINGS_MAX,
-  readLanes,
-  SETTINGS_FULL,
-  setLimit,
-} from "../logic/lane/lane.ts";
-import { DEDUPLICATION_LANE, EXEMPT_CONCURRENCY, setFlag } from "../logic/lane/lane-defaults.ts";
 import { reviewLimit } from "../logic/lane/lane-review.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { isLimitImplicit, keepLimit } from "../store/lanes/implicit-lanes.ts";
+import { hasRoomForLimit } from "../store/lanes/inherited-limits.ts";
+import { readLanes, setLimit } from "../store/lanes/lane.ts";
+import { DEDUPLICATION_LANE, EXEMPT_CONCURRENCY, isExemptionFull, setFlag } from "../store/lanes/lane-defaults.ts";
+import { hasOwnOrder, SETTINGS_FULL } from "../store/lanes/lane-settings.ts";
 
 /** Keys: glimit, gactive, ring, paused, wake, base. Arguments: group, limit or 0, optionally `exempt`. Returns 1. */
 export function glimit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGlimit(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
   const base = keys[5];
   const group = args[0];
   if (hasOwnOrder(s, base, group) && args[1] !== "1") return s.error("EMQSTATE lane is ordered");
-  const known = call("HEXISTS", keys[0], group) === 1;
-  if (args[1] !== "0" && !known && countOwnLimits(s, base) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);
+  if (args[1] !== "0" && !hasRoomForLimit(s, base, group)) return s.error(SETTINGS_FULL);
   const isExempt = args.length > 2 && args[1] === "0";
   if (isExemptionFull(s, base, group, isExempt)) return s.error(SETTINGS_FULL);
   const open = isOpen(s, base);

@@ -8,20 +8,21 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGorder } from "../check/lane/gorder.generated.ts";
 import { isOpen } from "../logic/claim/pause.ts";
 import { pushIfClaimable } from "../logic/claim/wake.ts";
-import {
-  countOwnLimits,
-  hasOwnOrder,
-  isExemptionFull,
-  LANE_SETTINGS_MAX,
-  readLanes,
-  SETTINGS_FULL,
-  setLimit,
-} from "../logic/lane/lane.ts";
-import { EXEMPT_ORDER, hasFlag, setFlag, storedFlags } from "../logic/lane/lane-defaults.ts";
-import { reopenLane, verifyHold } from "../logic/lane/lane-hold.ts";
 import { reviewLimit } from "../logic/lane/lane-review.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { heldLanesKey, metaKey } from "../store/keys.ts";
+import { metaKey } from "../store/keys.ts";
+import { hasRoomForLimit } from "../store/lanes/inherited-limits.ts";
+import { readLanes, setLimit } from "../store/lanes/lane.ts";
+import { EXEMPT_ORDER, hasFlag, isExemptionFull, setFlag, storedFlags } from "../store/lanes/lane-defaults.ts";
+import { isListedAsHeld, reopenLane, typeCheckHeldLanes, verifyHold } from "../store/lanes/lane-hold.ts";
+import {
+  countOrderedLanes,
+  hasOwnOrder,
+  LANE_SETTINGS_MAX,
+  markLaneOrdered,
+  SETTINGS_FULL,
+  unmarkLaneOrdered,
+} from "../store/lanes/lane-settings.ts";
 
 /**
  * Keys: gordered, glimit, gactive, ring, paused, wake, base. Arguments: group, on or off, optionally `inherit`. Returns
@@ -40,19 +41,18 @@ export function gorder(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (isExemptionFull(s, base, group, isExempt)) return s.error(SETTINGS_FULL);
   if (!changes && hasFlag(storedFlags(s, base, group), EXEMPT_ORDER) === isExempt) return 1;
   if (wanted && changes) {
-    const known = call("HEXISTS", keys[1], group) === 1;
-    if (call("SCARD", keys[0]) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);
-    if (!known && countOwnLimits(s, base) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);
+    if (countOrderedLanes(s, base) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);
+    if (!hasRoomForLimit(s, base, group)) return s.error(SETTINGS_FULL);
   }
   const open = isOpen(s, base);
   readLanes(s, base, [group], 1);
-  call("ZCARD", heldLanesKey(base));
+  typeCheckHeldLanes(s, base);
   reviewLimit(s, base, group);
   if (changes) setLimit(s, base, group, wanted ? 1 : 0);
   setFlag(s, base, group, EXEMPT_ORDER, isExempt);
-  if (wanted) call("SADD", keys[0], group);
-  else call("SREM", keys[0], group);
-  if (call("ZSCORE", heldLanesKey(base), group) !== false && !verifyHold(s, base, group)) reopenLane(s, base, group);
+  if (wanted) markLaneOrdered(s, base, group);
+  else unmarkLaneOrdered(s, base, group);
+  if (isListedAsHeld(s, base, group) && !verifyHold(s, base, group)) reopenLane(s, base, group);
   pushIfClaimable(s, base, open);
   return 1;
 }

@@ -6,20 +6,26 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGpause } from "../check/lane/gpause.generated.ts";
-import { LANE_SETTINGS_MAX, SETTINGS_FULL } from "../logic/lane/lane.ts";
-import { leaveRing } from "../logic/lane/ring.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import {
+  countPausedLanes,
+  isLanePaused,
+  LANE_SETTINGS_MAX,
+  markLanePaused,
+  SETTINGS_FULL,
+} from "../store/lanes/lane-settings.ts";
+import { eraseFromRing, leaveRing } from "../store/lanes/ring.ts";
 
 /** Keys: paused, ring, optionally base. Arguments: group. Returns 1. */
 export function gpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGpause(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
-  if (call("SISMEMBER", keys[0], args[0]) === 1) return 1;
-  if (call("SCARD", keys[0]) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);
-  // Both branches send `LREM`, after which a full server accepts the next write.
-  if (keys.length === 2) call("LREM", keys[1], 0, args[0]);
-  else leaveRing(s, keys[2], args[0], 0);
-  call("SADD", keys[0], args[0]);
+  const base = keys[0].slice(0, -6);
+  if (isLanePaused(s, base, args[0])) return 1;
+  if (countPausedLanes(s, base) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);
+  // Both branches start with a deletion, so that the command works at `maxmemory`.
+  if (keys.length === 2) eraseFromRing(s, base, args[0]);
+  else leaveRing(s, base, args[0], 0);
+  markLanePaused(s, base, args[0]);
   return 1;
 }

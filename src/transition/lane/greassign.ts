@@ -8,9 +8,9 @@ import { isOpen } from "../logic/claim/pause.ts";
 import { placeReady } from "../logic/claim/waiting.ts";
 import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { hasTenancy, laneRoom, readDefaultCap } from "../logic/enqueue/backlog.ts";
-import { leaveLane, readLanes } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { laneKey } from "../store/keys.ts";
+import { leaveLane, readLanes } from "../store/lanes/lane.ts";
+import { scoreInLane } from "../store/lanes/lane-jobs.ts";
 
 /** Positions in the fields that {@link greassign} reads. */
 const GROUP = 0;
@@ -20,22 +20,23 @@ const PRIORITY = 1;
 export function greassign(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGreassign(s, keys, args);
   if (rejection !== "") return s.error(rejection);
+  const row = keys[0];
   const call = s.call;
   const base = keys[7];
   const id = args[0];
-  const fields = call("HMGET", keys[0], "group", "priority");
+  const fields = call("HMGET", row, "group", "priority");
   const source = fields[GROUP];
   if (source === false) return -1;
   if (source === args[1]) return 0;
-  if (call("ZSCORE", laneKey(base, source), id) === false) return -2;
+  if (scoreInLane(s, base, source, id) === false) return -2;
   if (hasTenancy(s, base) && laneRoom(s, base, args[1], readDefaultCap(s, base)) <= 0) {
     return s.error(`EMQBACKLOG no room in lane ${args[1]}`);
   }
   const open = isOpen(s, base);
   readLanes(s, base, [source, args[1]], 1);
   leaveLane(s, base, source, id);
-  call("HDEL", keys[0], "held");
-  call("HSET", keys[0], "group", args[1]);
+  call("HDEL", row, "held");
+  call("HSET", row, "group", args[1]);
   placeReady(s, base, id, args[1], fields[PRIORITY]);
   pushIfClaimable(s, base, open);
   return 1;

@@ -4,25 +4,27 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGresume } from "../check/lane/gresume.generated.ts";
 import { isOpen } from "../logic/claim/pause.ts";
 import { pushIfClaimable } from "../logic/claim/wake.ts";
-import { isServable } from "../logic/lane/lane.ts";
-import { joinRing } from "../logic/lane/ring.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { laneKey, restKey } from "../store/keys.ts";
+import { storedActiveCount } from "../store/lanes/active-counts.ts";
+import { isServable } from "../store/lanes/lane.ts";
+import { laneDepth } from "../store/lanes/lane-jobs.ts";
+import { storedLaneLimit, unmarkLanePaused } from "../store/lanes/lane-settings.ts";
+import { joinRing, typeCheckRing } from "../store/lanes/ring.ts";
+import { typeCheckCooldowns } from "../store/limits/cooldowns.ts";
 
 /** Keys: paused, ring, glimit, gactive, wake, base. Arguments: group. Returns 1. */
 export function gresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGresume(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
   const base = keys[5];
   const group = args[0];
   const open = isOpen(s, base);
-  const waits = call("ZCARD", laneKey(base, group)) > 0;
-  call("LLEN", keys[1]);
-  call("HGET", keys[2], group);
-  call("HGET", keys[3], group);
-  call("ZCARD", restKey(base));
-  if (call("SREM", keys[0], group) === 0) return 1;
+  const waits = laneDepth(s, base, group) > 0;
+  typeCheckRing(s, base);
+  storedLaneLimit(s, base, group);
+  storedActiveCount(s, base, group);
+  typeCheckCooldowns(s, base);
+  if (!unmarkLanePaused(s, base, group)) return 1;
   if (waits && isServable(s, base, group)) {
     joinRing(s, base, group);
     pushIfClaimable(s, base, open);

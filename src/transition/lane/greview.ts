@@ -6,14 +6,14 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGreview } from "../check/lane/greview.generated.ts";
 import { isOpen } from "../logic/claim/pause.ts";
 import { pushIfClaimable } from "../logic/claim/wake.ts";
-import { readLanes } from "../logic/lane/lane.ts";
-import { verifyHold } from "../logic/lane/lane-hold.ts";
-import { isBackingOff } from "../logic/lane/lane-rate.ts";
 import { endLaneCooldown, reviewLimit } from "../logic/lane/lane-review.ts";
-import { scanLanes } from "../logic/lane/lane-scan.ts";
-import { overflowSize } from "../logic/lane/overflow.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { heldLanesKey, ratesKey, restKey } from "../store/keys.ts";
+import { readLanes } from "../store/lanes/lane.ts";
+import { isListedAsHeld, typeCheckHeldLanes, verifyHold } from "../store/lanes/lane-hold.ts";
+import { scanLanes } from "../store/lanes/lane-scan.ts";
+import { overflowSize } from "../store/lanes/overflow.ts";
+import { isBackingOff, throttledLanes } from "../store/limits/cooldowns.ts";
+import { hasOwnRate } from "../store/limits/rates.ts";
 
 /** Cooldowns examined per call. */
 const PAGE = 100;
@@ -22,11 +22,11 @@ const PAGE = 100;
 function reviewLimits(s: Server, base: Bytes, cursor: Bytes): number {
   const page = scanLanes(s, base, "ginherited", cursor);
   readLanes(s, base, page.lanes, 1);
-  s.call("ZCARD", heldLanesKey(base));
+  typeCheckHeldLanes(s, base);
   for (const lane of page.lanes) {
     reviewLimit(s, base, lane);
     // A hold ends with the ordering.
-    if (s.call("ZSCORE", heldLanesKey(base), lane) !== false) verifyHold(s, base, lane);
+    if (isListedAsHeld(s, base, lane)) verifyHold(s, base, lane);
   }
   return page.cursor === "0" ? -1 : s.num(page.cursor);
 }
@@ -34,11 +34,11 @@ function reviewLimits(s: Server, base: Bytes, cursor: Bytes): number {
 /** Ends a page of the cooldowns that the default rate caused. The cursor counts those that stay. */
 function reviewRates(s: Server, base: Bytes, cursor: number): number {
   const from = overflowSize(s, base) + cursor;
-  const lanes = s.call("ZRANGE", restKey(base), from, from + PAGE - 1);
+  const lanes = throttledLanes(s, base, from, from + PAGE - 1);
   readLanes(s, base, lanes, 1);
   let kept = cursor;
   for (const lane of lanes) {
-    if (lane === "" || s.call("HEXISTS", ratesKey(base), `d${lane}`) === 1 || isBackingOff(s, base, lane)) kept += 1;
+    if (lane === "" || hasOwnRate(s, base, lane) || isBackingOff(s, base, lane)) kept += 1;
     else endLaneCooldown(s, base, lane);
   }
   return lanes.length < PAGE ? -1 : kept;

@@ -1,9 +1,6 @@
 /**
  * `GROUTE`: routes jobs to the lane of their name while that lane has a limit, a weight or a pause.
  *
- * Claims route a name if `rate` has the fields `n` and `m<lane>`. A lane without a rate gets `m<lane>` = 0, which every
- * release reads as no rate, so older workers route it too. `s<lane>` records that the lane is counted in `n`.
- *
  * This is a separate command because `GPAUSE` and `GWEIGHT` do not declare the keys that it needs. It reads the current
  * settings, so concurrent and repeated calls agree.
  */
@@ -11,26 +8,19 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGroute } from "../check/lane/groute.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { hasLaneLimit, hasLaneWeight, isLanePaused } from "../store/lanes/lane-settings.ts";
+import { setNameRoute } from "../store/limits/rates.ts";
 
 /** Keys: rate, glimit, gweight, paused. Arguments: group. Returns 1 if a setting routes the name, otherwise 0. */
 export function groute(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGroute(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
-  const rate = keys[0];
+  const base = keys[0].slice(0, -4);
   const lane = args[0];
   if (s.char(lane, 0) !== "@") return 0;
-  const settings = call("HEXISTS", keys[1], lane) + call("HEXISTS", keys[2], lane) + call("SISMEMBER", keys[3], lane);
-  const hasRate = call("HEXISTS", rate, `d${lane}`) === 1;
-  // Deleting first lets the command run on a full server.
-  const wasRouted = call("HDEL", rate, `s${lane}`) === 1;
-  if (settings === 0) {
-    if (!hasRate) call("HDEL", rate, `m${lane}`);
-    if (wasRouted && call("HINCRBY", rate, "n", -1) <= 0) call("HDEL", rate, "n");
-    return 0;
-  }
-  call("HSET", rate, `s${lane}`, "1");
-  if (!hasRate) call("HSET", rate, `m${lane}`, "0");
-  if (!wasRouted) call("HINCRBY", rate, "n", 1);
-  return 1;
+  const hasLimit = hasLaneLimit(s, base, lane);
+  const hasWeight = hasLaneWeight(s, base, lane);
+  const isRouted = isLanePaused(s, base, lane) || hasLimit || hasWeight;
+  setNameRoute(s, base, lane, isRouted);
+  return isRouted ? 1 : 0;
 }

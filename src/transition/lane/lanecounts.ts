@@ -5,8 +5,8 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLanecounts } from "../check/lane/lanecounts.generated.ts";
 import { readLaneCounts } from "../logic/lane/lane-counts.ts";
-import { readLaneDefaults } from "../logic/lane/lane-defaults.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { readLaneDefaults } from "../store/lanes/lane-defaults.ts";
 
 /** Keys: ring, base. Arguments: lanes. Returns seven numbers for each. */
 export function lanecounts(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

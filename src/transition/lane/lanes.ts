@@ -6,18 +6,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLanes } from "../check/lane/lanes.generated.ts";
-import { isInOverflow } from "../logic/lane/overflow.ts";
-import { type Rotation, readRotation, readRotationRange } from "../logic/lane/ring.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { restKey, ringKey } from "../store/keys.ts";
-
-/** Returns a lane's index in the rotation, or -1. */
-function indexOf(s: Server, base: Bytes, rotation: Rotation, lane: Bytes): number {
-  const rank = isInOverflow(s, base, lane) ? s.call("ZRANK", restKey(base), lane) : false;
-  if (rank !== false) return rotation.onRing + rank;
-  const found = s.call("LPOS", ringKey(base), lane, "COUNT", 1);
-  return found.length === 0 ? -1 : found[0];
-}
+import { indexInRotation, readRotation, readRotationRange } from "../store/lanes/ring.ts";
 
 /** Keys: ring, base. Arguments: cursor or empty, n. Returns the lane count and names, or nothing for a lost cursor. */
 export function lanes(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -26,7 +16,7 @@ export function lanes(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const base = keys[1];
   const rotation = readRotation(s, base);
   const size = rotation.size;
-  const from = args[0] === "" ? 0 : indexOf(s, base, rotation, args[0]) + 1;
+  const from = args[0] === "" ? 0 : indexInRotation(s, base, rotation, args[0]) + 1;
   if (from === 0 && args[0] !== "") return [];
   const past = from + Math.min(s.num(args[1]), size);
   const out: TransitionReply[] = [size];

@@ -4,18 +4,21 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLanestatus } from "../check/lane/lanestatus.generated.ts";
-import { NUMBER_MAX } from "../logic/bound.ts";
+import { NUMBER_MAX, numberIn } from "../logic/bound.ts";
 import { capOf, readDefaultCap } from "../logic/enqueue/backlog.ts";
-import { countDelayed } from "../logic/lane/away-jobs.ts";
-import { hasOwnOrder } from "../logic/lane/lane.ts";
 import { type LaneCounts, readLaneCounts } from "../logic/lane/lane-counts.ts";
-import { type LaneDefaults, readLaneDefaults, storedFlags } from "../logic/lane/lane-defaults.ts";
-import { isSuspended } from "../logic/lane/lane-hold.ts";
-import { storedReadyTime } from "../logic/lane/lane-index.ts";
-import { isBackingOff, readEffectiveRate } from "../logic/lane/lane-rate.ts";
-import { numberIn, type Rate, rateLimitedUntil } from "../logic/rate-limit/limit.ts";
+import { readEffectiveRate } from "../logic/lane/lane-rate.ts";
+import type { Rate } from "../logic/rate-limit/rate.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { inheritedLimitsKey, jobKey, laneCapsKey, laneHoldKey, laneKey, laneLimitsKey } from "../store/keys.ts";
+import { jobKey } from "../store/keys.ts";
+import { countDelayed } from "../store/lanes/away-jobs.ts";
+import { storedInheritedLimit } from "../store/lanes/inherited-limits.ts";
+import { type LaneDefaults, readLaneDefaults, storedFlags } from "../store/lanes/lane-defaults.ts";
+import { hasHoldEntries, isBlockedByHolder } from "../store/lanes/lane-hold.ts";
+import { storedReadyTime } from "../store/lanes/lane-index.ts";
+import { headOfLane } from "../store/lanes/lane-jobs.ts";
+import { hasLaneCap, hasOwnOrder, storedLaneLimit } from "../store/lanes/lane-settings.ts";
+import { isBackingOff, rateLimitedUntil } from "../store/limits/cooldowns.ts";
 
 /** The flags of the settings that a lane has itself. */
 const OWN_LIMIT = 1;
@@ -24,17 +27,17 @@ const OWN_ORDER = 4;
 const OWN_CAP = 8;
 
 function ownFlags(s: Server, base: Bytes, lane: Bytes, rate: Rate | false): number {
-  const limit = s.call("HGET", laneLimitsKey(base), lane);
-  let flags = OWN_CAP * s.call("HEXISTS", laneCapsKey(base), lane);
-  if (limit !== false && limit !== s.call("HGET", inheritedLimitsKey(base), lane)) flags += OWN_LIMIT;
+  const limit = storedLaneLimit(s, base, lane);
+  let flags = hasLaneCap(s, base, lane) ? OWN_CAP : 0;
+  if (limit !== false && limit !== storedInheritedLimit(s, base, lane)) flags += OWN_LIMIT;
   if (rate !== false && rate.counting === "") flags += OWN_RATE;
   return hasOwnOrder(s, base, lane) ? flags + OWN_ORDER : flags;
 }
 
 /** Whether the next job of an ordered lane is not due. In a held lane, another job may pass it. */
 function awaitsDelay(s: Server, base: Bytes, lane: Bytes): boolean {
-  const head = s.call("ZRANGE", laneKey(base, lane), 0, 0);
-  if (head.length === 0 || s.call("ZCARD", laneHoldKey(base, lane)) > 0) return false;
+  const head = headOfLane(s, base, lane);
+  if (head.length === 0 || hasHoldEntries(s, base, lane)) return false;
   return numberIn(s, s.call("HGET", jobKey(base, head[0]), "due"), NUMBER_MAX, 0) > s.now();
 }
 
@@ -43,7 +46,7 @@ function obstacleOf(s: Server, base: Bytes, lane: Bytes, counts: LaneCounts, rat
   if (counts.paused === 1) return "paused";
   if (rateLimitedUntil(s, base, lane) > s.now()) return isBackingOff(s, base, lane) ? "backoff" : "rate";
   if (counts.limit > 0 && counts.active >= counts.limit) return counts.ordered === 1 ? "order" : "concurrency";
-  if (counts.ordered === 1 && (isSuspended(s, base, lane) || awaitsDelay(s, base, lane))) return "order";
+  if (counts.ordered === 1 && (isBlockedByHolder(s, base, lane) || awaitsDelay(s, base, lane))) return "order";
   return rate !== false && rate.left === 0 ? "rate" : "";
 }
 
@@ -53,7 +56,7 @@ function statusOf(s: Server, base: Bytes, lane: Bytes, defaults: LaneDefaults, d
   const obstacle = obstacleOf(s, base, lane, counts, rate);
   const cap = capOf(s, base, lane, defaultCap);
   const headroom = counts.limit > 0 ? counts.limit - counts.active : counts.depth;
-  const head = s.call("ZRANGE", laneKey(base, lane), 0, 0);
+  const head = headOfLane(s, base, lane);
   return [
     counts.depth,
     counts.active,

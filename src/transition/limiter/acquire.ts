@@ -7,19 +7,35 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkAcquire } from "../check/limiter/acquire.generated.ts";
-import { NUMBER_MAX } from "../logic/bound.ts";
-import {
-  DEFERRED,
-  keepFor,
-  PERMITS,
-  RETURN_GRACE_MS,
-  trimUntil,
-  USAGE,
-  WAITING,
-} from "../logic/limiter/limiter-keys.ts";
+import { NUMBER_MAX, numberIn } from "../logic/bound.ts";
 import { chargeWindows, readWindows, windowsAllow, windowsWaitMs } from "../logic/limiter/windows.ts";
-import { numberIn, RATE_MS_MAX, type Rate } from "../logic/rate-limit/limit.ts";
+import { RATE_MS_MAX, type Rate } from "../logic/rate-limit/rate.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import {
+  AVERAGE_HOLD_MS,
+  countDeferredAhead,
+  countHeldPermits,
+  countPermitWaiters,
+  dropExpiredPermits,
+  FULL_SINCE,
+  findPlaceInLine,
+  forgetOverdue,
+  hasDeferredJobs,
+  joinLine,
+  keepLimiterUsage,
+  LAST_RETURN_AT,
+  type Limiter,
+  leasePermit,
+  leaveLine,
+  limiterOf,
+  listDeferred,
+  noteFullFromNow,
+  noteJobReturned,
+  noteNotFull,
+  RETURN_GRACE_MS,
+  readEstimates,
+  unlistDeferred,
+} from "../store/limits/permits.ts";
 
 /** Positions in the arguments. */
 const PERMIT = 0;
@@ -28,11 +44,6 @@ const CONCURRENCY = 2;
 const LEASE_MS = 3;
 const WAIT_MS = 4;
 const RATES = 5;
-
-/** Positions in the fields of `usage` that are read here. */
-const HOLD = 0;
-const FULL = 1;
-const BACK = 2;
 
 /** Bounds of the polling interval of a caller that waits for a release, in ms. */
 const POLL_MS_MIN = 2;
@@ -50,7 +61,7 @@ const RETURN_MS_MIN = 50;
 /** The most that other deferred jobs add to a job's delay. Estimates are less reliable the further they reach. */
 const BACKLOG_MS_MAX = 900000;
 
-/** Bounds of the two sets of callers. Further callers do not wait in place, or are not counted. */
+/** Bounds of the two sets. Excess waiters are rescheduled. Excess rescheduled jobs do not affect delay estimates. */
 const WAITING_MAX = 10000;
 const DEFERRED_MAX = 1000000;
 
@@ -76,36 +87,25 @@ function delayOf(s: Server, supply: Supply, ahead: number, waiting: number): num
   return Math.max(rateMs, releaseWaitMs(supply, ahead, supply.holdMs > 0 ? supply.holdMs : HOLD_MS_GUESS));
 }
 
-/** Forgets overdue jobs. If none has returned since the first was due, the rest were probably removed too. */
-function forgetOverdue(s: Server, deferred: Bytes, lastReturnAt: number): void {
-  const overdue = s.call("ZCOUNT", deferred, "-inf", s.now() - RETURN_GRACE_MS);
-  if (overdue === 0) return;
-  if (lastReturnAt < s.now() - RETURN_GRACE_MS) s.call("UNLINK", deferred);
-  else trimUntil(s, deferred, s.now() - RETURN_GRACE_MS);
-}
-
 /** The caller's member in the set of deferred jobs. */
 function jobOf(args: Bytes[]): Bytes {
   return args[JOB] === "" ? args[PERMIT] : args[JOB];
 }
 
 /** Takes a returning job out of the deferred ones. Returns whether the caller is new and deferred jobs come first. */
-function noteArrival(s: Server, keys: Bytes[], args: Bytes[], lastReturnAt: number): boolean {
-  const deferred = keys[DEFERRED];
+function noteArrival(s: Server, limiter: Limiter, args: Bytes[], lastReturnAt: number): boolean {
   // This deletion is the first write, so that jobs can still finish at `maxmemory`.
-  const isReturning = s.call("ZREM", deferred, jobOf(args)) === 1 || args[JOB] === "";
-  forgetOverdue(s, deferred, isReturning ? s.now() : lastReturnAt);
-  if (s.call("ZCARD", deferred) === 0) return false;
+  const isReturning = unlistDeferred(s, limiter, jobOf(args)) || args[JOB] === "";
+  forgetOverdue(s, limiter, isReturning ? s.now() : lastReturnAt);
+  if (!hasDeferredJobs(s, limiter)) return false;
   if (!isReturning) return true;
-  s.call("HSET", keys[USAGE], "back", s.now());
-  keepFor(s, keys[USAGE], RETURN_GRACE_MS);
+  noteJobReturned(s, limiter);
   return false;
 }
 
 /** Puts a job behind the deferred ones. Returns its delay, which grows while no permit is released. */
-function defer(s: Server, deferred: Bytes, job: Bytes, supply: Supply, waiting: number, fullMs: number): number {
-  const now = s.now();
-  const ahead = s.call("ZCOUNT", deferred, now, "+inf");
+function deferJob(s: Server, limiter: Limiter, job: Bytes, supply: Supply, waiting: number, fullMs: number): number {
+  const ahead = countDeferredAhead(s, limiter);
   const firstMs = Math.min(
     delayOf(s, supply, 0, waiting),
     Math.max(BACKLOG_MS_MAX, windowsWaitMs(s, supply.windows, 0, 0, 0)),
@@ -117,10 +117,7 @@ function defer(s: Server, deferred: Bytes, job: Bytes, supply: Supply, waiting: 
     backlogMs = scattered - Math.floor(scattered / BACKLOG_MS_MAX) * BACKLOG_MS_MAX;
   }
   const ms = Math.max(RETURN_MS_MIN, firstMs + backlogMs);
-  if (ahead < DEFERRED_MAX) {
-    s.call("ZADD", deferred, now + ms, job);
-    keepFor(s, deferred, ms + RETURN_GRACE_MS);
-  }
+  if (ahead < DEFERRED_MAX) listDeferred(s, limiter, job, ms);
   return ms;
 }
 
@@ -128,56 +125,44 @@ function defer(s: Server, deferred: Bytes, job: Bytes, supply: Supply, waiting: 
 export function acquire(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkAcquire(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
   const now = s.now();
-  const permits = keys[PERMITS];
-  const waiting = keys[WAITING];
-  const usage = keys[USAGE];
+  const limiter = limiterOf(keys);
   const permit = args[PERMIT];
   const concurrency = s.num(args[CONCURRENCY]);
   const waitMs = s.num(args[WAIT_MS]);
-  const held = call("ZCOUNT", permits, now + 1, "+inf");
-  const waiters = call("ZCOUNT", waiting, now + 1, "+inf");
-  const fields = call("HMGET", usage, "hold", "full", "back");
-  const windows = readWindows(s, usage, args, RATES);
-  const isBehindDeferred = noteArrival(s, keys, args, numberIn(s, fields[BACK], NUMBER_MAX, 0));
-  trimUntil(s, permits, now);
-  const expired = trimUntil(s, waiting, now);
-  const rank = call("ZRANK", waiting, permit);
-  const place = rank === false ? -1 : rank - expired;
+  const held = countHeldPermits(s, limiter);
+  const waiters = countPermitWaiters(s, limiter);
+  const fields = readEstimates(s, limiter);
+  const windows = readWindows(s, limiter, args, RATES);
+  const isBehindDeferred = noteArrival(s, limiter, args, numberIn(s, fields[LAST_RETURN_AT], NUMBER_MAX, 0));
+  dropExpiredPermits(s, limiter);
+  const place = findPlaceInLine(s, limiter, permit);
   const ahead = place < 0 ? waiters : place;
-  const holdMs = numberIn(s, fields[HOLD], RATE_MS_MAX, 0);
+  const holdMs = numberIn(s, fields[AVERAGE_HOLD_MS], RATE_MS_MAX, 0);
   const supply: Supply = { windows, concurrency, free: concurrency - held, holdMs };
   const isFull = concurrency > 0 && ahead >= supply.free;
   if (!isFull && windowsAllow(windows, ahead)) {
-    call("ZREM", waiting, permit);
-    if (fields[FULL] !== false) call("HDEL", usage, "full");
-    chargeWindows(s, usage, windows);
-    if (concurrency > 0) {
-      const leaseMs = s.num(args[LEASE_MS]);
-      call("ZADD", permits, now + leaseMs, permit);
-      keepFor(s, permits, leaseMs);
-    }
+    leaveLine(s, limiter, permit);
+    if (fields[FULL_SINCE] !== false) noteNotFull(s, limiter);
+    chargeWindows(s, limiter, windows);
+    if (concurrency > 0) leasePermit(s, limiter, permit, s.num(args[LEASE_MS]));
     return ["granted", 0];
   }
 
-  const fullMs = isFull ? Math.max(0, now - numberIn(s, fields[FULL], NUMBER_MAX, now)) : 0;
+  const fullMs = isFull ? Math.max(0, now - numberIn(s, fields[FULL_SINCE], NUMBER_MAX, now)) : 0;
   if (isFull) {
-    if (fields[FULL] === false) call("HSET", usage, "full", now);
-    keepFor(s, usage, Math.min(fullMs, BACKLOG_MS_MAX) + RETURN_GRACE_MS);
+    if (fields[FULL_SINCE] === false) noteFullFromNow(s, limiter);
+    keepLimiterUsage(s, limiter, Math.min(fullMs, BACKLOG_MS_MAX) + RETURN_GRACE_MS);
   }
   const rateMs = windowsWaitMs(s, windows, ahead, 0, 0);
   const releaseMs = releaseWaitMs(supply, ahead, holdMs);
   const mayJoin = !isBehindDeferred && releaseMs <= waitMs && waiters < WAITING_MAX;
   if (waitMs > 0 && rateMs <= waitMs && (place >= 0 || mayJoin)) {
-    if (place < 0) {
-      call("ZADD", waiting, now + waitMs + WAIT_SLACK_MS, permit);
-      keepFor(s, waiting, waitMs + WAIT_SLACK_MS);
-    }
+    if (place < 0) joinLine(s, limiter, permit, waitMs + WAIT_SLACK_MS);
     const turnMs = holdMs > 0 ? releaseMs : releaseWaitMs(supply, ahead, HOLD_MS_GUESS);
     const pollMs = Math.min(POLL_MS_MAX, Math.floor(Math.max(turnMs, fullMs) / 4));
     return ["wait", Math.min(waitMs, Math.max(rateMs, Math.max(POLL_MS_MIN, pollMs)))];
   }
-  call("ZREM", waiting, permit);
-  return ["later", defer(s, keys[DEFERRED], jobOf(args), supply, place < 0 ? waiters : waiters - 1, fullMs)];
+  leaveLine(s, limiter, permit);
+  return ["later", deferJob(s, limiter, jobOf(args), supply, place < 0 ? waiters : waiters - 1, fullMs)];
 }

@@ -2,6 +2,7 @@
  * Limits for transitions. Those of values match the argument limits in `spec/`.
  */
 
+import type { Bytes } from "../../protocol/bytes.ts";
 import type { Server } from "../server.ts";
 
 /** 2^53 - 1, the largest safe integer score. It bounds times, durations and counters. */
@@ -17,3 +18,8 @@ export const SPREAD_MAX = 400;
 
 /** The largest priority: 2^21. */
 export const PRIORITY_MAX = 2097152;
+
+/** Parses an integer field that another client may have written. Returns `other` if it is invalid. */
+export function numberIn(s: Server, field: Bytes | false, most: number, other: number): number {
+  return field !== false && s.int(field, 0, most) ? s.num(field) : other;
+}

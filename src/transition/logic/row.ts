@@ -7,7 +7,6 @@ import type { Server } from "../server.ts";
 import {
   childrenKey,
   childStatesKey,
-  deduplicationKey,
   dependenciesKey,
   failedKey,
   jobPartKey,
@@ -139,14 +138,4 @@ export function gatherRow(toDelete: Bytes[], row: Bytes): void {
   toDelete[toDelete.length] = row;
   toDelete[toDelete.length] = resultKey(row);
   for (const type of SIDE_TYPES) toDelete[toDelete.length] = jobPartKey(row, type);
-}
-
-/**
- * Returns a name's key if it points to this job, otherwise an empty string. May raise `WRONGTYPE`, so call before
- * writing.
- */
-export function heldDedup(s: Server, base: Bytes, dedup: Bytes | false, id: Bytes): Bytes {
-  if (dedup === false || dedup === "") return "";
-  const key = deduplicationKey(base, dedup);
-  return s.call("GET", key) === id ? key : "";
 }

@@ -12,34 +12,28 @@ import { markDrained } from "../logic/claim/reservation.ts";
 import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { findAudience } from "../logic/event/event.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
-import { laneChanged } from "../logic/lane/lane-index.ts";
-import { type LaneSettings, scanLanes } from "../logic/lane/lane-scan.ts";
-import { RING_MAX, refillRing } from "../logic/lane/ring.ts";
 import { type Drain, drainScheduled, drainWaiting } from "../logic/remove/drain.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { laneKey, ringKey } from "../store/keys.ts";
-
-/** Fills the ring from the overflow. Returns how many lanes joined it. */
-function fillRing(s: Server, base: Bytes): number {
-  return refillRing(s, base, RING_MAX - s.call("LLEN", ringKey(base)));
-}
+import { laneKey, pendingKey } from "../store/keys.ts";
+import { laneChanged } from "../store/lanes/lane-index.ts";
+import { hasLaneJobs } from "../store/lanes/lane-jobs.ts";
+import { type LaneSettings, scanLanes } from "../store/lanes/lane-scan.ts";
+import { dropFirstOnRing, fillRing, firstOnRing, ringLength } from "../store/lanes/ring.ts";
 
 /** Drains lanes from the head of the ring and drops the emptied ones. Returns the number of jobs removed. */
 function drainRing(s: Server, base: Bytes, budget: number, how: Drain): number {
-  const call = s.call;
-  const ring = ringKey(base);
   let drained = 0;
   let empty = 0;
   while (drained < budget && empty < budget) {
-    let group = call("LINDEX", ring, 0);
-    if (group === false && fillRing(s, base) > 0) group = call("LINDEX", ring, 0);
+    let group = firstOnRing(s, base);
+    if (group === false && fillRing(s, base) > 0) group = firstOnRing(s, base);
     if (group === false) return drained;
     const lane = laneKey(base, group);
     const removed = drainWaiting(s, base, lane, budget - drained, how);
     if (removed === 0) empty += 1;
     else laneChanged(s, base, group);
     drained += removed;
-    if (call("EXISTS", lane) === 0) call("LPOP", ring);
+    if (!hasLaneJobs(s, base, group)) dropFirstOnRing(s, base);
   }
   return drained;
 }
@@ -85,7 +79,7 @@ export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     drained += drainRing(s, base, budget - drained, how);
     fillRing(s, base);
     // Lanes on the ring must be drained through it, so that their ring entries are removed too.
-    if (s.call("LLEN", ringKey(base)) === 0) {
+    if (ringLength(s, base) === 0) {
       drained += drainNamed(s, base, "paused", budget - drained, how);
       drained += drainNamed(s, base, "glimit", budget - drained, how);
       // Lanes with a rate limit may be in cooldown.
@@ -93,7 +87,7 @@ export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
       drained += drainNamed(s, base, "rest", budget - drained, how);
     }
   }
-  if (s.call("EXISTS", keys[0]) === 0) markDrained(s, base);
+  if (s.call("EXISTS", pendingKey(base)) === 0) markDrained(s, base);
   pushIfClaimable(s, base, open);
   return drained;
 }

@@ -9,9 +9,11 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLimits } from "../check/operator/limits.generated.ts";
 import { isOpen } from "../logic/claim/pause.ts";
 import { pushIfClaimable } from "../logic/claim/wake.ts";
-import { burstOf, changesCounting, forgetSpent } from "../logic/rate-limit/limit.ts";
+import { burstOf, changesCounting } from "../logic/rate-limit/rate.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { activeKey, ratesKey, restKey } from "../store/keys.ts";
+import { activeKey } from "../store/keys.ts";
+import { clearCooldown, typeCheckCooldowns } from "../store/limits/cooldowns.ts";
+import { clearWindowCount, forgetSpent, typeCheckRates } from "../store/limits/rates.ts";
 
 /** Sets or removes the rate limit. */
 function setRate(s: Server, keys: Bytes[], args: Bytes[]): void {
@@ -20,8 +22,8 @@ function setRate(s: Server, keys: Bytes[], args: Bytes[]): void {
   const before = call("HMGET", keys[0], "duration", "burst");
   const burst = burstOf(args, 1);
   const isAnew = args[1] === "0" || changesCounting(before, args[2], burst);
-  call("ZREM", restKey(base), "");
-  call("DEL", keys[1]);
+  clearCooldown(s, base, "");
+  clearWindowCount(s, base);
   if (isAnew) forgetSpent(s, base, "");
   call("HDEL", keys[0], "max", "duration", "burst");
   if (args[1] === "0") return;
@@ -36,8 +38,8 @@ export function limits(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const call = s.call;
   const base = keys[3];
   const open = isOpen(s, base);
-  call("ZCARD", restKey(base));
-  call("HLEN", ratesKey(base));
+  typeCheckCooldowns(s, base);
+  typeCheckRates(s, base);
   call("ZCARD", activeKey(base));
   if (args[5] !== "rate") {
     call("HDEL", keys[0], "concurrency");

@@ -13,19 +13,13 @@ import { isOpen } from "../logic/claim/pause.ts";
 import { type Notice, noteLast, notifyRemoved } from "../logic/flow/notify-parents.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { startNotified } from "../logic/flow/parent-links.ts";
-import { type LaneSettings, scanLanes } from "../logic/lane/lane-scan.ts";
 import { gatherRow } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import {
-  activeKey,
-  jobKey,
-  laneAgesKey,
-  laneDepthsKey,
-  laneKey,
-  laneNamesKey,
-  queueKey,
-  ringKey,
-} from "../store/keys.ts";
+import { activeKey, jobKey, laneKey, queueKey } from "../store/keys.ts";
+import { deleteIndex } from "../store/lanes/lane-index.ts";
+import { hasLaneJobs } from "../store/lanes/lane-jobs.ts";
+import { deleteLaneEntry, type LaneSettings, scanLanes } from "../store/lanes/lane-scan.ts";
+import { dropFirstOnRing, firstOnRing } from "../store/lanes/ring.ts";
 
 /** Keys that name lanes which may not be on the ring. */
 const LANE_SETTINGS: LaneSettings[] = ["paused", "glimit", "gweight", "gactive", "rate", "rest"];
@@ -67,23 +61,19 @@ function wipe(s: Server, base: Bytes, set: Bytes, most: number, failure: Bytes):
 
 /** Empties lanes from the head of the ring. Returns the remaining budget. */
 function wipeRing(s: Server, base: Bytes, budget: number, failure: Bytes): number {
-  const call = s.call;
-  const ring = ringKey(base);
   let left = budget;
   while (left > 0) {
-    const group = call("LINDEX", ring, 0);
+    const group = firstOnRing(s, base);
     if (group === false) return left;
     const lane = laneKey(base, group);
     left -= wipe(s, base, lane, left, failure) + 1;
-    if (call("EXISTS", lane) === 0) call("LPOP", ring);
+    if (!hasLaneJobs(s, base, group)) dropFirstOnRing(s, base);
   }
   return left;
 }
 
 /** Empties the lanes in a settings key and deletes their settings. Returns the remaining budget. */
 function wipeNamed(s: Server, base: Bytes, settings: LaneSettings, budget: number, failure: Bytes): number {
-  const call = s.call;
-  const key = queueKey(base, settings);
   let left = budget;
   let cursor = "0";
   while (left > 0) {
@@ -92,11 +82,7 @@ function wipeNamed(s: Server, base: Bytes, settings: LaneSettings, budget: numbe
     for (let i = 0; i < stop && left > 0; i += 1) {
       const lane = laneKey(base, page.lanes[i]);
       left -= wipe(s, base, lane, left, failure) + 1;
-      if (call("EXISTS", lane) === 0) {
-        if (settings === "paused") call("SREM", key, page.entries[i]);
-        else if (settings === "rest") call("ZREM", key, page.entries[i]);
-        else call("HDEL", key, page.entries[i]);
-      }
+      if (!hasLaneJobs(s, base, page.lanes[i])) deleteLaneEntry(s, base, settings, page.entries[i]);
     }
     if (page.cursor === "0") return left;
     // The remaining cooldowns have moved up to the first ranks.
@@ -118,7 +104,7 @@ export function obliterate(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   let left = s.num(args[1]);
   for (const set of ["active", "pending", "schedule", "awaiting", "dead", "completed"])
     left -= wipe(s, base, queueKey(base, set), left, failure);
-  s.call("UNLINK", laneDepthsKey(base), laneNamesKey(base), laneAgesKey(base));
+  deleteIndex(s, base);
   left = wipeRing(s, base, left, failure);
   for (const settings of LANE_SETTINGS) left = wipeNamed(s, base, settings, left, failure);
   return left > 0 ? 0 : 1;

@@ -18,24 +18,26 @@ const GROUP = 1;
 export function priority(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkPriority(s, keys, args);
   if (rejection !== "") return s.error(rejection);
+  const base = keys[3];
+  const row = keys[0];
   const call = s.call;
   const id = args[0];
-  const fields = call("HMGET", keys[0], "state", "group");
+  const fields = call("HMGET", row, "state", "group");
   const state = fields[STATE];
   const group = fields[GROUP];
   if (state === false) return -1;
-  const lane = group === false ? keys[1] : laneKey(keys[3], group);
+  const lane = group === false ? keys[1] : laneKey(base, group);
   const place = state === "scheduled" ? keys[2] : lane;
   if (state !== "scheduled" && state !== "pending") return s.error("EMQSTATE not waiting");
   const score = call("ZSCORE", place, id);
   if (score === false) return s.error("EMQSTATE not waiting");
-  call("HDEL", keys[0], "priority");
-  if (args[1] !== "0") call("HSET", keys[0], "priority", args[1]);
+  call("HDEL", row, "priority");
+  if (args[1] !== "0") call("HSET", row, "priority", args[1]);
   const isLifo = args.length > 2;
-  if (isLifo) call("HSET", keys[0], "lifo", "1");
-  else call("HDEL", keys[0], "lifo");
+  if (isLifo) call("HSET", row, "lifo", "1");
+  else call("HDEL", row, "lifo");
   if (state === "pending" && score !== "-1") {
-    placeOne(s, keys[3], id, group, s.num(args[1]), isLifo ? FRONT : sideOf(orderOf(s, keys[3], group), false, false));
+    placeOne(s, base, id, group, s.num(args[1]), isLifo ? FRONT : sideOf(orderOf(s, base, group), false, false));
   }
   return 1;
 }

@@ -13,7 +13,7 @@ import { pushIfHead } from "../logic/claim/wake.ts";
 import { isSuccessor } from "../logic/deduplication/successor.ts";
 import { isSuspended, moveSleeps } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { jobKey, ttlKey } from "../store/keys.ts";
+import { jobKey, scheduleKey, ttlKey } from "../store/keys.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -39,10 +39,11 @@ function moveStart(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[],
 export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkReschedule(s, keys, args);
   if (rejection !== "") return s.error(rejection);
+  const row = keys[0];
   const call = s.call;
   const base = keys[2];
   const id = args[0];
-  const fields = call("HMGET", keys[0], "state", "expires", "due", "follow_at", "attempts", "steps");
+  const fields = call("HMGET", row, "state", "expires", "due", "follow_at", "attempts", "steps");
   const state = fields[STATE];
   const expires = fields[EXPIRES];
   if (state === false) return -1;
@@ -50,15 +51,15 @@ export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   const due = args[1] === "in" ? dueIn(s, ms) : ms;
   const keepsTurn = args.length > 3;
   if (keepsTurn && state === "pending" && fields[DUE] !== false) return moveStart(s, base, id, fields, "due", due);
-  const before = call("ZSCORE", keys[1], id);
+  const before = call("ZSCORE", scheduleKey(base), id);
   if (state !== "scheduled" || before === false) return s.error("EMQSTATE not scheduled");
   if (keepsTurn && isSuccessor(s, base, id)) return moveStart(s, base, id, fields, "follow_at", due);
   if (expires !== false) call("ZCARD", ttlKey(base));
-  call("ZREM", keys[1], id);
+  call("ZREM", scheduleKey(base), id);
   // A job at a step still resumes at its old time, because a wait may time out then.
   const isAtStep = isSuspended(fields[STEPS], fields[ATTEMPTS]);
-  if (isAtStep) moveSleeps(s, keys[0], due);
-  call("ZADD", keys[1], isAtStep ? Math.min(due, s.num(before)) : due, id);
+  if (isAtStep) moveSleeps(s, row, due);
+  call("ZADD", scheduleKey(base), isAtStep ? Math.min(due, s.num(before)) : due, id);
   if (expires !== false) moveTime(s, base, id, expires, due - s.num(before));
   pushIfHead(s, base, id);
   return 1;

@@ -11,7 +11,7 @@ import { isOpen } from "../logic/claim/pause.ts";
 import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { FINISHED_ATTEMPTS, FINISHED_STATE, readFinished, reviveDead } from "../logic/retry/revive.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { jobKey } from "../store/keys.ts";
+import { deadKey, jobKey } from "../store/keys.ts";
 
 /** Keys: dead, pending, base. Arguments: ids. Returns the number of jobs requeued. */
 export function revive(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -22,13 +22,13 @@ export function revive(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const open = isOpen(s, base);
   let revived = 0;
   for (const id of args) {
-    if (call("ZSCORE", keys[0], id) !== false) {
+    if (call("ZSCORE", deadKey(base), id) !== false) {
       const fields = readFinished(s, jobKey(base, id));
       if (fields[FINISHED_ATTEMPTS] !== false && fields[FINISHED_STATE] === "dead") {
         reviveDead(s, base, id, fields);
         revived += 1;
       } else {
-        call("ZREM", keys[0], id);
+        call("ZREM", deadKey(base), id);
       }
     }
   }

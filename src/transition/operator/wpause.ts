@@ -9,19 +9,21 @@ import { checkWpause } from "../check/operator/wpause.generated.ts";
 import { isPausedEntry, pausedEntry } from "../logic/claim/presence.ts";
 import { notifyWorkers } from "../logic/event/control.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { workersKey } from "../store/keys.ts";
 
 /** Keys: workers, base. Arguments: worker, on or off. Returns 1, 0 if unchanged, or -1 for an unknown worker. */
 export function wpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkWpause(s, keys, args);
   if (rejection !== "") return s.error(rejection);
+  const base = keys[1];
   const call = s.call;
   const worker = args[0];
-  const entry = call("HGET", keys[0], worker);
+  const entry = call("HGET", workersKey(base), worker);
   if (entry === false || entry.slice(0, 1) !== "{") return -1;
   const isPaused = args[1] === "on";
   if (isPausedEntry(entry) === isPaused) return 0;
-  notifyWorkers(s, keys[1], "w", worker);
-  call("HDEL", keys[0], worker);
-  call("HSET", keys[0], worker, pausedEntry(entry, isPaused));
+  notifyWorkers(s, base, "w", worker);
+  call("HDEL", workersKey(base), worker);
+  call("HSET", workersKey(base), worker, pausedEntry(entry, isPaused));
   return 1;
 }

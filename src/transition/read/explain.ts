@@ -5,7 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExplain } from "../check/read/explain.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { completedKey, laneKey, metaKey } from "../store/keys.ts";
+import { activeKey, completedKey, laneKey, metaKey } from "../store/keys.ts";
 
 /** Where a job is. */
 interface Place {
@@ -34,11 +34,12 @@ const STATE = 8;
 export function explain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkExplain(s, keys, args);
   if (rejection !== "") return s.error(rejection);
+  const row = keys[4];
   const call = s.call;
   const id = args[0];
   const base = keys[5];
   const fieldNames = ["attempts", "name", "group", "owner", "last_error", "stalled", "deferred", "cancel", "state"];
-  const fields = call("HMGET", keys[4], ...fieldNames);
+  const fields = call("HMGET", row, ...fieldNames);
   const group = fields[GROUP];
   const place: Place = { state: fields[STATE] === false ? "absent" : "unknown", score: false, rank: -1 };
   findIn(s, place, keys[0], id, "pending");
@@ -53,7 +54,7 @@ export function explain(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   }
   const paused = call("HEXISTS", metaKey(base), "paused");
   const score = place.score === false ? "" : place.score;
-  const out: (Bytes | number)[] = [s.now(), place.state, score, place.rank, paused, call("ZCARD", keys[1])];
+  const out: (Bytes | number)[] = [s.now(), place.state, score, place.rank, paused, call("ZCARD", activeKey(base))];
   for (let i = 0; i < 8; i += 1) {
     const field = fields[i];
     out[out.length] = field === false ? "" : field;

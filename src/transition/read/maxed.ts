@@ -6,12 +6,14 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkMaxed } from "../check/read/maxed.generated.ts";
 import { countOf } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { activeKey, metaKey } from "../store/keys.ts";
 
 /** Keys: meta, active. No arguments. Returns 0, or an error at the concurrency limit. */
 export function maxed(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkMaxed(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const ceiling = countOf(s, s.call("HGET", keys[0], "concurrency"));
-  if (ceiling > 0 && s.call("ZCARD", keys[1]) >= ceiling) return s.error("EMQRATE at concurrency ceiling");
+  const base = keys[0].slice(0, -4);
+  const ceiling = countOf(s, s.call("HGET", metaKey(base), "concurrency"));
+  if (ceiling > 0 && s.call("ZCARD", activeKey(base)) >= ceiling) return s.error("EMQRATE at concurrency ceiling");
   return 0;
 }

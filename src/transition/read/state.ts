@@ -5,7 +5,8 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkState } from "../check/read/state.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { completedKey, laneKey } from "../store/keys.ts";
+import { activeKey, completedKey, deadKey, pendingKey, scheduleKey } from "../store/keys.ts";
+import { scoreInLane } from "../store/lanes/lane-jobs.ts";
 
 /** Positions in the fields that {@link state} reads. */
 const STATE = 0;
@@ -15,18 +16,20 @@ const GROUP = 1;
 export function state(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkState(s, keys, args);
   if (rejection !== "") return s.error(rejection);
+  const base = keys[5];
+  const row = keys[4];
   const call = s.call;
   const id = args[0];
-  if (call("ZSCORE", keys[0], id) !== false) return "pending";
-  if (call("ZSCORE", keys[1], id) !== false) return "active";
-  if (call("ZSCORE", keys[2], id) !== false) return "scheduled";
-  if (call("ZSCORE", keys[3], id) !== false) return "dead";
-  const fields = call("HMGET", keys[4], "state", "group");
+  if (call("ZSCORE", pendingKey(base), id) !== false) return "pending";
+  if (call("ZSCORE", activeKey(base), id) !== false) return "active";
+  if (call("ZSCORE", scheduleKey(base), id) !== false) return "scheduled";
+  if (call("ZSCORE", deadKey(base), id) !== false) return "dead";
+  const fields = call("HMGET", row, "state", "group");
   const state = fields[STATE];
   const group = fields[GROUP];
   if (state === false) return "absent";
   if (state === "awaiting_children") return state;
-  if (group !== false && call("ZSCORE", laneKey(keys[5], group), id) !== false) return "pending";
-  if (call("ZSCORE", completedKey(keys[5]), id) !== false) return "completed";
+  if (group !== false && scoreInLane(s, base, group, id) !== false) return "pending";
+  if (call("ZSCORE", completedKey(base), id) !== false) return "completed";
   return "unknown";
 }

@@ -11,6 +11,7 @@ import { findAudience, NO_AUDIENCE } from "../logic/event/event.ts";
 import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import {
   admitOccurrence,
+  emitSkipped,
   ID_TAKEN,
   isOverlapping,
   LEFT_OUT,
@@ -18,21 +19,24 @@ import {
   MADE_NONE,
   NO_ROOM,
 } from "../logic/scheduler/occurrence.ts";
+import type { Server, TransitionReply } from "../server.ts";
 import {
   ENDED_AT,
   EVERY_FIELD,
-  emitSkipped,
   FIRED_FIELD,
   isNextAt,
   isOfRevision,
   noteSkipped,
   numberOf,
+  readNextRun,
   readRecord,
   SKIPPED_FIELD,
   TEMPLATE_FIELD,
+  unlistScheduler,
   withinEnd,
-} from "../logic/scheduler/repeat-record.ts";
-import type { Server, TransitionReply } from "../server.ts";
+  writeNextRun,
+  writeRecordFields,
+} from "../store/schedulers.ts";
 
 /** Parses an optional numeric argument, defaulting to `otherwise`. */
 function numberAt(s: Server, args: Bytes[], at: number, otherwise: number): number {
@@ -64,14 +68,15 @@ function skipReason(outcome: number | Bytes): Bytes {
 export function fire(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkFire(s, keys, args);
   if (rejection !== "") return s.error(rejection);
+  const set = keys[0];
+  const record = keys[1];
   if (!isJobId(args[1])) return s.error(NO_JOB_ID);
-  const call = s.call;
   const name = args[0];
   const base = keys[3];
-  const score = call("ZSCORE", keys[0], name);
-  const fields = readRecord(s, keys[1]);
+  const score = readNextRun(s, set, name);
+  const fields = readRecord(s, record);
   if (fields[TEMPLATE_FIELD] === false) {
-    call("ZREM", keys[0], name);
+    unlistScheduler(s, set, name);
     return -1;
   }
   const due = s.num(args[2]);
@@ -84,19 +89,19 @@ export function fire(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   if (skipped > 0 && audience > NO_AUDIENCE) emitSkipped(s, base, name, skipped, args[8], args[9]);
   let outcome: number | Bytes = LEFT_OUT;
   if (!isOverlapping(s, base, fields))
-    outcome = admitOccurrence(s, base, keys[1], fields, name, args[1], slot, numberAt(s, args, 6, 0));
+    outcome = admitOccurrence(s, base, record, fields, name, args[1], slot, numberAt(s, args, 6, 0));
   if (outcome === ID_TAKEN) return 0;
   const why = skipReason(outcome);
   if (outcome === NO_ROOM) outcome = LEFT_OUT;
   if (outcome === LEFT_OUT && audience > NO_AUDIENCE) emitSkipped(s, base, name, 1, s.text(slot), why);
   if (outcome !== MADE_JOB && outcome !== LEFT_OUT && outcome !== MADE_NONE) return s.error(outcome as Bytes);
   const fired = numberOf(s, fields[FIRED_FIELD]) + (outcome === MADE_JOB ? 1 : 0);
-  call("ZADD", keys[0], withinEnd(s, fields, after, fired), name);
-  if (outcome === MADE_JOB) call("HSET", keys[1], "fired", fired, "last", args[1], "last_slot", slot);
-  if (skipped > 0) noteSkipped(s, keys[1], fields[SKIPPED_FIELD], skipped, args[8], args[9]);
+  writeNextRun(s, set, name, withinEnd(s, fields, after, fired));
+  if (outcome === MADE_JOB) writeRecordFields(s, record, ["fired", fired, "last", args[1], "last_slot", slot]);
+  if (skipped > 0) noteSkipped(s, record, fields[SKIPPED_FIELD], skipped, args[8], args[9]);
   if (outcome !== MADE_JOB) {
     const before = numberOf(s, fields[SKIPPED_FIELD]) + skipped;
-    noteSkipped(s, keys[1], s.text(before), 1, s.text(slot), why);
+    noteSkipped(s, record, s.text(before), 1, s.text(slot), why);
   }
   return outcome;
 }

@@ -15,20 +15,22 @@ import {
   MADE_NONE,
   NO_ROOM,
 } from "../logic/scheduler/occurrence.ts";
-import { GROUP_FIELD, readRecord, TEMPLATE_FIELD } from "../logic/scheduler/repeat-record.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { GROUP_FIELD, readNextRun, readRecord, TEMPLATE_FIELD, writeRecordFields } from "../store/schedulers.ts";
 
 /** Keys: set, record, row, base. Arguments: name, id. Returns 1, 2, 3, 0 or -1. */
 export function firenow(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkFirenow(s, keys, args);
   if (rejection !== "") return s.error(rejection);
+  const set = keys[0];
+  const record = keys[1];
   if (!isJobId(args[1])) return s.error(NO_JOB_ID);
-  const fields = readRecord(s, keys[1]);
-  if (fields[TEMPLATE_FIELD] === false || s.call("ZSCORE", keys[0], args[0]) === false) return -1;
+  const fields = readRecord(s, record);
+  if (fields[TEMPLATE_FIELD] === false || readNextRun(s, set, args[0]) === false) return -1;
   if (isOverlapping(s, keys[3], fields)) return LEFT_OUT;
   const slot = s.now();
-  const outcome = admitOccurrence(s, keys[3], keys[1], fields, args[0], args[1], slot, 0);
+  const outcome = admitOccurrence(s, keys[3], record, fields, args[0], args[1], slot, 0);
   if (outcome === NO_ROOM) return s.error(backlogError(readBacklog(s, keys[3]), fields[GROUP_FIELD]));
-  if (outcome === MADE_JOB) s.call("HSET", keys[1], "last", args[1], "last_slot", slot);
+  if (outcome === MADE_JOB) writeRecordFields(s, record, ["last", args[1], "last_slot", slot]);
   return outcome === ID_TAKEN || outcome === MADE_JOB || outcome === MADE_NONE ? outcome : s.error(outcome as Bytes);
 }

@@ -7,11 +7,22 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRepeat } from "../check/repeat/repeat.generated.ts";
+import { notifyWorkers } from "../logic/event/control.ts";
 import { freeLane, mayFreeLane } from "../logic/scheduler/repeat-lane.ts";
 import { pairOf } from "../logic/scheduler/repeat-pairs.ts";
-import { ENDED_AT, numberOf, pausedOccurrence } from "../logic/scheduler/repeat-record.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { controlChannel } from "../store/keys.ts";
+import {
+  clearRecordFields,
+  countSchedulers,
+  ENDED_AT,
+  isEarliestRun,
+  numberOf,
+  pausedOccurrence,
+  readNextRun,
+  readRecordFields,
+  writeNextRun,
+  writeRecordFields,
+} from "../store/schedulers.ts";
 
 /** Maximum schedulers per set, so that abandoned ones cannot fill the server. */
 const REPEATS_MAX = 100000;
@@ -92,15 +103,6 @@ function nextAfterChange(
   return until !== false && next > s.num(until) ? ENDED_AT : next;
 }
 
-/** Whether a time comes before all others of the set. */
-function isFirst(s: Server, set: Bytes, at: number): boolean {
-  if (at === ENDED_AT) return false;
-  const head = s.call("ZRANGE", set, 0, 0);
-  if (head.length === 0) return true;
-  const score = s.call("ZSCORE", set, head[0]);
-  return score === false || !s.int(score, 0, ENDED_AT) || at <= s.num(score);
-}
-
 /** Whether the update moves the scheduler out of an ordered lane that is empty. */
 function leavesLane(s: Server, base: Bytes, before: (Bytes | false)[], args: Bytes[]): boolean {
   const group = before[GROUP_AT];
@@ -128,35 +130,36 @@ function writeContent(
     pairsToWrite[pairsToWrite.length] = "rev";
     pairsToWrite[pairsToWrite.length] = s.text(rev);
   }
-  s.call("HSET", record, ...pairsToWrite);
-  if (gone.length > 0) s.call("HDEL", record, ...gone);
+  writeRecordFields(s, record, pairsToWrite);
+  if (gone.length > 0) clearRecordFields(s, record, gone);
 }
 
 /** Keys: set, record, base. Arguments: name, mode, every_ms, template, first_at, pairs. Returns 1, 0 or 2. */
 export function upsertRepeat(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkRepeat(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
+  const set = keys[0];
+  const record = keys[1];
   const name = args[0];
   const fields = contentFields();
-  const before = call("HMGET", keys[1], ...fields);
+  const before = readRecordFields(s, record, fields);
   const exists = before[TEMPLATE_AT] !== false;
-  const score = call("ZSCORE", keys[0], name);
+  const score = readNextRun(s, set, name);
   const mayReplace = args[1] !== "create";
   if (exists && (!mayReplace || (score !== false && isSame(fields, before, args)))) return 0;
-  if (score === false && call("ZCARD", keys[0]) >= REPEATS_MAX) return s.error("EMQFULL repeats");
+  if (score === false && countSchedulers(s, set) >= REPEATS_MAX) return s.error("EMQFULL repeats");
   const fired = exists && isSameRule(before, args) ? numberOf(s, before[FIRED_AT]) : 0;
   const kept = pausedOccurrence(s, score, before[PAUSED_AT]);
   const occurrence = nextAfterChange(s, before, kept === false ? score : kept, args, fired);
   const next = kept === false ? occurrence : ENDED_AT;
   const lane = leavesLane(s, keys[2], before, args) ? before[GROUP_AT] : false;
-  if (isFirst(s, keys[0], next)) call("PUBLISH", controlChannel(keys[2]), "r");
-  call("ZADD", keys[0], next, name);
+  if (isEarliestRun(s, set, next)) notifyWorkers(s, keys[2], "r", "");
+  writeNextRun(s, set, name, next);
   const rev = mayReplace ? Math.max(s.now(), numberOf(s, before[REV_AT]) + 1) : 0;
-  writeContent(s, keys[1], fields, before, args, rev);
-  if (kept !== false) call("HSET", keys[1], "paused", occurrence);
-  else if (before[PAUSED_AT] !== false) call("HDEL", keys[1], "paused");
-  if (exists && fired === 0) call("HDEL", keys[1], "fired");
+  writeContent(s, record, fields, before, args, rev);
+  if (kept !== false) writeRecordFields(s, record, ["paused", occurrence]);
+  else if (before[PAUSED_AT] !== false) clearRecordFields(s, record, ["paused"]);
+  if (exists && fired === 0) clearRecordFields(s, record, ["fired"]);
   if (lane !== false) freeLane(s, keys[2], lane);
   return exists ? 2 : 1;
 }

@@ -5,20 +5,20 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkShow } from "../check/repeat/show.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { schedulerKey } from "../store/keys.ts";
+import { readNextRun, readWholeRecord } from "../store/schedulers.ts";
 
 /** Keys: set, base. Arguments: names. Returns each scheduler's score (or an empty string) and record. */
 export function show(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkShow(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
+  const set = keys[0];
   const shown: TransitionReply[] = [];
   for (const name of args) {
-    const score = call("ZSCORE", keys[0], name);
+    const score = readNextRun(s, set, name);
     const one: Bytes[] = [score === false ? "" : score];
     // An invalid name has no record.
     if (s.name(name)) {
-      for (const part of call("HGETALL", schedulerKey(keys[0], name))) one[one.length] = part;
+      for (const part of readWholeRecord(s, set, name)) one[one.length] = part;
     }
     shown[shown.length] = one;
   }

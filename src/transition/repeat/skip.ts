@@ -7,38 +7,41 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSkip } from "../check/repeat/skip.generated.ts";
 import { findAudience, NO_AUDIENCE } from "../logic/event/event.ts";
+import { emitSkipped } from "../logic/scheduler/occurrence.ts";
+import type { Server, TransitionReply } from "../server.ts";
 import {
-  emitSkipped,
   FIRED_FIELD,
   isNextAt,
   isOfRevision,
+  moveNextRun,
   noteSkipped,
   numberOf,
+  readNextRun,
   readRecord,
   SKIPPED_FIELD,
   TEMPLATE_FIELD,
+  unlistScheduler,
   withinEnd,
-} from "../logic/scheduler/repeat-record.ts";
-import type { Server, TransitionReply } from "../server.ts";
+} from "../store/schedulers.ts";
 
 /** Keys: set, record, base. Arguments: name, due_at, rev, next_at, skipped, skip_slot, why. Returns 1, 0 or -1. */
 export function skip(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSkip(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
+  const set = keys[0];
+  const record = keys[1];
   const name = args[0];
-  const score = call("ZSCORE", keys[0], name);
-  const fields = readRecord(s, keys[1]);
+  const score = readNextRun(s, set, name);
+  const fields = readRecord(s, record);
   if (fields[TEMPLATE_FIELD] === false) {
-    call("ZREM", keys[0], name);
+    unlistScheduler(s, set, name);
     return -1;
   }
   if (!isNextAt(s, score, args[1]) || !isOfRevision(s, fields, args[2])) return 0;
   const next = withinEnd(s, fields, s.num(args[3]), numberOf(s, fields[FIRED_FIELD]));
   const count = s.num(args[4]);
   if (count > 0 && findAudience(s, keys[2]) > NO_AUDIENCE) emitSkipped(s, keys[2], name, count, args[5], args[6]);
-  call("ZREM", keys[0], name);
-  call("ZADD", keys[0], next, name);
-  if (count > 0) noteSkipped(s, keys[1], fields[SKIPPED_FIELD], count, args[5], args[6]);
+  moveNextRun(s, set, name, next);
+  if (count > 0) noteSkipped(s, record, fields[SKIPPED_FIELD], count, args[5], args[6]);
   return 1;
 }

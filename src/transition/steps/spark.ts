@@ -9,17 +9,17 @@ import { checkSpark } from "../check/steps/spark.generated.ts";
 import { isOpen } from "../logic/claim/pause.ts";
 import { readPlace } from "../logic/claim/waiting.ts";
 import { pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
-import { PARKED_AT } from "../logic/deduplication/dedup.ts";
 import { findAudience } from "../logic/event/event.ts";
 import { JOB_CANCEL, JOB_DEFERRED, JOB_LANE } from "../logic/finish/job-fields.ts";
 import { endLease, judge, readHolder } from "../logic/finish/settle.ts";
-import { holdLane } from "../logic/lane/lane-hold.ts";
 import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import { defer } from "../logic/retry/requeue.ts";
 import { countOf } from "../logic/row.ts";
 import { counterIn, hasStarted } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { jobKey, scheduleKey, stepsKey } from "../store/keys.ts";
+import { holdLane } from "../store/lanes/lane-hold.ts";
+import { PARKED_AT } from "../store/name-release.ts";
 
 /** Positions in the journal's fields. */
 const VERSION = 0;

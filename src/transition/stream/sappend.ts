@@ -17,6 +17,7 @@ import {
   recordIdAt,
 } from "../logic/stream/stream-records.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { appendRecord, lastEntryId } from "../store/streams.ts";
 
 function textBetween(s: Server, text: Bytes, from: number, past: number): Bytes {
   let part = "";
@@ -28,8 +29,7 @@ function textBetween(s: Server, text: Bytes, from: number, past: number): Bytes 
 export function sappend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSappend(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const last = s.call("XREVRANGE", keys[0], "+", "-", "COUNT", 1);
-  const top = last.length === 0 ? "0-0" : last[0][0];
+  const top = lastEntryId(s, keys[0]);
   const dash = top.indexOf("-");
   const topMs = textBetween(s, top, 0, dash);
   const topTail = textBetween(s, top, dash + 1, top.length);
@@ -56,7 +56,7 @@ export function sappend(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
     const fields: Bytes[] = ["id", id];
     const past = at + RECORD_FIELDS_AT + 2 * s.num(args[at + RECORD_COUNT]);
     for (let i = at + RECORD_FIELDS_AT; i < past; i += 1) fields[fields.length] = args[i];
-    s.call("XADD", keys[0], `${s.text(ms)}-${s.text(tail)}`, ...fields);
+    appendRecord(s, keys[0], ms, tail, fields);
     ids[ids.length] = id;
     at = past;
   }

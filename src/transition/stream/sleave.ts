@@ -3,12 +3,13 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSleave } from "../check/stream/sleave.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { deleteConsumer, hasPendingRecords } from "../store/streams.ts";
 
 /** Keys: stream, base. Arguments: name, group, consumer. Returns 1, or 0 if the consumer stays. */
 export function sleave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSleave(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  if (s.call("XPENDING", keys[0], args[1], "-", "+", 1, args[2]).length > 0) return 0;
-  s.call("XGROUP", "DELCONSUMER", keys[0], args[1], args[2]);
+  if (hasPendingRecords(s, keys[0], args[1], args[2])) return 0;
+  deleteConsumer(s, keys[0], args[1], args[2]);
   return 1;
 }

@@ -15,8 +15,8 @@ import {
   metricsPointsKey,
   queueKey,
 } from "../../store/keys.ts";
+import { aliasesOf } from "../../store/name-release.ts";
 import { addAtScore, removeMembers } from "../bulk.ts";
-import { aliasesOf } from "../deduplication/dedup.ts";
 import { EVENT_RESULT_BYTES_MAX } from "../event/event.ts";
 import { completeOne } from "../finish/complete-run.ts";
 import { tally } from "../finish/counters.ts";

@@ -6,6 +6,16 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import {
+  CHILD_DONE,
+  CHILD_FORGOTTEN,
+  CHILD_OPEN,
+  hasChildIndex,
+  indexAdded,
+  markChild,
+  reindexChild,
+} from "../../store/flows/child-index.ts";
+import { isForgotten } from "../../store/flows/children.ts";
+import {
   childrenKey,
   childStatesKey,
   deduplicationKey,
@@ -20,16 +30,6 @@ import {
   unsuccessfulKey,
 } from "../../store/keys.ts";
 import { doomJob } from "../claim/ttl.ts";
-import {
-  CHILD_DONE,
-  CHILD_FORGOTTEN,
-  CHILD_OPEN,
-  hasChildIndex,
-  indexAdded,
-  markChild,
-  reindexChild,
-} from "../flow/child-index.ts";
-import { isForgotten } from "../flow/child-list.ts";
 import { queueOf, readParentLinks, signalDone, signalFailed, signalRemoved } from "../flow/parent-links.ts";
 import { erase } from "../remove/erase.ts";
 import { deleteRow } from "../row.ts";

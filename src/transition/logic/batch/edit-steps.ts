@@ -12,12 +12,13 @@ import {
   seriesKey,
   seriesRecordsKey,
 } from "../../store/keys.ts";
+import { heldDedup } from "../../store/names.ts";
 import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { notePresence } from "../claim/presence.ts";
 import { doomJob } from "../claim/ttl.ts";
 import { placeOne, sideOf } from "../claim/waiting.ts";
 import { recordAttempt } from "../retry/history.ts";
-import { countOf, heldDedup, setCount } from "../row.ts";
+import { countOf, setCount } from "../row.ts";
 import {
   allowWrites,
   type Batch,

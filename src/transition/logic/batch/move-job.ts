@@ -3,14 +3,14 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { awaitingKey, expiryKey, jobKey, queueKey, resultKey, scheduleKey } from "../../store/keys.ts";
+import { endAbsence } from "../../store/lanes/away-jobs.ts";
+import { releaseLane } from "../../store/lanes/lane.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { promoteJob } from "../claim/promote-due.ts";
 import { placeOne, readPlace, sideOf, stopWaiting } from "../claim/waiting.ts";
 import { pushIfHead } from "../claim/wake.ts";
 import { JOB_LANE, JOB_PRIORITY, JOB_STATE } from "../finish/job-fields.ts";
 import { endLease, readHolder } from "../finish/settle.ts";
-import { endAbsence } from "../lane/away-jobs.ts";
-import { releaseLane } from "../lane/lane.ts";
 import { scoreOf } from "../row.ts";
 import { type Batch, logChange, orEmpty, publishChange, readState, refOf, wholeOr } from "./batch.ts";
 

@@ -3,10 +3,10 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { awaitingKey, childrenKey, deduplicationKey, dependenciesKey, jobKey, scheduleKey } from "../../store/keys.ts";
+import { PARKED_AT } from "../../store/name-release.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { FRONT, placeAll, placeOne, sideOf } from "../claim/waiting.ts";
 import { pushIfHead } from "../claim/wake.ts";
-import { PARKED_AT } from "../deduplication/dedup.ts";
 import { type Batch, logChange, publishByRef, readState, refOf, resolveRef } from "./batch.ts";
 import { adoptChild, reportAndResume, UNSEALED, unlinkParent } from "./dependencies.ts";
 import type { StepGroup } from "./edit-steps.ts";

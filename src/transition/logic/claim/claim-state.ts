@@ -4,7 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { activeKey } from "../../store/keys.ts";
-import type { Rate } from "../rate-limit/limit.ts";
+import type { Rate } from "../rate-limit/rate.ts";
 import type { Features } from "./features.generated.ts";
 
 /** Maximum IDs examined, and so claimed, per call. */

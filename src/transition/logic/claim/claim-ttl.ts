@@ -5,10 +5,9 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { deadKey, jobKey, ttlKey } from "../../store/keys.ts";
-import { NUMBER_MAX } from "../bound.ts";
+import { NUMBER_MAX, numberIn } from "../bound.ts";
 import { defaultPolicy } from "../finish/retention.ts";
 import { startNotified } from "../flow/parent-links.ts";
-import { numberIn } from "../rate-limit/limit.ts";
 import { BUDGET_SPENT, CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim, effectsOf } from "./claim-state.ts";
 import { WAITING_EXPIRES } from "./features.generated.ts";
 import type { Pass } from "./pass.generated.ts";

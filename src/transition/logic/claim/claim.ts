@@ -11,7 +11,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { jobKey } from "../../store/keys.ts";
-import { occupyLane, readLanes } from "../lane/lane.ts";
+import { occupyLane, readLanes } from "../../store/lanes/lane.ts";
 import {
   BUDGET_SPENT,
   CLAIMED_DEFERRED,

@@ -8,9 +8,9 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { awaitingKey, jobKey, pendingKey } from "../../store/keys.ts";
+import { readLanes, releaseLane } from "../../store/lanes/lane.ts";
+import { resumeHolder } from "../../store/lanes/lane-hold.ts";
 import { removeMembers } from "../bulk.ts";
-import { readLanes, releaseLane } from "../lane/lane.ts";
-import { resumeHolder } from "../lane/lane-hold.ts";
 import { placeAtLaneFront, placeDue } from "./waiting.ts";
 
 /** A promotion's result and the budget it used. */

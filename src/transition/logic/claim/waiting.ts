@@ -5,13 +5,14 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { jobKey, laneKey, metaKey, orderedLanesKey, pendingKey } from "../../store/keys.ts";
+import { endAbsence } from "../../store/lanes/away-jobs.ts";
+import { BEGUN_SCORE, enterLane, isServable, leaveLane, readLanes } from "../../store/lanes/lane.ts";
+import { inheritsOrder } from "../../store/lanes/lane-defaults.ts";
+import { allowPass } from "../../store/lanes/lane-hold.ts";
+import { laneChanged } from "../../store/lanes/lane-index.ts";
+import { hasOwnOrder } from "../../store/lanes/lane-settings.ts";
+import { joinRing } from "../../store/lanes/ring.ts";
 import { PRIORITY_MAX } from "../bound.ts";
-import { endAbsence } from "../lane/away-jobs.ts";
-import { BEGUN_SCORE, enterLane, hasOwnOrder, isServable, leaveLane, readLanes } from "../lane/lane.ts";
-import { inheritsOrder } from "../lane/lane-defaults.ts";
-import { allowPass } from "../lane/lane-hold.ts";
-import { laneChanged } from "../lane/lane-index.ts";
-import { joinRing } from "../lane/ring.ts";
 import { scoreOf } from "../row.ts";
 import { appendJob, appendJobs, bandOf, prependJobs, recallYielded, yieldToOthers } from "./position.ts";
 

@@ -11,17 +11,24 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey, queueKey, scheduleKey, ttlKey } from "../../store/keys.ts";
+import { storedActiveCount } from "../../store/lanes/active-counts.ts";
+import { endAbsence } from "../../store/lanes/away-jobs.ts";
+import { isExclusive } from "../../store/lanes/exclusive-job.ts";
+import { listExclusive, readExclusive } from "../../store/lanes/implicit-lanes.ts";
+import { countOwnLimits, storedInheritedLimit } from "../../store/lanes/inherited-limits.ts";
+import { readLanes } from "../../store/lanes/lane.ts";
+import { DEDUPLICATION_LANE, markDeduplicationLane, storedFlags } from "../../store/lanes/lane-defaults.ts";
 import {
-  activeCountsKey,
-  deduplicationKey,
-  inheritedLimitsKey,
-  jobKey,
-  laneLimitsKey,
-  queueKey,
-  ringKey,
-  scheduleKey,
-  ttlKey,
-} from "../../store/keys.ts";
+  hasLaneLimit,
+  LANE_SETTINGS_MAX,
+  SETTINGS_FULL,
+  storedLaneLimit,
+  writeLaneLimit,
+} from "../../store/lanes/lane-settings.ts";
+import { leaveRing, typeCheckRing } from "../../store/lanes/ring.ts";
+import { PARKED_AT, readNames } from "../../store/name-release.ts";
+import { assignName, assignNameFor, extendName, freeName, nameOwner } from "../../store/names.ts";
 import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { limitTime, unlimitTime } from "../claim/ttl.ts";
 import { stopWaiting } from "../claim/waiting.ts";
@@ -37,14 +44,7 @@ import {
   type Slot,
 } from "../enqueue/admission.ts";
 import type { Run } from "../enqueue/run.ts";
-import { endAbsence } from "../lane/away-jobs.ts";
-import { countOwnLimits, LANE_SETTINGS_MAX, readLanes, SETTINGS_FULL } from "../lane/lane.ts";
-import { DEDUPLICATION_LANE, markDeduplicationLane, storedFlags } from "../lane/lane-defaults.ts";
-import { leaveRing } from "../lane/ring.ts";
 import { erase } from "../remove/erase.ts";
-import { PARKED_AT, readNames } from "./dedup.ts";
-import { isExclusive } from "./exclusive-job.ts";
-import { listExclusive, readExclusive } from "./exclusive-lane.ts";
 
 /** Fields of a holder's row, in the order in which {@link readRow} reads them. */
 const STATE = 0;
@@ -69,12 +69,12 @@ function readRow(s: Server, row: Bytes): (Bytes | false)[] {
 
 /** Returns a name's cache slot. */
 function slotOf(s: Server, base: Bytes, named: Named, name: Bytes): Slot {
-  const key = deduplicationKey(base, name);
+  const key = `n:${name}`;
   const known = named.slots[key];
   if (known !== undefined) return known;
-  const id = s.call("GET", key);
+  const id = nameOwner(s, base, name);
   const slot: Slot = {
-    key,
+    name,
     id: id === false ? "" : id,
     fields: id === false ? [false] : readRow(s, jobKey(base, id)),
     entry: false,
@@ -150,7 +150,7 @@ function giveUpAlias(s: Server, base: Bytes, named: Named, entry: Entry): void {
   if (old === false || old === "" || old === entry.alias) return;
   const known = slotOf(s, base, named, old);
   if (known.id !== entry.id) return;
-  named.loose[named.loose.length] = known.key;
+  named.loose[named.loose.length] = known.name;
   known.id = "";
   known.fields = [false];
   known.entry = false;
@@ -412,9 +412,9 @@ function judgeRow(
 
 /** Whether a lane's limit is only the copy of a higher default, which ends when the lane has a free slot. */
 function replacesCopy(s: Server, admission: Admission, lane: Bytes, limit: Bytes): boolean {
-  const copy = admission.hasTenancy ? s.call("HGET", inheritedLimitsKey(admission.base), lane) : false;
+  const copy = admission.hasTenancy ? storedInheritedLimit(s, admission.base, lane) : false;
   if (copy === false || !s.int(copy, s.num(limit) + 1, NUMBER_MAX)) return false;
-  return s.call("HGET", laneLimitsKey(admission.base), lane) === copy;
+  return storedLaneLimit(s, admission.base, lane) === copy;
 }
 
 /** Records a row's lane limit unless the lane has one. Returns false if lane settings are full. */
@@ -422,7 +422,6 @@ function noteLimit(s: Server, admission: Admission, named: Named, run: Run, args
   const offset = run.limit;
   if (offset === 0 || run.lane === 0) return true;
   const lane = args[at + run.lane];
-  const limits = laneLimitsKey(admission.base);
   if (admission.backlog !== false && admission.backlog.queueRoom <= 0) return true;
   if (admission.hasTenancy && storedFlags(s, admission.base, lane) < DEDUPLICATION_LANE) {
     named.unmarked[named.unmarked.length] = lane;
@@ -434,11 +433,11 @@ function noteLimit(s: Server, admission: Admission, named: Named, run: Run, args
     named.exclusive[named.exclusive.length] = run.dueAt > 0 || run.dueIn > 0 ? args[at] : "";
   }
   if (named.limited[`l:${lane}`] === true) return true;
-  if (s.call("HEXISTS", limits, lane) === 1 && !replacesCopy(s, admission, lane, args[at + offset])) return true;
+  if (hasLaneLimit(s, admission.base, lane) && !replacesCopy(s, admission, lane, args[at + offset])) return true;
   if (countOwnLimits(s, admission.base) + named.limits.length / 2 >= LANE_SETTINGS_MAX) return false;
   // Type-check before the first write, because applying a lane limit touches these keys.
-  s.call("HGET", activeCountsKey(admission.base), lane);
-  s.call("LLEN", ringKey(admission.base));
+  storedActiveCount(s, admission.base, lane);
+  typeCheckRing(s, admission.base);
   named.limited[`l:${lane}`] = true;
   named.limits[named.limits.length] = lane;
   named.limits[named.limits.length] = args[at + offset];
@@ -583,24 +582,22 @@ function writeEntry(s: Server, admission: Admission, entry: Entry, args: Bytes[]
 
 /** Sets initial lane limits. A lane that is already at its limit leaves the ring. */
 function limitLanes(s: Server, base: Bytes, limits: Bytes[]): void {
-  const call = s.call;
   const stop = limits.length;
   for (let i = 0; i < stop; i += 2) {
     const lane = limits[i];
-    call("HSET", laneLimitsKey(base), lane, limits[i + 1]);
-    const active = call("HGET", activeCountsKey(base), lane);
+    writeLaneLimit(s, base, lane, limits[i + 1]);
+    const active = storedActiveCount(s, base, lane);
     if (active !== false && s.num(active) >= s.num(limits[i + 1])) leaveRing(s, base, lane, 0);
   }
 }
 
 /** Writes a name's final state. */
-function writeSlot(s: Server, slot: Slot): void {
-  const call = s.call;
+function writeSlot(s: Server, base: Bytes, slot: Slot): void {
   if (slot.isWritten) {
-    if (slot.ms === "") call("SET", slot.key, slot.id);
-    else call("SET", slot.key, slot.id, "PXAT", dueIn(s, s.num(slot.ms)));
+    if (slot.ms === "") assignName(s, base, slot.name, slot.id);
+    else assignNameFor(s, base, slot.name, slot.id, s.num(slot.ms));
   } else if (slot.ms !== "") {
-    call("PEXPIREAT", slot.key, dueIn(s, s.num(slot.ms)));
+    extendName(s, base, slot.name, s.num(slot.ms));
   }
 }
 
@@ -622,6 +619,6 @@ export function writeNamed(s: Server, admission: Admission, args: Bytes[]): void
     listExclusive(s, base, lane, named.exclusive[i + 1], named.limited[`l:${lane}`] === true);
   }
   for (const old of named.finished) erase(s, base, old.id, old.group, old.dedup);
-  for (const key of named.loose) s.call("DEL", key);
-  for (const slot of named.used) writeSlot(s, slot);
+  for (const name of named.loose) freeName(s, base, name);
+  for (const slot of named.used) writeSlot(s, base, slot);
 }

@@ -4,8 +4,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { deduplicationKey, jobKey, queueKey, scheduleKey, schedulerKey } from "../../store/keys.ts";
-import { PARKED_AT } from "./dedup.ts";
+import { jobKey, scheduleKey } from "../../store/keys.ts";
+import { PARKED_AT } from "../../store/name-release.ts";
+import { assignName, nameOwner } from "../../store/names.ts";
+import { readRecordField, recordOf, schedulerSet, writeRecordFields } from "../../store/schedulers.ts";
 
 /** Maximum successors that one retry passes to find its place. */
 const CHAIN_MAX = 1000;
@@ -43,8 +45,8 @@ function exclusiveScheduler(s: Server, base: Bytes, opts: Bytes | false): Bytes 
   }
   if (!s.name(name)) return "";
   for (const kind of ["cron", "repeat"]) {
-    if (s.call("HGET", schedulerKey(queueKey(base, kind), name), "overlap") === "skip")
-      return schedulerKey(queueKey(base, kind), name);
+    const record = recordOf(schedulerSet(base, kind), name);
+    if (readRecordField(s, record, "overlap") === "skip") return record;
   }
   return "";
 }
@@ -64,13 +66,13 @@ export function reclaimExclusivity(
 ): Bytes {
   const call = s.call;
   const record = exclusiveScheduler(s, base, opts);
-  const last = record === "" ? false : call("HGET", record, "last");
-  const key = dedup === false || dedup === "" ? "" : deduplicationKey(base, dedup);
-  const holder = key === "" ? false : call("GET", key);
+  const last = record === "" ? false : readRecordField(s, record, "last");
+  const name = dedup === false ? "" : dedup;
+  const holder = name === "" ? false : nameOwner(s, base, name);
   call("HDEL", jobKey(base, id), "next");
-  if (record !== "") call("HSET", record, "last", id);
+  if (record !== "") writeRecordFields(s, record, ["last", id]);
   if (holder !== false && holder !== id && isUnfinished(s, base, holder)) return holder;
-  if (key !== "") call("SET", key, id);
+  if (name !== "") assignName(s, base, name, id);
   return last !== false && last !== id && isUnfinished(s, base, last) ? last : "";
 }
 

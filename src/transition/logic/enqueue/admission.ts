@@ -6,9 +6,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server, TransitionReply } from "../../server.ts";
+import { isOrdered } from "../../store/lanes/lane.ts";
+import { hasOwnOrder } from "../../store/lanes/lane-settings.ts";
 import { dueIn } from "../bound.ts";
 import { BY_ID, readPlace, sideOf } from "../claim/waiting.ts";
-import { hasOwnOrder, isOrdered } from "../lane/lane.ts";
 import { type Backlog, takeRoom } from "./backlog.ts";
 import type { Run } from "./run.ts";
 
@@ -22,7 +23,7 @@ export interface Arrival {
 
 /** The cached state of one name. */
 export interface Slot {
-  readonly key: Bytes;
+  readonly name: Bytes;
   /** The id that holds it, empty for none. */
   id: Bytes;
   /** The holder's stored fields. */
@@ -77,7 +78,7 @@ export interface Named {
   /** Entries of stored jobs by `s:<id>`. Two names may point to one job, which must be placed only once. */
   readonly known: Record<string, Entry>;
   readonly finished: Finished[];
-  /** Alias keys to release. */
+  /** Aliases to release. */
   readonly loose: Bytes[];
   /** Alternating lanes and limits, for lanes without a limit. */
   readonly limits: Bytes[];

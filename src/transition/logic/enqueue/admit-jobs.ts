@@ -20,6 +20,9 @@ import {
   ttlKey,
   wakeKey,
 } from "../../store/keys.ts";
+import { isServable, readLanes } from "../../store/lanes/lane.ts";
+import { hasLaneIndex, indexLanes } from "../../store/lanes/lane-index.ts";
+import { joinRingTogether } from "../../store/lanes/ring.ts";
 import { SPREAD_MAX } from "../bound.ts";
 import { addMembers } from "../bulk.ts";
 import { countSettings, isLimited, OTHER_KEY_COUNT } from "../claim/blocked.generated.ts";
@@ -28,9 +31,6 @@ import { limitTime } from "../claim/ttl.ts";
 import { push, pushIfClaimable } from "../claim/wake.ts";
 import { judgeNamed, placeNamed, writeNamed } from "../deduplication/dedup-rows.ts";
 import { LIVE_ONLY, NO_AUDIENCE } from "../event/event.ts";
-import { isServable, readLanes } from "../lane/lane.ts";
-import { hasLaneIndex, indexLanes } from "../lane/lane-index.ts";
-import { joinRingTogether } from "../lane/ring.ts";
 import { isJobId, NO_JOB_ID } from "../row.ts";
 import { type Admission, type Arrival, addLetters, dueOf, except, passCaps, place, stateOf } from "./admission.ts";
 import { emitAddEvents } from "./admit-event.ts";

@@ -7,7 +7,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX, PRIORITY_MAX } from "../bound.ts";
-import { RATE_MAX } from "../rate-limit/limit.ts";
+import { RATE_MAX } from "../rate-limit/rate.ts";
 
 /** Maximum rows per call. */
 const ROWS_MAX = 1000;

@@ -18,11 +18,10 @@ import {
   pendingKey,
   scheduleKey,
 } from "../../store/keys.ts";
-import { NUMBER_MAX } from "../bound.ts";
-import { countDelayed, listDelayed } from "../lane/away-jobs.ts";
-import { inheritsCap } from "../lane/lane-defaults.ts";
-import { createIndex, hasLaneIndex, indexValue } from "../lane/lane-index.ts";
-import { numberIn } from "../rate-limit/limit.ts";
+import { countDelayed, listDelayed } from "../../store/lanes/away-jobs.ts";
+import { inheritsCap } from "../../store/lanes/lane-defaults.ts";
+import { createIndex, hasLaneIndex, indexValue } from "../../store/lanes/lane-index.ts";
+import { NUMBER_MAX, numberIn } from "../bound.ts";
 
 /** The room left during one call. */
 export interface Backlog {

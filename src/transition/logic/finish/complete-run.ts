@@ -5,9 +5,10 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { activeKey, completedKey, deduplicationKey, expiryKey, jobKey, parentsKey } from "../../store/keys.ts";
+import { planReleases, releaseLanes } from "../../store/lanes/lane-release.ts";
+import { readNames, releaseNames } from "../../store/name-release.ts";
 import { areDistinct } from "../bulk.ts";
 import { readPlace } from "../claim/waiting.ts";
-import { readNames, releaseNames } from "../deduplication/dedup.ts";
 import { aliasOfRow, emitCompleted } from "../event/event.ts";
 import {
   type Completions,
@@ -17,7 +18,6 @@ import {
   notifyCompleted,
   notifyRunCompleted,
 } from "../flow/notify-parents.ts";
-import { planReleases, releaseLanes } from "../lane/lane-release.ts";
 import { deleteRow, deleteRows } from "../row.ts";
 import { tally } from "./counters.ts";
 import { JOB_DEDUP, JOB_LANE, JOB_OWNER, JOB_PARENT, JOB_STARTED_AT, JOB_STATE, JOB_WAIT } from "./job-fields.ts";

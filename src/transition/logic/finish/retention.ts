@@ -11,8 +11,8 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { completedKey, deadKey, expiryKey, jobKey, metaKey, queueKey, tokensKey } from "../../store/keys.ts";
+import { aliasesOf } from "../../store/name-release.ts";
 import { deleteKeys, removeMembers } from "../bulk.ts";
-import { aliasesOf } from "../deduplication/dedup.ts";
 import { lastToken, rememberTokens } from "../remove/tokens.ts";
 import { deleteKept } from "../row.ts";
 

@@ -8,8 +8,8 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { activeKey, jobKey } from "../../store/keys.ts";
+import { occupyLane, releaseLane } from "../../store/lanes/lane.ts";
 import { stopWaiting } from "../claim/waiting.ts";
-import { occupyLane, releaseLane } from "../lane/lane.ts";
 import { countOf, setCount } from "../row.ts";
 import { JOB_DEFERRED, JOB_LANE, JOB_OWNER, JOB_RESERVED, JOB_STALLED, JOB_STATE, JOB_TOKEN } from "./job-fields.ts";
 

@@ -16,15 +16,15 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { jobKey, restKey } from "../../store/keys.ts";
+import { readLanes } from "../../store/lanes/lane.ts";
+import { startCooldown } from "../../store/limits/cooldowns.ts";
 import { dueIn } from "../bound.ts";
 import { restoreDeadlines } from "../claim/claim-ttl.ts";
 import type { Features } from "../claim/features.generated.ts";
 import { confirmStarts, unclaim } from "../claim/reservation.ts";
 import { handOver, type Routing, startRouting } from "../claim/routing.ts";
 import { restoreOrder } from "../claim/waiting.ts";
-import { readLanes } from "../lane/lane.ts";
 import { backOffLane } from "../lane/lane-rate.ts";
-import { startCooldown } from "../rate-limit/limit.ts";
 import { defer, fail, kill, requeueHeld } from "../retry/requeue.ts";
 import { isJobId, NO_JOB_ID } from "../row.ts";
 import { completeRun } from "./complete-run.ts";

@@ -7,7 +7,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { awaitingKey, dependenciesKey, jobKey, pendingKey, scheduleKey, ttlKey } from "../../store/keys.ts";
+import { writeOpenCount } from "../../store/flows/children.ts";
+import { awaitingKey, jobKey, pendingKey, scheduleKey, ttlKey } from "../../store/keys.ts";
+import { isOrdered } from "../../store/lanes/lane.ts";
 import { dueIn } from "../bound.ts";
 import { addAtScore } from "../bulk.ts";
 import { limitTime } from "../claim/ttl.ts";
@@ -15,8 +17,8 @@ import { BY_ID, orderOf, placeAll, placeOne, readPlace, sideOf } from "../claim/
 import { badValue, lettersOf } from "../enqueue/admit-rows.ts";
 import { hasTenancy, occupyBacklog } from "../enqueue/backlog.ts";
 import { emitEvent } from "../event/event.ts";
-import { isOrdered } from "../lane/lane.ts";
 import { scoreOf } from "../row.ts";
+import { queueOf } from "./parent-links.ts";
 
 /** The shape letters allowed for a parent. */
 export const PARENT_LETTERS = "npgoixcf";
@@ -29,6 +31,14 @@ export const NAMED_CHILD_LETTERS = "npgoaidtjxcf";
 
 /** The position of the payload in {@link fieldsOf}. */
 const PAYLOAD_AT = 5;
+
+/** Encodes the child at `at` for its parent's list, with its substitute `job` and name `key` (each empty for none). */
+export function childEntry(base: Bytes, args: Bytes[], at: number, job: Bytes, key: Bytes): Bytes {
+  const queue = args[at + 1] === queueOf(base) ? "" : args[at + 1];
+  const entry = `${args[at + 2]}\0${queue}`;
+  if (key !== "") return `${entry}\0${job}\0${key}`;
+  return job === "" ? entry : `${entry}\0${job}`;
+}
 
 /** The number of arguments for a job with this shape. */
 export function widthOfJob(shape: Bytes): number {
@@ -199,5 +209,5 @@ export function writeParent(s: Server, base: Bytes, args: Bytes[], at: number, l
   s.call("ZADD", awaitingKey(base), s.now(), id);
   addField(links, "delay", valueOf(args, at, "i"), "0");
   writeRow(s, base, args, at, "awaiting_children", links);
-  s.call("SET", dependenciesKey(jobKey(base, id)), open);
+  writeOpenCount(s, jobKey(base, id), open);
 }

@@ -8,7 +8,8 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { jobKey, parentsKey } from "../../store/keys.ts";
+import { addExtraParent, countExtraParents, hasExtraParent, typeCheckExtraParents } from "../../store/flows/parents.ts";
+import { jobKey } from "../../store/keys.ts";
 import {
   callDeliverer,
   FORGET,
@@ -67,8 +68,7 @@ export function linkFields(base: Bytes, args: Bytes[], at: number, childId: Byte
 
 /** Stores the link at `at` as an additional parent. */
 export function addParent(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number, childId: Bytes): void {
-  const field = childId === "" ? args[at] : `${args[at]}\0${childId}`;
-  s.call("HSET", parentsKey(row), field, `${storedPolicy(args[at + 2])}\0${storedQueue(base, args[at + 1])}`);
+  addExtraParent(s, row, args[at], childId, storedPolicy(args[at + 2]), storedQueue(base, args[at + 1]));
 }
 
 /** Positions in the fields that {@link isLinked} reads. */
@@ -83,13 +83,13 @@ export function isLinked(s: Server, base: Bytes, id: Bytes, args: Bytes[], at: n
   const queue = fields[LINK_PARENT_QUEUE] === false ? "" : fields[LINK_PARENT_QUEUE];
   const known = fields[LINK_PARENT_AS] === false ? id : fields[LINK_PARENT_AS];
   if (fields[LINK_PARENT] === args[at] && queue === storedQueue(base, args[at + 1]) && known === childId) return true;
-  return s.call("HEXISTS", parentsKey(row), childId === id ? args[at] : `${args[at]}\0${childId}`) === 1;
+  return hasExtraParent(s, row, args[at], childId === id ? "" : childId);
 }
 
 /** Returns the positions of links that the job lacks, and type-checks their keys. */
 function missingLinks(s: Server, base: Bytes, id: Bytes, args: Bytes[], links: number[], childId: Bytes): number[] {
   const missing: number[] = [];
-  s.call("HLEN", parentsKey(jobKey(base, id)));
+  typeCheckExtraParents(s, jobKey(base, id));
   for (const at of links) if (!isLinked(s, base, id, args, at, childId)) missing[missing.length] = at;
   return missing;
 }
@@ -143,7 +143,7 @@ export function linkExisting(s: Server, base: Bytes, id: Bytes, args: Bytes[], l
 /** Stores the links at these positions, which the job lacks. Returns an error or an empty string. */
 export function storeLinks(s: Server, base: Bytes, id: Bytes, args: Bytes[], missing: number[], childId: Bytes): Bytes {
   const row = jobKey(base, id);
-  if (s.call("HLEN", parentsKey(row)) + missing.length > PARENTS_MAX) return PARENTS_FULL;
+  if (countExtraParents(s, row) + missing.length > PARENTS_MAX) return PARENTS_FULL;
   const name = childId === id ? "" : childId;
   let hasFirst = s.call("HEXISTS", row, "parent") === 1;
   for (const at of missing) {

@@ -12,7 +12,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { controlChannel, jobKey, outboxKey, parentsKey } from "../../store/keys.ts";
+import { isOutboxEmpty, postCompletion, postFailure } from "../../store/flows/outbox.ts";
+import { readExtraParents } from "../../store/flows/parents.ts";
+import { jobKey } from "../../store/keys.ts";
+import { notifyWorkers } from "../event/control.ts";
 
 /** Failure policies. Only the parent knows the last two; signals carry `id` for them. */
 export const FAIL_PARENT = "fp";
@@ -65,7 +68,7 @@ export function readParentLinks(s: Server, base: Bytes, id: Bytes, parent: Bytes
   const row = jobKey(base, id);
   const own = queueOf(base);
   const fields = call("HMGET", row, "parent_queue", "parent_policy", "parent_as");
-  const further = call("HGETALL", parentsKey(row));
+  const further = readExtraParents(s, row);
   const far: Bytes[] = [];
   const child = fields[PARENT_AS] === false ? id : fields[PARENT_AS];
   const policy = policyOf(fields[PARENT_POLICY]);
@@ -113,7 +116,7 @@ export function startNotified(): Notified {
 export function callDeliverer(s: Server, base: Bytes, notified: Notified): void {
   if (notified.outbox) return;
   notified.outbox = true;
-  if (s.call("LLEN", outboxKey(base)) === 0) s.call("PUBLISH", controlChannel(base), "f");
+  if (isOutboxEmpty(s, base)) notifyWorkers(s, base, "f", "");
 }
 
 /**
@@ -126,14 +129,13 @@ export function signalDone(s: Server, base: Bytes, links: ParentLinks, result: B
   const stop = far.length;
   for (let i = 0; i < stop; i += 4) {
     const signalled = result === false ? far[i + 2] : result;
-    s.call("RPUSH", outboxKey(base), `${far[i]}\0${far[i + 1]}\0${far[i + 2]}\0${signalled}`);
+    postCompletion(s, base, far[i], far[i + 1], far[i + 2], signalled);
   }
 }
 
 /** Writes a failure signal for the link at `at`. */
 function signalOne(s: Server, base: Bytes, far: Bytes[], at: number, policy: Bytes, error: Bytes): void {
-  const head = `\0fail\0${far[at]}\0${far[at + 1]}\0${far[at + 2]}`;
-  s.call("RPUSH", outboxKey(base), `${head}\0${policy}\0${error}`);
+  postFailure(s, base, far[at], far[at + 1], far[at + 2], policy, error);
 }
 
 /**

@@ -11,32 +11,42 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { CHILD_DONE, hasChildIndex, markPairs, reindexChild } from "../../store/flows/child-index.ts";
 import {
-  awaitingKey,
-  childrenKey,
-  deadKey,
-  dependenciesKey,
-  failedKey,
-  jobKey,
-  parentsKey,
-  processedKey,
-  scheduleKey,
-  ttlKey,
-  unsuccessfulKey,
-} from "../../store/keys.ts";
+  clearChildFailure,
+  clearChildFailures,
+  clearChildResult,
+  clearIgnoredErrors,
+  countDown,
+  detachChild,
+  ensureOpenCount,
+  hasChildList,
+  isChildDone,
+  isChildFailed,
+  isChildIgnored,
+  isForgotten,
+  readChildEntries,
+  readChildEntry,
+  readChildResults,
+  readIgnoredErrors,
+  readOpenCount,
+  recordChildFailure,
+  recordChildResults,
+  recordIgnoredError,
+} from "../../store/flows/children.ts";
+import { typeCheckExtraParents } from "../../store/flows/parents.ts";
+import { awaitingKey, deadKey, jobKey, scheduleKey, ttlKey } from "../../store/keys.ts";
+import { endHold, resumeHolder } from "../../store/lanes/lane-hold.ts";
+import { readNames, releaseNames } from "../../store/name-release.ts";
 import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { isOpen } from "../claim/pause.ts";
 import { placeReady, readPlace } from "../claim/waiting.ts";
 import { pushIfClaimable, pushIfHead } from "../claim/wake.ts";
-import { readNames, releaseNames } from "../deduplication/dedup.ts";
 import { emitJobEvent, findAudience } from "../event/event.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { defaultPolicy } from "../finish/retention.ts";
-import { endHold, resumeHolder } from "../lane/lane-hold.ts";
 import { deadLetter } from "../retry/dead-letter.ts";
 import { signalSteps } from "../steps/resume.ts";
-import { CHILD_DONE, hasChildIndex, markPairs, reindexChild } from "./child-index.ts";
-import { FORGOTTEN, isForgotten } from "./child-list.ts";
 import {
   CONTINUE,
   callDeliverer,
@@ -73,11 +83,6 @@ const ATTEMPTS = 4;
 const DELAY = 5;
 const STEPS = 6;
 
-/** Parses the unfinished child count; 0 if invalid. */
-export function openIn(s: Server, count: Bytes | false): number {
-  return count !== false && s.int(count, 0, NUMBER_MAX) ? s.num(count) : 0;
-}
-
 /** A failed child's registered policy, or else the signal's. */
 function policyFor(known: Bytes | false, notified: Bytes, isRemoved: boolean, error: Bytes): Bytes {
   const word = known === false ? notified : known.slice(0, 2);
@@ -99,7 +104,7 @@ function readKill(
   call("ZCARD", ttlKey(base));
   readNames(s, base, parent, fields[READ_DEDUP], false);
   if (fields[READ_PARENT] !== false) {
-    call("HLEN", parentsKey(jobKey(base, parent)));
+    typeCheckExtraParents(s, jobKey(base, parent));
     callDeliverer(s, base, notified);
   }
   if (waitedUntil(s, fields[READ_WAIT], 0) > 0) notifyWaiters(s, base, parent);
@@ -129,11 +134,11 @@ export function readParent(
   notified.read[`p:${parent}`] = true;
   const fields = call("HMGET", row, "state", "group", "dedup", "wait", "parent");
   if (fields[READ_STATE] === false) return;
-  const known = call("HGET", childrenKey(row), child);
-  const isDone = call("HEXISTS", processedKey(row), child) === 1;
-  const isIgnored = call("HEXISTS", unsuccessfulKey(row), child) === 1;
-  const isFailed = call("HEXISTS", failedKey(row), child) === 1;
-  call("GET", dependenciesKey(row));
+  const known = readChildEntry(s, row, child);
+  const isDone = isChildDone(s, row, child);
+  const isIgnored = isChildIgnored(s, row, child);
+  const isFailed = isChildFailed(s, row, child);
+  readOpenCount(s, row);
   if (fields[READ_STATE] !== "awaiting_children") return;
   call("ZCARD", awaitingKey(base));
   call("ZCARD", scheduleKey(base));
@@ -205,22 +210,6 @@ function killParent(s: Server, base: Bytes, parent: Bytes, child: Bytes, error: 
   return own !== false;
 }
 
-/** The unfinished child count. Every parent keeps this key, because deletion uses it to detect the others. */
-function countIn(s: Server, row: Bytes): Bytes | false {
-  const count = s.call("GET", dependenciesKey(row));
-  if (count === false) s.call("SET", dependenciesKey(row), 0);
-  return count;
-}
-
-/** Decrements the unfinished child count and returns it, or -1 if nothing was counted. */
-function countDown(s: Server, row: Bytes, by: number): number {
-  const count = countIn(s, row);
-  if (count === false || by === 0) return -1;
-  const left = Math.max(0, openIn(s, count) - by);
-  s.call("SET", dependenciesKey(row), left);
-  return left;
-}
-
 /** The collected completions of one parent's children. */
 interface Gathered {
   /** Alternating ID and result of newly completed children. */
@@ -233,10 +222,9 @@ interface Gathered {
 
 /** Selects the unrecorded completions among up to {@link CHILDREN_AT_ONCE} children. */
 function gatherNews(s: Server, row: Bytes, children: Bytes[], results: Bytes[]): Gathered {
-  const call = s.call;
-  const known = call("HMGET", childrenKey(row), ...children);
-  const done = call("HMGET", processedKey(row), ...children);
-  const ignored = call("HMGET", unsuccessfulKey(row), ...children);
+  const known = readChildEntries(s, row, children);
+  const done = readChildResults(s, row, children);
+  const ignored = readIgnoredErrors(s, row, children);
   const gathered: Gathered = { pairs: [], healed: [], counted: 0 };
   const stop = children.length;
   let isListed = -1;
@@ -244,7 +232,7 @@ function gatherNews(s: Server, row: Bytes, children: Bytes[], results: Bytes[]):
     if (done[i] === false && !isForgotten(s, known[i])) {
       gathered.pairs[gathered.pairs.length] = children[i];
       gathered.pairs[gathered.pairs.length] = results[i];
-      if (known[i] === false && isListed < 0) isListed = call("EXISTS", childrenKey(row));
+      if (known[i] === false && isListed < 0) isListed = hasChildList(s, row) ? 1 : 0;
       if (ignored[i] !== false) gathered.healed[gathered.healed.length] = children[i];
       else if (known[i] !== false || isListed === 0) gathered.counted += 1;
     }
@@ -279,9 +267,9 @@ export function childrenDone(
     if (part.length >= CHILDREN_AT_ONCE || i === stop - 1) {
       const gathered = gatherNews(s, row, part, partResults);
       if (gathered.pairs.length > 0) {
-        call("HDEL", failedKey(row), ...part);
-        call("HSET", processedKey(row), ...gathered.pairs);
-        if (gathered.healed.length > 0) call("HDEL", unsuccessfulKey(row), ...gathered.healed);
+        clearChildFailures(s, row, part);
+        recordChildResults(s, row, gathered.pairs);
+        if (gathered.healed.length > 0) clearIgnoredErrors(s, row, gathered.healed);
         if (hasChildIndex(s, row)) markPairs(s, row, gathered.pairs, CHILD_DONE);
         news += gathered.pairs.length / 2;
         counted += gathered.counted;
@@ -308,11 +296,10 @@ export function childDone(s: Server, base: Bytes, parent: Bytes, child: Bytes, r
 
 /** Records a non-fatal child failure and returns whether it releases the parent. */
 function ignoreFailure(s: Server, row: Bytes, child: Bytes, error: Bytes, known: Bytes | false, word: Bytes): boolean {
-  const call = s.call;
-  if (word === FORGET && known !== false) call("HSET", childrenKey(row), child, FORGOTTEN + known.slice(2));
-  else call("HSET", unsuccessfulKey(row), child, error);
+  if (word === FORGET && known !== false) detachChild(s, row, child, known);
+  else recordIgnoredError(s, row, child, error);
   reindexChild(s, row, child);
-  const isCounted = known !== false || call("EXISTS", childrenKey(row)) === 0;
+  const isCounted = known !== false || !hasChildList(s, row);
   return countDown(s, row, isCounted ? 1 : 0) === 0 || word === CONTINUE;
 }
 
@@ -336,22 +323,22 @@ export function childFailed(
   const row = jobKey(base, parent);
   const fields = call("HMGET", row, ...RELEASE_FIELDS);
   const state = fields[STATE];
-  if (state === false || call("HEXISTS", processedKey(row), child) === 1) return 0;
-  if (call("HEXISTS", unsuccessfulKey(row), child) === 1) return 0;
-  const known = call("HGET", childrenKey(row), child);
+  if (state === false || isChildDone(s, row, child)) return 0;
+  if (isChildIgnored(s, row, child)) return 0;
+  const known = readChildEntry(s, row, child);
   if (isForgotten(s, known)) return 0;
   const word = policyFor(known, policy, isRemoved, error);
   if (word === KEEP_WAITING) return 0;
   if (word === FAIL_PARENT) {
-    if (call("HEXISTS", failedKey(row), child) === 1) return 0;
-    call("HDEL", processedKey(row), child);
-    call("HSET", failedKey(row), child, error);
+    if (isChildFailed(s, row, child)) return 0;
+    clearChildResult(s, row, child);
+    recordChildFailure(s, row, child, error);
     reindexChild(s, row, child);
-    if (call("EXISTS", dependenciesKey(row)) === 0) call("SET", dependenciesKey(row), 0);
+    ensureOpenCount(s, row);
     if (state === "awaiting_children" && killParent(s, base, parent, child, error)) return 2;
     return 1;
   }
-  call("HDEL", failedKey(row), child);
+  clearChildFailure(s, row, child);
   const mayRun = ignoreFailure(s, row, child, error, known, word);
   const isWaiting = state === "awaiting_children";
   // A delayed parent that has run will check again whether to wait; one that never ran has not checked yet.

@@ -5,12 +5,13 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { activeCountsKey, jobKey, scheduleKey } from "../../store/keys.ts";
+import { jobKey, scheduleKey } from "../../store/keys.ts";
+import { addActiveInLane } from "../../store/lanes/active-counts.ts";
+import { isOrdered } from "../../store/lanes/lane.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { type Claim, effectsOf, LANE_HELD } from "../claim/claim-state.ts";
 import { WAITING_DUE } from "../claim/features.generated.ts";
 import type { Pass } from "../claim/pass.generated.ts";
-import { isOrdered } from "./lane.ts";
 
 /** Returns whether a lane job is not yet due. If so, records it and type-checks the schedule. @cold */
 export function noteDelayed(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (Bytes | false)[]): boolean {
@@ -37,7 +38,7 @@ export function delayJobs(s: Server, claim: Claim, pass: Pass): void {
     const row = jobKey(claim.base, id);
     if (claim.stop === LANE_HELD) {
       call("HSET", row, "state", "scheduled", "held", "1");
-      call("HINCRBY", activeCountsKey(claim.base), pass.lane, 1);
+      addActiveInLane(s, claim.base, pass.lane, 1);
     } else call("HSET", row, "state", "scheduled");
     call("HDEL", row, "owner");
     call("ZADD", scheduleKey(claim.base), delayed[i + 1], id);

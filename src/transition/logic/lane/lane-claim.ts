@@ -7,7 +7,8 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { pendingKey, ringKey } from "../../store/keys.ts";
+import { pendingKey } from "../../store/keys.ts";
+import { dropFirstOnRing, firstOnRing, refillAfter, rotateRing } from "../../store/lanes/ring.ts";
 import { claimFrom } from "../claim/claim.ts";
 import {
   CLAIMED_LANE,
@@ -26,7 +27,6 @@ import { pushIfHead } from "../claim/wake.ts";
 import { emitIfDrained } from "../event/claim-event.ts";
 import { NO_AUDIENCE } from "../event/event.ts";
 import { endCooldowns } from "../rate-limit/lane-cooldown.ts";
-import { refillAfter, rotateRing } from "./ring.ts";
 import { laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
 
 /** Claim as many jobs as the lane's weight. */
@@ -64,8 +64,6 @@ export function claimPending(s: Server, base: Bytes, leaseMs: number, want: numb
 
 /** Claims from the first lane on the ring that has a claimable job. `most` is a number of jobs, or `BY_WEIGHT`. */
 export function claimLane(s: Server, base: Bytes, leaseMs: number, most: number): (Bytes | number)[][] {
-  const call = s.call;
-  const ring = ringKey(base);
   const claim = startOwnerless(s, base, leaseMs);
   const room = allowedJobs(s, claim, SCANS_MAX);
   if (claim.features.hasCooldowns) endCooldowns(s, base, claim.features);
@@ -73,11 +71,11 @@ export function claimLane(s: Server, base: Bytes, leaseMs: number, most: number)
   const lanes = claim.features.lanes;
   let turns = room > 0 ? lanes : 0;
   while (turns > 0 && claim.jobs.length === 0 && claim.stop === RUNNING && claim.scans < SCANS_MAX) {
-    const lane = call("LINDEX", ring, 0);
+    const lane = firstOnRing(s, base);
     if (lane === false) break;
     const want = most === BY_WEIGHT ? laneWeight(s, base, lane) : most;
     const got = serveLane(s, claim, service, lane, Math.min(want, room));
-    if (service.isDone) call("LPOP", ring);
+    if (service.isDone) dropFirstOnRing(s, base);
     else if (got > 0 || !isBlocked(claim)) rotateRing(s, base, lane, service.isRingFull);
     turns -= 1;
   }

@@ -4,11 +4,12 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { activeCountsKey, laneKey, laneLimitsKey, laneWeightsKey, pausedLanesKey } from "../../store/keys.ts";
-import { rateLimitedUntil } from "../rate-limit/limit.ts";
+import { countActiveInLane } from "../../store/lanes/active-counts.ts";
+import { defaultLimit, exemptionsOf, inheritsOrder, type LaneDefaults } from "../../store/lanes/lane-defaults.ts";
+import { laneDepth } from "../../store/lanes/lane-jobs.ts";
+import { hasOwnOrder, isLanePaused, storedLaneLimit, storedLaneWeight } from "../../store/lanes/lane-settings.ts";
+import { rateLimitedUntil } from "../../store/limits/cooldowns.ts";
 import { countOf } from "../row.ts";
-import { hasOwnOrder } from "./lane.ts";
-import { defaultLimit, exemptionsOf, inheritsOrder, type LaneDefaults } from "./lane-defaults.ts";
 
 export interface LaneCounts {
   readonly depth: number;
@@ -23,17 +24,16 @@ export interface LaneCounts {
 }
 
 export function readLaneCounts(s: Server, base: Bytes, lane: Bytes, defaults: LaneDefaults): LaneCounts {
-  const call = s.call;
-  const weight = call("HGET", laneWeightsKey(base), lane);
-  const stored = countOf(s, call("HGET", laneLimitsKey(base), lane));
+  const weight = storedLaneWeight(s, base, lane);
+  const stored = countOf(s, storedLaneLimit(s, base, lane));
   const isOrdered = hasOwnOrder(s, base, lane) || (defaults.isOrdered && inheritsOrder(s, base, lane));
   const until = rateLimitedUntil(s, base, lane);
   return {
-    depth: call("ZCARD", laneKey(base, lane)),
-    active: countOf(s, call("HGET", activeCountsKey(base), lane)),
+    depth: laneDepth(s, base, lane),
+    active: countActiveInLane(s, base, lane),
     limit: stored !== 0 ? stored : defaultLimit(defaults, exemptionsOf(s, base, lane, defaults.hasExemptions)),
     weight: weight === false ? 1 : s.num(weight),
-    paused: call("SISMEMBER", pausedLanesKey(base), lane),
+    paused: isLanePaused(s, base, lane) ? 1 : 0,
     ordered: isOrdered ? 1 : 0,
     // A due lane stays off the ring until the next claim, so report 1.
     rateLimitedMs: until <= 0 ? 0 : Math.max(1, until - s.now()),

@@ -7,11 +7,13 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { backoffKey, laneKey, laneUsageKey } from "../../store/keys.ts";
-import { type Rate, rateOf, readLaneRate, startCooldown } from "../rate-limit/limit.ts";
-import { isServable } from "./lane.ts";
-import { EXEMPT_RATE, exemptionsOf, hasFlag, type LaneDefaults } from "./lane-defaults.ts";
-import { leaveRing } from "./ring.ts";
+import { isServable } from "../../store/lanes/lane.ts";
+import { EXEMPT_RATE, exemptionsOf, hasFlag, type LaneDefaults } from "../../store/lanes/lane-defaults.ts";
+import { laneDepth } from "../../store/lanes/lane-jobs.ts";
+import { leaveRing } from "../../store/lanes/ring.ts";
+import { startCooldown, storedBackoff, writeBackoff } from "../../store/limits/cooldowns.ts";
+import { readDefaultRateUsage, readLaneRate } from "../../store/limits/rates.ts";
+import { type Rate, rateOf } from "../rate-limit/rate.ts";
 
 /** The position of the field that names the duration and algorithm by which the usage was counted. */
 const COUNTING = 3;
@@ -28,7 +30,7 @@ export function readDefaultRate(
   if (duration === false || hasFlag(exemptions, EXEMPT_RATE)) return false;
   const burst = defaults.rateBurst;
   const counting = burst === false ? duration : `${duration}/${burst}`;
-  const stored = s.call("HMGET", laneUsageKey(base, lane), "a", "l", "p", "c");
+  const stored = readDefaultRateUsage(s, base, lane);
   const unused: (Bytes | false)[] = [false, false, false];
   const rate = rateOf(s, lane, defaults.rateMax, duration, burst, stored[COUNTING] === counting ? stored : unused);
   if (rate !== false) rate.counting = counting;
@@ -42,18 +44,11 @@ export function readEffectiveRate(s: Server, base: Bytes, lane: Bytes, defaults:
   return readDefaultRate(s, base, lane, defaults, exemptionsOf(s, base, lane, defaults.hasExemptions));
 }
 
-/** Whether a lane's cooldown is a back-off that has not ended. @cold */
-export function isBackingOff(s: Server, base: Bytes, lane: Bytes): boolean {
-  const until = s.call("ZSCORE", backoffKey(base), lane);
-  return until !== false && s.num(until) > s.now();
-}
-
 /** Keeps a lane off the ring until a time. A longer cooldown stays. The lane's keys must be type-checked. @cold */
 export function backOffLane(s: Server, base: Bytes, lane: Bytes, until: number): void {
-  const before = s.call("ZSCORE", backoffKey(base), lane);
-  if (s.call("ZCARD", laneKey(base, lane)) > 0 && isServable(s, base, lane)) leaveRing(s, base, lane, 0);
+  const before = storedBackoff(s, base, lane);
+  if (laneDepth(s, base, lane) > 0 && isServable(s, base, lane)) leaveRing(s, base, lane, 0);
   startCooldown(s, base, lane, until);
   if (before !== false && s.num(before) >= until) return;
-  s.call("ZREM", backoffKey(base), lane);
-  s.call("ZADD", backoffKey(base), until, lane);
+  writeBackoff(s, base, lane, until);
 }

@@ -4,18 +4,18 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { backoffKey, inheritedLimitsKey, laneKey, restKey } from "../../store/keys.ts";
-import { offerLane } from "../rate-limit/lane-cooldown.ts";
-import { dropInheritedLimit } from "./inherited-limit.ts";
-import { isServable } from "./lane.ts";
-import { isUnderLimit } from "./lane-limit.ts";
-import { isInOverflow } from "./overflow.ts";
-import { joinRing, leaveRing } from "./ring.ts";
+import { dropInheritedLimit, hasInheritedLimit } from "../../store/lanes/inherited-limits.ts";
+import { isServable } from "../../store/lanes/lane.ts";
+import { laneDepth } from "../../store/lanes/lane-jobs.ts";
+import { isUnderLimit } from "../../store/lanes/lane-settings.ts";
+import { isInOverflow } from "../../store/lanes/overflow.ts";
+import { joinRing, leaveRing, offerLane } from "../../store/lanes/ring.ts";
+import { clearBackoff, clearCooldown } from "../../store/limits/cooldowns.ts";
 
 /** Deletes a lane's inherited limit, if it has one. @cold */
 export function reviewLimit(s: Server, base: Bytes, lane: Bytes): void {
-  if (s.call("HEXISTS", inheritedLimitsKey(base), lane) === 0) return;
-  const waits = s.call("ZCARD", laneKey(base, lane)) > 0;
+  if (!hasInheritedLimit(s, base, lane)) return;
+  const waits = laneDepth(s, base, lane) > 0;
   // Below its limit, the lane is on the ring unless a suspended job holds it.
   if (waits && isUnderLimit(s, base, lane)) leaveRing(s, base, lane, 0);
   dropInheritedLimit(s, base, lane);
@@ -24,7 +24,7 @@ export function reviewLimit(s: Server, base: Bytes, lane: Bytes): void {
 
 /** Ends a lane's cooldown or back-off. @cold */
 export function endLaneCooldown(s: Server, base: Bytes, lane: Bytes): void {
-  if (isInOverflow(s, base, lane) || s.call("ZREM", restKey(base), lane) === 0) return;
-  s.call("ZREM", backoffKey(base), lane);
-  if (s.call("ZCARD", laneKey(base, lane)) > 0 && isServable(s, base, lane)) offerLane(s, base, lane);
+  if (isInOverflow(s, base, lane) || clearCooldown(s, base, lane) === 0) return;
+  clearBackoff(s, base, lane);
+  if (laneDepth(s, base, lane) > 0 && isServable(s, base, lane)) offerLane(s, base, lane);
 }

@@ -13,23 +13,33 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { cursorKey, pendingKey, ringKey, wakeKey } from "../../store/keys.ts";
-import { NUMBER_MAX } from "../bound.ts";
+import { pendingKey, wakeKey } from "../../store/keys.ts";
+import {
+  CURSOR_AHEAD,
+  CURSOR_CREDIT,
+  CURSOR_PASSED,
+  CURSOR_SHARE,
+  clearCursor,
+  readCursor,
+  writeCursor,
+} from "../../store/lanes/cursor.ts";
+import {
+  deferSkipped,
+  dropFirstOnRing,
+  firstOnRing,
+  refillAfter,
+  restoreSkipped,
+  rotateRing,
+  skipFirstOnRing,
+} from "../../store/lanes/ring.ts";
+import { NUMBER_MAX, numberIn } from "../bound.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-state.ts";
 import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts";
 import { push } from "../claim/wake.ts";
-import { numberIn } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
-import { joinBehindRing, refillAfter, rotateRing } from "./ring.ts";
 import { type LaneService, laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
 import { claimBySlots } from "./slot-fairness.ts";
-
-/** Positions in the fields of `cursor`. */
-const PASSED = 0;
-const CREDIT = 1;
-const SHARE = 2;
-const AHEAD = 3;
 
 /** The most lanes in a row that one claim skips because their next jobs are for other workers. */
 const SKIPS_MAX = 500;
@@ -67,10 +77,8 @@ function endRound(round: Round): void {
 
 /** Serves the lane at the head of the ring and returns the number of jobs claimed. */
 function serveHead(s: Server, claim: Claim, round: Round, room: number): number {
-  const call = s.call;
   const base = claim.base;
-  const ring = ringKey(base);
-  const group = call("LINDEX", ring, "0");
+  const group = firstOnRing(s, base);
   if (group === false) {
     round.lanes = 0;
     return 0;
@@ -81,7 +89,7 @@ function serveHead(s: Server, claim: Claim, round: Round, room: number): number 
   const rest = round.credit > 0 ? Math.min(round.credit, turn) : turn;
   const got = serveLane(s, claim, service, group, Math.min(rest, room));
   if (service.isDone) {
-    call("LPOP", ring);
+    dropFirstOnRing(s, base);
     round.lanes -= 1;
     round.credit = 0;
   } else if (got >= rest || service.isHeld || service.isKept) {
@@ -109,33 +117,15 @@ function servePending(s: Server, claim: Claim, round: Round, room: number): numb
 
 /** Skips the lane at the head of the ring if its next job is for other workers. Returns whether it did. @cold */
 function skipHead(s: Server, routing: Routing, round: Round): boolean {
-  const ring = ringKey(routing.base);
-  const group = s.call("LINDEX", ring, 0);
+  const group = firstOnRing(s, routing.base);
   if (group === false || !isLaneForOthers(s, routing, group)) return false;
-  // The trim changes nothing, but a full server accepts the move only after a write that cannot grow.
-  s.call("LTRIM", ring, 0, -1);
-  s.call("LMOVE", ring, ring, "LEFT", "RIGHT");
+  skipFirstOnRing(s, routing.base);
   const skipped: Bytes[] = round.skipped === false ? [] : round.skipped;
   skipped[skipped.length] = group;
   round.skipped = skipped;
   round.passed += 1;
   round.credit = 0;
   return true;
-}
-
-/** Returns skipped lanes to the head of the ring, because they have not had their turn. @cold */
-function restoreSkipped(s: Server, base: Bytes, skipped: Bytes[]): void {
-  const ring = ringKey(base);
-  for (let i = skipped.length - 1; i >= 0; i -= 1) {
-    if (s.call("LREM", ring, -1, skipped[i]) === 1) s.call("LPUSH", ring, skipped[i]);
-  }
-}
-
-/** Moves skipped lanes from the tail of a full ring behind the overflow, whose lanes may be for this worker. @cold */
-function deferSkipped(s: Server, base: Bytes, skipped: Bytes[]): void {
-  const moved: Bytes[] = [];
-  for (const lane of skipped) if (s.call("LREM", ringKey(base), -1, lane) === 1) moved[moved.length] = lane;
-  joinBehindRing(s, base, moved, 0);
 }
 
 /** Ends a claim that skipped lanes, the last `skips` of them in a row. @cold */
@@ -147,23 +137,17 @@ function endSkips(s: Server, base: Bytes, round: Round, skipped: Bytes[], skips:
   if (hasMovedJobs) push(s, wakeKey(base));
 }
 
-/** Returns the fields of `cursor`, or `false` if it has none of them. */
-function readCursor(s: Server, base: Bytes): (Bytes | false)[] | false {
-  const place = s.call("HMGET", cursorKey(base), "passed", "credit", "share", "ahead");
-  return place[PASSED] === false && place[CREDIT] === false && place[SHARE] === false ? false : place;
-}
-
 /** Returns the cursor's `ahead`; -1 if `pending` was empty. */
 function aheadOf(s: Server, stored: (Bytes | false)[]): number {
-  return stored[AHEAD] === "-1" ? -1 : numberIn(s, stored[AHEAD], NUMBER_MAX, -1);
+  return stored[CURSOR_AHEAD] === "-1" ? -1 : numberIn(s, stored[CURSOR_AHEAD], NUMBER_MAX, -1);
 }
 
 /** Continues the stored round. @cold */
 function resumeRound(s: Server, round: Round, stored: (Bytes | false)[], hasPending: boolean): void {
   const ahead = hasPending ? aheadOf(s, stored) : -1;
-  round.passed = countOf(s, stored[PASSED]);
-  round.credit = countOf(s, stored[CREDIT]);
-  round.share = countOf(s, stored[SHARE]);
+  round.passed = countOf(s, stored[CURSOR_PASSED]);
+  round.credit = countOf(s, stored[CURSOR_CREDIT]);
+  round.share = countOf(s, stored[CURSOR_SHARE]);
   if (ahead >= 0) round.passed = Math.max(round.passed, round.lanes - ahead);
 }
 
@@ -184,10 +168,14 @@ function saveCursor(
   // Claims on an empty ring ignore the cursor, so its share could be long out of date when a lane returns.
   if (round.lanes <= 0) endRound(round);
   const ahead = hasPending ? Math.max(0, round.lanes - round.passed) : -1;
-  if (stored !== false && countOf(s, stored[PASSED]) === round.passed && countOf(s, stored[CREDIT]) === round.credit) {
-    if (countOf(s, stored[SHARE]) === round.share && aheadOf(s, stored) === ahead) return;
+  if (
+    stored !== false &&
+    countOf(s, stored[CURSOR_PASSED]) === round.passed &&
+    countOf(s, stored[CURSOR_CREDIT]) === round.credit
+  ) {
+    if (countOf(s, stored[CURSOR_SHARE]) === round.share && aheadOf(s, stored) === ahead) return;
   }
-  s.call("HSET", cursorKey(base), "passed", round.passed, "credit", round.credit, "share", round.share, "ahead", ahead);
+  writeCursor(s, base, round.passed, round.credit, round.share, ahead);
 }
 
 /** Claims up to `want` jobs round-robin, until it has enough, has visited every lane or reaches its budget. */
@@ -237,7 +225,7 @@ function claimInTurns(
   claim.features.lanes = round.lanes;
   if (round.skipped !== false) endSkips(s, base, round, round.skipped, skips, hasMovedJobs);
   if (needsCursor(round, hasPending)) saveCursor(s, base, round, place, hasPending);
-  else if (place !== false) s.call("DEL", cursorKey(base));
+  else if (place !== false) clearCursor(s, base);
 }
 
 /**
@@ -254,7 +242,7 @@ export function claimRound(s: Server, claim: Claim, want: number): void {
   const place = claim.features.hasCursor ? readCursor(s, claim.base) : false;
   const service = startLaneService(s, claim);
   if (service.defaults !== false && service.defaults.sharesSlots) {
-    const passed = place === false ? false : place[PASSED];
+    const passed = place === false ? false : place[CURSOR_PASSED];
     claimBySlots(s, claim, service, hasPending, want, passed);
   } else {
     service.undecidedWant = want;

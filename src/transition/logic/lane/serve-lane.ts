@@ -4,19 +4,27 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { activeCountsKey, laneKey, laneLimitsKey, laneWeightsKey } from "../../store/keys.ts";
+import { laneKey } from "../../store/keys.ts";
+import { countActiveInLane, countBusyLanes, typeCheckActiveCounts } from "../../store/lanes/active-counts.ts";
+import { inheritLimit } from "../../store/lanes/inherited-limits.ts";
+import {
+  defaultLimit,
+  exemptionsOf,
+  hasInternalName,
+  type LaneDefaults,
+  laneDefaultsIn,
+} from "../../store/lanes/lane-defaults.ts";
+import { isLaneHeld } from "../../store/lanes/lane-hold.ts";
+import { hasLaneIndex, indexLane } from "../../store/lanes/lane-index.ts";
+import { countLaneKeys, LANE_KEY_COUNT, storedLaneLimit, storedLaneWeight } from "../../store/lanes/lane-settings.ts";
+import { RING_MAX } from "../../store/lanes/ring.ts";
+import { readLaneRate, saveUsage } from "../../store/limits/rates.ts";
 import { claimFrom } from "../claim/claim.ts";
-import { type Claim, LANE_HELD, RUNNING } from "../claim/claim-state.ts";
+import { CLAIMED_WIDTH, type Claim, LANE_HELD, RUNNING } from "../claim/claim-state.ts";
 import { spend } from "../rate-limit/claim-limits.ts";
-import { type Rate, readLaneRate, saveUsage } from "../rate-limit/limit.ts";
+import type { Rate } from "../rate-limit/rate.ts";
 import { countOf } from "../row.ts";
-import { inheritLimit, keepsFullLanes } from "./inherited-limit.ts";
-import { defaultLimit, exemptionsOf, hasInternalName, type LaneDefaults, laneDefaultsIn } from "./lane-defaults.ts";
-import { countLaneKeys, LANE_KEY_COUNT } from "./lane-detection.ts";
-import { isLaneHeld } from "./lane-hold.ts";
-import { hasLaneIndex, indexLane } from "./lane-index.ts";
 import { readDefaultRate } from "./lane-rate.ts";
-import { RING_MAX } from "./ring.ts";
 
 /** What a lane of a full ring takes from a call's budget: one call serves about 25 lanes, or drops 50 blocked ones. */
 const FULL_RING_SERVED_SCANS = 39;
@@ -33,7 +41,7 @@ export interface LaneService {
   readonly defaults: LaneDefaults | false;
   /** How many jobs a round-robin claim wants, until it has decided {@link keepsFullLanes}; otherwise 0. */
   undecidedWant: number;
-  /** Whether a lane that a claim fills to the default limit stays on the ring (inherited-limit.ts). */
+  /** Whether a lane that a claim fills to the default limit stays on the ring (store/lanes/inherited-limits.ts). */
   keepsFullLanes: boolean;
   /** Whether the last lane did so. */
   isKept: boolean;
@@ -71,12 +79,12 @@ export function startLaneService(s: Server, claim: Claim): LaneService {
 
 /** @cold */
 export function laneWeight(s: Server, base: Bytes, lane: Bytes): number {
-  return Math.max(1, countOf(s, s.call("HGET", laneWeightsKey(base), lane)));
+  return Math.max(1, countOf(s, storedLaneWeight(s, base, lane)));
 }
 
 /** Returns how many more jobs a lane with this limit may run. @cold */
 function freeSlots(s: Server, base: Bytes, lane: Bytes, limit: number, defaults: LaneDefaults | false): number {
-  const active = countOf(s, s.call("HGET", activeCountsKey(base), lane));
+  const active = countActiveInLane(s, base, lane);
   const free = active < limit ? limit - active : 0;
   const mayBeHeld = limit === 1 && free === 1 && (defaults === false || defaults.hasHolds);
   return mayBeHeld && isLaneHeld(s, base, lane) ? 0 : free;
@@ -104,8 +112,15 @@ function spendLaneRate(s: Server, claim: Claim, rate: Rate): boolean {
 
 /** Type-checks `gactive` once per call, because a lease writes it last. */
 function readCounts(s: Server, base: Bytes, service: LaneService): void {
-  if (!service.hasReadCounts) s.call("HLEN", activeCountsKey(base));
+  if (!service.hasReadCounts) typeCheckActiveCounts(s, base);
   service.hasReadCounts = true;
+}
+
+/** Whether the ring has over twice as many lanes as are active or about to be, in a claim for `want` jobs. */
+function keepsFullLanes(s: Server, claim: Claim, want: number): boolean {
+  const lanes = claim.features.lanes;
+  if (lanes <= 2 * want) return false;
+  return lanes > 2 * (countBusyLanes(s, claim.base) + want - claim.jobs.length / CLAIMED_WIDTH);
 }
 
 /** Lets a full lane wait at the tail of a long ring if only running jobs hold it back. Returns whether it does. */
@@ -129,7 +144,7 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   const defaults = service.defaults;
   const mayBeExempt = defaults !== false && (defaults.hasExemptions || hasInternalName(s, lane));
   const exemptions = mayBeExempt ? exemptionsOf(s, base, lane, true) : 0;
-  const stored = service.hasLimits ? s.call("HGET", laneLimitsKey(base), lane) : false;
+  const stored = service.hasLimits ? storedLaneLimit(s, base, lane) : false;
   const inherited = stored !== false || defaults === false ? 0 : defaultLimit(defaults, exemptions);
   const isLimited = stored !== false || inherited > 0;
   const limit = stored === false ? inherited : s.num(stored);

@@ -8,14 +8,17 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { activeCountsKey, cursorKey, laneWeightsKey, pendingKey, ringKey, wakeKey } from "../../store/keys.ts";
+import { pendingKey, wakeKey } from "../../store/keys.ts";
+import { countActiveInLanes, countBusyLanes, storedActiveCounts } from "../../store/lanes/active-counts.ts";
+import { clearCursor, writeCursorPassed } from "../../store/lanes/cursor.ts";
+import { storedLaneWeights } from "../../store/lanes/lane-settings.ts";
+import { appendToRing, joinBehindRing, lanesOnRing, takeOffRing } from "../../store/lanes/ring.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-state.ts";
 import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts";
 import { push } from "../claim/wake.ts";
 import { countOf } from "../row.ts";
-import { joinBehindRing } from "./ring.ts";
 import { type LaneService, serveLane } from "./serve-lane.ts";
 
 /** Maximum lanes compared at once, and the lanes read per step. */
@@ -46,7 +49,7 @@ interface Sharing {
   /** The jobs still wanted. */
   room: number;
   hasPending: boolean;
-  /** Lanes served since `pending` was. */
+  /** Lanes served since jobs without a lane last had a turn. */
   passed: number;
   hasSkipped: boolean;
 }
@@ -57,13 +60,9 @@ function loadOf(candidate: Candidate): number {
 
 /** Returns `pending` as a candidate. Beside too many busy lanes, it gets one turn per round. */
 function pendingCandidate(s: Server, claim: Claim, isItsTurn: boolean): Candidate {
-  const counts = activeCountsKey(claim.base);
   let active = s.call("ZCARD", claim.active);
-  if (s.call("HLEN", counts) <= BUSY_LANES_MAX) {
-    const pairs = s.call("HGETALL", counts);
-    const stop = pairs.length;
-    for (let i = 1; i < stop; i += 2) active -= countOf(s, pairs[i]);
-  } else if (isItsTurn) active = 0;
+  if (countBusyLanes(s, claim.base) <= BUSY_LANES_MAX) active -= countActiveInLanes(s, claim.base);
+  else if (isItsTurn) active = 0;
   return { lane: "", weight: 1, active: Math.max(0, active), isOpen: true, movesBack: false };
 }
 
@@ -77,11 +76,11 @@ function readCandidates(s: Server, claim: Claim, sharing: Sharing): Candidate[] 
   let idle = 0;
   let read = 0;
   while (read < count && idle < sharing.room) {
-    const names = s.call("LRANGE", ringKey(base), read, Math.min(read + WINDOW_STEP, count) - 1);
+    const names = lanesOnRing(s, base, read, Math.min(read + WINDOW_STEP, count) - 1);
     const stop = names.length;
     if (stop === 0) break;
-    const actives = s.call("HMGET", activeCountsKey(base), ...names);
-    const weights = sharing.service.hasWeights ? s.call("HMGET", laneWeightsKey(base), ...names) : actives;
+    const actives = storedActiveCounts(s, base, names);
+    const weights = sharing.service.hasWeights ? storedLaneWeights(s, base, names) : actives;
     for (let i = 0; i < stop; i += 1) {
       if (read + i === pendingAt) candidates[candidates.length] = pendingCandidate(s, claim, pendingAt === 0);
       const weight = sharing.service.hasWeights ? Math.max(1, countOf(s, weights[i])) : 1;
@@ -115,7 +114,7 @@ function serveCandidate(s: Server, claim: Claim, sharing: Sharing, candidate: Ca
     const service = sharing.service;
     got = serveLane(s, claim, service, lane, want);
     const features = claim.features;
-    if (service.isDone) features.lanes -= s.call("LREM", ringKey(claim.base), 1, lane);
+    if (service.isDone) features.lanes -= takeOffRing(s, claim.base, lane);
     if (got > 0 && !candidate.movesBack) sharing.passed += 1;
     candidate.isOpen = !service.isDone && got === want;
     candidate.movesBack = !service.isDone && (got > 0 || candidate.movesBack);
@@ -138,7 +137,7 @@ function serveLeastLoaded(s: Server, claim: Claim, sharing: Sharing, candidates:
   const room = sharing.room;
   for (const candidate of candidates) {
     if (candidate.isOpen && sharing.room > 0 && claim.stop === RUNNING && loadOf(candidate) === least) {
-      // Its part of the free slots cannot lift the least loaded lane above its fair share.
+      // A lane takes its weighted part of the free slots at once, which never exceeds its fair share.
       const part = Math.max(1, claim.laneBatch, Math.floor((room * candidate.weight) / weights));
       serveCandidate(s, claim, sharing, candidate, Math.min(part, sharing.room));
     }
@@ -148,14 +147,13 @@ function serveLeastLoaded(s: Server, claim: Claim, sharing: Sharing, candidates:
 
 /** Moves the lanes that have had their turn to the tail. Returns how many of the candidates are lanes. */
 function moveServedBack(s: Server, base: Bytes, candidates: Candidate[], isRingFull: boolean): number {
-  const ring = ringKey(base);
   const behind: Bytes[] = [];
   let lanes = 0;
   for (const candidate of candidates) {
     if (candidate.lane !== "") lanes += 1;
-    if (candidate.movesBack && s.call("LREM", ring, 1, candidate.lane) === 1) {
+    if (candidate.movesBack && takeOffRing(s, base, candidate.lane) === 1) {
       if (isRingFull) behind[behind.length] = candidate.lane;
-      else s.call("RPUSH", ring, candidate.lane);
+      else appendToRing(s, base, candidate.lane);
     }
   }
   if (behind.length > 0) joinBehindRing(s, base, behind, 0);
@@ -177,7 +175,6 @@ export function claimBySlots(
   stored: Bytes | false,
 ): void {
   const base = claim.base;
-  const cursor = cursorKey(base);
   const hasMovedJobs = claim.scans > 0;
   const sharing: Sharing = {
     service,
@@ -201,6 +198,6 @@ export function claimBySlots(
   // An idle turn sends no signal: workers without a handler would pass it around forever.
   if (sharing.hasSkipped && hasMovedJobs) push(s, wakeKey(base));
   const needsCursor = claim.features.lanes > 0 || (sharing.hasPending && sharing.passed > 0);
-  if (needsCursor && hasPending && sharing.room < want) s.call("HSET", cursor, "passed", sharing.passed);
-  else if (!needsCursor && stored !== false) s.call("DEL", cursor);
+  if (needsCursor && hasPending && sharing.room < want) writeCursorPassed(s, base, sharing.passed);
+  else if (!needsCursor && stored !== false) clearCursor(s, base);
 }

@@ -7,17 +7,17 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { burstOf, freeAt, type Rate, rateOf } from "../rate-limit/limit.ts";
-import { keepFor } from "./limiter-keys.ts";
+import { keepLimiterUsage, type Limiter, readLimiterUsage, writeLimiterUsage } from "../../store/limits/permits.ts";
+import { burstOf, freeAt, type Rate, rateOf } from "../rate-limit/rate.ts";
 import { RATE_WIDTH } from "./rate-syntax.ts";
 
 /** Reads the usage of the validated rate limits in `args`, from position `from` on. */
-export function readWindows(s: Server, usage: Bytes, args: Bytes[], from: number): Rate[] {
+export function readWindows(s: Server, limiter: Limiter, args: Bytes[], from: number): Rate[] {
   const windows: Rate[] = [];
   const stop = args.length;
   for (let at = from; at < stop; at += RATE_WIDTH) {
     const subject = `:${args[at + 2]}:${args[at + 1]}`;
-    const fields = s.call("HMGET", usage, `a${subject}`, `l${subject}`, `p${subject}`);
+    const fields = readLimiterUsage(s, limiter, subject);
     const rate = rateOf(s, subject, args[at], args[at + 1], burstOf(args, at), fields);
     if (rate !== false) windows[windows.length] = rate;
   }
@@ -37,15 +37,14 @@ function lifetimeOf(s: Server, rate: Rate): number {
 }
 
 /** Charges one permit to every limit. */
-export function chargeWindows(s: Server, usage: Bytes, windows: Rate[]): void {
+export function chargeWindows(s: Server, limiter: Limiter, windows: Rate[]): void {
   let keepMs = 0;
   for (const rate of windows) {
-    const subject = rate.subject;
     rate.level += rate.burst > 0 ? rate.duration : 1;
-    s.call("HSET", usage, `a${subject}`, rate.at, `l${subject}`, rate.level, `p${subject}`, rate.before);
+    writeLimiterUsage(s, limiter, rate);
     keepMs = Math.max(keepMs, lifetimeOf(s, rate));
   }
-  if (keepMs > 0) keepFor(s, usage, keepMs);
+  if (keepMs > 0) keepLimiterUsage(s, limiter, keepMs);
 }
 
 /**

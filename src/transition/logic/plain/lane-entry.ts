@@ -13,11 +13,12 @@ import {
   restKey,
   ringKey,
 } from "../../store/keys.ts";
+import { isOrdered, isServable } from "../../store/lanes/lane.ts";
+import { hasLaneIndex, indexFirstJob, indexLane } from "../../store/lanes/lane-index.ts";
+import { hasOwnOrder } from "../../store/lanes/lane-settings.ts";
+import { NO_PLACE, nextPlaceWithoutCooldowns } from "../../store/lanes/overflow.ts";
+import { joinRingOf, RING_MAX } from "../../store/lanes/ring.ts";
 import { placeInOrder } from "../claim/position.ts";
-import { hasOwnOrder, isOrdered, isServable } from "../lane/lane.ts";
-import { hasLaneIndex, indexFirstJob, indexLane } from "../lane/lane-index.ts";
-import { NO_PLACE, nextPlaceWithoutCooldowns } from "../lane/overflow.ts";
-import { joinRingOf, RING_MAX } from "../lane/ring.ts";
 
 /** What is known about a lane before the first write. */
 export interface LaneEntry {

@@ -1,10 +1,11 @@
 /**
- * Applies the rate limits of the queue and its lanes (limit.ts) to a claim.
+ * Applies the rate limits of the queue and its lanes (store/limits/) to a claim.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { jobKey, ratesKey } from "../../store/keys.ts";
+import { jobKey } from "../../store/keys.ts";
+import { coolDown, countRateFields, readQueueRate, readQueueRateUsage, saveUsage } from "../../store/limits/rates.ts";
 import { type Claim, effectsOf, JOB_BLOCKED } from "../claim/claim-state.ts";
 import {
   type Features,
@@ -15,7 +16,7 @@ import {
   WAITING_COST,
 } from "../claim/features.generated.ts";
 import { isContinued } from "./continued-job.ts";
-import { coolDown, priceOf, type Rate, readQueueRate, saveUsage } from "./limit.ts";
+import { priceOf, type Rate } from "./rate.ts";
 
 /** Positions in `Features.rates`, whose first three fields hold the queue's usage. */
 const ANY_USAGE = 0;
@@ -23,15 +24,15 @@ export const RATE_LIMITED_NAMES = 3;
 
 /** Reads `rate` for a queue with a rate limit. Returns whether that shows that the key exists. */
 export function readQueueUsage(s: Server, base: Bytes, features: Features): boolean {
-  const rates = s.call("HMGET", ratesKey(base), "a", "l", "p", "n");
+  const rates = readQueueRateUsage(s, base);
   features.rates = rates;
   return rates[ANY_USAGE] !== false;
 }
 
 /** Reads `rate` for a queue on which only lanes may have rate limits. Returns whether it did. */
 export function readLaneRates(s: Server, base: Bytes, features: Features): boolean {
-  if (features.rates !== false || s.call("HLEN", ratesKey(base)) === 0) return false;
-  features.rates = s.call("HMGET", ratesKey(base), "a", "l", "p", "n");
+  if (features.rates !== false || countRateFields(s, base) === 0) return false;
+  features.rates = readQueueRateUsage(s, base);
   return true;
 }
 

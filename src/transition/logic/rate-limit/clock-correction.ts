@@ -7,11 +7,19 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { metaKey, ratesKey, restKey } from "../../store/keys.ts";
-import { readLaneDefaults } from "../lane/lane-defaults.ts";
-import { isBackingOff, readEffectiveRate } from "../lane/lane-rate.ts";
-import { overflowSize } from "../lane/overflow.ts";
-import { type Rate, rateLimitedUntil, readQueueRate } from "./limit.ts";
+import { metaKey } from "../../store/keys.ts";
+import { readLaneDefaults } from "../../store/lanes/lane-defaults.ts";
+import { overflowSize } from "../../store/lanes/overflow.ts";
+import {
+  countThrottled,
+  isBackingOff,
+  makeCooldownDue,
+  rateLimitedUntil,
+  throttledLanes,
+} from "../../store/limits/cooldowns.ts";
+import { readQueueRate, readQueueRateUsage, typeOfRates } from "../../store/limits/rates.ts";
+import { readEffectiveRate } from "../lane/lane-rate.ts";
+import type { Rate } from "./rate.ts";
 
 /** Lanes examined per sweep. */
 const PAGE = 100;
@@ -19,9 +27,8 @@ const PAGE = 100;
 /** Makes a cooldown due if its limit was last used in the future. Returns whether it did. */
 function endIfRewound(s: Server, base: Bytes, rate: Rate | false): boolean {
   if (rate === false || !rate.isRewound || rateLimitedUntil(s, base, rate.subject) <= s.now()) return false;
-  // A server at maxmemory accepts the write only after a deletion.
-  s.call("ZREM", restKey(base), rate.subject);
-  s.call("ZADD", restKey(base), s.now(), rate.subject);
+
+  makeCooldownDue(s, base, rate.subject);
   return true;
 }
 
@@ -34,21 +41,21 @@ const BURST = 2;
 export function endRewoundCooldowns(s: Server, base: Bytes): boolean {
   const call = s.call;
   const hasDefault = call("HEXISTS", metaKey(base), "lane_max") === 1;
-  const type = s.holds(ratesKey(base));
+  const type = typeOfRates(s, base);
   if (type !== "hash" && (type !== "none" || !hasDefault)) return false;
   const defaults = hasDefault ? readLaneDefaults(s, base) : false;
   const settings = call("HMGET", metaKey(base), "max", "duration", "burst");
-  const usage = call("HMGET", ratesKey(base), "a", "l", "p");
+  const usage = readQueueRateUsage(s, base);
   let hasEnded = endIfRewound(
     s,
     base,
     readQueueRate(s, base, settings[MAX], settings[DURATION], settings[BURST], usage),
   );
   const first = overflowSize(s, base);
-  const pages = Math.max(1, Math.ceil((call("ZCARD", restKey(base)) - first) / PAGE));
+  const pages = Math.max(1, Math.ceil((countThrottled(s, base) - first) / PAGE));
   const second = Math.floor(s.now() / 1000);
   const from = first + (second - Math.floor(second / pages) * pages) * PAGE;
-  for (const lane of call("ZRANGE", restKey(base), from, from + PAGE - 1)) {
+  for (const lane of throttledLanes(s, base, from, from + PAGE - 1)) {
     const isRated = lane !== "" && !isBackingOff(s, base, lane);
     if (isRated && endIfRewound(s, base, readEffectiveRate(s, base, lane, defaults))) hasEnded = true;
   }

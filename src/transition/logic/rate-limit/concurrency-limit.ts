@@ -5,10 +5,9 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { activeKey, metaKey } from "../../store/keys.ts";
-import { NUMBER_MAX } from "../bound.ts";
+import { NUMBER_MAX, numberIn } from "../bound.ts";
 import type { Claim } from "../claim/claim-state.ts";
 import { META_CONCURRENCY } from "../claim/features.generated.ts";
-import { numberIn } from "./limit.ts";
 
 /** Returns how many of `want` jobs the limit allows. @cold */
 export function roomUnderCeiling(s: Server, claim: Claim, want: number): number {

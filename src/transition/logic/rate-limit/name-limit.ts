@@ -4,12 +4,13 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { jobKey, ratesKey } from "../../store/keys.ts";
+import { jobKey } from "../../store/keys.ts";
+import { readLanes } from "../../store/lanes/lane.ts";
+import { hasRateOrRoute } from "../../store/limits/rates.ts";
 import { BUDGET_SPENT, type Claim, effectsOf } from "../claim/claim-state.ts";
 import { WAITING_LANE, WAITING_NAME } from "../claim/features.generated.ts";
 import type { Pass } from "../claim/pass.generated.ts";
 import { moveToLanes } from "../claim/waiting.ts";
-import { readLanes } from "../lane/lane.ts";
 import { scoreOf } from "../row.ts";
 import { RATE_LIMITED_NAMES } from "./claim-limits.ts";
 
@@ -23,7 +24,7 @@ export function noteRouted(s: Server, claim: Claim, pass: Pass, id: Bytes, job: 
   const base = claim.base;
   const name = job[WAITING_NAME];
   const lane = name === false ? "@default" : `@${name}`;
-  if (s.call("HEXISTS", ratesKey(base), `m${lane}`) === 0) return false;
+  if (!hasRateOrRoute(s, base, lane)) return false;
   readLanes(s, base, [lane], 1);
   const routed: Bytes[] = pass.routed === false ? [] : pass.routed;
   routed[routed.length] = id;

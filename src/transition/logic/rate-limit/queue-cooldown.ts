@@ -1,12 +1,11 @@
 /**
- * Holds all claims while the whole queue is in a cooldown (limit.ts).
+ * Holds all claims while the whole queue is in a cooldown (store/limits/).
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { restKey } from "../../store/keys.ts";
+import { mayReadCooldowns, rateLimitedUntil } from "../../store/limits/cooldowns.ts";
 import type { Claim } from "../claim/claim-state.ts";
-import { rateLimitedUntil } from "./limit.ts";
 
 /** @cold */
 export function roomAfterCooldown(s: Server, claim: Claim, want: number): number {
@@ -14,5 +13,5 @@ export function roomAfterCooldown(s: Server, claim: Claim, want: number): number
 }
 
 export function isCoolingDown(s: Server, base: Bytes): boolean {
-  return s.holds(restKey(base)) === "zset" && rateLimitedUntil(s, base, "") > s.now();
+  return mayReadCooldowns(s, base) && rateLimitedUntil(s, base, "") > s.now();
 }

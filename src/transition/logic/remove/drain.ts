@@ -8,9 +8,9 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { jobKey, scheduleKey, ttlKey } from "../../store/keys.ts";
+import { type Names, readNames, releaseNames } from "../../store/name-release.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { deleteKeys, removeMembers } from "../bulk.ts";
-import { type Names, readNames, releaseNames } from "../deduplication/dedup.ts";
 import { emitJobEvent } from "../event/event.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { type Notice, noteRemoval, notifyRemoved } from "../flow/notify-parents.ts";

@@ -16,12 +16,12 @@ import {
   scheduleKey,
   ttlKey,
 } from "../../store/keys.ts";
-import { readNames, releaseNames } from "../deduplication/dedup.ts";
+import { endAbsence } from "../../store/lanes/away-jobs.ts";
+import { leaveLane, readLanes, releaseLane } from "../../store/lanes/lane.ts";
+import { endHold } from "../../store/lanes/lane-hold.ts";
+import { readNames, releaseNames } from "../../store/name-release.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { noteRemoval, notifyRemoved } from "../flow/notify-parents.ts";
-import { endAbsence } from "../lane/away-jobs.ts";
-import { leaveLane, readLanes, releaseLane } from "../lane/lane.ts";
-import { endHold } from "../lane/lane-hold.ts";
 import { deleteRow } from "../row.ts";
 import { lastToken, rememberTokens } from "./tokens.ts";
 

@@ -6,35 +6,29 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server, TransitionReply } from "../../server.ts";
+import { countChildren, countOpen, readOpenCount } from "../../store/flows/children.ts";
 import {
-  activeCountsKey,
   activeKey,
   awaitingKey,
-  backoffKey,
-  childrenKey,
   completedKey,
   deadKey,
-  deduplicationKey,
-  dependenciesKey,
   expiryKey,
   jobKey,
   jobPartKey,
-  laneKey,
-  laneLimitsKey,
-  laneWeightsKey,
   metaKey,
-  orderedLanesKey,
-  pausedLanesKey,
   pendingKey,
-  ratesKey,
   resultKey,
-  ringKey,
   scheduleKey,
   ttlKey,
 } from "../../store/keys.ts";
-import { countOpen } from "../flow/open-children.ts";
-import { isInOverflow } from "../lane/overflow.ts";
-import { isThrottled } from "../rate-limit/limit.ts";
+import { storedActiveCount } from "../../store/lanes/active-counts.ts";
+import { laneDepth, scoreInLane } from "../../store/lanes/lane-jobs.ts";
+import { hasOwnOrder, isLanePaused, storedLaneLimit, storedLaneWeight } from "../../store/lanes/lane-settings.ts";
+import { isInOverflow } from "../../store/lanes/overflow.ts";
+import { ringPlaces } from "../../store/lanes/ring.ts";
+import { isThrottled, storedBackoff } from "../../store/limits/cooldowns.ts";
+import { hasRateOrRoute } from "../../store/limits/rates.ts";
+import { nameOwner, nameTtl } from "../../store/names.ts";
 import { SIDE_TYPES } from "../row.ts";
 
 /** Maximum leases examined to count a lane's active jobs. Equals one operation's budget. */
@@ -68,10 +62,9 @@ export interface ChildBudget {
  * jobs.
  */
 function familyOf(s: Server, row: Bytes, budget: ChildBudget): (Bytes | number)[] {
-  const call = s.call;
-  const count = call("GET", dependenciesKey(row));
+  const count = readOpenCount(s, row);
   if (count === false) return [];
-  const children = call("HLEN", childrenKey(row));
+  const children = countChildren(s, row);
   if (children > budget.left) return [count, -1, children];
   budget.left -= children;
   return [count, countOpen(s, row), children];
@@ -133,8 +126,8 @@ export function examineJob(s: Server, base: Bytes, id: Bytes, lane: Bytes, budge
     call("ZSCORE", awaitingKey(base), id),
     call("ZSCORE", ttlKey(base), id),
   ];
-  if (group !== false && s.name(group)) scores[OWN_LANE_SCORE] = call("ZSCORE", laneKey(base, group), id);
-  if (lane !== "" && lane !== group) scores[GIVEN_LANE_SCORE] = call("ZSCORE", laneKey(base, lane), id);
+  if (group !== false && s.name(group)) scores[OWN_LANE_SCORE] = scoreInLane(s, base, group, id);
+  if (lane !== "" && lane !== group) scores[GIVEN_LANE_SCORE] = scoreInLane(s, base, lane, id);
   return [fields, names, scores, side, leader, family];
 }
 
@@ -157,34 +150,28 @@ export function countLeased(s: Server, base: Bytes, lane: Bytes): number {
   return count;
 }
 
-/** Counts a lane's ring entries, up to 2. More than one is invalid. */
-export function ringPlaces(s: Server, base: Bytes, lane: Bytes): number {
-  return s.call("LPOS", ringKey(base), lane, "COUNT", 2).length;
-}
-
 /**
  * Returns 1 for a lane in the overflow or in cooldown, 2 for one in cooldown without a rate limit or back-off,
  * otherwise 0.
  */
 export function cooldownOf(s: Server, base: Bytes, lane: Bytes): number {
   if (!isThrottled(s, base, lane)) return 0;
-  if (isInOverflow(s, base, lane) || s.call("HEXISTS", ratesKey(base), `m${lane}`) === 1) return 1;
+  if (isInOverflow(s, base, lane) || hasRateOrRoute(s, base, lane)) return 1;
   const hasDefault = s.call("HEXISTS", metaKey(base), "lane_max") === 1;
-  return hasDefault || s.call("ZSCORE", backoffKey(base), lane) !== false ? 1 : 2;
+  return hasDefault || storedBackoff(s, base, lane) !== false ? 1 : 2;
 }
 
 /** Returns a lane's depth, pause, limit, counter, weight, ordering, ring entries, leased jobs and cooldown. */
 export function examineLane(s: Server, base: Bytes, lane: Bytes, count: Bytes): TransitionReply[] {
-  const call = s.call;
   let leased = -1;
   if (count === "1") leased = countLeased(s, base, lane);
   return [
-    call("ZCARD", laneKey(base, lane)),
-    call("SISMEMBER", pausedLanesKey(base), lane),
-    call("HGET", laneLimitsKey(base), lane),
-    call("HGET", activeCountsKey(base), lane),
-    call("HGET", laneWeightsKey(base), lane),
-    call("SISMEMBER", orderedLanesKey(base), lane),
+    laneDepth(s, base, lane),
+    isLanePaused(s, base, lane) ? 1 : 0,
+    storedLaneLimit(s, base, lane),
+    storedActiveCount(s, base, lane),
+    storedLaneWeight(s, base, lane),
+    hasOwnOrder(s, base, lane) ? 1 : 0,
     ringPlaces(s, base, lane),
     leased,
     cooldownOf(s, base, lane),
@@ -194,11 +181,10 @@ export function examineLane(s: Server, base: Bytes, lane: Bytes, count: Bytes): 
 /** Returns a deduplication key's holder, whether that job exists, and whether the key expires. */
 export function examineDedup(s: Server, base: Bytes, dedup: Bytes): TransitionReply[] {
   const call = s.call;
-  const key = deduplicationKey(base, dedup);
-  const holder = call("GET", key);
+  const holder = nameOwner(s, base, dedup);
   if (holder === false) return [];
   const isAlive = s.branded(holder) ? call("EXISTS", jobKey(base, holder)) : 0;
   // The exact expiry is omitted because it differs between engines.
-  const ends = call("PTTL", key) >= 0 ? 1 : 0;
+  const ends = nameTtl(s, base, dedup) >= 0 ? 1 : 0;
   return [holder, isAlive, ends];
 }

@@ -7,23 +7,14 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import {
-  childrenKey,
-  dependenciesKey,
-  expiryKey,
-  jobKey,
-  jobPartKey,
-  laneKey,
-  queueKey,
-  ttlKey,
-} from "../../store/keys.ts";
+import { countOpen, hasChildList, openChildCount, readOpenCount, writeOpenCount } from "../../store/flows/children.ts";
+import { expiryKey, jobKey, jobPartKey, queueKey, ttlKey } from "../../store/keys.ts";
+import { BEGUN_SCORE, enterLane, leaveLane, readLanes, rescoreInLane } from "../../store/lanes/lane.ts";
+import { scoreInLane } from "../../store/lanes/lane-jobs.ts";
+import { readStray, releaseNames } from "../../store/name-release.ts";
 import { NUMBER_MAX, PRIORITY_MAX } from "../bound.ts";
 import { isScoreOf } from "../claim/position.ts";
-import { readStray, releaseNames } from "../deduplication/dedup.ts";
-import { countOpen } from "../flow/open-children.ts";
-import { openIn } from "../flow/parent.ts";
-import { BEGUN_SCORE, enterLane, leaveLane, readLanes } from "../lane/lane.ts";
-import { RATE_MAX } from "../rate-limit/limit.ts";
+import { RATE_MAX } from "../rate-limit/rate.ts";
 import { erase } from "../remove/erase.ts";
 import { sideKeysOf } from "./evidence.ts";
 
@@ -125,7 +116,7 @@ function enterWaiting(s: Server, found: Found, priority: number, isHeld: boolean
   if (present === "-1" && isHeld) return 0;
   const score = isHeld ? BEGUN_SCORE : priority;
   if (present === false) enterLane(s, found.base, found.group, found.id, score);
-  else s.call("ZADD", laneKey(found.base, found.group), score, found.id);
+  else rescoreInLane(s, found.base, found.group, found.id, score);
   return 1;
 }
 
@@ -206,7 +197,7 @@ function find(s: Server, base: Bytes, id: Bytes, lane: Bytes, group: Bytes): Fou
   let laneScore: Bytes | false = false;
   if (group !== "") {
     readLanes(s, base, [group], 1);
-    laneScore = s.call("ZSCORE", laneKey(base, group), id);
+    laneScore = scoreInLane(s, base, group, id);
   }
   if (lane !== "") readLanes(s, base, [lane], 1);
   return { base, id, row: jobKey(base, id), group, lane, scores, laneScore };
@@ -218,16 +209,16 @@ function find(s: Server, base: Bytes, id: Bytes, lane: Bytes, group: Bytes): Fou
  * @cold
  */
 function repairCount(s: Server, row: Bytes, count: Bytes): number {
-  if (s.call("EXISTS", childrenKey(row)) === 0) return 0;
+  if (!hasChildList(s, row)) return 0;
   const open = countOpen(s, row);
   if (s.int(count, 0, NUMBER_MAX) && s.num(count) === open) return 0;
-  s.call("SET", dependenciesKey(row), open);
+  writeOpenCount(s, row, open);
   return 1;
 }
 
 /** Whether a waiting parent has no unfinished children. */
 function hasNoOpenChildren(s: Server, row: Bytes): boolean {
-  return openIn(s, s.call("GET", dependenciesKey(row))) === 0;
+  return openChildCount(s, row) === 0;
 }
 
 /** Indexes a waiting job's TTL deadline, if any. Returns the number of entries written. */
@@ -247,7 +238,7 @@ function repairRow(s: Server, found: Found, fields: (Bytes | false)[], more: Byt
   const call = s.call;
   const word = fields[STATE];
   let state: Bytes = word !== false && isState(word) ? word : stateByPlace(found.scores);
-  const count = call("GET", dependenciesKey(found.row));
+  const count = readOpenCount(s, found.row);
   let changes = count === false ? 0 : repairCount(s, found.row, count);
   if (state === "awaiting_children" && hasNoOpenChildren(s, found.row)) state = "pending";
   changes += leavePlaces(s, found, state);

@@ -4,20 +4,19 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey, metaKey, metricsKey, pendingKey, ringKey, wakeKey, workersKey } from "../../store/keys.ts";
+import { CURSOR_CREDIT, CURSOR_PASSED, CURSOR_SHARE, clearCursor, readCursor } from "../../store/lanes/cursor.ts";
+import { clearWindowCount, readWindowCount, windowTtl } from "../../store/limits/rates.ts";
+import { freeName, nameOwner, nameTtl } from "../../store/names.ts";
 import {
-  cursorKey,
-  deduplicationKey,
-  jobKey,
-  metaKey,
-  metricsKey,
-  pendingKey,
-  queueKey,
-  rateWindowKey,
-  ringKey,
-  schedulerKey,
-  wakeKey,
-  workersKey,
-} from "../../store/keys.ts";
+  deleteRecord,
+  hasRecord,
+  readNextRun,
+  recordOf,
+  schedulerSet,
+  unlistScheduler,
+  writeNextRun,
+} from "../../store/schedulers.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { isLimited } from "../claim/blocked.generated.ts";
 import { boundTokens } from "../remove/tokens.ts";
@@ -62,11 +61,10 @@ export function repairWake(s: Server, base: Bytes, open: boolean): number {
 export function repairDedup(s: Server, base: Bytes, dedup: Bytes): number {
   const call = s.call;
   if (!s.name(dedup)) return RIGHT;
-  const key = deduplicationKey(base, dedup);
-  const holder = call("GET", key);
-  if (holder === false || call("PTTL", key) !== -1) return RIGHT;
+  const holder = nameOwner(s, base, dedup);
+  if (holder === false || nameTtl(s, base, dedup) !== -1) return RIGHT;
   if (s.branded(holder) && call("EXISTS", jobKey(base, holder)) === 1) return RIGHT;
-  call("DEL", key);
+  freeName(s, base, dedup);
   return REPAIRED;
 }
 
@@ -81,16 +79,13 @@ function isSigned(s: Server, text: Bytes | false): boolean {
   return s.int(s.char(text, 0) === "-" ? text.slice(1) : text, 0, NUMBER_MAX);
 }
 
-/** Positions in the fields that {@link repairCursor} reads. */
-const PASSED = 0;
-const CREDIT = 1;
-const SHARE = 2;
-
 /** Resets a malformed round-robin cursor. */
 export function repairCursor(s: Server, base: Bytes): number {
-  const fields = s.call("HMGET", cursorKey(base), "passed", "credit", "share");
-  if (isCount(s, fields[PASSED]) && isSigned(s, fields[CREDIT]) && isCount(s, fields[SHARE])) return RIGHT;
-  s.call("DEL", cursorKey(base));
+  const fields = readCursor(s, base);
+  if (fields === false) return RIGHT;
+  if (isCount(s, fields[CURSOR_PASSED]) && isSigned(s, fields[CURSOR_CREDIT]) && isCount(s, fields[CURSOR_SHARE]))
+    return RIGHT;
+  clearCursor(s, base);
   return REPAIRED;
 }
 
@@ -107,10 +102,9 @@ export function repairCounter(s: Server, base: Bytes, which: Bytes, mayDestroy: 
 
 /** Deletes a rate limit counter that is non-numeric or has no expiry. */
 export function repairLimiter(s: Server, base: Bytes): number {
-  const limiter = rateWindowKey(base);
-  const count = s.call("GET", limiter);
-  if (count === false || (s.int(count, 0, NUMBER_MAX) && s.call("PTTL", limiter) !== -1)) return RIGHT;
-  s.call("DEL", limiter);
+  const count = readWindowCount(s, base);
+  if (count === false || (s.int(count, 0, NUMBER_MAX) && windowTtl(s, base) !== -1)) return RIGHT;
+  clearWindowCount(s, base);
   return REPAIRED;
 }
 
@@ -126,18 +120,17 @@ export function repairSetting(s: Server, base: Bytes, field: Bytes, mayDestroy: 
 }
 
 /** Marks a scheduler without a next occurrence for recomputation, or removes one without a record. */
-export function repairRepeat(s: Server, base: Bytes, set: Bytes, name: Bytes): number {
-  if (set !== "repeat" && set !== "cron") return RIGHT;
-  const call = s.call;
-  const key = queueKey(base, set);
-  const record = schedulerKey(key, name);
-  const score = call("ZSCORE", key, name);
-  if (s.name(name) && call("HEXISTS", record, "template") === 1) {
+export function repairRepeat(s: Server, base: Bytes, kind: Bytes, name: Bytes): number {
+  if (kind !== "repeat" && kind !== "cron") return RIGHT;
+  const set = schedulerSet(base, kind);
+  const record = recordOf(set, name);
+  const score = readNextRun(s, set, name);
+  if (s.name(name) && hasRecord(s, record)) {
     if (score !== false && s.int(score, 0, NUMBER_MAX)) return RIGHT;
-    call("ZADD", key, 0, name);
+    writeNextRun(s, set, name, 0);
     return REPAIRED;
   }
-  let gone = call("ZREM", key, name);
-  if (s.name(name)) gone += call("DEL", record);
+  let gone = unlistScheduler(s, set, name);
+  if (s.name(name)) gone += deleteRecord(s, record);
   return gone > 0 ? REPAIRED : RIGHT;
 }

@@ -1,5 +1,5 @@
 /**
- * Repairs a lane's settings, active count and ring membership (see the invariant in step/lane/lane.ts).
+ * Repairs a lane's settings, active count and ring membership (see the invariant in store/lanes/lane.ts).
  *
  * The count must equal the leased jobs plus scheduled jobs that block the lane. It is left unchanged if there are too
  * many leases to examine in one call.
@@ -7,40 +7,24 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { jobKey } from "../../store/keys.ts";
+import { clearActiveCount, storedActiveCount, writeActiveCount } from "../../store/lanes/active-counts.ts";
+import { laneDepth } from "../../store/lanes/lane-jobs.ts";
+import { forgetLaneName } from "../../store/lanes/lane-scan.ts";
 import {
-  activeCountsKey,
-  jobKey,
-  laneKey,
-  laneLimitsKey,
-  laneWeightsKey,
-  orderedLanesKey,
-  pausedLanesKey,
-  queueKey,
-  restKey,
-  ringKey,
-} from "../../store/keys.ts";
+  clearLaneLimit,
+  clearLaneWeight,
+  hasOwnOrder,
+  isLanePaused,
+  storedLaneLimit,
+  storedLaneWeight,
+  writeLaneLimit,
+} from "../../store/lanes/lane-settings.ts";
+import { eraseFromRing, joinRing, ringPlaces } from "../../store/lanes/ring.ts";
+import { clearCooldown } from "../../store/limits/cooldowns.ts";
 import { NUMBER_MAX } from "../bound.ts";
-import { hasOwnOrder } from "../lane/lane.ts";
-import { joinRing } from "../lane/ring.ts";
-import { cooldownOf, countLeased, ringPlaces } from "./evidence.ts";
+import { cooldownOf, countLeased } from "./evidence.ts";
 import { REPAIRED, RIGHT } from "./repair-job.ts";
-
-/** The hashes whose fields are lanes. */
-const LANE_HASHES = ["gactive", "glimit", "gweight"];
-
-/** Removes an invalid lane name from every lane index. */
-function dropName(s: Server, base: Bytes, name: Bytes): number {
-  const call = s.call;
-  call("LLEN", ringKey(base));
-  call("SISMEMBER", orderedLanesKey(base), name);
-  if (name !== "") call("ZSCORE", restKey(base), name);
-  for (const hash of LANE_HASHES) call("HEXISTS", queueKey(base, hash), name);
-  let dropped = call("SREM", pausedLanesKey(base), name) + call("SREM", orderedLanesKey(base), name);
-  for (const hash of LANE_HASHES) dropped += call("HDEL", queueKey(base, hash), name);
-  if (name !== "") dropped += call("ZREM", restKey(base), name);
-  dropped += call("LREM", ringKey(base), 0, name);
-  return dropped > 0 ? REPAIRED : RIGHT;
-}
 
 /** Positions in the fields that {@link countHolding} reads. */
 const STATE = 0;
@@ -63,28 +47,26 @@ function countHolding(s: Server, base: Bytes, lane: Bytes, ids: Bytes[]): number
 function keepOrder(s: Server, base: Bytes, lane: Bytes, ordered: boolean, limit: Bytes | false): number {
   if (!ordered || limit === "1") return 0;
   // Deletes before writing, so that it works at `maxmemory`.
-  s.call("HDEL", laneLimitsKey(base), lane);
-  s.call("HSET", laneLimitsKey(base), lane, "1");
+  clearLaneLimit(s, base, lane);
+  writeLaneLimit(s, base, lane, "1");
   return 1;
 }
 
 /** Deletes malformed settings and returns the count. */
 function dropSettings(s: Server, base: Bytes, lane: Bytes, limit: Bytes | false, weight: Bytes | false): number {
   let dropped = 0;
-  if (limit !== false && !s.int(limit, 1, NUMBER_MAX)) dropped += s.call("HDEL", laneLimitsKey(base), lane);
-  if (weight !== false && !s.int(weight, 1, NUMBER_MAX)) dropped += s.call("HDEL", laneWeightsKey(base), lane);
+  if (limit !== false && !s.int(limit, 1, NUMBER_MAX)) dropped += clearLaneLimit(s, base, lane);
+  if (weight !== false && !s.int(weight, 1, NUMBER_MAX)) dropped += clearLaneWeight(s, base, lane);
   return dropped;
 }
 
 /** Repairs one lane. `holders` are scheduled jobs that may block it. */
 export function repairLane(s: Server, base: Bytes, lane: Bytes, holders: Bytes[]): number {
-  const call = s.call;
-  if (!s.name(lane)) return dropName(s, base, lane);
-  const ring = ringKey(base);
-  const limit = call("HGET", laneLimitsKey(base), lane);
-  const weight = call("HGET", laneWeightsKey(base), lane);
-  const stored = call("HGET", activeCountsKey(base), lane);
-  const waits = call("ZCARD", laneKey(base, lane)) > 0 && call("SISMEMBER", pausedLanesKey(base), lane) === 0;
+  if (!s.name(lane)) return forgetLaneName(s, base, lane) > 0 ? REPAIRED : RIGHT;
+  const limit = storedLaneLimit(s, base, lane);
+  const weight = storedLaneWeight(s, base, lane);
+  const stored = storedActiveCount(s, base, lane);
+  const waits = laneDepth(s, base, lane) > 0 && !isLanePaused(s, base, lane);
   const places = ringPlaces(s, base, lane);
   const leased = countLeased(s, base, lane);
   const recorded = stored !== false && s.int(stored, 1, NUMBER_MAX) ? s.num(stored) : 0;
@@ -96,13 +78,13 @@ export function repairLane(s: Server, base: Bytes, lane: Bytes, holders: Bytes[]
   const wanted = waits && !isFull && rest !== 1 ? 1 : 0;
   let changes = dropSettings(s, base, lane, limit, weight);
   // A lane without a rate limit cannot be in cooldown.
-  if (rest === 2) changes += call("ZREM", restKey(base), lane);
+  if (rest === 2) changes += clearCooldown(s, base, lane);
   changes += keepOrder(s, base, lane, ordered, limit);
   // Remove first, which works at `maxmemory`. The lane then rejoins at the tail.
-  if (places !== wanted) changes += 1 + call("LREM", ring, 0, lane);
-  if (stored !== false && active === 0) changes += call("HDEL", activeCountsKey(base), lane);
+  if (places !== wanted) changes += 1 + eraseFromRing(s, base, lane);
+  if (stored !== false && active === 0) changes += clearActiveCount(s, base, lane);
   if (active > 0 && active !== recorded) {
-    call("HSET", activeCountsKey(base), lane, active);
+    writeActiveCount(s, base, lane, active);
     changes += 1;
   }
   if (places !== wanted && wanted === 1) joinRing(s, base, lane);

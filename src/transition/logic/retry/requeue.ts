@@ -8,10 +8,11 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { jobKey, scheduleKey } from "../../store/keys.ts";
+import { readLanes } from "../../store/lanes/lane.ts";
+import { keepsLane } from "../../store/lanes/lane-hold.ts";
+import { readNames, releaseNames } from "../../store/name-release.ts";
 import { dueIn } from "../bound.ts";
 import { placeAtLaneFront, placeReturned, readPlace } from "../claim/waiting.ts";
-import { readNames, releaseNames } from "../deduplication/dedup.ts";
-import { keepsLane } from "../deduplication/exclusive-lane.ts";
 import { emitJobEvent } from "../event/event.ts";
 import {
   JOB_CANCEL,
@@ -30,7 +31,6 @@ import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { dropOldest, type RetentionPolicy } from "../finish/retention.ts";
 import { endLease, keepLane } from "../finish/settle.ts";
 import { noteEnd, notifyDead } from "../flow/notify-parents.ts";
-import { readLanes } from "../lane/lane.ts";
 import { countOf } from "../row.ts";
 import { deadLetter, readDeaths } from "./dead-letter.ts";
 import { recordAttempt } from "./history.ts";

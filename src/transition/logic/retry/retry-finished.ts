@@ -7,6 +7,8 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { CHILD_OPEN, markFailures } from "../../store/flows/child-index.ts";
+import { openIn } from "../../store/flows/children.ts";
 import {
   awaitingKey,
   completedKey,
@@ -19,8 +21,6 @@ import {
 } from "../../store/keys.ts";
 import { placeReady } from "../claim/waiting.ts";
 import { followJob, reclaimExclusivity } from "../deduplication/successor.ts";
-import { CHILD_OPEN, markFailures } from "../flow/child-index.ts";
-import { openIn } from "../flow/parent.ts";
 import { hasStarted } from "../steps/journal.ts";
 import {
   FINISHED_ATTEMPTS,

@@ -8,6 +8,8 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { CHILD_IGNORED, markFailures, reindexChild } from "../../store/flows/child-index.ts";
+import { countOpen, openIn } from "../../store/flows/children.ts";
 import {
   awaitingKey,
   childrenKey,
@@ -20,13 +22,10 @@ import {
   ttlKey,
   unsuccessfulKey,
 } from "../../store/keys.ts";
+import { isExclusive } from "../../store/lanes/exclusive-job.ts";
 import { writePairs } from "../bulk.ts";
 import { placeReady, readPlace } from "../claim/waiting.ts";
-import { isExclusive } from "../deduplication/exclusive-job.ts";
 import { restoreExclusive } from "../deduplication/exclusive-lane.ts";
-import { CHILD_IGNORED, markFailures, reindexChild } from "../flow/child-index.ts";
-import { countOpen } from "../flow/open-children.ts";
-import { openIn } from "../flow/parent.ts";
 import { queueOf } from "../flow/parent-links.ts";
 import { hasStarted, noteRetry } from "../steps/journal.ts";
 

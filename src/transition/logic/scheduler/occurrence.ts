@@ -7,12 +7,21 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { jobKey, laneKey, laneLimitsKey, orderedLanesKey, pendingKey } from "../../store/keys.ts";
+import { jobKey, pendingKey } from "../../store/keys.ts";
+import { hasRoomForLimit } from "../../store/lanes/inherited-limits.ts";
+import { isOrdered, setLimit } from "../../store/lanes/lane.ts";
+import { laneDepth } from "../../store/lanes/lane-jobs.ts";
+import {
+  countOrderedLanes,
+  LANE_SETTINGS_MAX,
+  markLaneOrdered,
+  SETTINGS_FULL,
+} from "../../store/lanes/lane-settings.ts";
+import { GROUP_FIELD, LAST_FIELD, OVERLAP_FIELD, readRecordFields, TEMPLATE_FIELD } from "../../store/schedulers.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { BACKLOG_FULL } from "../enqueue/admission.ts";
 import { admitRuns, startAdmission } from "../enqueue/admit-jobs.ts";
-import { countOwnLimits, isOrdered, LANE_SETTINGS_MAX, SETTINGS_FULL, setLimit } from "../lane/lane.ts";
-import { GROUP_FIELD, LAST_FIELD, OVERLAP_FIELD, TEMPLATE_FIELD } from "./repeat-record.ts";
+import { emitEvent } from "../event/event.ts";
 
 /** Maximum occurrences that wait in the lane of a scheduler. */
 const QUEUED_MAX = 100;
@@ -36,7 +45,7 @@ export function isOverlapping(s: Server, base: Bytes, fields: (Bytes | false)[])
   const overlap = fields[OVERLAP_FIELD];
   if (overlap === "skip") return isLastAlive(s, base, fields[LAST_FIELD]);
   if (overlap !== "queue" || fields[GROUP_FIELD] === false) return false;
-  return s.call("ZCARD", laneKey(base, fields[GROUP_FIELD])) >= QUEUED_MAX;
+  return laneDepth(s, base, fields[GROUP_FIELD]) >= QUEUED_MAX;
 }
 
 /** Builds the job's options: scheduler and slot, followed by the caller's options. */
@@ -59,9 +68,7 @@ function occurrenceRow(
   slot: number,
   delayMs: number,
 ): Bytes[] {
-  const has = s.call(
-    "HMGET",
-    record,
+  const has = readRecordFields(s, record, [
     "name",
     "priority",
     "group",
@@ -75,7 +82,7 @@ function occurrenceRow(
     "expire_ms",
     "cost",
     "lifo",
-  );
+  ]);
   const letters = "npgoadmtwlxcf";
   const dueIn = has[DUE_IN];
   const dueAt = Math.min(slot + delayMs + (dueIn === false ? 0 : s.num(dueIn)), NUMBER_MAX);
@@ -100,9 +107,8 @@ function occurrenceRow(
 export function orderRejection(s: Server, base: Bytes, fields: (Bytes | false)[]): Bytes {
   const group = fields[GROUP_FIELD];
   if (fields[OVERLAP_FIELD] !== "queue" || group === false || isOrdered(s, base, group)) return "";
-  if (s.call("SCARD", orderedLanesKey(base)) >= LANE_SETTINGS_MAX) return SETTINGS_FULL;
-  const known = s.call("HEXISTS", laneLimitsKey(base), group) === 1;
-  return !known && countOwnLimits(s, base) >= LANE_SETTINGS_MAX ? SETTINGS_FULL : "";
+  if (countOrderedLanes(s, base) >= LANE_SETTINGS_MAX) return SETTINGS_FULL;
+  return hasRoomForLimit(s, base, group) ? "" : SETTINGS_FULL;
 }
 
 /** Makes a scheduler's lane strictly ordered. */
@@ -110,7 +116,7 @@ function putInOrder(s: Server, base: Bytes, fields: (Bytes | false)[]): void {
   const group = fields[GROUP_FIELD];
   if (fields[OVERLAP_FIELD] !== "queue" || group === false || isOrdered(s, base, group)) return;
   setLimit(s, base, group, 1);
-  s.call("SADD", orderedLanesKey(base), group);
+  markLaneOrdered(s, base, group);
 }
 
 /** Validates and enqueues an occurrence's job. Returns the outcome or an error. */
@@ -137,4 +143,9 @@ export function admitOccurrence(
   }
   putInOrder(s, base, fields);
   return MADE_JOB;
+}
+
+/** Emits the event for skipped occurrences. Call before the first write. */
+export function emitSkipped(s: Server, base: Bytes, name: Bytes, count: number, slot: Bytes, why: Bytes): void {
+  emitEvent(s, base, "skipped", "", ["repeat", name, "slot", slot, "count", s.text(count), "why", why]);
 }

@@ -4,17 +4,19 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { implicitLanesKey, laneHoldKey, orderedLanesKey } from "../../store/keys.ts";
-import { isInUse, isSchedulerLane, listExclusive } from "../deduplication/exclusive-lane.ts";
-import { readLanes, setLimit } from "../lane/lane.ts";
+import { listExclusive, typeCheckImplicitLanes } from "../../store/lanes/implicit-lanes.ts";
+import { readLanes, setLimit } from "../../store/lanes/lane.ts";
+import { hasHoldEntries } from "../../store/lanes/lane-hold.ts";
+import { typeCheckOrderedLanes, unmarkLaneOrdered } from "../../store/lanes/lane-settings.ts";
+import { isInUse, isSchedulerLane } from "../deduplication/exclusive-lane.ts";
 
 /** Whether a scheduler has an ordered lane. Type-checks for {@link freeLane}, so call before writing. */
 export function mayFreeLane(s: Server, base: Bytes, overlap: Bytes | false, group: Bytes | false): boolean {
   if (overlap !== "queue" || group === false) return false;
   readLanes(s, base, [group], 1);
-  s.call("SCARD", orderedLanesKey(base));
-  s.call("ZCARD", implicitLanesKey(base));
-  s.call("ZCARD", laneHoldKey(base, group));
+  typeCheckOrderedLanes(s, base);
+  typeCheckImplicitLanes(s, base);
+  hasHoldEntries(s, base, group);
   return true;
 }
 
@@ -22,6 +24,6 @@ export function mayFreeLane(s: Server, base: Bytes, overlap: Bytes | false, grou
 export function freeLane(s: Server, base: Bytes, group: Bytes): void {
   if (!isInUse(s, base, group)) {
     setLimit(s, base, group, 0);
-    s.call("SREM", orderedLanesKey(base), group);
+    unmarkLaneOrdered(s, base, group);
   } else if (isSchedulerLane(group)) listExclusive(s, base, group, "", true);
 }

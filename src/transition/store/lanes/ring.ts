@@ -7,13 +7,15 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { SPREAD_MAX } from "../../logic/bound.ts";
 import type { Server } from "../../server.ts";
-import { laneDepthsKey, laneNamesKey, restKey, ringKey } from "../../store/keys.ts";
-import { SPREAD_MAX } from "../bound.ts";
-import { createIndexAfter } from "./lane-index.ts";
+import { restKey, ringKey } from "../keys.ts";
+import { throttledLanes } from "../limits/cooldowns.ts";
+import { createIndexAfter, hasIndexKeys } from "./lane-index.ts";
 import {
   addToOverflow,
   FIRST_PLACE,
+  isInOverflow,
   leaveOverflow,
   NO_PLACE,
   nextPlace,
@@ -35,7 +37,7 @@ function pushEach(s: Server, base: Bytes, lanes: Bytes[], from: number, past: nu
 
 /** Creates the lane index for a new overflow, unless it exists or a longer list needs a whole pass anyway. @cold */
 function startIndex(s: Server, base: Bytes): void {
-  if (s.call("EXISTS", laneDepthsKey(base), laneNamesKey(base)) > 0) return;
+  if (hasIndexKeys(s, base)) return;
   if (s.call("LLEN", ringKey(base)) <= RING_MAX) createIndexAfter(s, base, RING_MAX);
 }
 
@@ -126,8 +128,98 @@ export function readRotationRange(s: Server, base: Bytes, rotation: Rotation, fr
     for (const lane of s.call("LRANGE", ringKey(base), from, past - 1)) lanes[lanes.length] = lane;
   }
   if (past > Math.max(from, onRing)) {
-    const ranked = s.call("ZRANGE", restKey(base), Math.max(0, from - onRing), past - onRing - 1);
+    const ranked = throttledLanes(s, base, Math.max(0, from - onRing), past - onRing - 1);
     for (const lane of ranked) lanes[lanes.length] = lane;
   }
   return lanes;
+}
+
+export function typeCheckRing(s: Server, base: Bytes): void {
+  s.call("LLEN", ringKey(base));
+}
+
+/** Counts the lanes on the ring, without the overflow. */
+export function ringLength(s: Server, base: Bytes): number {
+  return s.call("LLEN", ringKey(base));
+}
+
+/** Returns the lane whose turn it is, or `false`. */
+export function firstOnRing(s: Server, base: Bytes): Bytes | false {
+  return s.call("LINDEX", ringKey(base), "0");
+}
+
+/** Returns the lanes from index `from` to `last`, inclusive. */
+export function lanesOnRing(s: Server, base: Bytes, from: number, last: number): Bytes[] {
+  return s.call("LRANGE", ringKey(base), from, last);
+}
+
+/** Whether a lane is among the first {@link RING_MAX}, where `GENQUEUE` may have put it during a cooldown. */
+export function isNearHead(s: Server, base: Bytes, lane: Bytes): boolean {
+  return s.call("LPOS", ringKey(base), lane, "COUNT", 1, "MAXLEN", RING_MAX).length > 0;
+}
+
+/** Counts a lane's ring entries, up to 2. More than one is invalid. */
+export function ringPlaces(s: Server, base: Bytes, lane: Bytes): number {
+  return s.call("LPOS", ringKey(base), lane, "COUNT", 2).length;
+}
+
+/** Takes the first lane off the ring. The caller refills a ring that was full. */
+export function dropFirstOnRing(s: Server, base: Bytes): void {
+  s.call("LPOP", ringKey(base));
+}
+
+/** Takes a lane off the ring and returns 1 if it was there. The caller refills a ring that was full. */
+export function takeOffRing(s: Server, base: Bytes, lane: Bytes): number {
+  return s.call("LREM", ringKey(base), 1, lane);
+}
+
+/** Like {@link takeOffRing}, but also removes duplicates. Returns the number of entries. */
+export function eraseFromRing(s: Server, base: Bytes, lane: Bytes): number {
+  return s.call("LREM", ringKey(base), 0, lane);
+}
+
+/** Appends a lane regardless of the ring's length. */
+export function appendToRing(s: Server, base: Bytes, lane: Bytes): void {
+  s.call("RPUSH", ringKey(base), lane);
+}
+
+/** Moves the first lane to the tail without serving it. Works at `maxmemory`. */
+export function skipFirstOnRing(s: Server, base: Bytes): void {
+  const ring = ringKey(base);
+  // The trim changes nothing, but a full server accepts the move only after a write that cannot grow.
+  s.call("LTRIM", ring, 0, -1);
+  s.call("LMOVE", ring, ring, "LEFT", "RIGHT");
+}
+
+/** Returns skipped lanes to the head of the ring, because they have not had their turn. @cold */
+export function restoreSkipped(s: Server, base: Bytes, skipped: Bytes[]): void {
+  const ring = ringKey(base);
+  for (let i = skipped.length - 1; i >= 0; i -= 1) {
+    if (s.call("LREM", ring, -1, skipped[i]) === 1) s.call("LPUSH", ring, skipped[i]);
+  }
+}
+
+/** Moves skipped lanes from the tail of a full ring behind the overflow, whose lanes may be for this worker. @cold */
+export function deferSkipped(s: Server, base: Bytes, skipped: Bytes[]): void {
+  const moved: Bytes[] = [];
+  for (const lane of skipped) if (s.call("LREM", ringKey(base), -1, lane) === 1) moved[moved.length] = lane;
+  joinBehindRing(s, base, moved, 0);
+}
+
+/** Adds a servable lane to the ring unless it is already there. */
+export function offerLane(s: Server, base: Bytes, lane: Bytes): void {
+  if (!isNearHead(s, base, lane)) joinRing(s, base, lane);
+}
+
+/** Fills the ring from the overflow. Returns how many lanes joined it. */
+export function fillRing(s: Server, base: Bytes): number {
+  return refillRing(s, base, RING_MAX - s.call("LLEN", ringKey(base)));
+}
+
+/** Returns a lane's index in the rotation, or -1. */
+export function indexInRotation(s: Server, base: Bytes, rotation: Rotation, lane: Bytes): number {
+  const rank = isInOverflow(s, base, lane) ? s.call("ZRANK", restKey(base), lane) : false;
+  if (rank !== false) return rotation.onRing + rank;
+  const found = s.call("LPOS", ringKey(base), lane, "COUNT", 1);
+  return found.length === 0 ? -1 : found[0];
 }

@@ -3,11 +3,14 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Features } from "../../logic/claim/features.generated.ts";
+import { countOf } from "../../logic/row.ts";
 import type { Server } from "../../server.ts";
-import { activeCountsKey, inheritedLimitsKey, laneKey, laneLimitsKey, pausedLanesKey } from "../../store/keys.ts";
-import type { Features } from "../claim/features.generated.ts";
-import { isThrottled } from "../rate-limit/limit.ts";
-import { countOf } from "../row.ts";
+import { activeCountsKey, inheritedLimitsKey, laneLimitsKey } from "../keys.ts";
+import { isThrottled } from "../limits/cooldowns.ts";
+import { storedActiveCounts } from "./active-counts.ts";
+import { laneDepth } from "./lane-jobs.ts";
+import { isLanePaused } from "./lane-settings.ts";
 import { joinRingTogether, RING_MAX } from "./ring.ts";
 
 /** The writes that free the slots. Most calls need few of the lists, so each is `false` while it is empty. */
@@ -18,7 +21,7 @@ export interface Releases {
   counts: Bytes[] | false;
   /** Lanes that drop below their limit and rejoin the ring. */
   reopened: Bytes[] | false;
-  /** Lanes that drop below an inherited limit (inherited-limit.ts). */
+  /** Lanes that drop below an inherited limit (inherited-limits.ts). */
   copied: Bytes[] | false;
   /** Lanes whose inherited limit an older client has replaced with a setting. */
   replaced: Bytes[] | false;
@@ -54,8 +57,8 @@ function planOpening(
 ): void {
   if (copy === limit) plan.copied = append(plan.copied, lane);
   else if (copy !== false) plan.replaced = append(plan.replaced, lane);
-  if (s.call("ZCARD", laneKey(base, lane)) === 0 || (features.hasCooldowns && isThrottled(s, base, lane))) return;
-  if (s.call("SISMEMBER", pausedLanesKey(base), lane) === 0) plan.reopened = append(plan.reopened, lane);
+  if (laneDepth(s, base, lane) === 0 || (features.hasCooldowns && isThrottled(s, base, lane))) return;
+  if (!isLanePaused(s, base, lane)) plan.reopened = append(plan.reopened, lane);
 }
 
 /** Plans the release of one slot for each of `groups`, and type-checks their keys before the first write. @cold */
@@ -63,7 +66,7 @@ export function planReleases(s: Server, base: Bytes, features: Features, groups:
   const call = s.call;
   const finished: Record<string, number> = {};
   const lanes = groups.length === 1 ? groups : countByLane(groups, finished);
-  const actives = call("HMGET", activeCountsKey(base), ...lanes);
+  const actives = storedActiveCounts(s, base, lanes);
   const limits = features.laneKeys === 0 ? false : call("HMGET", laneLimitsKey(base), ...lanes);
   let copies: (Bytes | false)[] | false = false;
   const plan: Releases = { idle: false, counts: false, reopened: false, copied: false, replaced: false };

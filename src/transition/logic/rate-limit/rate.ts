@@ -1,9 +1,5 @@
 /**
- * Rate limits.
- *
- * A queue's rate is in `meta` (`max` claims per `duration` ms), and lane rates in `rate`. Limited
- * jobs are not modified. A rate-limited lane leaves the ring and enters the `rest` set, where the empty name means the
- * queue. A new head of `rest` wakes a worker to set a timer.
+ * The arithmetic of rate limits: `max` claims per `duration` ms. store/limits/rates.ts stores them.
  *
  * `burst` selects the algorithm and the meaning of the usage values:
  *
@@ -21,25 +17,20 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { laneUsageKey, ratesKey, rateWindowKey, restKey } from "../../store/keys.ts";
-import { NUMBER_MAX } from "../bound.ts";
+import { NUMBER_MAX, numberIn } from "../bound.ts";
 
 /** The largest `max` and burst. */
 export const RATE_MAX = 1048576;
-
 /** The longest duration of a rate, in ms: 24 days. */
 export const RATE_MS_MAX = 2147483648;
 
 /** The `burst` value that selects a fixed window. */
-const WINDOW = -1;
+export const FIXED_WINDOW = -1;
 
-/** Positions in the fields of `rate` that are read for the queue or a lane. */
+/** Positions in a stored usage. */
 const USAGE_AT = 0;
 const USAGE_LEVEL = 1;
 const USAGE_BEFORE = 2;
-const LANE_MAX = 3;
-const LANE_DURATION = 4;
-const LANE_BURST = 5;
 
 /** A rate limit and its usage during one call. */
 export interface Rate {
@@ -62,17 +53,12 @@ export interface Rate {
   counting: Bytes;
 }
 
-/** Parses an integer field that another client may have written. Returns `other` if it is invalid. */
-export function numberIn(s: Server, field: Bytes | false, most: number, other: number): number {
-  return field !== false && s.int(field, 0, most) ? s.num(field) : other;
-}
-
 /** Advances usage to the current time. Resets it if the clock moved backwards. */
 function age(s: Server, rate: Rate): void {
   const now = s.now();
   const duration = rate.duration;
-  rate.isRewound = rate.at > (rate.burst === WINDOW ? now + duration : now);
-  if (rate.burst === WINDOW) {
+  rate.isRewound = rate.at > (rate.burst === FIXED_WINDOW ? now + duration : now);
+  if (rate.burst === FIXED_WINDOW) {
     if (rate.at <= now || rate.isRewound) {
       rate.at = now + duration;
       rate.level = 0;
@@ -102,10 +88,10 @@ function capacity(rate: Rate): number {
 }
 
 /** The claims remaining in an updated rate limit. */
-function allowance(s: Server, rate: Rate): number {
+export function allowance(s: Server, rate: Rate): number {
   const duration = rate.duration;
   if (rate.burst > 0) return Math.max(0, Math.floor((rate.burst * duration - rate.level) / duration));
-  if (rate.burst === WINDOW) return Math.max(0, rate.max - rate.level);
+  if (rate.burst === FIXED_WINDOW) return Math.max(0, rate.max - rate.level);
   const share = Math.floor((rate.before * (duration - (s.now() - rate.at))) / duration);
   return Math.max(0, rate.max - rate.level - share);
 }
@@ -113,7 +99,7 @@ function allowance(s: Server, rate: Rate): number {
 /** When an updated rate limit will next allow `need` claims. */
 export function freeAt(s: Server, rate: Rate, need: number): number {
   const duration = rate.duration;
-  if (rate.burst === WINDOW) return rate.at;
+  if (rate.burst === FIXED_WINDOW) return rate.at;
   if (rate.burst > 0) return s.now() + Math.ceil((rate.level + (need - rate.burst) * duration) / rate.max);
   const isFull = rate.level + need > rate.max;
   const from = isFull ? rate.at + duration : rate.at;
@@ -122,24 +108,6 @@ export function freeAt(s: Server, rate: Rate, need: number): number {
   // The first time at which the previous window's weighted share fits.
   const wait = fading < room ? 0 : duration - Math.ceil((room * duration) / fading) + 1;
   return from + Math.max(0, wait);
-}
-
-/** The cooldown end of a lane, or of the queue for an empty name; 0 for none, and negative in the overflow. */
-export function rateLimitedUntil(s: Server, base: Bytes, subject: Bytes): number {
-  const until = s.call("ZSCORE", restKey(base), subject);
-  return until === false ? 0 : s.num(until);
-}
-
-/** Whether a lane is in the overflow or in a cooldown, including a due one that no claim has ended yet. */
-export function isThrottled(s: Server, base: Bytes, lane: Bytes): boolean {
-  return s.call("ZSCORE", restKey(base), lane) !== false;
-}
-
-/** Starts or extends a lane or queue cooldown. Deletes before writing, so that it works at `maxmemory`. */
-export function startCooldown(s: Server, base: Bytes, subject: Bytes, until: number): void {
-  if (rateLimitedUntil(s, base, subject) >= until) return;
-  s.call("ZREM", restKey(base), subject);
-  s.call("ZADD", restKey(base), until, subject);
 }
 
 /** Parses a rate limit, whose usage (`at`, `level` and `before`) starts the list `usage`. */
@@ -155,7 +123,7 @@ export function rateOf(
   const max = numberIn(s, maxField, RATE_MAX, 0);
   const duration = numberIn(s, durationField, RATE_MS_MAX, 0);
   if (max === 0 || duration === 0) return false;
-  const burst = burstField === false ? WINDOW : numberIn(s, burstField, RATE_MAX, WINDOW);
+  const burst = burstField === false ? FIXED_WINDOW : numberIn(s, burstField, RATE_MAX, FIXED_WINDOW);
   const at = numberIn(s, usage[USAGE_AT], NUMBER_MAX, 0);
   const level = numberIn(s, usage[USAGE_LEVEL], NUMBER_MAX, 0);
   const before = usage[USAGE_BEFORE] === false ? 0 : numberIn(s, usage[USAGE_BEFORE], RATE_MAX, 0);
@@ -178,86 +146,9 @@ export function rateOf(
   return rate;
 }
 
-/** Returns a lane's rate limit and remaining capacity, or `false`. @cold */
-export function readLaneRate(s: Server, base: Bytes, lane: Bytes): Rate | false {
-  const fields = s.call(
-    "HMGET",
-    ratesKey(base),
-    `a${lane}`,
-    `l${lane}`,
-    `p${lane}`,
-    `m${lane}`,
-    `d${lane}`,
-    `b${lane}`,
-  );
-  return rateOf(s, lane, fields[LANE_MAX], fields[LANE_DURATION], fields[LANE_BURST], fields);
-}
-
-/**
- * The queue's rate limit, or `false`. An externally written `limiter` counter applies while no EchoMQ window is open.
- */
-export function readQueueRate(
-  s: Server,
-  base: Bytes,
-  max: Bytes | false,
-  duration: Bytes | false,
-  burst: Bytes | false,
-  usage: (Bytes | false)[],
-): Rate | false {
-  const rate = rateOf(s, "", max, duration, burst, usage);
-  if (rate === false || rate.burst !== WINDOW || rate.level > 0) return rate;
-  if (s.holds(rateWindowKey(base)) !== "string") return rate;
-  const count = numberIn(s, s.call("GET", rateWindowKey(base)), RATE_MAX, 0);
-  if (count === 0) return rate;
-  const left = s.call("PTTL", rateWindowKey(base));
-  if (left <= 0 || left > rate.duration) return rate;
-  rate.at = s.now() + left;
-  rate.level = count;
-  rate.left = allowance(s, rate);
-  return rate;
-}
-
 /** Returns the rate limit capacity that a job's `cost` consumes. */
 export function priceOf(s: Server, rate: Rate, cost: Bytes): number {
   return Math.min(Math.max(1, numberIn(s, cost, RATE_MAX, 1)), capacity(rate));
-}
-
-/** Stores a lane's usage of the default rate until it no longer affects a claim. @cold */
-function saveDefaultUsage(s: Server, base: Bytes, rate: Rate): void {
-  const key = laneUsageKey(base, rate.subject);
-  const lasts = rate.burst > 0 ? Math.ceil(rate.level / rate.max) : rate.burst === 0 ? 2 * rate.duration : 0;
-  s.call("HSET", key, "a", rate.at, "l", rate.level, "p", rate.before, "c", rate.counting);
-  s.call("PEXPIREAT", key, rate.at + lasts);
-}
-
-/** Stores what a call has spent. */
-export function saveUsage(s: Server, base: Bytes, rate: Rate): void {
-  const subject = rate.subject;
-  rate.level += rate.burst > 0 ? rate.spent * rate.duration : rate.spent;
-  rate.spent = 0;
-  rate.isRewound = false;
-  if (rate.counting !== "") {
-    saveDefaultUsage(s, base, rate);
-    return;
-  }
-  s.call("HSET", ratesKey(base), `a${subject}`, rate.at, `l${subject}`, rate.level);
-  if (rate.burst === 0) s.call("HSET", ratesKey(base), `p${subject}`, rate.before);
-  if (subject === "" && rate.burst === WINDOW) s.call("SET", rateWindowKey(base), rate.level, "PXAT", rate.at);
-}
-
-/** Starts a cooldown until the limit allows the next job's known cost. @cold */
-export function coolDown(s: Server, base: Bytes, rate: Rate): void {
-  const until = freeAt(s, rate, Math.max(1, rate.lacks));
-  startCooldown(s, base, rate.subject, until);
-  // A bucket refills only from a time that has passed.
-  if (rate.isRewound) saveUsage(s, base, rate);
-  // Protocol 3 clients see an exhausted counter that expires when claims resume.
-  if (rate.subject === "") s.call("SET", rateWindowKey(base), Math.max(rate.max, rate.level), "PXAT", until);
-}
-
-/** Returns the lane that a field of `rate` configures, or an empty string for other fields. */
-export function ratedLane(s: Server, field: Bytes): Bytes {
-  return s.char(field, 0) === "m" ? field.slice(1) : "";
 }
 
 /**
@@ -273,13 +164,7 @@ export function burstOf(args: Bytes[], from: number): Bytes {
 /** Positions in a stored rate. */
 const STORED_DURATION = 0;
 const STORED_BURST = 1;
-
 /** Whether a changed duration or burst invalidates the recorded usage. */
 export function changesCounting(before: (Bytes | false)[], duration: Bytes, burst: Bytes): boolean {
   return before[STORED_DURATION] !== duration || (before[STORED_BURST] === false ? "" : before[STORED_BURST]) !== burst;
-}
-
-/** Resets a rate limit's usage. */
-export function forgetSpent(s: Server, base: Bytes, subject: Bytes): void {
-  s.call("HDEL", ratesKey(base), `a${subject}`, `l${subject}`, `p${subject}`);
 }

@@ -7,6 +7,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../logic/bound.ts";
+import { addAtScore, addMembers } from "../../logic/bulk.ts";
 import type { Server } from "../../server.ts";
 import {
   jobKey,
@@ -19,9 +21,10 @@ import {
   pausedLanesKey,
   restKey,
   ringKey,
-} from "../../store/keys.ts";
-import { NUMBER_MAX } from "../bound.ts";
-import { addAtScore, addMembers } from "../bulk.ts";
+} from "../keys.ts";
+import { countThrottled } from "../limits/cooldowns.ts";
+import { headOfLane, laneDepth } from "./lane-jobs.ts";
+import { countPausedLanes } from "./lane-settings.ts";
 
 /** An index that is no longer needed or read expires after an hour, and writers stop paying for it. */
 export const INDEX_TTL_MS = 3600000;
@@ -65,9 +68,9 @@ export function createIndexAfter(s: Server, base: Bytes, head: number): void {
  */
 function needsIndex(s: Server, base: Bytes): boolean {
   let lanes = s.holds(ringKey(base)) === "list" ? s.call("LLEN", ringKey(base)) : 0;
-  if (s.holds(pausedLanesKey(base)) === "set") lanes += s.call("SCARD", pausedLanesKey(base));
+  if (s.holds(pausedLanesKey(base)) === "set") lanes += countPausedLanes(s, base);
   if (s.holds(laneLimitsKey(base)) === "hash") lanes += s.call("HLEN", laneLimitsKey(base));
-  if (s.holds(restKey(base)) === "zset") lanes += s.call("ZCARD", restKey(base));
+  if (s.holds(restKey(base)) === "zset") lanes += countThrottled(s, base);
   if (lanes * 2 > UNINDEXED_MAX) return true;
   return s.holds(metaKey(base)) === "hash" && s.call("HEXISTS", metaKey(base), "max_waiting") === 1;
 }
@@ -106,7 +109,7 @@ export function storedReadyTime(s: Server, base: Bytes, id: Bytes): number {
 
 /** Records since when a lane's next job has been ready, in an existing `gindex:ages`. @cold */
 export function indexAge(s: Server, base: Bytes, group: Bytes): void {
-  const head = s.call("ZRANGE", laneKey(base, group), 0, 0);
+  const head = headOfLane(s, base, group);
   if (head.length === 0 || !s.branded(head[0])) {
     s.call("ZREM", laneAgesKey(base), group);
     return;
@@ -140,7 +143,7 @@ export function unindexLane(s: Server, base: Bytes, group: Bytes): void {
 /** Records a lane's depth in an existing index. @cold */
 export function indexLane(s: Server, base: Bytes, group: Bytes): void {
   const call = s.call;
-  const depth = call("ZCARD", laneKey(base, group));
+  const depth = laneDepth(s, base, group);
   if (depth === 0) {
     unindexLane(s, base, group);
     return;
@@ -207,4 +210,69 @@ export function indexLanes(s: Server, base: Bytes, groups: Bytes[]): boolean {
  */
 export function laneChanged(s: Server, base: Bytes, group: Bytes): void {
   if (hasLaneIndex(s, base)) indexLane(s, base, group);
+}
+
+/** The oldest lanes whose ages {@link renewAges} verifies. */
+const AGES_VERIFIED = 20;
+
+/** Replaces whatever is left of an index with an empty one. */
+export function resetIndex(s: Server, base: Bytes): void {
+  const depths = laneDepthsKey(base);
+  const names = laneNamesKey(base);
+  const ages = laneAgesKey(base);
+  // Deletes only if it must, so that a server at `maxmemory` refuses to start an index.
+  if (s.call("EXISTS", depths, names, ages) > 0) s.call("UNLINK", depths, names, ages);
+  createIndex(s, base);
+}
+
+export function indexAges(s: Server, base: Bytes, lanes: Bytes[]): void {
+  for (const group of lanes) if (s.name(group)) indexAge(s, base, group);
+}
+
+/** Keeps the ages for another hour. Older scripts leave outdated ones, which collect at the start. */
+export function renewAges(s: Server, base: Bytes): void {
+  const ages = laneAgesKey(base);
+  s.call("ZADD", ages, -1, "");
+  s.call("PEXPIRE", ages, INDEX_TTL_MS);
+  indexAges(s, base, s.call("ZRANGE", ages, 1, AGES_VERIFIED));
+}
+
+export function deleteIndex(s: Server, base: Bytes): void {
+  s.call("UNLINK", laneDepthsKey(base), laneNamesKey(base), laneAgesKey(base));
+}
+
+/** Whether any part of an index exists, even of the wrong type. */
+export function hasIndexKeys(s: Server, base: Bytes): boolean {
+  return s.call("EXISTS", laneDepthsKey(base), laneNamesKey(base)) > 0;
+}
+
+export function hasIndexedAges(s: Server, base: Bytes): boolean {
+  return s.call("ZCARD", laneAgesKey(base)) > 0;
+}
+
+/** Whether the index has a lane, or a number of its own such as `{passes}`. */
+export function isInIndex(s: Server, base: Bytes, member: Bytes): boolean {
+  return s.call("ZSCORE", laneDepthsKey(base), member) !== false;
+}
+
+/** Counts the indexed names, which include the empty one. */
+export function countIndexedNames(s: Server, base: Bytes): number {
+  return s.call("ZCARD", laneNamesKey(base));
+}
+
+/** Returns the indexed names from rank `from` to `last`, inclusive. */
+export function indexedNames(s: Server, base: Bytes, from: number, last: number): Bytes[] {
+  return s.call("ZRANGE", laneNamesKey(base), from, last);
+}
+
+/** Stores how far `GINDEX` has got. */
+export function saveIndexProgress(
+  s: Server,
+  base: Bytes,
+  stage: number,
+  cursor: number,
+  ready: number,
+  passes: number,
+): void {
+  s.call("ZADD", laneDepthsKey(base), stage, "{stage}", cursor, "{cursor}", ready, "{ready}", passes, "{passes}");
 }

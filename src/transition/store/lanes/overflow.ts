@@ -9,11 +9,12 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { addMembers, removeMembers } from "../../logic/bulk.ts";
 import type { Server } from "../../server.ts";
-import { laneDepthsKey, laneKey, laneLimitsKey, pausedLanesKey, restKey } from "../../store/keys.ts";
-import { addMembers, removeMembers } from "../bulk.ts";
-import { hasLaneIndex, indexLanes } from "./lane-index.ts";
-import { isUnderLimit } from "./lane-limit.ts";
+import { laneLimitsKey, pausedLanesKey, restKey } from "../keys.ts";
+import { hasLaneIndex, indexLanes, isInIndex } from "./lane-index.ts";
+import { hasLaneJobs } from "./lane-jobs.ts";
+import { isUnderLimit } from "./lane-settings.ts";
 
 /** The score of the first lane in an empty overflow. Each further lane gets the next one. */
 export const FIRST_PLACE = -99999999999999;
@@ -55,7 +56,7 @@ export function addToOverflow(s: Server, base: Bytes, lanes: Bytes[], from: numb
   for (let i = from; i < stop; i += 1) {
     places[places.length] = place + i - from;
     places[places.length] = lanes[i];
-    if (isIndexed && s.call("ZSCORE", laneDepthsKey(base), lanes[i]) === false) {
+    if (isIndexed && !isInIndex(s, base, lanes[i])) {
       unindexed[unindexed.length] = lanes[i];
     }
   }
@@ -81,11 +82,16 @@ export function takeFromOverflow(s: Server, base: Bytes, most: number): Bytes[] 
     for (const lane of lanes) {
       taken[taken.length] = lane;
       // `EXISTS` cannot raise for a damaged lane, and a claim has already leased its jobs.
-      const waits = s.call("EXISTS", laneKey(base, lane)) === 1;
+      const waits = hasLaneJobs(s, base, lane);
       if (waits && (!mayBeBlocked || isUnderLimit(s, base, lane))) servable[servable.length] = lane;
     }
     hasMore = lanes.length === count;
   }
   removeMembers(s, rest, taken);
   return servable;
+}
+
+/** Appends one lane that the index already lists. `place` comes from {@link nextPlaceWithoutCooldowns}. */
+export function addToOverflowAt(s: Server, base: Bytes, lane: Bytes, place: number): void {
+  s.call("ZADD", restKey(base), place, lane);
 }

@@ -1,19 +1,27 @@
 /**
  * Indexes the children of a wide parent by state and ID, so that a page of them needs no search.
  *
- * `job:<id>:states` repeats what the parent's other keys say. It starts when a parent outgrows {@link UNINDEXED_MAX}
+ * `job:<id>:states` repeats what the parent's other keys say. It starts when a parent outgrows {@link UNINDEXED_CHILDREN_MAX}
  * children. Older scripts do not maintain it, so `FPAGE` verifies it before use. Nothing here raises on the index, so
  * it may follow a write.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { addAtScore, addMembers } from "../../logic/bulk.ts";
 import type { Server } from "../../server.ts";
-import { childrenKey, childStatesKey, failedKey, processedKey, unsuccessfulKey } from "../../store/keys.ts";
-import { addAtScore, addMembers } from "../bulk.ts";
-import { isForgotten } from "./child-list.ts";
+import { childrenKey, childStatesKey, failedKey, processedKey, unsuccessfulKey } from "../keys.ts";
+import {
+  countChildren,
+  countFailedChildren,
+  isChildDone,
+  isChildFailed,
+  isChildIgnored,
+  isForgotten,
+  readChildEntry,
+} from "./children.ts";
 
 /** A parent with at most this many children has no index, and is read whole. */
-export const UNINDEXED_MAX = 200;
+export const UNINDEXED_CHILDREN_MAX = 200;
 
 /** The scores of the states. */
 export const CHILD_OPEN = 0;
@@ -37,9 +45,9 @@ function mayWriteIndex(s: Server, row: Bytes): boolean {
 /** Returns the state of a registered child by the parent's other keys. @cold */
 export function stateOfChild(s: Server, row: Bytes, child: Bytes, entry: Bytes): number {
   if (isForgotten(s, entry)) return CHILD_FORGOTTEN;
-  if (s.call("HEXISTS", processedKey(row), child) === 1) return CHILD_DONE;
-  if (s.call("HEXISTS", failedKey(row), child) === 1) return CHILD_FAILED;
-  return s.call("HEXISTS", unsuccessfulKey(row), child) === 1 ? CHILD_IGNORED : CHILD_OPEN;
+  if (isChildDone(s, row, child)) return CHILD_DONE;
+  if (isChildFailed(s, row, child)) return CHILD_FAILED;
+  return isChildIgnored(s, row, child) ? CHILD_IGNORED : CHILD_OPEN;
 }
 
 /** Records a child's new state, if the parent has an index. */
@@ -50,7 +58,7 @@ export function markChild(s: Server, row: Bytes, child: Bytes, state: number): v
 /** Like {@link markChild}, but looks the state up. @cold */
 export function reindexChild(s: Server, row: Bytes, child: Bytes): void {
   if (!hasChildIndex(s, row)) return;
-  const entry = s.call("HGET", childrenKey(row), child);
+  const entry = readChildEntry(s, row, child);
   if (entry !== false) s.call("ZADD", childStatesKey(row), stateOfChild(s, row, child, entry), child);
 }
 
@@ -65,13 +73,13 @@ export function markPairs(s: Server, row: Bytes, pairs: Bytes[], state: number):
 /** Gives all failed children another state. Call before deleting `:failed`. @cold */
 export function markFailures(s: Server, row: Bytes, state: number): void {
   if (!hasChildIndex(s, row) || s.holds(failedKey(row)) !== "hash") return;
-  if (s.call("HLEN", failedKey(row)) > MOVES_MAX) return;
+  if (countFailedChildren(s, row) > MOVES_MAX) return;
   addAtScore(s, childStatesKey(row), state, s.call("HKEYS", failedKey(row)));
 }
 
 /** Indexes a new parent, if it is wide. `pairs` is its list of children. */
 export function indexNewParent(s: Server, row: Bytes, pairs: Bytes[]): void {
-  if (pairs.length > 2 * UNINDEXED_MAX && mayWriteIndex(s, row)) markPairs(s, row, pairs, CHILD_OPEN);
+  if (pairs.length > 2 * UNINDEXED_CHILDREN_MAX && mayWriteIndex(s, row)) markPairs(s, row, pairs, CHILD_OPEN);
 }
 
 function noteOutcomes(s: Server, key: Bytes, states: Record<string, number>, state: number): void {
@@ -98,9 +106,28 @@ function indexAllChildren(s: Server, row: Bytes): void {
 
 /** Call after a parent's list has grown by `added` children. Those in `children` have the given state. @cold */
 export function indexAdded(s: Server, row: Bytes, added: number, children: Bytes[], state: number): void {
-  const total = s.call("HLEN", childrenKey(row));
-  if (total <= UNINDEXED_MAX) return;
-  if (total - added <= UNINDEXED_MAX) {
+  const total = countChildren(s, row);
+  if (total <= UNINDEXED_CHILDREN_MAX) return;
+  if (total - added <= UNINDEXED_CHILDREN_MAX) {
     if (mayWriteIndex(s, row)) indexAllChildren(s, row);
   } else if (hasChildIndex(s, row)) addAtScore(s, childStatesKey(row), state, children);
+}
+
+export function countIndexedChildren(s: Server, row: Bytes): number {
+  return s.call("ZCARD", childStatesKey(row));
+}
+
+export function countIndexedInState(s: Server, row: Bytes, state: number): number {
+  return s.call("ZCOUNT", childStatesKey(row), state, state);
+}
+
+export function unindexChild(s: Server, row: Bytes, child: Bytes): void {
+  if (hasChildIndex(s, row)) s.call("ZREM", childStatesKey(row), child);
+}
+
+/** Returns `count` children from position `offset` among those in a state. There must be that many. */
+export function indexedChildren(s: Server, row: Bytes, state: number, offset: number, count: number): Bytes[] {
+  const index = childStatesKey(row);
+  const first = s.call("ZCOUNT", index, "-inf", `(${s.text(state)}`) + offset;
+  return s.call("ZRANGE", index, first, first + count - 1);
 }

@@ -6,10 +6,10 @@
  * still points to this job. A job without the `dedup` field has neither name; with only an alias, the field is empty.
  */
 
-import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
-import { deduplicationKey, jobKey, scheduleKey, wakeKey } from "../../store/keys.ts";
-import { pushIfHead } from "../claim/wake.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { pushIfHead } from "../logic/claim/wake.ts";
+import type { Server } from "../server.ts";
+import { deduplicationKey, jobKey, scheduleKey, wakeKey } from "./keys.ts";
 
 /** The schedule score of a successor. It is never due, until its predecessor finishes or it is promoted. */
 export const PARKED_AT = 9007199254740991;

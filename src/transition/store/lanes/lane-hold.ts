@@ -10,16 +10,17 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../logic/bound.ts";
+import { removeMembers } from "../../logic/bulk.ts";
+import { scoreOf } from "../../logic/row.ts";
+import { resumesSteps } from "../../logic/steps/journal.ts";
 import type { Server } from "../../server.ts";
-import { heldLanesKey, jobKey, laneHoldKey, laneKey, laneLimitsKey } from "../../store/keys.ts";
-import { NUMBER_MAX } from "../bound.ts";
-import { removeMembers } from "../bulk.ts";
-import { keepsLane } from "../deduplication/exclusive-lane.ts";
-import { scoreOf } from "../row.ts";
-import { resumesSteps } from "../steps/journal.ts";
-import { dropInheritedLimit } from "./inherited-limit.ts";
+import { heldLanesKey, jobKey, laneHoldKey, laneKey } from "../keys.ts";
+import { isExclusive } from "./exclusive-job.ts";
+import { dropInheritedLimit } from "./inherited-limits.ts";
 import { BEGUN_SCORE, enterLane, isOrdered, isServable } from "./lane.ts";
-import { isUnderLimit } from "./lane-limit.ts";
+import { laneDepth, scoreInLane } from "./lane-jobs.ts";
+import { isUnderLimit, storedLaneLimit } from "./lane-settings.ts";
 import { joinRing, leaveRing } from "./ring.ts";
 
 /** Maximum stale entries that one call drops. */
@@ -35,7 +36,7 @@ const ID_BYTES = 14;
  */
 export function reopenLane(s: Server, base: Bytes, group: Bytes): void {
   if (isUnderLimit(s, base, group)) dropInheritedLimit(s, base, group);
-  if (s.call("ZCARD", laneKey(base, group)) === 0 || !isServable(s, base, group)) return;
+  if (laneDepth(s, base, group) === 0 || !isServable(s, base, group)) return;
   leaveRing(s, base, group, 0);
   joinRing(s, base, group);
 }
@@ -68,7 +69,7 @@ function clearHold(s: Server, base: Bytes, group: Bytes): void {
  */
 export function verifyHold(s: Server, base: Bytes, group: Bytes): boolean {
   const key = laneHoldKey(base, group);
-  let scans = isOrdered(s, base, group) || s.call("HGET", laneLimitsKey(base), group) === "1" ? 0 : STALE_MAX;
+  let scans = isOrdered(s, base, group) || storedLaneLimit(s, base, group) === "1" ? 0 : STALE_MAX;
   while (scans < STALE_MAX) {
     const first = firstHolder(s, key);
     scans = first.length === 0 ? STALE_MAX : scans + 1;
@@ -79,6 +80,13 @@ export function verifyHold(s: Server, base: Bytes, group: Bytes): boolean {
   }
   clearHold(s, base, group);
   return false;
+}
+
+/** Whether a started job blocks its lane while it is not running. Call before the first write. */
+export function keepsLane(s: Server, base: Bytes, id: Bytes, group: Bytes | false): boolean {
+  if (group === false) return false;
+  if (isOrdered(s, base, group)) return true;
+  return storedLaneLimit(s, base, group) === "1" && isExclusive(s.call("HGET", jobKey(base, id), "opts"));
 }
 
 /** Makes a suspended job hold its lane, if the lane is ordered or the job is exclusive. */
@@ -136,7 +144,7 @@ export function allowPass(s: Server, base: Bytes, id: Bytes, group: Bytes, await
 
 /** Whether a job waits in its lane and a claim would not expire it, which would let the next job through. */
 function canStart(s: Server, base: Bytes, id: Bytes, group: Bytes): boolean {
-  if (s.call("ZSCORE", laneKey(base, group), id) === false) return false;
+  if (scoreInLane(s, base, group, id) === false) return false;
   const expires = s.call("HGET", jobKey(base, id), "expires");
   return expires === false || !s.int(expires, 0, NUMBER_MAX) || s.num(expires) > s.now();
 }
@@ -170,9 +178,23 @@ export function isLaneHeld(s: Server, base: Bytes, group: Bytes): boolean {
 }
 
 /** Whether a suspended job holds a lane and no job may pass it. Writes nothing. */
-export function isSuspended(s: Server, base: Bytes, group: Bytes): boolean {
+export function isBlockedByHolder(s: Server, base: Bytes, group: Bytes): boolean {
   const key = laneHoldKey(base, group);
   const first = firstHolder(s, key);
   if (first.length === 0 || !canHold(s, base, first[0])) return false;
   return s.call("ZCOUNT", key, 1, "+inf") + s.call("ZCOUNT", laneKey(base, group), BEGUN_SCORE, BEGUN_SCORE) === 0;
+}
+
+export function typeCheckHeldLanes(s: Server, base: Bytes): void {
+  s.call("ZCARD", heldLanesKey(base));
+}
+
+/** Whether `gheld` lists a lane. {@link verifyHold} tells whether that is still true. */
+export function isListedAsHeld(s: Server, base: Bytes, lane: Bytes): boolean {
+  return s.call("ZSCORE", heldLanesKey(base), lane) !== false;
+}
+
+/** Whether a lane lists any holder or passing job, without verifying them. */
+export function hasHoldEntries(s: Server, base: Bytes, lane: Bytes): boolean {
+  return s.call("ZCARD", laneHoldKey(base, lane)) > 0;
 }

@@ -5,20 +5,13 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX, numberIn } from "../../logic/bound.ts";
 import type { Server } from "../../server.ts";
-import {
-  exemptLanesKey,
-  heldLanesKey,
-  inheritedLimitsKey,
-  jobKey,
-  laneCapsKey,
-  laneKey,
-  laneLimitsKey,
-  metaKey,
-} from "../../store/keys.ts";
-import { NUMBER_MAX } from "../bound.ts";
-import { isExclusive } from "../deduplication/exclusive-job.ts";
-import { numberIn } from "../rate-limit/limit.ts";
+import { exemptLanesKey, heldLanesKey, jobKey, metaKey } from "../keys.ts";
+import { isExclusive } from "./exclusive-job.ts";
+import { countInheritedLimits, storedInheritedLimit } from "./inherited-limits.ts";
+import { firstInLane } from "./lane-jobs.ts";
+import { countLaneCaps, LANE_SETTINGS_MAX, storedLaneLimit } from "./lane-settings.ts";
 
 /** The flags whose sum is a lane's score in `gexempt`. */
 export const EXEMPT_CONCURRENCY = 1;
@@ -88,10 +81,10 @@ export function storedFlags(s: Server, base: Bytes, lane: Bytes): number {
 
 /** Whether one claim could take a job from a lane that has no deduplication policy. @cold */
 function leadsWithTenantJob(s: Server, base: Bytes, lane: Bytes): boolean {
-  const limit = numberIn(s, s.call("HGET", laneLimitsKey(base), lane), NUMBER_MAX, 0);
+  const limit = numberIn(s, storedLaneLimit(s, base, lane), NUMBER_MAX, 0);
   // A deduplication lane has a limit of its own.
   if (limit === 0) return true;
-  for (const id of s.call("ZRANGE", laneKey(base, lane), 0, Math.min(limit, LEADING_JOBS_MAX) - 1)) {
+  for (const id of firstInLane(s, base, lane, Math.min(limit, LEADING_JOBS_MAX))) {
     if (s.branded(id) && !isExclusive(s.call("HGET", jobKey(base, id), "opts"))) return true;
   }
   return false;
@@ -146,8 +139,8 @@ export function defaultLimit(defaults: LaneDefaults, exemptions: number): number
 export function inheritsOrder(s: Server, base: Bytes, lane: Bytes): boolean {
   const exemptions = exemptionsOf(s, base, lane, true);
   if (hasFlag(exemptions, EXEMPT_ORDER) || hasFlag(exemptions, EXEMPT_CONCURRENCY)) return false;
-  const limit = s.call("HGET", laneLimitsKey(base), lane);
-  return limit === false || limit === "1" || s.call("HGET", inheritedLimitsKey(base), lane) === limit;
+  const limit = storedLaneLimit(s, base, lane);
+  return limit === false || limit === "1" || storedInheritedLimit(s, base, lane) === limit;
 }
 
 /** Sets the field of `meta` that tells adds and claims to read the settings of this file and of backlog.ts. @cold */
@@ -161,8 +154,15 @@ export function markTenancy(s: Server, base: Bytes): void {
     "max_waiting",
     "fairness",
   ];
-  let isUsed = s.call("HLEN", laneCapsKey(base)) > 0;
+  let isUsed = countLaneCaps(s, base) > 0;
   for (const value of s.call("HMGET", meta, ...names)) if (value !== false) isUsed = true;
   s.call("HDEL", meta, "tenancy");
   if (isUsed) s.call("HSET", meta, "tenancy", "1");
+}
+
+/** Whether a lane needs an entry in `gexempt` and there is no room. Also type-checks the keys of lane defaults. */
+export function isExemptionFull(s: Server, base: Bytes, group: Bytes, isExempt: boolean): boolean {
+  countInheritedLimits(s, base);
+  const isFull = s.call("ZCARD", exemptLanesKey(base)) >= LANE_SETTINGS_MAX;
+  return isExempt && isFull && s.call("ZSCORE", exemptLanesKey(base), group) === false;
 }

@@ -1,7 +1,7 @@
 /**
  * `g:<lane>:away` lists jobs that belong to a lane while they wait outside it.
  *
- * An exclusive job has the score 0 (deduplication/exclusive-lane.ts). A delayed job that counts towards the lane's cap
+ * An exclusive job has the score 0 (implicit-lanes.ts). A delayed job that counts towards the lane's cap
  * is scored with its due time, so the entries that older scripts leave behind collect at the start.
  */
 
@@ -42,4 +42,17 @@ export function endAbsence(s: Server, base: Bytes, id: Bytes, lane: Bytes): void
   if (s.holds(key) !== "zset") return;
   s.call("ZREM", key, id);
   pruneDelayed(s, base, key);
+}
+
+/** Returns the first `count` listed jobs. Exclusive jobs come first. */
+export function firstAway(s: Server, base: Bytes, lane: Bytes, count: number): Bytes[] {
+  return s.call("ZRANGE", laneAwayKey(base, lane), 0, count - 1);
+}
+
+export function hasAwayJobs(s: Server, base: Bytes, lane: Bytes): boolean {
+  return s.call("ZCARD", laneAwayKey(base, lane)) > 0;
+}
+
+export function unlistAway(s: Server, base: Bytes, lane: Bytes, id: Bytes): void {
+  s.call("ZREM", laneAwayKey(base, lane), id);
 }

@@ -1,0 +1,110 @@
+/**
+ * Scans lane settings to find lanes that are off the ring: empty, paused, full or rate-limited. A cursor bounds each
+ * call.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { laneKey, laneLimitsKey, pausedLanesKey, queueKey } from "../keys.ts";
+import { clearCooldown, countThrottled, isThrottled, throttledLanes } from "../limits/cooldowns.ts";
+import { ratedLane } from "../limits/rates.ts";
+import { UNINDEXED_MAX } from "./lane-index.ts";
+import { laneDepth } from "./lane-jobs.ts";
+import { countPausedLanes, hasOwnOrder, unmarkLaneOrdered } from "./lane-settings.ts";
+import { eraseFromRing, lanesOnRing, ringLength, typeCheckRing } from "./ring.ts";
+
+/** Names requested per scan page. */
+const NAMES = 100;
+
+/** A key whose members or fields name lanes. */
+export type LaneSettings = "paused" | "glimit" | "gweight" | "gactive" | "ginherited" | "rate" | "rest";
+
+/** One page of scan results. */
+export interface LanePage {
+  /** The next cursor; `0` when done. */
+  readonly cursor: Bytes;
+  readonly lanes: Bytes[];
+  /** The source member or field of the lane at the same index. */
+  readonly entries: Bytes[];
+}
+
+/** Reads one page of the lanes in cooldown. The cursor is a rank. */
+function scanCooldowns(s: Server, base: Bytes, from: number): LanePage {
+  const found = throttledLanes(s, base, from, from + NAMES - 1);
+  const lanes: Bytes[] = [];
+  for (const lane of found) if (lane !== "") lanes[lanes.length] = lane;
+  return { cursor: s.text(found.length < NAMES ? 0 : from + NAMES), lanes, entries: lanes };
+}
+
+/** Scans one page of lanes from a settings key. */
+export function scanLanes(s: Server, base: Bytes, settings: LaneSettings, cursor: Bytes): LanePage {
+  if (settings === "rest") return scanCooldowns(s, base, s.num(cursor));
+  const call = s.call;
+  const key = queueKey(base, settings);
+  const isSet = settings === "paused";
+  const page = isSet ? call("SSCAN", key, cursor, "COUNT", NAMES) : call("HSCAN", key, cursor, "COUNT", NAMES);
+  const found = page[1];
+  const stop = found.length;
+  const width = isSet ? 1 : 2;
+  const lanes: Bytes[] = [];
+  const entries: Bytes[] = [];
+  for (let i = 0; i < stop; i += width) {
+    const lane = settings === "rate" ? ratedLane(s, found[i]) : found[i];
+    if (lane !== "") {
+      lanes[lanes.length] = lane;
+      entries[entries.length] = found[i];
+    }
+  }
+  return { cursor: page[0], lanes, entries };
+}
+
+/** Counts waiting jobs in lanes, on or off the ring. Returns -1 if there are too many lanes for one call. */
+export function countJobsInLanes(s: Server, base: Bytes): number {
+  const call = s.call;
+  const paused = pausedLanesKey(base);
+  const limits = laneLimitsKey(base);
+  const names = ringLength(s, base) + countPausedLanes(s, base) + call("HLEN", limits) + countThrottled(s, base);
+  if (names > UNINDEXED_MAX) return -1;
+  const seen: Record<string, boolean> = {};
+  let waiting = 0;
+  for (const some of [
+    lanesOnRing(s, base, 0, -1),
+    call("SMEMBERS", paused),
+    call("HKEYS", limits),
+    throttledLanes(s, base, 0, -1),
+  ]) {
+    for (const group of some) {
+      const lane = laneKey(base, group);
+      if (seen[lane] !== true) {
+        seen[lane] = true;
+        waiting += laneDepth(s, base, group);
+      }
+    }
+  }
+  return waiting;
+}
+
+/** Deletes the member or field that {@link scanLanes} returned in `entries`. */
+export function deleteLaneEntry(s: Server, base: Bytes, settings: LaneSettings, entry: Bytes): void {
+  const key = queueKey(base, settings);
+  if (settings === "paused") s.call("SREM", key, entry);
+  else if (settings === "rest") s.call("ZREM", key, entry);
+  else s.call("HDEL", key, entry);
+}
+
+/** The hashes whose fields are lanes. */
+const LANE_HASHES = ["gactive", "glimit", "gweight"];
+
+/** Removes an invalid lane name from every key that lists lanes. Returns the number of entries. */
+export function forgetLaneName(s: Server, base: Bytes, name: Bytes): number {
+  const call = s.call;
+  typeCheckRing(s, base);
+  hasOwnOrder(s, base, name);
+  if (name !== "") isThrottled(s, base, name);
+  for (const hash of LANE_HASHES) call("HEXISTS", queueKey(base, hash), name);
+  let dropped = call("SREM", pausedLanesKey(base), name) + unmarkLaneOrdered(s, base, name);
+  for (const hash of LANE_HASHES) dropped += call("HDEL", queueKey(base, hash), name);
+  if (name !== "") dropped += clearCooldown(s, base, name);
+  dropped += eraseFromRing(s, base, name);
+  return dropped;
+}

@@ -1,0 +1,173 @@
+/**
+ * A lane's own settings: pause, concurrency limit, weight, backlog cap and strict order.
+ *
+ * Nothing here updates the ring. `setLimit` in lane.ts does, and the pause commands do so themselves. A setting is
+ * deleted before it is written, because a server at `maxmemory` allows a script's writes only after a deletion.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Argument, Server } from "../../server.ts";
+import {
+  exemptLanesKey,
+  heldLanesKey,
+  laneCapsKey,
+  laneDepthsKey,
+  laneLimitsKey,
+  laneWeightsKey,
+  orderedLanesKey,
+  pausedLanesKey,
+  restKey,
+} from "../keys.ts";
+import { storedActiveCount } from "./active-counts.ts";
+
+/** Maximum lanes per setting, so that abandoned lanes cannot fill the server. */
+export const LANE_SETTINGS_MAX = 100000;
+/** The error for too many lane settings. */
+export const SETTINGS_FULL = "EMQFULL settings of lanes";
+/** Whether a lane is strictly ordered by a setting of its own. */
+export function hasOwnOrder(s: Server, base: Bytes, group: Bytes): boolean {
+  return s.call("SISMEMBER", orderedLanesKey(base), group) === 1;
+}
+
+/** Whether a lane is unpaused and under its concurrency limit. Commands whose keys predate rate limits check only this. */
+export function isUnderLimit(s: Server, base: Bytes, group: Bytes): boolean {
+  const call = s.call;
+  if (call("SISMEMBER", pausedLanesKey(base), group) === 1) return false;
+  const limit = call("HGET", laneLimitsKey(base), group);
+  if (limit === false) return true;
+  const active = storedActiveCount(s, base, group);
+  return (active === false ? 0 : s.num(active)) < s.num(limit);
+}
+
+export function isLanePaused(s: Server, base: Bytes, lane: Bytes): boolean {
+  return s.call("SISMEMBER", pausedLanesKey(base), lane) === 1;
+}
+
+export function countPausedLanes(s: Server, base: Bytes): number {
+  return s.call("SCARD", pausedLanesKey(base));
+}
+
+export function markLanePaused(s: Server, base: Bytes, lane: Bytes): void {
+  s.call("SADD", pausedLanesKey(base), lane);
+}
+
+/** Returns whether the lane was paused. */
+export function unmarkLanePaused(s: Server, base: Bytes, lane: Bytes): boolean {
+  return s.call("SREM", pausedLanesKey(base), lane) === 1;
+}
+
+/** Returns a lane's concurrency limit, which may be a copy of the default (inherited-limits.ts). */
+export function storedLaneLimit(s: Server, base: Bytes, lane: Bytes): Bytes | false {
+  return s.call("HGET", laneLimitsKey(base), lane);
+}
+
+export function hasLaneLimit(s: Server, base: Bytes, lane: Bytes): boolean {
+  return s.call("HEXISTS", laneLimitsKey(base), lane) === 1;
+}
+
+export function writeLaneLimit(s: Server, base: Bytes, lane: Bytes, limit: Argument): void {
+  s.call("HSET", laneLimitsKey(base), lane, limit);
+}
+
+/** Returns 1 if the lane had a limit. */
+export function clearLaneLimit(s: Server, base: Bytes, lane: Bytes): number {
+  return s.call("HDEL", laneLimitsKey(base), lane);
+}
+
+export function storedLaneWeight(s: Server, base: Bytes, lane: Bytes): Bytes | false {
+  return s.call("HGET", laneWeightsKey(base), lane);
+}
+
+export function storedLaneWeights(s: Server, base: Bytes, lanes: Bytes[]): (Bytes | false)[] {
+  return s.call("HMGET", laneWeightsKey(base), ...lanes);
+}
+
+export function hasLaneWeight(s: Server, base: Bytes, lane: Bytes): boolean {
+  return s.call("HEXISTS", laneWeightsKey(base), lane) === 1;
+}
+
+export function countLaneWeights(s: Server, base: Bytes): number {
+  return s.call("HLEN", laneWeightsKey(base));
+}
+
+/** Returns 1 if the lane had a weight. */
+export function clearLaneWeight(s: Server, base: Bytes, lane: Bytes): number {
+  return s.call("HDEL", laneWeightsKey(base), lane);
+}
+
+/** Sets a lane's weight, or removes it for `0`. */
+export function setLaneWeight(s: Server, base: Bytes, lane: Bytes, weight: Bytes): void {
+  s.call("HDEL", laneWeightsKey(base), lane);
+  if (weight !== "0") s.call("HSET", laneWeightsKey(base), lane, weight);
+}
+
+export function storedLaneCap(s: Server, base: Bytes, lane: Bytes): Bytes | false {
+  return s.call("HGET", laneCapsKey(base), lane);
+}
+
+export function hasLaneCap(s: Server, base: Bytes, lane: Bytes): boolean {
+  return s.call("HEXISTS", laneCapsKey(base), lane) === 1;
+}
+
+export function typeCheckLaneCaps(s: Server, base: Bytes): void {
+  s.call("HLEN", laneCapsKey(base));
+}
+
+export function countLaneCaps(s: Server, base: Bytes): number {
+  return s.call("HLEN", laneCapsKey(base));
+}
+
+/** Sets a lane's backlog cap, or removes it for `0`. */
+export function setLaneCap(s: Server, base: Bytes, lane: Bytes, cap: Bytes): void {
+  s.call("HDEL", laneCapsKey(base), lane);
+  if (cap !== "0") s.call("HSET", laneCapsKey(base), lane, cap);
+}
+
+export function typeCheckOrderedLanes(s: Server, base: Bytes): void {
+  s.call("SCARD", orderedLanesKey(base));
+}
+
+export function countOrderedLanes(s: Server, base: Bytes): number {
+  return s.call("SCARD", orderedLanesKey(base));
+}
+
+export function markLaneOrdered(s: Server, base: Bytes, lane: Bytes): void {
+  s.call("SADD", orderedLanesKey(base), lane);
+}
+
+/** Returns 1 if the lane was ordered. */
+export function unmarkLaneOrdered(s: Server, base: Bytes, lane: Bytes): number {
+  return s.call("SREM", orderedLanesKey(base), lane);
+}
+
+/** Whether any lane is paused, has a concurrency limit, or is in a cooldown or the overflow. */
+export function mayHaveBlockedLanes(s: Server, base: Bytes): boolean {
+  return s.call("EXISTS", pausedLanesKey(base), laneLimitsKey(base), restKey(base)) > 0;
+}
+
+/** What the weights and the lane index each add to {@link countLaneKeys}. Every other key adds 1. */
+export const LANE_KEY_COUNT = 2;
+/** Counts the keys of the lanes' limits, weights and index. */
+export function countLaneKeys(s: Server, base: Bytes): number {
+  const weights = laneWeightsKey(base);
+  const index = laneDepthsKey(base);
+  // `EXISTS` counts a repeated key each time.
+  return s.call("EXISTS", laneLimitsKey(base), weights, weights, index, index);
+}
+
+/** Like {@link countLaneKeys}, but also counts `pending` and the keys of exceptions to the lane defaults. */
+export function countLaneKeysAndPending(s: Server, base: Bytes, pending: Bytes): number {
+  const weights = laneWeightsKey(base);
+  const index = laneDepthsKey(base);
+  return s.call(
+    "EXISTS",
+    laneLimitsKey(base),
+    weights,
+    weights,
+    index,
+    index,
+    exemptLanesKey(base),
+    heldLanesKey(base),
+    pending,
+  );
+}

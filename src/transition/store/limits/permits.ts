@@ -1,0 +1,168 @@
+/**
+ * A named limiter: its permits, the callers that wait in place, the jobs that it has rescheduled, and its usage.
+ *
+ * Each write extends its key's expiry as far as it matters, so an idle limiter stores nothing.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Rate } from "../../logic/rate-limit/rate.ts";
+import type { Server } from "../../server.ts";
+
+/** The keys of one limiter. */
+export interface Limiter {
+  readonly permits: Bytes;
+  readonly waiting: Bytes;
+  readonly deferred: Bytes;
+  readonly usage: Bytes;
+}
+
+/** Names the keys that `ACQUIRE` and `PERMIT` declare. */
+export function limiterOf(keys: Bytes[]): Limiter {
+  return { permits: keys[0], waiting: keys[1], deferred: keys[2], usage: keys[3] };
+}
+
+/** How long after its time a deferred job is still expected back, in ms. */
+export const RETURN_GRACE_MS = 10000;
+/** Maximum expired members that one call removes from a set. */
+const TRIM_MAX = 1000;
+
+/** Makes a key live for at least `ms` more. */
+function keepFor(s: Server, key: Bytes, ms: number): void {
+  if (s.call("PTTL", key) < ms) s.call("PEXPIRE", key, ms);
+}
+
+/** Removes a bounded number of members with scores up to `until`. Returns how many such members remain. */
+function trimUntil(s: Server, key: Bytes, until: number): number {
+  const count = s.call("ZCOUNT", key, "-inf", until);
+  if (count === 0) return 0;
+  return count - s.call("ZREMRANGEBYRANK", key, 0, Math.min(count, TRIM_MAX) - 1);
+}
+
+/** Counts the permits whose leases have not expired. */
+export function countHeldPermits(s: Server, limiter: Limiter): number {
+  return s.call("ZCOUNT", limiter.permits, s.now() + 1, "+inf");
+}
+
+export function isPermitHeld(s: Server, limiter: Limiter, permit: Bytes): boolean {
+  const deadline = s.call("ZSCORE", limiter.permits, permit);
+  return deadline !== false && s.scaled(deadline, 1) > s.now();
+}
+
+/** Grants or renews a permit for `ms`. */
+export function leasePermit(s: Server, limiter: Limiter, permit: Bytes, ms: number): void {
+  s.call("ZADD", limiter.permits, s.now() + ms, permit);
+  keepFor(s, limiter.permits, ms);
+}
+
+export function releasePermit(s: Server, limiter: Limiter, permit: Bytes): void {
+  s.call("ZREM", limiter.permits, permit);
+}
+
+export function dropExpiredPermits(s: Server, limiter: Limiter): void {
+  trimUntil(s, limiter.permits, s.now());
+}
+
+/** Counts the callers that wait in place and have not timed out. */
+export function countPermitWaiters(s: Server, limiter: Limiter): number {
+  return s.call("ZCOUNT", limiter.waiting, s.now() + 1, "+inf");
+}
+
+/** Drops callers that have timed out, and returns how many others are ahead of this one; negative if it does not wait. */
+export function findPlaceInLine(s: Server, limiter: Limiter, permit: Bytes): number {
+  const expired = trimUntil(s, limiter.waiting, s.now());
+  const rank = s.call("ZRANK", limiter.waiting, permit);
+  return rank === false ? -1 : rank - expired;
+}
+
+/** Lets a caller wait in place for up to `ms`. */
+export function joinLine(s: Server, limiter: Limiter, permit: Bytes, ms: number): void {
+  s.call("ZADD", limiter.waiting, s.now() + ms, permit);
+  keepFor(s, limiter.waiting, ms);
+}
+
+export function leaveLine(s: Server, limiter: Limiter, permit: Bytes): void {
+  s.call("ZREM", limiter.waiting, permit);
+}
+
+export function hasDeferredJobs(s: Server, limiter: Limiter): boolean {
+  return s.call("ZCARD", limiter.deferred) > 0;
+}
+
+/** Counts the rescheduled jobs that are not yet overdue. */
+export function countDeferredAhead(s: Server, limiter: Limiter): number {
+  return s.call("ZCOUNT", limiter.deferred, s.now(), "+inf");
+}
+
+/** Records that a job should return in `ms`. */
+export function listDeferred(s: Server, limiter: Limiter, job: Bytes, ms: number): void {
+  s.call("ZADD", limiter.deferred, s.now() + ms, job);
+  keepFor(s, limiter.deferred, ms + RETURN_GRACE_MS);
+}
+
+/** Returns whether the job had been rescheduled. */
+export function unlistDeferred(s: Server, limiter: Limiter, job: Bytes): boolean {
+  return s.call("ZREM", limiter.deferred, job) === 1;
+}
+
+/** Forgets overdue jobs. If none has returned since the first was due, the rest were probably removed too. */
+export function forgetOverdue(s: Server, limiter: Limiter, lastReturnAt: number): void {
+  const overdue = s.call("ZCOUNT", limiter.deferred, "-inf", s.now() - RETURN_GRACE_MS);
+  if (overdue === 0) return;
+  if (lastReturnAt < s.now() - RETURN_GRACE_MS) s.call("UNLINK", limiter.deferred);
+  else trimUntil(s, limiter.deferred, s.now() - RETURN_GRACE_MS);
+}
+
+/** Whether any caller waits in place or was rescheduled. */
+export function hasCallers(s: Server, limiter: Limiter): boolean {
+  return s.call("ZCARD", limiter.waiting) + s.call("ZCARD", limiter.deferred) > 0;
+}
+
+/** Positions in the fields that {@link readEstimates} returns. */
+export const AVERAGE_HOLD_MS = 0;
+export const FULL_SINCE = 1;
+export const LAST_RETURN_AT = 2;
+
+/** Reads the figures from which delays are estimated. */
+export function readEstimates(s: Server, limiter: Limiter): (Bytes | false)[] {
+  return s.call("HMGET", limiter.usage, "hold", "full", "back");
+}
+
+/** Returns the average time for which a permit is held, in ms. */
+export function readAverageHold(s: Server, limiter: Limiter): Bytes | false {
+  return s.call("HGET", limiter.usage, "hold");
+}
+
+export function writeAverageHold(s: Server, limiter: Limiter, ms: number, keepMs: number): void {
+  s.call("HSET", limiter.usage, "hold", ms);
+  keepFor(s, limiter.usage, keepMs);
+}
+
+export function noteJobReturned(s: Server, limiter: Limiter): void {
+  s.call("HSET", limiter.usage, "back", s.now());
+  keepFor(s, limiter.usage, RETURN_GRACE_MS);
+}
+
+/** Records that no permit is free. Follow it with {@link keepLimiterUsage}. */
+export function noteFullFromNow(s: Server, limiter: Limiter): void {
+  s.call("HSET", limiter.usage, "full", s.now());
+}
+
+export function noteNotFull(s: Server, limiter: Limiter): void {
+  s.call("HDEL", limiter.usage, "full");
+}
+
+/** Returns the usage of one of the limiter's rate limits. */
+export function readLimiterUsage(s: Server, limiter: Limiter, subject: Bytes): (Bytes | false)[] {
+  return s.call("HMGET", limiter.usage, `a${subject}`, `l${subject}`, `p${subject}`);
+}
+
+/** Stores a rate limit's usage. Follow it with {@link keepLimiterUsage}. */
+export function writeLimiterUsage(s: Server, limiter: Limiter, rate: Rate): void {
+  const subject = rate.subject;
+  s.call("HSET", limiter.usage, `a${subject}`, rate.at, `l${subject}`, rate.level, `p${subject}`, rate.before);
+}
+
+/** Keeps the usage and the estimates for at least `ms` more. */
+export function keepLimiterUsage(s: Server, limiter: Limiter, ms: number): void {
+  keepFor(s, limiter.usage, ms);
+}

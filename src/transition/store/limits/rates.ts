@@ -1,0 +1,191 @@
+/**
+ * Stores rate limits and their usage.
+ *
+ * The queue's limit is in `meta`. The hash `rate` has the lanes' limits and all usage, each field named by a letter and
+ * the lane, which is empty for the queue: `m`, `d` and `b` are max, duration and burst, and `a`, `l` and `p` the usage.
+ * `n` counts the limits on job names. A lane's usage of the default limit is in its own key, which expires. The
+ * `limiter` counter repeats the queue's fixed window for protocol 3 clients.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { numberIn } from "../../logic/bound.ts";
+import { allowance, FIXED_WINDOW, freeAt, RATE_MAX, type Rate, rateOf } from "../../logic/rate-limit/rate.ts";
+import type { Server } from "../../server.ts";
+import { laneUsageKey, ratesKey, rateWindowKey } from "../keys.ts";
+import { startCooldown } from "./cooldowns.ts";
+
+/** Positions in the fields that {@link readLaneRate} reads, after the usage. */
+const LANE_MAX = 3;
+const LANE_DURATION = 4;
+const LANE_BURST = 5;
+
+/** Returns a lane's rate limit and remaining capacity, or `false`. @cold */
+export function readLaneRate(s: Server, base: Bytes, lane: Bytes): Rate | false {
+  const fields = s.call(
+    "HMGET",
+    ratesKey(base),
+    `a${lane}`,
+    `l${lane}`,
+    `p${lane}`,
+    `m${lane}`,
+    `d${lane}`,
+    `b${lane}`,
+  );
+  return rateOf(s, lane, fields[LANE_MAX], fields[LANE_DURATION], fields[LANE_BURST], fields);
+}
+
+/**
+ * The queue's rate limit, or `false`. An externally written `limiter` counter applies while no EchoMQ window is open.
+ */
+export function readQueueRate(
+  s: Server,
+  base: Bytes,
+  max: Bytes | false,
+  duration: Bytes | false,
+  burst: Bytes | false,
+  usage: (Bytes | false)[],
+): Rate | false {
+  const rate = rateOf(s, "", max, duration, burst, usage);
+  if (rate === false || rate.burst !== FIXED_WINDOW || rate.level > 0) return rate;
+  if (s.holds(rateWindowKey(base)) !== "string") return rate;
+  const count = numberIn(s, s.call("GET", rateWindowKey(base)), RATE_MAX, 0);
+  if (count === 0) return rate;
+  const left = s.call("PTTL", rateWindowKey(base));
+  if (left <= 0 || left > rate.duration) return rate;
+  rate.at = s.now() + left;
+  rate.level = count;
+  rate.left = allowance(s, rate);
+  return rate;
+}
+
+/** Stores a lane's usage of the default rate until it no longer affects a claim. @cold */
+function saveDefaultUsage(s: Server, base: Bytes, rate: Rate): void {
+  const key = laneUsageKey(base, rate.subject);
+  const lasts = rate.burst > 0 ? Math.ceil(rate.level / rate.max) : rate.burst === 0 ? 2 * rate.duration : 0;
+  s.call("HSET", key, "a", rate.at, "l", rate.level, "p", rate.before, "c", rate.counting);
+  s.call("PEXPIREAT", key, rate.at + lasts);
+}
+
+/** Stores what a call has spent. */
+export function saveUsage(s: Server, base: Bytes, rate: Rate): void {
+  const subject = rate.subject;
+  rate.level += rate.burst > 0 ? rate.spent * rate.duration : rate.spent;
+  rate.spent = 0;
+  rate.isRewound = false;
+  if (rate.counting !== "") {
+    saveDefaultUsage(s, base, rate);
+    return;
+  }
+  s.call("HSET", ratesKey(base), `a${subject}`, rate.at, `l${subject}`, rate.level);
+  if (rate.burst === 0) s.call("HSET", ratesKey(base), `p${subject}`, rate.before);
+  if (subject === "" && rate.burst === FIXED_WINDOW) s.call("SET", rateWindowKey(base), rate.level, "PXAT", rate.at);
+}
+
+/** Starts a cooldown until the limit allows the next job's known cost. @cold */
+export function coolDown(s: Server, base: Bytes, rate: Rate): void {
+  const until = freeAt(s, rate, Math.max(1, rate.lacks));
+  startCooldown(s, base, rate.subject, until);
+  // A bucket refills only from a time that has passed.
+  if (rate.isRewound) saveUsage(s, base, rate);
+  // Protocol 3 clients see an exhausted counter that expires when claims resume.
+  if (rate.subject === "") s.call("SET", rateWindowKey(base), Math.max(rate.max, rate.level), "PXAT", until);
+}
+
+/** Returns the lane that a field of `rate` configures, or an empty string for other fields. */
+export function ratedLane(s: Server, field: Bytes): Bytes {
+  return s.char(field, 0) === "m" ? field.slice(1) : "";
+}
+
+/** Resets a rate limit's usage. */
+export function forgetSpent(s: Server, base: Bytes, subject: Bytes): void {
+  s.call("HDEL", ratesKey(base), `a${subject}`, `l${subject}`, `p${subject}`);
+}
+
+export function typeCheckRates(s: Server, base: Bytes): void {
+  s.call("HLEN", ratesKey(base));
+}
+
+/** Returns the type of `rate`, or `none`. */
+export function typeOfRates(s: Server, base: Bytes): Bytes {
+  return s.holds(ratesKey(base));
+}
+
+export function countRateFields(s: Server, base: Bytes): number {
+  return s.call("HLEN", ratesKey(base));
+}
+
+/** Returns the queue's usage, followed by the number of limits on job names. */
+export function readQueueRateUsage(s: Server, base: Bytes): (Bytes | false)[] {
+  return s.call("HMGET", ratesKey(base), "a", "l", "p", "n");
+}
+
+/** Returns a lane's usage of the default limit, followed by the duration and algorithm that it refers to. */
+export function readDefaultRateUsage(s: Server, base: Bytes, lane: Bytes): (Bytes | false)[] {
+  return s.call("HMGET", laneUsageKey(base, lane), "a", "l", "p", "c");
+}
+
+/** Returns the duration and burst of a lane's own limit. */
+export function readLaneRateRule(s: Server, base: Bytes, lane: Bytes): (Bytes | false)[] {
+  return s.call("HMGET", ratesKey(base), `d${lane}`, `b${lane}`);
+}
+
+export function hasOwnRate(s: Server, base: Bytes, lane: Bytes): boolean {
+  return s.call("HEXISTS", ratesKey(base), `d${lane}`) === 1;
+}
+
+/** Whether a lane has a rate limit, or is that of a job name with another setting (`GROUTE`). */
+export function hasRateOrRoute(s: Server, base: Bytes, lane: Bytes): boolean {
+  return s.call("HEXISTS", ratesKey(base), `m${lane}`) === 1;
+}
+
+/** Returns the `limiter` counter. */
+export function readWindowCount(s: Server, base: Bytes): Bytes | false {
+  return s.call("GET", rateWindowKey(base));
+}
+
+/** Returns the ms until the `limiter` counter expires: -1 for never, -2 if it is missing. */
+export function windowTtl(s: Server, base: Bytes): number {
+  return s.call("PTTL", rateWindowKey(base));
+}
+
+export function clearWindowCount(s: Server, base: Bytes): void {
+  s.call("DEL", rateWindowKey(base));
+}
+
+/** Changes the number of settings that route a job name to its lane. */
+export function countRoutedName(s: Server, base: Bytes, by: number): void {
+  if (s.call("HINCRBY", ratesKey(base), "n", by) <= 0) s.call("HDEL", ratesKey(base), "n");
+}
+
+/** Sets a lane's rate limit, or removes it if `max` is `0`. Works at `maxmemory`. */
+export function setLaneRate(s: Server, base: Bytes, lane: Bytes, max: Bytes, duration: Bytes, burst: Bytes): void {
+  const rates = ratesKey(base);
+  s.call("HDEL", rates, `m${lane}`, `d${lane}`, `b${lane}`);
+  if (max === "0") {
+    // Another setting still routes the name.
+    if (s.call("HEXISTS", rates, `s${lane}`) === 1) s.call("HSET", rates, `m${lane}`, "0");
+    return;
+  }
+  s.call("HSET", rates, `m${lane}`, max, `d${lane}`, duration);
+  if (burst !== "") s.call("HSET", rates, `b${lane}`, burst);
+}
+
+/**
+ * Records whether a setting other than a rate limit routes a job name to its lane. Works at `maxmemory`.
+ *
+ * Claims route a name if `rate` has the fields `n` and `m<lane>`. A lane without a rate gets `m<lane>` = 0, which every
+ * release reads as no rate. `s<lane>` records that the lane is counted in `n`.
+ */
+export function setNameRoute(s: Server, base: Bytes, lane: Bytes, isRouted: boolean): void {
+  const rates = ratesKey(base);
+  const hasRate = hasOwnRate(s, base, lane);
+  const wasRouted = s.call("HDEL", rates, `s${lane}`) === 1;
+  if (isRouted) {
+    s.call("HSET", rates, `s${lane}`, "1");
+    if (!hasRate) s.call("HSET", rates, `m${lane}`, "0");
+    if (!wasRouted) s.call("HINCRBY", rates, "n", 1);
+  } else {
+    if (!hasRate) s.call("HDEL", rates, `m${lane}`);
+    if (wasRouted) countRoutedName(s, base, -1);
+  }
+}
