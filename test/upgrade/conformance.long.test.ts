@@ -5,6 +5,7 @@ import type * as Checked from "../../src/conformance/checked-engine.ts";
 import type * as Port from "../../src/conformance/engine-port.ts";
 import type * as Runner from "../../src/conformance/runner.ts";
 import type { Scenario } from "../../src/conformance/scenario.ts";
+import type { Trial } from "../../src/conformance/trial.ts";
 import { inspectQueue } from "../../src/features/doctor/doctor.ts";
 import { createTestPorts } from "../../src/integrations/testing/test-ports.ts";
 import { VERBS, type VerbShape } from "../../src/protocol/verbs.generated.ts";
@@ -41,10 +42,11 @@ function allowingNewArguments(scenario: Scenario, oldCommands: typeof VERBS): Sc
   if (scenario.name !== "refuse_shape") return scenario;
   const most = ({ args, optional, rest }: VerbShape) => (rest === undefined ? args.length + optional.length : Infinity);
   const run: Scenario["run"] = (trial) => {
-    // The released `Trial` has `rejection` under its former name.
-    const released = trial as unknown as { refusal: typeof trial.rejection };
-    const rejection = released.refusal.bind(trial);
-    released.refusal = async (command, keys, args) =>
+    // Before 0.3.0, `rejection` had another name.
+    const name = "refusal" in trial ? "refusal" : "rejection";
+    const released = trial as unknown as Record<typeof name, Trial["rejection"]>;
+    const rejection = released[name].bind(trial);
+    released[name] = async (command, keys, args) =>
       args.length > most(oldCommands[command]) && args.length <= most(VERBS[command])
         ? `ERR wrong number of arguments for 'EMQ.${command}' command`
         : await rejection(command, keys, args);
@@ -59,14 +61,14 @@ it.each(RELEASES)("the current transitions pass the conformance suite of %s", as
   const { neverExercised, runScenario } = old.load("./dist/conformance/runner.js") as typeof Runner;
   const { nothingExercised } = old.load("./dist/conformance/checked-engine.js") as typeof Checked;
   const { SCENARIOS } = old.load("./dist/conformance/scenarios.js") as { SCENARIOS: Scenario[] };
-  const doctor = old.load("./dist/doctor/doctor.js") as { inspectQueue: typeof inspectQueue };
+  const doctor = old.load(
+    `./dist/${release === "0.1.0" || release === "0.2.0" ? "" : "features/"}doctor/doctor.js`,
+  ) as { inspectQueue: typeof inspectQueue };
   const { VERBS: oldCommands } = old.load("echomq/protocol") as { VERBS: typeof VERBS };
   const ports = createTestPorts();
   const engine = closing(new EmbeddedEngine({ ports }));
   const port = new EnginePort({ engine, advance: (ms) => ports.clock.advance(ms) });
-  // Released ports call their ID generator `mint`.
-  const { mint } = port as unknown as { mint: (namespace: string) => string };
-  const options = { queue: `conf${mint("JOB")}`, exercised: nothingExercised() };
+  const options = { queue: "conformance", exercised: nothingExercised() };
   const verdicts: (Runner.Verdict & { name: string })[] = [];
   for (const scenario of SCENARIOS) {
     const verdict = await runScenario(

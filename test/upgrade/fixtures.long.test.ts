@@ -36,8 +36,8 @@ describe.each(RELEASES)("after an upgrade from %s", (release) => {
   });
 });
 
-describe("data that is new in 0.2.0", () => {
-  const read = (name: string) => readFileSync(join(fixturesOf("0.2.0"), name), "utf8");
+describe.each(RELEASES.slice(1))("data of %s that 0.1.0 did not have", (release) => {
+  const read = (name: string) => readFileSync(join(fixturesOf(release), name), "utf8");
 
   it("statistics are readable at the time when they were written", async () => {
     const build = currentBuild();

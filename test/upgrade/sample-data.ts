@@ -4,6 +4,7 @@
  * Nothing here depends on today's date. Scheduled jobs are due decades after they were written.
  */
 
+import { createHash } from "node:crypto";
 import { expect } from "vitest";
 import { expectNoDamage } from "./doctor.ts";
 import type { Build } from "./release.ts";
@@ -73,18 +74,21 @@ async function writeHistory({ api }: Build, connection: string): Promise<void> {
   await mail.close();
 }
 
-/** One line for each key of the sample that does not expire. */
+/** One line for each key of the sample that does not expire. The thousands of keys of `tenants` share a digest. */
 export async function listKeys({ api, testing }: Build, connection: string): Promise<string> {
   const lease = api.connect(connection);
-  const lines = [];
-  for (const queue of ["bull", "files", "history", "mail", "secrets"]) {
+  const lines: string[] = [];
+  const tenants: string[] = [];
+  for (const queue of ["bull", "files", "history", "limited", "mail", "secrets", "tenants", "workflows"]) {
     for (const { key, suffix, ...content } of await testing.dumpQueue(lease.engine, queue)) {
-      // Exports leave out wake-up signals.
-      if (suffix === "wake" || (await lease.engine.command(["PTTL", key])) !== -1) continue;
-      lines.push(`${key} ${JSON.stringify(content)}\n`);
+      // Exports leave out wake-up signals and the lane index, which is a cache.
+      if (/^(?:wake$|gindex:)/.test(suffix) || (await lease.engine.command(["PTTL", key])) !== -1) continue;
+      (queue === "tenants" ? tenants : lines).push(`${key} ${JSON.stringify(content)}\n`);
     }
   }
   await lease.release();
+  if (tenants.length > 0)
+    lines.push(`emq:{tenants}:* ${createHash("sha256").update(tenants.join("")).digest("hex")}\n`);
   return lines.toSorted().join("");
 }
 

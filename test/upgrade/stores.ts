@@ -4,10 +4,23 @@ import { createReadStream, createWriteStream, readdirSync, readFileSync, rmSync,
 import { basename, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { expect } from "vitest";
-import type { Build, Release } from "./release.ts";
+import { type Build, RELEASES, type Release } from "./release.ts";
 import { PATIENCE, startValkey, tempFolder } from "./resources.ts";
 import { expectReadable, expectRunnable, listKeys, writeSample } from "./sample-data.ts";
 import { expectRecordsUsable, writeRecords } from "./sample-records.ts";
+import { expectTenantsRun, writeTenants } from "./sample-tenants.ts";
+import { expectWorkflowsFinish, writeWorkflows } from "./sample-workflows.ts";
+
+/** The data that later releases added to the sample. */
+const ADDITIONS = [
+  { since: "0.2.0", write: writeRecords, expectUsable: expectRecordsUsable },
+  { since: "0.3.0", write: writeWorkflows, expectUsable: expectWorkflowsFinish },
+  { since: "0.3.0", write: writeTenants, expectUsable: expectTenantsRun },
+] as const;
+
+function additionsOf(release: Release) {
+  return ADDITIONS.filter(({ since }) => RELEASES.indexOf(since) <= RELEASES.indexOf(release));
+}
 
 /** Each function takes a writable copy of the fixtures and returns a connection. */
 const OPENERS = {
@@ -31,14 +44,14 @@ export async function expectOpensWhole(build: Build, fixtures: string, store: St
   expect(await listKeys(build, connection)).toBe(keys);
   await expectReadable(build, connection);
   await expectRunnable(build, connection);
-  if (release !== "0.1.0") await expectRecordsUsable(build, connection);
+  for (const { expectUsable } of additionsOf(release)) await expectUsable(build, connection);
 }
 
 /** Writes all fixtures into the empty folder `target`. */
 export async function recordStores(build: Build, target: string, release: Release): Promise<void> {
   const server = await startValkey({ args: ["--dir", target] });
   await writeSample(build, server.url);
-  if (release !== "0.1.0") await writeRecords(build, server.url);
+  for (const { write } of additionsOf(release)) await write(build, server.url);
   writeFileSync(join(target, "valkey-keys.txt"), await listKeys(build, server.url));
   await pipeline(build.api.exportQueues({ connection: server.url }), createWriteStream(join(target, "export.ndjson")));
   await server.command("SAVE");
@@ -46,7 +59,7 @@ export async function recordStores(build: Build, target: string, release: Releas
 
   const folder = join(target, "folder");
   await writeSample(build, `file:${folder}`, () => forceSnapshot(build, folder));
-  if (release !== "0.1.0") await writeRecords(build, `file:${folder}`);
+  for (const { write } of additionsOf(release)) await write(build, `file:${folder}`);
   writeFileSync(join(target, "folder-keys.txt"), await listKeys(build, `file:${folder}`));
   // Lock files name this machine.
   for (const name of readdirSync(folder)) if (name.startsWith("lock-")) rmSync(join(folder, name));

@@ -31,10 +31,10 @@ it.each(RELEASES)("opens data that %s has just written, including keys that expi
   expect(readFileSync(join(fixturesOf(release), "names.txt"), "utf8")).toBe(names);
 });
 
-it("relays the rows of the SQLite outbox tables of 0.2.0", async () => {
+it.each(RELEASES.slice(1))("relays the rows of the SQLite outbox tables of %s", async (release) => {
   const { Database } = await loadLibraries();
   const database = new Database(":memory:");
-  database.exec(readFileSync(join(fixturesOf("0.2.0"), "outbox-sqlite.sql"), "utf8"));
+  database.exec(readFileSync(join(fixturesOf(release), "outbox-sqlite.sql"), "utf8"));
   await expectOutboxRelayed(currentBuild(), database);
   database.close();
 });
