@@ -5,17 +5,22 @@ import { nativeModule, whyNoNative } from "../server/native-module.ts";
 import { withReason } from "../support/skip-reason.ts";
 import { expectJobsManageable } from "./management-workload.ts";
 import { expectFleetWorks } from "./mixed-workload.ts";
-import { type Build, currentBuild, RELEASES, releasedBuild, releasedModule, run } from "./release.ts";
+import {
+  BUILD_MS_MAX,
+  type Build,
+  currentBuild,
+  LATEST_RELEASE,
+  releasedBuild,
+  releasedModule,
+  run,
+} from "./release.ts";
 import { closing, PATIENCE, startServe, startValkey, tempFolder } from "./resources.ts";
 import { expectReadable, expectRunnable, writeSample } from "./sample-data.ts";
+import { expectTenantsRun, writeTenants } from "./sample-tenants.ts";
+import { expectWorkflowsFinish, writeWorkflows } from "./sample-workflows.ts";
 
-const BUILD_MS_MAX = 600_000;
 const hasNoModule = whyNoNative() !== undefined;
 const current = currentBuild();
-
-/** From 0.2.0 on, a client uses only a module of its own revision. */
-const OLD_CLIENT_SENDS = { "0.1.0": "emq.admit", "0.2.0": "evalsha", "0.3.0": "evalsha" };
-const SCRIPT_COUNTS = { "0.1.0": 73, "0.2.0": 84, "0.3.0": 105 };
 
 /** Prints each job that it finishes, and dies in the 200th, when it also holds prefetched jobs. */
 const CRASHING_WORKER = `
@@ -28,16 +33,16 @@ const CRASHING_WORKER = `
 
 const withModule = (path: string) => startValkey({ args: ["--loadmodule", path] });
 
-describe.each(RELEASES)("beside release %s", (release) => {
+describe(`beside release ${LATEST_RELEASE}`, () => {
   let old: Build;
 
   beforeAll(async () => {
-    old = await releasedBuild(release);
+    old = await releasedBuild(LATEST_RELEASE);
   }, BUILD_MS_MAX);
 
   const SERVERS = {
     Lua: () => startValkey(),
-    "the old module": async () => await withModule(await releasedModule(release)),
+    "the old module": async () => await withModule(await releasedModule(LATEST_RELEASE)),
     "the new module": () => withModule(nativeModule()),
     "the old serve": () => startServe(old),
     "the new serve": () => startServe(current),
@@ -68,7 +73,7 @@ describe.each(RELEASES)("beside release %s", (release) => {
       { client: "new", server: "the old module", native: "auto", command: "evalsha" },
       { client: "new", server: "the old module", native: "require", command: "evalsha" },
       { client: "new", server: "the new module", native: "auto", command: "emq.admit" },
-      { client: "old", server: "the new module", native: "require", command: OLD_CLIENT_SENDS[release] },
+      { client: "old", server: "the new module", native: "require", command: "evalsha" },
     ] as const)(
       "$client client, $server, native: $native sends $command",
       async ({ client, server, native, command }) => {
@@ -117,27 +122,26 @@ describe.each(RELEASES)("beside release %s", (release) => {
     expect((await queue.doctor()).findings).toEqual([]);
   });
 
-  it("old clients pause and serve the lanes in the overflow of a full ring", async () => {
-    const server = await startValkey();
-    const connection = server.url;
-    const queue = closing(new current.api.Queue("mail", { connection }));
-    const oldQueue = closing(new old.api.Queue("mail", { connection }));
-    const lanes = Array.from({ length: 1500 }, (_, at) => `t${at}`);
-    await queue.addBulk(lanes.map((lane) => ({ name: "send", data: lane, opts: { lane } })));
-    expect(await server.command("ZCARD", "emq:{mail}:rest")).toBe(476);
-    await oldQueue.add("send", "again", { lane: "t1400" });
-    await oldQueue.lane("t1300").pause();
-    await queue.lane("t1200").pause();
-    const ran: unknown[] = [];
-    closing(new old.api.Worker("mail", ({ data }) => void ran.push(data), { connection, concurrency: 20 }));
-    const counts = () => queue.getJobCounts("lanes", "active");
-    await expect.poll(() => ran.length, PATIENCE).toBe(1499);
-    await expect.poll(counts, PATIENCE).toEqual({ lanes: 2, active: 0 });
-    expect(lanes.filter((lane) => !ran.includes(lane))).toEqual(["t1200", "t1300"]);
-    await oldQueue.lane("t1200").resume();
-    await queue.lane("t1300").resume();
-    await expect.poll(counts, PATIENCE).toEqual({ lanes: 0, active: 0 });
-    expect([ran.length, (await queue.doctor()).findings]).toEqual([1501, []]);
+  it.each([
+    ["old", "Lua"],
+    ["new", "Lua"],
+    ["old", "the old serve"],
+    ["new", "the old serve"],
+    ["old", "the new serve"],
+    ["new", "the new serve"],
+  ] as const)("the other release finishes the workflows and lanes that %s clients leave on %s", async (by, server) => {
+    const [first, second] = by === "old" ? [old, current] : [current, old];
+    const { url } = await SERVERS[server]();
+    await writeWorkflows(first, url);
+    await expectWorkflowsFinish(second, url);
+    await writeTenants(first, url);
+    await expectTenantsRun(second, url);
+  });
+
+  it("new clients refuse the serve of an earlier release", async () => {
+    const { url } = await startServe(await releasedBuild("0.2.0"));
+    const queue = closing(new current.api.Queue("mail", { connection: url }));
+    await expect(queue.add("welcome", 1)).rejects.toMatchObject({ code: "unsuitable_server" });
   });
 
   it("the new serve accepts every script of the release", async () => {
@@ -149,7 +153,8 @@ describe.each(RELEASES)("beside release %s", (release) => {
     const loads = paths.map((path) =>
       lease.engine.command(["SCRIPT", "LOAD", readFileSync(join(folder, path), "latin1")]),
     );
-    expect(new Set(await Promise.all(loads)).size).toBe(SCRIPT_COUNTS[release]);
+    const { VERBS } = old.load("echomq/protocol") as { VERBS: object };
+    expect(new Set(await Promise.all(loads)).size).toBe(Object.keys(VERBS).length);
   });
 
   it("connected clients keep working when serve is upgraded on its folder", async () => {

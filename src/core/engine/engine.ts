@@ -16,8 +16,8 @@ export type Reply = number | Bytes | null | readonly Reply[];
 /** The connection state. `closed` is final. */
 export type EngineState = "connecting" | "ready" | "down" | "closed";
 
-/** An earlier release whose `echomq serve` this client supports. */
-export type OutdatedRelease = "0.1.0" | "0.2.0" | "0.3.0";
+/** The earlier release whose `echomq serve` this client supports. */
+export type OutdatedRelease = "0.3.0";
 
 /** Receives wake tokens for one queue (docs/protocol/wake.md). */
 export interface WakeListener {
@@ -90,7 +90,7 @@ export interface Engine extends ConnectionStatus {
   readonly wireVersion: string;
   /** The clock, randomness and logger for all users of this engine. */
   readonly ports: Ports;
-  /** Whether the server is `echomq serve` 0.1.0, which runs only that release's transitions. Known once connected. */
+  /** @deprecated Never set. It marked `echomq serve` 0.1.0, which this client does not connect to. */
   readonly isLegacyServer?: boolean;
   /** The server's release, if it is an earlier `echomq serve`. Known once connected. */
   readonly outdatedServer?: OutdatedRelease | undefined;

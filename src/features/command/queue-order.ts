@@ -23,7 +23,7 @@ interface OrderPlace {
 /**
  * Stores the order of a queue.
  *
- * @throws EchoMQError `invalid_option`, `shared_mode`, `unsupported`.
+ * @throws EchoMQError `invalid_option`, `shared_mode`.
  */
 export async function setQueueOrder({ engine, queue }: OrderPlace, order: QueueOrder): Promise<void> {
   if (order !== "id" && order !== "fifo" && order !== "lifo") {
@@ -36,12 +36,7 @@ export async function setQueueOrder({ engine, queue }: OrderPlace, order: QueueO
     return;
   }
   assertOwnWire(engine, "FIFO and LIFO order");
-  // Reading first also connects the engine, which then knows what the server supports.
-  const stored = await readQueueOrder({ engine, queue });
-  if (engine.isLegacyServer === true) {
-    throw new EchoMQError("unsupported", `This echomq serve is too old for the order "${order}". Upgrade the server.`);
-  }
-  if (stored !== order) await engine.command(["HSET", meta, "order", order]);
+  await engine.command(["HSET", meta, "order", order]);
 }
 
 /** Reads the order of a queue. An unknown value means `id`, as it does on the server. */

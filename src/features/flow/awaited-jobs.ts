@@ -46,7 +46,7 @@ export async function markAwaited(engine: Engine, root: JobPlace, holder: JobPla
     for (const [queueName, batch] of batchesByQueue(fresh)) {
       const mark = holder.id + (holder.queueName === queueName ? "" : bytesOf(holder.queueName));
       const reply = await editFlow(engine, queueName, ["await", mark, ...batch.map(({ id }) => id)]);
-      for (const id of listOf(reply ?? [])) parents.push({ id: bytesReply(id), queueName });
+      for (const id of listOf(reply)) parents.push({ id: bytesReply(id), queueName });
     }
   }
   return seen.size - 1;

@@ -48,9 +48,9 @@ export async function readIndexed(
   return { count, entries };
 }
 
-/** An older `echomq serve` lacks the command, and an ACL may allow only the reads of the whole list. */
+/** An ACL may allow only the reads of the whole list. */
 function ifUnavailable(error: unknown): -1 {
-  if (isEchoMQError(error, "unsupported") || isEchoMQError(error, "permission")) return -1;
+  if (isEchoMQError(error, "permission")) return -1;
   throw error;
 }
 

@@ -149,12 +149,10 @@ class Pass {
       const steps = mergedSteps(signals);
       try {
         const replies = await sendSteps(this.#engine, { command: "FEDIT", queue: textOf(queue) }, steps);
-        if (replies !== undefined) {
-          if (replies.some((reply, at) => reply === PARENT_SIGNALLED && steps[at]?.[0] === "fail"))
-            this.further.add(queue);
-          this.delivered += signals.length;
-          return signals.map(({ entry }) => ({ entry, outcome: "done" }));
-        }
+        if (replies.some((reply, at) => reply === PARENT_SIGNALLED && steps[at]?.[0] === "fail"))
+          this.further.add(queue);
+        this.delivered += signals.length;
+        return signals.map(({ entry }) => ({ entry, outcome: "done" }));
       } catch (error) {
         if (!isDamaged(error)) return signals.map((signal) => this.#postpone(signal, error));
         this.further.add(queue);

@@ -10,10 +10,9 @@ import { FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { assertValidId } from "../../protocol/id.ts";
 import { listOf } from "../command/command-reply.ts";
-import { Jobs } from "../command/job-commands.ts";
 import type { RetryOutcome, RetryRequest } from "../job/job-arguments.ts";
 import { readChildrenIn } from "./child-pages.ts";
-import { openChildren, placeOf } from "./flow-children.ts";
+import { placeOf } from "./flow-children.ts";
 import { POLICY_WORDS } from "./flow-commands.ts";
 import { flushSignals } from "./flow-delivery.ts";
 import { readParents, rowState } from "./flow-parents.ts";
@@ -175,13 +174,5 @@ async function sendRetries(
   { mode, ids }: { readonly mode: RetryMode; readonly ids: readonly string[] },
 ): Promise<(StepOutcome | undefined)[]> {
   const reply = await editFlow(engine, queue, ["retry", mode, ...ids.map((id) => assertValidId(id))]);
-  if (reply !== undefined) return listOf(reply).map((code) => STEP_OUTCOMES[Number(code) + 1]);
-  // An older `echomq serve` has only the released command, which counts children that are still failed as finished.
-  const jobs = new Jobs(engine);
-  return await readEach(ids, async (id) => {
-    const isParent = (mode === "leaf" || mode === "bulk") && (await openChildren(engine, queue, id)) > 0;
-    if (isParent && (await jobs.getState(queue, id)) === "dead") return "has_children";
-    const outcome = await (mode === "completed" ? jobs.reprocessCompleted(queue, id) : jobs.reprocessJob(queue, id));
-    return outcome === "ok" || outcome === "gone" ? outcome : "wrong_state";
-  });
+  return listOf(reply).map((code) => STEP_OUTCOMES[Number(code) + 1]);
 }

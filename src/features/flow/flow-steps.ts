@@ -5,7 +5,6 @@
 import type { Engine, Reply } from "../../core/engine/engine.ts";
 import { FLOW_CALL_BYTES_MAX } from "../../core/support/defaults.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-import { isEchoMQError } from "../../protocol/errors.ts";
 import { listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 
@@ -43,24 +42,20 @@ export function stepArguments(...steps: readonly FlowStep[]): Bytes[] {
   return steps.flatMap(([name, ...values]) => [name, String(values.length), ...values]);
 }
 
-/** Sends steps in one call and returns their replies, or `undefined` if an older `echomq serve` lacks the command. */
+/** Sends steps in one call and returns their replies. */
 export async function sendSteps(
   engine: Engine,
   call: { readonly command: "FADD" | "FEDIT"; readonly queue: string },
   steps: readonly FlowStep[],
-): Promise<readonly Reply[] | undefined> {
+): Promise<readonly Reply[]> {
   const { pending, base } = new QueueKeys(call.queue);
-  try {
-    return listOf(await engine.act(call.command, [pending, base], stepArguments(...steps)));
-  } catch (error) {
-    if (isEchoMQError(error, "unsupported")) return undefined;
-    throw error;
-  }
+  return listOf(await engine.act(call.command, [pending, base], stepArguments(...steps)));
 }
 
-/** Sends one `FEDIT` step. Returns its reply, or `undefined` if the server lacks the command. */
-export async function editFlow(engine: Engine, queue: string, step: FlowStep): Promise<Reply | undefined> {
-  return (await sendSteps(engine, { command: "FEDIT", queue }, [step]))?.[0];
+/** Sends one `FEDIT` step and returns its reply. */
+export async function editFlow(engine: Engine, queue: string, step: FlowStep): Promise<Reply> {
+  const [reply = null] = await sendSteps(engine, { command: "FEDIT", queue }, [step]);
+  return reply;
 }
 
 /** Groups items by queue, in batches of {@link JOBS_PER_CALL}. */

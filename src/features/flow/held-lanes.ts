@@ -31,7 +31,7 @@ export async function readHolders(engine: Engine, queue: string, lane: Bytes): P
 export async function repairHolds(engine: Engine, queueName: string, lanes: readonly Bytes[]): Promise<number> {
   if (lanes.length === 0) return 0;
   const steps = lanes.map((lane): FlowStep => ["lane", lane]);
-  const replies = (await sendSteps(engine, { command: "FEDIT", queue: queueName }, steps)) ?? [];
+  const replies = await sendSteps(engine, { command: "FEDIT", queue: queueName }, steps);
   const { base } = new QueueKeys(queueName);
   const counts = await readEach(
     lanes.filter((_, at) => replies[at] === 1),

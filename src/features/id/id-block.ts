@@ -25,12 +25,6 @@ export const BLOCK_MS = 60_000;
 const PER_NODE = SEQUENCES / 2;
 const RING = (NODE_MAX + 1) * PER_NODE;
 
-/** How many leased node numbers a reservation skips before it shares one. */
-const SKIPS_MAX = 4;
-
-/** The value of `{emq}:node:<n>` that keeps clients from leasing a node number whose blocks are in use. */
-const IN_BLOCKS = "blocks 0";
-
 /** A reserved range, and the server's time relative to the local clock. */
 export interface IdBlock extends SuffixRange {
   /** The local time of the reservation. */
@@ -56,12 +50,7 @@ async function reserveFromCounter(engine: Engine, size: number): Promise<IdBlock
   let end = await advance(engine, size);
   // A new counter jumps to a random position, because producers may still use blocks of a counter that was lost.
   if (end === size) end = await advance(engine, size + Math.floor(engine.ports.random() * (NODE_MAX + 1)) * PER_NODE);
-  for (let skips = 0; ; skips++) {
-    const range = rangeBefore(end, size);
-    const [time, isFree] = await Promise.all([compareClocks(engine), guardNode(engine, range.node)]);
-    if (isFree || skips === SKIPS_MAX) return { ...range, ...time };
-    end = await advance(engine, PER_NODE);
-  }
+  return { ...rangeBefore(end, size), ...(await compareClocks(engine)) };
 }
 
 async function advance(engine: Engine, count: number): Promise<number> {
@@ -76,17 +65,6 @@ function rangeBefore(end: number, size: number): SuffixRange {
     first: PER_NODE + Math.max(end - size - nodeStart, 0),
     last: PER_NODE + Math.min(end - nodeStart, PER_NODE) - 1,
   };
-}
-
-/** Keeps leasing clients off a node number. Returns `false` if one of them already holds it. */
-async function guardNode(engine: Engine, node: number): Promise<boolean> {
-  const key = `{emq}:node:${node}`;
-  const set = ["SET", key, IN_BLOCKS, "PX", String(BLOCK_MS)];
-  const [created, holder] = await Promise.all([engine.command([...set, "NX"]), engine.command(["GET", key])]);
-  if (created !== null) return true;
-  if (holder !== IN_BLOCKS) return false;
-  await engine.command(set);
-  return true;
 }
 
 /** Finds the smallest correction that fits the server's time, so that latency never shifts an accurate clock. */

@@ -76,8 +76,8 @@ async function readPage(engine: Engine, queue: string, lanes: readonly string[])
     const [now, ...rows] = listOf(await engine.act("LANESTATUS", [`${base}ring`, base], lanes.map(bytesOf)));
     return lanes.map((lane, at) => statusOf(lane, listOf(rows[at] ?? null), numberReply(now)));
   } catch (error) {
-    // An earlier `echomq serve` lacks the command, and so do the module's ACL rules of earlier releases.
-    if (!isEchoMQError(error, "unsupported") && !isEchoMQError(error, "permission")) throw error;
+    // The module's ACL rules of earlier releases do not allow the command.
+    if (!isEchoMQError(error, "permission")) throw error;
     const counts = await new Lanes(engine).counts(queue, lanes);
     return await Promise.all(counts.map((lane) => statusFromCounts(engine, queue, lane)));
   }

@@ -13,7 +13,6 @@ import { warnIfShared } from "../../core/engine/shared-mode-warnings.ts";
 import { assertBoolean, assertKnownOptions } from "../../core/support/option-check.ts";
 import type { Rate } from "../../core/support/rate.ts";
 import { progressHook, type SliceOptions } from "../../core/support/slice-options.ts";
-import { isEchoMQError } from "../../protocol/errors.ts";
 import type { LaneCounts, Lanes } from "../command/lane-commands.ts";
 import { OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
 import { drainLane } from "../flow/job-actions.ts";
@@ -169,15 +168,7 @@ export class Lane {
   async #route(): Promise<void> {
     const { engine, lanes, queue } = this.#place;
     if (!this.name.startsWith(NAME_LANE) || isSharedMode(engine)) return;
-    try {
-      await lanes.route(queue, this.name);
-    } catch (error) {
-      if (!isEchoMQError(error, "unsupported")) throw error;
-      // The setting is stored, and it does apply to jobs that reach the lane in another way.
-      const message =
-        "This server routes jobs to the lane of their name only while it has a rate. Upgrade echomq serve.";
-      (this.#place.logger ?? engine.ports.logger).warn(message, { queue, lane: this.name });
-    }
+    await lanes.route(queue, this.name);
   }
 
   get #lanes(): Lanes {

@@ -88,7 +88,6 @@ export async function setQueueLimits({ engine, jobs, lanes, queue }: LimitsPlace
   for (const [, named] of rates) rateArguments(named);
   const tenancy = tenantArguments(change);
   assertOwnWire(engine, "Limits");
-  // First, because an earlier `echomq serve` rejects it.
   if (tenancy !== undefined) await setTenantLimits(engine, new QueueKeys(queue), tenancy);
   const queueWide = { ...(concurrency === undefined ? {} : { concurrency }), ...(rate === undefined ? {} : { rate }) };
   await jobs.setLimits(queue, queueWide);

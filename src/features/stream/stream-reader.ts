@@ -148,8 +148,7 @@ export class StreamReader {
     const silentMs = 2 * settings.idleMs;
     this.#dropAt = now + 2 * silentMs;
     group.dropSilentConsumers(silentMs).catch((error: unknown) => {
-      if (isEchoMQError(error, "permission") || isEchoMQError(error, "unsupported"))
-        this.#dropAt = Number.POSITIVE_INFINITY;
+      if (isEchoMQError(error, "permission")) this.#dropAt = Number.POSITIVE_INFINITY;
       settings.logger.debug("Could not delete crashed consumers from the group", { error });
     });
   }

@@ -1,8 +1,8 @@
 /**
  * Appends records with `SAPPEND`, so that writers never reject each other and each one's records stay in order.
  *
- * Plain `XADD` takes over where that command cannot work: on an `echomq serve` of an earlier release, without
- * permission to read the stream, and if the stream's highest ID belongs to a deleted record.
+ * Plain `XADD` takes over where that command cannot work: without permission to read the stream, and if the stream's
+ * highest ID belongs to a deleted record.
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
@@ -55,7 +55,7 @@ export class StreamWriter {
       return ids.map((id) => ({ id: bytesReply(id) }));
     } catch (error) {
       if (!isEchoMQError(error)) throw error;
-      if (error.code !== "unsupported" && error.code !== "permission" && !isNotAboveTop(error)) {
+      if (error.code !== "permission" && !isNotAboveTop(error)) {
         return records.map(() => ({ error }));
       }
       return await Promise.all(records.map((record) => this.#sendPlain(record).catch(verdictOf)));

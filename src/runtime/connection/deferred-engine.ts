@@ -66,10 +66,6 @@ export class DeferredEngine implements Engine {
     return this.#engine?.state ?? (this.#failure === undefined ? "connecting" : "down");
   }
 
-  get isLegacyServer(): boolean {
-    return this.#engine?.isLegacyServer === true;
-  }
-
   get outdatedServer(): OutdatedRelease | undefined {
     return this.#engine?.outdatedServer;
   }

@@ -172,10 +172,6 @@ export class ValkeyEngine implements Engine {
     return this.#status.state;
   }
 
-  get isLegacyServer(): boolean {
-    return this.#native.outdatedServer === "0.1.0";
-  }
-
   get outdatedServer(): OutdatedRelease | undefined {
     return this.#native.outdatedServer;
   }

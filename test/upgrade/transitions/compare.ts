@@ -5,7 +5,6 @@ import type { Verb } from "../../../src/protocol/verbs.generated.ts";
 import { downgrade } from "../../../src/storage/valkey/call/legacy-calls.ts";
 import type { Operation } from "../../../src/storage/valkey/call/pending-call.ts";
 import { isRejected, replyOf, START_AT } from "../../differential/driver.ts";
-import { LATEST_RELEASE } from "../release.ts";
 import { CHANGED_RULES, type Difference, type KeyDifference, NEW_DATA } from "./intended-differences.ts";
 import { BASE, type Program, sourceOf, stepsOf } from "./program.ts";
 import type { Outcome, Side } from "./side.ts";
@@ -33,7 +32,7 @@ export async function firstDifference(sides: Sides, program: Program): Promise<s
       await Promise.all(both.map((side) => side.setClock(now)));
     } else if (step.kind === "command") await comparison.runPlain(step.parts);
     else {
-      const operation = sides.commands.includes(step.command) ? downgrade(step, LATEST_RELEASE) : undefined;
+      const operation = sides.commands.includes(step.command) ? downgrade(step) : undefined;
       if (operation === undefined) continue;
       const { reply, report } = await comparison.run(operation);
       if (report !== undefined) return `Step ${count} of ${JSON.stringify(program)}\n${report}`;

@@ -5,7 +5,6 @@ import type { KeysMap, StreamReadRaw, WorkerOptions } from "bullmq";
 import type { WakeHandle } from "../../../core/engine/engine.ts";
 import type { EngineLease } from "../../../core/support/engine-lease.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";
-import { EchoMQError } from "../../../protocol/errors.ts";
 import { assertQueueName } from "../../../protocol/key.ts";
 import { KeyNames } from "../bypass-warnings.ts";
 import { CHANGES, lastEventIdOf, trimChanges } from "../change-log.ts";
@@ -111,7 +110,7 @@ export class BackendConnection extends EventEmitter {
   }
 
   async waitUntilReady(): Promise<void> {
-    const { engine, status } = this.store.session;
+    const { status } = this.store.session;
     if (this.closing !== undefined) return;
     // A worker asks before it finishes each job.
     if (this.#hasStarted && this.#reader === undefined && status.state === "ready") return;
@@ -119,8 +118,6 @@ export class BackendConnection extends EventEmitter {
       // `waitUntilFinished` cannot pass this rejection on to its caller.
       if (this.closing === undefined) throw translateError(error);
     });
-    if (engine.isLegacyServer === true)
-      throw new EchoMQError("unsupported", "echomq/bullmq cannot run on echomq serve 0.1.0. Upgrade the server.");
     await Promise.all([this.presence?.ready, this.#reader?.ready]);
     this.#hasStarted = true;
   }

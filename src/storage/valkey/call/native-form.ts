@@ -3,7 +3,7 @@
  *
  * A script always runs this client's transitions. A native command runs the server's, so the module is used only when
  * it reports this client's revision, a generated digest of all transitions. `echomq serve` has no Lua to fall back to:
- * at any other revision it gets native commands, which legacy-calls.ts rewrites for earlier releases.
+ * at any other revision it gets native commands, which legacy-calls.ts rewrites for the latest release.
  */
 
 import type { OutdatedRelease, Reply } from "../../../core/engine/engine.ts";
@@ -15,7 +15,7 @@ import { VERBS, type Verb } from "../../../protocol/verbs.generated.ts";
 import type { RunCommand } from "../fence.ts";
 import { SCRIPTS } from "../scripts.generated.ts";
 import { type CallHead, nativeHead, scriptHead } from "./call.ts";
-import { downgrade, RELEASE_OF_REVISION } from "./legacy-calls.ts";
+import { downgrade, RELEASED, UNSUPPORTED_REVISIONS } from "./legacy-calls.ts";
 import type { LoadableScript, Operation, PendingContent } from "./pending-call.ts";
 
 /** Whether an engine uses the module if it is loaded, requires it to be loaded, or ignores it. */
@@ -69,8 +69,7 @@ export class NativeForm {
   adapt(content: PendingContent): PendingContent | EchoMQError {
     const { operation } = content;
     if (operation === undefined) return content;
-    const release = this.outdatedServer;
-    const sent = release === undefined ? operation : downgrade(operation, release);
+    const sent = this.outdatedServer === undefined ? operation : downgrade(operation);
     if (sent === undefined) return unsupported(`the options of this ${operation.command} call`);
     const isSame =
       content.head === this.#headOf(sent.command) && content.keys === sent.keys && content.args === sent.args;
@@ -87,8 +86,8 @@ export class NativeForm {
   /**
    * Finds out what a server runs. Call it on every connect, because the server may have been replaced.
    *
-   * @throws EchoMQError `unsuitable_server`, which is final, if the module is required and missing. Any other error
-   *   means that the server cannot reply now.
+   * @throws EchoMQError `unsuitable_server`, which is final, if the module is required and missing, or the server is
+   *   an `echomq serve` that is too old. Any other error means that the server cannot reply now.
    */
   async probe(runCommand: RunCommand): Promise<void> {
     const target = this.#options.mode === "off" ? await serveTarget(runCommand) : await this.#nativeTarget(runCommand);
@@ -143,8 +142,12 @@ async function serveTarget(runCommand: RunCommand): Promise<Target | undefined> 
   const info = await optional(runCommand(["INFO", "server"]));
   if (typeof info !== "string" || !/^server_name:echomq$/m.test(info)) return undefined;
   const revision = await optional(runCommand(["EMQ.REVISION"]));
-  if (isEchoMQError(revision)) return "0.1.0";
-  return revision === REVISION ? undefined : (RELEASE_OF_REVISION.get(revision) ?? "serve");
+  if (isEchoMQError(revision, "refused") || UNSUPPORTED_REVISIONS.includes(revision)) {
+    const message = `The server is an echomq serve older than ${RELEASED.version}, which this client cannot use. Upgrade it.`;
+    throw new EchoMQError("unsuitable_server", message);
+  }
+  if (revision === REVISION) return undefined;
+  return revision === RELEASED.revision ? RELEASED.version : "serve";
 }
 
 function releaseOf(target: Target | undefined): OutdatedRelease | undefined {

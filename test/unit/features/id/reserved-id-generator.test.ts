@@ -83,15 +83,6 @@ describe("ReservedIdGenerator", () => {
     expect(errors).toHaveLength(1);
   });
 
-  it("skips a node number that a 0.1.0 client has leased, and keeps such clients off its own", async () => {
-    const { server, startProcess } = startWorld();
-    await server.command(["HSET", "{emq}:ids", "next", "64"]);
-    await server.command(["SET", "{emq}:node:0", "old:1:x 5"]);
-    expect(idParts(await startProcess(1).generateSoon()).node).toBe(1);
-    expect(await server.command(["GET", "{emq}:node:0"])).toBe("old:1:x 5");
-    expect(await server.command(["PTTL", "{emq}:node:1"])).toBe(60_000);
-  });
-
   it("keeps IDs increasing when the clock steps back", async () => {
     const { clock, startProcess } = startWorld();
     const { process, generateSoon } = startProcess(1);

@@ -5,7 +5,6 @@ import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { RequeueError } from "../../../../src/features/retry/control-error.ts";
 import { BatchWorkerCore, type BatchWorkerOptions } from "../../../../src/features/worker/batch/batch-worker.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
-import { withoutDeadlines } from "../../../../src/protocol/turn-runs.ts";
 import { QUEUE, WorkerWorld } from "./worker-world.ts";
 
 function setup() {
@@ -102,10 +101,4 @@ test("a job whose handler has started does not expire after it is requeued", asy
   await world.advance(2000);
   expect(started).toEqual([id, id]);
   await world.closeAll();
-});
-
-test("a released server gets the TURN without deadlines", () => {
-  const args = ["w", "1000", "1", "x", "1", "id", "1", "99", "b", "1", "id", "1", "q", "1", "0", "2"];
-  expect(withoutDeadlines(args)).toEqual(["w", "1000", "1", "b", "1", "id", "1", "p", "1", "0", "2"]);
-  expect(withoutDeadlines(["w", "1000", "1", "h", "1", "0", "2"])).toEqual(["w", "1000", "1", "p", "1", "0", "2"]);
 });

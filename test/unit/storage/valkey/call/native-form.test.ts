@@ -3,7 +3,7 @@ import { createTestPorts } from "../../../../../src/integrations/testing/test-po
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 import { REVISION } from "../../../../../src/protocol/revision.generated.ts";
 import { Dispatcher } from "../../../../../src/storage/valkey/call/dispatch.ts";
-import { DOWNGRADES, downgrade } from "../../../../../src/storage/valkey/call/legacy-calls.ts";
+import { DOWNGRADES, downgrade, RELEASED } from "../../../../../src/storage/valkey/call/legacy-calls.ts";
 import { NativeForm, type NativeMode } from "../../../../../src/storage/valkey/call/native-form.ts";
 import { FakeSession } from "../fake-session.ts";
 
@@ -14,7 +14,8 @@ const FENCE = "EMQ.FENCE 0 echomq:4.0.0";
 const PLAIN: Server = { "INFO server": "server_name:valkey\r\n" };
 const OLD_MODULE: Server = { ...PLAIN, [FENCE]: "OK" };
 const MODULE: Server = { ...OLD_MODULE, "EMQ.REVISION": REVISION };
-const OLD_SERVE: Server = { [FENCE]: "OK", "INFO server": "server_name:echomq\r\n" };
+const FIRST_SERVE: Server = { [FENCE]: "OK", "INFO server": "server_name:echomq\r\n" };
+const OLD_SERVE: Server = { ...FIRST_SERVE, "EMQ.REVISION": RELEASED.revision };
 
 function setup(mode: NativeMode = "auto", { isCluster = false } = {}) {
   const ports = createTestPorts();
@@ -48,12 +49,9 @@ function setup(mode: NativeMode = "auto", { isCluster = false } = {}) {
   return { dispatcher, results, call, connect, warnings: () => warn.mock.calls.map(([, fields]) => fields?.["code"]) };
 }
 
-function setDowngrade(release: keyof typeof DOWNGRADES, rewrite: (typeof DOWNGRADES)["0.1.0"]["STATE"]) {
-  const table = DOWNGRADES[release];
-  DOWNGRADES[release] = { ...table, STATE: rewrite };
-  onTestFinished(() => {
-    DOWNGRADES[release] = table;
-  });
+function setDowngrade(rewrite: NonNullable<typeof DOWNGRADES.STATE>) {
+  DOWNGRADES.STATE = rewrite;
+  onTestFinished(() => void delete DOWNGRADES.STATE);
 }
 
 describe("choosing between native commands and Lua", () => {
@@ -64,8 +62,8 @@ describe("choosing between native commands and Lua", () => {
     ["module 0.1.0", "auto", "EVALSHA_RO", OLD_MODULE, ["MODULE_MISMATCH"]],
     ["module 0.1.0", "require", "EVALSHA_RO", OLD_MODULE, ["MODULE_MISMATCH"]],
     ["another module", "auto", "EVALSHA_RO", { ...MODULE, "EMQ.REVISION": "other" }, ["MODULE_MISMATCH"]],
-    ["serve 0.1.0", "auto", "EMQ.STATE", OLD_SERVE, ["SERVER_OUTDATED"]],
-    ["serve 0.1.0", "off", "EMQ.STATE", OLD_SERVE, ["SERVER_OUTDATED"]],
+    ["the released serve", "auto", "EMQ.STATE", OLD_SERVE, ["SERVER_OUTDATED"]],
+    ["the released serve", "off", "EMQ.STATE", OLD_SERVE, ["SERVER_OUTDATED"]],
     ["this serve", "off", "EVALSHA_RO", { ...OLD_SERVE, "EMQ.REVISION": REVISION }, []],
     ["another serve", "off", "EMQ.STATE", { ...OLD_SERVE, "EMQ.REVISION": "other" }, []],
   ])("with %s in mode %s, sends %s before and after connecting", async (...[, mode, command, server, codes]) => {
@@ -88,6 +86,13 @@ describe("choosing between native commands and Lua", () => {
       await expect(setup("require").connect(server)).rejects.toMatchObject({ code: "unsuitable_server" });
     },
   );
+
+  it.each<[string, NativeMode, Server]>([
+    ["0.1.0", "auto", FIRST_SERVE],
+    ["0.2.0", "off", { ...FIRST_SERVE, "EMQ.REVISION": "9ea59f2bf9b0d632" }],
+  ])("refuses serve %s in mode %s", async (_, mode, server) => {
+    await expect(setup(mode).connect(server)).rejects.toMatchObject({ code: "unsuitable_server" });
+  });
 
   it("does not decide while the server is busy", async () => {
     const busy = { [FENCE]: new EchoMQError("server_busy", "LOADING") };
@@ -123,7 +128,7 @@ describe("choosing between native commands and Lua", () => {
     expect([results, dispatcher.pendingCount]).toEqual([[7], 0]);
   });
 
-  it("rejects a command that serve 0.1.0 lacks and keeps sending native commands", async () => {
+  it("rejects a command that the released serve lacks and keeps sending native commands", async () => {
     const { call, connect, results } = setup();
     call();
     const session = await connect(OLD_SERVE);
@@ -132,8 +137,8 @@ describe("choosing between native commands and Lua", () => {
     expect([results, session.texts.at(-1)]).toEqual([["unsupported"], "EMQ.STATE k"]);
   });
 
-  it("downgrades arguments for serve 0.1.0 only, and rejects those that cannot be dropped", async () => {
-    setDowngrade("0.1.0", (args) => (args.includes("needed") ? undefined : args.slice(0, 1)));
+  it("downgrades arguments for the released serve only, and rejects those that cannot be dropped", async () => {
+    setDowngrade((args) => (args.includes("needed") ? undefined : args.slice(0, 1)));
     const { call, connect, results, dispatcher } = setup();
     call("a", "extra");
     call("a", "needed");
@@ -145,29 +150,8 @@ describe("choosing between native commands and Lua", () => {
   });
 });
 
-describe("downgrading a call", () => {
-  const operation = { command: "STATE", keys: ["k", "new"], args: ["a", "since 0.2", "since 0.3"] } as const;
-
-  it("applies the table of every release down to the server's", () => {
-    setDowngrade("0.2.0", (args, keys) => ({ keys: keys.slice(0, 1), args: args.slice(0, -1) }));
-    setDowngrade("0.1.0", (args) => args.slice(0, -1));
-    expect(downgrade(operation, "0.2.0")).toEqual({ command: "STATE", keys: ["k"], args: ["a", "since 0.2"] });
-    expect(downgrade(operation, "0.1.0")).toEqual({ command: "STATE", keys: ["k"], args: ["a"] });
-  });
-
-  it("spells out the short retention run of a TURN", () => {
-    const turn = { command: "TURN", keys: [], args: ["w", "1", "0", "n", "1", "5", "c", "1", "n", "1"] } as const;
-    const full = ["t", "1", "5", "0", String(Number.MAX_SAFE_INTEGER), "0", "0"];
-    expect(downgrade(turn, "0.2.0")?.args).toEqual(["w", "1", "0", ...full, "c", "1", "n", "1"]);
-  });
-
-  it("rejects for 0.1.0 what 0.2.0 cannot run", () => {
-    setDowngrade("0.2.0", () => undefined);
-    expect([downgrade(operation, "0.2.0"), downgrade(operation, "0.1.0")]).toEqual([undefined, undefined]);
-  });
-
-  it("replaces a command with a released one, which later tables then rewrite", () => {
-    setDowngrade("0.2.0", () => ({ command: "SWEEP", args: [..."123456"] }));
-    expect(downgrade(operation, "0.1.0")).toMatchObject({ command: "SWEEP", args: [..."12345"] });
-  });
+it("a downgrade can replace the keys and the command", () => {
+  setDowngrade((_, keys) => ({ command: "EXPLAIN", keys: keys.slice(0, 1) }));
+  const operation = { command: "STATE", keys: ["k", "new"], args: ["a"] } as const;
+  expect(downgrade(operation)).toEqual({ command: "EXPLAIN", keys: ["k"], args: ["a"] });
 });
