@@ -53,6 +53,8 @@ function cli(...args: string[]) {
 const migrate = (...args: string[]) =>
   cli("migrate", "bullmq", "--from", `redis://reader:secret@127.0.0.1:${source().port}`, ...args);
 
+const rollBack = (...args: string[]) => cli("migrate", "bullmq", "--rollback", "--from", source().url, ...args);
+
 async function report(...args: string[]) {
   const { code, out } = await migrate("--json", ...args);
   return { code, ...(JSON.parse(out) as { problems: { id: string }[]; error: { code: string } }) };
@@ -164,8 +166,10 @@ it("reports unreadable jobs by ID in a dry run and a real one, and never copies 
   expect(await after.count()).toBe(0);
   await queue.add("late", {});
   expect(await report()).toMatchObject({ code: 1, error: { code: "queue_changed" } });
-  await cli("obliterate", "main", "--force", "--yes");
-  expect(await report()).toMatchObject({ outcome: "migrated", queues: [{ jobs: { waiting: 2 } }] });
+  // The rollback deletes the original of the removed job, and keeps the new and the unreadable ones.
+  expect(await rollBack()).toMatchObject({ code: 0 });
+  expect(await report()).toMatchObject({ outcome: "migrated", problemCount: 3, queues: [{ jobs: { waiting: 1 } }] });
+  expect((await after.getWaiting()).map(({ name }) => name)).toEqual(["late"]);
 });
 
 it("turns BullMQ 5's repeatable jobs into schedulers that keep their data, options and limit", async () => {
@@ -195,6 +199,30 @@ it("turns BullMQ 5's repeatable jobs into schedulers that keep their data, optio
     expect(runs.filter((run) => (run as string[])[0] === name)).toEqual([1, 2, 3].map(() => [name, { name }, 4]));
   expect(await after.queue.getDelayed()).toEqual([]);
   expect(await after.queue.removeJobScheduler("own")).toBe(true);
+});
+
+it("rolls back from a folder to BullMQ 5, which runs the jobs of a paused queue after resume()", async () => {
+  const library = bullmq5();
+  const options = { connection: connectionTo(source()), prefix: "{shop}" };
+  const flags = ["--url", folderUrl(), "--prefix", options.prefix];
+  await fill(library, options);
+  const queues = ["main", "parents", "children"].map((name) => new library.Queue(name, options));
+  const [main] = queues as [bullmq6.Queue];
+  const worker = new library.Worker("main", async ({ name }) => void ran.push(name), { ...options, autorun: false });
+  const ran: string[] = [];
+  onTestFinished(async () => void (await Promise.all([worker, ...queues].map((opened) => opened.close()))));
+  await main.pause();
+  const before = await Promise.all(queues.map(snapshot));
+  expect(await migrate(...flags)).toMatchObject({ code: 0 });
+  expect(await rollBack(...flags)).toMatchObject({ code: 0, out: expect.stringContaining("back to BullMQ") });
+  expect(await Promise.all(queues.map(snapshot))).toEqual(before);
+
+  await main.add("new", {});
+  await main.resume();
+  void worker.run();
+  await emitted(worker, "completed", 10);
+  expect(ran).toEqual(["lifo", "retried", "custom", "long", "unique", "new", "high", "raised", "low", "tick"]);
+  expect(await main.getJobScheduler("hourly")).toMatchObject({ iterationCount: 2 });
 });
 
 it("fails instead of waiting when it cannot connect to the source", async () => {

@@ -88,7 +88,7 @@ async function linkParent(store: QueueStore, { json, ref }: SourceJob): Promise<
 }
 
 /** Each parent can have a page of children in flight. */
-const PARENTS_AT_ONCE = 16;
+export const PARENTS_AT_ONCE = 16;
 
 export async function linkFlows(
   pair: QueuePair,

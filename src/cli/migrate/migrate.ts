@@ -1,4 +1,4 @@
-/** `echomq migrate bullmq`: copies BullMQ's queues (docs/start/from-bullmq.md). */
+/** `echomq migrate bullmq`: copies BullMQ's queues, or moves them back (docs/start/from-bullmq.md). */
 
 import { Command } from "commander";
 import type { Engine } from "../../core/engine/engine.ts";
@@ -22,20 +22,26 @@ import {
 import { type TlsFlags, withTlsFlags } from "../connection/tls-options.ts";
 import { EXIT } from "../exit-codes.ts";
 import { SILENT_LOGGER } from "../terminal/host-logger.ts";
-import { jobCount, printable, queueCount } from "../terminal/printable.ts";
+import { printable } from "../terminal/printable.ts";
 import { untilInterrupted } from "../terminal/until-interrupted.ts";
-import { migrate, type Outcome } from "./migration.ts";
+import { migrate } from "./migration.ts";
 import type { Problem } from "./problems.ts";
+import { migrationReport, type Report, rollbackReport, sum } from "./report.ts";
+import { countBackendJobs } from "./rollback/backend-jobs.ts";
+import { findBackendQueues } from "./rollback/backend-queue.ts";
+import { previewRollback, rollBack } from "./rollback/rollback.ts";
+import type { Selection } from "./selection.ts";
 import { countJobs } from "./source-jobs.ts";
-import { findQueues, type SourceQueue } from "./source-queue.ts";
-import { type Observer, type Survey, surveyQueues } from "./survey.ts";
+import { findQueues } from "./source-queue.ts";
+import { type Observer, surveyQueues } from "./survey.ts";
 
 const BULLMQ: ServerCommandSpec = {
   name: "bullmq",
-  summary: "copy queues from BullMQ 5 or 6",
+  summary: "copy queues from BullMQ 5 or 6, or move them back",
   description:
     "Copy BullMQ's jobs, flows, schedulers, deduplication keys and limits into empty queues, then compare both sides. " +
-    "Stop producers and workers first. The source is only read. Rerun an interrupted migration to continue.",
+    "Stop producers and workers first. A migration only reads the source. With --rollback, move the queues back instead. " +
+    "Rerun an interrupted command to continue.",
   example: "migrate bullmq --from redis://localhost:6379",
   memory: "loses",
   isReadonly: false,
@@ -47,17 +53,13 @@ interface MigrateOptions extends ServerOptions, SourceTlsFlags {
   readonly from: string;
   readonly prefix?: readonly string[];
   readonly dryRun?: boolean;
+  readonly rollback?: boolean;
 }
 
 interface MigrateCall extends ServerCall {
   readonly options: MigrateOptions;
   readonly from: Engine;
-  readonly sources: readonly SourceQueue[];
-}
-
-interface Result {
-  readonly outcome: Outcome | "dry-run";
-  readonly surveys: readonly Survey[];
+  readonly selection: Selection;
 }
 
 /** How many problems the JSON document lists. Further ones go to stderr. */
@@ -73,15 +75,16 @@ export function migrateCommand(context: CommandContext): Command {
       "BullMQ's key prefix; repeat for several (default: bull)",
       (prefix, earlier: string[] | undefined) => [...(earlier ?? []), prefix],
     )
-    .option("--dry-run", "check and count the source without connecting to the target")
+    .option("--rollback", "move the queues from --url back to BullMQ's keys at --from")
+    .option("--dry-run", "check and count without writing; a migration does not connect to the target")
     .action(async (names: string[], options: MigrateOptions) => {
       const { prefix = [DEFAULT_PREFIX] } = options;
       const from = openSource(context, options);
       try {
         // A scan waits for the connection without a time limit.
         await firstContact(from).catch(throwWithSourceFlags);
-        const sources = await findQueues(from, prefix, names);
-        await runWithProgress({ context, spec: BULLMQ, options, from, sources });
+        const run = options.rollback === true ? runRollback : runMigration;
+        await run({ context, spec: BULLMQ, options, from, selection: { prefixes: prefix, names } });
       } finally {
         await from.close();
       }
@@ -109,6 +112,7 @@ function openSource(context: CommandContext, options: MigrateOptions): Engine {
     url,
     tls,
     tlsPrefix: "--from-tls",
+    // This keeps the protocol version off BullMQ's server. It does not stop the plain commands of a rollback.
     isReadonly: true,
     wireVersion,
     logger: SILENT_LOGGER,
@@ -121,32 +125,47 @@ function throwWithSourceFlags(cause: unknown): never {
   throw new CliError("usage", cause.message.replaceAll("--tls-", "--from-tls-"), { code: cause.code, cause });
 }
 
-async function run(call: MigrateCall, observer: Observer): Promise<Result> {
-  const { from, sources, options } = call;
-  if (options.dryRun === true) return { outcome: "dry-run", surveys: await surveyQueues(from, sources, observer) };
+async function withSession<Result>(call: ServerCall, work: (session: Session) => Promise<Result>): Promise<Result> {
   return await withEngine(call, async (engine) => {
     await firstContact(engine);
-    const surveys = await surveyQueues(from, sources, observer);
     const session = new Session(() => borrowed(engine), {
       report: (error) => call.context.host.error.write(`${printable(String(error))}\n`),
     });
     try {
-      return { outcome: await migrate({ ...observer, from, session, surveys }), surveys };
+      return await work(session);
     } finally {
       await session.close(false);
     }
   });
 }
 
-const sum = (counts: readonly number[]) => counts.reduce((total, count) => total + count, 0);
+async function runMigration(call: MigrateCall): Promise<void> {
+  const { from } = call;
+  const sources = await findQueues(from, call.selection);
+  await runWithProgress(call, sum(await Promise.all(sources.map(countJobs))), async (observer) => {
+    if (call.options.dryRun === true) return migrationReport("dry-run", await surveyQueues(from, sources, observer));
+    return await withSession(call, async (session) => {
+      const surveys = await surveyQueues(from, sources, observer);
+      return migrationReport(await migrate({ ...observer, from, session, surveys }), surveys);
+    });
+  });
+}
 
-async function runWithProgress(call: MigrateCall): Promise<void> {
-  const {
-    context,
-    options: { json = false },
-  } = call;
+async function runRollback(call: MigrateCall): Promise<void> {
+  await withSession({ ...call, spec: { ...BULLMQ, needsStore: true } }, async (session) => {
+    const queues = await findBackendQueues(session, call.from, call.selection);
+    const total = sum(await Promise.all(queues.map(({ store }) => countBackendJobs(store))));
+    const run = call.options.dryRun === true ? previewRollback : rollBack;
+    await runWithProgress(call, total, async (observer) => rollbackReport(await run(queues, observer)));
+  });
+}
+
+async function runWithProgress(
+  { context, options: { json = false } }: MigrateCall,
+  total: number,
+  run: (observer: Observer) => Promise<Report>,
+): Promise<void> {
   const { host } = context;
-  const total = sum(await Promise.all(call.sources.map(countJobs)));
   const problems: Problem[] = [];
   let problemCount = 0;
   const onProblem = (problem: Problem) => {
@@ -162,7 +181,7 @@ async function runWithProgress(call: MigrateCall): Promise<void> {
     shownOn: json ? undefined : host,
     progress: () => ({ share: done / Math.max(total, done, 1), text: `${phase}: ${done} of ${total} jobs` }),
     work: (checkInterrupt) =>
-      run(call, {
+      run({
         onProblem,
         onProgress(current, jobs) {
           done = current === phase ? done + jobs : jobs;
@@ -176,37 +195,6 @@ async function runWithProgress(call: MigrateCall): Promise<void> {
     return context.setExitCode(EXIT.interrupted);
   }
   if (problemCount > 0) context.setExitCode(EXIT.failed);
-  if (json) writeJson(host, { outcome: result.outcome, queues: result.surveys.map(summaryOf), problemCount, problems });
-  else host.out.write(reportText(result, problemCount));
-}
-
-function summaryOf({ source, jobs, schedulers, deduplicationKeys, settings }: Survey) {
-  return {
-    source: source.name,
-    queue: source.target,
-    jobs,
-    schedulers,
-    deduplicationKeys,
-    isPaused: settings.isPaused,
-  };
-}
-
-function reportText({ outcome, surveys }: Result, problemCount: number): string {
-  const lines = surveys.map(summaryOf).map(({ source, queue, jobs, schedulers, deduplicationKeys, isPaused }) => {
-    const counts = Object.entries({ ...jobs, schedulers, "deduplication keys": deduplicationKeys }).filter(
-      ([, count]) => count > 0,
-    );
-    const contents = counts.map(([name, count]) => `${name} ${count}`).join(", ") || "empty";
-    return printable(`${source} -> ${queue}  ${contents}${isPaused ? " (paused)" : ""}`);
-  });
-  const what = `${jobCount(sum(surveys.flatMap(({ jobs }) => Object.values(jobs))))} in ${queueCount(surveys.length)}`;
-  const endings = {
-    "dry-run": `Would copy ${what}. Nothing was written.`,
-    migrated: `Copied ${what}. The copies match the source.`,
-    "already-migrated": "These queues were migrated earlier. Nothing was written.",
-    different:
-      "The two sides differ, so the target queues stay paused. Stop all producers and workers, obliterate the target queues, and rerun.",
-  };
-  const skipped = problemCount > 0 && outcome !== "different" ? [`Skipped: ${problemCount}, listed above.`] : [];
-  return `${[...lines, endings[outcome], ...skipped].join("\n")}\n`;
+  if (json) writeJson(host, { outcome: result.outcome, queues: result.queues, problemCount, problems });
+  else host.out.write(result.text(problemCount));
 }

@@ -1,5 +1,5 @@
 /**
- * Runs a migration. Each target queue records its stage and the source's digest in the `meta` field `migration`.
+ * Runs a migration. Each target queue records its stage in a marker (marker.ts).
  *
  * While `copying`, the queue is paused and every write can be repeated. From `verified` on, nothing is copied again,
  * because workers may have finished and removed jobs.
@@ -14,11 +14,11 @@ import type { Session } from "../../integrations/bullmq/session.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import { shellWord } from "../terminal/printable.ts";
 import { compareQueue } from "./compare.ts";
 import { copyJobs, type QueuePair } from "./copy-jobs.ts";
 import { copyDedupKey, dedupPages, isDedupKeyCopied } from "./deduplication.ts";
 import { linkFlows } from "./flows.ts";
+import { readMarker, type Stage, writeMarker } from "./marker.ts";
 import type { OnProblem } from "./problems.ts";
 import { copySchedulers } from "./schedulers.ts";
 import { copySettings } from "./settings.ts";
@@ -33,10 +33,10 @@ interface Migration extends Observer {
   readonly surveys: readonly Survey[];
 }
 
-type Stage = "copying" | "verified" | "done";
 type Move = Survey & QueuePair;
 
-async function hasJobs(store: QueueStore): Promise<boolean> {
+/** Whether an EchoMQ queue has a job in any state. */
+export async function hasJobs(store: QueueStore): Promise<boolean> {
   if ((await store.command("EXISTS", "active", ...STATES.map(({ set }) => store.base + set))) !== 0) return true;
   // Jobs in lanes are in none of those sets.
   const queue = new QueueCore(store.name, borrowed(store.session.engine));
@@ -48,31 +48,37 @@ async function hasJobs(store: QueueStore): Promise<boolean> {
 }
 
 async function stageOf({ source, store, digest }: Move): Promise<Stage> {
-  const [marker, paused] = await store.command<(Bytes | null)[]>("HMGET", "meta", "migration", "paused");
-  const [stage, copiedDigest] = marker?.split(" ") ?? [];
-  const advice = `If no application uses the target queue yet, delete it and start over: echomq obliterate ${shellWord(store.name)} --force`;
-  if (stage === undefined) {
+  const [marker, [rollback, paused]] = await Promise.all([
+    readMarker(store),
+    store.command<(Bytes | null)[]>("HMGET", "meta", "rollback", "paused"),
+  ]);
+  if (rollback !== null) {
+    throw new EchoMQError(
+      "queue_changed",
+      `The rollback of ${quote(source.name)} has not finished. Rerun it with --rollback first.`,
+    );
+  }
+  const advice = "To start over without losing a job, run this command with --rollback first.";
+  if (marker === undefined) {
     if (!(await hasJobs(store))) return "copying";
     throw new EchoMQError("queue_not_empty", `The target queue ${quote(store.name)} already has jobs. ${advice}`);
   }
-  if (copiedDigest !== digest) {
+  if (marker.digest !== digest) {
     throw new EchoMQError(
       "queue_changed",
       `The source queue ${quote(source.name)} has changed since the earlier migration. ${advice}`,
     );
   }
-  if (stage === "copying" && paused === null) {
+  if (marker.stage === "copying" && paused === null) {
     throw new EchoMQError(
       "queue_changed",
       `The target queue ${quote(store.name)} was resumed during the migration, so jobs may have run. ${advice}`,
     );
   }
-  return stage as Stage;
+  return marker.stage;
 }
 
-async function mark({ store, digest }: Move, stage: Stage): Promise<void> {
-  await store.command("HSET", "meta", "migration", `${stage} ${digest}`, ...(stage === "copying" ? ["paused", 1] : []));
-}
+const mark = ({ store, digest, newestAt }: Move, stage: Stage) => writeMarker(store, { stage, digest, newestAt });
 
 async function copy({ from, session, surveys, onProgress }: Migration, moves: readonly Move[]): Promise<void> {
   for (const move of moves) {

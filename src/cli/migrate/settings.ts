@@ -7,7 +7,7 @@ import { copyList, type QueuePair } from "./copy-jobs.ts";
 import type { OnProblem } from "./problems.ts";
 import type { SourceQueue } from "./source-queue.ts";
 
-const SETTINGS = [
+export const SETTINGS = [
   { from: "concurrency", to: "concurrency", min: 1, max: Number.MAX_SAFE_INTEGER },
   { from: "max", to: "max", min: 1, max: 2 ** 20 },
   { from: "duration", to: "duration", min: 1, max: 2 ** 31 },

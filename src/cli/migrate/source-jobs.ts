@@ -42,6 +42,7 @@ export interface SourceJob {
   readonly childCount: number;
 }
 
+/** The options that BullMQ stores under a short name. */
 const OPTION_NAMES = new Map([
   ["de", "deduplication"],
   ["fpof", "failParentOnFailure"],
@@ -51,8 +52,10 @@ const OPTION_NAMES = new Map([
   ["kl", "keepLogs"],
 ]);
 
+const SHORT_NAMES = new Map([...OPTION_NAMES].map(([short, name]) => [name, short]));
+
 /** The low 12 bits of a delayed job's score order the jobs of one millisecond. */
-const DELAY_SCALE = 4096;
+export const DELAY_SCALE = 4096;
 
 type Hash = Readonly<Record<string, string>>;
 
@@ -78,6 +81,12 @@ export function optionsOf(hash: Hash): JobsOptions {
   const entries = Object.entries(rest).map(([name, value]) => [OPTION_NAMES.get(name) ?? name, value] as const);
   if (metadata !== undefined || omitContext !== undefined) entries.push(["telemetry", { metadata, omitContext }]);
   return Object.fromEntries(entries);
+}
+
+/** Shortens the option names, as BullMQ stores them. */
+export function storedOptionsOf({ telemetry, ...rest }: JobsOptions): string {
+  const entries = Object.entries(rest).map(([name, value]) => [SHORT_NAMES.get(name) ?? name, value] as const);
+  return JSON.stringify({ ...Object.fromEntries(entries), tm: telemetry?.metadata, omc: telemetry?.omitContext });
 }
 
 function parentOf(hash: Hash): { id: string; queueKey: string } | undefined {

@@ -1,4 +1,4 @@
-/** Finds BullMQ's queues and reads their keys. Every command that reaches the source is a read. */
+/** Finds BullMQ's queues and reads their keys. A migration sends the source nothing but these reads. */
 
 import type { Engine, Reply } from "../../core/engine/engine.ts";
 import { keyPagesEverywhere } from "../../features/command/key-pages.ts";
@@ -9,6 +9,7 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { escapeGlob } from "../../protocol/escape-glob.ts";
 import { assertQueueName } from "../../protocol/key.ts";
 import { quote } from "../../protocol/quote.ts";
+import { type Selection, selectQueues } from "./selection.ts";
 
 /** How many jobs, log lines or children are read at once. */
 export const PAGE = 250;
@@ -101,28 +102,13 @@ export class SourceQueue {
   }
 }
 
-/** Returns the named queues, or all queues of the prefixes if none is named. */
-export async function findQueues(
-  engine: Engine,
-  prefixes: readonly string[],
-  names: readonly string[],
-): Promise<SourceQueue[]> {
-  const found = new Set<string>();
-  const missing = new Set(names);
-  for (const prefix of prefixes) {
+/** Returns the selected queues of BullMQ's server. */
+export async function findQueues(engine: Engine, selection: Selection): Promise<SourceQueue[]> {
+  const existing = new Set<string>();
+  for (const prefix of selection.prefixes) {
     for await (const keys of keyPagesEverywhere(engine, `${escapeGlob(bytesOf(prefix))}:*:meta`)) {
-      for (const key of keys) {
-        const name = textOf(key).slice(prefix.length + 1, -":meta".length);
-        // A colon usually means that the key belongs to a longer prefix.
-        if (names.length === 0 ? !name.includes(":") : names.includes(name)) found.add(`${prefix}:${name}`);
-        missing.delete(name);
-      }
+      for (const key of keys) existing.add(textOf(key).slice(0, -":meta".length));
     }
   }
-  if (found.size > 0 && missing.size === 0) return [...found].sort().map((name) => new SourceQueue(engine, name));
-  const which = [...missing].map((name) => ` ${quote(name)}`).join(",");
-  throw new EchoMQError(
-    "queue_absent",
-    `Found no BullMQ queue${which} with the prefix ${quote(prefixes.join(", "))}. Check --prefix and the database number in --from.`,
-  );
+  return selectQueues(existing, selection, "--from").map((name) => new SourceQueue(engine, name));
 }

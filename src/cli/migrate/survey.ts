@@ -1,22 +1,23 @@
 /** Reads the whole source before anything is written. A dry run does only this. */
 
-import { createHash } from "node:crypto";
 import type { Engine } from "../../core/engine/engine.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
-import { quote } from "../../protocol/quote.ts";
-import { CliError } from "../cli-error.ts";
 import { dedupPages } from "./deduplication.ts";
+import { Digest } from "./digest.ts";
 import { isInFlow, relatedQueues } from "./flows.ts";
 import type { OnProblem } from "./problems.ts";
 import { schedulerPages } from "./schedulers.ts";
+import { splitFlow } from "./selection.ts";
 import { readSettings } from "./settings.ts";
 import { jobPages } from "./source-jobs.ts";
 import type { SourceQueue } from "./source-queue.ts";
 
+export type Phase = "reading" | "clearing" | "copying" | "linking" | "comparing" | "removing";
+
 export interface Observer {
   readonly onProblem: OnProblem;
   /** Called with the size of each page of jobs. It throws to interrupt. */
-  readonly onProgress: (phase: "reading" | "copying" | "linking" | "comparing", jobs: number) => void;
+  readonly onProgress: (phase: Phase, jobs: number) => void;
 }
 
 export interface Survey {
@@ -30,6 +31,8 @@ export interface Survey {
   readonly related: ReadonlySet<string>;
   /** Identifies the jobs and schedulers, so that a rerun can detect a changed source. */
   readonly digest: string;
+  /** The latest `timestamp` of its jobs. */
+  readonly newestAt: number;
 }
 
 async function surveyQueue(
@@ -38,12 +41,12 @@ async function surveyQueue(
   { onProblem, onProgress }: Observer,
 ): Promise<Survey> {
   const settings = await readSettings(source, onProblem);
-  const hash = createHash("sha256");
+  const digest = new Digest();
   const jobs: Record<string, number> = {};
   const related = new Set<string>();
   for await (const [{ name }, page] of jobPages(source, onProblem)) {
     jobs[name] = (jobs[name] ?? 0) + page.length;
-    for (const job of page) hash.update(name + JSON.stringify(job));
+    digest.addJobs(name, page);
     const queues = await Promise.all(page.filter(isInFlow).map((job) => relatedQueues(source, job, sources)));
     for (const queue of queues.flat()) related.add(queue);
     onProgress("reading", page.length);
@@ -51,9 +54,18 @@ async function surveyQueue(
   let schedulers = 0;
   for await (const page of schedulerPages(source, onProblem)) {
     schedulers += page.length;
-    for (const { id, record } of page) hash.update(id + record);
+    digest.addSchedulers(page);
   }
-  return { source, jobs, schedulers, deduplicationKeys: 0, settings, related, digest: hash.digest("hex") };
+  return {
+    source,
+    jobs,
+    schedulers,
+    deduplicationKeys: 0,
+    settings,
+    related,
+    digest: digest.end(),
+    newestAt: digest.newestAt,
+  };
 }
 
 export async function surveyQueues(
@@ -67,11 +79,7 @@ export async function surveyQueues(
   for (const { source, related } of surveys.values()) {
     for (const name of related) {
       if (surveys.has(name) || (await engine.command(["EXISTS", bytesOf(`${name}:meta`)])) === 0) continue;
-      throw new CliError(
-        "failed",
-        `The queue ${quote(source.name)} shares flows with ${quote(name)}. Name both queues, and repeat --prefix if their prefixes differ.`,
-        { code: "split_flow" },
-      );
+      throw splitFlow(source.name, name);
     }
   }
   for await (const page of dedupPages(engine, sources, observer.onProblem)) {

@@ -36,7 +36,7 @@ const OUTCOME_KEYS = { processed: "processed", ignored: "unsuccessful", failed: 
 const INDEX_STATES = { processed: "done", unprocessed: "open", ignored: "ignored", failed: "failed" } as const;
 
 /** The placeholder child of a parent that is still being added. */
-const UNSEALED = "JOB00000000000";
+export const UNSEALED = "JOB00000000000";
 
 const SCAN_BASE = 2 ** 32;
 

@@ -9,7 +9,7 @@ import { countState } from "../state-ranges.ts";
 /** BullMQ's `paused`, `concurrency`, `max` and `duration` are EchoMQ's own settings. */
 const fieldOf = (name: string): Bytes => (name === "opts.maxLenEvents" ? "changes_max" : bytesOf(name));
 
-const INTERNAL = new Set(["serial", "order", "migration", "changes_left", "changes_since"]);
+const INTERNAL = new Set(["serial", "order", "migration", "rollback", "changes_left", "changes_since"]);
 const LIMITS = new Set(["concurrency", "max", "duration"]);
 
 export class SettingsMethods {

@@ -1,0 +1,26 @@
+/** The record of a migration in the target queue's `meta` field `migration`. */
+
+import type { QueueStore } from "../../integrations/bullmq/queue-store.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+
+export type Stage = "copying" | "verified" | "done";
+
+export interface Marker {
+  readonly stage: Stage;
+  readonly digest: string;
+  /** No job with a later `timestamp` was copied. Infinite if the migration did not record it, as in 0.3.0. */
+  readonly newestAt: number;
+}
+
+export async function readMarker(store: QueueStore): Promise<Marker | undefined> {
+  const stored = await store.command<Bytes | null>("HGET", "meta", "migration");
+  if (stored === null) return undefined;
+  const [stage, digest = "", newestAt = "Infinity"] = stored.split(" ");
+  return { stage: stage as Stage, digest, newestAt: Number(newestAt) };
+}
+
+/** The stage `copying` also pauses the queue. */
+export async function writeMarker(store: QueueStore, { stage, digest, newestAt }: Marker): Promise<void> {
+  const pause = stage === "copying" ? ["paused", 1] : [];
+  await store.command("HSET", "meta", "migration", `${stage} ${digest} ${newestAt}`, ...pause);
+}
