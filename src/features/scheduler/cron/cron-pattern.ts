@@ -2,7 +2,8 @@
  * Validates cron patterns and evaluates them with croner.
  *
  * Validating first gives errors a field, position and value, and rejects syntax that cron implementations disagree on.
- * croner only sees zoneless times; recurrence.ts handles time zones.
+ * croner only sees zoneless times; recurrence.ts handles time zones. Before 11.1, croner read those times in the
+ * machine's zone, and so skipped the hour that is missing there in spring.
  */
 
 import { Cron } from "croner";
@@ -81,7 +82,7 @@ export class CronPattern {
     const plain = checkedPattern(text);
     this.isEveryHour = matchesEveryHour(plain);
     try {
-      this.#cron = new Cron(plain, { paused: true, utcOffset: 0 });
+      this.#cron = new Cron(withoutListedWildcards(plain), { paused: true, utcOffset: 0 });
     } catch (cause) {
       throw new EchoMQError("invalid_pattern", `Invalid cron pattern ${quote(text)}: ${causeText(cause)}`, {
         cause,
@@ -106,6 +107,22 @@ export function portablePattern(text: string): string {
   const plain = checkedPattern(text);
   const typed = text.trim().replace(/\s+/g, " ");
   return typed.startsWith("@") || typed === plain ? text : plain;
+}
+
+/**
+ * If both day fields are restricted, either can match. croner's versions disagree on whether a list that has a
+ * wildcard, such as `*,15`, is a restriction. Here it is one, unless the rest of the list is only `L`.
+ */
+function withoutListedWildcards(pattern: string): string {
+  const words = pattern.split(" ");
+  const spelled = words.map((word, at) => {
+    const field = FIELDS[words.length]?.[at];
+    const items = word.split(",");
+    if (field?.special === undefined || items.length === 1) return word;
+    if (/^[*?]$/.test(items.filter((item) => !/^L$/i.test(item)).join(","))) return "*";
+    return items.map((item) => (/^[*?]$/.test(item) ? `${field.min}-${field.max}` : item)).join(",");
+  });
+  return spelled.join(" ");
 }
 
 /** Whether the hour field of a validated pattern matches every hour of the day. */
@@ -178,14 +195,19 @@ function checkedItem(part: Part): string {
   if (value === "") throw bad(part, "is empty");
   const [body = "", step, ...more] = value.split("/");
   if (more.length > 0) throw bad(part, "has more than one step");
-  if (step !== undefined) return checkedStep(part, body, step);
+  if (step !== undefined) return withSundayAsZero(checkedStep(part, body, step));
   if (body === "*" || (body === "?" && field.special !== undefined)) return value;
   if (field.special === "day" && isSpecialDay(part, body)) return value;
   if (field.special === "weekday" && isSpecialWeekday(part, body)) return value;
   const [low, high = low] = checkedRange(part, body);
-  if (low <= high) return value;
+  if (low <= high) return withSundayAsZero(value);
   if (field === YEAR) throw bad(part, "starts after it ends");
   return `${low}-${field.max},${field.min}-${high}`;
+}
+
+/** croner can read `SUN` at the end of a range as 7, which would turn Sunday to Sunday into the whole week. */
+function withSundayAsZero(item: string): string {
+  return item.replace(/^\w+-sun(?:day)?/i, "0-0");
 }
 
 function checkedStep(part: Part, body: string, step: string): string {

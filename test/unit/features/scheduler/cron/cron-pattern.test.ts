@@ -119,6 +119,68 @@ describe("a pattern", () => {
   });
 });
 
+/** The first four days of January 2027 and later on which a pattern matches. The month starts on a Friday. */
+function firstDays(text: string): string {
+  const pattern = new CronPattern(text);
+  let at: number | undefined = Date.UTC(2027, 0, 1) - 1000;
+  return Array.from({ length: 4 }, () => {
+    at = at && pattern.nextAfter(at);
+    return at && civilText(at).slice(5, 10);
+  }).join(" ");
+}
+
+describe("a pattern keeps its meaning when croner changes", () => {
+  const DAILY = "01-01 01-02 01-03 01-04";
+  const SUNDAYS = "01-03 01-10 01-17 01-24";
+  const MONDAYS = "01-04 01-11 01-18 01-25";
+
+  // These are the results of release 0.3.0 with croner 11.0.1.
+  it.each([
+    ["* * 0-7", DAILY],
+    ["* * MON-SUN", DAILY],
+    ["* * SUN-7", DAILY],
+    ["* * 7-SUN", SUNDAYS],
+    ["* * 0-0", SUNDAYS],
+    ["* * SAT-SUN", "01-02 01-03 01-09 01-10"],
+    ["* * 1-7/2", "01-01 01-03 01-04 01-06"],
+    ["* * 7L", "01-31 02-28 03-28 04-25"],
+    ["* * SUN#2", "01-10 02-14 03-14 04-11"],
+    ["LW * *", "01-29 02-26 03-31 04-30"],
+    ["3W,L * *", "01-04 01-31 02-03 02-28"],
+    ["15 * MON", "01-04 01-11 01-15 01-18"],
+    ["*/2 * MON", "01-01 01-03 01-04 01-05"],
+    ["? * MON", MONDAYS],
+    ["*,15 * MON", DAILY],
+    ["15,* * MON", DAILY],
+    ["?,* * MON", DAILY],
+    ["*,L * MON", MONDAYS],
+    ["L,* * MON", MONDAYS],
+    ["15 * *,MON", DAILY],
+    ["15 * ?,5L", DAILY],
+    ["1 NOV-FEB *", "01-01 02-01 11-01 12-01"],
+  ])("0 0 %s", (days, expected) => {
+    expect(firstDays(`0 0 ${days}`)).toBe(expected);
+    expect(firstDays(`0 0 0 ${days} *`.replace("?", "*"))).toBe(expected);
+  });
+
+  it.each(["SUN-SUN", "0-SUN", "sunday-Sunday", "00-sun/2", "SUN-SUN/1"])("%s is only Sunday", (days) => {
+    expect(firstDays(`0 0 * * ${days}`)).toBe(SUNDAYS);
+    // Older workers read the stored spelling.
+    expect(portablePattern(`0 0 * * ${days}`)).toMatch(/ 0-0(?:\/\d)?$/);
+  });
+});
+
+// host-zones.long.test.ts runs this on machines in these zones.
+it.each([
+  ["New York", "2027-03-14"],
+  ["Berlin", "2027-03-28"],
+  ["Lord Howe", "2027-10-03"],
+])("skips no time on the day when the clocks of %s go forward", (_, day) => {
+  const pattern = new CronPattern("*/10 * * * *");
+  for (let at = Date.parse(day) - 600_000; at < Date.parse(day) + 86_400_000; at += 600_000)
+    expect(pattern.nextAfter(at)).toBe(at + 600_000);
+});
+
 describe("a formatted local time", () => {
   it("matches the calendar from 1900 to 9998", () => {
     const random = createRandom(3);
