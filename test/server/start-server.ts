@@ -316,7 +316,7 @@ function isFree(port: number): Promise<boolean> {
  * A shell in a session of its own that waits for the end of its input, which this process holds open, and then kills
  * the server. It ignores signals, so that a Ctrl-C which ends the tests does not end it first.
  */
-function watch(pid: number, folder: string): ChildProcess {
+export function watch(pid: number, folder: string): ChildProcess {
   const script = 'trap "" INT TERM HUP; read -r _; kill -9 "$1" 2>/dev/null; rm -rf "$2"';
   const watcher = spawn("sh", ["-c", script, "watch", String(pid), folder], {
     cwd: "/",
