@@ -21,6 +21,8 @@ export interface FenceOptions {
   readonly wireVersion: string;
   /** A read-only client accepts a missing key and does not set it. */
   readonly isReadonly: boolean;
+  /** Receives whether each read found the key. */
+  readonly onRead?: (isPresent: boolean) => void;
 }
 
 /** Maximum attempts to set the key. A second is needed only if another client deletes it. */
@@ -37,6 +39,7 @@ export async function passFence(runCommand: RunCommand, options: FenceOptions): 
   const own = bytesOf(options.wireVersion);
   for (let claims = 0; claims < CLAIMS_MAX; claims++) {
     const found = await read(runCommand, key, options);
+    options.onRead?.(found !== null);
     if (found === own || (found === null && options.isReadonly)) return;
     if (found !== null) throw mismatch(String(found), options);
     await runCommand(["SET", key, own, "NX"]);

@@ -31,6 +31,7 @@ import { ClusterMap } from "./cluster/cluster-map.ts";
 import { ClusterSite } from "./cluster/cluster-site.ts";
 import { behindNat, borrowNodes, type NodeSource } from "./cluster/node-source.ts";
 import { parseConnection, type ValkeyConnectionOptions } from "./connection.ts";
+import { DataLossWatch, SETTING_COMMANDS } from "./data-loss-watch.ts";
 import { isConfirmedChannel } from "./durability/confirmed-commands.ts";
 import { ConfirmedMessages } from "./durability/confirmed-messages.ts";
 import { DurableWrites } from "./durability/durable-writes.ts";
@@ -103,6 +104,7 @@ export class ValkeyEngine implements Engine {
   readonly #subscriber: Subscriber;
   readonly #native: NativeForm;
   readonly #durableWrites: DurableWrites | undefined;
+  readonly #dataLoss: DataLossWatch;
   readonly #site: Site;
   readonly #isCluster: boolean;
   readonly #board: StatusBoard;
@@ -146,6 +148,7 @@ export class ValkeyEngine implements Engine {
       ...(route === undefined ? {} : { route }),
     });
     this.#subscriber = new Subscriber({ ports, timeoutMs, start: () => this.#site.startSubscriber() });
+    this.#dataLoss = new DataLossWatch(this);
     this.#site = open({
       ports,
       heartbeatMs: options.beatMs ?? HEARTBEAT_MS_DEFAULT,
@@ -190,13 +193,15 @@ export class ValkeyEngine implements Engine {
   }
 
   act(command: Verb, keys: readonly Bytes[], args: readonly Bytes[], isLast?: boolean): Promise<Reply> {
-    return new Promise((resolve, reject) => {
+    const reply = new Promise<Reply>((resolve, reject) => {
       if (this.#rejection !== undefined) return reject(this.#rejection);
       if (this.#isReadonly && !SCRIPTS[command].readonly) return reject(onlyReads(command));
       const content = this.#native.contentOf({ command, keys, args });
       const end = { onDone: resolve, onFailed: reject };
       this.#dispatcher.start(content, this.#durableWrites?.guard(end, { command, key: keys[0] }) ?? end, isLast);
     });
+    if (SETTING_COMMANDS.has(command)) this.#dataLoss.noteChange(keys[0] ?? "", reply);
+    return reply;
   }
 
   command(parts: readonly Bytes[]): Promise<Reply> {
@@ -276,7 +281,8 @@ export class ValkeyEngine implements Engine {
   }
 
   #fence(runCommand: RunCommand): Promise<void> {
-    return passFence(runCommand, { wireVersion: this.wireVersion, isReadonly: this.#isReadonly });
+    const onRead = (isPresent: boolean): void => this.#dataLoss.noteVersionKey(isPresent);
+    return passFence(runCommand, { wireVersion: this.wireVersion, isReadonly: this.#isReadonly, onRead });
   }
 
   /** Fails the engine permanently. */

@@ -1,0 +1,122 @@
+/**
+ * Warns when a server has come back without its data. Otherwise the queues would just carry on without their
+ * schedulers and limits, because an application usually stores those only when it starts.
+ *
+ * There are two signs. The version key is missing, which only the first clients to reconnect can see. Or a queue has
+ * none left of the schedulers or limits that it had after this engine last changed them, which also covers a cluster
+ * primary that does not hold the version key.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { statusOf } from "../../core/engine/node-status.ts";
+import { LogThrottle } from "../../core/support/log-throttle.ts";
+import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { quote } from "../../protocol/quote.ts";
+import type { Verb } from "../../protocol/verbs.generated.ts";
+
+/** The commands that can store or remove a scheduler or a limit. */
+export const SETTING_COMMANDS: ReadonlySet<Verb> = new Set<Verb>([
+  "REPEAT",
+  "UNREPEAT",
+  "LIMITS",
+  "GDEFAULTS",
+  "GLIMIT",
+  "GORDER",
+  "GRATE",
+  "GCAP",
+  "OBLITERATE",
+]);
+
+/** Further queues are not watched. */
+const QUEUES_MAX = 1000;
+
+const CODE = "DATA_LOST";
+const ADVICE = "Store them again, for example by restarting the application, and check the server's persistence.";
+
+type Setting = "schedulers" | "limits";
+
+interface WatchedQueue {
+  settings: readonly Setting[];
+  isReading: boolean;
+  readonly stop: () => void;
+}
+
+/** Watches the servers of one engine. */
+export class DataLossWatch {
+  readonly #engine: Engine;
+  readonly #throttle: LogThrottle;
+  /** By base key. */
+  readonly #queues = new Map<Bytes, WatchedQueue>();
+  #hadVersionKey = false;
+
+  constructor(engine: Engine) {
+    this.#engine = engine;
+    this.#throttle = new LogThrottle(engine.ports.clock);
+  }
+
+  /** Call this with every read of the version key. Several sockets may find it missing at once. */
+  noteVersionKey(isPresent: boolean): void {
+    const isLost = this.#hadVersionKey && !isPresent;
+    this.#hadVersionKey = isPresent;
+    if (!isLost || !this.#throttle.shouldLog(CODE)) return;
+    const message = `The server has lost its data, including any jobs, schedulers and limits. ${ADVICE}`;
+    this.#engine.ports.logger.warn(message, { code: CODE });
+  }
+
+  /** Call this with the first key and the reply of each of the {@link SETTING_COMMANDS}. */
+  noteChange(key: Bytes, reply: Promise<unknown>): void {
+    // The caller of the command handles its failure.
+    reply.then(() => this.#refresh(key.slice(0, key.indexOf("}:") + 2))).catch(() => {});
+  }
+
+  #refresh(base: Bytes): void {
+    const queue = this.#queues.get(base) ?? this.#watch(base);
+    // Replies arrive in order, so a read that is still unanswered ran after the change.
+    if (queue === undefined || queue.isReading) return;
+    queue.isReading = true;
+    void this.#read(base).then((settings) => {
+      queue.isReading = false;
+      queue.settings = settings ?? queue.settings;
+      if (queue.settings.length > 0) return;
+      queue.stop();
+      this.#queues.delete(base);
+    });
+  }
+
+  #watch(base: Bytes): WatchedQueue | undefined {
+    if (this.#queues.size >= QUEUES_MAX) return undefined;
+    const stop = statusOf(this.#engine, base).onState((state) => {
+      if (state === "ready") void this.#check(base, queue);
+    });
+    const queue: WatchedQueue = { settings: [], isReading: false, stop };
+    this.#queues.set(base, queue);
+    return queue;
+  }
+
+  async #check(base: Bytes, queue: WatchedQueue): Promise<void> {
+    const before = queue.settings;
+    queue.settings = (await this.#read(base)) ?? before;
+    const lost = before.filter((setting) => !queue.settings.includes(setting));
+    if (lost.length === 0) return;
+    const name = textOf(base.slice("emq:{".length, -"}:".length));
+    const problem = `The ${lost.join(" and ")} of the queue ${quote(name)} are gone after a reconnect.`;
+    const message = `${problem} Unless another process removed them, the server has lost them. ${ADVICE}`;
+    this.#engine.ports.logger.warn(message, { code: CODE, queue: name });
+  }
+
+  /** Returns the settings that a queue has, or `undefined` if they cannot be read. */
+  async #read(base: Bytes): Promise<Setting[] | undefined> {
+    const engine = this.#engine;
+    try {
+      const [schedulers, laneLimits, queueLimits] = await Promise.all([
+        engine.command(["EXISTS", `${base}repeat`, `${base}cron`]),
+        engine.command(["EXISTS", `${base}glimit`, `${base}rate`]),
+        engine.command(["HMGET", `${base}meta`, "concurrency", "max", "tenancy"]),
+      ]);
+      const hasLimits = laneLimits !== 0 || (Array.isArray(queueLimits) && queueLimits.some((one) => one !== null));
+      return [...(schedulers === 0 ? [] : ["schedulers" as const]), ...(hasLimits ? ["limits" as const] : [])];
+    } catch {
+      return undefined;
+    }
+  }
+}
