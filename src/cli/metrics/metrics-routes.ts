@@ -22,8 +22,11 @@ export async function routeMetrics(scraper: Scraper, method: string, target: str
   if (method !== "GET" && method !== "HEAD") return json(405, { error: "use GET or HEAD" });
   const [path = ""] = target.split("?");
   if (path === "/livez") return json(200, { status: "ok" });
-  if (path === "/metrics")
-    return { status: 200, type: METRICS_CONTENT_TYPE, body: metricsText(await scraper.scrape()) };
+  if (path === "/metrics") {
+    const readings = await scraper.scrape();
+    if (readings === undefined) return json(503, { error: "could not list the queues on the server" });
+    return { status: 200, type: METRICS_CONTENT_TYPE, body: metricsText(readings) };
+  }
   const encoded = /^\/queues\/(.+)$/.exec(path)?.[1];
   if (encoded === undefined) return json(404, { error: "available paths: /metrics, /queues/<name> and /livez" });
   let queue: string;

@@ -1,9 +1,12 @@
 /** Reads queues on request, with a deadline. Concurrent requests share a read, so that they cannot pile up. */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { unlessNodeDown } from "../../core/engine/node-status.ts";
 import { ThrottledLog } from "../../core/support/throttled-log.ts";
 import { within } from "../../core/support/with-deadline.ts";
-import { readQueueNames } from "../../features/command/queue-names.ts";
+import { QUEUES_KEY, readQueueNames } from "../../features/command/queue-names.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
+import { baseKey } from "../../protocol/key.ts";
 import { type QueueDemand, type QueueReading, readDemand, readQueue } from "./queue-reading.ts";
 
 /** Maximum queues per scrape, and how many are read at once. */
@@ -22,12 +25,18 @@ export interface ScraperOptions {
 
 type Readings = Map<string, QueueReading | undefined>;
 
+/** The progress of one read of all queues. */
+interface Scrape {
+  readonly readings: Readings;
+  isListed: boolean;
+}
+
 export class Scraper {
   readonly #options: ScraperOptions;
   readonly #log: ThrottledLog<"read" | "many">;
-  /** The queues of the latest scrape, which are reported as down while they cannot be listed. */
+  /** The queues of the latest scrape, which stand in while the queues cannot be listed. */
   #names: readonly string[];
-  #scrape: { readonly readings: Readings; readonly ended: Promise<void> } | undefined;
+  #scrape: { readonly progress: Scrape; readonly ended: Promise<void> } | undefined;
   readonly #demands = new Map<string, Promise<QueueDemand | undefined>>();
 
   constructor(options: ScraperOptions) {
@@ -42,18 +51,22 @@ export class Scraper {
     return this.#options.queues?.includes(queue) ?? true;
   }
 
-  /** Reads every queue. One that fails or is late has no reading. */
-  async scrape(): Promise<Readings> {
+  /**
+   * Reads every queue. One that fails or is late has no reading. Returns `undefined` if the queues cannot be listed and
+   * none is known, because an empty report would look healthy.
+   */
+  async scrape(): Promise<Readings | undefined> {
     if (this.#scrape === undefined) {
-      const readings: Readings = new Map();
-      const ended = this.#readAll(readings).finally(() => {
+      const progress: Scrape = { readings: new Map(), isListed: false };
+      const ended = this.#readAll(progress).finally(() => {
         this.#scrape = undefined;
       });
-      this.#scrape = { readings, ended };
+      this.#scrape = { progress, ended };
     }
-    const { readings, ended } = this.#scrape;
+    const { progress, ended } = this.#scrape;
     await within(this.#options.engine.ports.clock, ended, DEADLINE_MS);
-    return new Map(this.#names.map((queue) => [queue, readings.get(queue)]));
+    if (!progress.isListed && this.#names.length === 0) return undefined;
+    return new Map(this.#names.map((queue) => [queue, progress.readings.get(queue)]));
   }
 
   /** Returns `undefined` if the read fails or is late. */
@@ -70,16 +83,23 @@ export class Scraper {
       : undefined;
   }
 
-  async #readAll(readings: Readings): Promise<void> {
+  /** In a cluster, a primary that is down must not use up the time for the queues of the others. */
+  async #readAll(progress: Scrape): Promise<void> {
     const { engine, queues, laneCount } = this.#options;
-    const names = queues ?? (await readQueueNames(engine, { scan: "never" }).catch(this.#warn));
-    if (names === undefined) return;
+    const list = () => readQueueNames(engine, { scan: "never" });
+    const listed = queues ?? (await unlessNodeDown(engine, QUEUES_KEY, list).catch(this.#warn));
+    if (listed === undefined && engine.state !== "ready") return;
+    const names = listed ?? this.#names;
     if (names.length > QUEUES_MAX)
       this.#log.warn("many", `only ${QUEUES_MAX} queues are reported. Choose with --queue.`);
+    progress.isListed = listed !== undefined;
     this.#names = names.slice(0, QUEUES_MAX);
     const remaining = this.#names.values();
     const readRemaining = async (): Promise<void> => {
-      for (const queue of remaining) readings.set(queue, await readQueue(engine, queue, laneCount).catch(this.#warn));
+      for (const queue of remaining) {
+        const read = unlessNodeDown(engine, baseKey(bytesOf(queue)), () => readQueue(engine, queue, laneCount));
+        progress.readings.set(queue, await read.catch(this.#warn));
+      }
     };
     await Promise.all(Array.from({ length: QUEUES_AT_ONCE }, readRemaining));
   }

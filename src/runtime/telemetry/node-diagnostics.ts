@@ -5,7 +5,7 @@
  * file also loads in browsers, where it publishes nothing.
  */
 
-import type { Engine, EngineState } from "../../core/engine/engine.ts";
+import type { ConnectionStatus, Engine, EngineState } from "../../core/engine/engine.ts";
 import type { Clock } from "../../core/engine/ports.ts";
 import { passive } from "../../core/support/emitter.ts";
 import type { AddedJob } from "../../features/job/job.ts";
@@ -114,6 +114,14 @@ const channels = {
 /** Observed engines and their numbers. */
 const connections = processWide("connections", () => ({ count: 0, numbers: new WeakMap<Engine, number>() }));
 
+/** The open connections to servers. */
+const serverStatuses = processWide("server-statuses", () => new Set<ConnectionStatus>());
+
+/** Counts the connections of this process that cannot reach their server, including those that never have. */
+export function countConnectionsDown(): number {
+  return [...serverStatuses].filter(({ state }) => state !== "ready").length;
+}
+
 /** Publishes an engine's connection state changes. Idempotent. */
 export function publishConnectionState(engine: Engine): void {
   if (connections.numbers.has(engine)) return;
@@ -122,7 +130,9 @@ export function publishConnectionState(engine: Engine): void {
   const { kind } = engine;
   // A cluster counts as down while any of its primaries is.
   const status = engine.nodeStatus?.() ?? engine;
+  if (kind === "valkey" && status.state !== "closed") serverStatuses.add(status);
   const publishState = (state: EngineState) => {
+    if (state === "closed") serverStatuses.delete(status);
     const { connectionUp: up, connectionDown: down, connectionClose: close } = channels;
     if (state === "ready" && up.hasSubscribers) up.publish({ connection, kind });
     if (state === "down" && down.hasSubscribers) down.publish({ connection, kind, error: status.whyDown });

@@ -15,7 +15,7 @@ import { quote } from "../../protocol/quote.ts";
 import { nodePorts } from "../platform/node-ports.ts";
 import { peerPackage } from "../platform/peer-package.ts";
 import { ClosedQueues } from "./closed-queues.ts";
-import type { DiagnosticsMessages } from "./node-diagnostics.ts";
+import { countConnectionsDown, type DiagnosticsMessages } from "./node-diagnostics.ts";
 import { QUEUE_STATES } from "./queue-states.ts";
 
 /** The subset of `Queue` that each scrape reads. */
@@ -80,6 +80,7 @@ export function prometheusMetrics(options: PrometheusOptions = {}): PrometheusMe
   const client = peerPackage<Client>("prom-client", "echomq/prometheus");
   const registry = options.registry ?? new client.Registry();
   const stopCounting = countProcess(client, registry, buckets, queues);
+  measureConnections(client, registry);
   if (queues.length > 0) measureQueues({ client, registry, queues, timeoutMs });
   return {
     registry,
@@ -89,7 +90,7 @@ export function prometheusMetrics(options: PrometheusOptions = {}): PrometheusMe
     text: () => registry.metrics(),
     stop: () => {
       stopCounting();
-      for (const name of [...PROCESS_NAMES, ...QUEUE_NAMES]) registry.removeSingleMetric(name);
+      for (const name of [...PROCESS_NAMES, CONNECTIONS_NAME, ...QUEUE_NAMES]) registry.removeSingleMetric(name);
     },
   };
 }
@@ -181,6 +182,18 @@ function countProcess(
       handler.observe({ queue, outcome: "failed" }, durationMs / 1000);
     },
     "emq:job:lost": ({ queue }) => lost.inc({ queue }),
+  });
+}
+
+const CONNECTIONS_NAME = "echomq_process_connections_down";
+
+/** Shows an outage also in a process that scrapes no queue. */
+function measureConnections(client: Client, registry: Registry): void {
+  const gauge: Gauge = new client.Gauge({
+    name: CONNECTIONS_NAME,
+    help: "Connections of this process that cannot reach their server or a cluster primary.",
+    registers: [registry],
+    collect: () => gauge.set(countConnectionsDown()),
   });
 }
 

@@ -65,6 +65,14 @@ it("reports an outage instead of an empty queue", async () => {
   expect([(await get("/queues/mail")).status, (await get("/livez")).status]).toEqual([503, 200]);
 });
 
+it("fails a scrape during an outage if it knows no queue to report as down", async () => {
+  const { engine, get } = await setup();
+  const failing = vi.spyOn(engine, "command").mockRejectedValue(new Error("connection lost"));
+  expect((await get("/metrics")).status).toBe(503);
+  failing.mockRestore();
+  expect((await get("/metrics")).status).toBe(200);
+});
+
 it("rejects bad paths and unlisted queues, and reports a listed one before it exists", async () => {
   const { url, get, demand, run } = await setup("--queue", "new/ü");
   expect(await demand("/queues/new%2F%C3%BC")).toEqual({ queue: "new/ü", runnable: 0, active: 0, demand: 0 });
