@@ -6,7 +6,7 @@ import { type History, historyText } from "./history.ts";
 import { type Violation, violationsOf } from "./oracle.ts";
 import { type Program, programText } from "./program.ts";
 import { runProgram } from "./runner.ts";
-import { shrink } from "./shrinker.ts";
+import { shrink, smallerPrograms } from "./shrinker.ts";
 import type { Target } from "./target.ts";
 
 export interface Result {
@@ -69,7 +69,7 @@ export async function shrunk(failed: Result, target: Target, rule = failed.viola
     shortest = result;
     return true;
   };
-  await shrink(failed.program, stillFails, SHRINK_TRIES[target.isVirtual ? "virtual" : "real"]);
+  await shrink(failed.program, smallerPrograms, stillFails, SHRINK_TRIES[target.isVirtual ? "virtual" : "real"]);
   return shortest;
 }
 

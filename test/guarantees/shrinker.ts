@@ -16,16 +16,17 @@ const OPTION_BAGS = new Set(["opts", "options", "queueOptions"]);
 const LISTS = new Set(["setup", "steps", "jobs", "children", "spawns"]);
 
 /** `stillFails` is called at most `triesMax` times. */
-export async function shrink(
-  failing: Program,
-  stillFails: (program: Program) => Promise<boolean>,
+export async function shrink<Subject>(
+  failing: Subject,
+  smallerOnes: (program: Subject) => readonly Subject[],
+  stillFails: (program: Subject) => Promise<boolean>,
   triesMax: number,
-): Promise<Program> {
+): Promise<Subject> {
   let [program, tries, hasShrunk] = [failing, 0, true];
   while (hasShrunk) {
     hasShrunk = false;
     for (let at = 0; tries < triesMax; tries++) {
-      const candidate = smallerPrograms(program)[at];
+      const candidate = smallerOnes(program)[at];
       if (candidate === undefined) break;
       if (await stillFails(candidate)) [program, hasShrunk] = [candidate, true];
       else at++;
@@ -35,7 +36,7 @@ export async function shrink(
 }
 
 /** Whole steps come first, because deleting them gains the most. */
-function smallerPrograms(program: Program): Program[] {
+export function smallerPrograms(program: Program): Program[] {
   // The next step inherits the pause, so that all others keep their time.
   const withoutStep = program.steps.map((deleted, at) => {
     const steps = program.steps.map((step, index) =>

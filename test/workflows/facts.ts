@@ -1,0 +1,325 @@
+/** Sorts a history by job, run and step. The rules judge its last round, and `n` orders its events. */
+
+import type { Event, History, Outcome, Sighting } from "./history.ts";
+import { blocksOf, type Code, type Message, type Node, type Program, unrolled } from "./program.ts";
+
+export type Seen<Type extends Event["type"]> = Event & { readonly type: Type; readonly n: number };
+
+type InRun<Type extends Event["type"]> = Omit<Seen<Type>, "run"> & { readonly run: Run };
+
+export interface Run extends Omit<Seen<"run">, "job"> {
+  readonly job: Job;
+  readonly gots: Got[];
+  end?: Seen<"end">;
+  suspend?: Seen<"suspend">;
+}
+
+/** `isNew` means that the step's previous outcome was another, or that it had none. */
+export type Got = InRun<"got"> & { readonly isNew: boolean };
+
+export type Execution = InRun<"begin"> & { finish?: Seen<"finish"> };
+
+export type Call = Seen<"call"> & { reply?: Seen<"reply"> };
+
+export type Sent = Call & { readonly message: Message; readonly takers: { step: Step; got: Got }[] };
+
+/** Where a node stands in the code of its job. */
+export interface Place {
+  readonly isShielded?: boolean;
+  /** In a `catch` or `finally` block. */
+  readonly isCleanUp?: boolean;
+  /** In a branch that the handler may leave behind. */
+  readonly isParallel?: boolean;
+  readonly isInPromiseRace?: boolean;
+  /** The branches of `step.race` around it. */
+  readonly races: readonly { readonly name: string; readonly branch: string }[];
+}
+
+/** A node in one generation of one job. */
+export interface Step {
+  readonly node: Node;
+  readonly place: Place;
+  readonly job: Job;
+  readonly generation: number;
+  readonly asks: InRun<"ask">[];
+  readonly gots: Got[];
+  readonly notes: InRun<"note">[];
+  readonly executions: Execution[];
+  readonly undos: Execution[];
+  readonly children: Job[];
+}
+
+export class Job {
+  readonly id: string;
+  readonly code: Code;
+  /** The parent's step that added it. */
+  readonly origin: Step | undefined;
+  readonly runs: Run[] = [];
+  /** This round's cancellations that reached it, or may have. */
+  cancels: Call[] = [];
+  finished: Seen<"finished"> | undefined;
+  /** Its state after the latest round. */
+  sighting: Omit<Sighting, "id"> = { state: "unfinished" };
+  readonly #steps = new Map<string, Step>();
+
+  constructor(id: string, code: Code, origin?: Step) {
+    this.id = id;
+    this.code = code;
+    this.origin = origin;
+  }
+
+  get generation(): number {
+    return this.runs.reduce((most, run) => Math.max(most, run.generation), 0);
+  }
+
+  get allSteps(): Step[] {
+    return [...this.#steps.values()];
+  }
+
+  /** The steps since the last restart. */
+  get steps(): Step[] {
+    const { generation } = this;
+    return this.allSteps.filter((step) => step.generation === generation);
+  }
+
+  find(name: string, generation: number): Step | undefined {
+    return this.#steps.get(`${name} ${generation}`);
+  }
+
+  add(node: Node, place: Place, generation: number): Step {
+    const lists = { asks: [], gots: [], notes: [], executions: [], undos: [], children: [] };
+    const step = { node, place, job: this, generation, ...lists };
+    this.#steps.set(`${node.name} ${generation}`, step);
+    return step;
+  }
+}
+
+export class Facts {
+  readonly program: Program;
+  readonly history: History;
+  /** The facts at the end of the previous round. */
+  readonly before: Facts | undefined;
+  readonly round: Seen<"round">;
+  readonly root: Job;
+  readonly jobs = new Map<string, Job>();
+  readonly calls: Call[] = [];
+  readonly messages: Sent[] = [];
+  /** Times that are closer than this count as equal. */
+  readonly slackMs: number;
+  /** Whether this round has exact timing and no fault, so that everything happens when it is due. */
+  readonly isSteady: boolean;
+  readonly #byType = new Map<string, Event[]>();
+  readonly #nodes = new Map<string, { node: Node; place: Place }>();
+  readonly #runs = new Map<string, Run>();
+  readonly #executions = new Map<string, Execution>();
+
+  constructor(program: Program, history: History, before?: Facts) {
+    this.program = program;
+    this.history = history;
+    this.before = before;
+    this.slackMs = program.unitMs / 2;
+    const events = history.events.map((event, n) => ({ ...event, n }));
+    for (const event of events) {
+      if (!this.#byType.has(event.type)) this.#byType.set(event.type, []);
+      this.#byType.get(event.type)!.push(event);
+    }
+    this.round = this.all("round").at(-1)!;
+    this.root = new Job(this.round.job, unrolled(program.code));
+    this.jobs.set(this.root.id, this.root);
+    this.#index(this.root.code, { races: [] });
+    for (const event of events) this.#note(event);
+    for (const job of this.jobs.values()) job.cancels = this.callsOn(job, "cancel").filter(mayHaveMarked);
+    const isFault = ({ action }: Seen<"action">) => action.do === "blip" || action.do === "lose a reply";
+    const isAbrupt = this.inRound("exit").some(({ how }) => how !== "closed") || this.inRound("lease lost").length > 0;
+    this.isSteady = history.hasExactTiming && !isAbrupt && !this.inRound("action").some(isFault);
+  }
+
+  all<Type extends Event["type"]>(type: Type): Seen<Type>[] {
+    return (this.#byType.get(type) ?? []) as Seen<Type>[];
+  }
+
+  inRound<Type extends Event["type"]>(type: Type): Seen<Type>[] {
+    return this.recent(this.all(type));
+  }
+
+  /** Those of this round. */
+  recent<Item extends { readonly n: number }>(items: readonly Item[]): Item[] {
+    return items.filter(({ n }) => n > this.round.n);
+  }
+
+  /** The steps of every job and generation. */
+  get steps(): Step[] {
+    return [...this.jobs.values()].flatMap((job) => job.allSteps);
+  }
+
+  callsOn(job: Job, method: Call["method"]): Call[] {
+    return this.recent(this.calls).filter((call) => call.job === job.id && call.method === method);
+  }
+
+  isForced(job: Job): boolean {
+    return this.callsOn(job, "force").some(({ reply }) => reply?.reply !== "gone" || reply.isRepeated);
+  }
+
+  /** Whether what the run did after this event may never have reached the server. */
+  isLost(run: Run, after: { readonly n: number } = run): boolean {
+    const isLater = (event: { worker: string; n: number }) => event.worker === run.worker && event.n > after.n;
+    if (this.all("exit").some((exit) => isLater(exit) && exit.how !== "closed")) return true;
+    return this.all("lease lost").some(
+      (loss) => loss.worker === run.worker && loss.job === run.job.id && loss.n > run.n,
+    );
+  }
+
+  /** Whether crashes and lost leases can have used up a job's allowance in this round. */
+  mayHaveCrashed(times: number): boolean {
+    const crashes = this.inRound("exit").filter(({ how }) => how !== "closed").length;
+    return !this.history.hasExactTiming || crashes + this.inRound("lease lost").length >= times;
+  }
+
+  #index(code: Code, place: Place): void {
+    for (const node of code) {
+      this.#nodes.set(node.name, { node, place });
+      for (const [at, block] of blocksOf(node).entries()) this.#index(block, placeIn(node, at, place));
+    }
+  }
+
+  #note(event: Event & { n: number }): void {
+    switch (event.type) {
+      case "run": {
+        const job = this.jobs.get(event.job) ?? this.#addChild(event);
+        const run = { ...event, job, gots: [] };
+        job.runs.push(run);
+        this.#runs.set(event.run, run);
+        return;
+      }
+      case "ask":
+      case "note":
+      case "got":
+      case "begin":
+        return this.#noteInStep(event);
+      case "end":
+      case "suspend":
+        return void Object.assign(this.#runs.get(event.run)!, { [event.type]: event });
+      case "finish":
+        this.#executions.get(event.execution)!.finish = event;
+        return;
+      case "finished":
+        return void Object.assign(this.jobs.get(event.job) ?? {}, { finished: event });
+      case "call": {
+        const call = { ...event, takers: [] };
+        this.calls.push(call);
+        if (call.message !== undefined) this.messages.push(call as Sent);
+        return;
+      }
+      case "reply":
+        this.calls.find(({ call }) => call === event.call)!.reply = event;
+        return;
+      case "rest":
+        for (const sighting of event.jobs) Object.assign(this.jobs.get(sighting.id) ?? {}, { sighting });
+        return;
+      default:
+    }
+  }
+
+  #noteInStep(event: Seen<"ask" | "note" | "got" | "begin">): void {
+    const run = this.#runs.get(event.run)!;
+    const step = this.#stepOf(run.job, event.step, run.generation);
+    if (event.type === "ask") step.asks.push({ ...event, run });
+    else if (event.type === "note") step.notes.push({ ...event, run });
+    else if (event.type === "begin") {
+      const execution = { ...event, run };
+      this.#executions.set(event.execution, execution);
+      (event.undoes === undefined ? step.executions : step.undos).push(execution);
+    } else if (!isSkipped(step, event)) {
+      const last = step.gots.at(-1);
+      const got = { ...event, run, isNew: last === undefined || gist(step, last) !== gist(step, event) };
+      step.gots.push(got);
+      run.gots.push(got);
+      if (got.isNew && step.node.kind === "wait") this.#messageIn(got, step)?.takers.push({ step, got });
+    }
+  }
+
+  /** Messages without readable data look alike, so the oldest is assumed. */
+  #messageIn({ outcome }: Got, { node }: Step): Sent | undefined {
+    const oldest = (names: readonly unknown[], data: Message["data"]) =>
+      this.messages.find(
+        ({ message, takers }) => takers.length === 0 && message.data === data && names.includes(message.name),
+      );
+    if ("error" in outcome)
+      return outcome.error === "cancelled" ? undefined : oldest("for" in node ? node.for : [], "unreadable");
+    const { name, data } = (outcome.value ?? {}) as { name?: string; data?: unknown };
+    return data == null ? oldest([name], "nothing") : this.messages.find(({ call }) => call === data);
+  }
+
+  #stepOf(job: Job, name: string, generation: number): Step {
+    const { node, place } = this.#nodes.get(name)!;
+    return job.find(name, generation) ?? job.add(node, place, generation);
+  }
+
+  #addChild({ job: id, origin }: Seen<"run">): Job {
+    const step = this.#stepOf(this.jobs.get(origin!.job)!, origin!.step, origin!.generation);
+    const job = new Job(id, blocksOf(step.node)[0]!, step);
+    step.children.push(job);
+    this.jobs.set(id, job);
+    return job;
+  }
+}
+
+function placeIn({ kind, name }: Node, block: number, place: Place): Place {
+  switch (kind) {
+    case "call":
+    case "children":
+      return { races: [] };
+    case "shield":
+      return { ...place, isShielded: true };
+    case "try":
+      return block === 0 ? place : { ...place, isCleanUp: true };
+    case "step.race":
+      return { ...place, races: [...place.races, { name, branch: `b${block}` }] };
+    case "Promise.race":
+      return { ...place, isParallel: true, isInPromiseRace: true };
+    default:
+      return { ...place, isParallel: true };
+  }
+}
+
+/** What a replay must repeat. The values of a group change when a deploy adds a step to it. */
+function gist({ node }: Step, { outcome }: { readonly outcome: Outcome }): string {
+  if ("error" in outcome || !("branches" in node || node.kind === "shield")) return JSON.stringify(outcome);
+  return winnerIn({ outcome }) ?? "done";
+}
+
+/** A job that is about to die may skip a step that a deploy added. In any other, the reference interpreter misses it. */
+function isSkipped({ node }: Step, { outcome }: Seen<"got">): boolean {
+  return "only" in node && "value" in outcome && outcome.value === null;
+}
+
+function mayHaveMarked({ reply }: Call): boolean {
+  return reply === undefined || reply.reply === "marked" || reply.isRepeated;
+}
+
+export function isValue(event: { readonly outcome: Outcome } | undefined): boolean {
+  return event !== undefined && "value" in event.outcome;
+}
+
+export function errorIn(event: { readonly outcome: Outcome } | undefined): string | undefined {
+  return event !== undefined && "error" in event.outcome ? event.outcome.error : undefined;
+}
+
+export function isPastDeadline(got: Got | undefined): boolean {
+  return got !== undefined && "error" in got.outcome && got.outcome.cause?.split(" ")[1] === "step_deadline";
+}
+
+export function winnerIn(event: { readonly outcome: Outcome } | undefined): string | undefined {
+  return event !== undefined && "value" in event.outcome
+    ? (event.outcome.value as { winner?: string } | null)?.winner
+    : undefined;
+}
+
+/** The event with which a `step.race` around the step ended without it. */
+export function defeatOf({ job, generation, place }: Step): Got | undefined {
+  const defeats = place.races.flatMap(({ name, branch }) => {
+    const got = job.find(name, generation)?.gots.findLast(({ isNew }) => isNew);
+    return got !== undefined && isValue(got) && winnerIn(got) !== branch ? [got] : [];
+  });
+  return defeats.toSorted((one, other) => one.n - other.n)[0];
+}

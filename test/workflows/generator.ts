@@ -1,0 +1,317 @@
+/** Turns a seed into a program. Each program leaves out a random part of the language, so that the rest meets often. */
+
+import { Draw } from "../guarantees/draw.ts";
+import {
+  type Action,
+  type Code,
+  JOB_ATTEMPTS,
+  type Message,
+  type Node,
+  nodesOf,
+  type Program,
+  type Retry,
+  type Round,
+  type Script,
+} from "./program.ts";
+
+export interface Choices {
+  readonly sandbox?: "thread" | "process";
+  readonly crowd?: Crowd;
+}
+
+interface Abilities extends Choices {
+  readonly unitMs: number;
+  /** Whether the build has `undo`, `step.shield`, `step.race`, deadlines and `force`. */
+  readonly hasUndo: boolean;
+}
+
+/** Enough children for the child index, and enough lanes for the ring's overflow. */
+export const CROWDS = { calls: 210, lanes: 1100 };
+
+export type Crowd = keyof typeof CROWDS;
+
+/** Where a node stands. */
+interface Scope {
+  readonly depth: number;
+  readonly isChild?: boolean;
+  /** Inside any other node of its job. */
+  readonly isNested?: boolean;
+  /** The first node of its block. */
+  readonly isFirst?: boolean;
+  readonly isRacing?: boolean;
+  readonly isCleanUp?: boolean;
+}
+
+const NODE_WEIGHTS: Record<Node["kind"], number> = {
+  run: 12,
+  sleep: 4,
+  wait: 5,
+  call: 4,
+  children: 1,
+  "Promise.all": 3,
+  "Promise.race": 2,
+  "step.race": 3,
+  loop: 1,
+  try: 6,
+  shield: 2,
+  throw: 1,
+  stall: 1,
+  note: 2,
+  restart: 1,
+};
+
+const ACTION_WEIGHTS: Record<Action["do"], number> = {
+  send: 5,
+  cancel: 6,
+  "cancel a child": 1,
+  drain: 1,
+  pause: 3,
+  deploy: 3,
+  crash: 3,
+  "lose a reply": 1,
+  blip: 2,
+};
+
+const ALWAYS = 99;
+
+export function generateProgram(seed: number, abilities: Abilities): Program {
+  return new Generator(seed, abilities).program();
+}
+
+class Generator {
+  readonly #seed: number;
+  readonly #abilities: Abilities;
+  readonly #draw: Draw;
+  readonly #kinds: Node["kind"][];
+  readonly #actions: Action["do"][];
+  readonly #failureRate: number;
+  readonly #undoRate: number;
+  readonly #changeRate: number;
+  #nodeCount = 0;
+  #blipCount = 0;
+
+  constructor(seed: number, abilities: Abilities) {
+    this.#seed = seed;
+    this.#abilities = abilities;
+    this.#draw = new Draw(seed, abilities.unitMs);
+    const { chance, oneOf } = this.#draw;
+    const some = <Name extends string>(weights: Record<Name, number>, always: Name, never: readonly Name[]) =>
+      (Object.keys(weights) as Name[])
+        .filter((name) => name === always || (chance(0.65) && !never.includes(name)))
+        .flatMap((name) => Array.from({ length: weights[name] }, () => name));
+    this.#kinds = some(NODE_WEIGHTS, "run", abilities.hasUndo ? [] : ["step.race", "shield"]);
+    // A sandbox outlives the simulated crash of its worker, and cannot see the blips.
+    this.#actions = some(ACTION_WEIGHTS, "send", abilities.sandbox ? ["crash", "blip"] : []);
+    this.#failureRate = oneOf(0, 0.15, 0.3);
+    this.#undoRate = abilities.hasUndo ? oneOf(0, 0.5, 0.9) : 0;
+    this.#changeRate = this.#actions.includes("deploy") ? oneOf(0, 0.25) : 0;
+  }
+
+  program(): Program {
+    const { chance, int, ms, times } = this.#draw;
+    const { unitMs, sandbox, crowd } = this.#abilities;
+    const code = times(1, 4, () => this.#node({ depth: 0 }));
+    if (crowd !== undefined) code.unshift(this.#run({ depth: 0 }, 0), this.#crowd(crowd));
+    const hasParent = chance(0.15);
+    const hasOneQueue = !this.#actions.includes("drain") && chance(0.4);
+    const rounds = [{ actions: this.#timeline(5) }, ...times(1, 3, () => this.#laterRound(hasParent))];
+    const needsTimeout =
+      nodesOf(code).some(({ kind }) => kind === "stall") || JSON.stringify(rounds).includes("stalled");
+    return {
+      seed: this.#seed,
+      unitMs,
+      code,
+      rounds,
+      ...(chance(0.4) && { latencyMs: int(1, 3) }),
+      ...(needsTimeout && { timeout: ms(30) }),
+      ...(chance(0.3) && !sandbox && { hasTwoWorkers: true }),
+      ...(hasOneQueue && { hasOneQueue }),
+      ...(hasParent && { hasParent }),
+      ...(chance(0.2) && { hasOrderedLane: true }),
+      ...(sandbox && { sandbox }),
+    };
+  }
+
+  #name(kind: string): string {
+    return `${kind.replace(/^\w+\./, "")}${++this.#nodeCount}`;
+  }
+
+  #crowd(crowd: Crowd): Node {
+    const count = CROWDS[crowd];
+    if (crowd === "lanes") return { kind: "children", name: this.#name("children"), count, body: [] };
+    const body = [{ kind: "sleep", name: this.#name("sleep"), ms: this.#draw.ms(1, 20) } as const];
+    const call: Node = { kind: "call", name: this.#name("call"), body, ...(this.#undoRate > 0 && { undo: {} }) };
+    return { kind: "loop", name: this.#name("loop"), count, isParallel: true, body: [call] };
+  }
+
+  #block(scope: Scope, max = 2): Code {
+    return this.#draw.times(1, max, (at) =>
+      this.#node({ ...scope, depth: scope.depth + 1, isNested: true, isFirst: at === 0 }),
+    );
+  }
+
+  #node(scope: Scope, wanted?: Node["kind"]): Node {
+    const { chance, int, ms, oneOf, times } = this.#draw;
+    const kind = wanted ?? oneOf(...this.#kinds.filter((each) => this.#fits(each, scope)));
+    if (kind === "run") return this.#run(scope, this.#failureRate);
+    const name = this.#name(kind);
+    const childCode = () => times(1, 2, () => this.#node({ depth: scope.depth + 1, isChild: true }));
+    switch (kind) {
+      case "sleep":
+        return { kind, name, ms: ms(1, 12) };
+      case "wait": {
+        // Only the workflow itself gets messages.
+        const timeout = (scope.isChild || chance(0.4)) && { timeout: ms(1, 15) };
+        const alsoFor = chance(this.#changeRate * 2) && { alsoFor: "new" };
+        return { kind, name, for: oneOf(["a"], ["a"], ["b"], ["a", "b"]), ...alsoFor, ...timeout };
+      }
+      case "call": {
+        const deadline = this.#abilities.hasUndo && chance(0.25) && { deadline: ms(1, 12) };
+        return { kind, name, body: childCode(), ...this.#oddValue(), ...this.#undo(scope), ...deadline };
+      }
+      case "children":
+        return { kind, name, count: int(1, 2), body: childCode() };
+      case "Promise.all": {
+        // Often each branch has its own clean-up.
+        const inner = { ...scope, depth: scope.depth + 1, isNested: true };
+        const branch = chance(0.35) ? () => [this.#node(inner, "try")] : () => this.#block(scope);
+        return { kind, name, branches: times(2, 3, branch) };
+      }
+      case "Promise.race":
+      case "step.race":
+        return { kind, name, branches: times(2, 3, () => this.#block({ ...scope, isRacing: true }, oneOf(1, 1, 2))) };
+      case "loop":
+        return { kind, name, count: int(2, 3), body: this.#block(scope), ...(chance(0.4) && { isParallel: true }) };
+      case "try": {
+        const cleanUp = () => this.#block({ ...scope, isCleanUp: true });
+        const ends = oneOf({}, {}, { ends: "swallow" }, { ends: "own error" });
+        const body = [
+          ...this.#block(scope),
+          ...(chance(0.3)
+            ? [{ kind: "run", name: this.#name("run"), fails: int(1, 2), ...this.#undo(scope) } as const]
+            : []),
+        ];
+        if (chance(0.25)) return { kind, name, body, finally: cleanUp() };
+        return { kind, name, body, catch: cleanUp(), ...ends, ...(chance(0.2) && { finally: cleanUp() }) };
+      }
+      case "shield":
+        return { kind, name, body: this.#block(scope, 3) };
+      default:
+        return { kind, name };
+    }
+  }
+
+  #fits(kind: Node["kind"], { depth, isChild, isNested, isFirst, isRacing, isCleanUp }: Scope): boolean {
+    switch (kind) {
+      case "run":
+      case "sleep":
+      case "wait":
+        return true;
+      // A race against code without steps has no stable winner.
+      case "note":
+        return !(isRacing && isFirst);
+      // These end or suspend the whole run, so a race could not go on without them.
+      case "restart":
+        return !isNested && !isChild;
+      case "stall":
+        return !isNested && this.#nodeCount > 1;
+      case "children":
+        return depth < 2 && !isRacing && !isCleanUp;
+      case "throw":
+        return !isCleanUp && !isRacing && this.#nodeCount > 0;
+      default:
+        return depth < (isCleanUp || this.#nodeCount > 12 ? 2 : 3);
+    }
+  }
+
+  #run(scope: Scope, failureRate: number): Node {
+    const { chance, int, oneOf } = this.#draw;
+    // A step that comes or goes inside a race would change the race itself.
+    const only = !scope.isRacing && chance(this.#changeRate) && { only: oneOf(1, 2, 2) };
+    const script = this.#script(only ? 0 : failureRate);
+    const attempts = chance(0.4) && { attempts: int(2, 3) };
+    const name = this.#name("run");
+    return { kind: "run", name, ...script, ...attempts, ...only, ...(!only && this.#oddValue()), ...this.#undo(scope) };
+  }
+
+  #script(failureRate: number): Script {
+    const { chance, ms, oneOf } = this.#draw;
+    const hows = [{}, {}, {}, {}, { how: "give up" }, { how: "hang" }, { how: "crash" }] as const;
+    const how = oneOf(...(this.#abilities.sandbox ? hows.slice(0, -1) : hows));
+    return {
+      ...(chance(0.6) && { ms: ms(1, 8), ...(chance(0.3) && { isDeaf: true }) }),
+      ...(chance(failureRate) && { fails: oneOf(1, 1, 2, 3, 4, ALWAYS), ...how }),
+      ...(chance(0.08) && !this.#abilities.sandbox && { usesLimiter: true }),
+    };
+  }
+
+  #undo({ isCleanUp, isRacing }: Scope): { undo?: Script } {
+    const { chance } = this.#draw;
+    if (!chance(isCleanUp ? this.#undoRate / 4 : this.#undoRate)) return {};
+    const script = this.#script(this.#failureRate / 2);
+    // An undo has the job's timeout, which may be none.
+    const { how, ...ending } = script;
+    return {
+      undo: { ...(how === "hang" ? ending : script), ...(!isRacing && chance(this.#changeRate / 3) && { only: 1 }) },
+    };
+  }
+
+  #oddValue(): Pick<Node & { kind: "run" }, "returns"> {
+    const { chance, oneOf } = this.#draw;
+    return chance(0.1) ? { returns: oneOf("empty", "nothing", "bigint") } : {};
+  }
+
+  #laterRound(hasParent: boolean): Round {
+    const { chance, int, oneOf } = this.#draw;
+    const ways: Retry[] = [
+      { by: "retry" },
+      { by: "retry" },
+      { by: oneOf("retryDead", "retryJobs") },
+      { by: "fromStep", pick: int(0, 20) },
+    ];
+    if (hasParent) ways.push({ by: "retryDead of the parent" }, { by: "retryDead of the parent" });
+    if (this.#undoRate > 0) ways.push({ by: "cleanUp" });
+    return { retry: oneOf(...ways), actions: chance() ? [] : this.#timeline(3) };
+  }
+
+  #timeline(max: number): Action[] {
+    const { ms, oneOf, times } = this.#draw;
+    const actions = times(0, max, () => this.#action(oneOf(...this.#actions))).flat();
+    // A few extra milliseconds land an action between two commands of one run.
+    return actions.map((action) => ({
+      afterMs: oneOf(0, ms(0, 2), ms(1, 6), ms(1, 12)) + oneOf(0, 0, 1, 4, 9),
+      ...action,
+    }));
+  }
+
+  #action(kind: Action["do"]): Action[] {
+    const { chance, int, ms, oneOf, times } = this.#draw;
+    const message = (): Message => ({
+      name: oneOf("a", "a", "b"),
+      ...(chance(0.15) && { data: oneOf("nothing", "nothing", "unreadable") }),
+    });
+    switch (kind) {
+      case "send":
+        return [{ do: kind, messages: times(1, oneOf(1, 1, 3), message) }];
+      case "cancel":
+        return [{ do: kind, ...(this.#abilities.hasUndo && chance(0.12) && { force: true }) }];
+      case "drain":
+        return [{ do: "pause", ms: ms(5, 20) }, { do: "cancel" }, { do: kind }];
+      case "pause": {
+        // What happens during a backlog must keep its order.
+        const meanwhile = chance() ? [...this.#action("send"), { do: "cancel", afterMs: ms(1, 8) } as const] : [];
+        return [{ do: kind, ms: ms(5, 30) }, ...meanwhile];
+      }
+      case "deploy":
+        return [{ do: kind, ms: oneOf(0, ms(2), ms(30)) }];
+      case "crash":
+      case "lose a reply":
+        return [{ do: kind, queue: oneOf("main", "main", "side"), afterCalls: int(0, 6) }];
+      case "blip":
+        if (++this.#blipCount >= JOB_ATTEMPTS) return [];
+        return [{ do: kind, in: oneOf("handler", "handler", "encode", "decode", "stalled decode") }];
+      default:
+        return [{ do: kind }];
+    }
+  }
+}

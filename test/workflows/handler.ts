@@ -1,0 +1,293 @@
+/**
+ * The handler of every job. It runs the code in the job's data with real steps, and reports all that it sees.
+ * Sandboxes load this file on its own, so it imports only types.
+ */
+
+import type * as Api from "../../src/index.ts";
+import type { Origin, Outcome, Report } from "./history.ts";
+import type { Code, Node, NodeOf, Odd, Script, Version } from "./program.ts";
+
+export interface JobData {
+  readonly code: Code;
+  readonly generation: number;
+  readonly origin?: Origin;
+  readonly returns?: Odd | undefined;
+}
+
+export interface Host {
+  readonly api: typeof Api;
+  readonly worker: string;
+  readonly version: Version;
+  readonly unitMs: number;
+  readonly childQueue: string;
+  readonly childOptions: Api.JobOptions;
+  readonly limiter?: Api.Limiter;
+  readonly report: (report: Report) => void;
+  /** Adds one to a counter that all workers share, and returns it. */
+  readonly count: (name: string) => number;
+  readonly after: (ms: number, action: () => void) => { cancel(): void };
+  /** Ends the worker's process. */
+  readonly crash?: () => void;
+  /** Whether this run must fail before its first step. */
+  readonly takeBlip?: () => boolean;
+}
+
+type UndoContext = Api.StepContext & { readonly stepKey: string; readonly result: unknown };
+
+/** Steps as the specification describes them. Earlier releases lack some members. */
+interface Step extends Pick<Api.Step, "sleep" | "wait" | "restart"> {
+  run(name: string, work: (context: Api.StepContext) => unknown, options: object): Promise<unknown>;
+  call(name: string, job: Api.FlowJob, options?: object): Promise<unknown>;
+  race(name: string, branches: Record<string, (step: Step) => Promise<unknown>>): Promise<unknown>;
+  shield(body: (step: Step) => Promise<unknown>): Promise<unknown>;
+  onSuspend?(listener: () => void): void;
+  readonly isReplaying?: boolean;
+}
+
+const ODD_VALUES = { empty: "", nothing: undefined, bigint: 1n };
+
+/** A hanging function reaches this timeout, and no other does. */
+const STEP_TIMEOUT_UNITS = 12;
+
+export function createHandler(host: Host): (job: Api.WorkerJob<JobData>, context: Api.Context) => Promise<unknown> {
+  return (job, context) => new Run(host, job, context).toEnd();
+}
+
+class Run {
+  readonly #host: Host;
+  readonly #job: Api.WorkerJob<JobData>;
+  readonly #context: Api.Context;
+  readonly #run: string;
+  /** What `children.run` has thrown to suspend the job, or because the run failed. Code must let it pass. */
+  readonly #interruptions = new Set<unknown>();
+
+  constructor(host: Host, job: Api.WorkerJob<JobData>, context: Api.Context) {
+    this.#host = host;
+    this.#job = job;
+    this.#context = context;
+    this.#run = `${host.worker}/${host.count(`run ${host.worker}`)}`;
+  }
+
+  async toEnd(): Promise<unknown> {
+    const { report, worker, version, takeBlip } = this.#host;
+    const { code, generation, origin, returns } = this.#job.data;
+    const [run, step] = [this.#run, this.#context.step as Step];
+    report({ type: "run", run, job: this.#job.id, worker, version, generation, origin });
+    try {
+      if (takeBlip?.()) throw errorOf("blip", "The database is away");
+      // Code without steps must stay a plain job.
+      if (code.length > 0) step.onSuspend?.(() => report({ type: "suspend", run }));
+      const values = await this.#sequence(code, step);
+      const value = returns === undefined ? values : ODD_VALUES[returns];
+      report({ type: "end", run, outcome: valueOutcome(value) });
+      return value;
+    } catch (error) {
+      const isSuspension = this.#interruptions.has(error) && codeOf(error) === undefined;
+      report(isSuspension ? { type: "suspend", run } : { type: "end", run, outcome: errorOutcome(error) });
+      throw error;
+    }
+  }
+
+  async #sequence(code: Code, step: Step): Promise<unknown[]> {
+    const values: unknown[] = [];
+    for (const node of code) {
+      if (node.kind !== "run" || this.#has(node)) values.push((await this.#node(node, step)) ?? null);
+    }
+    return values;
+  }
+
+  #has(script: Script): boolean {
+    return (script.only ?? this.#host.version) === this.#host.version;
+  }
+
+  #node(node: Node, step: Step): Promise<unknown> {
+    if (node.kind === "try") return this.#try(node, step);
+    if (node.kind === "note") return this.#note(node.name, step);
+    if (node.kind === "throw") return Promise.reject(errorOf("own", node.name));
+    if (node.kind === "restart" && this.#job.data.generation > 0) return Promise.resolve();
+    const { report } = this.#host;
+    const { signal } = this.#context;
+    const where = { run: this.#run, step: node.name };
+    report({ type: "ask", ...where });
+    return this.#start(node, step).then(
+      (value) => {
+        report({ type: "got", ...where, outcome: valueOutcome(value), abort: abortOf(signal) });
+        return value;
+      },
+      (error: unknown) => {
+        if (node.kind === "children" && codeOf(error) !== "cancelled") this.#interruptions.add(error);
+        if (!this.#interruptions.has(error)) report({ type: "got", ...where, outcome: errorOutcome(error) });
+        throw error;
+      },
+    );
+  }
+
+  #start(node: Node, step: Step): Promise<unknown> {
+    const { name } = node;
+    switch (node.kind) {
+      case "run": {
+        const work = (context: Api.StepContext) => this.#execute(name, node, context, node.returns);
+        return step.run(name, work, { ...this.#optionsOf(node), ...this.#undoOf(node) });
+      }
+      case "sleep":
+        return step.sleep(name, node.ms);
+      case "wait": {
+        const added = node.alsoFor !== undefined && this.#host.version === 2 ? [node.alsoFor] : [];
+        return step.wait(name, { for: [...node.for, ...added], ...(node.timeout && { timeout: node.timeout }) });
+      }
+      case "call": {
+        const options = { ...this.#undoOf(node), ...(node.deadline && { deadline: node.deadline }) };
+        return step.call(name, this.#childOf(node), options);
+      }
+      case "children": {
+        const keys = Array.from({ length: node.count }, (_, at) => `${name}-${at}`);
+        const jobs = Object.fromEntries(keys.map((key) => [key, this.#childOf(node, { lane: key })]));
+        return this.#context.children.run(jobs).then((results) => keys.map((key) => results[key]));
+      }
+      case "Promise.all":
+        return Promise.all(node.branches.map((branch) => this.#sequence(branch, step)));
+      case "Promise.race":
+        return Promise.race(node.branches.map((branch, at) => this.#contestant(branch, step, `b${at}`)));
+      case "step.race": {
+        const branches = node.branches.map(
+          (branch, at) => [`b${at}`, (own: Step) => this.#sequence(branch, own)] as const,
+        );
+        return step.race(name, Object.fromEntries(branches));
+      }
+      case "shield":
+        return step.shield((own) => this.#sequence(node.body, own));
+      case "restart":
+        return step.restart({ ...this.#job.data, generation: 1 });
+      case "stall":
+        return this.#pause(Number.POSITIVE_INFINITY, this.#context.signal);
+      default:
+        throw new Error(`A ${node.kind} cannot be started`);
+    }
+  }
+
+  /** A single sleep or wait enters the race without an async function around it. */
+  #contestant(branch: Code, step: Step, winner: string): Promise<unknown> {
+    const [first] = branch;
+    if (branch.length === 1 && (first?.kind === "wait" || first?.kind === "sleep")) {
+      return this.#node(first, step).then((value) => ({ winner, value: [value ?? null] }));
+    }
+    return this.#sequence(branch, step).then((value) => ({ winner, value }));
+  }
+
+  async #try(node: NodeOf<"try">, step: Step): Promise<unknown> {
+    let isInterrupted = false;
+    const enter = (code: Code) =>
+      this.#sequence(code, step).catch((error: unknown) => {
+        isInterrupted = this.#interruptions.has(error);
+        throw error;
+      });
+    try {
+      return await enter(node.body);
+    } catch (error) {
+      if (isInterrupted || node.catch === undefined) throw error;
+      const values = await enter(node.catch);
+      if (node.ends === "swallow") return values;
+      throw node.ends === "own error" ? errorOf("own", node.name) : error;
+    } finally {
+      if (!isInterrupted) await this.#sequence(node.finally ?? [], step);
+    }
+  }
+
+  async #note(name: string, { isReplaying }: Step): Promise<void> {
+    this.#host.report({ type: "note", run: this.#run, step: name, isReplaying });
+    const line = `${name} ${this.#job.data.generation}`;
+    await this.#job.log(line);
+    await this.#job.updateProgress({ line });
+  }
+
+  #childOf(node: NodeOf<"call" | "children">, options: Api.JobOptions = {}): Api.FlowJob {
+    const origin = { job: this.#job.id, generation: this.#job.data.generation, step: node.name };
+    const data: JobData = {
+      code: node.body,
+      generation: 0,
+      origin,
+      returns: "returns" in node ? node.returns : undefined,
+    };
+    return { queueName: this.#host.childQueue, name: "child", data, opts: { ...this.#host.childOptions, ...options } };
+  }
+
+  #optionsOf({ attempts = 1, how }: Script): Api.StepRunOptions {
+    const { unitMs } = this.#host;
+    return { attempts, backoff: unitMs, timeout: how === "hang" ? STEP_TIMEOUT_UNITS * unitMs : 0 };
+  }
+
+  #undoOf({ name, undo }: NodeOf<"run" | "call">): object {
+    if (undo === undefined || !this.#has(undo)) return {};
+    return { undo: (context: UndoContext) => this.#execute(name, undo, context) };
+  }
+
+  #execute(step: string, script: Script, context: Api.StepContext | UndoContext, odd?: Odd): Promise<unknown> {
+    const { limiter } = this.#host;
+    const work = () => this.#work(step, script, context, odd);
+    return script.usesLimiter && limiter !== undefined ? limiter.run(this.#context, work) : work();
+  }
+
+  async #work(step: string, script: Script, context: Api.StepContext | UndoContext, odd?: Odd): Promise<unknown> {
+    const { report, count, crash, api } = this.#host;
+    const { key, signal } = context;
+    const undoes = "stepKey" in context ? { key: context.stepKey, result: context.result ?? null } : undefined;
+    const name = undoes === undefined ? step : `undo-${step}`;
+    const goesWrong = count(`${this.#job.id} ${name}`) <= (script.fails ?? 0);
+    const execution = `${name}#${count(name)}`;
+    report({ type: "begin", run: this.#run, step, execution, key, undoes });
+    try {
+      if (goesWrong && script.how === "hang") await this.#pause(Number.POSITIVE_INFINITY, signal);
+      if (script.ms) await this.#pause(script.ms, script.isDeaf ? undefined : signal);
+      if (goesWrong && script.how === "crash") crash?.();
+      if (goesWrong && script.how === "give up") throw new api.UnrecoverableError(execution);
+      if (goesWrong) throw errorOf("declined", `${execution}\nAsk the bank`);
+      const value = odd === undefined ? execution : ODD_VALUES[odd];
+      report({ type: "finish", execution, outcome: valueOutcome(value), abort: abortOf(signal) });
+      return value;
+    } catch (error) {
+      report({ type: "finish", execution, outcome: { error: "threw", cause: textOf(error) }, abort: abortOf(signal) });
+      throw error;
+    }
+  }
+
+  #pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
+    return new Promise((resolve, reject) => {
+      signal?.throwIfAborted();
+      const timer = Number.isFinite(ms) ? this.#host.after(ms, resolve) : undefined;
+      signal?.addEventListener("abort", () => {
+        timer?.cancel();
+        reject(signal.reason as Error);
+      });
+    });
+  }
+}
+
+/** Its name does not end in "Error", because nothing may depend on that. */
+function errorOf(code: string, message: string): Error {
+  return Object.assign(new Error(message), { name: "Trouble", code });
+}
+
+/** Reports pass through JSON in sandboxes, which has neither `undefined` nor `bigint`. */
+function valueOutcome(value: unknown): Outcome {
+  return { value: typeof value === "bigint" ? "bigint" : JSON.parse(JSON.stringify(value ?? null)) };
+}
+
+function errorOutcome(error: unknown): Outcome {
+  const { code = "unknown", cause } = error as { code?: string; cause?: unknown };
+  return code === "cancelled"
+    ? { error: code }
+    : { error: code, cause: textOf(code === "step_failed" ? cause : error) };
+}
+
+function codeOf(error: unknown): string | undefined {
+  return (error as { code?: string } | undefined)?.code;
+}
+
+function textOf(error: unknown): string {
+  const { name, code, message } = (error ?? {}) as Partial<Record<string, string>>;
+  return `${name} ${code} ${message}`;
+}
+
+function abortOf(signal: AbortSignal): string | undefined {
+  return signal.aborted ? (codeOf(signal.reason) ?? "unknown") : undefined;
+}

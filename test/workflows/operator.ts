@@ -1,0 +1,158 @@
+/** Makes a program's calls on its queues, and looks at its jobs. A call that gets no reply is repeated. */
+
+import type * as Api from "../../src/index.ts";
+import { SILENT } from "../guarantees/target.ts";
+import type { JobData } from "./handler.ts";
+import type { Report, Sighting } from "./history.ts";
+import { type Message, nodesOf, type Retry, unrolled } from "./program.ts";
+import type { Session } from "./session.ts";
+
+const FINISHED = new Set(["completed", "dead", "absent"]);
+const UNFINISHED: Api.ListedState[] = ["pending", "active", "scheduled", "awaiting_children"];
+
+export class Operator {
+  /** The workflow's ID. */
+  id = "";
+  #parentId: string | undefined;
+  readonly #session: Session;
+  readonly #options: Api.QueueOptions;
+  readonly #main: Api.Queue;
+  readonly #children: Api.Queue;
+  /** No worker serves it. */
+  readonly #parents: Api.Queue;
+  #events: Api.QueueEvents | undefined;
+
+  constructor(session: Session) {
+    const { api, stage, queueNames } = session;
+    this.#session = session;
+    this.#options = { ...session.codecOption("operator"), connection: session.newProcess().connection, logger: SILENT };
+    this.#main = new api.Queue(`${stage.prefix}main`, this.#options);
+    this.#children = new api.Queue(stage.prefix + queueNames.at(-1), this.#options);
+    this.#parents = new api.Queue(`${stage.prefix}parents`, this.#options);
+  }
+
+  async add(): Promise<void> {
+    const { api, program, jobOptions } = this.#session;
+    const data: JobData = { code: unrolled(program.code), generation: 0 };
+    const opts = { ...jobOptions, ...(program.hasOrderedLane && { lane: "orders" }) };
+    if (nodesOf(program.code).some(({ kind }) => kind === "note")) await this.#followProgress();
+    if (program.hasOrderedLane) await this.#main.lane("orders").ordered(true);
+    if (!program.hasParent) {
+      this.id = (await this.#main.add("workflow", data, opts)).id;
+      return;
+    }
+    const flows = new api.FlowProducer({ connection: this.#session.stage.engine, logger: SILENT });
+    const child = { name: "workflow", queueName: this.#main.name, data, opts };
+    const { job, children } = await flows.add({ name: "parent", queueName: this.#parents.name, children: [child] });
+    [this.#parentId, this.id] = [job.id, children[0]!.job.id];
+    await flows.close();
+  }
+
+  /** A message's data is the number of its call, which tells the messages apart. */
+  send(message: Message): Promise<void> {
+    return this.#call({ method: "send", job: this.id, message }, (call) => {
+      const data = message.data === "nothing" ? undefined : (message.data ?? call);
+      return this.#main.send(this.id, message.name, data, { key: `call-${call}` });
+    });
+  }
+
+  cancel(job: string, force: boolean): Promise<void> {
+    const queue = job === this.id ? this.#main : this.#children;
+    const cancel = queue.cancel.bind(queue) as (...args: unknown[]) => Promise<unknown>;
+    return this.#call({ method: force ? "force" : "cancel", job }, () =>
+      cancel(job, "by hand", ...(force ? [{ force }] : [])),
+    );
+  }
+
+  drain(): Promise<void> {
+    return this.#call({ method: "drain", job: this.id }, () => this.#main.drain({ scheduled: true }));
+  }
+
+  async pause(ms: number): Promise<void> {
+    await this.#patiently(() => this.#main.pause());
+    await this.#session.sleep(ms);
+    await this.#patiently(() => this.#main.resume());
+  }
+
+  retry({ by }: Retry, fromStep: string | undefined): Promise<void> {
+    const options = by === "cleanUp" ? { cleanUp: true } : fromStep === undefined ? {} : { fromStep };
+    return this.#call({ method: "retry", job: this.id }, () => {
+      if (by === "retryDead") return this.#main.retryDead();
+      if (by === "retryJobs") return this.#main.retryJobs({ name: "workflow" });
+      if (by === "retryDead of the parent") return this.#parents.retryDead();
+      return this.#main.retry(this.id, options as Api.RetryOptions);
+    });
+  }
+
+  isIdle(): Promise<boolean> {
+    return this.#patiently(async () => {
+      if (!FINISHED.has(await this.#main.getState(this.id))) return false;
+      if (this.#parentId !== undefined && (await this.#main.getState(this.id)) === "dead") {
+        if ((await this.#parents.getState(this.#parentId)) === "awaiting_children") return false;
+      }
+      return (await this.#children.searchJobs({ state: UNFINISHED }, { limit: 1 })).jobs.length === 0;
+    });
+  }
+
+  look(id: string): Promise<Sighting> {
+    const queue = id === this.id ? this.#main : this.#children;
+    return this.#patiently(async () => {
+      const job = await queue.getJob(id);
+      if (job === undefined) return { id, state: "absent" };
+      const { state, deathReason, returnValue } = job;
+      const { cleanUp } = job as { cleanUp?: string };
+      const lastError = job.lastError?.replaceAll(/\n\s+at .*/g, "");
+      const logs = await queue.getLogs(id);
+      return {
+        id,
+        state,
+        result: returnValue ?? null,
+        deathReason,
+        lastError,
+        cleanUp,
+        logs: logs === "gone" ? [] : logs,
+      };
+    });
+  }
+
+  async close(): Promise<void> {
+    await this.#events?.close();
+    await Promise.all([this.#main, this.#children, this.#parents].map((queue) => queue.close({ timeout: 0 })));
+  }
+
+  async #followProgress(): Promise<void> {
+    const { api, stage, report } = this.#session;
+    this.#events = new api.QueueEvents(this.#main.name, { connection: stage.engine, logger: SILENT });
+    this.#events.on("progress", ({ id, progress }) =>
+      report({ type: "progress", job: id, ...(progress as { line: string }) }),
+    );
+    await this.#events.waitUntilReady();
+  }
+
+  async #call(what: Omit<Report & { type: "call" }, "type" | "call">, make: (call: number) => Promise<unknown>) {
+    const { report, count } = this.#session;
+    const call = count("call");
+    report({ type: "call", call, ...what });
+    let tries = 0;
+    const once = () => {
+      tries += 1;
+      return make(call);
+    };
+    const reply = await this.#patiently(once).catch((error: unknown) => {
+      if (!(error instanceof this.#session.api.EchoMQError)) throw error;
+      return error.code;
+    });
+    report({ type: "reply", call, reply, isRepeated: tries > 1 });
+  }
+
+  async #patiently<Result>(call: () => Promise<Result>): Promise<Result> {
+    for (let tries = 1; ; tries++) {
+      try {
+        return await call();
+      } catch (error) {
+        if (tries === 50 || (error as { retryable?: boolean }).retryable !== true) throw error;
+        await this.#session.sleep(this.#session.program.unitMs);
+      }
+    }
+  }
+}

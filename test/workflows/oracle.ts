@@ -1,0 +1,67 @@
+/** Checks each round of a history against every rule. */
+
+import { Facts } from "./facts.ts";
+import type { History } from "./history.ts";
+import type { Program } from "./program.ts";
+import {
+  abandonedChildrenAreCancelled,
+  cancelledJobsDie,
+  cancelledJobsStop,
+  childrenEndFirst,
+  forceRunsNoCode,
+  losersStop,
+  onlyCancelledJobsAreCancelled,
+  replayHasALiveSignal,
+  shieldsHold,
+  startedJobsAreNotRemoved,
+} from "./rules/cancellation.ts";
+import { everyJobEnds, objectionsOfReference, workflowsDoNotVanish } from "./rules/endings.ts";
+import * as ledger from "./rules/ledger.ts";
+import { messagesArriveInOrder, messagesArriveOnce, unreadMessagesAreReported } from "./rules/messages.ts";
+import * as order from "./rules/order.ts";
+import * as outcomes from "./rules/outcomes.ts";
+import * as replay from "./rules/replay.ts";
+import * as retries from "./rules/retries.ts";
+import type { Rule } from "./rules/rule.ts";
+
+export interface Violation {
+  readonly rule: string;
+  readonly round: number;
+  readonly text: string;
+}
+
+const RULES: Record<string, Rule> = {
+  everyJobEnds,
+  workflowsDoNotVanish,
+  ...outcomes,
+  ...order,
+  messagesArriveInOrder,
+  messagesArriveOnce,
+  unreadMessagesAreReported,
+  abandonedChildrenAreCancelled,
+  cancelledJobsDie,
+  cancelledJobsStop,
+  childrenEndFirst,
+  forceRunsNoCode,
+  losersStop,
+  onlyCancelledJobsAreCancelled,
+  replayHasALiveSignal,
+  shieldsHold,
+  startedJobsAreNotRemoved,
+  ...ledger,
+  ...retries,
+  ...replay,
+};
+
+export function violationsOf(program: Program, history: History): Violation[] {
+  const ends = history.events.flatMap(({ type }, at) => (type === "rest" ? [at + 1] : []));
+  let facts: Facts | undefined;
+  return ends.flatMap((end, round) => {
+    const now = new Facts(program, { ...history, events: history.events.slice(0, end) }, facts);
+    facts = now;
+    const broken = Object.entries(RULES).flatMap(([rule, check]) =>
+      [...check(now)].map((text) => [rule, text] as const),
+    );
+    return [...broken, ...objectionsOfReference(now)].map(([rule, text]) => ({ rule, round, text }));
+  });
+}

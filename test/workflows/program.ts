@@ -1,0 +1,138 @@
+/** A program is a workflow's code, and what operators and faults do to it. It is plain data, so that it can shrink. */
+
+export type Code = readonly Node[];
+
+/** A deploy replaces the first version of the code by the second. */
+export type Version = 1 | 2;
+
+/** What a step's function or an undo does. */
+export interface Script {
+  readonly ms?: number;
+  /** How many of its first executions go wrong, and how. By default they throw. */
+  readonly fails?: number;
+  readonly how?: "give up" | "hang" | "crash";
+  readonly attempts?: number;
+  /** It ignores its signal. */
+  readonly isDeaf?: boolean;
+  readonly usesLimiter?: boolean;
+  /** The only version of the code that has it. */
+  readonly only?: Version;
+}
+
+/** A value other than the usual text. No codec here can store a `bigint`. */
+export type Odd = "empty" | "nothing" | "bigint";
+
+interface Named<Kind extends string> {
+  readonly kind: Kind;
+  /** Unique in the program. */
+  readonly name: string;
+}
+
+export type Node =
+  | (Named<"run"> & Script & { readonly returns?: Odd; readonly undo?: Script })
+  | (Named<"sleep"> & { readonly ms: number })
+  /** The second version of the code also accepts `alsoFor`. */
+  | (Named<"wait"> & { readonly for: readonly string[]; readonly alsoFor?: string; readonly timeout?: number })
+  | (Named<"call"> & {
+      readonly body: Code;
+      readonly returns?: Odd;
+      readonly undo?: Script;
+      readonly deadline?: number;
+    })
+  /** `children.run`, with each child in a lane of its own. */
+  | (Named<"children"> & { readonly body: Code; readonly count: number })
+  | (Named<"Promise.all" | "Promise.race" | "step.race"> & { readonly branches: readonly Code[] })
+  | (Named<"loop"> & { readonly body: Code; readonly count: number; readonly isParallel?: boolean })
+  | (Named<"try"> & {
+      readonly body: Code;
+      readonly catch?: Code;
+      /** How the `catch` block ends. By default it rethrows. */
+      readonly ends?: "swallow" | "own error";
+      readonly finally?: Code;
+    })
+  | (Named<"shield"> & { readonly body: Code })
+  /** `stall` waits for the job's timeout. `note` writes a log line and progress. Only the first generation restarts. */
+  | Named<"throw" | "stall" | "note" | "restart">;
+
+export type NodeOf<Kind extends Node["kind"]> = Node & { readonly kind: Kind };
+
+export type Action = { readonly afterMs?: number } /** The messages are sent without waiting for each other. */ & (
+  | { readonly do: "send"; readonly messages: readonly Message[] }
+  | { readonly do: "cancel"; readonly force?: boolean }
+  | { readonly do: "cancel a child" | "drain" }
+  /** Jobs pile up for this long. */
+  | { readonly do: "pause"; readonly ms: number }
+  /** Running handlers get `ms` to finish. */
+  | { readonly do: "deploy"; readonly ms: number }
+  | { readonly do: "crash" | "lose a reply"; readonly queue: QueueName; readonly afterCalls: number }
+  /** The next run throws before its first step, or the next use of the codec fails. */
+  | { readonly do: "blip"; readonly in: Blip }
+);
+
+export type Blip = "handler" | "encode" | "decode" | "stalled decode";
+
+export interface Message {
+  readonly name: string;
+  readonly data?: "nothing" | "unreadable";
+}
+
+export type Retry =
+  | { readonly by: "retry" | "retryDead" | "retryJobs" | "retryDead of the parent" | "cleanUp" }
+  /** `pick` chooses among the steps that the workflow has started. */
+  | { readonly by: "fromStep"; readonly pick: number };
+
+/** A round lasts until every job has finished. The first adds the workflow, and the others retry it if it is dead. */
+export interface Round {
+  readonly retry?: Retry;
+  readonly actions: readonly Action[];
+}
+
+export type QueueName = "main" | "side";
+
+export interface Program {
+  readonly seed: number;
+  readonly unitMs: number;
+  readonly code: Code;
+  readonly rounds: readonly Round[];
+  readonly latencyMs?: number;
+  /** The `timeout` of every job. */
+  readonly timeout?: number;
+  readonly hasTwoWorkers?: boolean;
+  /** The children run in the workflow's own queue. */
+  readonly hasOneQueue?: boolean;
+  /** The workflow is the required child of a flow. */
+  readonly hasParent?: boolean;
+  readonly hasOrderedLane?: boolean;
+  readonly sandbox?: "thread" | "process";
+}
+
+/** Each job's allowance. A program has fewer blips than attempts, so that blips alone kill no job. */
+export const JOB_ATTEMPTS = 3;
+export const CRASH_LIMIT = 3;
+
+/** The blocks of code directly inside a node. */
+export function blocksOf(node: Node): Code[] {
+  if ("branches" in node) return [...node.branches];
+  if (node.kind === "try") return [node.body, node.catch ?? [], node.finally ?? []];
+  return "body" in node ? [node.body] : [];
+}
+
+export function nodesOf(code: Code): Node[] {
+  return code.flatMap((node) => [node, ...blocksOf(node).flatMap(nodesOf)]);
+}
+
+/** Replaces each loop by copies of its body, whose names end in the number of the pass. */
+export function unrolled(code: Code, suffix = ""): Code {
+  return code.flatMap((node): Code => {
+    const name = node.name + suffix;
+    if (node.kind === "loop") {
+      const passes = Array.from({ length: node.count }, (_, pass) => unrolled(node.body, `${suffix}.${pass}`));
+      return node.isParallel ? [{ kind: "Promise.all", name, branches: passes }] : passes.flat();
+    }
+    if ("branches" in node) return [{ ...node, name, branches: node.branches.map((each) => unrolled(each, suffix)) }];
+    const blocks = Object.entries(node).filter(([key]) => ["body", "catch", "finally"].includes(key));
+    return [
+      { ...node, name, ...Object.fromEntries(blocks.map(([key, each]) => [key, unrolled(each as Code, suffix)])) },
+    ];
+  });
+}

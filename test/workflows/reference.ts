@@ -1,0 +1,200 @@
+/**
+ * The reference interpreter. It works out how a job must end if its code ran once, in a process that never stops.
+ *
+ * Timing decides some things, such as the winner of a race or the step that a cancellation reaches. It takes those
+ * from the history, and the rules check that each step's outcome was possible.
+ */
+
+import { errorIn, type Facts, type Got, isValue, type Job, type Step, winnerIn } from "./facts.ts";
+import type { Code, Node, NodeOf, Version } from "./program.ts";
+
+export interface Failure {
+  readonly is: "error";
+  readonly code: string;
+  /** The step that failed first, also if the code then threw an error of its own. */
+  readonly source?: Step | undefined;
+  /** Whether `catch` or `finally` blocks ran functions or children on its way out. */
+  readonly isRolledBack?: boolean;
+}
+
+/** `since` is when the latest outcome that led here first appeared. */
+export type Ending = { readonly since: number } & (
+  | { readonly is: "value"; readonly value: unknown }
+  | Failure
+  | { readonly is: "unfinished"; readonly name: string }
+);
+
+export interface Prediction {
+  readonly ending: Ending;
+  /** The functions and calls whose results the ending rests on. */
+  readonly path: readonly Step[];
+  /** What no correct execution can have done, by rule. */
+  readonly objections: readonly (readonly [rule: string, text: string])[];
+}
+
+/** `handling` is the code of the error that the surrounding `catch` or `finally` block handles. */
+interface Position {
+  readonly since: number;
+  readonly handling?: string | undefined;
+}
+
+export function predict(facts: Facts, job: Job, version: Version = job.runs.at(-1)?.version ?? 1): Prediction {
+  const interpreter = new Interpreter(facts, job, version);
+  const ending = interpreter.sequence(job.code, { since: -1 });
+  return { ending, path: interpreter.path, objections: interpreter.objections };
+}
+
+class Interpreter {
+  readonly path: Step[] = [];
+  readonly objections: [string, string][] = [];
+  readonly #facts: Facts;
+  readonly #job: Job;
+  readonly #generation: number;
+  readonly #version: Version;
+
+  constructor(facts: Facts, job: Job, version: Version) {
+    this.#facts = facts;
+    this.#job = job;
+    this.#generation = job.generation;
+    this.#version = version;
+  }
+
+  sequence(code: Code, position: Position): Ending {
+    const values: unknown[] = [];
+    let { since } = position;
+    for (const node of code) {
+      const only = node.kind === "run" ? node.only : undefined;
+      if (only !== undefined && only !== this.#version) continue;
+      if (only !== undefined && this.#job.sighting.state === "dead" && this.#isSkipped(node)) continue;
+      const ending = this.#node(node, { ...position, since });
+      if (ending.is !== "value") return ending;
+      values.push(ending.value);
+      // A step that a deploy added runs after the stored steps below it.
+      if (only === undefined) ({ since } = ending);
+    }
+    return { is: "value", value: values, since };
+  }
+
+  #node(node: Node, position: Position): Ending {
+    const { since } = position;
+    switch (node.kind) {
+      case "note":
+        return { is: "value", value: null, since };
+      case "throw":
+        return { is: "error", code: "own", since };
+      case "restart":
+        return this.#generation > 0 ? { is: "value", value: null, since } : this.#step(node, position);
+      case "try":
+        return this.#try(node, position);
+      case "shield":
+        return errorIn(this.#got(node)) === "cancelled"
+          ? this.#step(node, position)
+          : this.sequence(node.body, position);
+      case "Promise.all":
+        return this.#all(node, position);
+      case "Promise.race":
+      case "step.race":
+        return this.#race(node, position);
+      default:
+        return this.#step(node, position);
+    }
+  }
+
+  #find(node: Node): Step | undefined {
+    return this.#job.find(node.name, this.#generation);
+  }
+
+  #isSkipped(node: Node): boolean {
+    return this.#got(node) === undefined && this.#find(node) !== undefined;
+  }
+
+  #got(node: Node): Got | undefined {
+    return this.#facts.recent(this.#find(node)?.gots ?? []).at(-1);
+  }
+
+  #step(node: Node, position: Position): Ending {
+    const [step, got] = [this.#find(node), this.#got(node)];
+    if (step === undefined || got === undefined) return { is: "unfinished", name: node.name, since: position.since };
+    const since = Math.max(position.since, step.gots.findLast(({ isNew }) => isNew)!.n);
+    if ("error" in got.outcome) {
+      const isOnlyCancellation =
+        this.#job.cancels.length <= 1 && step.place.races.length === 0 && !this.#facts.isForced(this.#job);
+      if (got.outcome.error === "cancelled" && position.handling === "cancelled" && isOnlyCancellation) {
+        this.objections.push([
+          "cleanUpIsNotCancelled",
+          `${node.name} cleans up after the cancellation, and was cancelled`,
+        ]);
+      }
+      return { is: "error", code: got.outcome.error, source: step, since };
+    }
+    const last = step.executions.at(-1);
+    if (last !== undefined && last.n < position.since) {
+      this.objections.push([
+        "laterStepsRunAgain",
+        `${node.name} returned a result that is older than the steps before it`,
+      ]);
+    }
+    if (node.kind === "run" || node.kind === "call") this.path.push(step);
+    return { is: "value", value: got.outcome.value, since };
+  }
+
+  #try(node: NodeOf<"try">, position: Position): Ending {
+    let ending = this.sequence(node.body, position);
+    if (ending.is === "error" && node.catch !== undefined) {
+      const [caught, failure] = this.#cleanUp(node.catch, ending, position);
+      if (caught.is !== "value" || node.ends === "swallow") ending = caught;
+      else ending = { ...failure, code: node.ends === "own error" ? "own" : failure.code, since: caught.since };
+    }
+    if (ending.is === "unfinished" || node.finally === undefined) return ending;
+    if (ending.is === "value") {
+      const last = this.sequence(node.finally, { ...position, since: ending.since });
+      return last.is === "value" ? { ...ending, since: last.since } : last;
+    }
+    const [last, failure] = this.#cleanUp(node.finally, ending, position);
+    return last.is === "value" ? { ...failure, since: last.since } : last;
+  }
+
+  #cleanUp(code: Code, failure: Ending & Failure, position: Position): [Ending, Failure] {
+    const stepCount = this.path.length;
+    const ending = this.sequence(code, { since: failure.since, handling: position.handling ?? failure.code });
+    if (ending.is === "unfinished" && failure.code === "cancelled") {
+      this.objections.push(["cleanUpFinishes", `the clean-up after the cancellation stopped at ${ending.name}`]);
+    }
+    return [ending, { ...failure, isRolledBack: failure.isRolledBack === true || this.path.length > stepCount }];
+  }
+
+  #all(node: Node & { readonly branches: readonly Code[] }, position: Position): Ending {
+    const endings = node.branches.map((branch) => this.sequence(branch, position));
+    const failed = this.#firstFailure(node, endings);
+    if (failed !== undefined) return failed;
+    const values = endings.map((ending) => (ending.is === "value" ? ending.value : undefined));
+    const since = Math.max(...endings.map((ending) => ending.since));
+    return endings.find((ending) => ending.is === "unfinished") ?? { is: "value", value: values, since };
+  }
+
+  #race(node: Node & { readonly branches: readonly Code[] }, position: Position): Ending {
+    const got = this.#got(node);
+    if (isValue(got)) {
+      const winner = winnerIn(got)!;
+      const ending = this.sequence(node.branches[Number(winner.slice(1))]!, position);
+      if (ending.is === "value") return { ...ending, value: { winner, value: ending.value } };
+      this.objections.push(["winnersHaveFinished", `${winner} won ${node.name} without returning`]);
+      return ending;
+    }
+    // Nothing waits for the other branches, so they are not judged.
+    const other = new Interpreter(this.#facts, this.#job, this.#version);
+    const failed = this.#firstFailure(
+      node,
+      node.branches.map((branch) => other.sequence(branch, position)),
+    );
+    return got !== undefined && failed !== undefined ? failed : this.#step(node, position);
+  }
+
+  /** The earliest failure of the kind that the handler saw. */
+  #firstFailure(node: Node, endings: readonly Ending[]): Ending | undefined {
+    const failures = endings
+      .filter((ending) => ending.is === "error")
+      .toSorted((one, other) => one.since - other.since);
+    return failures.find(({ code }) => code === errorIn(this.#got(node))) ?? failures[0];
+  }
+}

@@ -1,0 +1,101 @@
+/**
+ * Outcomes are ordered by when they happened, whenever a worker came to look. These rules need exact times, so they
+ * judge only a first round without faults. Pauses and orderly deploys are no faults.
+ */
+
+import { errorIn, type Facts, type Got, isPastDeadline, isValue, type Step, winnerIn } from "../facts.ts";
+import { unclaimedBy } from "./messages.ts";
+import { nameOf, type Rule } from "./rule.ts";
+
+export const theFirstBranchWins: Rule = function* (facts) {
+  for (const [step, got] of decisions(facts)) {
+    const { node, job, generation } = step;
+    const winner = winnerIn(got);
+    if (!("branches" in node) || winner === undefined) continue;
+    const last = job.find(node.branches[Number(winner.slice(1))]!.at(-1)!.name, generation);
+    const wonAt = last && earliest(facts, last);
+    for (const branch of node.branches.filter(({ length }) => length === 1)) {
+      const loser = job.find(branch[0]!.name, generation);
+      if (loser === undefined || loser === last || wonAt === undefined) continue;
+      if (dueAt(facts, loser, got) + facts.slackMs < wonAt) yield `${nameOf(loser)} ended first, but lost ${node.name}`;
+    }
+  }
+};
+
+export const timeLimitsAreFair: Rule = function* (facts) {
+  for (const [step, got] of decisions(facts)) {
+    const limitAt = limitOf(step);
+    if (limitAt === undefined || step.node.kind === "sleep" || errorIn(got) === "cancelled") continue;
+    const isOverLimit = step.node.kind === "wait" ? isEmpty(got) : isPastDeadline(got);
+    if (isOverLimit && arrivalAt(facts, step, got) + facts.slackMs < limitAt)
+      yield `${nameOf(step)} was in time, but timed out`;
+    if (isValue(got) && !isOverLimit && earliest(facts, step)! > limitAt + facts.slackMs)
+      yield `${nameOf(step)} was late, but did not time out`;
+  }
+};
+
+export const cancellationsKeepTheirPlace: Rule = function* (facts) {
+  const [cancel] = facts.root.cancels;
+  if (cancel === undefined) return;
+  const hasShield = facts.root.allSteps.some(({ node }) => node.kind === "shield");
+  for (const [step, got] of decisions(facts)) {
+    const { job, place, asks, node } = step;
+    if (job !== facts.root || place.isInPromiseRace || place.races.length > 0) continue;
+    if (errorIn(got) === "cancelled" && asks[0]!.n < cancel.n && dueAt(facts, step, got) + facts.slackMs < cancel.at) {
+      yield `${nameOf(step)} ended before the cancellation, but was cancelled`;
+    }
+    const wasWaiting = (node.kind === "sleep" || node.kind === "wait") && asks[0]!.n < cancel.n && !hasShield;
+    if (wasWaiting && isValue(got) && earliest(facts, step)! > cancel.reply!.at + facts.slackMs) {
+      yield `${nameOf(step)} was waiting when the cancellation came, but went on`;
+    }
+  }
+};
+
+/** Each step's first outcome, unless an earlier run of its job failed and may have dropped what it had begun. */
+function decisions(facts: Facts): [Step, Got][] {
+  if (!facts.isSteady || facts.before !== undefined || facts.isForced(facts.root)) return [];
+  return facts.steps.flatMap((step): [Step, Got][] => {
+    const [got] = step.gots;
+    return got === undefined || step.job.runs.some(({ end }) => end !== undefined && end.n < got.n)
+      ? []
+      : [[step, got]];
+  });
+}
+
+function isEmpty({ outcome }: Got): boolean {
+  return "value" in outcome && outcome.value === null;
+}
+
+/** When its sleep, timeout or deadline ends. */
+function limitOf({ node, asks }: Step): number | undefined {
+  const ms =
+    node.kind === "sleep" ? node.ms : "timeout" in node ? node.timeout : "deadline" in node ? node.deadline : undefined;
+  return ms === undefined ? undefined : asks[0]!.at + ms;
+}
+
+/** The earliest time at which the step's value can count as having happened. */
+function earliest(facts: Facts, step: Step): number | undefined {
+  const [got] = step.gots;
+  if (got === undefined || !isValue(got)) return undefined;
+  if (step.node.kind === "run") return step.executions.find(({ finish }) => isValue(finish))?.finish?.at;
+  if (step.node.kind === "call") return step.children[0]?.runs.find(({ end }) => isValue(end))?.end?.at;
+  return isEmpty(got) ? limitOf(step) : facts.messages.find(({ takers }) => takers[0]?.got === got)?.at;
+}
+
+/** The time by which the step's result or message was there, if it ever was. */
+function arrivalAt(facts: Facts, step: Step, decision: Got): number {
+  const { node, executions, children, asks } = step;
+  const never = Number.POSITIVE_INFINITY;
+  if ("returns" in node && node.returns === "bigint") return never;
+  if (node.kind === "run")
+    return executions.find(({ finish }) => isValue(finish) && !finish?.abort)?.finish?.at ?? never;
+  if (node.kind === "call")
+    return (children[0]?.sighting.state === "completed" ? children[0].finished?.at : undefined) ?? never;
+  const [sent] = node.kind === "wait" ? unclaimedBy(facts, step, decision) : [];
+  return sent === undefined ? never : Math.max(sent.reply!.at, asks[0]!.at);
+}
+
+function dueAt(facts: Facts, step: Step, decision: Got): number {
+  const limitAt = step.node.kind === "call" ? undefined : limitOf(step);
+  return Math.min(arrivalAt(facts, step, decision), limitAt ?? Number.POSITIVE_INFINITY);
+}

@@ -1,0 +1,108 @@
+/** Each step's outcome follows from what happened outside, arrives whole, and is the same on every replay. */
+
+import { isDeepStrictEqual } from "node:util";
+import { errorIn, type Facts, type Got, isPastDeadline, isValue, type Step } from "../facts.ts";
+import type { NodeOf } from "../program.ts";
+import { inline } from "../program-text.ts";
+import { nameOf, type Rule } from "./rule.ts";
+
+/** The server's clock counts whole milliseconds. */
+const ROUNDING_MS = 2;
+
+export const outcomesHaveACause: Rule = function* (facts) {
+  for (const step of facts.steps) {
+    for (const got of facts.recent(step.gots)) {
+      if (!got.isNew || errorIn(got) === "cancelled" || hasCause(facts, step, got)) continue;
+      yield `${nameOf(step)} gave ${inline(got.outcome)}, which nothing explains`;
+    }
+  }
+};
+
+/** A retry may reopen a step, so a round allows one change. */
+export const replaysAgree: Rule = function* (facts) {
+  for (const step of facts.steps) {
+    const changes = facts.recent(step.gots).filter(({ isNew }) => isNew);
+    if (changes.length < 2 || step.node.kind === "stall") continue;
+    yield `${nameOf(step)} gave ${changes.map(({ outcome }) => inline(outcome)).join(", and then ")}`;
+  }
+};
+
+export const attemptsAreBounded: Rule = function* (facts) {
+  for (const step of facts.steps) {
+    if (step.node.kind !== "run") continue;
+    const failures = facts
+      .recent(step.executions)
+      .filter(({ finish, run }) => errorIn(finish) && !finish?.abort && !facts.isLost(run));
+    const allowed = step.node.how === "give up" ? 1 : (step.node.attempts ?? 1);
+    if (facts.isSteady && failures.length > allowed) yield `${nameOf(step)} failed ${failures.length} times`;
+  }
+};
+
+function hasCause(facts: Facts, step: Step, got: Got): boolean {
+  const { node, asks, children } = step;
+  const hasLasted = (ms: number | undefined) => ms !== undefined && got.at + ROUNDING_MS >= asks[0]!.at + ms;
+  const { outcome } = got;
+  switch (node.kind) {
+    case "run":
+      return isResultOfFunction(step, node, got);
+    case "sleep":
+      return isValue(got) && hasLasted(node.ms);
+    case "wait": {
+      if ("value" in outcome && outcome.value === null) return hasLasted(node.timeout);
+      const sent = facts.messages.find(({ takers }) => takers.some((taker) => taker.got === got));
+      if (sent === undefined || "error" in outcome) return sent !== undefined;
+      return (
+        (outcome.value as { name: string }).name === sent.message.name &&
+        node.for.includes(sent.message.name) !== (sent.message.name === node.alsoFor)
+      );
+    }
+    case "call":
+      return (isPastDeadline(got) && hasLasted(node.deadline)) || isResultOfChild(facts, step, node, got);
+    case "children": {
+      const results = new Set(children.flatMap(({ runs }) => runs.map(({ end }) => JSON.stringify(end?.outcome))));
+      return (
+        "value" in outcome &&
+        children.length >= node.count &&
+        (outcome.value as unknown[]).every((value) => results.has(JSON.stringify({ value })))
+      );
+    }
+    default:
+      // The reference interpreter checks the groups.
+      return node.kind !== "restart";
+  }
+}
+
+function isResultOfFunction({ executions }: Step, node: NodeOf<"run">, { outcome, n }: Got): boolean {
+  const earlier = executions.filter((execution) => execution.n < n);
+  const finishes = earlier.flatMap(({ key, finish }) =>
+    finish !== undefined && finish.n < n && key === earlier.at(-1)!.key ? [finish] : [],
+  );
+  if ("value" in outcome)
+    return node.returns !== "bigint" && finishes.some((finish) => isDeepStrictEqual(finish.outcome, outcome));
+  if (outcome.error !== "step_failed") return false;
+  if (node.returns === "bigint" && finishes.some(isValue)) return true;
+  const failures = finishes.filter(
+    (finish) => finish.abort !== "cancelled" && (!isValue(finish) || finish.abort !== undefined),
+  );
+  const isLast = failures.length >= (node.attempts ?? 1) || node.how === "give up";
+  return (
+    isLast &&
+    failures.some(
+      (finish) => finish.abort !== undefined || ("cause" in finish.outcome && finish.outcome.cause === outcome.cause),
+    )
+  );
+}
+
+function isResultOfChild(facts: Facts, { children }: Step, node: NodeOf<"call">, { outcome, n }: Got): boolean {
+  const child = children.findLast(({ runs }) => runs[0]!.n < n);
+  const ends = child?.runs.flatMap(({ end }) => (end !== undefined && end.n < n ? [end.outcome] : [])) ?? [];
+  if ("value" in outcome) return node.returns !== "bigint" && ends.some((end) => isDeepStrictEqual(end, outcome));
+  if (outcome.error !== "step_failed") return false;
+  // A child can use up its crash allowance before its handler starts.
+  if (child === undefined) return facts.mayHaveCrashed(1);
+  const { state, deathReason } = child.sighting;
+  if (state === "completed") return node.returns === "bigint";
+  const ownErrors = ends.filter((end) => "error" in end && end.error === "own");
+  if (deathReason !== "failed" || ownErrors.length === 0 || ownErrors.length < ends.length) return true;
+  return ownErrors.some((end) => "cause" in end && end.cause === outcome.cause) || child.sighting.cleanUp === "failed";
+}

@@ -1,0 +1,38 @@
+/** Replay is silent, and a suspended run gets to release what it holds. */
+
+import { nameOf, type Rule } from "./rule.ts";
+
+export const replayIsSilent: Rule = function* (facts) {
+  if (!facts.isSteady || facts.before !== undefined) return;
+  for (const step of facts.steps) {
+    const { job, node, generation, notes } = step;
+    if (notes.length === 0 || job.sighting.state === "absent" || facts.isForced(job)) continue;
+    const line = `${node.name} ${generation}`;
+    const counts = {
+      "log lines": job.sighting.logs!.filter((each) => each === line).length,
+      "live passes": notes.filter(({ isReplaying }) => !isReplaying).length,
+    };
+    const progress = facts.all("progress").filter((event) => event.job === job.id && event.line === line).length;
+    // The code after the last stored step is no replay, so each attempt of the job may repeat it.
+    const most = Math.max(1, job.runs.filter(({ end }) => end !== undefined).length);
+    const [{ n, run }] = notes as [(typeof notes)[number]];
+    const isNew =
+      run.version === 1 &&
+      !step.place.isParallel &&
+      step.place.races.length === 0 &&
+      n < (run.end ?? run.suspend ?? run).n;
+    for (const [what, count] of Object.entries(counts)) {
+      if (count > most || (count === 0 && isNew)) yield `${nameOf(step)} has ${count} ${what}`;
+    }
+    if (progress > most) yield `${nameOf(step)} reported its progress ${progress} times`;
+  }
+};
+
+export const suspensionsAreAnnounced: Rule = function* (facts) {
+  if (!facts.isSteady) return;
+  for (const job of facts.jobs.values()) {
+    if (facts.isForced(job) || !["dead", "completed"].includes(job.sighting.state)) continue;
+    const open = facts.recent(job.runs).find(({ end, suspend }) => end === undefined && suspend === undefined);
+    if (open !== undefined) yield `run ${open.run} of ${nameOf(job)} neither ended nor called onSuspend`;
+  }
+};

@@ -1,0 +1,154 @@
+/** A retry reopens what failed, repeats no more than it must, and never goes forward over a rollback unasked. */
+
+import { errorIn, type Facts, isValue, type Step } from "../facts.ts";
+import { type Failure, predict } from "../reference.ts";
+import { wasKilled } from "./endings.ts";
+import { nameOf, type Rule } from "./rule.ts";
+
+export const bulkRetriesSkipRollbacks: Rule = function* (facts) {
+  const { before, root } = facts;
+  if (before === undefined || !isBulk(facts) || facts.recent(root.runs).length === 0) return;
+  const { deathReason, cleanUp } = before.root.sighting;
+  const failure = failureOf(before);
+  const hasSteps = before.root.steps.some(
+    ({ gots, node }) => gots.length > 0 && ["run", "call", "sleep", "wait"].includes(node.kind),
+  );
+  if (deathReason === "cancelled" && hasSteps) yield "a bulk retry ran a cancelled workflow";
+  if (cleanUp === "failed") yield "a bulk retry ran a workflow whose clean-up had failed";
+  if (failure?.isRolledBack && failure.source !== undefined)
+    yield "a bulk retry ran a workflow that had rolled back by hand";
+};
+
+export const retriesRun: Rule = function* (facts) {
+  const { before, root, round } = facts;
+  if (before === undefined || root.sighting.state === "absent" || facts.isForced(root)) return;
+  const { cleanUp, deathReason } = before.root.sighting;
+  const hasRun = facts.recent(root.runs).length > 0;
+  if (round.retry!.by === "retry" && cleanUp === "failed" && hasRun)
+    yield "a plain retry ran a workflow whose clean-up had failed";
+  if (
+    hasRun ||
+    root.cancels.length > 0 ||
+    before.root.steps.some(({ node }) => node.kind === "children") ||
+    root.sighting.deathReason === "crashed"
+  )
+    return;
+  if (round.fromStep !== undefined && facts.callsOn(root, "retry")[0]!.reply!.reply !== "ok") return;
+  const source = failureOf(before)?.source;
+  const failedAt = source?.gots.findLast(({ isNew }) => isNew)?.n ?? 0;
+  const isPlain =
+    deathReason === "failed" &&
+    source?.node.kind === "run" &&
+    before.root.steps.every(
+      ({ asks, gots }) => (asks[0]?.n ?? 0) < failedAt && gots.every((got) => isValue(got) || got.n >= failedAt),
+    );
+  const mustRun = {
+    retry: cleanUp !== "failed",
+    fromStep: round.fromStep !== undefined,
+    cleanUp: cleanUp === "failed" && hasFailedUndo(before),
+  };
+  const isOwnQueue = round.retry!.by !== "retryDead of the parent";
+  const isDue = isBulk(facts)
+    ? isPlain && isOwnQueue && cleanUp !== "failed" && !source.place.isParallel
+    : mustRun[round.retry!.by as keyof typeof mustRun];
+  if (isDue) yield `${round.retry!.by} did not run the workflow`;
+};
+
+export const retriesReopenTheFailure: Rule = function* (facts) {
+  const { before, root, round } = facts;
+  const source = before && failureOf(before)?.source;
+  if (
+    source?.node.kind !== "run" ||
+    round.retry!.by === "cleanUp" ||
+    round.fromStep !== undefined ||
+    root.cancels.length > 0
+  )
+    return;
+  if (root.sighting.state === "absent" || wasKilled(facts, root) || errorIn(source.gots.at(-1)) !== "step_failed")
+    return;
+  const step = root.find(source.node.name, source.generation)!;
+  const isRepeated = step.gots.at(-1)!.run === root.runs.at(-1) && step.gots.at(-1)!.n > round.n;
+  if (isRepeated && root.sighting.state === "dead" && facts.recent(step.executions).length === 0)
+    yield `the retry did not run ${nameOf(step)} again`;
+};
+
+export const keysAndChildrenAreKept: Rule = function* (facts) {
+  for (const step of facts.steps) {
+    const effects =
+      step.node.kind === "call" ? step.children.map(({ id, runs }) => ({ key: id, n: runs[0]!.n })) : step.executions;
+    for (const [at, { key, n }] of effects.entries()) {
+      const old = effects[at - 1];
+      if (old === undefined || old.key === key || n < facts.round.n) continue;
+      const startedAt = step.node.kind === "call" ? old.n : effects.find((effect) => effect.key === old.key)!.n;
+      if (!wasDiscarded(facts, step, startedAt))
+        yield `${nameOf(step)} changed its ${step.node.kind === "call" ? "child" : "key"} from ${old.key} to ${key}`;
+    }
+  }
+};
+
+export const fromStepRunsTheStep: Rule = function* (facts) {
+  const { before, root, round } = facts;
+  const old = round.fromStep === undefined ? undefined : before!.root.find(round.fromStep, before!.root.generation);
+  if (old?.node.kind !== "run" || facts.callsOn(root, "retry")[0]!.reply!.reply !== "ok") return;
+  const { executions, gots } = root.find(old.node.name, old.generation)!;
+  const keys = new Set(old.executions.map(({ key }) => key));
+  if (facts.recent(executions).some(({ key }) => keys.has(key))) yield `${old.node.name} kept its key`;
+  if (facts.recent(gots).some(isValue) && facts.recent(executions).length === 0)
+    yield `${old.node.name} did not run again`;
+};
+
+export const cleanUpRetriesStayCancelled: Rule = function* (facts) {
+  const { before, root, round } = facts;
+  if (before === undefined) return;
+  const wasCancelled = before.root.sighting.deathReason === "cancelled";
+  const from = round.fromStep === undefined ? undefined : before.root.find(round.fromStep, before.root.generation);
+  const cancelledAt = Math.min(
+    ...before.root.steps.flatMap(({ gots, place }) =>
+      place.races.length > 0
+        ? []
+        : before
+            .recent(gots)
+            .filter((got) => errorIn(got) === "cancelled")
+            .map(({ n }) => n),
+    ),
+  );
+  const isCleanUpStep = from?.place.isCleanUp === true && !("only" in from.node) && from.asks[0]!.n > cancelledAt;
+  if (!isCleanUpStep && (round.retry!.by !== "cleanUp" || before.root.sighting.cleanUp !== "failed")) return;
+  const { state, deathReason } = root.sighting;
+  if (state === "completed" || (state === "dead" && wasCancelled && deathReason !== "cancelled")) {
+    yield `retrying the clean-up made the workflow ${state} (${deathReason})`;
+  }
+  if (round.retry!.by !== "cleanUp" || wasCancelled) return;
+  const forward = root.steps.find(({ executions }) => facts.recent(executions).length > 0);
+  if (forward !== undefined) yield `retrying the clean-up ran ${forward.node.name}`;
+};
+
+function isBulk({ round }: Facts): boolean {
+  return !["retry", "fromStep", "cleanUp"].includes(round.retry!.by);
+}
+
+function hasFailedUndo({ root }: Facts): boolean {
+  return root.steps.some(({ undos }) => errorIn(undos.at(-1)?.finish) !== undefined);
+}
+
+/** The error with which the workflow's code ended the round, if that is why it died. */
+function failureOf(facts: Facts): Failure | undefined {
+  const { root } = facts;
+  if (facts.recent(root.runs).length === 0 || facts.round.retry?.by === "cleanUp")
+    return facts.before && failureOf(facts.before);
+  if (root.sighting.deathReason !== "failed" || wasKilled(facts, root)) return undefined;
+  const { ending } = predict(facts, root);
+  return ending.is === "error" ? ending : undefined;
+}
+
+/** Whether a retry since then may have discarded the step: it was undone, or followed `fromStep`, an undone step or a failure. */
+function wasDiscarded(facts: Facts, step: Step, startedAt: number): boolean {
+  const { before, round } = facts;
+  if (before === undefined || round.n < startedAt) return false;
+  const isEarlier = (other: Step) => other.node.name === step.node.name || other.gots.some(({ n }) => n < startedAt);
+  const isDiscarded = before.jobs.get(step.job.id)?.steps.some((other) => {
+    if (other.node.name === round.fromStep || other.undos.length > 0) return isEarlier(other);
+    return other.gots.some((got) => got.n < startedAt && !isValue(got) && other.node.name !== step.node.name);
+  });
+  return isDiscarded === true || wasDiscarded(before, step, startedAt);
+}

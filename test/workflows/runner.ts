@@ -1,0 +1,148 @@
+/** Runs a program round by round, and returns its history. */
+
+import type { Target } from "../guarantees/target.ts";
+import { Facts, isValue, type Step } from "./facts.ts";
+import type { History } from "./history.ts";
+import { Operator } from "./operator.ts";
+import type { Action, Program, Round } from "./program.ts";
+import { Session } from "./session.ts";
+import { WorkerFleet } from "./worker-fleet.ts";
+
+const POLL_UNITS = 5;
+
+export async function runProgram(program: Program, target: Target): Promise<History> {
+  const session = new Session(program, target);
+  const [operator, fleet] = [new Operator(session), new WorkerFleet(session)];
+  let history: History | undefined;
+  const run = async () => {
+    try {
+      await operator.add();
+      const runner = new Runner(session, operator, fleet);
+      for (const round of program.rounds) if (!(await runner.play(round))) break;
+      history = { ...session.history(), events: [...session.history().events] };
+    } finally {
+      await fleet.close();
+      await operator.close();
+      session.sandboxes?.remove();
+    }
+  };
+  await session.stage.drive(run());
+  return history!;
+}
+
+class Runner {
+  readonly #session: Session;
+  readonly #operator: Operator;
+  readonly #fleet: WorkerFleet;
+
+  constructor(session: Session, operator: Operator, fleet: WorkerFleet) {
+    this.#session = session;
+    this.#operator = operator;
+    this.#fleet = fleet;
+  }
+
+  /** Returns whether the workflow is dead, so that another round can retry it. */
+  async play({ retry, actions }: Round): Promise<boolean> {
+    const { stage, report, blips } = this.#session;
+    const fromStep = retry?.by === "fromStep" ? this.#pickStep(retry.pick) : undefined;
+    report({ type: "round", job: this.#operator.id, retry, fromStep });
+    if (retry === undefined) this.#fleet.start();
+    else await this.#operator.retry(retry, fromStep);
+    await stage.onSetUp?.();
+    const calls: Promise<unknown>[] = [];
+    for (const action of actions) {
+      if (action.afterMs) await this.#session.sleep(action.afterMs);
+      report({ type: "action", action });
+      calls.push(this.#perform(action));
+    }
+    await Promise.all(calls);
+    await stage.onLastStep?.();
+    const isIdle = await this.#untilIdle();
+    this.#fleet.heal();
+    blips.clear();
+    const jobs = await Promise.all(this.#jobIds().map((id) => this.#operator.look(id)));
+    report({ type: "rest", jobs });
+    return isIdle && jobs[0]?.state === "dead";
+  }
+
+  async #perform(action: Action): Promise<unknown> {
+    const operator = this.#operator;
+    switch (action.do) {
+      case "send":
+        return Promise.all(action.messages.map((message) => operator.send(message)));
+      case "cancel":
+        return operator.cancel(operator.id, action.force === true);
+      case "cancel a child": {
+        const child = this.#jobIds().slice(1).at(-1);
+        return child && operator.cancel(child, false);
+      }
+      case "drain":
+        return operator.drain();
+      case "pause":
+        return operator.pause(action.ms);
+      case "deploy":
+        return this.#fleet.deploy(action.ms);
+      case "crash":
+        return this.#fleet.crash(action.queue, action.afterCalls);
+      case "lose a reply":
+        return this.#fleet.loseReply(action.queue, action.afterCalls);
+      case "blip":
+        return this.#session.blips.add(action.in);
+    }
+  }
+
+  /** The workflow, and the children that have run. */
+  #jobIds(): string[] {
+    const ids = this.#session.history().events.flatMap((event) => (event.type === "run" ? [event.job] : []));
+    return [...new Set([this.#operator.id, ...ids])];
+  }
+
+  #facts(): Facts {
+    return new Facts(this.#session.program, this.#session.history());
+  }
+
+  #pickStep(pick: number): string | undefined {
+    const isStored = ({ node, gots }: Step) => ["run", "call", "sleep"].includes(node.kind) && gots.length > 0;
+    const steps = this.#facts().root.steps.filter(isStored);
+    return steps[pick % steps.length]?.node.name;
+  }
+
+  async #untilIdle(): Promise<boolean> {
+    const { program, target, stage } = this.#session;
+    const progress = () => this.#session.history().events.length;
+    let [seen, seenAt, quietPolls] = [-1, 0, 0];
+    for (const giveUpAt = stage.now() + 5 * target.patienceMs; stage.now() < giveUpAt; ) {
+      if (progress() !== seen) [seen, seenAt, quietPolls] = [progress(), stage.now(), 0];
+      else if (stage.now() - seenAt > target.patienceMs) break;
+      await this.#session.sleep(POLL_UNITS * program.unitMs);
+      if (progress() !== seen) continue;
+      if ((await this.#operator.isIdle()) && (await this.#operator.isIdle()) && progress() === seen) return true;
+      if (++quietPolls === 2) await this.#answerWaits();
+    }
+    return false;
+  }
+
+  /** Sends what endless waits are waiting for, unless a message or a cancellation should already have ended them. */
+  async #answerWaits(): Promise<void> {
+    const facts = this.#facts();
+    const { root, round } = facts;
+    const [cancel] = root.cancels;
+    const deploy = facts.all("exit").findLast(({ how }) => how !== "crash");
+    const isWaiting = (step: Step) =>
+      step.asks.at(-1)?.run === root.runs.at(-1) && step.gots.at(-1)?.run !== root.runs.at(-1);
+    const names = new Set<string>();
+    for (const step of root.steps.filter(isWaiting)) {
+      const { node, place, asks, gots } = step;
+      if (node.kind !== "wait" || node.timeout !== undefined || gots.some((got) => got.n > round.n && isValue(got)))
+        continue;
+      if (cancel !== undefined && asks[0]!.n < cancel.n && !place.isShielded && !place.isCleanUp) continue;
+      const isNew = node.alsoFor !== undefined && this.#fleet.version === 2;
+      const [name, since] = isNew ? [node.alsoFor, Math.max(round.n, deploy?.n ?? 0)] : [node.for[0]!, round.n];
+      const unread = facts.messages.filter(
+        (sent) => sent.n > since && sent.takers.length === 0 && sent.message.data === undefined,
+      );
+      if (!unread.some(({ message }) => message.name === name)) names.add(name);
+    }
+    for (const name of names) await this.#operator.send({ name });
+  }
+}

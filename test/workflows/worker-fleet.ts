@@ -1,0 +1,144 @@
+/** Starts, crashes and replaces the workers of one program. Each is a process of its own. */
+
+import type * as Api from "../../src/index.ts";
+import type { SimulatedProcess } from "../guarantees/simulated-process.ts";
+import { SILENT } from "../guarantees/target.ts";
+import { createHandler } from "./handler.ts";
+import type { Report } from "./history.ts";
+import { CRASH_LIMIT, nodesOf, type QueueName, type Version } from "./program.ts";
+import type { Session } from "./session.ts";
+
+interface Member {
+  readonly name: string;
+  readonly queue: QueueName;
+  readonly worker: Api.Worker;
+  readonly process: SimulatedProcess;
+  readonly limiter: Api.Limiter | undefined;
+}
+
+/** In the program's units of time. A function that ignores its signal ends within `stopGrace`. */
+const WORKER_UNITS = { lease: 40, beat: 10, stopGrace: 20 };
+
+export class WorkerFleet {
+  version: Version = 1;
+  readonly #session: Session;
+  /** The workers that have neither crashed nor begun to close. */
+  readonly #members = new Set<Member>();
+  readonly #exits: Promise<unknown>[] = [];
+  #deploys = Promise.resolve();
+
+  constructor(session: Session) {
+    this.#session = session;
+  }
+
+  start(): void {
+    const { queueNames, program } = this.#session;
+    for (const queue of program.hasTwoWorkers ? [...queueNames, ...queueNames] : queueNames) this.#startOne(queue);
+  }
+
+  /** Closes every worker, and then starts the second version of the code. */
+  deploy(timeoutMs: number): Promise<void> {
+    this.#deploys = this.#deploys.then(async () => {
+      await Promise.all([...this.#members].map((member) => this.#shutDown(member, timeoutMs)));
+      this.version = 2;
+      this.start();
+    });
+    return this.#deploys;
+  }
+
+  crash(queue: QueueName, afterCalls: number): void {
+    const member = this.#memberOf(queue);
+    if (member !== undefined) this.#crash(member, afterCalls);
+  }
+
+  loseReply(queue: QueueName, afterCalls: number): void {
+    this.#memberOf(queue)?.process.loseReplyAfter(afterCalls);
+  }
+
+  /** Forgets the faults that have not struck yet. */
+  heal(): void {
+    for (const { process } of this.#members) process.heal();
+  }
+
+  async close(): Promise<void> {
+    this.heal();
+    await Promise.all([...this.#members].map((member) => this.#shutDown(member, 0)));
+    await Promise.all(this.#exits);
+  }
+
+  #memberOf(queue: QueueName): Member | undefined {
+    return [...this.#members].find((member) => member.queue === queue);
+  }
+
+  #startOne(queue: QueueName): void {
+    const session = this.#session;
+    const { api, stage, program, queueNames, sandboxes, count, after, blips } = session;
+    const { unitMs, sandbox } = program;
+    const [name, process] = [`w${count("worker")}`, session.newProcess()];
+    const { connection } = process;
+    const report = (report: Report) => void (process.isCrashed || session.report(report));
+    const childQueue = stage.prefix + queueNames.at(-1);
+    const settings = { worker: name, version: this.version, unitMs, childQueue, childOptions: session.jobOptions };
+    const limiter = JSON.stringify(nodesOf(program.code)).includes("usesLimiter")
+      ? new api.Limiter(`${stage.prefix}provider`, { concurrency: 1000, connection, logger: SILENT })
+      : undefined;
+    const handler =
+      sandboxes?.write(settings, session.target.build.folder) ??
+      createHandler({
+        ...settings,
+        ...(limiter && { limiter }),
+        api,
+        report,
+        count,
+        after,
+        crash: () => this.#crash(member, 0),
+        takeBlip: () => blips.delete("handler"),
+      });
+    const worker = new api.Worker(stage.prefix + queue, handler as never, {
+      ...Object.fromEntries(Object.entries(WORKER_UNITS).map(([option, units]) => [option, units * unitMs])),
+      ...session.codecOption("worker"),
+      ...(sandbox && { sandbox }),
+      concurrency: sandbox ? 2 : 20,
+      crashLimit: CRASH_LIMIT,
+      connection,
+      logger: { ...SILENT, warn: (text) => report({ type: "warning", text }) },
+    });
+    const member: Member = { name, queue, worker, process, limiter };
+    this.#members.add(member);
+    worker.on("completed", ({ id }) => report({ type: "finished", job: id }));
+    worker.on("failed", (job, _error, outcome) => outcome === "dead" && report({ type: "finished", job: job.id }));
+    worker.on("lease-lost", (_job, { id }) => report({ type: "lease lost", job: id, worker: name }));
+    worker.on("error", (error) => report({ type: "warning", text: String(error) }));
+  }
+
+  #crash(member: Member, afterCalls: number): void {
+    member.process.crashAfter(afterCalls, () => {
+      this.#session.report({ type: "exit", worker: member.name, how: "crash" });
+      // This only stops timers, because no command reaches the server any more.
+      void member.worker.close({ timeout: 0 }).catch(() => {});
+      void member.limiter?.close().catch(() => {});
+      if (this.#members.delete(member)) this.#startOne(member.queue);
+    });
+  }
+
+  #shutDown(member: Member, timeoutMs: number): Promise<void> {
+    const { stage, report, program } = this.#session;
+    const { name, worker, process, limiter } = member;
+    this.#members.delete(member);
+    const deadline = stage.now() + timeoutMs;
+    const closed = worker.close({ timeout: timeoutMs }).then(async () => {
+      const how = stage.now() >= deadline ? "cut" : "closed";
+      await limiter?.close();
+      // The process exits, and takes with it the functions that ignore their signal.
+      process.crashAfter(0, () => report({ type: "exit", worker: name, how }));
+    });
+    // A worker that crashes meanwhile never finishes closing.
+    const exit = new Promise<void>((resolve, reject) => {
+      const check = () => (process.isCrashed ? resolve() : void stage.engine.ports.clock.after(program.unitMs, check));
+      closed.then(resolve, reject);
+      check();
+    });
+    this.#exits.push(exit);
+    return exit;
+  }
+}
