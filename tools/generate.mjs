@@ -45,6 +45,16 @@ export const PACKAGE_VERSION: string = "${version}";
 `;
 }
 
+function jobFieldModule({ fields }) {
+  return `/**
+ * Generated from \`spec/record.json\` by \`npm run generate\`. Do not edit: a test fails when this file is stale.
+ */
+
+/** The fields of a job hash. */
+export type JobField = ${fields.map(({ name }) => `"${name}"`).join(" | ")};
+`;
+}
+
 /** Returns the content of every generated file, by path. */
 export async function generated(spec = readSpec()) {
   const files = new Map();
@@ -53,6 +63,7 @@ export async function generated(spec = readSpec()) {
   files.set("src/protocol/registry.generated.ts", registryTable(spec));
   files.set("src/protocol/version.generated.ts", versionModule());
   files.set("src/transition/transitions.generated.ts", transitionTable(spec.commands));
+  files.set("src/transition/store/job-field.generated.ts", jobFieldModule(spec.record));
   files.set("src/conformance/replies.generated.ts", replyTable(spec.commands));
   for (const command of spec.commands) {
     files.set(`src/transition/check/${command.plane}/${command.verb.toLowerCase()}.generated.ts`, checkFile(command));

@@ -23,6 +23,12 @@ const TOKEN = /--.*|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[A-Za-z_]\w*|\d+(?:\.\d+
 
 const tokensOf = (text) => text.match(TOKEN).filter((token) => !token.startsWith("--"));
 
+/** Returns the prefix of a function's definition: `?` for the tag `@cold`, `!` for `@inline`. */
+function markOf(source) {
+  if (/^--.*@cold\s*$/m.test(source)) return "?";
+  return /^--.*@inline\s*$/m.test(source) ? "!" : "";
+}
+
 /** Returns a module's top-level names: imports (`from`), constants (`value`) and functions (`body`). */
 function parse(text) {
   const scope = new Map();
@@ -41,7 +47,7 @@ function parse(text) {
       const head = /^(?:local )?function (\w+)/m.exec(source);
       if (head === null) throw new Error(`Unsupported top-level statement:\n${source}`);
       const body = tokensOf(source.slice(head.index + head[0].length));
-      scope.set(head[1], { name: head[1], body, scope, mark: /^--.*@cold\s*$/m.test(source) ? "?" : "" });
+      scope.set(head[1], { name: head[1], body, scope, mark: markOf(source) });
     } else {
       lines.push(line);
       continue;

@@ -1,5 +1,5 @@
 /**
- * Inlines the functions that are called from one place, and short ones.
+ * Inlines the functions that are tagged `@inline`, then those that are called from one place, and short ones.
  *
  * The server re-creates a script's functions on every call, and a Lua call costs as much as eight other operations, so
  * this lets transitions use small functions for free. The subset has no closures and no function with several results.
@@ -29,7 +29,9 @@ const isReturn = (node) => node.type === "return";
 
 /** Returns the definitions that remain after inlining. `entries` names those that scripts start with. */
 export function inlined(definitions, entries) {
-  const inliner = new Inliner(definitions, entries);
+  // Tagged functions go first. Their constant arguments remove branches, and the calls in those must not count as uses.
+  const trees = withTaggedInlined(definitions, parseAll(definitions));
+  const inliner = new Inliner(definitions, trees, sizeRule(trees, entries));
   const remaining = {};
   const names = new Set(entries);
   for (const name of names) {
@@ -40,34 +42,70 @@ export function inlined(definitions, entries) {
   return remaining;
 }
 
+const withoutMark = (definition) => definition.replace(/^[?!]/, "");
+
+/** Returns syntax trees by name. Only hand-written primitives contain closures, and they call no other definition. */
+function parseAll(definitions) {
+  const names = Object.keys(definitions).filter((name) => !/\bfunction\(/.test(definitions[name]));
+  const trees = numberFields(names.map((name) => parseFunction(withoutMark(definitions[name]))));
+  return new Map(names.map((name, at) => [name, trees[at]]));
+}
+
+/** Returns the name in each call that a tree contains. */
+function calleesOf(tree) {
+  const names = [];
+  contains(tree?.body ?? [], (node) => {
+    if (node.type === "reference") names.push(node.name);
+    return false;
+  });
+  return names;
+}
+
+function withTaggedInlined(definitions, trees) {
+  const isTagged = (name) => definitions[name].startsWith("!");
+  const inliner = new Inliner(definitions, trees, isTagged);
+  const expanded = (name, tree) => (calleesOf(tree).some(isTagged) ? inliner.optimized(name).tree : tree);
+  return new Map([...trees].map(([name, tree]) => [name, expanded(name, tree)]));
+}
+
 /** Counts the calls of each function that `entries` reach. An entry counts as called once. */
-function countCalls(definitions, entries) {
+function countCalls(callees, entries) {
   const counts = new Map(entries.map((name) => [name, 1]));
   for (const name of counts.keys()) {
-    for (const [, callee] of definitions[name].matchAll(/`(\w+)/g)) counts.set(callee, (counts.get(callee) ?? 0) + 1);
+    for (const callee of callees.get(name) ?? []) counts.set(callee, (counts.get(callee) ?? 0) + 1);
   }
   return counts;
+}
+
+/** Returns a test of whether a function's copies are small enough to inline it. */
+function sizeRule(trees, entries) {
+  const callees = new Map([...trees].map(([name, tree]) => [name, calleesOf(tree)]));
+  const uses = countCalls(callees, entries);
+  const mostUsesInScript = new Map();
+  for (const entry of entries) {
+    for (const [name, count] of countCalls(callees, [entry]))
+      mostUsesInScript.set(name, Math.max(count, mostUsesInScript.get(name) ?? 0));
+  }
+  return (name, inliner) => {
+    const { length } = inliner.optimized(name).text;
+    const addedText = (calls) => length * (calls.get(name) - 1);
+    return (
+      length <= SHORT_MAX || (addedText(mostUsesInScript) <= SCRIPT_GROWTH_MAX && addedText(uses) <= PACKAGE_GROWTH_MAX)
+    );
+  };
 }
 
 class Inliner {
   #definitions;
   #trees;
-  /** The number of calls of each function: in all, and the most in one script. */
-  #uses;
-  #usesInScript = new Map();
+  #rule;
   #optimized = new Map();
 
-  constructor(definitions, entries) {
+  /** `rule` takes a function's name and this inliner, and returns whether to inline the function. */
+  constructor(definitions, trees, rule) {
     this.#definitions = definitions;
-    // Only hand-written primitives contain closures, and they call no other definition.
-    const names = Object.keys(definitions).filter((name) => !/\bfunction\(/.test(definitions[name]));
-    const trees = numberFields(names.map((name) => parseFunction(definitions[name].replace(/^\?/, ""))));
-    this.#trees = new Map(names.map((name, at) => [name, trees[at]]));
-    this.#uses = countCalls(definitions, entries);
-    for (const entry of entries) {
-      for (const [name, count] of countCalls(definitions, [entry]))
-        this.#usesInScript.set(name, Math.max(count, this.#usesInScript.get(name) ?? 0));
-    }
+    this.#trees = trees;
+    this.#rule = rule;
   }
 
   /**
@@ -76,7 +114,7 @@ class Inliner {
   optimized(name) {
     if (this.#optimized.has(name)) return this.#optimized.get(name);
     const source = this.#definitions[name];
-    const result = { isCold: source.startsWith("?"), text: source.replace(/^\?/, ""), tree: undefined };
+    const result = { isCold: source.startsWith("?"), text: withoutMark(source), tree: undefined };
     this.#optimized.set(name, result);
     if (!this.#trees.has(name)) return result;
     const { parameters, body } = this.#trees.get(name);
@@ -89,13 +127,8 @@ class Inliner {
   #isInlined = (node) => {
     if (node.type !== "call" || node.callee.type !== "reference" || node.values.at(-1)?.callee?.name === "unpack")
       return false;
-    const { tree, text } = this.optimized(node.callee.name);
-    if (tree === undefined) return false;
-    const addedText = (calls) => text.length * (calls.get(node.callee.name) - 1);
-    return (
-      text.length <= SHORT_MAX ||
-      (addedText(this.#usesInScript) <= SCRIPT_GROWTH_MAX && addedText(this.#uses) <= PACKAGE_GROWTH_MAX)
-    );
+    const { name } = node.callee;
+    return this.#rule(name, this) && this.optimized(name).tree !== undefined;
   };
 
   #block(statements) {
@@ -109,9 +142,10 @@ class Inliner {
     // A loop's test runs many times, so nothing can move in front of it.
     if (node.type === "while" || !contains([node.test ?? node.values ?? []], this.#isInlined)) return [node];
     if (node.type === "if") return this.#after((before) => ({ ...node, test: this.#expression(node.test, before) }));
+    if (node.type === "for") return this.#after((before) => ({ ...node, values: this.#operands(node.values, before) }));
     const [value, ...others] = node.values;
     const [target, ...otherTargets] = node.variables ?? node.targets ?? [];
-    if (others.length > 0 || otherTargets.length > 0 || node.type === "for") return [node];
+    if (others.length > 0 || otherTargets.length > 0) return [node];
     if (node.type === "local") {
       const statements = this.#store(value, target);
       return statements[0].type === "assign"

@@ -3,7 +3,7 @@
  * what replaces them all, or `undefined`.
  */
 
-import { isAtom, isInteger } from "./fold.mjs";
+import { isAtom, isInteger, unpacked } from "./fold.mjs";
 import { assign, contains, declare, Variable } from "./parse.mjs";
 import { isFunctionName, mentions, rewritten, substituted, usageOf, writes } from "./usage.mjs";
 
@@ -61,15 +61,17 @@ export function mergeWithCopy(variable, value, rest) {
   return [...start, ...substituted(before, variable, target), ...rest.slice(at + 1)];
 }
 
-/** Gives each field its own variable if an object is only ever indexed by constants. */
+/** Gives each field its own variable if an object is only ever indexed by constants, or spread. */
 export function splitObject(variable, value, rest) {
   if (value?.type !== "table" || value.items.some((item) => isMultiple(item.value))) return undefined;
   let position = 0;
   const keys = value.items.map(({ name }) => (name === "" ? `[${++position}]` : name));
   const fields = new Map(keys.map((key) => [key, new Variable()]));
-  const split = rewritten(rest, variable, ({ object, key }) =>
-    object === variable ? fields.get(`[${key?.text}]`) : undefined,
-  );
+  const asLiteral = { ...value, items: value.items.map((item, at) => ({ ...item, value: fields.get(keys[at]) })) };
+  const split = rewritten(rest, variable, (node) => {
+    if (unpacked(node) === variable) return { ...node, values: [asLiteral] };
+    return node.object === variable ? fields.get(`[${node.key?.text}]`) : undefined;
+  });
   if (mentions(split, variable) > 0) return undefined;
   return [...value.items.map((item, at) => declare(fields.get(keys[at]), item.value)), ...split];
 }

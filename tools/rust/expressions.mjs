@@ -53,6 +53,25 @@ export function isServerCall(node) {
   return ts.isPropertyAccessExpression(callee) && callee.name.text === "call" && callee.expression.getText() === "s";
 }
 
+/**
+ * If an `@inline` function only passes its parameters to one server command, returns that command's arguments for
+ * `call`. Field names then stay literals, which the module looks up faster than other strings.
+ */
+function forwardedArguments(declaration, call) {
+  const [{ expression } = {}, ...others] = declaration.body.statements;
+  const isTagged = ts.getJSDocTags(declaration).some((tag) => tag.tagName.text === "inline");
+  if (!isTagged || others.length > 0 || !expression || !ts.isCallExpression(expression)) return undefined;
+  if (!isServerCall(expression)) return undefined;
+  const given = ({ text }) => call.arguments[declaration.parameters.findIndex(({ name }) => name.text === text)];
+  const args = expression.arguments.flatMap((argument) => {
+    if (ts.isStringLiteral(argument)) return [argument];
+    if (!ts.isSpreadElement(argument)) return [given(argument)];
+    const list = given(argument.expression);
+    return list && ts.isArrayLiteralExpression(list) ? [...list.elements] : [undefined];
+  });
+  return args.includes(undefined) ? undefined : args;
+}
+
 /** Returns the primitive that a call invokes, or `undefined`. */
 export function primitiveOf(node) {
   const callee = node.expression;
@@ -425,7 +444,7 @@ export class ExpressionWriter {
   }
 
   call(node) {
-    if (isServerCall(node)) return this.serverCall(node);
+    if (isServerCall(node)) return this.serverCall(node, node.arguments);
     const primitive = primitiveOf(node);
     if (primitive) return this.primitive(node, primitive);
     const callee = node.expression;
@@ -438,6 +457,8 @@ export class ExpressionWriter {
   functionCall(node, declaration) {
     const info = this.analysis.functions.get(declaration);
     if (!info) this.fail(node, "unknown function");
+    const forwarded = forwardedArguments(declaration, node);
+    if (forwarded) return this.serverCall(node, forwarded);
     const name = snake(declaration.name.text);
     this.use(declaration, name);
     const rest = node.arguments
@@ -448,8 +469,7 @@ export class ExpressionWriter {
     return { code: `${name}(${args.join(", ")})${info.fails ? "?" : ""}`, type: info.type };
   }
 
-  serverCall(node) {
-    const [command, ...args] = node.arguments;
+  serverCall(node, [command, ...args]) {
     const fixed = args.filter((argument) => !ts.isSpreadElement(argument)).map((argument) => this.argument(argument));
     const spread = args.find(ts.isSpreadElement);
     const given = spread

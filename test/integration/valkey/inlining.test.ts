@@ -72,6 +72,13 @@ const PROGRAMS: Record<string, Record<string, string>> = {
     place: "(a)return{`index(a)==0,`index(a)<0,`index(a)>=0}end",
     index: '(a)return(string.find(a,"b",nil,true)or 0)-1 end',
   },
+  "a loop over a call's result": {
+    main: "()local a={}for b,c in ipairs(`pair(a))do `note(a,c)end for b=`note(a,1),`note(a,2)do a[#a+1]=0 end return a end",
+    pair: "(a)return{`note(a,3),`note(a,4)}end",
+  },
+  "a spread list": {
+    main: "()local a={}local b={`note(a,7),`note(a,2)}`note(a,1)return{math.max(3,unpack(b)),math.max(3,unpack({})),a}end",
+  },
   recursion: { main: "()return `sum(4)end", sum: "(a)if a==0 then return 0 end return a+`sum(a-1)end" },
 };
 
@@ -88,4 +95,21 @@ it("leaves no call of a short function or of one with a single caller", () => {
   for (const name of ["operands in order", "a return from nested loops", "constant arguments"]) {
     expect(Object.keys(inlined({ note: NOTE, ...PROGRAMS[name] }, ["main"]))).toEqual(["main"]);
   }
+});
+
+it("inlines a function tagged @inline everywhere, with only the branch that each call takes", async () => {
+  const move = `(a,b,c)if b.kind=="rare"then \`rare(a)elseif b.kind=="usual"then a[#a+1]=math.max(b.at,unpack(c))end ${"a[#a+1]=#a ".repeat(30)}end`;
+  const definitions = {
+    main: "()local a={}`move(a,`usual(1),{5,#a})`move(a,`usual(9),{})return a end",
+    usual: '(a)return{kind="usual",at=a}end',
+    move,
+    rare: '(a)a[#a+1]="rare"end',
+  };
+  const tagged = inlined({ ...definitions, usual: `!${definitions.usual}`, move: `!${move}` }, ["main"]);
+  expect(Object.keys(inlined(definitions, ["main"]))).toContain("move");
+  expect(Object.keys(tagged)).toEqual(["main"]);
+  expect(tagged["main"]).not.toMatch(/rare|usual|unpack/);
+  const server = await ownServer();
+  const run = (linked: Record<string, string>) => server.command("EVAL", linkScript("X", "main", linked), "0");
+  expect(await run(tagged)).toEqual(await run(definitions));
 });
