@@ -7,8 +7,7 @@ function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T en
 __index=function(s,k)local f if k<=2 then
 f=function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 then return false end if string.find(a,"^[1-9]%d*$")then if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end elseif#a<4 or not string.find(a,"^[1-9]%.?%d*e%+%d%d?$")or a%1e8~=0 then return false end a=a+0 return a>=b and a<=c end else
 f=function(a,b,c)local d=string.sub(b,1,1)if d=="@"or d=="r"and string.sub(b,1,7)=="repeat:"then return 15 end c=c and (
-function(a,b)local c=S("ZSCORE",a.."gexempt",b)return c and s[2](c,0,31)and tonumber(c)or 0 end)(a,b)or 0 if c<16 then return c end local e=S("HGET",a.."glimit",b)d=e and s[2](e,0,9007199254740991)and tonumber(e)or 0 if d==0 then e=true else local f=false for g,h in ipairs((
-function(a,b,c)return S("ZRANGE",a.."g:"..b..":pending",0,c-1)end)(a,b,d<100 and d or 100))do if (
+function(a,b)local c=S("ZSCORE",a.."gexempt",b)return c and s[2](c,0,31)and tonumber(c)or 0 end)(a,b)or 0 if c<16 then return c end local e=S("HGET",a.."glimit",b)d=e and s[2](e,0,9007199254740991)and tonumber(e)or 0 if d==0 then e=true else local f=false for g,h in ipairs(S("ZRANGE",a.."g:"..b..":pending",0,(d<100 and d or 100)-1))do if (
 function(a)if#a~=14 or not string.find(a,"^[A-Z][A-Z][A-Z][0-9A-Za-z]+$")then return false end for b=1,11 do local c=string.byte(a,b+3)local d=string.byte("AzL8n0Y58m7",b)if c~=d then return c<d end end return true end)(h)then local i=S("HGET",a.."job:"..h,"opts")if not i or string.find(i,"\"exclusive\":1",nil,true)==nil then e=true f=true break end end end if not f then e=false end end if e then return c-16 else return 15 end end end s[k]=f return f end}setmetatable(s,s)
 local v=redis.REDIS_VERSION_NUM or 0
 if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}

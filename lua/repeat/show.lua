@@ -1,8 +1,7 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.SHOW. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local S,T,s=redis.call s={
-function(a,b)if#a~=2 then return redis.error_reply("ERR EMQ.SHOW takes 2 keys")elseif#b>100 then return redis.error_reply("ERR EMQ.SHOW bad argument name")else local c=a[2]local d=a[1]==c.."cron"and"cron"or"repeat"if string.find(c,"^emq:{[^{}%z]*}:$")==nil or a[1]~=c..d then return redis.error_reply("ERR EMQ.SHOW keys do not match the wire-4 layout")end end a=a[1]local c={nil,nil,nil,nil}for d,e in ipairs(b)do local f=S("ZSCORE",a,e)local g={f or""}if#e>=1 and#e<=256 and not string.find(e,"[{}%z]")then for h,i in ipairs((
-function(a,b)return S("HGETALL",a..":"..b)end)(a,e))do g[#g+1]=i end end c[#c+1]=g end return c end}
+function(a,b)if#a~=2 then return redis.error_reply("ERR EMQ.SHOW takes 2 keys")elseif#b>100 then return redis.error_reply("ERR EMQ.SHOW bad argument name")else local c=a[2]local d=a[1]==c.."cron"and"cron"or"repeat"if string.find(c,"^emq:{[^{}%z]*}:$")==nil or a[1]~=c..d then return redis.error_reply("ERR EMQ.SHOW keys do not match the wire-4 layout")end end a=a[1]local c={nil,nil,nil,nil}for d,e in ipairs(b)do local f=S("ZSCORE",a,e)local g={f or""}if#e>=1 and#e<=256 and not string.find(e,"[{}%z]")then for h,i in ipairs(S("HGETALL",a..":"..e))do g[#g+1]=i end end c[#c+1]=g end return c end}
 local v=redis.REDIS_VERSION_NUM or 0
 if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
 for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end

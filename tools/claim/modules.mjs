@@ -304,7 +304,7 @@ export function claimModules(list, spec) {
     ...TYPES,
     ...Object.fromEntries(constants.map((name) => [name, TYPES.Features])),
     ...merged(features, "imports"),
-    isOpen: "claim/pause.ts",
+    isOpen: "../store/settings.ts",
   };
   const modules = {
     features: featuresModule,

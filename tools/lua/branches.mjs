@@ -77,6 +77,8 @@ export function joinShortCircuit(variable, value, [next, ...rest]) {
 export function moveIntoBranches(variable, value, [first, user, ...rest]) {
   if (first?.type !== "if" || user === undefined || mentions(rest, variable) > 0) return undefined;
   if (mentions(user, variable) === 0 || writes([user], variable)) return undefined;
+  // A declaration that moved into the branches would be out of scope after them.
+  if (user.type === "local" && user.variables.some((declared) => mentions(rest, declared) > 0)) return undefined;
   const source = value === undefined ? first : asBranches(variable, value, first, user);
   const moved = source && withUser([source], variable, user);
   if (moved === undefined || mentions(moved, variable) > 0) return undefined;

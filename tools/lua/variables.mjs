@@ -26,6 +26,7 @@ export function declareLate(variable, value, rest) {
 export function dropUnused(variable, value, rest) {
   if (value === undefined || mentions(rest, variable) > 0) return undefined;
   if (value.type === "call") return [{ type: "perform", values: [value] }, ...rest];
+  if ((value.op === "==" || value.op === "~=") && isAtom(value.right)) return dropUnused(variable, value.left, rest);
   return isOptional(value) ? rest : undefined;
 }
 

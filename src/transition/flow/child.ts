@@ -7,17 +7,17 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkChild } from "../check/flow/child.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
-import { findAudience } from "../logic/event/event.ts";
 import { knownAs } from "../logic/flow/flow-args.ts";
 import { emitAdded, readJobPlace, stateOf, valueOf, widthOfJob, writeJob } from "../logic/flow/flow-job.ts";
 import { rejection } from "../logic/flow/flow-steps.ts";
 import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/link.ts";
-import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { findAudience } from "../store/events.ts";
+import { isJobId, NO_JOB_ID } from "../store/job.ts";
 import { jobKey } from "../store/keys.ts";
 import { assignName, assignNameFor, nameOwner } from "../store/names.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable, wakeIfFirstDue } from "../store/wake.ts";
 
 /** The job's position in the arguments. */
 const JOB_AT = 3;
@@ -120,7 +120,7 @@ export function addChild(s: Server, base: Bytes, args: Bytes[], isStep: boolean)
   const state = writeJob(s, base, args, JOB_AT, linkFields(base, args, 0, childId));
   for (let i = 1; i < links.length; i += 1) addParent(s, base, row, args, links[i], childId);
   writeNames(s, base, id, dedup, valueOf(args, JOB_AT, "t"), alias);
-  pushIfClaimable(s, base, open);
-  if (state === "scheduled") pushIfHead(s, base, id);
+  wakeIfClaimable(s, base, open);
+  if (state === "scheduled") wakeIfFirstDue(s, base, id);
   return 1;
 }

@@ -6,7 +6,6 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExpect } from "../check/flow/expect.generated.ts";
-import { hasOtherOwner, isCurrent } from "../logic/finish/settle.ts";
 import { childEntry } from "../logic/flow/flow-job.ts";
 import { CONTINUE, FORGET } from "../logic/flow/parent-links.ts";
 import type { Server, TransitionReply } from "../server.ts";
@@ -31,6 +30,7 @@ import {
   typeCheckOutcomes,
   writeOpenCount,
 } from "../store/flows/children.ts";
+import { hasOtherOwner, isCurrent } from "../store/holder.ts";
 import { failedKey } from "../store/keys.ts";
 
 /** Registers the child at `at`. Returns 0 if finished, 1 if unfinished, or 2 if unfinished and new. */

@@ -4,10 +4,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFdeliver } from "../check/flow/fdeliver.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
 import { childDone, readParent } from "../logic/flow/parent.ts";
 import { startNotified } from "../logic/flow/parent-links.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { isOpen } from "../store/settings.ts";
 
 /** Keys: dependencies, processed, row, base. Arguments: child_id, result, parent_id. Returns 1, or 0 for a no-op. */
 export function fdeliver(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -4,8 +4,6 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFedit } from "../check/flow/fedit.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
 import { dropUnusedLanes } from "../logic/deduplication/exclusive-lane.ts";
 import { stepValues } from "../logic/flow/flow-steps.ts";
 import { isLinked, linkExisting, storeLinks } from "../logic/flow/link.ts";
@@ -17,6 +15,8 @@ import type { Server, TransitionReply } from "../server.ts";
 import { openChildCount } from "../store/flows/children.ts";
 import { jobKey, scheduleKey } from "../store/keys.ts";
 import { allowPass, reopenLane, verifyHold } from "../store/lanes/lane-hold.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable, wakeIfFirstDue } from "../store/wake.ts";
 import { deliverFailure } from "./ffail.ts";
 
 /** Positions in the fields of an awaited job. */
@@ -65,7 +65,7 @@ function retryAll(s: Server, base: Bytes, values: Bytes[], open: boolean): numbe
   const tails: Record<string, Bytes> = {};
   const stop = values.length;
   for (let i = 1; i < stop; i += 1) outcomes[i - 1] = retryFinished(s, base, values[i], values[0], tails);
-  pushIfClaimable(s, base, open);
+  wakeIfClaimable(s, base, open);
   return outcomes;
 }
 
@@ -106,7 +106,7 @@ function markAwaited(s: Server, base: Bytes, values: Bytes[], open: boolean): By
       if (fields[STATE] === "pending" && group !== false) allowPass(s, base, values[i], group, values[0]);
     }
   }
-  pushIfClaimable(s, base, open);
+  wakeIfClaimable(s, base, open);
   return parents;
 }
 
@@ -118,7 +118,7 @@ function markAwaited(s: Server, base: Bytes, values: Bytes[], open: boolean): By
 function checkHeldLane(s: Server, base: Bytes, group: Bytes, open: boolean): number {
   if (verifyHold(s, base, group)) return 1;
   reopenLane(s, base, group);
-  pushIfClaimable(s, base, open);
+  wakeIfClaimable(s, base, open);
   return 0;
 }
 
@@ -134,7 +134,7 @@ function resumeJob(s: Server, base: Bytes, id: Bytes): number {
   if (state !== "awaiting_children" && !isAtStep) return 0;
   s.call("ZREM", scheduleKey(base), id);
   s.call("ZADD", scheduleKey(base), s.now(), id);
-  pushIfHead(s, base, id);
+  wakeIfFirstDue(s, base, id);
   return 1;
 }
 

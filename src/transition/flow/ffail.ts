@@ -6,10 +6,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFfail } from "../check/flow/ffail.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
 import { childFailed, readParent } from "../logic/flow/parent.ts";
 import { IGNORE, REMOVED_ERROR, startNotified } from "../logic/flow/parent-links.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { isOpen } from "../store/settings.ts";
 
 /**
  * Keys: dependencies, failed, unsuccessful, row, base. Arguments: child_id, error, policy, parent_id. Returns 1, 2 if

@@ -3,13 +3,9 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { SPREAD_MAX } from "../bound.ts";
 import { checkFlow } from "../check/flow/flow.generated.ts";
-import { SPREAD_MAX } from "../logic/bound.ts";
-import { writePairs } from "../logic/bulk.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { push, pushIfClaimable } from "../logic/claim/wake.ts";
 import { backlogError, hasTenancy, readBacklog, takeRoom } from "../logic/enqueue/backlog.ts";
-import { findAudience } from "../logic/event/event.ts";
 import { childrenAt } from "../logic/flow/flow-args.ts";
 import {
   emitAdded,
@@ -23,11 +19,15 @@ import {
   writeParent,
 } from "../logic/flow/flow-job.ts";
 import { linkFields } from "../logic/flow/link.ts";
-import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { writePairs } from "../store/bulk.ts";
+import { findAudience } from "../store/events.ts";
 import { indexNewParent } from "../store/flows/child-index.ts";
-import { awaitingKey, childrenKey, jobKey, pendingKey, scheduleKey, ttlKey, wakeKey } from "../store/keys.ts";
+import { isJobId, NO_JOB_ID } from "../store/job.ts";
+import { awaitingKey, childrenKey, jobKey, pendingKey, scheduleKey, ttlKey } from "../store/keys.ts";
 import { readLanes } from "../store/lanes/lane.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable, wakeWorker } from "../store/wake.ts";
 
 /** The children's keys follow this one. */
 const ROWS_AT = 3;
@@ -156,8 +156,8 @@ export function flow(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   }
   writePairs(s, childrenKey(keys[0]), known);
   indexNewParent(s, keys[0], known);
-  pushIfClaimable(s, base, open);
+  wakeIfClaimable(s, base, open);
   const head = s.call("ZRANGE", scheduleKey(base), 0, 0);
-  if (head.length > 0 && later[`s:${head[0]}`] === true) push(s, wakeKey(base));
+  if (head.length > 0 && later[`s:${head[0]}`] === true) wakeWorker(s, base);
   return jobs.length;
 }

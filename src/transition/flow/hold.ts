@@ -7,15 +7,15 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkHold } from "../check/flow/hold.generated.ts";
-import { writePairs } from "../logic/bulk.ts";
-import { findAudience } from "../logic/event/event.ts";
 import { knownAs } from "../logic/flow/flow-args.ts";
 import { childEntry, emitAdded, widthOfJob, writeParent } from "../logic/flow/flow-job.ts";
 import { rejection } from "../logic/flow/flow-steps.ts";
 import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/link.ts";
-import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { writePairs } from "../store/bulk.ts";
+import { findAudience } from "../store/events.ts";
 import { indexNewParent } from "../store/flows/child-index.ts";
+import { isJobId, NO_JOB_ID } from "../store/job.ts";
 import { awaitingKey, childrenKey, jobKey, ttlKey } from "../store/keys.ts";
 
 /** The positions of parent links, starting at `from`. */

@@ -3,22 +3,22 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { dueIn } from "../bound.ts";
 import { checkPark } from "../check/flow/park.generated.ts";
-import { dueIn } from "../logic/bound.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { readPlace } from "../logic/claim/waiting.ts";
-import { pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
-import { findAudience } from "../logic/event/event.ts";
-import { JOB_DEFERRED, JOB_LANE } from "../logic/finish/job-fields.ts";
 import { deadPolicy } from "../logic/finish/retention.ts";
-import { endLease, judge, readHolder } from "../logic/finish/settle.ts";
 import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import { kill } from "../logic/retry/requeue.ts";
-import { countOf } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { nestedChange } from "../store/change.ts";
+import { findAudience } from "../store/events.ts";
 import { FAILED_CHILD, FAILED_ERROR, firstChildFailure, openChildCount } from "../store/flows/children.ts";
+import { endLease, JOB_DEFERRED, JOB_LANE, judge, readHolder } from "../store/holder.ts";
+import { countOf } from "../store/job.ts";
 import { awaitingKey, jobKey, scheduleKey } from "../store/keys.ts";
 import { holdLane } from "../store/lanes/lane-hold.ts";
+import { readPlace } from "../store/ready.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable, wakeIfFirstDue } from "../store/wake.ts";
 
 /** Suspends the parent for up to `timeout` ms; 0 for no limit. */
 function waitForChildren(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], timeout: number): void {
@@ -57,10 +57,9 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const failure = firstChildFailure(s, row);
   if (failure.length > 0) {
     const policy = deadPolicy(s, args, 3);
-    policy.audience = findAudience(s, base);
-    kill(s, base, id, holder, failure[FAILED_ERROR], policy);
+    kill(s, nestedChange(base, findAudience(s, base)), id, holder, failure[FAILED_ERROR], policy);
     if (policy.deadCount > 0) call("HSET", row, "failed_child", failure[FAILED_CHILD]);
-    if (frees) pushIfClaimable(s, base, open);
+    if (frees) wakeIfClaimable(s, base, open);
     return "dead";
   }
   const left = openChildCount(s, row);
@@ -76,7 +75,7 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     call("HSET", row, "suspended", "1");
     if (group !== false) holdLane(s, base, id, group);
   }
-  if (frees) pushIfClaimable(s, base, open);
-  pushIfHead(s, base, id);
+  if (frees) wakeIfClaimable(s, base, open);
+  wakeIfFirstDue(s, base, id);
   return 1;
 }

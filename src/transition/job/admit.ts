@@ -7,6 +7,7 @@ import { checkAdmit } from "../check/job/admit.generated.ts";
 import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
 import { plainAdmit } from "../logic/plain/plain-admit.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { takeSignal } from "../store/wake.ts";
 
 /**
  * Runs any validated `ADMIT`.
@@ -17,7 +18,7 @@ export function generalAdmit(s: Server, keys: Bytes[], args: Bytes[]): Transitio
   const admission = startAdmission(keys[0]);
   const verdict = admitRuns(s, admission, keys[1], args);
   if (verdict !== "") return s.error(verdict);
-  if (keys.length > 2) s.call("DEL", keys[2]);
+  if (keys.length > 2) takeSignal(s, keys[2]);
   return admission.exceptions;
 }
 
@@ -31,6 +32,6 @@ export function admit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const rejection = checkAdmit(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   if (!plainAdmit(s, keys[0], keys[1], args)) return generalAdmit(s, keys, args);
-  if (keys.length > 2) s.call("DEL", keys[2]);
+  if (keys.length > 2) takeSignal(s, keys[2]);
   return [];
 }

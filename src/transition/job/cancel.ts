@@ -8,16 +8,15 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkCancel } from "../check/job/cancel.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { isSuccessor } from "../logic/deduplication/successor.ts";
-import { notifyWorkers } from "../logic/event/control.ts";
-import { emitJobEvent, findAudience } from "../logic/event/event.ts";
 import { DISCARDED_PREFIX } from "../logic/flow/parent.ts";
 import { discard } from "../logic/remove/erase.ts";
 import { hasStarted } from "../logic/steps/journal.ts";
 import { resumeNow } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { emitJobEvent, findAudience, notifyWorkers } from "../store/events.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -52,6 +51,6 @@ export function cancel(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   }
   const failure = args[1] === "" ? `${DISCARDED_PREFIX}cancelled` : `${DISCARDED_PREFIX}cancelled: ${args[1]}`;
   discard(s, keys[2], args[0], fields[LANE], fields[DEDUP], args.length > 2 ? failure : "");
-  if (fields[LANE] !== false) pushIfClaimable(s, keys[2], open);
+  if (fields[LANE] !== false) wakeIfClaimable(s, keys[2], open);
   return 2;
 }

@@ -6,23 +6,17 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkComplete } from "../check/job/complete.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
-import { findAudience } from "../logic/event/event.ts";
 import { completeOne } from "../logic/finish/complete-run.ts";
-import { JOB_LANE } from "../logic/finish/job-fields.ts";
-import {
-  completedPolicy,
-  dropOldest,
-  findOldest,
-  type RetentionPolicy,
-  readQueueRetention,
-} from "../logic/finish/retention.ts";
-import { readHolder } from "../logic/finish/settle.ts";
+import { completedPolicy, type RetentionPolicy, readQueueRetention } from "../logic/finish/retention.ts";
 import { keepResultOf, readOptions } from "../logic/options/job-policy.ts";
 import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { listenersKey, metaKey } from "../store/keys.ts";
+import { findAudience } from "../store/events.ts";
+import { dropOldest, findOldest } from "../store/finished.ts";
+import { JOB_LANE, readHolder } from "../store/holder.ts";
+import { dropLease } from "../store/leases.ts";
+import { hasSettingsOrListeners, isOpen } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
 
 /**
  * Reads queue settings and subscribers for a completion. Returns whether finishing any job can unblock another.
@@ -40,19 +34,19 @@ export function completeWith(s: Server, keys: Bytes[], args: Bytes[], policy: Re
   const id = args[0];
   const base = keys[2];
   const holder = readHolder(s, keys[1]);
-  const isSet = s.call("EXISTS", metaKey(base), listenersKey(base)) > 0;
-  const isCapped = isSet && readForCompletion(s, base, policy);
+  const isConfigured = hasSettingsOrListeners(s, base);
+  const isCapped = isConfigured && readForCompletion(s, base, policy);
   const frees = isCapped || holder[JOB_LANE] !== false;
-  const open = !isSet || !frees || isOpen(s, base);
+  const open = !isConfigured || !frees || isOpen(s, base);
   const oldest = policy.doneCount > 0 ? findOldest(s, base, "completed", policy.doneCount, 1, 0) : false;
   const verdict = completeOne(s, base, id, args[1], holder, args.length > 2 ? args[2] : false, policy);
   if (verdict === "0") {
-    if (s.call("ZREM", keys[0], id) === 1 && frees) pushIfClaimable(s, base, open);
+    if (dropLease(s, base, id) && frees) wakeIfClaimable(s, base, open);
     return 0;
   }
   if (verdict !== "") return s.error(verdict);
   if (oldest !== false) dropOldest(s, base, "completed", oldest);
-  if (frees) pushIfClaimable(s, base, open);
+  if (frees) wakeIfClaimable(s, base, open);
   return 1;
 }
 

@@ -6,11 +6,11 @@ import { endBatch, logChange, startBatch } from "../logic/batch/batch.ts";
 import { areChildless, endFinishing, finishDone, finishFailed, startFinishing } from "../logic/batch/cycle-finish.ts";
 import { type Taking, takeJobs } from "../logic/batch/cycle-take.ts";
 import { cycleWidth } from "../logic/batch/step-syntax.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
-import { ALL } from "../logic/finish/retention.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { activeKey, pendingKey, ringKey, wakeKey } from "../store/keys.ts";
+import { ALL } from "../store/finished.ts";
+import { hasReadyOrActiveJobs } from "../store/ready.ts";
+import { isOpen } from "../store/settings.ts";
+import { hasSignal, wakeIfClaimable } from "../store/wake.ts";
 
 /** Runs a validated `CYCLE`. Tests turn off `usesShortcuts` to compare the results. */
 export function runCycle(s: Server, keys: Bytes[], args: Bytes[], usesShortcuts: boolean): TransitionReply {
@@ -45,10 +45,9 @@ export function runCycle(s: Server, keys: Bytes[], args: Bytes[], usesShortcuts:
   finished += endFinishing(s, batch, run, points);
   if (taking.tokens.length > 0) takeJobs(s, batch, taking, args, usesShortcuts);
   const isIdle = finished > 0 && taking.jobs.length + taking.limitedMs + taking.nextAt === 0;
-  if (isIdle && s.call("EXISTS", pendingKey(base), ringKey(base), activeKey(base)) === 0)
-    logChange(batch, "drained", "", "", "");
+  if (isIdle && !hasReadyOrActiveJobs(s, base)) logChange(batch, "drained", "", "", "");
   endBatch(s, batch);
-  if (s.call("EXISTS", wakeKey(base)) === 0) pushIfClaimable(s, base, isOpen(s, base));
+  if (!hasSignal(s, base)) wakeIfClaimable(s, base, isOpen(s, base));
   return [batch.signalled, verdicts, taking.jobs, taking.limitedMs, taking.nextAt];
 }
 

@@ -5,9 +5,9 @@ import { checkEdit } from "../check/job/edit.generated.ts";
 import { endBatch, startBatch } from "../logic/batch/batch.ts";
 import { REPLY_STATUS, runStep, startGroup } from "../logic/batch/edit-steps.ts";
 import { putSignature } from "../logic/batch/step-syntax.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Keys: base, pending. Arguments: the caller's time, then steps. */
 export function edit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -32,7 +32,7 @@ export function edit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     at += 1 + putSignature(op).length;
   }
   endBatch(s, batch);
-  if (wakes || batch.logged > 0) pushIfClaimable(s, base, isOpen(s, base));
+  if (wakes || batch.logged > 0) wakeIfClaimable(s, base, isOpen(s, base));
   if (at > 1) replies[replies.length] = group.reply;
   return [batch.signalled, replies];
 }

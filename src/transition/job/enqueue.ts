@@ -7,8 +7,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkEnqueue } from "../check/job/enqueue.generated.ts";
-import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { createJob, isJobId, jobExists, NO_JOB_ID } from "../store/job.ts";
+import { placeFewNewJobs } from "../store/ready.ts";
 
 /** Keys: row, pending. Arguments: id, payload. Returns 1, or 0 for a duplicate. */
 export function enqueue(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -16,9 +17,8 @@ export function enqueue(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   if (rejection !== "") return s.error(rejection);
   const id = args[0];
   if (!isJobId(id)) return s.error(NO_JOB_ID);
-  const call = s.call;
-  if (call("EXISTS", keys[0]) === 1) return 0;
-  call("ZADD", keys[1], 0, id);
-  call("HSET", keys[0], "state", "pending", "attempts", "0", "payload", args[1]);
+  if (jobExists(s, keys[0])) return 0;
+  placeFewNewJobs(s, keys[1], ["0", id]);
+  createJob(s, keys[0], "pending", args[1], []);
   return 1;
 }

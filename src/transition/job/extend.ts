@@ -6,8 +6,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExtend } from "../check/job/extend.generated.ts";
-import { isCurrent } from "../logic/finish/settle.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { isCurrent } from "../store/holder.ts";
+import { readFields } from "../store/job.ts";
+import { readLeaseEnd, renewLease } from "../store/leases.ts";
 
 /** Positions in the fields that {@link extend} reads. */
 const ATTEMPTS = 0;
@@ -17,13 +19,11 @@ const CANCEL = 1;
 export function extend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkExtend(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
-  const fields = call("HMGET", keys[1], "attempts", "cancel");
+  const fields = readFields(s, keys[1], ["attempts", "cancel"]);
   if (fields[ATTEMPTS] === false) return -1;
-  if (!isCurrent(fields[ATTEMPTS], args[1]) || call("ZSCORE", keys[0], args[0]) === false) {
+  if (!isCurrent(fields[ATTEMPTS], args[1]) || readLeaseEnd(s, keys[0], args[0]) === false) {
     return s.error("EMQSTALE extend token mismatch");
   }
-  call("ZREM", keys[0], args[0]);
-  call("ZADD", keys[0], s.now() + s.num(args[2]), args[0]);
+  renewLease(s, keys[0], args[0], s.now() + s.num(args[2]));
   return fields[CANCEL] === false ? 1 : 2;
 }

@@ -6,11 +6,11 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExtendm } from "../check/job/extendm.generated.ts";
-import { removeMembers } from "../logic/bulk.ts";
-import { writeLeases } from "../logic/claim/lease.ts";
-import { isCurrent } from "../logic/finish/settle.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { isCurrent } from "../store/holder.ts";
+import { readFields } from "../store/job.ts";
 import { jobKey } from "../store/keys.ts";
+import { readLeaseEnd, renewLeases } from "../store/leases.ts";
 
 /** Positions in the fields that {@link extendm} reads. */
 const ATTEMPTS = 0;
@@ -20,22 +20,20 @@ const CANCEL = 1;
 export function extendm(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkExtendm(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
   const failed: Bytes[] = [];
   const cancelled: Bytes[] = [];
   const renewed: Bytes[] = [];
   const stop = args.length;
   for (let i = 1; i < stop; i += 2) {
     const id = args[i];
-    const fields = call("HMGET", jobKey(keys[1], id), "attempts", "cancel");
-    if (!isCurrent(fields[ATTEMPTS], args[i + 1]) || call("ZSCORE", keys[0], id) === false) {
+    const fields = readFields(s, jobKey(keys[1], id), ["attempts", "cancel"]);
+    if (!isCurrent(fields[ATTEMPTS], args[i + 1]) || readLeaseEnd(s, keys[0], id) === false) {
       failed[failed.length] = id;
     } else {
       renewed[renewed.length] = id;
       if (fields[CANCEL] !== false) cancelled[cancelled.length] = id;
     }
   }
-  removeMembers(s, keys[0], renewed);
-  writeLeases(s, keys[0], renewed, s.num(args[0]));
+  renewLeases(s, keys[0], renewed, s.num(args[0]));
   return [failed, cancelled];
 }

@@ -4,11 +4,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGiveback } from "../check/job/giveback.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
-import { judge, readHolder } from "../logic/finish/settle.ts";
-import { requeueHeld } from "../logic/retry/requeue.ts";
+import { requeue } from "../logic/retry/requeue.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginChange, endChange } from "../store/change.ts";
+import { judge, readHolder } from "../store/holder.ts";
 
 /** Keys: active, row, pending, base. Arguments: id, token. Returns 1. */
 export function giveback(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -17,8 +16,8 @@ export function giveback(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const holder = readHolder(s, keys[1]);
   const verdict = judge(holder, args[1], "EMQSTALE job gone", "EMQSTALE giveback token mismatch");
   if (verdict !== "") return s.error(verdict);
-  const open = isOpen(s, keys[3]);
-  requeueHeld(s, keys[3], args[0], holder);
-  pushIfClaimable(s, keys[3], open);
+  const change = beginChange(s, keys[3]);
+  requeue(s, change, args[0], holder);
+  endChange(s, change);
   return 1;
 }

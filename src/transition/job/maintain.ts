@@ -4,7 +4,8 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkMaintain } from "../check/job/maintain.generated.ts";
 import { DEAD_KEPT } from "../logic/options/job-policy.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { activeKey, deadKey, outboxKey } from "../store/keys.ts";
+import { readOutboxEntry, typeCheckOutbox } from "../store/flows/outbox.ts";
+import { activeKey, deadKey } from "../store/keys.ts";
 import { sweepQueue } from "./sweep.ts";
 
 const DEFAULT_STALL_LIMIT = "3";
@@ -21,16 +22,15 @@ export function maintain(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const rejection = checkMaintain(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const base = keys[0];
-  const outbox = outboxKey(base);
   // Type-check before the first write.
-  s.call("LLEN", outbox);
+  typeCheckOutbox(s, base);
   const sweepKeys: Bytes[] = [activeKey(base), keys[1], deadKey(base), base];
   const sweepArgs: Bytes[] = [args.length > 0 ? args[0] : DEFAULT_STALL_LIMIT, SWEPT_MAX, s.text(DEAD_KEPT)];
   sweepQueue(s, sweepKeys, sweepArgs, TIMED_MAX);
   const signals: Bytes[] = [];
   let size = 0;
   for (let i = 0; i < SIGNALS_RETURNED_MAX; i += 1) {
-    const signal = s.call("LINDEX", outbox, i);
+    const signal = readOutboxEntry(s, base, i);
     if (signal === false) return signals;
     size += signal.length;
     if (i > 0 && size > SIGNAL_BYTES_MAX) return signals;

@@ -2,12 +2,11 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkNack } from "../check/job/nack.generated.ts";
-import { JOB_CANCEL } from "../logic/finish/job-fields.ts";
-import { readHolder } from "../logic/finish/settle.ts";
 import { jobPolicy, readOptions } from "../logic/options/job-policy.ts";
 import { attemptLimit, retryDelay } from "../logic/options/retry-policy.ts";
 import { failureNumber } from "../logic/retry/requeue.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { JOB_CANCEL, readHolder } from "../store/holder.ts";
 import { activeKey, deadKey, jobKey, scheduleKey } from "../store/keys.ts";
 import { retry } from "./retry.ts";
 

@@ -7,11 +7,11 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkOwned } from "../check/job/owned.generated.ts";
-import { removeMembers } from "../logic/bulk.ts";
 import { PAYLOAD_MAX } from "../logic/claim/claim-state.ts";
-import { writeLeases } from "../logic/claim/lease.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { readField, readFields } from "../store/job.ts";
 import { jobKey } from "../store/keys.ts";
+import { renewLeases, sampleLeases } from "../store/leases.ts";
 
 /** Maximum leases examined from either end. */
 const FROM_EITHER_END = 500;
@@ -32,22 +32,18 @@ function appendFields(jobs: (Bytes | number)[], fields: (Bytes | false)[]): void
 export function owned(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkOwned(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
   const known: Record<string, boolean> = {};
   const stop = args.length;
   for (let i = 2; i < stop; i += 1) known[`s:${args[i]}`] = true;
-  const ids = call("ZREVRANGE", keys[0], 0, FROM_EITHER_END - 1);
-  if (ids.length >= FROM_EITHER_END) {
-    for (const id of call("ZRANGE", keys[0], 0, FROM_EITHER_END - 1)) ids[ids.length] = id;
-  }
+  const ids = sampleLeases(s, keys[0], FROM_EITHER_END);
   const found: Bytes[] = [];
   const jobs: (Bytes | number)[] = [];
   let bytes = 0;
   for (const id of ids) {
     const row = jobKey(keys[1], id);
     // The owner is read first, so that other workers' payloads are not copied.
-    if (known[`s:${id}`] !== true && bytes < PAYLOAD_MAX && call("HGET", row, "owner") === args[0]) {
-      const fields = call("HMGET", row, "attempts", "payload", "name", "opts", "group", "stalled", "deferred");
+    if (known[`s:${id}`] !== true && bytes < PAYLOAD_MAX && readField(s, row, "owner") === args[0]) {
+      const fields = readFields(s, row, ["attempts", "payload", "name", "opts", "group", "stalled", "deferred"]);
       const attempts = fields[ATTEMPTS];
       const payload = fields[PAYLOAD] === false ? "" : fields[PAYLOAD];
       if (attempts !== false && (bytes === 0 || bytes + payload.length <= PAYLOAD_MAX)) {
@@ -61,7 +57,6 @@ export function owned(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     // The two ranges may overlap.
     known[`s:${id}`] = true;
   }
-  removeMembers(s, keys[0], found);
-  writeLeases(s, keys[0], found, s.num(args[1]));
+  renewLeases(s, keys[0], found, s.num(args[1]));
   return jobs;
 }

@@ -4,10 +4,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPromote } from "../check/job/promote.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
 import { promoteDue } from "../logic/claim/promote-due.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Maximum members examined per call. */
 const SCANS_MAX = 1000;
@@ -17,7 +17,7 @@ export function promote(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const rejection = checkPromote(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const open = isOpen(s, keys[2]);
-  const moved = promoteDue(s, keys[0], keys[2], s.num(args[0]), SCANS_MAX).moved;
-  if (moved > 0) pushIfClaimable(s, keys[2], open);
+  const moved = promoteDue(s, keys[2], s.num(args[0]), SCANS_MAX).moved;
+  if (moved > 0) wakeIfClaimable(s, keys[2], open);
   return moved;
 }

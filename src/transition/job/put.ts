@@ -2,14 +2,16 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPut } from "../check/job/put.generated.ts";
-import { type Batch, endBatch, startBatch, wholeOr } from "../logic/batch/batch.ts";
+import { type Batch, endBatch, startBatch } from "../logic/batch/batch.ts";
 import { REPLY_REF, REPLY_STATUS, runStep, type StepGroup, startGroup } from "../logic/batch/edit-steps.ts";
 import { plainPut } from "../logic/batch/plain-put.ts";
 import { flushTail, type Putting, putJob } from "../logic/batch/put-job.ts";
 import { isBareAdd, putSignature } from "../logic/batch/step-syntax.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { metaKey, pendingKey } from "../store/keys.ts";
+import { wholeOr } from "../store/job.ts";
+import { typeCheckPending } from "../store/ready.ts";
+import { readSettings, writeSettings } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
 
 /** @cold */
 function runOtherStep(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at: number): Bytes {
@@ -34,11 +36,11 @@ const PAUSED = 2;
  */
 export function generalPut(s: Server, base: Bytes, args: Bytes[], from: number, replies: TransitionReply[]): number {
   const batch = startBatch(s, base, args[0]);
-  const settings = s.call("HMGET", metaKey(base), "serial", "order", "paused");
+  const settings = readSettings(s, base, ["serial", "order", "paused"]);
   const putting: Putting = { serial: wholeOr(s, settings[SERIAL], 0), dedupAt: 0, parentAt: 0, tail: [], level: "0" };
-  s.call("ZCARD", pendingKey(base));
+  typeCheckPending(s, base);
   // The first write allocates memory, so a server at `maxmemory` rejects the whole call.
-  s.call("HSET", metaKey(base), "order", settings[ORDER] === false ? "fifo" : settings[ORDER]);
+  writeSettings(s, base, ["order", settings[ORDER] === false ? "fifo" : settings[ORDER]]);
   let isBare = false;
   let group = startGroup(s, base, "");
   let at = from;
@@ -61,9 +63,9 @@ export function generalPut(s: Server, base: Bytes, args: Bytes[], from: number, 
   }
   appendReply(replies, group, isBare);
   flushTail(s, base, putting);
-  s.call("HSET", metaKey(base), "serial", putting.serial);
+  writeSettings(s, base, ["serial", putting.serial]);
   endBatch(s, batch);
-  pushIfClaimable(s, base, settings[PAUSED] === false);
+  wakeIfClaimable(s, base, settings[PAUSED] === false);
   return batch.signalled;
 }
 

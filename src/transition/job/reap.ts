@@ -5,11 +5,11 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkReap } from "../check/job/reap.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { defaultPolicy } from "../logic/finish/retention.ts";
 import { takeBack } from "../logic/retry/stalled.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Keys: active, pending, base. Arguments: limit. Returns the number of jobs requeued. */
 export function reap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -18,6 +18,6 @@ export function reap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const open = isOpen(s, keys[2]);
   const expiredLeases = takeBack(s, keys[0], keys[2], -1, s.num(args[0]), defaultPolicy());
   // Dropping a stale member may have freed a concurrency slot.
-  if (expiredLeases.recovered.length + expiredLeases.dropped > 0) pushIfClaimable(s, keys[2], open);
+  if (expiredLeases.recovered.length + expiredLeases.dropped > 0) wakeIfClaimable(s, keys[2], open);
   return expiredLeases.recovered.length;
 }

@@ -8,7 +8,9 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRelay } from "../check/job/relay.generated.ts";
 import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { deduplicationKey, jobKey } from "../store/keys.ts";
+import { countJobs } from "../store/job.ts";
+import { jobKey } from "../store/keys.ts";
+import { checkReceiptAccess, readReceipt, writeReceipt } from "../store/names.ts";
 
 /** Whether a job exists with one of the IDs in `runs`. */
 function hasTakenId(s: Server, base: Bytes, runs: Bytes[]): boolean {
@@ -21,7 +23,7 @@ function hasTakenId(s: Server, base: Bytes, runs: Bytes[]): boolean {
     for (let row = at + 2; row < past; row += width) jobs[jobs.length] = jobKey(base, runs[row]);
     at = past;
   }
-  return s.call("EXISTS", ...jobs) > 0;
+  return countJobs(s, jobs) > 0;
 }
 
 /** Keys: base, pending. Arguments: receipt, from, to, keep_ms, then runs as in `ADMIT`. Returns the position. */
@@ -29,21 +31,21 @@ export function relay(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const rejection = checkRelay(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const base = keys[0];
-  const receipt = deduplicationKey(base, args[0]);
-  const stored = s.call("GET", receipt);
+  const receipt = args[0];
+  const stored = readReceipt(s, base, receipt);
   const position = stored === false ? "0" : stored;
   if (position !== args[1]) return position;
   const runs: Bytes[] = [];
   const stop = args.length;
   for (let i = 4; i < stop; i += 1) runs[runs.length] = args[i];
   if (hasTakenId(s, base, runs)) return position;
-  // Changes nothing, but fails before any job is stored if the ACL does not allow writing the receipt.
-  s.call("SET", receipt, position, stored === false ? "XX" : "NX");
+  // Without its receipt, a stored job would be relayed again.
+  checkReceiptAccess(s, base, receipt, position, stored !== false);
   const admission = startAdmission(base);
   // A rejected row would be lost, so relays hold rows back before they send them.
   admission.ignoresCaps = true;
   const verdict = admitRuns(s, admission, keys[1], runs);
   if (verdict !== "") return s.error(verdict);
-  s.call("SET", receipt, args[2], "PX", args[3]);
+  writeReceipt(s, base, receipt, args[2], args[3]);
   return args[2];
 }

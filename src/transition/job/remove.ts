@@ -6,15 +6,12 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRemove } from "../check/job/remove.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
-import { notifyWorkers } from "../logic/event/control.ts";
-import { emitJobEvent, findAudience } from "../logic/event/event.ts";
-import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import { erase } from "../logic/remove/erase.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { lockKey } from "../store/keys.ts";
-import { heldDedup } from "../store/names.ts";
+import { beginChange, endChange, noteFreeSlot } from "../store/change.ts";
+import { emitRemoved, findAudience, notifyWorkers } from "../store/events.ts";
+import { hasLockKey, jobExists, orEmpty, readFields } from "../store/job.ts";
+import { freeHeldName, heldDedup } from "../store/names.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -28,21 +25,18 @@ const LOCK = 3;
 export function remove(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkRemove(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
   const base = keys[5];
-  const fields = call("HMGET", keys[0], "state", "group", "dedup", "lock");
-  if (fields[STATE] === false && call("EXISTS", keys[0]) === 0) return -1;
-  const locked = fields[LOCK] !== false || call("EXISTS", lockKey(keys[0])) === 1;
+  const fields = readFields(s, keys[0], ["state", "group", "dedup", "lock"]);
+  if (fields[STATE] === false && !jobExists(s, keys[0])) return -1;
+  const locked = fields[LOCK] !== false || hasLockKey(s, keys[0]);
   if (locked && args.length < 3) return s.error("EMQLOCK job is locked");
-  const open = isOpen(s, base);
-  const frees = fields[LANE] !== false || hasCeiling(s, base);
+  const change = beginChange(s, base);
   const held = heldDedup(s, base, args[1], args[0]);
   if (fields[STATE] === "active") notifyWorkers(s, base, "c", args[0]);
-  if (findAudience(s, base) > 0) {
-    emitJobEvent(s, base, "removed", args[0], fields[DEDUP], ["state", fields[STATE] === false ? "" : fields[STATE]]);
-  }
+  if (findAudience(s, base) > 0) emitRemoved(s, base, args[0], fields[DEDUP], orEmpty(fields[STATE]));
   erase(s, base, args[0], fields[LANE], fields[DEDUP]);
-  if (held !== "") call("DEL", held);
-  if (frees) pushIfClaimable(s, base, open);
+  if (held !== "") freeHeldName(s, held);
+  noteFreeSlot(change, fields[LANE]);
+  endChange(s, change);
   return 1;
 }

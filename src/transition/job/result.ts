@@ -7,9 +7,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkResult } from "../check/job/result.generated.ts";
-import { addWaiter, waitedUntil } from "../logic/finish/result.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { jobKey, resultKey } from "../store/keys.ts";
+import { clearField, orEmpty, readFields, writeField } from "../store/job.ts";
+import { addWaiter, readOutcome, waitedUntil } from "../store/results.ts";
 
 /** Positions of the job's fields, as they are read below. */
 const STATE = 0;
@@ -25,20 +25,18 @@ const WAITERS = 4;
 export function result(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkResult(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
-  const fields = call("HMGET", keys[0], "state", "wait", "result", "last_error", "waiters");
+  const fields = readFields(s, keys[0], ["state", "wait", "result", "last_error", "waiters"]);
   const state = fields[STATE];
   if (state === false) {
-    const left = call("GET", resultKey(jobKey(keys[1], args[0])));
-    return ["absent", left === false ? "" : left];
+    return ["absent", orEmpty(readOutcome(s, keys[0]))];
   }
   if (state === "completed") return [state, fields[RESULT] === false ? "c" : `r${fields[RESULT]}`];
-  if (state === "dead") return [state, `k${fields[LAST_ERROR] === false ? "" : fields[LAST_ERROR]}`];
+  if (state === "dead") return [state, `k${orEmpty(fields[LAST_ERROR])}`];
   const ms = s.num(args[1]);
   if (ms > 0) {
-    call("HDEL", keys[0], "wait");
+    clearField(s, keys[0], "wait");
     if (args.length > 2) addWaiter(s, keys[0], fields[WAIT], fields[WAITERS], ms);
-    else call("HSET", keys[0], "wait", waitedUntil(s, fields[WAIT], ms));
+    else writeField(s, keys[0], "wait", waitedUntil(s, fields[WAIT], ms));
   }
   return [state, ""];
 }

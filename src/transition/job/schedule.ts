@@ -6,10 +6,11 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { dueIn } from "../bound.ts";
 import { checkSchedule } from "../check/job/schedule.generated.ts";
-import { dueIn } from "../logic/bound.ts";
-import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { createJob, isJobId, jobExists, NO_JOB_ID } from "../store/job.ts";
+import { scheduleNewJob } from "../store/schedule.ts";
 
 /** Keys: row, schedule. Arguments: id, payload, at or in, ms. Returns 1, or 0 for a duplicate. */
 export function schedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -17,10 +18,9 @@ export function schedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   if (rejection !== "") return s.error(rejection);
   const id = args[0];
   if (!isJobId(id)) return s.error(NO_JOB_ID);
-  const call = s.call;
-  if (call("EXISTS", keys[0]) === 1) return 0;
+  if (jobExists(s, keys[0])) return 0;
   const ms = s.num(args[3]);
-  call("ZADD", keys[1], args[2] === "in" ? dueIn(s, ms) : ms, id);
-  call("HSET", keys[0], "state", "scheduled", "attempts", "0", "payload", args[1]);
+  scheduleNewJob(s, keys[1], id, args[2] === "in" ? dueIn(s, ms) : ms);
+  createJob(s, keys[0], "scheduled", args[1], []);
   return 1;
 }

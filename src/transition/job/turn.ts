@@ -18,30 +18,31 @@ import {
 } from "../logic/claim/claim-state.ts";
 import { allowedJobs, endClaim } from "../logic/claim/feature-hooks.generated.ts";
 import type { Features } from "../logic/claim/features.generated.ts";
-import { unpackLeases } from "../logic/claim/lease-encoding.ts";
 import { prefetch } from "../logic/claim/prefetch.ts";
 import { notePresence, PRESENCE_WIDTH } from "../logic/claim/presence.ts";
 import { promoteDue } from "../logic/claim/promote-due.ts";
 import { readFeatures } from "../logic/claim/read-features.generated.ts";
 import { reserveSuspects } from "../logic/claim/reservation.ts";
 import { readSchedule } from "../logic/claim/schedule-head.ts";
-import { push, pushIfClaimable } from "../logic/claim/wake.ts";
 import { emitIfDrained } from "../logic/event/claim-event.ts";
-import { NO_AUDIENCE } from "../logic/event/event.ts";
 import type { Settled } from "../logic/finish/settled.ts";
 import { settleAll, startsWithCompletions } from "../logic/finish/settlements.ts";
 import { claimRound } from "../logic/lane/round-robin.ts";
 import { endCooldowns } from "../logic/rate-limit/lane-cooldown.ts";
 import { appendJournal } from "../logic/steps/resumed-journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { cursorKey, ringKey } from "../store/keys.ts";
+import { NO_AUDIENCE } from "../store/events.ts";
+import { clearCursor } from "../store/lanes/cursor.ts";
 import { countLaneKeysAndPending } from "../store/lanes/lane-settings.ts";
-import { RING_MAX } from "../store/lanes/ring.ts";
+import { RING_MAX, ringLength } from "../store/lanes/ring.ts";
+import { countActive, typeCheckLeases, unpackLeases } from "../store/leases.ts";
+import { peekReady } from "../store/ready.ts";
+import { pushSignal, wakeIfClaimable } from "../store/wake.ts";
 
 /** Positions of the keys and of the fixed arguments. */
 const PENDING = 0;
 const ACTIVE = 1;
-const SCHEDULE = 2;
+
 const WAKE = 3;
 const BASE = 4;
 const WORKER = 0;
@@ -59,7 +60,10 @@ const FULL_RING_PROMOTE_MAX = 25;
 /** A call that promotes more jobs than this, beside more lanes than this, claims only so many. */
 const BUSY_MAX = 50;
 
-/** From this many leases, claims in one of every `UNPACK_MS` milliseconds convert the set. Asking would cost more. */
+/**
+ * A set of this many leases is worth converting (`unpackLeases`). Counting them in every claim would cost more than that
+ * saves, so a claim counts only if the time in ms is a multiple of `UNPACK_MS`.
+ */
 const UNPACK_MIN = 24;
 const UNPACK_MS = 61;
 
@@ -70,24 +74,24 @@ const UNPACK_MS = 61;
 function readHead(s: Server, keys: Bytes[], features: Features, want: number): Bytes[] {
   const counts = features.tenancy !== false && want > 0 && features.lanes > 0 && features.lanes < RING_MAX;
   const found = counts ? countLaneKeysAndPending(s, keys[BASE], keys[PENDING]) : -1;
-  const head: Bytes[] = found === 0 ? [] : s.call("ZRANGE", keys[PENDING], "0", Math.min(want, PASS_MAX));
+  const head: Bytes[] = found === 0 ? [] : peekReady(s, keys[PENDING], Math.min(want, PASS_MAX));
   if (counts) features.laneKeys = head.length > 0 ? found - 1 : found;
   return head;
 }
 
 /** Promotes due jobs and ends due cooldowns. Returns how many. @cold */
-function releaseDue(s: Server, claim: Claim, schedule: Bytes): number {
+function releaseDue(s: Server, claim: Claim): number {
   const base = claim.base;
   const features = claim.features;
   let moved = 0;
   if (features.firstScheduled !== "" && features.firstDueAt <= s.now()) {
     const most = features.lanes >= RING_MAX ? FULL_RING_PROMOTE_MAX : PROMOTE_MAX;
-    const promoted = promoteDue(s, schedule, base, most, SCANS_MAX - claim.scans);
+    const promoted = promoteDue(s, base, most, SCANS_MAX - claim.scans);
     claim.scans += promoted.scans;
     claim.head = false;
     moved = promoted.moved;
     readSchedule(s, base, features);
-    if (promoted.hasLanes) features.lanes = s.call("LLEN", ringKey(base));
+    if (promoted.hasLanes) features.lanes = ringLength(s, base);
     if (features.lanes > 0) features.restrictsClaims = true;
   }
   const ended = features.hasCooldowns ? endCooldowns(s, base, features) : 0;
@@ -103,8 +107,8 @@ function untilDue(s: Server, claim: Claim, wake: Bytes, scheduled: Bytes[] | fal
   if (effects !== false && effects.scheduled.length + effects.expired > 0) readSchedule(s, claim.base, features);
   const first = features.firstScheduled;
   if (first === "") return -1;
-  if (scheduled !== false) for (const id of scheduled) if (id === first) push(s, wake);
-  if (effects !== false) for (const id of effects.scheduled) if (id === first) push(s, wake);
+  if (scheduled !== false) for (const id of scheduled) if (id === first) pushSignal(s, wake);
+  if (effects !== false) for (const id of effects.scheduled) if (id === first) pushSignal(s, wake);
   return Math.max(0, features.firstDueAt - s.now());
 }
 
@@ -115,8 +119,8 @@ function announce(s: Server, claim: Claim, wake: Bytes, isSatisfied: boolean, wa
   const hasMovedJobs = effects !== false && effects.routed + effects.expired > 0;
   const isEmpty = !claim.hasMore && !hasMovedJobs && features.lanes === 0;
   if (!isEmpty && !features.isPaused && (isSatisfied || hasMovedJobs)) {
-    if (features.restrictsClaims || want === 0) pushIfClaimable(s, claim.base, true);
-    else push(s, wake);
+    if (features.restrictsClaims || want === 0) wakeIfClaimable(s, claim.base, true);
+    else pushSignal(s, wake);
   }
   if (features.audience !== NO_AUDIENCE && (isEmpty || features.restrictsClaims)) emitIfDrained(s, claim, isEmpty);
 }
@@ -124,14 +128,14 @@ function announce(s: Server, claim: Claim, wake: Bytes, isSatisfied: boolean, wa
 /** Claims up to `want` jobs, wakes another worker if more may be claimable, and builds the reply. */
 function claimAndReply(s: Server, keys: Bytes[], claim: Claim, settled: Settled, want: number): TransitionReply[] {
   const features = claim.features;
-  const moved = features.firstScheduled !== "" || features.hasCooldowns ? releaseDue(s, claim, keys[SCHEDULE]) : 0;
+  const moved = features.firstScheduled !== "" || features.hasCooldowns ? releaseDue(s, claim) : 0;
   const room = allowedJobs(s, claim, moved > BUSY_MAX && features.lanes > BUSY_MAX ? Math.min(want, BUSY_MAX) : want);
   const hasLanes = features.lanes > 0;
   if (claim.head !== false && claim.head.length === 0 && !hasLanes) claim.hasMore = false;
   else if (room > 0 && hasLanes) claimRound(s, claim, room);
   else if (claimFrom(s, claim, keys[PENDING], "", room) > 0 && features.hasCursor) {
     // The claim that emptied the ring may have kept this turn for `pending`.
-    s.call("DEL", cursorKey(claim.base));
+    clearCursor(s, claim.base);
   }
   const isSatisfied = claim.jobs.length >= room * CLAIMED_WIDTH || claim.stop === BUDGET_SPENT;
   const granted = settled.ahead < 0 ? 0 : prefetch(s, claim, keys[PENDING], settled.ahead);
@@ -166,7 +170,7 @@ export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   // These reads also type-check the keys before the first write.
   const features = readFeatures(s, base);
   const head = readHead(s, keys, features, want);
-  if (features.audience !== NO_AUDIENCE || !startsWithCompletions(args, RUNS)) s.call("ZCARD", keys[ACTIVE]);
+  if (features.audience !== NO_AUDIENCE || !startsWithCompletions(args, RUNS)) typeCheckLeases(s, base);
   const registers = args.length > RUNS && args[RUNS] === "w";
   const presence = registers ? notePresence(s, base, args[WORKER], args, RUNS) : -1;
   const settled = settleAll(s, base, features, args, registers ? RUNS + PRESENCE_WIDTH : RUNS);
@@ -186,11 +190,11 @@ export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   if (presence === 1) settled.ahead = Math.min(settled.ahead, 0);
   const reply = claimAndReply(s, keys, claim, settled, presence === 1 ? 0 : want);
   const mayUnpack = claim.jobs.length > 0 && Math.floor(s.now() / UNPACK_MS) * UNPACK_MS === s.now();
-  if (mayUnpack && s.call("ZCARD", keys[ACTIVE]) >= UNPACK_MIN) unpackLeases(s, keys[ACTIVE]);
+  if (mayUnpack && countActive(s, base) >= UNPACK_MIN) unpackLeases(s, keys[ACTIVE]);
   if (settled.journalMax > 0 && settled.ahead >= 0) appendJournal(s, claim, reply, settled.journalMax);
   if (!registers) return reply;
   // A worker that leaves may have held the schedule timer, so wake another to take over.
-  if (args[CONCURRENCY] === "0" && claim.features.firstScheduled !== "") push(s, keys[WAKE]);
+  if (args[CONCURRENCY] === "0" && claim.features.firstScheduled !== "") pushSignal(s, keys[WAKE]);
   reply[4] = presence;
   return reply;
 }

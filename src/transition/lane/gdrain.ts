@@ -4,21 +4,21 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGdrain } from "../check/lane/gdrain.generated.ts";
-import { removeMembers } from "../logic/bulk.ts";
-import { emitJobEvent, findAudience } from "../logic/event/event.ts";
-import { notifyWaiters, waitedUntil } from "../logic/finish/result.ts";
 import { type Notice, noteRemoval, notifyRemoved } from "../logic/flow/notify-parents.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { startNotified } from "../logic/flow/parent-links.ts";
-import { lastToken, rememberTokens } from "../logic/remove/tokens.ts";
-import { deleteRow } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { removeMembers } from "../store/bulk.ts";
+import { emitJobEvent, findAudience } from "../store/events.ts";
+import { deleteRow } from "../store/job.ts";
 import { jobKey, ttlKey } from "../store/keys.ts";
 import { laneChanged } from "../store/lanes/lane-index.ts";
 import { firstInLane, laneDepth } from "../store/lanes/lane-jobs.ts";
 import { isUnderLimit } from "../store/lanes/lane-settings.ts";
 import { leaveRing, typeCheckRing } from "../store/lanes/ring.ts";
 import { type Names, readNames, releaseNames } from "../store/name-release.ts";
+import { notifyWaiters, waitedUntil } from "../store/results.ts";
+import { lastToken, rememberTokens } from "../store/tokens.ts";
 
 /** Positions in a job's fields. */
 const STATE = 0;

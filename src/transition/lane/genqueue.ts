@@ -8,14 +8,14 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGenqueue } from "../check/lane/genqueue.generated.ts";
-import { pushOfLane } from "../logic/claim/wake.ts";
-import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { isJobId, NO_JOB_ID } from "../store/job.ts";
 import { wakeKey } from "../store/keys.ts";
 import { addToLaneOnly } from "../store/lanes/lane.ts";
 import { laneDepth } from "../store/lanes/lane-jobs.ts";
 import { isUnderLimit } from "../store/lanes/lane-settings.ts";
 import { appendToRing, typeCheckRing } from "../store/lanes/ring.ts";
+import { wakeUnconditionally } from "../store/wake.ts";
 
 /**
  * Keys: row, lane, ring, paused, glimit, gactive, wake. Arguments: id, payload, group. Returns 1, or 0 for a duplicate.
@@ -38,7 +38,7 @@ export function genqueue(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   call("HSET", row, "state", "pending", "attempts", "0", "payload", args[1], "group", group);
   if (first && servable) {
     appendToRing(s, base, group);
-    pushOfLane(s, keys[6]);
+    wakeUnconditionally(s, keys[6]);
   }
   return 1;
 }

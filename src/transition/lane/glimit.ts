@@ -4,8 +4,6 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGlimit } from "../check/lane/glimit.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { reviewLimit } from "../logic/lane/lane-review.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isLimitImplicit, keepLimit } from "../store/lanes/implicit-lanes.ts";
@@ -13,6 +11,8 @@ import { hasRoomForLimit } from "../store/lanes/inherited-limits.ts";
 import { readLanes, setLimit } from "../store/lanes/lane.ts";
 import { DEDUPLICATION_LANE, EXEMPT_CONCURRENCY, isExemptionFull, setFlag } from "../store/lanes/lane-defaults.ts";
 import { hasOwnOrder, SETTINGS_FULL } from "../store/lanes/lane-settings.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Keys: glimit, gactive, ring, paused, wake, base. Arguments: group, limit or 0, optionally `exempt`. Returns 1. */
 export function glimit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -32,6 +32,6 @@ export function glimit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   setFlag(s, base, group, EXEMPT_CONCURRENCY, isExempt);
   if (args[1] === "0") setFlag(s, base, group, DEDUPLICATION_LANE, false);
   if (isImplicit) keepLimit(s, base, group);
-  pushIfClaimable(s, base, open);
+  wakeIfClaimable(s, base, open);
   return 1;
 }

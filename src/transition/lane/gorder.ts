@@ -6,8 +6,6 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGorder } from "../check/lane/gorder.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { reviewLimit } from "../logic/lane/lane-review.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { metaKey } from "../store/keys.ts";
@@ -23,6 +21,8 @@ import {
   SETTINGS_FULL,
   unmarkLaneOrdered,
 } from "../store/lanes/lane-settings.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
 
 /**
  * Keys: gordered, glimit, gactive, ring, paused, wake, base. Arguments: group, on or off, optionally `inherit`. Returns
@@ -53,6 +53,6 @@ export function gorder(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (wanted) markLaneOrdered(s, base, group);
   else unmarkLaneOrdered(s, base, group);
   if (isListedAsHeld(s, base, group) && !verifyHold(s, base, group)) reopenLane(s, base, group);
-  pushIfClaimable(s, base, open);
+  wakeIfClaimable(s, base, open);
   return 1;
 }

@@ -7,8 +7,6 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGrate } from "../check/lane/grate.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { endLaneCooldown } from "../logic/lane/lane-review.ts";
 import { burstOf, changesCounting } from "../logic/rate-limit/rate.ts";
 import type { Server, TransitionReply } from "../server.ts";
@@ -17,6 +15,8 @@ import { EXEMPT_RATE, isExemptionFull, setFlag } from "../store/lanes/lane-defau
 import { LANE_SETTINGS_MAX, SETTINGS_FULL } from "../store/lanes/lane-settings.ts";
 import { typeCheckBackoffs } from "../store/limits/cooldowns.ts";
 import { countRateFields, countRoutedName, forgetSpent, readLaneRateRule, setLaneRate } from "../store/limits/rates.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Maximum fields in `rate`. A lane needs three before any usage, and six in a sliding window. */
 const FIELDS_MAX = 3 * LANE_SETTINGS_MAX;
@@ -49,6 +49,6 @@ export function grate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     countRoutedName(s, base, isWanted ? 1 : -1);
   }
   setFlag(s, base, lane, EXEMPT_RATE, isExempt);
-  pushIfClaimable(s, base, open);
+  wakeIfClaimable(s, base, open);
   return 1;
 }

@@ -4,13 +4,13 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGreassign } from "../check/lane/greassign.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { placeReady } from "../logic/claim/waiting.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { hasTenancy, laneRoom, readDefaultCap } from "../logic/enqueue/backlog.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { leaveLane, readLanes } from "../store/lanes/lane.ts";
 import { scoreInLane } from "../store/lanes/lane-jobs.ts";
+import { placeReady } from "../store/ready.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Positions in the fields that {@link greassign} reads. */
 const GROUP = 0;
@@ -38,6 +38,6 @@ export function greassign(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   call("HDEL", row, "held");
   call("HSET", row, "group", args[1]);
   placeReady(s, base, id, args[1], fields[PRIORITY]);
-  pushIfClaimable(s, base, open);
+  wakeIfClaimable(s, base, open);
   return 1;
 }

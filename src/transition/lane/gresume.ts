@@ -2,8 +2,6 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGresume } from "../check/lane/gresume.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { storedActiveCount } from "../store/lanes/active-counts.ts";
 import { isServable } from "../store/lanes/lane.ts";
@@ -11,6 +9,8 @@ import { laneDepth } from "../store/lanes/lane-jobs.ts";
 import { storedLaneLimit, unmarkLanePaused } from "../store/lanes/lane-settings.ts";
 import { joinRing, typeCheckRing } from "../store/lanes/ring.ts";
 import { typeCheckCooldowns } from "../store/limits/cooldowns.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Keys: paused, ring, glimit, gactive, wake, base. Arguments: group. Returns 1. */
 export function gresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -27,7 +27,7 @@ export function gresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   if (!unmarkLanePaused(s, base, group)) return 1;
   if (waits && isServable(s, base, group)) {
     joinRing(s, base, group);
-    pushIfClaimable(s, base, open);
+    wakeIfClaimable(s, base, open);
   }
   return 1;
 }

@@ -4,8 +4,6 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGreview } from "../check/lane/greview.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { endLaneCooldown, reviewLimit } from "../logic/lane/lane-review.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readLanes } from "../store/lanes/lane.ts";
@@ -14,6 +12,8 @@ import { scanLanes } from "../store/lanes/lane-scan.ts";
 import { overflowSize } from "../store/lanes/overflow.ts";
 import { isBackingOff, throttledLanes } from "../store/limits/cooldowns.ts";
 import { hasOwnRate } from "../store/limits/rates.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Cooldowns examined per call. */
 const PAGE = 100;
@@ -51,6 +51,6 @@ export function greview(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const base = keys[1];
   const open = isOpen(s, base);
   const next = args[0] === "limits" ? reviewLimits(s, base, args[1]) : reviewRates(s, base, s.num(args[1]));
-  pushIfClaimable(s, base, open);
+  wakeIfClaimable(s, base, open);
   return next;
 }

@@ -3,8 +3,8 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { NUMBER_MAX, numberIn } from "../bound.ts";
 import { checkLanestatus } from "../check/lane/lanestatus.generated.ts";
-import { NUMBER_MAX, numberIn } from "../logic/bound.ts";
 import { capOf, readDefaultCap } from "../logic/enqueue/backlog.ts";
 import { type LaneCounts, readLaneCounts } from "../logic/lane/lane-counts.ts";
 import { readEffectiveRate } from "../logic/lane/lane-rate.ts";

@@ -6,8 +6,8 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { NUMBER_MAX, numberIn } from "../bound.ts";
 import { checkAcquire } from "../check/limiter/acquire.generated.ts";
-import { NUMBER_MAX, numberIn } from "../logic/bound.ts";
 import { chargeWindows, readWindows, windowsAllow, windowsWaitMs } from "../logic/limiter/windows.ts";
 import { RATE_MS_MAX, type Rate } from "../logic/rate-limit/rate.ts";
 import type { Server, TransitionReply } from "../server.ts";

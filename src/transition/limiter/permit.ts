@@ -1,8 +1,8 @@
 /** `PERMIT`: renews or releases a permit of a named limiter. */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { numberIn } from "../bound.ts";
 import { checkPermit } from "../check/limiter/permit.generated.ts";
-import { numberIn } from "../logic/bound.ts";
 import { RATE_MS_MAX } from "../logic/rate-limit/rate.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {

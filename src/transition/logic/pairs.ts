@@ -3,8 +3,8 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../bound.ts";
 import type { Server } from "../server.ts";
-import { NUMBER_MAX } from "./bound.ts";
 
 /** Maximum pairs per call. */
 const PAIRS_MAX = 1000;

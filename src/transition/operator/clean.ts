@@ -7,13 +7,13 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkClean } from "../check/operator/clean.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
-import { emitJobEvent, findAudience } from "../logic/event/event.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { discard } from "../logic/remove/erase.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { emitJobEvent, findAudience } from "../store/events.ts";
 import { awaitingKey, jobKey, laneKey, lockKey, pendingKey, queueKey, scheduleKey } from "../store/keys.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Positions in a job's fields. */
 const STATE = 0;
@@ -53,6 +53,6 @@ export function clean(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
       }
     }
   }
-  if (removed > 0) pushIfClaimable(s, base, open);
+  if (removed > 0) wakeIfClaimable(s, base, open);
   return removed;
 }

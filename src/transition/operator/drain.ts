@@ -7,18 +7,18 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkDrain } from "../check/operator/drain.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
 import { markDrained } from "../logic/claim/reservation.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
-import { findAudience } from "../logic/event/event.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { type Drain, drainScheduled, drainWaiting } from "../logic/remove/drain.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { findAudience } from "../store/events.ts";
 import { laneKey, pendingKey } from "../store/keys.ts";
 import { laneChanged } from "../store/lanes/lane-index.ts";
 import { hasLaneJobs } from "../store/lanes/lane-jobs.ts";
 import { type LaneSettings, scanLanes } from "../store/lanes/lane-scan.ts";
 import { dropFirstOnRing, fillRing, firstOnRing, ringLength } from "../store/lanes/ring.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Drains lanes from the head of the ring and drops the emptied ones. Returns the number of jobs removed. */
 function drainRing(s: Server, base: Bytes, budget: number, how: Drain): number {
@@ -70,7 +70,7 @@ export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const how: Drain = { audience: findAudience(s, base), failure: args.length > 2 ? DISCARDED_ERROR : "" };
   if (args.length > 3) {
     const removed = keys.length > 2 ? drainScheduled(s, base, s.num(args[3]), budget, how) : 0;
-    pushIfClaimable(s, base, open);
+    wakeIfClaimable(s, base, open);
     return removed;
   }
   let drained = drainWaiting(s, base, keys[0], budget, how);
@@ -88,6 +88,6 @@ export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     }
   }
   if (s.call("EXISTS", pendingKey(base)) === 0) markDrained(s, base);
-  pushIfClaimable(s, base, open);
+  wakeIfClaimable(s, base, open);
   return drained;
 }

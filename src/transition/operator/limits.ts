@@ -7,13 +7,13 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLimits } from "../check/operator/limits.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { burstOf, changesCounting } from "../logic/rate-limit/rate.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { activeKey } from "../store/keys.ts";
 import { clearCooldown, typeCheckCooldowns } from "../store/limits/cooldowns.ts";
 import { clearWindowCount, forgetSpent, typeCheckRates } from "../store/limits/rates.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Sets or removes the rate limit. */
 function setRate(s: Server, keys: Bytes[], args: Bytes[]): void {
@@ -46,6 +46,6 @@ export function limits(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
     if (args[0] !== "0") call("HSET", keys[0], "concurrency", args[0]);
   }
   if (args[5] !== "concurrency") setRate(s, keys, args);
-  pushIfClaimable(s, base, open);
+  wakeIfClaimable(s, base, open);
   return 1;
 }

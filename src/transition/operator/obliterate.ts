@@ -8,18 +8,18 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkObliterate } from "../check/operator/obliterate.generated.ts";
-import { deleteKeys, removeMembers } from "../logic/bulk.ts";
-import { isOpen } from "../logic/claim/pause.ts";
 import { type Notice, noteLast, notifyRemoved } from "../logic/flow/notify-parents.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { startNotified } from "../logic/flow/parent-links.ts";
-import { gatherRow } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { deleteKeys, removeMembers } from "../store/bulk.ts";
+import { gatherRow } from "../store/job.ts";
 import { activeKey, jobKey, laneKey, queueKey } from "../store/keys.ts";
 import { deleteIndex } from "../store/lanes/lane-index.ts";
 import { hasLaneJobs } from "../store/lanes/lane-jobs.ts";
 import { deleteLaneEntry, type LaneSettings, scanLanes } from "../store/lanes/lane-scan.ts";
 import { dropFirstOnRing, firstOnRing } from "../store/lanes/ring.ts";
+import { isOpen } from "../store/settings.ts";
 
 /** Keys that name lanes which may not be on the ring. */
 const LANE_SETTINGS: LaneSettings[] = ["paused", "glimit", "gweight", "gactive", "rate", "rest"];

@@ -6,9 +6,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPriority } from "../check/operator/priority.generated.ts";
-import { FRONT, orderOf, placeOne, sideOf } from "../logic/claim/waiting.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { laneKey } from "../store/keys.ts";
+import { FRONT, orderOf, placeOne, sideOf } from "../store/ready.ts";
 
 /** Positions in the fields that {@link priority} reads. */
 const STATE = 0;

@@ -7,9 +7,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPurge } from "../check/operator/purge.generated.ts";
-import { deleteKeys } from "../logic/bulk.ts";
-import { isOpen } from "../logic/claim/pause.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { deleteKeys } from "../store/bulk.ts";
+import { isOpen } from "../store/settings.ts";
 
 /** Maximum keys per call, excluding the two fixed keys. */
 const KEYS_MAX = 1000;

@@ -4,8 +4,6 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRepair } from "../check/operator/repair.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { LEFT, REPAIRED, RIGHT, repairJob } from "../logic/repair/repair-job.ts";
 import {
   repairCounter,
@@ -20,6 +18,8 @@ import {
 } from "../logic/repair/repair-key.ts";
 import { repairLane } from "../logic/repair/repair-lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Arguments before the ids or fields. */
 const FIXED = 4;
@@ -68,6 +68,6 @@ export function repair(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (args[0] === "key") return dropKey(s, keys, args[1], args[3] === "destroy");
   const open = isOpen(s, base);
   const outcome = repairSubject(s, base, args, more, open);
-  if (outcome === REPAIRED) pushIfClaimable(s, base, open);
+  if (outcome === REPAIRED) wakeIfClaimable(s, base, open);
   return outcome;
 }

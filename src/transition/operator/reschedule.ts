@@ -6,14 +6,14 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { checkReschedule } from "../check/operator/reschedule.generated.ts";
-import { dueIn, NUMBER_MAX } from "../logic/bound.ts";
-import { moveTime } from "../logic/claim/ttl.ts";
-import { pushIfHead } from "../logic/claim/wake.ts";
 import { isSuccessor } from "../logic/deduplication/successor.ts";
 import { isSuspended, moveSleeps } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { moveTime } from "../store/deadlines.ts";
 import { jobKey, scheduleKey, ttlKey } from "../store/keys.ts";
+import { wakeIfFirstDue } from "../store/wake.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -61,6 +61,6 @@ export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   if (isAtStep) moveSleeps(s, row, due);
   call("ZADD", scheduleKey(base), isAtStep ? Math.min(due, s.num(before)) : due, id);
   if (expires !== false) moveTime(s, base, id, expires, due - s.num(before));
-  pushIfHead(s, base, id);
+  wakeIfFirstDue(s, base, id);
   return 1;
 }

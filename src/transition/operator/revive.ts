@@ -7,11 +7,11 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRevive } from "../check/operator/revive.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { pushIfClaimable } from "../logic/claim/wake.ts";
 import { FINISHED_ATTEMPTS, FINISHED_STATE, readFinished, reviveDead } from "../logic/retry/revive.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { deadKey, jobKey } from "../store/keys.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Keys: dead, pending, base. Arguments: ids. Returns the number of jobs requeued. */
 export function revive(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -32,6 +32,6 @@ export function revive(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
       }
     }
   }
-  if (revived > 0) pushIfClaimable(s, base, open);
+  if (revived > 0) wakeIfClaimable(s, base, open);
   return revived;
 }

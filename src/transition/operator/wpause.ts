@@ -6,10 +6,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkWpause } from "../check/operator/wpause.generated.ts";
-import { isPausedEntry, pausedEntry } from "../logic/claim/presence.ts";
-import { notifyWorkers } from "../logic/event/control.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { notifyWorkers } from "../store/events.ts";
 import { workersKey } from "../store/keys.ts";
+import { isPausedEntry, pausedEntry } from "../store/workers.ts";
 
 /** Keys: workers, base. Arguments: worker, on or off. Returns 1, 0 if unchanged, or -1 for an unknown worker. */
 export function wpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

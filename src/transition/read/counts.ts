@@ -4,8 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkCounts } from "../check/read/counts.generated.ts";
-import { countOf } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { countOf } from "../store/job.ts";
 import { metricsKey } from "../store/keys.ts";
 import { countJobsInLanes } from "../store/lanes/lane-scan.ts";
 

@@ -4,8 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkMaxed } from "../check/read/maxed.generated.ts";
-import { countOf } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { countOf } from "../store/job.ts";
 import { activeKey, metaKey } from "../store/keys.ts";
 
 /** Keys: meta, active. No arguments. Returns 0, or an error at the concurrency limit. */

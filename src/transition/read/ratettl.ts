@@ -3,8 +3,8 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../bound.ts";
 import { checkRatettl } from "../check/read/ratettl.generated.ts";
-import { NUMBER_MAX } from "../logic/bound.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { metaKey } from "../store/keys.ts";
 import { readWindowCount, windowTtl } from "../store/limits/rates.ts";

@@ -7,8 +7,6 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFire } from "../check/repeat/fire.generated.ts";
-import { findAudience, NO_AUDIENCE } from "../logic/event/event.ts";
-import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import {
   admitOccurrence,
   emitSkipped,
@@ -20,6 +18,8 @@ import {
   NO_ROOM,
 } from "../logic/scheduler/occurrence.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { findAudience, NO_AUDIENCE } from "../store/events.ts";
+import { isJobId, NO_JOB_ID } from "../store/job.ts";
 import {
   ENDED_AT,
   EVERY_FIELD,

@@ -5,7 +5,6 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFirenow } from "../check/repeat/firenow.generated.ts";
 import { backlogError, readBacklog } from "../logic/enqueue/backlog.ts";
-import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import {
   admitOccurrence,
   ID_TAKEN,
@@ -16,6 +15,7 @@ import {
   NO_ROOM,
 } from "../logic/scheduler/occurrence.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { isJobId, NO_JOB_ID } from "../store/job.ts";
 import { GROUP_FIELD, readNextRun, readRecord, TEMPLATE_FIELD, writeRecordFields } from "../store/schedulers.ts";
 
 /** Keys: set, record, row, base. Arguments: name, id. Returns 1, 2, 3, 0 or -1. */

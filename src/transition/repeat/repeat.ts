@@ -7,10 +7,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRepeat } from "../check/repeat/repeat.generated.ts";
-import { notifyWorkers } from "../logic/event/control.ts";
 import { freeLane, mayFreeLane } from "../logic/scheduler/repeat-lane.ts";
 import { pairOf } from "../logic/scheduler/repeat-pairs.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { notifyWorkers } from "../store/events.ts";
 import {
   clearRecordFields,
   countSchedulers,

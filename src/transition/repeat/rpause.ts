@@ -6,8 +6,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRpause } from "../check/repeat/rpause.generated.ts";
-import { notifyWorkers } from "../logic/event/control.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { notifyWorkers } from "../store/events.ts";
 import {
   clearRecordFields,
   ENDED_AT,

@@ -6,9 +6,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSkip } from "../check/repeat/skip.generated.ts";
-import { findAudience, NO_AUDIENCE } from "../logic/event/event.ts";
 import { emitSkipped } from "../logic/scheduler/occurrence.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { findAudience, NO_AUDIENCE } from "../store/events.ts";
 import {
   FIRED_FIELD,
   isNextAt,

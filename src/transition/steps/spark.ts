@@ -6,20 +6,20 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSpark } from "../check/steps/spark.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { readPlace } from "../logic/claim/waiting.ts";
-import { pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
-import { findAudience } from "../logic/event/event.ts";
-import { JOB_CANCEL, JOB_DEFERRED, JOB_LANE } from "../logic/finish/job-fields.ts";
-import { endLease, judge, readHolder } from "../logic/finish/settle.ts";
 import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import { defer } from "../logic/retry/requeue.ts";
-import { countOf } from "../logic/row.ts";
 import { counterIn, hasStarted } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { nestedChange } from "../store/change.ts";
+import { findAudience } from "../store/events.ts";
+import { endLease, JOB_CANCEL, JOB_DEFERRED, JOB_LANE, judge, readHolder } from "../store/holder.ts";
+import { countOf } from "../store/job.ts";
 import { jobKey, scheduleKey, stepsKey } from "../store/keys.ts";
 import { holdLane } from "../store/lanes/lane-hold.ts";
 import { PARKED_AT } from "../store/name-release.ts";
+import { readPlace } from "../store/ready.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable, wakeIfFirstDue } from "../store/wake.ts";
 
 /** Positions in the journal's fields. */
 const VERSION = 0;
@@ -59,11 +59,11 @@ export function spark(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const frees = group !== false || hasCeiling(s, base);
   const due = s.num(args[3]);
   if (group !== false && args[4] === "1") deferHolder(s, base, id, holder, group, due);
-  else defer(s, base, id, holder, due, findAudience(s, base));
+  else defer(s, nestedChange(base, findAudience(s, base)), id, holder, due);
   call("HSET", row, "steps", args[1]);
   if (args[5] === "") call("HDEL", stepsKey(row), "awaits");
   else call("HSET", stepsKey(row), "awaits", args[5]);
-  if (frees) pushIfClaimable(s, base, open);
-  if (due < PARKED_AT) pushIfHead(s, base, id);
+  if (frees) wakeIfClaimable(s, base, open);
+  if (due < PARKED_AT) wakeIfFirstDue(s, base, id);
   return 1;
 }

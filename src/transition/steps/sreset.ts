@@ -4,15 +4,14 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSreset } from "../check/steps/sreset.generated.ts";
-import { writePairs } from "../logic/bulk.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { NO_AUDIENCE } from "../logic/event/event.ts";
-import { JOB_CANCEL } from "../logic/finish/job-fields.ts";
-import { judge, readHolder } from "../logic/finish/settle.ts";
 import { defer } from "../logic/retry/requeue.ts";
 import { counterIn, createJournal } from "../logic/steps/journal.ts";
 import { resumeSteps } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { writePairs } from "../store/bulk.ts";
+import { nestedChange } from "../store/change.ts";
+import { NO_AUDIENCE } from "../store/events.ts";
+import { JOB_CANCEL, judge, readHolder } from "../store/holder.ts";
 import {
   childrenKey,
   childStatesKey,
@@ -22,6 +21,7 @@ import {
   stepsKey,
   unsuccessfulKey,
 } from "../store/keys.ts";
+import { isOpen } from "../store/settings.ts";
 
 /** Returns the fields and values that outlast a restart, with the next epoch. */
 function lastingFields(s: Server, journal: Bytes): Bytes[] {
@@ -51,7 +51,7 @@ export function sreset(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const open = isOpen(s, base);
   if (call("HEXISTS", row, "steps") === 0) createJournal(s, row);
   const kept = lastingFields(s, stepsKey(row));
-  defer(s, base, args[0], holder, s.now(), NO_AUDIENCE);
+  defer(s, nestedChange(base, NO_AUDIENCE), args[0], holder, s.now());
   call("DEL", stepsKey(row), childrenKey(row), processedKey(row), unsuccessfulKey(row), failedKey(row));
   call("DEL", childStatesKey(row));
   call("SET", dependenciesKey(row), 0);

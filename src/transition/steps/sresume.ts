@@ -4,10 +4,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSresume } from "../check/steps/sresume.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
 import { resumeSteps } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { stepsKey } from "../store/keys.ts";
+import { isOpen } from "../store/settings.ts";
 
 /** Keys: row, base. Arguments: id, token, calls. Returns 1, or 0 if that token did not make the latest suspension. */
 export function sresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

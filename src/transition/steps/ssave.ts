@@ -6,12 +6,12 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSsave } from "../check/steps/ssave.generated.ts";
-import { writePairs } from "../logic/bulk.ts";
-import { hasOtherOwner, isCurrent } from "../logic/finish/settle.ts";
-import { countOf } from "../logic/row.ts";
 import { endOfChanges } from "../logic/steps/change-syntax.ts";
 import { counterIn, createJournal, hasStarted, STARTED } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { writePairs } from "../store/bulk.ts";
+import { hasOtherOwner, isCurrent } from "../store/holder.ts";
+import { countOf } from "../store/job.ts";
 import { stepsKey } from "../store/keys.ts";
 
 /** Positions in the job's fields. */

@@ -4,13 +4,13 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSsend } from "../check/steps/ssend.generated.ts";
-import { isOpen } from "../logic/claim/pause.ts";
-import { readPlace } from "../logic/claim/waiting.ts";
-import { notifyWorkers } from "../logic/event/control.ts";
 import { counterIn, createJournal, MESSAGE_BYTES_MAX, MESSAGES_MAX, ONLY_MESSAGES } from "../logic/steps/journal.ts";
 import { resumeSteps } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { notifyWorkers } from "../store/events.ts";
 import { sentKey, stepsKey } from "../store/keys.ts";
+import { readPlace } from "../store/ready.ts";
+import { isOpen } from "../store/settings.ts";
 
 /** How many of a job's latest message keys are remembered. */
 const KEYS_MAX = 10000;

@@ -7,9 +7,9 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
-import { pushIfHead } from "../logic/claim/wake.ts";
 import type { Server } from "../server.ts";
 import { deduplicationKey, jobKey, scheduleKey, wakeKey } from "./keys.ts";
+import { wakeIfFirstDue } from "./wake.ts";
 
 /** The schedule score of a successor. It is never due, until its predecessor finishes or it is promoted. */
 export const PARKED_AT = 9007199254740991;
@@ -97,7 +97,7 @@ function startNext(s: Server, base: Bytes, names: Names): void {
   if (names.key !== "") call("SET", names.key, next);
   if (names.alias !== "") call("SET", names.alias, next);
   call("ZADD", scheduleKey(base), names.at === false ? now : Math.max(now, s.num(names.at)), next);
-  pushIfHead(s, base, next);
+  wakeIfFirstDue(s, base, next);
 }
 
 /** Releases a finished job's names and its successor. */

@@ -4,9 +4,10 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
-import { dueIn } from "../logic/bound.ts";
+import { dueIn } from "../bound.ts";
 import type { Server } from "../server.ts";
-import { deduplicationKey } from "./keys.ts";
+import { deleteKeys } from "./bulk.ts";
+import { deduplicationKey, deduplicationNoteKey, listenersKey } from "./keys.ts";
 
 /** Returns the ID of the job that owns a name, or `false`. That job may be gone. */
 export function nameOwner(s: Server, base: Bytes, name: Bytes): Bytes | false {
@@ -48,4 +49,68 @@ export function heldDedup(s: Server, base: Bytes, dedup: Bytes | false, id: Byte
   if (dedup === false || dedup === "") return "";
   const key = deduplicationKey(base, dedup);
   return s.call("GET", key) === id ? key : "";
+}
+
+/** Frees a name whose key {@link heldDedup} returned. */
+export function freeHeldName(s: Server, key: Bytes): void {
+  s.call("DEL", key);
+}
+
+/** Frees names whose keys {@link heldDedup} returned. */
+export function freeHeldNames(s: Server, keys: Bytes[]): void {
+  deleteKeys(s, "DEL", keys);
+}
+
+/** Whether a job's hash exists or one of its names is taken, in one command. An empty name stands for none. */
+export function isJobOrNameTaken(s: Server, base: Bytes, row: Bytes, dedup: Bytes, alias: Bytes): boolean {
+  if (dedup === "" && alias === "") return s.call("EXISTS", row) > 0;
+  if (dedup === "" || alias === "")
+    return s.call("EXISTS", row, deduplicationKey(base, dedup === "" ? alias : dedup)) > 0;
+  return s.call("EXISTS", row, deduplicationKey(base, dedup), deduplicationKey(base, alias)) > 0;
+}
+
+/** Like {@link assignName}, for a caller that has built the name's key. */
+export function assignNameKey(s: Server, key: Bytes, id: Bytes): void {
+  s.call("SET", key, id);
+}
+
+/** Results of {@link probeNewJobs}. */
+const ALL_FREE = 0;
+export const FREE_WITH_LISTENERS = 1;
+export const SOME_TAKEN = 2;
+
+/** Checks that the keys of new jobs and of their names are free, and looks for event subscribers in the same command. */
+export function probeNewJobs(s: Server, base: Bytes, keys: Bytes[]): number {
+  if (s.call("EXISTS", listenersKey(base), ...keys) === 0) return ALL_FREE;
+  return s.call("EXISTS", ...keys) === 0 ? FREE_WITH_LISTENERS : SOME_TAKEN;
+}
+
+/** Remembers the BullMQ backend's reference of a name's owner for `ms`, because a timed name can outlive its job. */
+export function noteOwnerRef(s: Server, base: Bytes, name: Bytes, id: Bytes, ref: Bytes, ms: number): void {
+  s.call("SET", deduplicationNoteKey(base, name), `${id}${ref}`, "PXAT", dueIn(s, ms));
+}
+
+/** Returns the reference that {@link noteOwnerRef} stored for this owner, or `false`. */
+export function readOwnerRef(s: Server, base: Bytes, name: Bytes, id: Bytes): Bytes | false {
+  const noted = s.call("GET", deduplicationNoteKey(base, name));
+  return noted !== false && noted.slice(0, 14) === id ? noted.slice(14) : false;
+}
+
+/** Frees a name together with its note. */
+export function freeNotedName(s: Server, base: Bytes, name: Bytes): void {
+  s.call("DEL", deduplicationKey(base, name), deduplicationNoteKey(base, name));
+}
+
+/** Returns the position that a relay's receipt records, or `false`. */
+export function readReceipt(s: Server, base: Bytes, name: Bytes): Bytes | false {
+  return s.call("GET", deduplicationKey(base, name));
+}
+
+/** Changes nothing, but fails if the ACL does not allow writing the receipt. `exists` says whether it is stored. */
+export function checkReceiptAccess(s: Server, base: Bytes, name: Bytes, position: Bytes, exists: boolean): void {
+  s.call("SET", deduplicationKey(base, name), position, exists ? "NX" : "XX");
+}
+
+export function writeReceipt(s: Server, base: Bytes, name: Bytes, position: Bytes, ms: Bytes): void {
+  s.call("SET", deduplicationKey(base, name), position, "PX", ms);
 }

@@ -76,6 +76,9 @@ const PROGRAMS: Record<string, Record<string, string>> = {
     main: "()local a={}for b,c in ipairs(`pair(a))do `note(a,c)end for b=`note(a,1),`note(a,2)do a[#a+1]=0 end return a end",
     pair: "(a)return{`note(a,3),`note(a,4)}end",
   },
+  "a copy of a result that branches compute": {
+    main: "()local a={}local b if #a>0 then b=a[1]else b=false end local c=b a[1]=2 `note(a,1)return{c or 0,c or 1,a}end",
+  },
   "a spread list": {
     main: "()local a={}local b={`note(a,7),`note(a,2)}`note(a,1)return{math.max(3,unpack(b)),math.max(3,unpack({})),a}end",
   },

@@ -1,8 +1,8 @@
 /** Deleting a job names its related keys one by one for speed, so the names must follow `SIDE_TYPES`. */
 
 import { expect, it } from "vitest";
-import { deleteRow, deleteRows, gatherRow } from "../../../src/transition/logic/row.ts";
 import type { Server } from "../../../src/transition/server.ts";
+import { deleteRow, deleteRows, gatherRow } from "../../../src/transition/store/job.ts";
 
 it.each([
   ["deleteRow", (server: Server) => deleteRow(server, "job")],

@@ -41,6 +41,10 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
   "Draining spares a workflow that is cleaning up": (difference) =>
     ["DRAIN", "GDRAIN", "CLEAN"].includes(difference.command) &&
     workflows(difference).some(({ before }) => "cancel" in before),
+  "The BullMQ backend records when a job becomes ready": ({ command, outcomes, stored }) =>
+    ["PUT", "EDIT", "CYCLE"].includes(command) &&
+    outcomes.length === 0 &&
+    stored.every(({ name, changed }) => name.startsWith("job:") && changed.join() === "ready_at"),
   "A retry does not go forward over a workflow's clean-up": (difference) =>
     ["REPROCESS", "REVIVE", "FEDIT", "SREWIND"].includes(difference.command) && workflows(difference).length > 0,
 };

@@ -1,13 +1,16 @@
-/** State shared by a batch's steps: the caller's clock, job references and the change log. */
+/**
+ * A batch is one call of `PUT`, `EDIT` or `CYCLE`, the commands of the BullMQ backend. Its steps share the caller's clock
+ * and the change log. A lock token is BullMQ's name for the owner of a lease, and is unrelated to the fencing token.
+ */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { activeKey, changesKey, deduplicationKey, jobKey, metaKey, queueKey } from "../../store/keys.ts";
-import { NUMBER_MAX } from "../bound.ts";
-import { emitJobEvent, eventField, findAudience, publishEvent } from "../event/event.ts";
-
-const CHANGES_DEFAULT = 10000;
-const CHANGES_MIN = 100;
+import { appendChanges } from "../../store/change-log.ts";
+import { emitJobEvent, eventField, findAudience, publishEvent } from "../../store/events.ts";
+import { orEmpty, readField } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
+import { nameOwner } from "../../store/names.ts";
+import { hasSetting } from "../../store/settings.ts";
 
 /** A log entry has `event` and `from` with their values, then up to 100 references with theirs. */
 const ENTRY_PARTS_MAX = 204;
@@ -18,7 +21,7 @@ export interface Batch {
   readonly now: number;
   readonly audience: number;
   /** Whether published events are also stored in the event stream. */
-  readonly mirrored: boolean;
+  readonly hasEventStream: boolean;
   /** Log entries, which are written last. Consecutive changes with the same event and previous state share one. */
   readonly entries: Bytes[][];
   /** The number of changes in them. */
@@ -35,7 +38,7 @@ export function startBatch(s: Server, base: Bytes, now: Bytes): Batch {
     base,
     now: s.num(now),
     audience,
-    mirrored: audience > 0 && s.call("HEXISTS", metaKey(base), "events_bytes") === 1,
+    hasEventStream: audience > 0 && hasSetting(s, base, "events_bytes"),
     entries: [],
     logged: 0,
     signalled: 0,
@@ -43,36 +46,15 @@ export function startBatch(s: Server, base: Bytes, now: Bytes): Batch {
   };
 }
 
-export function orEmpty(field: Bytes | false): Bytes {
-  return field === false ? "" : field;
-}
-
-export function wholeOr(s: Server, field: Bytes | false, fallback: number): number {
-  return field !== false && s.int(field, 0, NUMBER_MAX) ? s.num(field) : fallback;
-}
-
 /** A reference is a job ID or an alias. Returns the ID, or an empty string. */
 export function resolveRef(s: Server, base: Bytes, ref: Bytes): Bytes {
-  if (ref.slice(0, 1) === "%") return orEmpty(s.call("GET", deduplicationKey(base, ref)));
+  if (ref.slice(0, 1) === "%") return orEmpty(nameOwner(s, base, ref));
   return ref !== "" && s.branded(ref) ? ref : "";
 }
 
 export function refOf(s: Server, base: Bytes, id: Bytes): Bytes {
-  const alias = s.call("HGET", jobKey(base, id), "alias");
+  const alias = readField(s, jobKey(base, id), "alias");
   return alias === false ? id : alias;
-}
-
-/** A write that changes nothing. After it, a server at `maxmemory` allows the call's other writes. */
-export function allowWrites(s: Server, base: Bytes): void {
-  s.call("ZREM", activeKey(base), "");
-}
-
-/** Type-checks the set of a state. Call before a job leaves its old state, so that an error cannot lose it. */
-export function readState(s: Server, base: Bytes, state: Bytes): void {
-  s.call(
-    "ZCARD",
-    queueKey(base, state === "scheduled" ? "schedule" : state === "awaiting_children" ? "awaiting" : state),
-  );
 }
 
 /** Positions in a change log entry. */
@@ -96,29 +78,8 @@ export function logChange(batch: Batch, event: Bytes, ref: Bytes, from: Bytes, v
   entries[entries.length] = entry;
 }
 
-/** Positions in the fields that {@link trimChanges} reads. */
-const LOG_SIZE = 0;
-const LOG_SINCE = 1;
-
-/**
- * Runs after every `changes_max` changes, and deletes those from before its previous run.
- *
- * @cold
- */
-function trimChanges(s: Server, batch: Batch): void {
-  const key = changesKey(batch.base);
-  const settings = s.call("HMGET", metaKey(batch.base), "changes_max", "changes_since");
-  const most = Math.max(CHANGES_MIN, wholeOr(s, settings[LOG_SIZE], CHANGES_DEFAULT));
-  s.call("XTRIM", key, "MINID", Math.min(wholeOr(s, settings[LOG_SINCE], 0), s.now()));
-  // Bounds the log even if the clock stands still.
-  s.call("XTRIM", key, "MAXLEN", Math.max(most, batch.logged));
-  s.call("HSET", metaKey(batch.base), "changes_left", most, "changes_since", s.now());
-}
-
 export function endBatch(s: Server, batch: Batch): void {
-  for (const entry of batch.entries) s.call("XADD", changesKey(batch.base), "*", ...entry);
-  if (batch.logged > 0 && s.call("HINCRBY", metaKey(batch.base), "changes_left", -batch.logged) <= 0)
-    trimChanges(s, batch);
+  appendChanges(s, batch.base, batch.entries, batch.logged);
 }
 
 /** Publishes an ordinary event. `logged` lets a reader of the change log skip it. @cold */
@@ -135,14 +96,14 @@ export function publishChange(s: Server, batch: Batch, event: Bytes, id: Bytes, 
  * @cold
  */
 export function publishByRef(s: Server, batch: Batch, event: Bytes, id: Bytes, ref: Bytes, more: Bytes[]): void {
-  if (batch.mirrored || ref === id) publishChange(s, batch, event, id, more);
+  if (batch.hasEventStream || ref === id) publishChange(s, batch, event, id, more);
   else {
     const fields = `${eventField(s, more[0], more[1])}${eventField(s, more[2], more[3])},"logged":"1","alias":${s.json(ref)}`;
     publishEvent(s, batch.base, event, id, fields);
   }
 }
 
-/** Returns why `token` does not hold a job's lease, or an empty string. The token `0` holds every lease. */
+/** Returns why a lock token does not own a job's lease, or an empty string. The lock token `0` owns every lease. */
 export function ownerFault(state: Bytes | false, owner: Bytes | false, token: Bytes): Bytes {
   if (state !== "active") return token === "0" ? "state" : "unlocked";
   return token === "0" || owner === token ? "" : "stolen";

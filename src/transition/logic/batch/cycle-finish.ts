@@ -2,41 +2,40 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { nestedChange } from "../../store/change.ts";
+import { sampleMinutes, tally } from "../../store/counters.ts";
+import { EVENT_RESULT_BYTES_MAX, NO_AUDIENCE } from "../../store/events.ts";
 import {
-  activeKey,
-  completedKey,
-  deduplicationKey,
-  dependenciesKey,
-  failedKey,
-  jobKey,
-  logsKey,
-  metaKey,
-  metricsKey,
-  metricsPointsKey,
-  queueKey,
-} from "../../store/keys.ts";
-import { aliasesOf } from "../../store/name-release.ts";
-import { addAtScore, removeMembers } from "../bulk.ts";
-import { EVENT_RESULT_BYTES_MAX } from "../event/event.ts";
-import { completeOne } from "../finish/complete-run.ts";
-import { tally } from "../finish/counters.ts";
-import { JOB_OWNER, JOB_PARENT, JOB_TOKEN } from "../finish/job-fields.ts";
-import { ALL, defaultPolicy, dropOldest, type Leavers } from "../finish/retention.ts";
-import { readHolder } from "../finish/settle.ts";
-import { kill } from "../retry/requeue.ts";
-import { countOf, isJobId } from "../row.ts";
+  ALL,
+  countFinished,
+  dropOldest,
+  type Leavers,
+  listCompleted,
+  listOldest,
+  typeCheckFinished,
+} from "../../store/finished.ts";
+import { areAllChildless, countFailedChildren, readOpenCount } from "../../store/flows/children.ts";
+import { JOB_OWNER, JOB_PARENT, JOB_TOKEN, readHolder } from "../../store/holder.ts";
 import {
-  allowWrites,
-  type Batch,
-  logChange,
+  clearField,
+  countOf,
+  deletePlainJob,
+  isJobId,
   orEmpty,
-  ownerFault,
-  publishByRef,
-  publishChange,
-  refOf,
-  resolveRef,
+  readField,
+  readFields,
   wholeOr,
-} from "./batch.ts";
+  writeField,
+} from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
+import { allowWrites, dropLeases } from "../../store/leases.ts";
+import { aliasesOf } from "../../store/name-release.ts";
+import { addToSetting } from "../../store/settings.ts";
+import { markCompleted } from "../../store/state.ts";
+import { completeOne } from "../finish/complete-run.ts";
+import { defaultPolicy } from "../finish/retention.ts";
+import { kill } from "../retry/requeue.ts";
+import { type Batch, logChange, ownerFault, publishByRef, publishChange, refOf, resolveRef } from "./batch.ts";
 import { reportAndResume } from "./dependencies.ts";
 import { fileFinished, startOrDelay } from "./move-job.ts";
 import { cycleWidth } from "./step-syntax.ts";
@@ -61,8 +60,8 @@ export function startFinishing(time: Bytes, count: number, cutoff: number, limit
 
 function filePlain(s: Server, batch: Batch, run: Finishing): void {
   if (run.plain.length === 0) return;
-  if (run.count > 0) addAtScore(s, completedKey(batch.base), batch.now, run.plain);
-  removeMembers(s, activeKey(batch.base), run.plain);
+  if (run.count > 0) listCompleted(s, batch.base, run.plain, batch.now, 0);
+  dropLeases(s, batch.base, run.plain);
   tally(s, batch.base, "completed", run.plain.length);
   run.plain = [];
 }
@@ -72,30 +71,29 @@ function finishLinked(s: Server, batch: Batch, run: Finishing, id: Bytes, isDone
   const base = batch.base;
   const row = jobKey(base, id);
   const holder = readHolder(s, row);
-  const next = s.call("HGET", row, "next");
+  const next = readField(s, row, "next");
   const policy = defaultPolicy();
   policy.doneCount = run.count === 0 ? 0 : ALL;
   policy.deadCount = policy.doneCount;
   reportAndResume(s, batch, id, isDone ? "done" : "failed", value);
   if (!isDone && run.count === 0) reportAndResume(s, batch, id, "removed", "");
-  // History records the worker instead of the token. The parents were already notified.
-  holder[JOB_OWNER] = orEmpty(s.call("HGET", row, "worker"));
+  // History records the worker instead of the lock token. The parents were already notified.
+  holder[JOB_OWNER] = orEmpty(readField(s, row, "worker"));
   holder[JOB_PARENT] = false;
   if (isDone) completeOne(s, base, id, orEmpty(holder[JOB_TOKEN]), holder, value, policy);
-  else kill(s, base, id, holder, value, policy);
+  else kill(s, nestedChange(base, NO_AUDIENCE), id, holder, value, policy);
   if (run.count > 0) fileFinished(s, base, id, isDone ? "completed" : "dead", batch.now);
-  if (next !== false && s.call("HGET", jobKey(base, next), "state") === "scheduled") {
-    logChange(batch, "added", refOf(s, base, next), "", orEmpty(s.call("HGET", jobKey(base, next), "name")));
+  if (next !== false && readField(s, jobKey(base, next), "state") === "scheduled") {
+    logChange(batch, "added", refOf(s, base, next), "", orEmpty(readField(s, jobKey(base, next), "name")));
     // The successor counts as added now: it uses up a number and has no previous state.
-    s.call("HINCRBY", metaKey(base), "serial", 1);
-    s.call("HDEL", jobKey(base, next), "state");
-    startOrDelay(s, batch, next, "back");
+    addToSetting(s, base, "serial", 1);
+    startOrDelay(s, batch, next, "back", true);
   }
 }
 
 /** @cold */
 function publishCompleted(s: Server, batch: Batch, id: Bytes, ref: Bytes, result: Bytes): void {
-  const attempts = orEmpty(s.call("HGET", jobKey(batch.base, id), "attempts"));
+  const attempts = orEmpty(readField(s, jobKey(batch.base, id), "attempts"));
   const isLarge = result.length > EVENT_RESULT_BYTES_MAX;
   const shown = isLarge ? s.text(result.length) : result;
   publishByRef(s, batch, "completed", id, ref, [
@@ -108,16 +106,16 @@ function publishCompleted(s: Server, batch: Batch, id: Bytes, ref: Bytes, result
 
 /** Whether every `done` step names its job by ID and none has children. That saves two reads per job. */
 export function areChildless(s: Server, base: Bytes, args: Bytes[], from: number): boolean {
-  const keys: Bytes[] = [];
+  const ids: Bytes[] = [];
   let at = from;
   while (at < args.length) {
     if (args[at] === "done") {
       if (args[at + 1].length !== 14 || !isJobId(args[at + 1])) return false;
-      keys[keys.length] = dependenciesKey(jobKey(base, args[at + 1]));
+      ids[ids.length] = args[at + 1];
     }
     at += cycleWidth(args[at]);
   }
-  return keys.length > 0 && s.call("EXISTS", ...keys) === 0;
+  return ids.length > 0 && areAllChildless(s, base, ids);
 }
 
 /** Positions in the fields that {@link finishAnyDone} reads. */
@@ -135,11 +133,11 @@ function finishAnyDone(s: Server, batch: Batch, run: Finishing, args: Bytes[], a
   const id = resolveRef(s, batch.base, args[at + 1]);
   if (id === "") return "gone";
   const row = jobKey(batch.base, id);
-  const fields = s.call("HMGET", row, "state", "owner", "alias");
+  const fields = readFields(s, row, ["state", "owner", "alias"]);
   if (fields[ANY_STATE] === false) return "gone";
-  const open = s.call("GET", dependenciesKey(row));
+  const open = readOpenCount(s, row);
   if (open !== false && open !== "0")
-    return wholeOr(s, open, 0) > s.call("HLEN", failedKey(row)) ? "children" : "failed_child";
+    return wholeOr(s, open, 0) > countFailedChildren(s, row) ? "children" : "failed_child";
   const fault = ownerFault(fields[ANY_STATE], fields[ANY_OWNER], args[at + 2]);
   if (fault !== "") return fault;
   const ref = fields[ANY_ALIAS] === false ? id : fields[ANY_ALIAS];
@@ -160,7 +158,12 @@ const DONE_WAIT = 4;
 const DONE_PARENT = 5;
 const DONE_ALIAS = 6;
 
-/** `done`: reference, token, result. Returns `ok` or the failed condition. */
+/**
+ * `done`: reference, lock token, result. Returns `ok` or the failed condition.
+ *
+ * It is a shortcut for a job without children or other links, which saves 25% (one job) to 44% (ten retained jobs) of the
+ * server's instructions for the call.
+ */
 export function finishDone(
   s: Server,
   batch: Batch,
@@ -170,12 +173,11 @@ export function finishDone(
   childless: boolean,
 ): Bytes {
   if (!childless) return finishAnyDone(s, batch, run, args, at);
-  const call = s.call;
   const base = batch.base;
   const id = args[at + 1];
   const result = args[at + 3];
   const row = jobKey(base, id);
-  const fields = call("HMGET", row, "state", "owner", "group", "dedup", "wait", "parent", "alias");
+  const fields = readFields(s, row, ["state", "owner", "group", "dedup", "wait", "parent", "alias"]);
   const ref = fields[DONE_ALIAS];
   const isPlain =
     fields[DONE_GROUP] === false &&
@@ -188,11 +190,11 @@ export function finishDone(
   if (batch.audience > 0) publishCompleted(s, batch, id, ref, result);
   run.completed += 1;
   run.plain[run.plain.length] = id;
-  if (run.count === 0) call("DEL", row, logsKey(row), deduplicationKey(base, ref));
+  if (run.count === 0) deletePlainJob(s, base, row, ref);
   else {
-    if (run.plain.length === 1) call("ZCARD", completedKey(base));
-    call("HDEL", row, "owner");
-    call("HSET", row, "state", "completed", "finished_at", run.time, "result", result);
+    if (run.plain.length === 1) typeCheckFinished(s, base, "completed");
+    clearField(s, row, "owner");
+    markCompleted(s, row, run.time, ["result", result]);
   }
   return "ok";
 }
@@ -204,7 +206,7 @@ const FAILED_ATTEMPTS = 2;
 const FAILED_STALLED = 3;
 const FAILED_DEFERRED = 4;
 
-/** `fail`: reference, token, error, stack traces, allowed attempts. Returns `ok` or the failed condition. @cold */
+/** `fail`: reference, lock token, error, stack traces, allowed attempts. Returns `ok` or the failed condition. @cold */
 export function finishFailed(s: Server, batch: Batch, run: Finishing, args: Bytes[], at: number): Bytes {
   const error = args[at + 3];
   filePlain(s, batch, run);
@@ -212,7 +214,7 @@ export function finishFailed(s: Server, batch: Batch, run: Finishing, args: Byte
   if (id === "") return "gone";
   const ref = refOf(s, batch.base, id);
   const row = jobKey(batch.base, id);
-  const fields = s.call("HMGET", row, "state", "owner", "attempts", "stalled", "deferred");
+  const fields = readFields(s, row, ["state", "owner", "attempts", "stalled", "deferred"]);
   const fault =
     fields[FAILED_STATE] === false ? "gone" : ownerFault(fields[FAILED_STATE], fields[FAILED_OWNER], args[at + 2]);
   if (fault !== "") return fault;
@@ -223,8 +225,8 @@ export function finishFailed(s: Server, batch: Batch, run: Finishing, args: Byte
   if (failures >= s.num(args[at + 5])) logChange(batch, "exhausted", ref, "", s.text(failures));
   publishChange(s, batch, "failed", id, ["attempts", orEmpty(fields[FAILED_ATTEMPTS]), "error", error]);
   publishChange(s, batch, "dead", id, ["error", error]);
-  s.call("HDEL", row, "doomed");
-  if (args[at + 4] !== "") s.call("HSET", row, "stacktrace", args[at + 4]);
+  clearField(s, row, "doomed");
+  if (args[at + 4] !== "") writeField(s, row, "stacktrace", args[at + 4]);
   finishLinked(s, batch, run, id, false, error);
   run.failed += 1;
   return "ok";
@@ -233,41 +235,19 @@ export function finishFailed(s: Server, batch: Batch, run: Finishing, args: Byte
 /** @cold */
 function evictFinished(s: Server, batch: Batch, run: Finishing, state: Bytes, added: number): void {
   const base = batch.base;
-  const key = queueKey(base, state);
-  const size = s.call("ZCARD", key);
+  const size = countFinished(s, base, state);
   const most = Math.min(size, Math.min(EVICT_MAX, Math.min(run.limit, EVICT_MAX) * added));
   let count = Math.max(0, Math.min(size - run.count, EVICT_MAX));
   while (run.cutoff > 0 && count < most) {
-    const oldest = s.call("ZRANGE", key, count, count);
-    if (wholeOr(s, s.call("HGET", jobKey(base, oldest[0]), "finished_at"), 0) > run.cutoff) break;
+    const oldest = listOldest(s, base, state, count, count);
+    if (wholeOr(s, readField(s, jobKey(base, oldest[0]), "finished_at"), 0) > run.cutoff) break;
     count += 1;
   }
   if (count === 0) return;
-  const ids = s.call("ZRANGE", key, 0, count - 1);
+  const ids = listOldest(s, base, state, 0, count - 1);
   if (state === "dead") for (const id of ids) reportAndResume(s, batch, id, "removed", "");
   const leavers: Leavers = { ids, aliases: aliasesOf(s, base, ids) };
   dropOldest(s, base, state, leavers);
-}
-
-/** Positions in the fields that {@link sampleMinutes} reads. */
-const SAMPLED_AT = 0;
-const SAMPLED_BEFORE = 1;
-
-/** Counts jobs, and closes one data point for each minute that has passed. @cold */
-function sampleMinutes(s: Server, batch: Batch, which: Bytes, added: number, points: number): void {
-  const call = s.call;
-  const key = metricsKey(batch.base, which);
-  const before = call("HINCRBY", key, "sampled", added) - added;
-  const last = call("HMGET", key, "sampled_at", "sampled_before");
-  const minutes = Math.min(
-    points,
-    Math.floor(batch.now / 60000) - Math.floor(wholeOr(s, last[SAMPLED_AT], batch.now) / 60000),
-  );
-  if (last[SAMPLED_AT] !== false && minutes <= 0) return;
-  for (let i = 0; i < minutes; i += 1)
-    call("LPUSH", metricsPointsKey(batch.base, which), i === 0 ? before - wholeOr(s, last[SAMPLED_BEFORE], 0) : 0);
-  call("LTRIM", metricsPointsKey(batch.base, which), 0, points - 1);
-  call("HSET", key, "sampled_at", batch.now, "sampled_before", before);
 }
 
 /** Returns how many jobs the run finished. */
@@ -276,7 +256,7 @@ export function endFinishing(s: Server, batch: Batch, run: Finishing, points: nu
   const evicts = run.count > 0 && (run.count < ALL || run.cutoff > 0);
   if (evicts && run.completed > 0) evictFinished(s, batch, run, "completed", run.completed);
   if (evicts && run.failed > 0) evictFinished(s, batch, run, "dead", run.failed);
-  if (points > 0 && run.completed > 0) sampleMinutes(s, batch, "completed", run.completed, points);
-  if (points > 0 && run.failed > 0) sampleMinutes(s, batch, "failed", run.failed, points);
+  if (points > 0 && run.completed > 0) sampleMinutes(s, batch.base, batch.now, "completed", run.completed, points);
+  if (points > 0 && run.failed > 0) sampleMinutes(s, batch.base, batch.now, "failed", run.failed, points);
   return run.completed + run.failed;
 }

@@ -1,9 +1,17 @@
-/** The `take` steps of `CYCLE`: claims one job for each token. */
+/** The `take` steps of `CYCLE`: claims one job for each lock token. */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server, TransitionReply } from "../../server.ts";
-import { activeKey, jobKey, pendingKey, rateWindowKey, wakeKey } from "../../store/keys.ts";
-import { dueIn, NUMBER_MAX } from "../bound.ts";
+import { NO_AUDIENCE } from "../../store/events.ts";
+import { clearField, countFields, readFields, wholeOr, writeFields } from "../../store/job.ts";
+import type { JobField } from "../../store/job-field.generated.ts";
+import { activeKey, jobKey, pendingKey } from "../../store/keys.ts";
+import { addLeasesFor, typeCheckLeases, unpackLeases } from "../../store/leases.ts";
+import { readWindowCount, windowTtl, writeWindowCount } from "../../store/limits/rates.ts";
+import { peekReady, popReady } from "../../store/ready.ts";
+import { markActive } from "../../store/state.ts";
+import { wakeWorker } from "../../store/wake.ts";
 import { claimFrom } from "../claim/claim.ts";
 import {
   CLAIMED_NAME,
@@ -18,14 +26,10 @@ import {
 } from "../claim/claim-state.ts";
 import { allowedJobs, deniesTakeFresh, endClaim } from "../claim/feature-hooks.generated.ts";
 import { type Features, META_RATE_MAX } from "../claim/features.generated.ts";
-import { writeLeases } from "../claim/lease.ts";
-import { unpackLeases } from "../claim/lease-encoding.ts";
 import { readFeatures } from "../claim/read-features.generated.ts";
-import { push } from "../claim/wake.ts";
-import { NO_AUDIENCE } from "../event/event.ts";
 import { claimRound } from "../lane/round-robin.ts";
 import { endCooldowns } from "../rate-limit/lane-cooldown.ts";
-import { type Batch, logChange, publishByRef, wholeOr } from "./batch.ts";
+import { type Batch, logChange, publishByRef } from "./batch.ts";
 import { promoteByCaller } from "./move-job.ts";
 
 /** Positions in the arguments of `CYCLE`. */
@@ -81,26 +85,25 @@ function gatherFields(into: Bytes[], names: Bytes[], values: (Bytes | false)[], 
   }
 }
 
-/** Hands each claimed job to its token. Returns how many count against the caller's rate limit. */
+/** Hands each claimed job to its lock token. Returns how many count against the caller's rate limit. */
 function assignTokens(s: Server, batch: Batch, taking: Taking, claim: Claim, args: Bytes[]): number {
-  const call = s.call;
   const jobs = taking.jobs;
-  const usual: Bytes[] = ["alias", "doomed", "priority", "progress", "parent_info", "delay"];
-  const history: Bytes[] = ["attempts", "stalled", "deferred", "starts_from", "last_error", "stacktrace"];
+  const usual: JobField[] = ["alias", "doomed", "priority", "progress", "parent_info", "delay"];
+  const history: JobField[] = ["attempts", "stalled", "deferred", "starts_from", "last_error", "stacktrace"];
   const stop = claim.jobs.length / CLAIMED_WIDTH;
   let charged = 0;
   for (let i = 0; i < stop; i += 1) {
     const id = claim.jobs[i * CLAIMED_WIDTH] as Bytes;
     const row = jobKey(batch.base, id);
-    const fields = call("HMGET", row, ...usual);
+    const fields = readFields(s, row, usual);
     const ref = fields[USUAL_ALIAS] === false ? id : fields[USUAL_ALIAS];
     const more: Bytes[] = [];
     gatherFields(more, usual, fields, 1);
     if (claim.jobs[i * CLAIMED_WIDTH + CLAIMED_TOKEN] !== 1)
-      gatherFields(more, history, call("HMGET", row, ...history), 0);
+      gatherFields(more, history, readFields(s, row, history), 0);
     if (fields[USUAL_DOOMED] === false) charged += 1;
-    call("HSET", row, "owner", taking.tokens[i], "started_at", args[NOW], "worker", args[WORKER]);
-    if (args[WORKER] === "") call("HDEL", row, "worker");
+    writeFields(s, row, ["owner", taking.tokens[i], "started_at", args[NOW], "worker", args[WORKER]]);
+    if (args[WORKER] === "") clearField(s, row, "worker");
     logChange(batch, "active", ref, "pending", "");
     if (batch.audience > 0)
       publishByRef(s, batch, "active", id, ref, [
@@ -122,16 +125,14 @@ function assignTokens(s: Server, batch: Batch, taking: Taking, claim: Claim, arg
 
 /** Claims with every feature. The queue's rate limit takes precedence over the caller's. @cold */
 function takeAny(s: Server, batch: Batch, taking: Taking, args: Bytes[], found: Features): void {
-  const call = s.call;
   const base = batch.base;
-  const limiter = rateWindowKey(base);
   const isDue = found.firstScheduled !== "" && found.firstDueAt <= batch.now;
   if (isDue) promoteByCaller(s, batch);
   const features = isDue ? readFeatures(s, base) : found;
   let due = features.firstScheduled === "" ? NUMBER_MAX : features.firstDueAt;
   const queueMax = features.settings === false ? false : features.settings[META_RATE_MAX];
   const max = wholeOr(s, queueMax, s.num(args[RATE_MAX]));
-  const used = max > 0 && call("PTTL", limiter) > 0 ? wholeOr(s, call("GET", limiter), 0) : 0;
+  const used = max > 0 && windowTtl(s, base) > 0 ? wholeOr(s, readWindowCount(s, base), 0) : 0;
   const want = max > 0 ? Math.max(0, Math.min(taking.tokens.length, max - used)) : taking.tokens.length;
   // The events are published below, by reference.
   features.audience = NO_AUDIENCE;
@@ -144,36 +145,30 @@ function takeAny(s: Server, batch: Batch, taking: Taking, args: Bytes[], found: 
   const limitedMs = endClaim(s, claim);
   const charged = assignTokens(s, batch, taking, claim, args);
   if (max > 0 && queueMax === false && charged > 0) {
-    call(
-      "SET",
-      limiter,
-      used + charged,
-      "PXAT",
-      dueIn(s, Math.max(1, used > 0 ? call("PTTL", limiter) : s.num(args[RATE_MS]))),
-    );
+    writeWindowCount(s, base, used + charged, Math.max(1, used > 0 ? windowTtl(s, base) : s.num(args[RATE_MS])));
   }
-  if (max > 0 && used + charged >= max) taking.limitedMs = Math.max(0, call("PTTL", limiter));
+  if (max > 0 && used + charged >= max) taking.limitedMs = Math.max(0, windowTtl(s, base));
   if (limitedMs >= 0) due = Math.min(due, batch.now + limitedMs);
   if (due < NUMBER_MAX) taking.nextAt = due;
 }
 
 /** @cold */
 function readOptional(s: Server, row: Bytes): Bytes[] {
-  const names: Bytes[] = ["group", "doomed", "priority", "progress", "parent_info", "delay"];
+  const names: JobField[] = ["group", "doomed", "priority", "progress", "parent_info", "delay"];
   const more: Bytes[] = [];
-  gatherFields(more, names, s.call("HMGET", row, ...names), 0);
+  gatherFields(more, names, readFields(s, row, names), 0);
   return more;
 }
 
 /**
- * A shortcut for jobs on their first attempt, which reads and writes each hash once instead of twice. Returns false,
- * unchanged, if it meets others. test/unit/transition/batch-shortcuts.prop.test.ts compares it with {@link takeAny}.
+ * A shortcut for jobs on their first attempt, which reads and writes each hash once instead of twice. That saves
+ * 13% of the server's instructions for the call. Returns false without any effect if it meets another kind of job.
+ * test/unit/transition/batch-shortcuts.prop.test.ts compares it with {@link takeAny}.
  */
 function takeFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[]): boolean {
-  const call = s.call;
   const base = batch.base;
   const jobs: TransitionReply[] = [];
-  const ids = call("ZRANGE", pendingKey(base), "0", taking.tokens.length - 1);
+  const ids = peekReady(s, pendingKey(base), taking.tokens.length - 1);
   if (ids.length === 0) return true;
   const rows: Bytes[] = [];
   const none: Bytes[] = [];
@@ -182,7 +177,7 @@ function takeFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[]): bool
   for (const id of ids) {
     const i = taken.length;
     const row = jobKey(base, id);
-    const fields = call("HMGET", row, "state", "attempts", "alias", "payload", "name", "opts", "dedup");
+    const fields = readFields(s, row, ["state", "attempts", "alias", "payload", "name", "opts", "dedup"]);
     const ref = fields[ALIAS];
     const payload = fields[PAYLOAD];
     const name = fields[NAME];
@@ -191,7 +186,7 @@ function takeFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[]): bool
     if (ref === false || payload === false || name === false || opts === false) return false;
     if (bytes > 0 && bytes + payload.length > PAYLOAD_MAX) break;
     // Counting the fields is cheaper than looking for each one that is usually absent.
-    const more = call("HLEN", row) === FRESH_FIELDS ? none : readOptional(s, row);
+    const more = countFields(s, row) === FRESH_FIELDS ? none : readOptional(s, row);
     if (more.length > 0 && more[0] === "group") return false;
     bytes += payload.length;
     rows[i] = row;
@@ -212,33 +207,17 @@ function takeFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[]): bool
 
 /** Leases the jobs that {@link takeFresh} read. */
 function leaseFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[], ids: Bytes[], rows: Bytes[]): void {
-  const call = s.call;
   const base = batch.base;
   const jobs = taking.jobs;
   const stop = ids.length;
-  call("ZREMRANGEBYRANK", pendingKey(base), "0", stop - 1);
+  popReady(s, pendingKey(base), stop);
   if (stop >= UNPACK_MIN) unpackLeases(s, activeKey(base));
-  writeLeases(s, activeKey(base), ids, s.num(args[LEASE_MS]));
+  addLeasesFor(s, activeKey(base), ids, s.num(args[LEASE_MS]));
   for (let i = 0; i < stop; i += 1) {
     const ref = jobs[i * TAKEN_WIDTH + TAKEN_REFERENCE] as Bytes;
     const token = taking.tokens[i];
-    if (args[WORKER] === "")
-      call("HSET", rows[i], "state", "active", "attempts", "1", "owner", token, "started_at", args[NOW]);
-    else
-      call(
-        "HSET",
-        rows[i],
-        "state",
-        "active",
-        "attempts",
-        "1",
-        "owner",
-        token,
-        "started_at",
-        args[NOW],
-        "worker",
-        args[WORKER],
-      );
+    if (args[WORKER] === "") markActive(s, rows[i], "1", ["owner", token, "started_at", args[NOW]]);
+    else markActive(s, rows[i], "1", ["owner", token, "started_at", args[NOW], "worker", args[WORKER]]);
     logChange(batch, "active", ref, "pending", "");
     if (batch.audience > 0)
       publishByRef(s, batch, "active", ids[i], ref, [
@@ -254,11 +233,11 @@ function leaseFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[], ids:
 export function takeJobs(s: Server, batch: Batch, taking: Taking, args: Bytes[], usesShortcut: boolean): void {
   const base = batch.base;
   const features = readFeatures(s, base);
-  s.call("ZCARD", activeKey(base));
+  typeCheckLeases(s, base);
   const due = features.firstScheduled === "" ? NUMBER_MAX : features.firstDueAt;
   const isSimple = args[RATE_MAX] === "0" && due > batch.now && !deniesTakeFresh(features);
   if (!usesShortcut || !isSimple || !takeFresh(s, batch, taking, args)) takeAny(s, batch, taking, args, features);
   else if (due < NUMBER_MAX) taking.nextAt = due;
   // This worker may be busy by then, so wake an idle one to set a timer too.
-  if (taking.nextAt > 0 && taking.jobs.length > 0) push(s, wakeKey(base));
+  if (taking.nextAt > 0 && taking.jobs.length > 0) wakeWorker(s, base);
 }

@@ -1,10 +1,11 @@
 /**
- * Parents and children in batches. The keys are those of `step/flow/`, but a failed child marks its parent as `doomed`
+ * Parents and children in batches. The keys are those of `logic/flow/`, but a failed child marks its parent as `doomed`
  * for a worker to fail, a removed child leaves no trace, and a rerun child is waited for again.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { unlistDeadline } from "../../store/deadlines.ts";
 import {
   CHILD_DONE,
   CHILD_FORGOTTEN,
@@ -13,51 +14,67 @@ import {
   indexAdded,
   markChild,
   reindexChild,
+  unindexChild,
 } from "../../store/flows/child-index.ts";
-import { isForgotten } from "../../store/flows/children.ts";
 import {
-  childrenKey,
-  childStatesKey,
-  deduplicationKey,
-  dependenciesKey,
-  failedKey,
-  jobKey,
-  jobPartKey,
-  pendingKey,
-  processedKey,
-  scheduleKey,
-  ttlKey,
-  unsuccessfulKey,
-} from "../../store/keys.ts";
+  clearChildFailure,
+  clearChildResult,
+  clearIgnoredError,
+  detachChild,
+  isChildDone,
+  isChildFailed,
+  isChildIgnored,
+  isForgotten,
+  openChildCount,
+  readChildEntry,
+  readIgnoredError,
+  readOpenCount,
+  recordChildFailure,
+  recordChildResult,
+  recordIgnoredError,
+  registerChild,
+  unregisterChild,
+  writeOpenCount,
+} from "../../store/flows/children.ts";
+import {
+  clearField,
+  clearFields,
+  deleteRow,
+  hasField,
+  jobExists,
+  orEmpty,
+  readField,
+  readFields,
+} from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
+import { freeHeldName, heldDedup } from "../../store/names.ts";
+import { stopWaiting } from "../../store/ready.ts";
+import { unscheduleJob } from "../../store/schedule.ts";
 import { doomJob } from "../claim/ttl.ts";
 import { queueOf, readParentLinks, signalDone, signalFailed, signalRemoved } from "../flow/parent-links.ts";
 import { erase } from "../remove/erase.ts";
-import { deleteRow } from "../row.ts";
-import { type Batch, logChange, orEmpty, publishChange, refOf, wholeOr } from "./batch.ts";
+import { type Batch, logChange, publishChange, refOf } from "./batch.ts";
 import { moveJob, startOrDelay } from "./move-job.ts";
 
 /** A placeholder child. It keeps a new parent waiting until `seal` says that all its children were added. */
 export const UNSEALED = "JOB00000000000";
 
 function addOpen(s: Server, row: Bytes, change: number): void {
-  s.call("SET", dependenciesKey(row), Math.max(0, wholeOr(s, s.call("GET", dependenciesKey(row)), 0) + change));
+  writeOpenCount(s, row, Math.max(0, openChildCount(s, row) + change));
 }
 
 export function isOpenChild(s: Server, row: Bytes, child: Bytes): boolean {
-  const entry = s.call("HGET", childrenKey(row), child);
+  const entry = readChildEntry(s, row, child);
   if (entry === false || isForgotten(s, entry)) return false;
-  for (const side of ["processed", "unsuccessful", "failed"]) {
-    if (s.call("HEXISTS", jobPartKey(row, side), child) === 1) return false;
-  }
-  return true;
+  return !isChildDone(s, row, child) && !isChildIgnored(s, row, child) && !isChildFailed(s, row, child);
 }
 
 export function isUnblocked(s: Server, row: Bytes): boolean {
-  return s.call("GET", dependenciesKey(row)) === "0" && s.call("HGET", row, "state") === "awaiting_children";
+  return readOpenCount(s, row) === "0" && readField(s, row, "state") === "awaiting_children";
 }
 
 function resumeParent(s: Server, batch: Batch, parent: Bytes): void {
-  startOrDelay(s, batch, parent, s.call("HEXISTS", jobKey(batch.base, parent), "priority") === 1 ? "back" : "front");
+  startOrDelay(s, batch, parent, hasField(s, jobKey(batch.base, parent), "priority") ? "back" : "front", false);
 }
 
 export function resumeIfUnblocked(s: Server, batch: Batch, parent: Bytes): void {
@@ -65,40 +82,39 @@ export function resumeIfUnblocked(s: Server, batch: Batch, parent: Bytes): void 
 }
 
 function applyPolicy(s: Server, batch: Batch, parent: Bytes, child: Bytes, entry: Bytes, error: Bytes): void {
-  const call = s.call;
   const row = jobKey(batch.base, parent);
   const policy = entry.slice(0, 2);
-  const state = call("HGET", row, "state");
+  const state = readField(s, row, "state");
   if (policy === "wt") return;
   if (policy === "fp") {
-    call("HSET", failedKey(row), child, error);
-    if (state === "scheduled") call("HDEL", row, "delay");
+    recordChildFailure(s, row, child, error);
+    if (state === "scheduled") clearField(s, row, "delay");
     if (state === "scheduled" || state === "awaiting_children") resumeParent(s, batch, parent);
     if (state !== "dead") doomJob(s, batch.base, parent, entry);
     return;
   }
-  if (policy === "rm") call("HSET", childrenKey(row), child, `-${entry.slice(2)}`);
-  else call("HSET", unsuccessfulKey(row), child, error);
+  if (policy === "rm") detachChild(s, row, child, entry);
+  else recordIgnoredError(s, row, child, error);
   addOpen(s, row, -1);
   if (policy === "co" && state === "awaiting_children") resumeParent(s, batch, parent);
 }
 
 /** Records that a child is `done`, `failed`, `removed` or `reopened`. Returns whether the parent was waiting for it. */
 export function recordChild(s: Server, batch: Batch, parent: Bytes, child: Bytes, how: Bytes, value: Bytes): boolean {
-  const call = s.call;
   const row = jobKey(batch.base, parent);
-  if (call("EXISTS", row) === 0) return false;
-  const entry = call("HGET", childrenKey(row), child);
+  if (!jobExists(s, row)) return false;
+  const entry = readChildEntry(s, row, child);
   if (entry === false) {
     // A child in another queue can end before `expect` arrives, which then picks this up.
     addOpen(s, row, 0);
-    if (how === "removed") indexAdded(s, row, call("HSET", childrenKey(row), child, "-\0"), [child], CHILD_FORGOTTEN);
-    else if (how !== "reopened") call("HSET", how === "done" ? processedKey(row) : unsuccessfulKey(row), child, value);
+    if (how === "removed") indexAdded(s, row, registerChild(s, row, child, "-\0"), [child], CHILD_FORGOTTEN);
+    else if (how === "done") recordChildResult(s, row, child, value);
+    else if (how !== "reopened") recordIgnoredError(s, row, child, value);
     return false;
   }
   if (how === "reopened") {
-    call("HDEL", failedKey(row), child);
-    addOpen(s, row, call("HDEL", processedKey(row), child) + call("HDEL", unsuccessfulKey(row), child));
+    clearChildFailure(s, row, child);
+    addOpen(s, row, clearChildResult(s, row, child) + clearIgnoredError(s, row, child));
     reindexChild(s, row, child);
     return false;
   }
@@ -107,8 +123,8 @@ export function recordChild(s: Server, batch: Batch, parent: Bytes, child: Bytes
     applyPolicy(s, batch, parent, child, entry, value);
     reindexChild(s, row, child);
   } else {
-    if (how === "done") call("HSET", processedKey(row), child, value);
-    else call("HSET", childrenKey(row), child, `-${entry.slice(2)}`);
+    if (how === "done") recordChildResult(s, row, child, value);
+    else detachChild(s, row, child, entry);
     addOpen(s, row, -1);
     markChild(s, row, child, how === "done" ? CHILD_DONE : CHILD_FORGOTTEN);
   }
@@ -125,28 +141,27 @@ export function adoptChild(
   policy: Bytes,
   ref: Bytes,
 ): void {
-  const call = s.call;
   const row = jobKey(batch.base, parent);
-  const known = call("HGET", childrenKey(row), child);
+  const known = readChildEntry(s, row, child);
   if (known !== false && (known === "-\0" || !isForgotten(s, known))) return;
   const home = queue === "" ? queueOf(batch.base) : queue;
-  const added = call("HSET", childrenKey(row), child, `${policy}\0${queue}\0\0${home}:${ref}`);
-  const isDone = call("HEXISTS", processedKey(row), child) === 1;
+  const added = registerChild(s, row, child, `${policy}\0${queue}\0\0${home}:${ref}`);
+  const isDone = isChildDone(s, row, child);
   indexAdded(s, row, added, [child], isDone ? CHILD_DONE : CHILD_OPEN);
   if (isDone) return;
   addOpen(s, row, 1);
-  const error = call("HGET", unsuccessfulKey(row), child);
+  const error = readIgnoredError(s, row, child);
   if (error === false) return;
-  call("HDEL", unsuccessfulKey(row), child);
+  clearIgnoredError(s, row, child);
   recordChild(s, batch, parent, child, "failed", error);
 }
 
 export function sealParent(s: Server, batch: Batch, parent: Bytes): void {
   const row = jobKey(batch.base, parent);
   if (batch.incomplete[row] === true) return;
-  if (s.call("HDEL", childrenKey(row), UNSEALED) === 1) {
+  if (unregisterChild(s, row, UNSEALED)) {
     addOpen(s, row, -1);
-    if (hasChildIndex(s, row)) s.call("ZREM", childStatesKey(row), UNSEALED);
+    if (hasChildIndex(s, row)) unindexChild(s, row, UNSEALED);
   }
   resumeIfUnblocked(s, batch, parent);
 }
@@ -154,7 +169,7 @@ export function sealParent(s: Server, batch: Batch, parent: Bytes): void {
 /** Reports a job's outcome to its parents. Returns the parent in this queue if it was waiting for the job. */
 export function reportToParents(s: Server, batch: Batch, id: Bytes, how: Bytes, value: Bytes): Bytes {
   const base = batch.base;
-  const parent = s.call("HGET", jobKey(base, id), "parent");
+  const parent = readField(s, jobKey(base, id), "parent");
   if (parent === false) return "";
   const links = readParentLinks(s, base, id, parent, true);
   if (links.far.length > 0 && how !== "reopened") {
@@ -172,7 +187,7 @@ export function reportAndResume(s: Server, batch: Batch, id: Bytes, how: Bytes, 
 }
 
 export function unlinkParent(s: Server, row: Bytes): void {
-  s.call("HDEL", row, "parent", "parent_queue", "parent_policy", "parent_as", "parent_info");
+  clearFields(s, row, ["parent", "parent_queue", "parent_policy", "parent_as", "parent_info"]);
 }
 
 /** Positions in the fields of a job that is being removed. */
@@ -187,7 +202,7 @@ const ATTEMPTS = 7;
 const ALIAS = 8;
 
 function readForRemoval(s: Server, row: Bytes): (Bytes | false)[] {
-  return s.call("HMGET", row, "state", "group", "dedup", "priority", "next", "parent", "wait", "attempts", "alias");
+  return readFields(s, row, ["state", "group", "dedup", "priority", "next", "parent", "wait", "attempts", "alias"]);
 }
 
 /** Whether the job waits for its first claim and nothing but its alias refers to it, like most that are drained. */
@@ -199,12 +214,12 @@ function isUnlinked(fields: (Bytes | false)[]): boolean {
 
 /** Does what `erase` would do, in a quarter of the commands. */
 function eraseUnlinked(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[]): void {
-  const alias = deduplicationKey(base, orEmpty(fields[ALIAS]));
-  const ownsAlias = s.call("GET", alias) === id;
-  s.call("ZREM", ttlKey(base), id);
-  s.call("ZREM", fields[STATE] === "pending" ? pendingKey(base) : scheduleKey(base), id);
+  const aliasKey = heldDedup(s, base, fields[ALIAS], id);
+  unlistDeadline(s, base, id);
+  if (fields[STATE] === "pending") stopWaiting(s, base, id, false);
+  else unscheduleJob(s, base, id);
   deleteRow(s, jobKey(base, id));
-  if (ownsAlias) s.call("DEL", alias);
+  if (aliasKey !== "") freeHeldName(s, aliasKey);
 }
 
 /** Removes one job. Returns its parent in this queue if that now waits for nothing. */
@@ -224,7 +239,7 @@ function discardOne(s: Server, batch: Batch, id: Bytes, fields: (Bytes | false)[
 /** Removes the duplicate that is held back until `leader` finishes, which would otherwise become a job. @cold */
 function discardSuccessor(s: Server, batch: Batch, leader: Bytes, next: Bytes): void {
   const row = jobKey(batch.base, next);
-  if (s.call("HGET", row, "follows") !== leader) return;
+  if (readField(s, row, "follows") !== leader) return;
   const parent = discardOne(s, batch, next, readForRemoval(s, row));
   if (parent !== "") moveJob(s, batch, parent, "front", 0);
 }

@@ -1,35 +1,31 @@
 /** The steps that `EDIT` and `PUT` share. A group of steps ends at its first failed condition. */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { dueIn, NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import { countFailedChildren, openChildCount } from "../../store/flows/children.ts";
+import { recordAttempt } from "../../store/history.ts";
 import {
-  activeKey,
-  deduplicationNoteKey,
-  dependenciesKey,
-  failedKey,
-  jobKey,
-  logsKey,
-  seriesKey,
-  seriesRecordsKey,
-} from "../../store/keys.ts";
-import { heldDedup } from "../../store/names.ts";
-import { dueIn, NUMBER_MAX } from "../bound.ts";
+  type Attribute,
+  clearField,
+  countOf,
+  hasField,
+  orEmpty,
+  readField,
+  readFields,
+  setCount,
+  writeField,
+} from "../../store/job.ts";
+import type { JobField } from "../../store/job-field.generated.ts";
+import { activeKey, jobKey } from "../../store/keys.ts";
+import { allowWrites, readLeaseEnd, renewLease } from "../../store/leases.ts";
+import { appendLog } from "../../store/logs.ts";
+import { freeNotedName, heldDedup } from "../../store/names.ts";
+import { placeOne, sideOf } from "../../store/ready.ts";
+import { readSeriesRecord, replaceSeries } from "../../store/series.ts";
 import { notePresence } from "../claim/presence.ts";
 import { doomJob } from "../claim/ttl.ts";
-import { placeOne, sideOf } from "../claim/waiting.ts";
-import { recordAttempt } from "../retry/history.ts";
-import { countOf, setCount } from "../row.ts";
-import {
-  allowWrites,
-  type Batch,
-  logChange,
-  orEmpty,
-  ownerFault,
-  publishChange,
-  refOf,
-  resolveRef,
-  wholeOr,
-} from "./batch.ts";
+import { type Batch, logChange, ownerFault, publishChange, refOf, resolveRef } from "./batch.ts";
 import {
   adoptChild,
   discardJob,
@@ -55,26 +51,21 @@ export const REPLY_REF = 1;
 
 export function startGroup(s: Server, base: Bytes, ref: Bytes): StepGroup {
   const id = resolveRef(s, base, ref);
-  const isFound = ref === "" || (id !== "" && s.call("HEXISTS", jobKey(base, id), "state") === 1);
+  const isFound = ref === "" || (id !== "" && hasField(s, jobKey(base, id), "state"));
   return { id, reply: [isFound ? "ok" : "gone"] };
 }
 
 function waitFault(s: Server, row: Bytes, child: Bytes): Bytes {
-  if (s.call("HLEN", failedKey(row)) > 0) return "failed_child";
-  const waits = child === "" ? wholeOr(s, s.call("GET", dependenciesKey(row)), 0) > 0 : isOpenChild(s, row, child);
+  if (countFailedChildren(s, row) > 0) return "failed_child";
+  const waits = child === "" ? openChildCount(s, row) > 0 : isOpenChild(s, row, child);
   return waits ? "" : "no_children";
 }
 
 /** Compares and sets a series record. An empty record is an absent one. */
 function swapSeries(s: Server, base: Bytes, args: Bytes[], at: number): Bytes {
   const name = args[at + 1];
-  if (orEmpty(s.call("HGET", seriesRecordsKey(base), name)) !== args[at + 2]) return "changed";
-  s.call("ZREM", seriesKey(base), name);
-  if (args[at + 3] === "") s.call("HDEL", seriesRecordsKey(base), name);
-  else {
-    s.call("HSET", seriesRecordsKey(base), name, args[at + 3]);
-    s.call("ZADD", seriesKey(base), args[at + 4], name);
-  }
+  if (orEmpty(readSeriesRecord(s, base, name)) !== args[at + 2]) return "changed";
+  replaceSeries(s, base, name, args[at + 3], args[at + 4]);
   return "";
 }
 
@@ -87,9 +78,9 @@ function emitChange(s: Server, batch: Batch, id: Bytes, event: Bytes, value: Byt
 
 function noteFailure(s: Server, batch: Batch, id: Bytes, error: Bytes): void {
   const row = jobKey(batch.base, id);
-  s.call("HSET", row, "last_error", error);
+  writeField(s, row, "last_error", error);
   recordAttempt(s, row, "", error);
-  publishChange(s, batch, "failed", id, ["attempts", orEmpty(s.call("HGET", row, "attempts")), "error", error]);
+  publishChange(s, batch, "failed", id, ["attempts", orEmpty(readField(s, row, "attempts")), "error", error]);
 }
 
 /** Positions in the fields that {@link resetCounter} reads. */
@@ -97,7 +88,7 @@ const ATTEMPTS = 0;
 const STALLED = 1;
 
 function resetCounter(s: Server, row: Bytes, counter: Bytes): void {
-  const fields = s.call("HMGET", row, "attempts", "stalled");
+  const fields = readFields(s, row, ["attempts", "stalled"]);
   if (counter === "starts") setCount(s, row, "starts_from", countOf(s, fields[ATTEMPTS]));
   else setCount(s, row, "deferred", countOf(s, fields[ATTEMPTS]) - countOf(s, fields[STALLED]));
 }
@@ -108,22 +99,15 @@ const GROUP = 1;
 const HELD = 2;
 
 function reprioritize(s: Server, base: Bytes, id: Bytes, level: number, side: Bytes): void {
-  const fields = s.call("HMGET", jobKey(base, id), "state", "group", "held");
+  const fields = readFields(s, jobKey(base, id), ["state", "group", "held"]);
   setCount(s, jobKey(base, id), "priority", level);
   if (fields[STATE] === "pending" && fields[HELD] === false)
     placeOne(s, base, id, fields[GROUP], level, sideOf("fifo", true, side === "front"));
 }
 
-function appendLog(s: Server, row: Bytes, line: Bytes, most: number): number {
-  const lines = s.call("RPUSH", logsKey(row), line);
-  if (most === 0 || lines <= most) return lines;
-  s.call("LTRIM", logsKey(row), -most, -1);
-  return most;
-}
-
 function readJob(s: Server, row: Bytes, group: StepGroup, isWhole: boolean): void {
   const reply = group.reply;
-  const names: Bytes[] = [
+  const names: JobField[] = [
     "state",
     "alias",
     "priority",
@@ -137,7 +121,7 @@ function readJob(s: Server, row: Bytes, group: StepGroup, isWhole: boolean): voi
     "follows",
   ];
   if (isWhole) {
-    for (const name of [
+    const more: JobField[] = [
       "payload",
       "name",
       "attempts",
@@ -151,10 +135,10 @@ function readJob(s: Server, row: Bytes, group: StepGroup, isWhole: boolean): voi
       "doomed",
       "worker",
       "parent_info",
-    ])
-      names[names.length] = name;
+    ];
+    for (const name of more) names[names.length] = name;
   }
-  const values = s.call("HMGET", row, ...names);
+  const values = readFields(s, row, names);
   const stop = names.length;
   reply[reply.length] = group.id;
   for (let i = 0; i < stop; i += 1) {
@@ -166,35 +150,33 @@ function readJob(s: Server, row: Bytes, group: StepGroup, isWhole: boolean): voi
   }
 }
 
-function setField(s: Server, base: Bytes, id: Bytes, field: Bytes, value: Bytes): void {
+function setField(s: Server, base: Bytes, id: Bytes, field: Attribute, value: Bytes): void {
   const row = jobKey(base, id);
-  s.call("HDEL", row, field);
+  clearField(s, row, field);
   if (value !== "" && field === "doomed") doomJob(s, base, id, value);
-  else if (value !== "" || field === "payload") s.call("HSET", row, field, value);
+  else if (value !== "" || field === "payload") writeField(s, row, field, value);
 }
 
 function changeJob(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at: number): void {
-  const call = s.call;
   const op = args[at];
   const base = batch.base;
   const id = group.id;
   const row = jobKey(base, id);
-  if (op === "set") setField(s, base, id, args[at + 1], args[at + 2]);
+  if (op === "set") setField(s, base, id, args[at + 1] as Attribute, args[at + 2]);
   else if (op === "count") {
-    const count = Math.min(countOf(s, call("HGET", row, args[at + 1])) + s.num(args[at + 2]), NUMBER_MAX);
-    if (count > 0) call("HSET", row, args[at + 1], count);
+    const counter = args[at + 1] as Attribute;
+    const count = Math.min(countOf(s, readField(s, row, counter)) + s.num(args[at + 2]), NUMBER_MAX);
+    if (count > 0) writeField(s, row, counter, count);
   } else if (op === "move") {
-    const state = call("HGET", row, "state");
+    const state = readField(s, row, "state");
     moveJob(s, batch, id, args[at + 1], s.num(args[at + 2]));
     if (state === "completed" || state === "dead") reportToParents(s, batch, id, "reopened", "");
   } else if (op === "remove") {
     allowWrites(s, base);
     discardJob(s, batch, id, args[at + 1]);
     group.id = "";
-  } else if (op === "extend") {
-    if (call("ZREM", activeKey(base), id) === 1) call("ZADD", activeKey(base), dueIn(s, s.num(args[at + 1])), id);
-  } else if (op === "log")
-    group.reply[group.reply.length] = s.text(appendLog(s, row, args[at + 1], s.num(args[at + 2])));
+  } else if (op === "extend") renewLease(s, activeKey(base), id, dueIn(s, s.num(args[at + 1])));
+  else if (op === "log") group.reply[group.reply.length] = s.text(appendLog(s, row, args[at + 1], s.num(args[at + 2])));
   else if (op === "reset") resetCounter(s, row, args[at + 1]);
   else if (op === "priority") reprioritize(s, base, id, s.num(args[at + 1]), args[at + 2]);
   else if (op === "expect") adoptChild(s, batch, id, args[at + 1], args[at + 2], args[at + 3], args[at + 4]);
@@ -206,21 +188,20 @@ function changeJob(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at:
 }
 
 function runJobStep(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at: number): Bytes {
-  const call = s.call;
   const op = args[at];
   const base = batch.base;
   const row = jobKey(base, group.id);
-  if (op === "state") return call("HGET", row, "state") === args[at + 1] ? "" : "state";
-  if (op === "equal") return orEmpty(call("HGET", row, args[at + 1])) === args[at + 2] ? "" : "changed";
-  if (op === "owner") return ownerFault(call("HGET", row, "state"), call("HGET", row, "owner"), args[at + 1]);
+  if (op === "state") return readField(s, row, "state") === args[at + 1] ? "" : "state";
+  if (op === "equal") return orEmpty(readField(s, row, args[at + 1] as JobField)) === args[at + 2] ? "" : "changed";
+  if (op === "owner") return ownerFault(readField(s, row, "state"), readField(s, row, "owner"), args[at + 1]);
   if (op === "waits") return waitFault(s, row, args[at + 1]);
-  if (op === "idle") return countOf(s, call("ZSCORE", activeKey(base), group.id)) > s.now() ? "locked" : "";
+  if (op === "idle") return countOf(s, readLeaseEnd(s, activeKey(base), group.id)) > s.now() ? "locked" : "";
   if (op === "signal") {
     if (!recordChild(s, batch, group.id, args[at + 1], args[at + 2], args[at + 3])) return "no_children";
     resumeIfUnblocked(s, batch, group.id);
   } else if (op === "undedup") {
     const key = heldDedup(s, base, args[at + 1], group.id);
-    if (key !== "") call("DEL", key, deduplicationNoteKey(base, args[at + 1]));
+    if (key !== "") freeNotedName(s, base, args[at + 1]);
     group.reply[group.reply.length] = key === "" ? "0" : "1";
   } else changeJob(s, batch, group, args, at);
   return "";

@@ -1,78 +1,67 @@
 /** Moves a job from any state to any state but `active`. */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { awaitingKey, expiryKey, jobKey, queueKey, resultKey, scheduleKey } from "../../store/keys.ts";
-import { endAbsence } from "../../store/lanes/away-jobs.ts";
-import { releaseLane } from "../../store/lanes/lane.ts";
-import { NUMBER_MAX } from "../bound.ts";
+import { unlistAwaiting } from "../../store/awaiting.ts";
+import { nestedChange } from "../../store/change.ts";
+import { toAwaiting, toImported, toReadyAt, toSchedule } from "../../store/destination.ts";
+import { NO_AUDIENCE } from "../../store/events.ts";
+import { JOB_LANE, JOB_PRIORITY, JOB_STATE, readHolder } from "../../store/holder.ts";
+import { clearField, orEmpty, readField, readFields, wholeOr, writeField } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
+import { fromNoSet, leaveAnyState } from "../../store/origin.ts";
+import { readPlace, sideOf } from "../../store/ready.ts";
+import { findDueJobs, unscheduleJob } from "../../store/schedule.ts";
+import { changeState, typeCheckState } from "../../store/state.ts";
+import { wakeIfFirstDue } from "../../store/wake.ts";
 import { promoteJob } from "../claim/promote-due.ts";
-import { placeOne, readPlace, sideOf, stopWaiting } from "../claim/waiting.ts";
-import { pushIfHead } from "../claim/wake.ts";
-import { JOB_LANE, JOB_PRIORITY, JOB_STATE } from "../finish/job-fields.ts";
-import { endLease, readHolder } from "../finish/settle.ts";
-import { scoreOf } from "../row.ts";
-import { type Batch, logChange, orEmpty, publishChange, readState, refOf, wholeOr } from "./batch.ts";
+import { type Batch, logChange, publishChange, refOf } from "./batch.ts";
 
 const DUE_MAX = 1000;
 
-function leaveState(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
-  const call = s.call;
-  const row = jobKey(base, id);
-  const state = holder[JOB_STATE];
-  const group = holder[JOB_LANE];
-  if (state === "active") endLease(s, base, id, holder);
-  else if (state === "pending") {
-    stopWaiting(s, base, id, group);
-    call("HDEL", row, "owner", "held");
-  } else if (state === "completed" || state === "dead") {
-    call("ZREM", expiryKey(base), id);
-    call("ZREM", queueKey(base, orEmpty(state)), id);
-    call("HDEL", row, "finished_at", "cancel", "failed_child");
-    call("DEL", resultKey(row));
-  } else {
-    call("ZCARD", awaitingKey(base));
-    call("ZREM", scheduleKey(base), id);
-    call("ZREM", awaitingKey(base), id);
-    if (group !== false) endAbsence(s, base, id, group);
-    if (group !== false && call("HDEL", row, "held") === 1) releaseLane(s, base, group);
-  }
-}
-
-/** Stores a finished job with the finish time `at`. */
+/** Stores a job that is in no set as finished at the time `at`. */
 export function fileFinished(s: Server, base: Bytes, id: Bytes, state: Bytes, at: number): void {
-  s.call("HSET", jobKey(base, id), "state", state, "finished_at", at);
-  s.call("ZADD", queueKey(base, state), at, id);
+  changeState(s, nestedChange(base, NO_AUDIENCE), fromNoSet(id, false, false), toImported(state, at), []);
 }
 
-/** `target` is `back`, `front` or a state. `at` is the due time, or the time at which the job entered the state. */
-export function moveJob(s: Server, batch: Batch, id: Bytes, target: Bytes, at: number): void {
+/** Like {@link moveJob}, for a job whose fields are already read. The change log replaces the usual events. */
+function moveHolder(s: Server, batch: Batch, id: Bytes, holder: (Bytes | false)[], target: Bytes, at: number): void {
   const base = batch.base;
-  const row = jobKey(base, id);
-  const holder = readHolder(s, row);
+  const previous = orEmpty(holder[JOB_STATE]);
   const state = target === "back" || target === "front" ? "pending" : target;
-  readState(s, base, state);
+  typeCheckState(s, base, state);
   readPlace(s, base, holder[JOB_LANE]);
-  leaveState(s, base, id, holder);
+  leaveAnyState(s, base, id, holder);
   if (state === "completed" || state === "dead") {
     fileFinished(s, base, id, state, at);
     return;
   }
-  s.call("HSET", row, "state", state);
-  logChange(batch, state, refOf(s, base, id), orEmpty(holder[JOB_STATE]), s.text(at));
-  if (state === "pending")
-    placeOne(s, base, id, holder[JOB_LANE], scoreOf(s, holder[JOB_PRIORITY]), sideOf("fifo", true, target === "front"));
-  else if (state === "scheduled") {
-    s.call("ZADD", scheduleKey(base), at, id);
+  logChange(batch, state, refOf(s, base, id), previous, s.text(at));
+  const change = nestedChange(base, NO_AUDIENCE);
+  const from = fromNoSet(id, holder[JOB_LANE], holder[JOB_PRIORITY]);
+  if (state === "pending") {
+    changeState(s, change, from, toReadyAt(sideOf("fifo", true, target === "front")), []);
+    if (previous !== "active" && previous !== "pending") writeField(s, jobKey(base, id), "ready_at", s.now());
+  } else if (state === "scheduled") {
+    changeState(s, change, from, toSchedule(at), []);
     publishChange(s, batch, "scheduled", id, ["dueAt", s.text(at)]);
-    pushIfHead(s, base, id);
-  } else s.call("ZADD", awaitingKey(base), at, id);
+    wakeIfFirstDue(s, base, id);
+  } else changeState(s, change, from, toAwaiting(at), []);
 }
 
-/** Makes a job ready, or schedules it if it has a `delay`. */
-export function startOrDelay(s: Server, batch: Batch, id: Bytes, side: Bytes): void {
-  const delay = wholeOr(s, s.call("HGET", jobKey(batch.base, id), "delay"), 0);
-  moveJob(s, batch, id, delay > 0 ? "scheduled" : side, Math.min(batch.now + delay, NUMBER_MAX));
+/** `target` is `back`, `front` or a state. `at` is the due time, or the time at which the job entered the state. */
+export function moveJob(s: Server, batch: Batch, id: Bytes, target: Bytes, at: number): void {
+  moveHolder(s, batch, id, readHolder(s, jobKey(batch.base, id)), target, at);
+}
+
+/** Makes a job ready, or schedules it if it has a `delay`. With `isNew`, the change log shows no previous state. */
+export function startOrDelay(s: Server, batch: Batch, id: Bytes, side: Bytes, isNew: boolean): void {
+  const row = jobKey(batch.base, id);
+  const delay = wholeOr(s, readField(s, row, "delay"), 0);
+  const holder = readHolder(s, row);
+  if (isNew) holder[JOB_STATE] = false;
+  moveHolder(s, batch, id, holder, delay > 0 ? "scheduled" : side, Math.min(batch.now + delay, NUMBER_MAX));
 }
 
 /** Positions in the fields that {@link promoteByCaller} reads. */
@@ -86,15 +75,15 @@ const GROUP = 1;
  */
 export function promoteByCaller(s: Server, batch: Batch): void {
   const base = batch.base;
-  const due = s.call("ZRANGEBYSCORE", scheduleKey(base), "-inf", batch.now, "LIMIT", 0, DUE_MAX);
+  const due = findDueJobs(s, base, batch.now, DUE_MAX);
   for (const id of due) {
-    const fields = s.call("HMGET", jobKey(base, id), "state", "group", "priority", "owner");
+    const fields = readFields(s, jobKey(base, id), ["state", "group", "priority", "owner"]);
     readPlace(s, base, fields[GROUP]);
-    if (fields[STATE] === "awaiting_children") s.call("ZREM", awaitingKey(base), id);
-    s.call("ZREM", scheduleKey(base), id);
+    if (fields[STATE] === "awaiting_children") unlistAwaiting(s, base, id);
+    unscheduleJob(s, base, id);
     if (fields[STATE] === "scheduled" || fields[STATE] === "awaiting_children") {
       promoteJob(s, base, id, fields);
-      s.call("HDEL", jobKey(base, id), "delay");
+      clearField(s, jobKey(base, id), "delay");
       logChange(batch, "pending", refOf(s, base, id), "scheduled", "");
     }
   }

@@ -1,11 +1,12 @@
 /** The `dedup` step of `PUT`. Its flags are `r` replace, `e` extend, `s` reschedule and `f` follow an active holder. */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { deduplicationKey, deduplicationNoteKey, jobKey } from "../../store/keys.ts";
-import { dueIn, NUMBER_MAX } from "../bound.ts";
-import { setCount } from "../row.ts";
-import { type Batch, logChange, orEmpty, refOf } from "./batch.ts";
+import { orEmpty, readField, setCount, writeFields } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
+import { assignName, assignNameFor, nameOwner, nameTtl, noteOwnerRef, readOwnerRef } from "../../store/names.ts";
+import { type Batch, logChange, refOf } from "./batch.ts";
 import { discardJob } from "./dependencies.ts";
 import { moveJob } from "./move-job.ts";
 
@@ -17,35 +18,33 @@ export interface DedupRule {
   leader: Bytes;
 }
 
-/** A timed key can outlive its job, so a second key remembers the job's reference. */
-function holdDedup(s: Server, base: Bytes, name: Bytes, id: Bytes, ref: Bytes, ms: number): void {
+/** Gives a job a deduplication ID for `ms`, or for its lifetime with 0. */
+function assignDedup(s: Server, base: Bytes, name: Bytes, id: Bytes, ref: Bytes, ms: number): void {
   if (ms > 0) {
-    s.call("SET", deduplicationKey(base, name), id, "PXAT", dueIn(s, ms));
-    s.call("SET", deduplicationNoteKey(base, name), `${id}${ref}`, "PXAT", dueIn(s, ms));
-  } else s.call("SET", deduplicationKey(base, name), id);
+    assignNameFor(s, base, name, id, ms);
+    noteOwnerRef(s, base, name, id, ref, ms);
+  } else assignName(s, base, name, id);
 }
 
 /** Returns the reference of the job that deduplicates the new one, or an empty string. `at` is the `add` step. @cold */
 export function applyDedup(s: Server, batch: Batch, rule: DedupRule, ref: Bytes, args: Bytes[], at: number): Bytes {
-  const call = s.call;
   const base = batch.base;
-  const key = deduplicationKey(base, rule.name);
-  const holder = orEmpty(call("GET", key));
+  const holder = orEmpty(nameOwner(s, base, rule.name));
   const row = jobKey(base, holder);
-  const state = call("HGET", row, "state");
-  const left = call("PTTL", key);
+  const state = readField(s, row, "state");
+  const left = nameTtl(s, base, rule.name);
   if (holder === "" || (state === false && left < 0)) {
-    holdDedup(s, base, rule.name, args[at + 1], ref, rule.ttl);
+    assignDedup(s, base, rule.name, args[at + 1], ref, rule.ttl);
     return "";
   }
-  const noted = orEmpty(call("GET", deduplicationNoteKey(base, rule.name)));
-  const held = noted.slice(0, 14) === holder ? noted.slice(14) : refOf(s, base, holder);
+  const noted = readOwnerRef(s, base, rule.name, holder);
+  const ownerRef = noted === false ? refOf(s, base, holder) : noted;
   const replaces = rule.flags.indexOf("r") >= 0;
   const renews = rule.flags.indexOf("e") >= 0 && rule.ttl > 0;
   if (replaces && state === "scheduled") {
     discardJob(s, batch, holder, "logged");
-    logChange(batch, "deduplicated", ref, held, rule.name);
-    holdDedup(
+    logChange(batch, "deduplicated", ref, ownerRef, rule.name);
+    assignDedup(
       s,
       base,
       rule.name,
@@ -56,17 +55,17 @@ export function applyDedup(s: Server, batch: Batch, rule: DedupRule, ref: Bytes,
     return "";
   }
   if (state === "active" && rule.flags.indexOf("f") >= 0) {
-    const former = call("HGET", row, "next");
+    const former = readField(s, row, "next");
     if (former !== false) discardJob(s, batch, former, "quiet");
-    call("HSET", row, "next", args[at + 1], "dedup", rule.name);
-    call("SET", key, holder);
+    writeFields(s, row, ["next", args[at + 1], "dedup", rule.name]);
+    assignName(s, base, rule.name, holder);
     rule.leader = holder;
-  } else if (replaces) return held;
-  if (renews) holdDedup(s, base, rule.name, holder, held, rule.ttl);
-  logChange(batch, "deduplicated", held, ref, rule.name);
+  } else if (replaces) return ownerRef;
+  if (renews) assignDedup(s, base, rule.name, holder, ownerRef, rule.ttl);
+  logChange(batch, "deduplicated", ownerRef, ref, rule.name);
   if (state === "scheduled" && rule.flags.indexOf("s") >= 0) {
     setCount(s, row, "delay", s.num(args[at + 8]));
     moveJob(s, batch, holder, "scheduled", Math.min(s.num(args[at + 7]) + s.num(args[at + 8]), NUMBER_MAX));
   }
-  return held;
+  return ownerRef;
 }

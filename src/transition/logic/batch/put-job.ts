@@ -1,13 +1,23 @@
 /** The `add` step of `PUT`: id, alias, name, payload, opts, priority, timestamp, delay, target. */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { awaitingKey, childrenKey, deduplicationKey, dependenciesKey, jobKey, scheduleKey } from "../../store/keys.ts";
+import { listAwaiting } from "../../store/awaiting.ts";
+import { nestedChange } from "../../store/change.ts";
+import { toSchedule } from "../../store/destination.ts";
+import { NO_AUDIENCE } from "../../store/events.ts";
+import { registerChild, writeOpenCount } from "../../store/flows/children.ts";
+import { createJob, jobExists, readFields, writeField, writeFields } from "../../store/job.ts";
+import { deduplicationKey, jobKey } from "../../store/keys.ts";
 import { PARKED_AT } from "../../store/name-release.ts";
-import { NUMBER_MAX } from "../bound.ts";
-import { FRONT, placeAll, placeOne, sideOf } from "../claim/waiting.ts";
-import { pushIfHead } from "../claim/wake.ts";
-import { type Batch, logChange, publishByRef, readState, refOf, resolveRef } from "./batch.ts";
+import { assignNameKey, isNameTaken } from "../../store/names.ts";
+import { fromNoSet } from "../../store/origin.ts";
+import { FRONT, placeAll, placeOne, sideOf } from "../../store/ready.ts";
+import { scheduleJob } from "../../store/schedule.ts";
+import { changeState, typeCheckState } from "../../store/state.ts";
+import { wakeIfFirstDue } from "../../store/wake.ts";
+import { type Batch, logChange, publishByRef, refOf, resolveRef } from "./batch.ts";
 import { adoptChild, reportAndResume, UNSEALED, unlinkParent } from "./dependencies.ts";
 import type { StepGroup } from "./edit-steps.ts";
 import { fileFinished } from "./move-job.ts";
@@ -35,9 +45,9 @@ function attachParent(s: Server, batch: Batch, id: Bytes, ref: Bytes, parent: By
   const row = jobKey(batch.base, id);
   const policy = args[at + 3] === "fp" || args[at + 3] === "wt" ? "fp" : "id";
   unlinkParent(s, row);
-  s.call("HSET", row, "parent", parent, "parent_policy", policy, "parent_info", args[at + 4]);
+  writeFields(s, row, ["parent", parent, "parent_policy", policy, "parent_info", args[at + 4]]);
   if (args[at + 2] === "") adoptChild(s, batch, parent, id, "", args[at + 3], ref);
-  else s.call("HSET", row, "parent_queue", args[at + 2]);
+  else writeField(s, row, "parent_queue", args[at + 2]);
 }
 
 /** Positions in the fields that {@link reparent} reads. */
@@ -47,7 +57,7 @@ const RESULT = 2;
 
 /** Gives an existing job a parent. Returns false if it has another one. @cold */
 function reparent(s: Server, batch: Batch, id: Bytes, ref: Bytes, parent: Bytes, args: Bytes[], at: number): boolean {
-  const fields = s.call("HMGET", jobKey(batch.base, id), "parent", "state", "result");
+  const fields = readFields(s, jobKey(batch.base, id), ["parent", "state", "result"]);
   if (id === parent || (fields[PARENT] !== false && fields[PARENT] !== parent)) {
     batch.incomplete[jobKey(batch.base, parent)] = true;
     return false;
@@ -75,12 +85,12 @@ function placeElsewhere(s: Server, batch: Batch, putting: Putting, ref: Bytes, a
     placeOne(s, base, id, false, s.num(args[at + 6]), FRONT);
   } else if (state === "scheduled") {
     due = s.text(Math.min(s.num(args[at + 7]) + s.num(args[at + 8]), NUMBER_MAX - 1));
-    s.call("ZADD", scheduleKey(base), due, id);
-    pushIfHead(s, base, id);
+    scheduleJob(s, base, id, due);
+    wakeIfFirstDue(s, base, id);
   } else {
-    s.call("ZADD", awaitingKey(base), args[at + 7], id);
-    s.call("HSET", childrenKey(jobKey(base, id)), UNSEALED, "wt\0");
-    s.call("SET", dependenciesKey(jobKey(base, id)), 1);
+    listAwaiting(s, base, id, args[at + 7]);
+    registerChild(s, jobKey(base, id), UNSEALED, "wt\0");
+    writeOpenCount(s, jobKey(base, id), 1);
   }
   logChange(batch, state, ref, "", due);
 }
@@ -107,29 +117,11 @@ export function storeNew(
   args: Bytes[],
   at: number,
 ): void {
-  const call = s.call;
   const state = args[at + 9] === "back" || args[at + 9] === "front" ? "pending" : args[at + 9];
-  call(
-    "HSET",
-    row,
-    "state",
-    state,
-    "attempts",
-    "0",
-    "payload",
-    args[at + 4],
-    "name",
-    args[at + 3],
-    "opts",
-    args[at + 5],
-    "alias",
-    ref,
-    "dedup",
-    dedup,
-  );
-  call("SET", aliasKey, args[at + 1]);
-  if (args[at + 6] !== "0") call("HSET", row, "priority", args[at + 6]);
-  if (args[at + 8] !== "0") call("HSET", row, "delay", args[at + 8]);
+  createJob(s, row, state, args[at + 4], ["name", args[at + 3], "opts", args[at + 5], "alias", ref, "dedup", dedup]);
+  assignNameKey(s, aliasKey, args[at + 1]);
+  if (args[at + 6] !== "0") writeField(s, row, "priority", args[at + 6]);
+  if (args[at + 8] !== "0") writeField(s, row, "delay", args[at + 8]);
 }
 
 /** Every add uses up a number. A job without an alias gets the next free one. */
@@ -137,7 +129,7 @@ function nextAlias(s: Server, base: Bytes, putting: Putting, given: Bytes): Byte
   putting.serial += 1;
   if (given !== "") return given;
   let alias = `%id:${s.text(putting.serial)}`;
-  while (s.call("EXISTS", deduplicationKey(base, alias)) === 1) {
+  while (isNameTaken(s, base, alias)) {
     putting.serial += 1;
     alias = `%id:${s.text(putting.serial)}`;
   }
@@ -177,13 +169,14 @@ function putUnlessHeld(
     if (rule.ttl === 0) dedup = rule.name;
     leader = rule.leader;
   }
-  if (args[at + 9] !== "back" && args[at + 9] !== "front") readState(s, base, args[at + 9]);
+  if (args[at + 9] !== "back" && args[at + 9] !== "front") typeCheckState(s, base, args[at + 9]);
   storeNew(s, jobKey(base, id), deduplicationKey(base, ref), ref, dedup, args, at);
   if (leader === "") placeNew(s, batch, putting, ref, args, at);
-  else {
-    s.call("HSET", jobKey(base, id), "state", "scheduled", "follows", leader);
-    s.call("ZADD", scheduleKey(base), PARKED_AT, id);
-  }
+  else
+    changeState(s, nestedChange(base, NO_AUDIENCE), fromNoSet(id, false, false), toSchedule(PARKED_AT), [
+      "follows",
+      leader,
+    ]);
   if (link > 0) attachParent(s, batch, id, ref, parent, args, link);
   replyWithJob(group, id, held === "" ? ref : held);
   return held === "" ? "" : "held";
@@ -198,8 +191,8 @@ export function putJob(s: Server, batch: Batch, putting: Putting, group: StepGro
   const base = batch.base;
   const id = args[at + 1];
   const link = putting.parentAt;
-  if (s.call("EXISTS", jobKey(base, id)) === 1) {
-    const stored = s.call("HMGET", jobKey(base, id), "payload", "opts");
+  if (jobExists(s, jobKey(base, id))) {
+    const stored = readFields(s, jobKey(base, id), ["payload", "opts"]);
     replyWithJob(group, id, refOf(s, base, id));
     return stored[STORED_PAYLOAD] === args[at + 4] && stored[STORED_OPTS] === args[at + 5] ? "duplicate" : "collision";
   }
@@ -207,11 +200,11 @@ export function putJob(s: Server, batch: Batch, putting: Putting, group: StepGro
   if (link > 0) {
     const isLocal = args[link + 2] === "";
     parent = resolveRef(s, base, args[link + 1]);
-    if (parent === "" || (isLocal && s.call("EXISTS", jobKey(base, parent)) === 0)) return "no_parent";
+    if (parent === "" || (isLocal && !jobExists(s, jobKey(base, parent)))) return "no_parent";
   }
   const ref = nextAlias(s, base, putting, args[at + 2]);
   const twin = args[at + 2] === "" ? "" : resolveRef(s, base, ref);
-  if (twin !== "" && s.call("EXISTS", jobKey(base, twin)) === 1) {
+  if (twin !== "" && jobExists(s, jobKey(base, twin))) {
     replyWithJob(group, twin, ref);
     if (link > 0 && !reparent(s, batch, twin, ref, parent, args, link)) return "other_parent";
     logChange(batch, "duplicated", ref, "", "");

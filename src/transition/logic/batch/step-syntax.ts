@@ -1,10 +1,10 @@
 /** Validates the steps of `PUT`, `EDIT` and `CYCLE` before any of them runs (docs/protocol/batches.md). */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX, PRIORITY_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { NUMBER_MAX, PRIORITY_MAX } from "../bound.ts";
+import { isJobId } from "../../store/job.ts";
 import { badPresence } from "../claim/presence.ts";
-import { isJobId } from "../row.ts";
 
 const STEPS_MAX = 10000;
 const CYCLE_STEPS_MAX = 400;

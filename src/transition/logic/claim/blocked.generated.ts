@@ -4,9 +4,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { isOpen } from "../../store/settings.ts";
 import { isAtCeiling } from "../rate-limit/concurrency-limit.ts";
 import { isCoolingDown } from "../rate-limit/queue-cooldown.ts";
-import { isOpen } from "./pause.ts";
 
 /** What its `other` key adds to {@link countSettings}, which is more than all the rest together. */
 export const OTHER_KEY_COUNT = 3;

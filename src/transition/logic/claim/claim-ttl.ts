@@ -3,9 +3,12 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { deadKey, jobKey, ttlKey } from "../../store/keys.ts";
-import { NUMBER_MAX, numberIn } from "../bound.ts";
+import { replaceDeadline, unlistDeadlines } from "../../store/deadlines.ts";
+import { typeCheckFinished } from "../../store/finished.ts";
+import { clearField, hasField, readField, writeField } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
 import { defaultPolicy } from "../finish/retention.ts";
 import { startNotified } from "../flow/parent-links.ts";
 import { BUDGET_SPENT, CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim, effectsOf } from "./claim-state.ts";
@@ -28,9 +31,9 @@ export function holdExpired(s: Server, claim: Claim, pass: Pass, id: Bytes, job:
 function noteExpired(s: Server, claim: Claim, pass: Pass, id: Bytes): boolean {
   const base = claim.base;
   const effects = effectsOf(claim);
-  if (effects.takesDoomed && s.call("HEXISTS", jobKey(base, id), "doomed") === 1) return false;
+  if (effects.takesDoomed && hasField(s, jobKey(base, id), "doomed")) return false;
   const expired: Overdue[] = pass.expired === false ? [] : pass.expired;
-  if (expired.length === 0) s.call("ZCARD", deadKey(base));
+  if (expired.length === 0) typeCheckFinished(s, base, "dead");
   const notified = expired.length > 0 ? expired[0].notified : startNotified();
   expired[expired.length] = readOverdue(s, base, id, readTimed(s, base, id), defaultPolicy(), notified);
   pass.expired = expired;
@@ -88,10 +91,10 @@ function clearDeadlines(s: Server, claim: Claim, started: (Bytes | number)[]): v
     const expires = started[i + 1] as Bytes;
     const row = jobKey(claim.base, id);
     ids[ids.length] = id;
-    s.call("HDEL", row, "expires");
-    if (hasOwner) s.call("HSET", row, "claim_expires", `${token === 1 ? "1" : s.text(token)} ${expires}`);
+    clearField(s, row, "expires");
+    if (hasOwner) writeField(s, row, "claim_expires", `${token === 1 ? "1" : s.text(token)} ${expires}`);
   }
-  s.call("ZREM", ttlKey(claim.base), ...ids);
+  unlistDeadlines(s, claim.base, ids);
 }
 
 /**
@@ -100,17 +103,11 @@ function clearDeadlines(s: Server, claim: Claim, started: (Bytes | number)[]): v
  * @cold
  */
 export function restoreDeadlines(s: Server, base: Bytes, args: Bytes[], from: number, count: number): void {
-  const call = s.call;
   const past = from + count * 3;
   for (let at = from; at < past; at += 3) {
     const row = jobKey(base, args[at]);
-    const isHeld = call("HGET", row, "attempts") === args[at + 1] && call("HGET", row, "state") === "active";
+    const isLeased = readField(s, row, "attempts") === args[at + 1] && readField(s, row, "state") === "active";
     // A cancelled job is not requeued, and a later retry must not find its old deadline.
-    if (isHeld && call("HEXISTS", row, "cancel") === 0) {
-      // A server at maxmemory accepts the writes only after a deletion.
-      call("ZREM", ttlKey(base), args[at]);
-      call("HSET", row, "expires", args[at + 2]);
-      call("ZADD", ttlKey(base), args[at + 2], args[at]);
-    }
+    if (isLeased && !hasField(s, row, "cancel")) replaceDeadline(s, base, args[at], args[at + 2]);
   }
 }

@@ -10,8 +10,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { readFields } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { occupyLane, readLanes } from "../../store/lanes/lane.ts";
+import { isReadySetEmpty, mayHaveYielded, peekReady, popReady, takeTurns } from "../../store/ready.ts";
 import {
   BUDGET_SPENT,
   CLAIMED_DEFERRED,
@@ -53,7 +55,6 @@ import {
 } from "./features.generated.ts";
 import { leaseJobs } from "./lease.ts";
 import { type Pass, startPass } from "./pass.generated.ts";
-import { takeTurns } from "./waiting.ts";
 
 /** Members per pass, well below Lua's unpack limit. */
 export const PASS_MAX = 400;
@@ -67,7 +68,7 @@ function readCounters(s: Server, claim: Claim, row: Bytes, at: number, attempts:
   const jobs = claim.jobs;
   // Parsed now, because an invalid number must abort before IDs leave the set.
   jobs[at + CLAIMED_TOKEN] = s.num(attempts) + 1;
-  const counters = s.call("HMGET", row, "stalled", "deferred");
+  const counters = readFields(s, row, ["stalled", "deferred"]);
   const stalls = counters[COUNTER_STALLED];
   const interruptions = counters[COUNTER_DEFERRED];
   if (interruptions !== false) jobs[at + CLAIMED_DEFERRED] = interruptions;
@@ -178,16 +179,16 @@ function claimPass(s: Server, claim: Claim, key: Bytes, lane: Bytes, ids: Bytes[
   if (scanned === 0) return 0;
   const leased = pass.rows.length;
   beforeRemoval(s, claim, pass);
-  s.call("ZREMRANGEBYRANK", key, "0", scanned - 1);
+  popReady(s, key, scanned);
   beforeLease(s, claim, pass);
   if (leased > 0) leaseJobs(s, claim, pass);
   if (pass.misplaced !== false) occupyMisplaced(s, claim.base, pass.misplaced);
   endPass(s, claim, pass);
   claim.scans += scanned;
   // Ending other jobs can release a parent into this set.
-  claim.hasMore = scanned < ids.length || (leased < scanned && s.call("EXISTS", key) === 1);
-  // Only a job with a score above 0 can be yielding, and only in ID order.
-  if (claim.hasMore && !claim.features.hasOrder && !claim.isLaneOrdered && s.call("ZCOUNT", key, "(0", "+inf") > 0) {
+  claim.hasMore = scanned < ids.length || (leased < scanned && !isReadySetEmpty(s, key));
+  // Jobs yield only in ID order.
+  if (claim.hasMore && !claim.features.hasOrder && !claim.isLaneOrdered && mayHaveYielded(s, key)) {
     takeTurns(s, claim.base, lane, firstClaims(claim, pass));
   }
   return leased;
@@ -207,7 +208,7 @@ export function claimFrom(s: Server, claim: Claim, key: Bytes, lane: Bytes, want
       return taken;
     }
     // One ID more than needed shows whether work remains.
-    const ids = lane === "" && claim.head !== false ? claim.head : s.call("ZRANGE", key, "0", room);
+    const ids = lane === "" && claim.head !== false ? claim.head : peekReady(s, key, room);
     claim.head = false;
     if (ids.length === 0) claim.hasMore = false;
     else taken += claimPass(s, claim, key, lane, ids, room);

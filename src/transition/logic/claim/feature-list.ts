@@ -115,7 +115,7 @@ export const CLAIM_FEATURES: readonly ClaimFeature[] = [
   },
   {
     name: "order",
-    file: "claim/position.ts",
+    file: "../store/position.ts",
     meta: { META_ORDER: "order" },
     flag: "hasOrder",
     restrictsClaims: false,
@@ -130,7 +130,7 @@ export const CLAIM_FEATURES: readonly ClaimFeature[] = [
   },
   {
     name: "event stream",
-    file: "event/event-stream.ts",
+    file: "../store/event-stream.ts",
     meta: { META_EVENT_STREAM: "events_bytes" },
     restrictsClaims: false,
     allows: ["prefetch", "takeFresh"],
@@ -174,7 +174,7 @@ export const CLAIM_FEATURES: readonly ClaimFeature[] = [
     restrictsClaims: false,
     // `CYCLE` publishes its own events.
     allows: ["takeFresh"],
-    state: { audience: ["number", "The subscription level (event/event.ts)."] },
+    state: { audience: ["number", "The subscription level (store/events.ts)."] },
     passState: { aliases: ["Bytes[] | false", "The aliases of the jobs to lease, if there are subscribers."] },
     hooks: { startJob: "noteAlias", beforeRemoval: "emitActive" },
   },

@@ -58,7 +58,7 @@ export interface Features {
   lanes: number;
   /** The keys of lane settings that `TURN` counted, until it may have added one. */
   laneKeys: number | false;
-  /** The subscription level (event/event.ts). */
+  /** The subscription level (store/events.ts). */
   audience: number;
   /** The first scheduled job; empty for none. */
   firstScheduled: Bytes;

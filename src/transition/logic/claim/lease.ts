@@ -1,22 +1,18 @@
 /**
- * Writes leases. Every claim command leases its jobs here.
+ * Leases the jobs that a claim has read.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { activeCountsKey } from "../../store/keys.ts";
-import { addAtScore } from "../bulk.ts";
+import { clearField, writeField } from "../../store/job.ts";
+import { addActiveInLane } from "../../store/lanes/active-counts.ts";
+import { addLeases } from "../../store/leases.ts";
+import { markActive } from "../../store/state.ts";
 import { CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim } from "./claim-state.ts";
 import type { Pass } from "./pass.generated.ts";
 
-/** Writes all leases with one deadline. */
-export function writeLeases(s: Server, active: Bytes, ids: Bytes[], leaseMs: number): void {
-  addAtScore(s, active, s.now() + leaseMs, ids);
-}
-
 /** Makes the jobs of a pass active, after they have left their set. */
 export function leaseJobs(s: Server, claim: Claim, pass: Pass): void {
-  const call = s.call;
   const jobs = claim.jobs;
   const rows = pass.rows;
   const worker = claim.worker;
@@ -33,20 +29,20 @@ export function leaseJobs(s: Server, claim: Claim, pass: Pass): void {
     const row = rows[count - 1 - i];
     const token = jobs[at + CLAIMED_TOKEN] as number;
     if (isPrefetch && token === 1) {
-      call("HSET", row, "state", "active", "attempts", "1", "owner", worker, "started_at", now, "reserved", "1");
+      markActive(s, row, "1", ["owner", worker, "started_at", now, "reserved", "1"]);
     } else if (recordsStart) {
-      call("HSET", row, "state", "active", "attempts", token, "owner", worker, "started_at", now);
-      if (isPrefetch) call("HSET", row, "reserved", token);
+      markActive(s, row, token, ["owner", worker, "started_at", now]);
+      if (isPrefetch) writeField(s, row, "reserved", token);
     } else if (worker !== "") {
-      call("HSET", row, "state", "active", "attempts", token, "owner", worker);
+      markActive(s, row, token, ["owner", worker]);
     } else {
       // An owner left by an earlier claim would validate its token.
-      call("HDEL", row, "owner");
-      call("HSET", row, "state", "active", "attempts", token);
+      clearField(s, row, "owner");
+      markActive(s, row, token, []);
     }
     leases[i * 2] = deadline;
     leases[i * 2 + 1] = jobs[at];
   }
-  call("ZADD", claim.active, ...leases);
-  if (pass.lane !== "") call("HINCRBY", activeCountsKey(claim.base), pass.lane, count);
+  addLeases(s, claim.active, leases);
+  if (pass.lane !== "") addActiveInLane(s, claim.base, pass.lane, count);
 }

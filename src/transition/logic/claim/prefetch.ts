@@ -7,7 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { activeCountsKey } from "../../store/keys.ts";
+import { hasBusyLanes } from "../../store/lanes/active-counts.ts";
 import { claimFrom } from "./claim.ts";
 import { type Claim, JOB_BLOCKED } from "./claim-state.ts";
 import { deniesPrefetch } from "./feature-hooks.generated.ts";
@@ -26,7 +26,7 @@ export function prefetch(s: Server, claim: Claim, pending: Bytes, ahead: number)
   if (deniesPrefetch(claim.features)) return PREFETCH_DENIED;
   if (ahead === 0 || !claim.hasMore) return PREFETCH_GRANTED;
   // A full lane is off the ring, and would lose its next turn.
-  if (s.call("EXISTS", activeCountsKey(claim.base)) === 1) return PREFETCH_DENIED;
+  if (hasBusyLanes(s, claim.base)) return PREFETCH_DENIED;
   claim.isPrefetch = true;
   claim.head = false;
   claimFrom(s, claim, pending, "", ahead);

@@ -7,11 +7,17 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { awaitingKey, jobKey, pendingKey } from "../../store/keys.ts";
-import { readLanes, releaseLane } from "../../store/lanes/lane.ts";
-import { resumeHolder } from "../../store/lanes/lane-hold.ts";
-import { removeMembers } from "../bulk.ts";
-import { placeAtLaneFront, placeDue } from "./waiting.ts";
+import { typeCheckAwaiting, unlistAwaiting } from "../../store/awaiting.ts";
+import { nestedChange } from "../../store/change.ts";
+import { toReadyWhenDue } from "../../store/destination.ts";
+import { NO_AUDIENCE } from "../../store/events.ts";
+import { clearField, readFields } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
+import { readLanes } from "../../store/lanes/lane.ts";
+import { fromNoSet } from "../../store/origin.ts";
+import { typeCheckPending } from "../../store/ready.ts";
+import { findDueJobs, unscheduleJobs } from "../../store/schedule.ts";
+import { changeState } from "../../store/state.ts";
 
 /** A promotion's result and the budget it used. */
 export interface Promoted {
@@ -32,71 +38,41 @@ function readDue(s: Server, base: Bytes, due: Bytes[]): (Bytes | false)[][] {
   const rows: (Bytes | false)[][] = [];
   const groups: Bytes[] = [];
   for (const id of due) {
-    const fields = s.call("HMGET", jobKey(base, id), "state", "group", "priority", "owner");
+    const fields = readFields(s, jobKey(base, id), ["state", "group", "priority", "owner"]);
     const group = fields[GROUP];
     if (group !== false) groups[groups.length] = group;
-    if (fields[STATE] === "awaiting_children") s.call("ZCARD", awaitingKey(base));
+    if (fields[STATE] === "awaiting_children") typeCheckAwaiting(s, base);
     rows[rows.length] = fields;
   }
-  s.call("ZCARD", pendingKey(base));
+  typeCheckPending(s, base);
   readLanes(s, base, groups, 1);
   return rows;
 }
 
 /**
- * Releases a parent that timed out waiting for children.
- *
- * @cold
+ * Promotes a job that has left the schedule. `fields` starts with those that {@link readDue} reads. It clears any `owner`
+ * left by another implementation, which would validate an old token.
  */
-function endWait(s: Server, base: Bytes, id: Bytes): void {
-  s.call("ZREM", awaitingKey(base), id);
-}
-
-/** Positions in the fields that decide a job's place in its lane. */
-const HELD = 0;
-const DUE = 1;
-const STEPS = 2;
-
-/** Promotes a job into its lane. A job that was blocking the lane goes to the front. */
-function enterAgain(s: Server, base: Bytes, id: Bytes, group: Bytes, priority: Bytes | false): void {
-  const call = s.call;
-  const row = jobKey(base, id);
-  const order = call("HMGET", row, "held", "due", "steps");
-  if (order[DUE] !== false) call("HDEL", row, "due");
-  if (order[HELD] === false) {
-    if (order[STEPS] === false || !resumeHolder(s, base, id, group)) placeDue(s, base, id, group, priority);
-    return;
-  }
-  placeAtLaneFront(s, base, id, group);
-  releaseLane(s, base, group);
-}
-
-/** Promotes a job. Clears any `owner` left by another implementation, which would validate an old token. */
 export function promoteJob(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[]): void {
-  const row = jobKey(base, id);
-  s.call("HSET", row, "state", "pending", "ready_at", s.now());
-  if (fields[OWNER] !== false) s.call("HDEL", row, "owner");
-  const group = fields[GROUP];
-  if (group === false) placeDue(s, base, id, group, fields[PRIORITY]);
-  else if (fields[STATE] !== "awaiting_children" || !resumeHolder(s, base, id, group)) {
-    enterAgain(s, base, id, group, fields[PRIORITY]);
-  }
+  const to = toReadyWhenDue(fields[STATE] === "awaiting_children");
+  changeState(s, nestedChange(base, NO_AUDIENCE), fromNoSet(id, fields[GROUP], fields[PRIORITY]), to, []);
+  if (fields[OWNER] !== false) clearField(s, jobKey(base, id), "owner");
 }
 
 /** Promotes up to `batch` due jobs, examining at most `most` members. */
-export function promoteDue(s: Server, schedule: Bytes, base: Bytes, batch: number, most: number): Promoted {
+export function promoteDue(s: Server, base: Bytes, batch: number, most: number): Promoted {
   const now = s.now();
   const promoted: Promoted = { moved: 0, scans: 0, hasLanes: false };
   while (promoted.moved < batch && promoted.scans < most) {
     const room = Math.min(batch - promoted.moved, most - promoted.scans);
-    const due = s.call("ZRANGEBYSCORE", schedule, "-inf", now, "LIMIT", 0, room);
+    const due = findDueJobs(s, base, now, room);
     const stop = due.length;
     if (stop === 0) return promoted;
     const rows = readDue(s, base, due);
-    removeMembers(s, schedule, due);
+    unscheduleJobs(s, base, due);
     for (let i = 0; i < stop; i += 1) {
       const isParent = rows[i][STATE] === "awaiting_children";
-      if (isParent) endWait(s, base, due[i]);
+      if (isParent) unlistAwaiting(s, base, due[i]);
       if (isParent || rows[i][STATE] === "scheduled") {
         promoteJob(s, base, due[i], rows[i]);
         promoted.moved += 1;

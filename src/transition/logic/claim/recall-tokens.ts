@@ -1,11 +1,12 @@
 /**
- * Continues the fencing tokens of removed jobs (remove/tokens.ts) when their IDs are claimed again.
+ * Continues the fencing tokens of removed jobs (store/tokens.ts) when their IDs are claimed again.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { jobKey, tokensKey } from "../../store/keys.ts";
-import { TOKEN_SPAN } from "../remove/tokens.ts";
+import { writeField } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
+import { takeSavedToken } from "../../store/tokens.ts";
 import { CLAIMED_DEFERRED, CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim } from "./claim-state.ts";
 import type { Pass } from "./pass.generated.ts";
 
@@ -21,12 +22,9 @@ export function recallTokens(s: Server, claim: Claim, pass: Pass): void {
   const stop = jobs.length;
   for (let at = pass.from; at < stop; at += CLAIMED_WIDTH) {
     const id = jobs[at] as Bytes;
-    const score = jobs[at + CLAIMED_TOKEN] === 1 ? s.call("ZSCORE", tokensKey(base), id) : false;
-    const packed = score === false ? 0 : s.num(score);
-    const former = packed - Math.floor(packed / TOKEN_SPAN) * TOKEN_SPAN;
+    const former = jobs[at + CLAIMED_TOKEN] === 1 ? takeSavedToken(s, base, id) : 0;
     if (former > 0) {
-      s.call("ZREM", tokensKey(base), id);
-      s.call("HSET", jobKey(base, id), "deferred", former);
+      writeField(s, jobKey(base, id), "deferred", former);
       jobs[at + CLAIMED_TOKEN] = former + 1;
       jobs[at + CLAIMED_DEFERRED] = former;
     }

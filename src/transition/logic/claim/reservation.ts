@@ -7,7 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { activeKey, jobKey } from "../../store/keys.ts";
+import type { Change } from "../../store/change.ts";
 import {
   JOB_CANCEL,
   JOB_DEDUP,
@@ -16,11 +16,22 @@ import {
   JOB_OWNER,
   JOB_RESERVED,
   JOB_TOKEN,
-} from "../finish/job-fields.ts";
+} from "../../store/holder.ts";
+import {
+  clearField,
+  clearFields,
+  countOf,
+  readField,
+  readFields,
+  replaceField,
+  setCount,
+  writeField,
+} from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
+import { listNewestLeases } from "../../store/leases.ts";
 import { DISCARDED_ERROR } from "../flow/parent.ts";
 import { discard } from "../remove/erase.ts";
-import { requeueHeld } from "../retry/requeue.ts";
-import { countOf, setCount } from "../row.ts";
+import { requeue } from "../retry/requeue.ts";
 import { hasStarted } from "../steps/journal.ts";
 
 /** The most active jobs that one drain checks for reservations. */
@@ -38,9 +49,9 @@ const STALLED = 1;
 export function reserveSuspects(s: Server, base: Bytes, ids: Bytes[], suspectAt: number): void {
   for (const id of ids) {
     const row = jobKey(base, id);
-    const fields = s.call("HMGET", row, "attempts", "stalled");
+    const fields = readFields(s, row, ["attempts", "stalled"]);
     const token = fields[ATTEMPTS];
-    if (token !== false && countOf(s, fields[STALLED]) >= suspectAt) s.call("HSET", row, "reserved", token);
+    if (token !== false && countOf(s, fields[STALLED]) >= suspectAt) writeField(s, row, "reserved", token);
   }
 }
 
@@ -53,7 +64,7 @@ export function confirmStarts(s: Server, base: Bytes, args: Bytes[], from: numbe
   const past = from + count * 2;
   for (let at = from; at < past; at += 2) {
     const row = jobKey(base, args[at]);
-    if (s.call("HGET", row, "reserved") === args[at + 1]) s.call("HDEL", row, "reserved", "drained");
+    if (readField(s, row, "reserved") === args[at + 1]) clearFields(s, row, ["reserved", "drained"]);
   }
 }
 
@@ -61,36 +72,31 @@ export function confirmStarts(s: Server, base: Bytes, args: Bytes[], from: numbe
  * Undoes an accepted claim whose handler never started, and returns an error text or the empty string. A job that was
  * cancelled or drained meanwhile is deleted, as it would have been while waiting.
  */
-export function unclaim(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], worker: Bytes): Bytes {
+export function unclaim(s: Server, change: Change, id: Bytes, holder: (Bytes | false)[], worker: Bytes): Bytes {
+  const base = change.base;
   const row = jobKey(base, id);
   const token = holder[JOB_TOKEN];
   // The next claim gets the same token again, so the token alone does not identify the caller.
   const isOwner = holder[JOB_OWNER] === worker || holder[JOB_OWNER] === "";
   if (!isOwner || holder[JOB_RESERVED] !== token) return "EMQSTATE job is not reserved";
   // A job with steps must still run its clean-up.
-  const isCancelled = holder[JOB_CANCEL] !== false && !hasStarted(s.call("HGET", row, "steps"));
-  if (isCancelled || s.call("HGET", row, "drained") === token) {
+  const isCancelled = holder[JOB_CANCEL] !== false && !hasStarted(readField(s, row, "steps"));
+  if (isCancelled || readField(s, row, "drained") === token) {
     discard(s, base, id, holder[JOB_LANE], holder[JOB_DEDUP], DISCARDED_ERROR);
     return "";
   }
-  requeueHeld(s, base, id, holder);
-  s.call("HDEL", row, "started_at");
-  s.call("HSET", row, "attempts", countOf(s, token) - 1);
+  requeue(s, change, id, holder);
+  clearField(s, row, "started_at");
+  writeField(s, row, "attempts", countOf(s, token) - 1);
   setCount(s, row, "deferred", countOf(s, holder[JOB_DEFERRED]));
   return "";
 }
 
 /** Marks reserved jobs as drained. Only their workers know whether they have started, so none is deleted here. */
 export function markDrained(s: Server, base: Bytes): void {
-  const call = s.call;
-  if (s.holds(activeKey(base)) !== "zset") return;
-  for (const id of call("ZRANGE", activeKey(base), -DRAIN_SCANS_MAX, -1)) {
+  for (const id of listNewestLeases(s, base, DRAIN_SCANS_MAX)) {
     const row = jobKey(base, id);
-    const token = s.holds(row) === "hash" ? call("HGET", row, "reserved") : false;
-    if (token !== false) {
-      // A server at maxmemory accepts the write only after a deletion.
-      call("HDEL", row, "drained");
-      call("HSET", row, "drained", token);
-    }
+    const token = s.holds(row) === "hash" ? readField(s, row, "reserved") : false;
+    if (token !== false) replaceField(s, row, "drained", token);
   }
 }

@@ -7,13 +7,14 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { jobKey, laneKey, workersKey } from "../../store/keys.ts";
-import { notifyWorkers } from "../event/control.ts";
-import { JOB_LANE, JOB_PRIORITY } from "../finish/job-fields.ts";
-import { requeueHeld } from "../retry/requeue.ts";
-import { scoreOf } from "../row.ts";
-import { isPausedEntry, isSilent } from "./presence.ts";
-import { moveToLanes, readPlace, stopWaiting } from "./waiting.ts";
+import type { Change } from "../../store/change.ts";
+import { notifyWorkers } from "../../store/events.ts";
+import { JOB_LANE, JOB_PRIORITY } from "../../store/holder.ts";
+import { readField, scoreOf } from "../../store/job.ts";
+import { jobKey, laneKey } from "../../store/keys.ts";
+import { moveToLanes, peekReady, readPlace, stopWaiting } from "../../store/ready.ts";
+import { findWorkerEntry, isPausedEntry, isSilent, listWorkerEntries } from "../../store/workers.ts";
+import { requeue } from "../retry/requeue.ts";
 
 /** One operation's cache of the worker registry. */
 export interface Routing {
@@ -42,8 +43,7 @@ function listsName(entry: Bytes, quoted: Bytes): boolean {
  * write.
  */
 export function startRouting(s: Server, base: Bytes, worker: Bytes): Routing | false {
-  const workers = workersKey(base);
-  const entry = s.holds(workers) === "hash" ? s.call("HGET", workers, worker) : false;
+  const entry = findWorkerEntry(s, base, worker);
   if (entry === false || namesIn(entry) === "") return false;
   const routing: Routing = { base, own: entry, listed: [], handled: {} };
   return routing;
@@ -58,7 +58,7 @@ function isForOthers(s: Server, routing: Routing, name: Bytes): boolean {
   const listed = routing.listed;
   if (listed.length === 0) {
     listed[0] = routing.own;
-    const entries = s.call("HGETALL", workersKey(routing.base));
+    const entries = listWorkerEntries(s, routing.base);
     const stop = entries.length;
     for (let i = 1; i < stop; i += 2) {
       if (!isPausedEntry(entries[i]) && !isSilent(s, entries[i], s.now())) listed[listed.length] = namesIn(entries[i]);
@@ -73,7 +73,7 @@ function isForOthers(s: Server, routing: Routing, name: Bytes): boolean {
 }
 
 function readJobName(s: Server, base: Bytes, id: Bytes): Bytes {
-  const name = s.call("HGET", jobKey(base, id), "name");
+  const name = readField(s, jobKey(base, id), "name");
   return name === false ? "default" : name;
 }
 
@@ -83,7 +83,7 @@ function readJobName(s: Server, base: Bytes, id: Bytes): Bytes {
  * @cold
  */
 export function isLaneForOthers(s: Server, routing: Routing, group: Bytes): boolean {
-  const head = s.call("ZRANGE", laneKey(routing.base, group), 0, 0);
+  const head = peekReady(s, laneKey(routing.base, group), 0);
   return head.length > 0 && isForOthers(s, routing, readJobName(s, routing.base, head[0]));
 }
 
@@ -92,14 +92,14 @@ export function isLaneForOthers(s: Server, routing: Routing, group: Bytes): bool
  *
  * @cold
  */
-export function handOver(s: Server, routing: Routing, id: Bytes, holder: (Bytes | false)[]): boolean {
+export function handOver(s: Server, change: Change, routing: Routing, id: Bytes, holder: (Bytes | false)[]): boolean {
   const base = routing.base;
   const name = readJobName(s, base, id);
   const lane = `@${name}`;
   const needsLane = holder[JOB_LANE] === false;
   if (!isForOthers(s, routing, name) || (needsLane && !s.name(lane))) return false;
   if (needsLane) readPlace(s, base, lane);
-  requeueHeld(s, base, id, holder);
+  requeue(s, change, id, holder);
   if (needsLane) {
     stopWaiting(s, base, id, false);
     moveToLanes(s, base, [id], [lane], [scoreOf(s, holder[JOB_PRIORITY])]);

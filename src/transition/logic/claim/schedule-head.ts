@@ -3,14 +3,14 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { scheduleKey } from "../../store/keys.ts";
-import { NUMBER_MAX } from "../bound.ts";
+import { readNextDue } from "../../store/schedule.ts";
 import type { Features } from "./features.generated.ts";
 
 /** Reads the first scheduled job. Returns whether there is one. @cold */
 export function readSchedule(s: Server, base: Bytes, features: Features): boolean {
-  const head = s.call("ZRANGE", scheduleKey(base), "0", "0", "WITHSCORES");
+  const head = readNextDue(s, base);
   features.firstScheduled = head.length === 0 ? "" : head[0];
   if (head.length === 0) return false;
   features.firstDueAt = Math.min(s.num(head[1]), NUMBER_MAX);

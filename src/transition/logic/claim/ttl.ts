@@ -1,44 +1,39 @@
 /**
  * Expires jobs that do not start within their TTL.
  *
- * The deadline is stored in the `expires` field and indexed in `ttl`, so idle queues find it too. The field is
- * authoritative: a stale index entry is dropped when due. A lease deletes both (claim-ttl.ts), so a started job
- * never expires. A parent's TTL runs while it waits for children.
+ * A claim deletes the deadline (claim-ttl.ts), so a started job never expires. A parent's TTL runs while it waits for children.
  *
  * An expired job is dead with the error `expired`. Claims do not know the retention policy, so they leave the `ttl`
  * entry for the next sweep to apply it. Parents failed by a child are handled the same way.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { awaitingKey, deadKey, expiryKey, jobKey, pendingKey, scheduleKey, ttlKey } from "../../store/keys.ts";
+import { typeCheckAwaiting, unlistAwaiting } from "../../store/awaiting.ts";
+import { findDueDeadlines, limitTime, listDeadline, unlistDeadlines } from "../../store/deadlines.ts";
+import { emitDead, emitJobEvent, findAudience } from "../../store/events.ts";
+import { dropOldest, expireAfter, isFinished, type Leavers, unlistFinished } from "../../store/finished.ts";
+import { clearFields, deleteKept, readField, readFields, writeField } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
 import { endAbsence } from "../../store/lanes/away-jobs.ts";
 import { readLanes, releaseLane } from "../../store/lanes/lane.ts";
 import { aliasesOf, type Names, readNames, releaseNames } from "../../store/name-release.ts";
-import { dueIn, NUMBER_MAX } from "../bound.ts";
-import { removeMembers } from "../bulk.ts";
-import { emitJobEvent, findAudience } from "../event/event.ts";
-import { notifyWaiters, waitedUntil } from "../finish/result.ts";
-import { dropOldest, type Leavers, type RetentionPolicy } from "../finish/retention.ts";
+import { freeHeldNames } from "../../store/names.ts";
+import { stopWaiting, typeCheckPending } from "../../store/ready.ts";
+import { notifyWaiters, waitedUntil } from "../../store/results.ts";
+import { typeCheckSchedule, unscheduleJob } from "../../store/schedule.ts";
+import { lastToken, rememberTokens } from "../../store/tokens.ts";
+import type { RetentionPolicy } from "../finish/retention.ts";
 import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { type Notified, startNotified } from "../flow/parent-links.ts";
-import { lastToken, rememberTokens } from "../remove/tokens.ts";
 import { deadLetter, readDeaths } from "../retry/dead-letter.ts";
-import { deleteKept } from "../row.ts";
-import { stopWaiting } from "./waiting.ts";
 
 /** The error for a job whose TTL expired. */
 export const EXPIRED_ERROR = "expired";
 
 /** The error for a doomed parent. */
 const CHILD_ERROR = "a child job failed";
-
-/** Sets a TTL of `ms` from the job's due time (-1 for now). */
-export function limitTime(s: Server, base: Bytes, id: Bytes, due: number, ms: Bytes): void {
-  const until = Math.min(Math.max(due, s.now()) + s.num(ms), NUMBER_MAX);
-  s.call("HSET", jobKey(base, id), "expires", until);
-  s.call("ZADD", ttlKey(base), until, id);
-}
 
 /**
  * Marks a job to fail without running. `CYCLE` leaves that to its caller. Other claims do not read `doomed`, so the job
@@ -48,28 +43,9 @@ export function limitTime(s: Server, base: Bytes, id: Bytes, due: number, ms: By
  */
 export function doomJob(s: Server, base: Bytes, id: Bytes, reason: Bytes): void {
   const row = jobKey(base, id);
-  const state = s.call("HGET", row, "state");
-  s.call("HSET", row, "doomed", reason);
+  const state = readField(s, row, "state");
+  writeField(s, row, "doomed", reason);
   if (state === "pending" || state === "scheduled") limitTime(s, base, id, -1, "0");
-}
-
-/** Removes a job's TTL. */
-export function unlimitTime(s: Server, base: Bytes, id: Bytes): void {
-  s.call("HDEL", jobKey(base, id), "expires");
-  s.call("ZREM", ttlKey(base), id);
-}
-
-/**
- * Shifts the TTL deadline with the due time. A non-numeric value is left unchanged.
- *
- * @cold
- */
-export function moveTime(s: Server, base: Bytes, id: Bytes, expires: Bytes, byMs: number): void {
-  if (!s.int(expires, 0, NUMBER_MAX)) return;
-  const until = Math.max(0, Math.min(s.num(expires) + byMs, NUMBER_MAX));
-  s.call("ZREM", ttlKey(base), id);
-  s.call("HSET", jobKey(base, id), "expires", until);
-  s.call("ZADD", ttlKey(base), until, id);
 }
 
 /** Whether `expires` has passed. */
@@ -115,10 +91,7 @@ const HELD = 9;
 
 /** Reads a job that has an entry in `ttl`. */
 export function readTimed(s: Server, base: Bytes, id: Bytes): (Bytes | false)[] {
-  const row = jobKey(base, id);
-  return s.call(
-    "HMGET",
-    row,
+  return readFields(s, jobKey(base, id), [
     "state",
     "group",
     "dedup",
@@ -129,7 +102,7 @@ export function readTimed(s: Server, base: Bytes, id: Bytes): (Bytes | false)[] 
     "failed_child",
     "doomed",
     "held",
-  );
+  ]);
 }
 
 /** Describes an expired job and notifies waiting callers. `fields` come from {@link readTimed}. */
@@ -148,7 +121,7 @@ export function readOverdue(
   if (until > 0) notifyWaiters(s, base, id);
   if (findAudience(s, base) > 0) {
     if (error === EXPIRED_ERROR) emitJobEvent(s, base, "expired", id, fields[DEDUP], []);
-    emitJobEvent(s, base, "dead", id, fields[DEDUP], ["error", error]);
+    emitDead(s, base, id, fields[DEDUP], error);
   }
   return {
     id,
@@ -166,13 +139,13 @@ export function readOverdue(
 
 /** Fails an expired job that has left its set, and releases its names. */
 export function endOverdue(s: Server, base: Bytes, job: Overdue, names: Names | false, policy: RetentionPolicy): void {
-  s.call("HDEL", jobKey(base, job.id), "expires", "owner", "doomed", "held");
+  clearFields(s, jobKey(base, job.id), ["expires", "owner", "doomed", "held"]);
   if (job.state === "scheduled" && job.group !== false) {
     endAbsence(s, base, job.id, job.group);
     if (job.isHeld) releaseLane(s, base, job.group);
   }
   if (job.state === "awaiting_children" || job.error === CHILD_ERROR)
-    s.call("HSET", jobKey(base, job.id), "failed_child", "");
+    writeField(s, jobKey(base, job.id), "failed_child", "");
   deadLetter(s, base, job.id, job.error, policy, job.until);
   notifyDead(s, base, job.notice, job.error);
   releaseNames(s, base, names);
@@ -195,10 +168,8 @@ export interface Untimely {
 
 /** Finds up to `limit` due entries and notifies callers waiting for the expired jobs. */
 export function findUntimely(s: Server, base: Bytes, limit: number, policy: RetentionPolicy): Untimely {
-  const call = s.call;
-  const key = ttlKey(base);
   const none: Bytes[] = [];
-  const ids = limit > 0 ? call("ZRANGEBYSCORE", key, "-inf", s.now(), "LIMIT", 0, limit) : none;
+  const ids = limit > 0 ? findDueDeadlines(s, base, limit) : none;
   const overdue: Overdue[] = [];
   const ended: Bytes[] = [];
   const later: Bytes[] = [];
@@ -225,9 +196,9 @@ export function findUntimely(s: Server, base: Bytes, limit: number, policy: Rete
     return { ids, overdue, ended, aliases: [], later, untils, oldest: { ids: [], aliases: [] } };
   }
   readLanes(s, base, lanes, 1);
-  call("ZCARD", pendingKey(base));
-  call("ZCARD", scheduleKey(base));
-  call("ZCARD", awaitingKey(base));
+  typeCheckPending(s, base);
+  typeCheckSchedule(s, base);
+  typeCheckAwaiting(s, base);
   const notified = startNotified();
   const oldest = readDeaths(s, base, policy, waiting.length);
   const aliases = policy.deadCount === 0 ? aliasesOf(s, base, ended) : [];
@@ -239,25 +210,24 @@ export function findUntimely(s: Server, base: Bytes, limit: number, policy: Rete
 /** Applies retention to a job that a claim expired. */
 function settleEnded(s: Server, base: Bytes, id: Bytes, policy: RetentionPolicy): void {
   if (policy.deadCount === 0) {
-    const token = lastToken(s, base, s.call("HGET", jobKey(base, id), "attempts"));
-    s.call("ZREM", deadKey(base), id);
+    const token = lastToken(s, base, readField(s, jobKey(base, id), "attempts"));
+    unlistFinished(s, base, "dead", id);
     deleteKept(s, jobKey(base, id));
     rememberTokens(s, base, [id], [token]);
-  } else if (policy.deadMs > 0 && s.call("ZSCORE", deadKey(base), id) !== false) {
-    s.call("ZADD", expiryKey(base), dueIn(s, policy.deadMs), id);
+  } else if (policy.deadMs > 0 && isFinished(s, base, "dead", id)) {
+    expireAfter(s, base, id, policy.deadMs);
   }
 }
 
 /** Applies the findings of {@link findUntimely} and returns the IDs of the newly dead jobs. */
 export function endUntimely(s: Server, base: Bytes, found: Untimely, policy: RetentionPolicy): Bytes[] {
-  const call = s.call;
   const dead: Bytes[] = [];
-  removeMembers(s, ttlKey(base), found.ids);
+  unlistDeadlines(s, base, found.ids);
   const stop = found.later.length;
-  for (let i = 0; i < stop; i += 1) call("ZADD", ttlKey(base), found.untils[i], found.later[i]);
+  for (let i = 0; i < stop; i += 1) listDeadline(s, base, found.later[i], found.untils[i]);
   for (const job of found.overdue) {
-    if (job.state === "awaiting_children") call("ZREM", awaitingKey(base), job.id);
-    if (job.state === "scheduled" || job.state === "awaiting_children") call("ZREM", scheduleKey(base), job.id);
+    if (job.state === "awaiting_children") unlistAwaiting(s, base, job.id);
+    if (job.state === "scheduled" || job.state === "awaiting_children") unscheduleJob(s, base, job.id);
     else stopWaiting(s, base, job.id, job.group);
     // Read again: its predecessor may have finished and passed it a name.
     const names = readNames(s, base, job.id, job.dedup, policy.deadCount === 0);
@@ -265,7 +235,7 @@ export function endUntimely(s: Server, base: Bytes, found: Untimely, policy: Ret
     dead[dead.length] = job.id;
   }
   for (const id of found.ended) settleEnded(s, base, id, policy);
-  if (found.aliases.length > 0) call("DEL", ...found.aliases);
+  freeHeldNames(s, found.aliases);
   dropOldest(s, base, "dead", found.oldest);
   return dead;
 }

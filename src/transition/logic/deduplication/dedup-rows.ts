@@ -10,7 +10,9 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { dueIn, NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import { limitTime, unlimitTime } from "../../store/deadlines.ts";
 import { jobKey, queueKey, scheduleKey, ttlKey } from "../../store/keys.ts";
 import { storedActiveCount } from "../../store/lanes/active-counts.ts";
 import { endAbsence } from "../../store/lanes/away-jobs.ts";
@@ -29,9 +31,7 @@ import {
 import { leaveRing, typeCheckRing } from "../../store/lanes/ring.ts";
 import { PARKED_AT, readNames } from "../../store/name-release.ts";
 import { assignName, assignNameFor, extendName, freeName, nameOwner } from "../../store/names.ts";
-import { dueIn, NUMBER_MAX } from "../bound.ts";
-import { limitTime, unlimitTime } from "../claim/ttl.ts";
-import { stopWaiting } from "../claim/waiting.ts";
+import { stopWaiting } from "../../store/ready.ts";
 import {
   type Admission,
   addLetters,

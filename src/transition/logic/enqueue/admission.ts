@@ -5,11 +5,11 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { dueIn } from "../../bound.ts";
 import type { Server, TransitionReply } from "../../server.ts";
 import { isOrdered } from "../../store/lanes/lane.ts";
 import { hasOwnOrder } from "../../store/lanes/lane-settings.ts";
-import { dueIn } from "../bound.ts";
-import { BY_ID, readPlace, sideOf } from "../claim/waiting.ts";
+import { BY_ID, readPlace, sideOf } from "../../store/ready.ts";
 import { type Backlog, takeRoom } from "./backlog.ts";
 import type { Run } from "./run.ts";
 

@@ -4,8 +4,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { emitEvent, eventField, LIVE_ONLY, publishEvent } from "../../store/events.ts";
+import { readField } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
-import { emitEvent, eventField, LIVE_ONLY, publishEvent } from "../event/event.ts";
 import { type Admission, type Named, offsetOf, stateOf } from "./admission.ts";
 import type { Run } from "./run.ts";
 
@@ -37,7 +38,7 @@ function wordOf(code: Bytes | number): Bytes {
 function holderAlias(s: Server, base: Bytes, known: Record<string, Bytes>, id: Bytes): Bytes {
   const planned = known[`s:${id}`];
   if (planned !== undefined) return planned;
-  const stored = s.call("HGET", jobKey(base, id), "alias");
+  const stored = readField(s, jobKey(base, id), "alias");
   return stored === false ? "" : stored;
 }
 

@@ -7,31 +7,26 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { limitTime, typeCheckDeadlines } from "../../store/deadlines.ts";
+import { LIVE_ONLY, NO_AUDIENCE } from "../../store/events.ts";
 import {
-  jobKey,
-  laneKey,
-  laneLimitsKey,
-  listenersKey,
-  metaKey,
-  pausedLanesKey,
-  restKey,
-  ringKey,
-  scheduleKey,
-  ttlKey,
-  wakeKey,
-} from "../../store/keys.ts";
-import { isServable, readLanes } from "../../store/lanes/lane.ts";
-import { hasLaneIndex, indexLanes } from "../../store/lanes/lane-index.ts";
-import { joinRingTogether } from "../../store/lanes/ring.ts";
-import { SPREAD_MAX } from "../bound.ts";
-import { addMembers } from "../bulk.ts";
-import { countSettings, isLimited, OTHER_KEY_COUNT } from "../claim/blocked.generated.ts";
-import { isOpen } from "../claim/pause.ts";
-import { limitTime } from "../claim/ttl.ts";
-import { push, pushIfClaimable } from "../claim/wake.ts";
+  countJobs,
+  createJob,
+  createPendingJob,
+  isJobId,
+  jobExists,
+  NO_JOB_ID,
+  readField,
+  writeField,
+} from "../../store/job.ts";
+import { jobKey, listenersKey } from "../../store/keys.ts";
+import { readLanes } from "../../store/lanes/lane.ts";
+import { placeNewJobs, placeNewLaneJobs, typeCheckPending } from "../../store/ready.ts";
+import { firstScheduledJob, scheduleJobs, typeCheckSchedule } from "../../store/schedule.ts";
+import { isOpen, readSetting } from "../../store/settings.ts";
+import { wakeForNewJobs, wakeIfClaimable, wakeWorker } from "../../store/wake.ts";
+import { countSettings, OTHER_KEY_COUNT } from "../claim/blocked.generated.ts";
 import { judgeNamed, placeNamed, writeNamed } from "../deduplication/dedup-rows.ts";
-import { LIVE_ONLY, NO_AUDIENCE } from "../event/event.ts";
-import { isJobId, NO_JOB_ID } from "../row.ts";
 import { type Admission, type Arrival, addLetters, dueOf, except, passCaps, place, stateOf } from "./admission.ts";
 import { emitAddEvents } from "./admit-event.ts";
 import { placeArrivals } from "./admit-order.ts";
@@ -39,30 +34,14 @@ import { markAwaited } from "./admit-waiters.ts";
 import { hasTenancy, occupyBacklog, readBacklog } from "./backlog.ts";
 import { type Run, startRun } from "./run.ts";
 
-/** Counts existing keys, in chunks. */
-function countExisting(s: Server, rows: Bytes[]): number {
-  let part: Bytes[] = [];
-  let count = 0;
-  const stop = rows.length;
-  if (stop <= SPREAD_MAX) return s.call("EXISTS", ...rows);
-  for (let i = 0; i < stop; i += 1) {
-    part[part.length] = rows[i];
-    if (part.length >= SPREAD_MAX || i === stop - 1) {
-      count += s.call("EXISTS", ...part);
-      part = [];
-    }
-  }
-  return count;
-}
-
 /**
  * Reports a row whose ID exists or appeared earlier in this call.
  *
  * @cold
  */
-function exceptTwin(s: Server, admission: Admission, id: Bytes, row: Bytes, position: number): void {
+function exceptDuplicate(s: Server, admission: Admission, id: Bytes, row: Bytes, position: number): void {
   const own = admission.admitted[id];
-  const stored = own === undefined ? s.call("HGET", row, "state") : own;
+  const stored = own === undefined ? readField(s, row, "state") : own;
   except(admission, position, [0, stored === false ? "unknown" : stored]);
 }
 
@@ -88,8 +67,8 @@ function judgeRows(
   for (let row = first; row < past; row += width) {
     const id = args[row];
     const key = keys[index];
-    if (admitted[id] !== undefined || (mixed && s.call("EXISTS", key) === 1)) {
-      exceptTwin(s, admission, id, key, position + index);
+    if (admitted[id] !== undefined || (mixed && jobExists(s, key))) {
+      exceptDuplicate(s, admission, id, key, position + index);
     } else if (run.isNamed) {
       const rejection = judgeNamed(s, admission, run, args, row, position + index);
       if (rejection !== "") return rejection;
@@ -120,20 +99,20 @@ function judgeRun(s: Server, admission: Admission, args: Bytes[], at: number, po
     keys[count] = jobKey(admission.base, id);
     count += 1;
   }
-  const existing = countExisting(s, keys);
+  const existing = countJobs(s, keys);
   const run = startRun(s, shape, keys);
   admission.runs[admission.runs.length] = run;
   return judgeRows(s, admission, run, args, first, position, existing > 0);
 }
 
-/** Writes one row that carries more than a name and options: the three initial fields, then those that apply. */
+/** Writes one row that carries more than a name and options. */
 function writeRow(s: Server, admission: Admission, run: Run, key: Bytes, args: Bytes[], at: number): void {
   const id = args[at];
-  const fields: Bytes[] = ["state", stateOf(admission, id), "attempts", "0", "payload", args[at + 1]];
+  const fields: Bytes[] = [];
   addLetters(fields, run, args, at);
-  s.call("HSET", key, ...fields);
+  createJob(s, key, stateOf(admission, id), args[at + 1], fields);
   const due = admission.dues[id];
-  if (due !== undefined) s.call("HSET", key, "due", due);
+  if (due !== undefined) writeField(s, key, "due", due);
   if (run.expire > 0) limitTime(s, admission.base, id, dueOf(s, run, args, at), args[at + run.expire]);
 }
 
@@ -145,16 +124,6 @@ function writeRow(s: Server, admission: Admission, run: Run, key: Bytes, args: B
 function writeRows(s: Server, admission: Admission, run: Run, args: Bytes[]): void {
   const stop = run.fresh.length;
   for (let i = 0; i < stop; i += 1) writeRow(s, admission, run, run.keys[i], args, run.fresh[i]);
-}
-
-/** Writes the hash of a waiting job that has at most a name and options. */
-export function writePlainRow(s: Server, key: Bytes, payload: Bytes, name: Bytes, opts: Bytes): void {
-  const call = s.call;
-  if (name === "" || name === "default") {
-    if (opts === "") call("HSET", key, "state", "pending", "attempts", "0", "payload", payload);
-    else call("HSET", key, "state", "pending", "attempts", "0", "payload", payload, "opts", opts);
-  } else if (opts === "") call("HSET", key, "state", "pending", "attempts", "0", "payload", payload, "name", name);
-  else call("HSET", key, "state", "pending", "attempts", "0", "payload", payload, "name", name, "opts", opts);
 }
 
 /** Writes the rows of one run. Those with at most a name and options are written without gathering fields. */
@@ -171,33 +140,8 @@ function writeRun(s: Server, admission: Admission, run: Run, args: Bytes[]): voi
     const at = fresh[i];
     const name = nameAt > 0 ? args[at + nameAt] : "";
     const opts = run.opts > 0 ? args[at + run.opts] : "";
-    writePlainRow(s, keys[i], args[at + 1], name, opts);
+    createPendingJob(s, keys[i], args[at + 1], name, opts);
   }
-}
-
-/**
- * Adds jobs to their lanes. A lane joins the ring with its first job.
- *
- * @cold
- */
-function addToLanes(s: Server, admission: Admission): void {
-  const call = s.call;
-  const base = admission.base;
-  const lanes = admission.lanes;
-  const stop = lanes.length;
-  const mayBeBlocked = call("EXISTS", pausedLanesKey(base), laneLimitsKey(base), restKey(base)) > 0;
-  const changed: Bytes[] = [];
-  const opened: Bytes[] = [];
-  for (let i = 0; i < stop; i += 2) {
-    const lane = laneKey(base, lanes[i]);
-    const added = call("ZADD", lane, admission.laneScores[i / 2], lanes[i + 1]);
-    changed[changed.length] = lanes[i];
-    if (added === 1 && call("ZCARD", lane) === 1 && (!mayBeBlocked || isServable(s, base, lanes[i]))) {
-      opened[opened.length] = lanes[i];
-    }
-  }
-  if (hasLaneIndex(s, base)) indexLanes(s, base, changed);
-  if (opened.length > 0) joinRingTogether(s, base, opened, call("LLEN", ringKey(base)));
 }
 
 /**
@@ -205,9 +149,9 @@ function addToLanes(s: Server, admission: Admission): void {
  *
  * @cold
  */
-function readTargets(s: Server, admission: Admission, pending: Bytes): void {
-  s.call("ZCARD", pending);
-  s.call("ZCARD", scheduleKey(admission.base));
+function readTargets(s: Server, admission: Admission): void {
+  typeCheckPending(s, admission.base);
+  typeCheckSchedule(s, admission.base);
   readLanes(s, admission.base, admission.lanes, 2);
 }
 
@@ -216,8 +160,8 @@ function readTargets(s: Server, admission: Admission, pending: Bytes): void {
  *
  * @cold
  */
-function readSettings(s: Server, admission: Admission): void {
-  const order = s.call("HGET", metaKey(admission.base), "order");
+function readOrderAndCaps(s: Server, admission: Admission): void {
+  const order = readSetting(s, admission.base, "order");
   if (order === "fifo" || order === "lifo") admission.order = order;
   admission.hasTenancy = hasTenancy(s, admission.base);
   if (admission.hasTenancy && !admission.ignoresCaps) admission.backlog = readBacklog(s, admission.base);
@@ -229,7 +173,7 @@ function readAddSettings(s: Server, admission: Admission): boolean {
   const found = countSettings(s, base, listenersKey(base));
   const hasSettings = found !== 0 && found !== OTHER_KEY_COUNT;
   if (found >= OTHER_KEY_COUNT) admission.audience = hasSettings ? 1 : 1 + LIVE_ONLY;
-  if (hasSettings) readSettings(s, admission);
+  if (hasSettings) readOrderAndCaps(s, admission);
   return hasSettings;
 }
 
@@ -296,23 +240,21 @@ function writeRuns(s: Server, admission: Admission, pending: Bytes, args: Bytes[
   const named = admission.named !== false;
   if (named) placeNamed(s, admission, args);
   const open = !hasSettings || isOpen(s, base);
-  for (const run of admission.runs) if (run.expire > 0) s.call("ZCARD", ttlKey(base));
-  if (admission.later.length + admission.lanes.length > 0) readTargets(s, admission, pending);
+  for (const run of admission.runs) if (run.expire > 0) typeCheckDeadlines(s, base);
+  if (admission.later.length + admission.lanes.length > 0) readTargets(s, admission);
   if (admission.audience > 0) emitAddEvents(s, admission, args);
-  addMembers(s, pending, admission.flat);
-  if (admission.later.length > 0) addMembers(s, scheduleKey(base), admission.later);
+  placeNewJobs(s, pending, admission.flat);
+  if (admission.later.length > 0) scheduleJobs(s, base, admission.later);
   for (const run of admission.runs) writeRun(s, admission, run, args);
-  if (admission.lanes.length > 0) addToLanes(s, admission);
+  if (admission.lanes.length > 0) placeNewLaneJobs(s, base, admission.lanes, admission.laneScores);
   if (admission.arrivals.length > 0) placeArrivals(s, admission, args);
   if (named) writeNamed(s, admission, args);
   const isPending = admission.flat.length > 0 || (!named && admission.arrivals.length > 0 && admission.lastLane === "");
-  if (!isPending) pushIfClaimable(s, base, open);
-  else if (open && s.call("EXISTS", wakeKey(base)) === 0 && !(hasSettings && isLimited(s, base))) {
-    s.call("LPUSH", wakeKey(base), "1");
-  }
+  if (!isPending) wakeIfClaimable(s, base, open);
+  else if (open) wakeForNewJobs(s, base, hasSettings);
   if (admission.later.length > 0) {
     if (admission.hasTenancy) countTowardsCaps(s, admission);
-    const head = s.call("ZRANGE", scheduleKey(base), 0, 0);
-    if (head.length > 0 && admission.admitted[head[0]] === "scheduled") push(s, wakeKey(base));
+    const first = firstScheduledJob(s, base);
+    if (first !== "" && admission.admitted[first] === "scheduled") wakeWorker(s, base);
   }
 }

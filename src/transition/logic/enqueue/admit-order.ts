@@ -6,8 +6,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { isScoreOf } from "../claim/position.ts";
-import { FRONT, placeAll, waitingKey } from "../claim/waiting.ts";
+import { FRONT, placeAll, waitsAtPriority } from "../../store/ready.ts";
 import type { Admission, Arrival } from "./admission.ts";
 
 /** Returns the arrivals in argument order, followed by the replaced jobs that need a new place. */
@@ -32,8 +31,8 @@ function lineUp(s: Server, admission: Admission, args: Bytes[]): Arrival[] {
   }
   for (const job of arrivals) {
     if (indexes[job.id] !== -1) {
-      const score = s.call("ZSCORE", waitingKey(admission.base, job.group), job.id);
-      if (job.side === FRONT || !isScoreOf(s, score, job.priority)) line[line.length] = job;
+      if (job.side === FRONT || !waitsAtPriority(s, admission.base, job.id, job.group, job.priority))
+        line[line.length] = job;
     }
   }
   return line;

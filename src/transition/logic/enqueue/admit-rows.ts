@@ -5,8 +5,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX, PRIORITY_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { NUMBER_MAX, PRIORITY_MAX } from "../bound.ts";
 import { RATE_MAX } from "../rate-limit/rate.ts";
 
 /** Maximum rows per call. */

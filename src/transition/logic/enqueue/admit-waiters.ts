@@ -7,8 +7,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { readFields } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
-import { addWaiter } from "../finish/result.ts";
+import { addWaiter } from "../../store/results.ts";
 import { type Admission, offsetOf } from "./admission.ts";
 
 /** Positions of the job's fields, as they are read below. */
@@ -21,7 +22,7 @@ const ALIAS_TAKEN = 1;
 const REPLACED = 3;
 
 function markUnfinished(s: Server, row: Bytes, ms: number): void {
-  const fields = s.call("HMGET", row, "state", "wait", "waiters");
+  const fields = readFields(s, row, ["state", "wait", "waiters"]);
   const state = fields[STATE];
   if (state !== false && state !== "completed" && state !== "dead")
     addWaiter(s, row, fields[WAIT], fields[WAITERS], ms);

@@ -7,21 +7,18 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import {
-  jobKey,
-  laneCapsKey,
-  laneDepthsKey,
-  laneKey,
-  laneNamesKey,
-  metaKey,
-  pendingKey,
-  scheduleKey,
-} from "../../store/keys.ts";
+import { readField } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
 import { countDelayed, listDelayed } from "../../store/lanes/away-jobs.ts";
 import { inheritsCap } from "../../store/lanes/lane-defaults.ts";
-import { createIndex, hasLaneIndex, indexValue } from "../../store/lanes/lane-index.ts";
-import { NUMBER_MAX, numberIn } from "../bound.ts";
+import { createIndex, hasIndexKeys, hasLaneIndex, indexValue } from "../../store/lanes/lane-index.ts";
+import { laneDepth } from "../../store/lanes/lane-jobs.ts";
+import { storedLaneCap } from "../../store/lanes/lane-settings.ts";
+import { countPending } from "../../store/ready.ts";
+import { countScheduled } from "../../store/schedule.ts";
+import { hasSetting, readSetting } from "../../store/settings.ts";
 
 /** The room left during one call. */
 export interface Backlog {
@@ -35,32 +32,32 @@ export interface Backlog {
 
 /** Whether the queue has lane defaults or caps. */
 export function hasTenancy(s: Server, base: Bytes): boolean {
-  return s.call("HEXISTS", metaKey(base), "tenancy") === 1;
+  return hasSetting(s, base, "tenancy");
 }
 
 function countWaiting(s: Server, base: Bytes): number {
-  const outsideLanes = s.call("ZCARD", pendingKey(base)) + s.call("ZCARD", scheduleKey(base));
+  const outsideLanes = countPending(s, base) + countScheduled(s, base);
   if (hasLaneIndex(s, base)) return outsideLanes + indexValue(s, base, "{total}");
   // A lost index starts again, and counts each lane from its next change.
-  if (s.call("EXISTS", laneDepthsKey(base), laneNamesKey(base)) === 0) createIndex(s, base);
+  if (!hasIndexKeys(s, base)) createIndex(s, base);
   return outsideLanes;
 }
 
 /** Returns the default cap of lanes; 0 for none. */
 export function readDefaultCap(s: Server, base: Bytes): number {
-  return numberIn(s, s.call("HGET", metaKey(base), "lane_max_waiting"), NUMBER_MAX, 0);
+  return numberIn(s, readSetting(s, base, "lane_max_waiting"), NUMBER_MAX, 0);
 }
 
 /** @cold */
 export function readBacklog(s: Server, base: Bytes): Backlog {
-  const cap = numberIn(s, s.call("HGET", metaKey(base), "max_waiting"), NUMBER_MAX, 0);
+  const cap = numberIn(s, readSetting(s, base, "max_waiting"), NUMBER_MAX, 0);
   const laneCap = readDefaultCap(s, base);
   return { base, queueRoom: cap === 0 ? NUMBER_MAX : cap - countWaiting(s, base), laneCap, laneRooms: {} };
 }
 
 /** Returns a lane's own cap, or else the default if it inherits that; 0 for none. @cold */
 export function capOf(s: Server, base: Bytes, lane: Bytes, defaultCap: number): number {
-  const own = numberIn(s, s.call("HGET", laneCapsKey(base), lane), NUMBER_MAX, 0);
+  const own = numberIn(s, storedLaneCap(s, base, lane), NUMBER_MAX, 0);
   if (own > 0 || defaultCap === 0) return own;
   return inheritsCap(s, base, lane) ? defaultCap : 0;
 }
@@ -81,12 +78,12 @@ export function takeRoom(s: Server, backlog: Backlog, lane: Bytes | false): Byte
 /** Returns how many more jobs a lane accepts. @cold */
 export function laneRoom(s: Server, base: Bytes, lane: Bytes, defaultCap: number): number {
   const cap = capOf(s, base, lane, defaultCap);
-  return cap === 0 ? NUMBER_MAX : cap - s.call("ZCARD", laneKey(base, lane)) - countDelayed(s, base, lane);
+  return cap === 0 ? NUMBER_MAX : cap - laneDepth(s, base, lane) - countDelayed(s, base, lane);
 }
 
 /** Makes a job that was just stored as scheduled count towards the cap of its lane, if there is one. @cold */
 export function occupyBacklog(s: Server, base: Bytes, id: Bytes, due: number): void {
-  const lane = s.call("HGET", jobKey(base, id), "group");
+  const lane = readField(s, jobKey(base, id), "group");
   if (lane !== false && capOf(s, base, lane, readDefaultCap(s, base)) > 0) listDelayed(s, base, id, lane, due);
 }
 

@@ -25,6 +25,8 @@ export interface Run {
   lifo: number;
   /** The name of a receipt. Its lifetime is the next value. */
   receipt: number;
+  /** How many values are of the kinds that only the general path of `ADMIT` supports. */
+  otherValues: number;
   /** Whether an alias may be taken from a finished job. */
   reusesAlias: boolean;
   /** Whether the rows have a deduplication ID, an alias or a lane limit. */
@@ -34,16 +36,10 @@ export interface Run {
   readonly keys: Bytes[];
 }
 
-function setOffset(run: Run, letter: Bytes, offset: number): void {
-  if (letter === "n") run.name = offset;
-  else if (letter === "o") run.opts = offset;
-  else if (letter === "p") run.priority = offset;
-  else if (letter === "g") run.lane = offset;
-  else if (letter === "j" || letter === "k") run.alias = offset;
-  else if (letter === "d") run.dedup = offset;
-  else if (letter === "i") run.dueIn = offset;
+function setOtherOffset(run: Run, letter: Bytes, offset: number): void {
+  run.otherValues += 1;
+  if (letter === "i") run.dueIn = offset;
   else if (letter === "a") run.dueAt = offset;
-  else if (letter === "x") run.expire = offset;
   else if (letter === "m") run.mode = offset;
   else if (letter === "t") run.dedupMs = offset;
   else if (letter === "w") run.maxWait = offset;
@@ -51,6 +47,18 @@ function setOffset(run: Run, letter: Bytes, offset: number): void {
   else if (letter === "c") run.cost = offset;
   else if (letter === "f") run.lifo = offset;
   else if (letter === "q") run.receipt = offset;
+}
+
+/** The letters named here are those that plain/single-admit.ts supports. A new one goes in {@link setOtherOffset}. */
+function setOffset(run: Run, letter: Bytes, offset: number): void {
+  if (letter === "n") run.name = offset;
+  else if (letter === "o") run.opts = offset;
+  else if (letter === "p") run.priority = offset;
+  else if (letter === "g") run.lane = offset;
+  else if (letter === "j" || letter === "k") run.alias = offset;
+  else if (letter === "d") run.dedup = offset;
+  else if (letter === "x") run.expire = offset;
+  else setOtherOffset(run, letter, offset);
   if (letter === "k") run.reusesAlias = true;
 }
 
@@ -74,6 +82,7 @@ export function startRun(s: Server, shape: Bytes, keys: Bytes[]): Run {
     cost: 0,
     lifo: 0,
     receipt: 0,
+    otherValues: 0,
     reusesAlias: false,
     isNamed: false,
     fresh: [],

@@ -4,11 +4,11 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { pendingKey, ringKey } from "../../store/keys.ts";
+import { emitEvent, eventField, LIVE_ONLY, NO_AUDIENCE, publishEvent, readAudience } from "../../store/events.ts";
+import { hasReadyJobs } from "../../store/ready.ts";
 import { CLAIMED_LANE, CLAIMED_NAME, CLAIMED_WIDTH, type Claim } from "../claim/claim-state.ts";
 import { type Features, META_EVENT_STREAM, WAITING_ALIAS } from "../claim/features.generated.ts";
 import type { Pass } from "../claim/pass.generated.ts";
-import { emitEvent, eventField, LIVE_ONLY, NO_AUDIENCE, publishEvent, readAudience } from "./event.ts";
 
 /** Reads the subscription level. Returns whether there are subscribers. */
 export function readListeners(s: Server, base: Bytes, features: Features): boolean {
@@ -53,7 +53,7 @@ export function emitActive(s: Server, claim: Claim, pass: Pass): void {
 /** Emits `drained` if the claim took the last claimable job. `isEmpty` means that this is already known. @cold */
 export function emitIfDrained(s: Server, claim: Claim, isEmpty: boolean): void {
   const base = claim.base;
-  if (claim.jobs.length === 0 || (!isEmpty && s.call("EXISTS", pendingKey(base), ringKey(base)) > 0)) return;
+  if (claim.jobs.length === 0 || (!isEmpty && hasReadyJobs(s, base))) return;
   if (claim.features.audience > LIVE_ONLY) publishEvent(s, base, "drained", "", "");
   else emitEvent(s, base, "drained", "", []);
 }

@@ -3,13 +3,48 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
-import { activeKey, completedKey, deduplicationKey, expiryKey, jobKey, parentsKey } from "../../store/keys.ts";
+import type { Argument, Server } from "../../server.ts";
+import { areDistinct } from "../../store/bulk.ts";
+import { nestedChange } from "../../store/change.ts";
+import { tally } from "../../store/counters.ts";
+import { NOT_KEPT, toCompleted } from "../../store/destination.ts";
+import { emitCompleted } from "../../store/events.ts";
+import {
+  countExpiring,
+  countFinished,
+  evictCompleted,
+  listCompleted,
+  typeCheckExpiry,
+  typeCheckFinished,
+} from "../../store/finished.ts";
+import {
+  JOB_DEDUP,
+  JOB_LANE,
+  JOB_OWNER,
+  JOB_PARENT,
+  JOB_STARTED_AT,
+  JOB_STATE,
+  JOB_WAIT,
+  judge,
+  readHolder,
+} from "../../store/holder.ts";
+import { clearFields, deleteParentList, deleteRows, orEmpty, readFields, writeField } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
 import { planReleases, releaseLanes } from "../../store/lanes/lane-release.ts";
+import { dropLease, dropLeases, typeCheckLeases } from "../../store/leases.ts";
 import { readNames, releaseNames } from "../../store/name-release.ts";
-import { areDistinct } from "../bulk.ts";
-import { readPlace } from "../claim/waiting.ts";
-import { aliasOfRow, emitCompleted } from "../event/event.ts";
+import { freeHeldNames, heldDedup } from "../../store/names.ts";
+import { fromLease } from "../../store/origin.ts";
+import { readPlace } from "../../store/ready.ts";
+import {
+  doneOutcome,
+  leaveOutcome,
+  linkOutcome,
+  notifyResult,
+  resultAliasKey,
+  waitedUntil,
+} from "../../store/results.ts";
+import { changeState, markCompleted } from "../../store/state.ts";
 import {
   type Completions,
   noCompletions,
@@ -18,13 +53,7 @@ import {
   notifyCompleted,
   notifyRunCompleted,
 } from "../flow/notify-parents.ts";
-import { deleteRow, deleteRows } from "../row.ts";
-import { tally } from "./counters.ts";
-import { JOB_DEDUP, JOB_LANE, JOB_OWNER, JOB_PARENT, JOB_STARTED_AT, JOB_STATE, JOB_WAIT } from "./job-fields.ts";
-import { evictCompleted, listCompleted, markCompleted } from "./keep-completed.ts";
-import { doneOutcome, leaveOutcome, notifyResult, resultAliasKey, waitedUntil } from "./result.ts";
-import { keep, type RetentionPolicy } from "./retention.ts";
-import { endLease, judge, leavePlace, readHolder } from "./settle.ts";
+import type { RetentionPolicy } from "./retention.ts";
 import { except, retentionFor, type Settled } from "./settled.ts";
 
 /**
@@ -42,45 +71,34 @@ export function completeOne(
   result: Bytes | false,
   policy: RetentionPolicy,
 ): Bytes {
-  const call = s.call;
-  const row = jobKey(base, id);
   const verdict = judge(holder, token, "0", "EMQSTALE complete token mismatch");
   if (verdict !== "") return verdict;
   const isKept = policy.doneCount > 0;
   const names = readNames(s, base, id, holder[JOB_DEDUP], !isKept);
   readPlace(s, base, holder[JOB_LANE]);
   if (isKept) {
-    call("ZCARD", completedKey(base));
-    call("ZCARD", expiryKey(base));
+    typeCheckFinished(s, base, "completed");
+    typeCheckExpiry(s, base);
   }
   const until = waitedUntil(s, holder[JOB_WAIT], policy.resultMs);
   if (until > 0) notifyResult(s, base, id, result, policy.resultMs);
   const finder = policy.resultMs > 0 && holder[JOB_DEDUP] !== false ? resultAliasKey(s, base, id) : "";
   const notice = noteEnd(s, base, id, holder[JOB_PARENT], "done", "", policy.wakes, false);
-  if (policy.audience > 0)
-    emitCompleted(s, base, policy.audience, id, token, aliasOfRow(s, base, id, holder[JOB_DEDUP]), result);
-  if (isKept) {
-    endLease(s, base, id, holder);
-    const owner = holder[JOB_OWNER];
-    if (owner === false || owner === "" || holder[JOB_STARTED_AT] === false)
-      call("HSET", row, "state", "completed", "finished_at", s.now());
-    else call("HSET", row, "state", "completed", "finished_at", s.now(), "worker", owner);
-    if (result !== false) call("HSET", row, "result", result);
-    keep(s, base, "completed", id, policy.doneMs);
-  } else {
-    leavePlace(s, base, id, holder);
-    deleteRow(s, row);
-  }
-  tally(s, base, "completed", 1);
+  const owner = holder[JOB_OWNER];
+  const to = toCompleted(result, isKept ? policy.doneMs : NOT_KEPT);
+  // Only a job with a history records its worker.
+  const hasWorker = isKept && owner !== false && owner !== "" && holder[JOB_STARTED_AT] !== false;
+  const fields: Argument[] = hasWorker ? ["worker", orEmpty(owner)] : [];
+  changeState(s, nestedChange(base, policy.audience), fromLease(id, holder), to, fields);
   notifyCompleted(s, base, notice, result);
   releaseNames(s, base, names);
   if (until > 0) leaveOutcome(s, base, id, doneOutcome(result), until);
-  if (finder !== "") call("SET", finder, id, "PXAT", until);
+  if (finder !== "") linkOutcome(s, finder, id, until);
   return "";
 }
 
 /** Maximum jobs completed together, so that each list fits in one command. */
-const BATCH_MAX = 200;
+const CHUNK_MAX = 200;
 
 /** Positions in the fields of a job that a run completes. The last two are read only if it is retained. */
 const TOKEN = 0;
@@ -129,11 +147,11 @@ function completeAlone(s: Server, base: Bytes, settled: Settled, run: Completing
   const id = run.args[at];
   const result = run.hasResults ? run.args[at + 2] : false;
   const holder = readHolder(s, jobKey(base, id));
-  s.call("ZCARD", activeKey(base));
+  typeCheckLeases(s, base);
   const verdict = completeOne(s, base, id, run.args[at + 1], holder, result, retentionFor(s, settled));
   if (verdict !== "") except(settled, position, verdict);
   // A missing job may have left a member in `active`.
-  if (verdict === "0") s.call("ZREM", activeKey(base), id);
+  if (verdict === "0") dropLease(s, base, id);
   const isLinked = holder[JOB_LANE] !== false || holder[JOB_DEDUP] !== false || holder[JOB_PARENT] !== false;
   if (isLinked || holder[JOB_STATE] !== "active") settled.hasMovedJobs = true;
 }
@@ -148,17 +166,17 @@ function gatherNames(
   dedup: Bytes,
   policy: RetentionPolicy,
 ): boolean {
-  const fields = s.call("HMGET", row, "alias", "next");
+  const fields = readFields(s, row, ["alias", "next"]);
   if (fields[SUCCESSOR] !== false) return false;
   const names: Bytes[] = run.names === false ? [] : run.names;
   run.names = names;
-  const key = dedup === "" ? "" : deduplicationKey(base, dedup);
-  if (key !== "" && s.call("GET", key) === id) names[names.length] = key;
+  const key = heldDedup(s, base, dedup, id);
+  if (key !== "") names[names.length] = key;
   const alias = fields[ALIAS];
   if (alias === false) return true;
   // The alias lasts as long as the job hash.
-  const aliasKey = policy.doneCount > 0 ? "" : deduplicationKey(base, alias);
-  if (aliasKey !== "" && s.call("GET", aliasKey) === id) names[names.length] = aliasKey;
+  const aliasKey = policy.doneCount > 0 ? "" : heldDedup(s, base, alias, id);
+  if (aliasKey !== "") names[names.length] = aliasKey;
   if (policy.audience > 0) {
     const aliases: Record<Bytes, Bytes> = run.aliases === false ? {} : run.aliases;
     aliases[row] = alias;
@@ -201,6 +219,17 @@ function emitRun(s: Server, base: Bytes, run: Completing, positions: number[], a
   }
 }
 
+/** Updates the hash of a completed job that is retained. `worker` is empty for a job without history. @cold */
+function retainCompleted(s: Server, row: Bytes, worker: Bytes, result: Bytes | false): void {
+  const now = s.now();
+  clearFields(s, row, ["owner", "held", "reserved", "drained"]);
+  if (worker === "") {
+    markCompleted(s, row, now, []);
+    if (result !== false) writeField(s, row, "result", result);
+  } else if (result === false) markCompleted(s, row, now, ["worker", worker]);
+  else markCompleted(s, row, now, ["worker", worker, "result", result]);
+}
+
 /** Writes the collected completions: leases, hashes, lanes, counters and parents. Returns how many it retained. */
 function writeCompletions(s: Server, base: Bytes, settled: Settled, run: Completing, policy: RetentionPolicy): number {
   const count = run.ids.length;
@@ -209,19 +238,19 @@ function writeCompletions(s: Server, base: Bytes, settled: Settled, run: Complet
   const releases = run.lanes === false ? false : planReleases(s, base, settled.features, run.lanes);
   const allLinks = children === false ? false : noteRun(s, base, children);
   if (details !== false && policy.audience > 0) emitRun(s, base, run, details.positions, policy.audience);
-  s.call("ZREM", activeKey(base), ...run.ids);
+  dropLeases(s, base, run.ids);
   let retained = 0;
   if (details !== false && policy.doneCount > 0) {
     for (let i = 0; i < count; i += 1) {
-      markCompleted(s, run.rows[i], details.workers[i], run.hasResults ? run.args[details.positions[i] + 2] : false);
+      retainCompleted(s, run.rows[i], details.workers[i], run.hasResults ? run.args[details.positions[i] + 2] : false);
     }
-    retained = listCompleted(s, base, run.ids, policy.doneMs);
+    retained = listCompleted(s, base, run.ids, s.now(), policy.doneMs);
   } else deleteRows(s, run.rows, true);
-  if (run.names !== false && run.names.length > 0) s.call("DEL", ...run.names);
+  if (run.names !== false) freeHeldNames(s, run.names);
   if (releases !== false) releaseLanes(s, base, settled.features, releases);
   tally(s, base, "completed", count);
   if (children === false || allLinks === false) return retained;
-  for (const id of children.ids) s.call("DEL", parentsKey(jobKey(base, id)));
+  for (const id of children.ids) deleteParentList(s, jobKey(base, id));
   notifyRunCompleted(s, base, allLinks, children.results);
   settled.hasMovedJobs = true;
   return retained;
@@ -229,8 +258,8 @@ function writeCompletions(s: Server, base: Bytes, settled: Settled, run: Complet
 
 function readCompleting(s: Server, row: Bytes, keeps: boolean): (Bytes | false)[] {
   if (keeps)
-    return s.call("HMGET", row, "attempts", "state", "group", "dedup", "wait", "parent", "owner", "started_at");
-  return s.call("HMGET", row, "attempts", "state", "group", "dedup", "wait", "parent");
+    return readFields(s, row, ["attempts", "state", "group", "dedup", "wait", "parent", "owner", "started_at"]);
+  return readFields(s, row, ["attempts", "state", "group", "dedup", "wait", "parent"]);
 }
 
 function noDetails(): Details {
@@ -248,7 +277,7 @@ function gatherDetails(details: Details, job: (Bytes | false)[], at: number, kee
  * Completes the jobs in `args` from `from` to `past`. The first has the reply position `position`. Returns how many
  * were retained together.
  */
-function completeBatch(
+function completeChunk(
   s: Server,
   base: Bytes,
   settled: Settled,
@@ -319,15 +348,15 @@ export function completeRun(
   const policy = retentionFor(s, settled);
   const keeps = policy.doneCount > 0;
   // These reads also type-check the sets.
-  const before = keeps ? s.call("ZCARD", completedKey(base)) : 0;
-  const hasExpiry = keeps && s.call("ZCARD", expiryKey(base)) + policy.doneMs > 0;
+  const before = keeps ? countFinished(s, base, "completed") : 0;
+  const hasExpiry = keeps && countExpiring(s, base) + policy.doneMs > 0;
   let retained = 0;
-  for (let done = 0; done < count; done += BATCH_MAX) {
-    const next = done + BATCH_MAX;
+  for (let done = 0; done < count; done += CHUNK_MAX) {
+    const next = done + CHUNK_MAX;
     const past = from + Math.min(count, next) * width;
-    retained += completeBatch(s, base, settled, args, from + done * width, past, width, position + done, policy);
+    retained += completeChunk(s, base, settled, args, from + done * width, past, width, position + done, policy);
   }
   if (!keeps || before + count <= policy.doneCount) return;
-  const size = retained === count ? before + count : s.call("ZCARD", completedKey(base));
+  const size = retained === count ? before + count : countFinished(s, base, "completed");
   if (size > policy.doneCount) evictCompleted(s, base, size - policy.doneCount, count, hasExpiry);
 }

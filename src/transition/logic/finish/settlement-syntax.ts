@@ -3,8 +3,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { NUMBER_MAX } from "../bound.ts";
 import { badPresence, PRESENCE_WIDTH } from "../claim/presence.ts";
 
 /** Maximum acknowledgements plus claims per call. */

@@ -14,23 +14,23 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { dueIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { jobKey, restKey } from "../../store/keys.ts";
+import { type Change, nestedChange } from "../../store/change.ts";
+import { JOB_LANE, JOB_STATE, judge, readHolder } from "../../store/holder.ts";
+import { isJobId, NO_JOB_ID } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
 import { readLanes } from "../../store/lanes/lane.ts";
-import { startCooldown } from "../../store/limits/cooldowns.ts";
-import { dueIn } from "../bound.ts";
+import { startCooldown, typeCheckCooldowns } from "../../store/limits/cooldowns.ts";
+import { restoreOrder } from "../../store/ready.ts";
 import { restoreDeadlines } from "../claim/claim-ttl.ts";
 import type { Features } from "../claim/features.generated.ts";
 import { confirmStarts, unclaim } from "../claim/reservation.ts";
 import { handOver, type Routing, startRouting } from "../claim/routing.ts";
-import { restoreOrder } from "../claim/waiting.ts";
 import { backOffLane } from "../lane/lane-rate.ts";
-import { defer, fail, kill, requeueHeld } from "../retry/requeue.ts";
-import { isJobId, NO_JOB_ID } from "../row.ts";
+import { defer, fail, kill, requeue } from "../retry/requeue.ts";
 import { completeRun } from "./complete-run.ts";
-import { JOB_LANE, JOB_STATE } from "./job-fields.ts";
 import { defaultPolicy, type RetentionPolicy } from "./retention.ts";
-import { judge, readHolder } from "./settle.ts";
 import { applyQueuePolicy, except, retentionFor, type Settled } from "./settled.ts";
 import { widthOf } from "./settlement-syntax.ts";
 
@@ -43,6 +43,7 @@ function staleText(op: Bytes): Bytes {
 /** One run of acknowledgements other than completions. */
 interface Requeue {
   readonly op: Bytes;
+  readonly change: Change;
   /** The names that the worker handles; read only for delays, which is how it returns jobs of other names. */
   readonly routing: Routing | false;
   /** The requeued jobs, in order. */
@@ -66,6 +67,7 @@ function noteScheduled(settled: Settled, id: Bytes, holder: (Bytes | false)[], h
 /** Delays, requeues or fails one job. Returns the verdict, or an empty string for the requested outcome. */
 function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args: Bytes[], at: number): Bytes {
   const op = run.op;
+  const change = run.change;
   const id = args[at];
   if ((op === "d" || op === "a") && !isJobId(id)) return NO_JOB_ID;
   const holder = readHolder(s, jobKey(base, id));
@@ -74,18 +76,18 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
   const hadMovedJobs = settled.hasMovedJobs;
   settled.hasMovedJobs = true;
   if (op === "u") {
-    const verdict = unclaim(s, base, id, holder, args[0]);
+    const verdict = unclaim(s, change, id, holder, args[0]);
     if (verdict === "") run.returned[run.returned.length] = id;
     return verdict;
   }
   if (op === "b") {
-    requeueHeld(s, base, id, holder);
+    requeue(s, change, id, holder);
     run.returned[run.returned.length] = id;
     return "";
   }
   if (op === "l") {
-    s.call("ZCARD", restKey(base));
-    requeueHeld(s, base, id, holder);
+    typeCheckCooldowns(s, base);
+    requeue(s, change, id, holder);
     run.returned[run.returned.length] = id;
     startCooldown(s, base, "", dueIn(s, s.num(args[at + 2])));
     noteCooldown(settled, "");
@@ -96,27 +98,27 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     readLanes(s, base, [lane], 1);
     // First, so that the requeued job does not put the lane on the ring.
     backOffLane(s, base, lane, dueIn(s, s.num(args[at + 2])));
-    requeueHeld(s, base, id, holder);
+    requeue(s, change, id, holder);
     run.returned[run.returned.length] = id;
     noteCooldown(settled, lane);
     return "";
   }
   const routing = run.routing;
-  if (routing !== false && handOver(s, routing, id, holder)) {
+  if (routing !== false && handOver(s, change, routing, id, holder)) {
     if (holder[JOB_LANE] !== false) run.returned[run.returned.length] = id;
     return "";
   }
   if (op === "k") {
-    kill(s, base, id, holder, args[at + 2], retentionFor(s, settled));
+    kill(s, change, id, holder, args[at + 2], retentionFor(s, settled));
     return "";
   }
   if (op === "f") {
     const policy = retentionFor(s, settled);
-    const word = fail(s, base, id, holder, s.num(args[at + 2]), s.num(args[at + 3]), args[at + 4], policy);
+    const word = fail(s, change, id, holder, s.num(args[at + 2]), s.num(args[at + 3]), args[at + 4], policy);
     if (word === "dead") return word;
   } else {
     const ms = s.num(args[at + 2]);
-    defer(s, base, id, holder, op === "a" ? ms : dueIn(s, ms), settled.features.audience);
+    defer(s, change, id, holder, op === "a" ? ms : dueIn(s, ms));
   }
   noteScheduled(settled, id, holder, hadMovedJobs);
   return "";
@@ -138,7 +140,8 @@ function settleRun(
 ): void {
   const op = args[from - 2];
   const past = from + s.num(args[from - 1]) * width;
-  const run: Requeue = { op, routing: op === "d" ? startRouting(s, base, args[0]) : false, returned: [] };
+  const change = nestedChange(base, settled.features.audience);
+  const run: Requeue = { op, change, routing: op === "d" ? startRouting(s, base, args[0]) : false, returned: [] };
   let place = position;
   for (let at = from; at < past; at += width) {
     const verdict = settleOne(s, base, settled, run, args, at);

@@ -3,8 +3,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { NUMBER_MAX } from "../bound.ts";
 import { badJob, CHILD_LETTERS, isLike, NAMED_CHILD_LETTERS, PARENT_LETTERS, widthOfJob } from "./flow-job.ts";
 import { badLink, isPolicy } from "./link.ts";
 

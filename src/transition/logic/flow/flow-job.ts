@@ -6,18 +6,18 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { dueIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import { addAtScore } from "../../store/bulk.ts";
+import { limitTime } from "../../store/deadlines.ts";
+import { emitEvent } from "../../store/events.ts";
 import { writeOpenCount } from "../../store/flows/children.ts";
+import { scoreOf } from "../../store/job.ts";
 import { awaitingKey, jobKey, pendingKey, scheduleKey, ttlKey } from "../../store/keys.ts";
 import { isOrdered } from "../../store/lanes/lane.ts";
-import { dueIn } from "../bound.ts";
-import { addAtScore } from "../bulk.ts";
-import { limitTime } from "../claim/ttl.ts";
-import { BY_ID, orderOf, placeAll, placeOne, readPlace, sideOf } from "../claim/waiting.ts";
+import { BY_ID, orderOf, placeAll, placeOne, readPlace, sideOf } from "../../store/ready.ts";
 import { badValue, lettersOf } from "../enqueue/admit-rows.ts";
 import { hasTenancy, occupyBacklog } from "../enqueue/backlog.ts";
-import { emitEvent } from "../event/event.ts";
-import { scoreOf } from "../row.ts";
 import { queueOf } from "./parent-links.ts";
 
 /** The shape letters allowed for a parent. */

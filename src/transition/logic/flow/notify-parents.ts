@@ -6,7 +6,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { isOpen } from "../claim/pause.ts";
+import { isOpen } from "../../store/settings.ts";
 import { childDone, childFailed, childrenDone, readParent } from "./parent.ts";
 import {
   callDeliverer,

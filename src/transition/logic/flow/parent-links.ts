@@ -12,10 +12,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { notifyWorkers } from "../../store/events.ts";
 import { isOutboxEmpty, postCompletion, postFailure } from "../../store/flows/outbox.ts";
 import { readExtraParents } from "../../store/flows/parents.ts";
 import { jobKey } from "../../store/keys.ts";
-import { notifyWorkers } from "../event/control.ts";
 
 /** Failure policies. Only the parent knows the last two; signals carry `id` for them. */
 export const FAIL_PARENT = "fp";

@@ -10,7 +10,9 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { dueIn, NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import { emitJobEvent, findAudience } from "../../store/events.ts";
 import { CHILD_DONE, hasChildIndex, markPairs, reindexChild } from "../../store/flows/child-index.ts";
 import {
   clearChildFailure,
@@ -38,12 +40,10 @@ import { typeCheckExtraParents } from "../../store/flows/parents.ts";
 import { awaitingKey, deadKey, jobKey, scheduleKey, ttlKey } from "../../store/keys.ts";
 import { endHold, resumeHolder } from "../../store/lanes/lane-hold.ts";
 import { readNames, releaseNames } from "../../store/name-release.ts";
-import { dueIn, NUMBER_MAX } from "../bound.ts";
-import { isOpen } from "../claim/pause.ts";
-import { placeReady, readPlace } from "../claim/waiting.ts";
-import { pushIfClaimable, pushIfHead } from "../claim/wake.ts";
-import { emitJobEvent, findAudience } from "../event/event.ts";
-import { notifyWaiters, waitedUntil } from "../finish/result.ts";
+import { placeReady, readPlace } from "../../store/ready.ts";
+import { notifyWaiters, waitedUntil } from "../../store/results.ts";
+import { isOpen } from "../../store/settings.ts";
+import { wakeIfClaimable, wakeIfFirstDue } from "../../store/wake.ts";
 import { defaultPolicy } from "../finish/retention.ts";
 import { deadLetter } from "../retry/dead-letter.ts";
 import { signalSteps } from "../steps/resume.ts";
@@ -165,7 +165,7 @@ const RELEASE_FIELDS = ["state", "group", "priority", "wait_until", "attempts", 
 function delayParent(s: Server, base: Bytes, parent: Bytes, delay: Bytes): void {
   s.call("HSET", jobKey(base, parent), "state", "scheduled");
   s.call("ZADD", scheduleKey(base), dueIn(s, s.num(delay)), parent);
-  pushIfHead(s, base, parent);
+  wakeIfFirstDue(s, base, parent);
 }
 
 /**
@@ -183,7 +183,7 @@ function releaseParent(s: Server, base: Bytes, parent: Bytes, fields: (Bytes | f
   s.call("HSET", jobKey(base, parent), "state", "pending", "ready_at", s.now());
   const group = fields[LANE];
   if (group === false || !resumeHolder(s, base, parent, group)) placeReady(s, base, parent, group, fields[PRIORITY]);
-  if (open) pushIfClaimable(s, base, true);
+  if (open) wakeIfClaimable(s, base, true);
 }
 
 /**
@@ -199,7 +199,7 @@ function killParent(s: Server, base: Bytes, parent: Bytes, child: Bytes, error: 
   const names = readNames(s, base, parent, fields[READ_DEDUP], false);
   const group = fields[READ_LANE];
   stopAwaiting(s, base, parent);
-  if (group !== false && endHold(s, base, parent, group)) pushIfClaimable(s, base, isOpen(s, base));
+  if (group !== false && endHold(s, base, parent, group)) wakeIfClaimable(s, base, isOpen(s, base));
   call("HDEL", row, "expires");
   call("HSET", row, "failed_child", child);
   call("ZADD", ttlKey(base), s.now(), parent);

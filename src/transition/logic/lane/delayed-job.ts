@@ -4,11 +4,11 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { jobKey, scheduleKey } from "../../store/keys.ts";
 import { addActiveInLane } from "../../store/lanes/active-counts.ts";
 import { isOrdered } from "../../store/lanes/lane.ts";
-import { NUMBER_MAX } from "../bound.ts";
 import { type Claim, effectsOf, LANE_HELD } from "../claim/claim-state.ts";
 import { WAITING_DUE } from "../claim/features.generated.ts";
 import type { Pass } from "../claim/pass.generated.ts";

@@ -7,8 +7,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { NO_AUDIENCE } from "../../store/events.ts";
 import { pendingKey } from "../../store/keys.ts";
 import { dropFirstOnRing, firstOnRing, refillAfter, rotateRing } from "../../store/lanes/ring.ts";
+import { wakeIfFirstDue } from "../../store/wake.ts";
 import { claimFrom } from "../claim/claim.ts";
 import {
   CLAIMED_LANE,
@@ -23,9 +25,7 @@ import {
 } from "../claim/claim-state.ts";
 import { allowedJobs, endClaim } from "../claim/feature-hooks.generated.ts";
 import { readFeatures } from "../claim/read-features.generated.ts";
-import { pushIfHead } from "../claim/wake.ts";
 import { emitIfDrained } from "../event/claim-event.ts";
-import { NO_AUDIENCE } from "../event/event.ts";
 import { endCooldowns } from "../rate-limit/lane-cooldown.ts";
 import { laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
 
@@ -42,7 +42,7 @@ function startOwnerless(s: Server, base: Bytes, leaseMs: number): Claim {
 /** Ends a claim. Returns its jobs as (id, payload, token), each followed by its lane if `withLanes`. */
 function finishOwnerless(s: Server, claim: Claim, withLanes: boolean): (Bytes | number)[][] {
   endClaim(s, claim);
-  if (claim.effects !== false) for (const id of claim.effects.scheduled) pushIfHead(s, claim.base, id);
+  if (claim.effects !== false) for (const id of claim.effects.scheduled) wakeIfFirstDue(s, claim.base, id);
   if (claim.features.audience !== NO_AUDIENCE) emitIfDrained(s, claim, false);
   const out: (Bytes | number)[][] = [];
   const jobs = claim.jobs;

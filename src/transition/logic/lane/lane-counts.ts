@@ -4,12 +4,12 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { countOf } from "../../store/job.ts";
 import { countActiveInLane } from "../../store/lanes/active-counts.ts";
 import { defaultLimit, exemptionsOf, inheritsOrder, type LaneDefaults } from "../../store/lanes/lane-defaults.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
 import { hasOwnOrder, isLanePaused, storedLaneLimit, storedLaneWeight } from "../../store/lanes/lane-settings.ts";
 import { rateLimitedUntil } from "../../store/limits/cooldowns.ts";
-import { countOf } from "../row.ts";
 
 export interface LaneCounts {
   readonly depth: number;

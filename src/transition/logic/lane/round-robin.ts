@@ -12,8 +12,10 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { pendingKey, wakeKey } from "../../store/keys.ts";
+import { countOf } from "../../store/job.ts";
+import { pendingKey } from "../../store/keys.ts";
 import {
   CURSOR_AHEAD,
   CURSOR_CREDIT,
@@ -32,12 +34,10 @@ import {
   rotateRing,
   skipFirstOnRing,
 } from "../../store/lanes/ring.ts";
-import { NUMBER_MAX, numberIn } from "../bound.ts";
+import { wakeWorker } from "../../store/wake.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-state.ts";
 import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts";
-import { push } from "../claim/wake.ts";
-import { countOf } from "../row.ts";
 import { type LaneService, laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
 import { claimBySlots } from "./slot-fairness.ts";
 
@@ -134,7 +134,7 @@ function endSkips(s: Server, base: Bytes, round: Round, skipped: Bytes[], skips:
   if (skips < SKIPS_MAX) restoreSkipped(s, base, skipped);
   else if (round.service.isRingFull) deferSkipped(s, base, skipped);
   // An idle turn sends no signal: workers without a handler would pass it around forever.
-  if (hasMovedJobs) push(s, wakeKey(base));
+  if (hasMovedJobs) wakeWorker(s, base);
 }
 
 /** Returns the cursor's `ahead`; -1 if `pending` was empty. */

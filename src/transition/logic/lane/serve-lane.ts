@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { countOf } from "../../store/job.ts";
 import { laneKey } from "../../store/keys.ts";
 import { countActiveInLane, countBusyLanes, typeCheckActiveCounts } from "../../store/lanes/active-counts.ts";
 import { inheritLimit } from "../../store/lanes/inherited-limits.ts";
@@ -23,7 +24,6 @@ import { claimFrom } from "../claim/claim.ts";
 import { CLAIMED_WIDTH, type Claim, LANE_HELD, RUNNING } from "../claim/claim-state.ts";
 import { spend } from "../rate-limit/claim-limits.ts";
 import type { Rate } from "../rate-limit/rate.ts";
-import { countOf } from "../row.ts";
 import { readDefaultRate } from "./lane-rate.ts";
 
 /** What a lane of a full ring takes from a call's budget: one call serves about 25 lanes, or drops 50 blocked ones. */

@@ -7,18 +7,18 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { pendingKey, wakeKey } from "../../store/keys.ts";
+import { countOf } from "../../store/job.ts";
+import { pendingKey } from "../../store/keys.ts";
 import { countActiveInLanes, countBusyLanes, storedActiveCounts } from "../../store/lanes/active-counts.ts";
 import { clearCursor, writeCursorPassed } from "../../store/lanes/cursor.ts";
 import { storedLaneWeights } from "../../store/lanes/lane-settings.ts";
 import { appendToRing, joinBehindRing, lanesOnRing, takeOffRing } from "../../store/lanes/ring.ts";
-import { NUMBER_MAX } from "../bound.ts";
+import { wakeWorker } from "../../store/wake.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-state.ts";
 import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts";
-import { push } from "../claim/wake.ts";
-import { countOf } from "../row.ts";
 import { type LaneService, serveLane } from "./serve-lane.ts";
 
 /** Maximum lanes compared at once, and the lanes read per step. */
@@ -196,7 +196,7 @@ export function claimBySlots(
   }
   claim.hasMore = sharing.hasPending;
   // An idle turn sends no signal: workers without a handler would pass it around forever.
-  if (sharing.hasSkipped && hasMovedJobs) push(s, wakeKey(base));
+  if (sharing.hasSkipped && hasMovedJobs) wakeWorker(s, base);
   const needsCursor = claim.features.lanes > 0 || (sharing.hasPending && sharing.passed > 0);
   if (needsCursor && hasPending && sharing.room < want) writeCursorPassed(s, base, sharing.passed);
   else if (!needsCursor && stored !== false) clearCursor(s, base);

@@ -2,7 +2,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { ALL, defaultPolicy, type RetentionPolicy } from "../finish/retention.ts";
+import { ALL } from "../../store/finished.ts";
+import { readField } from "../../store/job.ts";
+import { defaultPolicy, type RetentionPolicy } from "../finish/retention.ts";
 import { integerMember, jsonMember } from "./json-member.ts";
 
 /** How many dead jobs are kept by default. */
@@ -12,7 +14,7 @@ const KEEP_RESULT_MS_MAX = 86400000;
 
 /** Returns the `opts` field of a job hash, or an empty string. */
 export function readOptions(s: Server, row: Bytes): Bytes {
-  const opts = s.call("HGET", row, "opts");
+  const opts = readField(s, row, "opts");
   return opts === false ? "" : opts;
 }
 

@@ -1,8 +1,8 @@
 /** Derives a job's attempt limit and retry delay from its stored options (spec/options.json). */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { NUMBER_MAX } from "../bound.ts";
 import { integerMember, jsonMember } from "./json-member.ts";
 
 const DEFAULT_ATTEMPTS = 3;

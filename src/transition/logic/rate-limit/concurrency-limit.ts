@@ -3,9 +3,9 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { activeKey, metaKey } from "../../store/keys.ts";
-import { NUMBER_MAX, numberIn } from "../bound.ts";
 import type { Claim } from "../claim/claim-state.ts";
 import { META_CONCURRENCY } from "../claim/features.generated.ts";
 

@@ -6,7 +6,6 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { wakeKey } from "../../store/keys.ts";
 import { readLanes } from "../../store/lanes/lane.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
 import { isUnderLimit } from "../../store/lanes/lane-settings.ts";
@@ -19,9 +18,9 @@ import {
   firstCooldown,
   firstThrottled,
 } from "../../store/limits/cooldowns.ts";
+import { wakeWorker } from "../../store/wake.ts";
 import { type Claim, effectsOf } from "../claim/claim-state.ts";
 import type { Features } from "../claim/features.generated.ts";
-import { push } from "../claim/wake.ts";
 
 /** Maximum lanes restored per call, and beside a full ring, which each has to search. */
 const RETURNS_MAX = 100;
@@ -70,7 +69,7 @@ export function untilCooldownEnds(s: Server, claim: Claim): number {
   const head = claim.features.lanes < RING_MAX ? firstThrottled(s, base) : firstCooldown(s, base);
   if (head.length === 0) return -1;
   for (const subject of started) {
-    if (subject === head[0]) push(s, wakeKey(base));
+    if (subject === head[0]) wakeWorker(s, base);
   }
   return Math.max(0, s.num(head[1]) - s.now());
 }

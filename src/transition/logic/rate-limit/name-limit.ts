@@ -4,14 +4,14 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { scoreOf } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { readLanes } from "../../store/lanes/lane.ts";
 import { hasRateOrRoute } from "../../store/limits/rates.ts";
+import { moveToLanes } from "../../store/ready.ts";
 import { BUDGET_SPENT, type Claim, effectsOf } from "../claim/claim-state.ts";
 import { WAITING_LANE, WAITING_NAME } from "../claim/features.generated.ts";
 import type { Pass } from "../claim/pass.generated.ts";
-import { moveToLanes } from "../claim/waiting.ts";
-import { scoreOf } from "../row.ts";
 import { RATE_LIMITED_NAMES } from "./claim-limits.ts";
 
 /** Maximum jobs routed per call. Each costs as much as an add. */

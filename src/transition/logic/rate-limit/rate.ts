@@ -16,8 +16,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { NUMBER_MAX, numberIn } from "../bound.ts";
 
 /** The largest `max` and burst. */
 export const RATE_MAX = 1048576;

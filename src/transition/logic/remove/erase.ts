@@ -5,25 +5,21 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import {
-  activeKey,
-  awaitingKey,
-  completedKey,
-  deadKey,
-  expiryKey,
-  jobKey,
-  pendingKey,
-  scheduleKey,
-  ttlKey,
-} from "../../store/keys.ts";
+import { typeCheckAwaiting, unlistAwaiting } from "../../store/awaiting.ts";
+import { typeCheckDeadlines, unlistDeadline } from "../../store/deadlines.ts";
+import { cancelExpiry, typeCheckExpiry, typeCheckFinished, unlistFinished } from "../../store/finished.ts";
+import { deleteRow, hasField, readFields } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
 import { endAbsence } from "../../store/lanes/away-jobs.ts";
 import { leaveLane, readLanes, releaseLane } from "../../store/lanes/lane.ts";
 import { endHold } from "../../store/lanes/lane-hold.ts";
+import { dropLease, typeCheckLeases } from "../../store/leases.ts";
 import { readNames, releaseNames } from "../../store/name-release.ts";
-import { notifyWaiters, waitedUntil } from "../finish/result.ts";
+import { stopWaiting } from "../../store/ready.ts";
+import { notifyWaiters, waitedUntil } from "../../store/results.ts";
+import { typeCheckSchedule, unscheduleJob } from "../../store/schedule.ts";
+import { lastToken, rememberTokens } from "../../store/tokens.ts";
 import { noteRemoval, notifyRemoved } from "../flow/notify-parents.ts";
-import { deleteRow } from "../row.ts";
-import { lastToken, rememberTokens } from "./tokens.ts";
 
 /** Positions in the fields that {@link discard} reads. */
 const WAIT = 0;
@@ -49,36 +45,35 @@ export function discard(
   dedup: Bytes | false,
   failure: Bytes,
 ): void {
-  const call = s.call;
-  call("ZCARD", activeKey(base));
-  call("ZCARD", scheduleKey(base));
-  call("ZCARD", deadKey(base));
-  call("ZCARD", completedKey(base));
-  call("ZCARD", expiryKey(base));
-  call("ZCARD", ttlKey(base));
+  typeCheckLeases(s, base);
+  typeCheckSchedule(s, base);
+  typeCheckFinished(s, base, "dead");
+  typeCheckFinished(s, base, "completed");
+  typeCheckExpiry(s, base);
+  typeCheckDeadlines(s, base);
   if (group !== false) readLanes(s, base, [group], 1);
-  const holds = group !== false && call("HEXISTS", jobKey(base, id), "held") === 1;
+  const blocksLane = group !== false && hasField(s, jobKey(base, id), "held");
   const names = readNames(s, base, id, dedup, true);
-  const fields = call("HMGET", jobKey(base, id), "wait", "attempts", "state", "parent", "steps");
+  const fields = readFields(s, jobKey(base, id), ["wait", "attempts", "state", "parent", "steps"]);
   const token = lastToken(s, base, fields[ATTEMPTS]);
   const state = fields[STATE];
   const isAwaiting = state === "awaiting_children";
-  if (isAwaiting) call("ZCARD", awaitingKey(base));
+  if (isAwaiting) typeCheckAwaiting(s, base);
   if (state === "dead" || state === "completed") fields[PARENT] = false;
   const notice = noteRemoval(s, base, id, fields[PARENT], failure, false);
   if (waitedUntil(s, fields[WAIT], 0) > 0) notifyWaiters(s, base, id);
-  call("ZREM", pendingKey(base), id);
-  const wasActive = call("ZREM", activeKey(base), id);
-  const wasScheduled = call("ZREM", scheduleKey(base), id);
-  call("ZREM", deadKey(base), id);
-  call("ZREM", completedKey(base), id);
-  call("ZREM", expiryKey(base), id);
-  call("ZREM", ttlKey(base), id);
-  if (isAwaiting) call("ZREM", awaitingKey(base), id);
+  stopWaiting(s, base, id, false);
+  const wasActive = dropLease(s, base, id);
+  const wasScheduled = unscheduleJob(s, base, id);
+  unlistFinished(s, base, "dead", id);
+  unlistFinished(s, base, "completed", id);
+  cancelExpiry(s, base, id);
+  unlistDeadline(s, base, id);
+  if (isAwaiting) unlistAwaiting(s, base, id);
   if (group !== false) {
     leaveLane(s, base, group, id);
-    if (wasScheduled === 1) endAbsence(s, base, id, group);
-    if (wasActive === 1 || (wasScheduled === 1 && holds)) releaseLane(s, base, group);
+    if (wasScheduled) endAbsence(s, base, id, group);
+    if (wasActive || (wasScheduled && blocksLane)) releaseLane(s, base, group);
     if (isAwaiting || fields[STEPS] !== false) endHold(s, base, id, group);
   }
   deleteRow(s, jobKey(base, id));

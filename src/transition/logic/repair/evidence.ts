@@ -7,6 +7,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server, TransitionReply } from "../../server.ts";
 import { countChildren, countOpen, readOpenCount } from "../../store/flows/children.ts";
+import { SIDE_TYPES } from "../../store/job.ts";
 import {
   activeKey,
   awaitingKey,
@@ -29,7 +30,6 @@ import { ringPlaces } from "../../store/lanes/ring.ts";
 import { isThrottled, storedBackoff } from "../../store/limits/cooldowns.ts";
 import { hasRateOrRoute } from "../../store/limits/rates.ts";
 import { nameOwner, nameTtl } from "../../store/names.ts";
-import { SIDE_TYPES } from "../row.ts";
 
 /** Maximum leases examined to count a lane's active jobs. Equals one operation's budget. */
 const LEASED_MAX = 1000;

@@ -6,14 +6,14 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX, PRIORITY_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { countOpen, hasChildList, openChildCount, readOpenCount, writeOpenCount } from "../../store/flows/children.ts";
 import { expiryKey, jobKey, jobPartKey, queueKey, ttlKey } from "../../store/keys.ts";
 import { BEGUN_SCORE, enterLane, leaveLane, readLanes, rescoreInLane } from "../../store/lanes/lane.ts";
 import { scoreInLane } from "../../store/lanes/lane-jobs.ts";
 import { readStray, releaseNames } from "../../store/name-release.ts";
-import { NUMBER_MAX, PRIORITY_MAX } from "../bound.ts";
-import { isScoreOf } from "../claim/position.ts";
+import { isScoreOf } from "../../store/position.ts";
 import { RATE_MAX } from "../rate-limit/rate.ts";
 import { erase } from "../remove/erase.ts";
 import { sideKeysOf } from "./evidence.ts";

@@ -3,6 +3,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { jobKey, metaKey, metricsKey, pendingKey, ringKey, wakeKey, workersKey } from "../../store/keys.ts";
 import { CURSOR_CREDIT, CURSOR_PASSED, CURSOR_SHARE, clearCursor, readCursor } from "../../store/lanes/cursor.ts";
@@ -17,9 +18,8 @@ import {
   unlistScheduler,
   writeNextRun,
 } from "../../store/schedulers.ts";
-import { NUMBER_MAX } from "../bound.ts";
+import { boundTokens } from "../../store/tokens.ts";
 import { isLimited } from "../claim/blocked.generated.ts";
-import { boundTokens } from "../remove/tokens.ts";
 import { LEFT, REPAIRED, RIGHT } from "./repair-job.ts";
 
 /** The maximum wake list length, which other implementations may reach. */

@@ -6,6 +6,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { jobKey } from "../../store/keys.ts";
 import { clearActiveCount, storedActiveCount, writeActiveCount } from "../../store/lanes/active-counts.ts";
@@ -22,7 +23,6 @@ import {
 } from "../../store/lanes/lane-settings.ts";
 import { eraseFromRing, joinRing, ringPlaces } from "../../store/lanes/ring.ts";
 import { clearCooldown } from "../../store/limits/cooldowns.ts";
-import { NUMBER_MAX } from "../bound.ts";
 import { cooldownOf, countLeased } from "./evidence.ts";
 import { REPAIRED, RIGHT } from "./repair-job.ts";
 

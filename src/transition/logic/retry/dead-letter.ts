@@ -4,23 +4,34 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { jobKey, tokensKey } from "../../store/keys.ts";
-import { tally } from "../finish/counters.ts";
-import { leaveOutcome } from "../finish/result.ts";
-import { ALL, findOldest, keep, type Leavers, type RetentionPolicy } from "../finish/retention.ts";
-import { lastToken, rememberTokens } from "../remove/tokens.ts";
-import { deleteRow } from "../row.ts";
+import { nestedChange } from "../../store/change.ts";
+import { NOT_KEPT, toDead } from "../../store/destination.ts";
+import { NO_AUDIENCE } from "../../store/events.ts";
+import { ALL, findOldest, type Leavers } from "../../store/finished.ts";
+import { fromNoSet } from "../../store/origin.ts";
+import { leaveOutcome } from "../../store/results.ts";
+import { changeState } from "../../store/state.ts";
+import { typeCheckTokens } from "../../store/tokens.ts";
+import type { RetentionPolicy } from "../finish/retention.ts";
 
 /**
  * Type-checks keys for `deaths` failures and returns the dead jobs to evict. A job is never evicted by the call that
  * fails it, so it can be inspected.
  */
 export function readDeaths(s: Server, base: Bytes, policy: RetentionPolicy, deaths: number): Leavers {
-  s.call("ZCARD", tokensKey(base));
+  typeCheckTokens(s, base);
   return findOldest(s, base, "dead", policy.deadCount === 0 ? ALL : policy.deadCount, deaths, 0);
 }
 
-/** Marks a released job dead and applies retention. `until` is when its stored outcome expires; 0 if not requested. */
+/** Returns how a policy retains a dead job, in the form that `toDead` takes. */
+export function deadKeepMs(policy: RetentionPolicy): number {
+  return policy.deadCount === 0 ? NOT_KEPT : policy.deadMs;
+}
+
+/**
+ * Fails a job that has left its set, and whose event was emitted before the first write. `until` is when its stored
+ * outcome expires; 0 if not requested.
+ */
 export function deadLetter(
   s: Server,
   base: Bytes,
@@ -29,16 +40,6 @@ export function deadLetter(
   policy: RetentionPolicy,
   until: number,
 ): void {
-  const call = s.call;
-  const row = jobKey(base, id);
-  if (policy.deadCount === 0) {
-    const token = lastToken(s, base, call("HGET", row, "attempts"));
-    deleteRow(s, row);
-    rememberTokens(s, base, [id], [token]);
-  } else {
-    call("HSET", row, "state", "dead", "last_error", error, "finished_at", s.now());
-    keep(s, base, "dead", id, policy.deadMs);
-  }
-  tally(s, base, "failed", 1);
+  changeState(s, nestedChange(base, NO_AUDIENCE), fromNoSet(id, false, false), toDead(error, deadKeepMs(policy)), []);
   if (until > 0) leaveOutcome(s, base, id, `k${error}`, until);
 }

@@ -7,30 +7,24 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { unlistDeadline } from "../../store/deadlines.ts";
+import { typeCheckFinished, unlistFinished } from "../../store/finished.ts";
 import { CHILD_OPEN, markFailures } from "../../store/flows/child-index.ts";
-import { openIn } from "../../store/flows/children.ts";
-import {
-  awaitingKey,
-  completedKey,
-  dependenciesKey,
-  failedKey,
-  jobKey,
-  queueKey,
-  resultKey,
-  ttlKey,
-} from "../../store/keys.ts";
-import { placeReady } from "../claim/waiting.ts";
+import { clearAllChildFailures, openChildCount } from "../../store/flows/children.ts";
+import { clearFields, hasField, writeField } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
+import { deleteOutcome } from "../../store/results.ts";
 import { followJob, reclaimExclusivity } from "../deduplication/successor.ts";
 import { hasStarted } from "../steps/journal.ts";
 import {
+  awaitChildren,
   FINISHED_ATTEMPTS,
   FINISHED_DEDUP,
   FINISHED_FAILED_CHILD,
-  FINISHED_LANE,
   FINISHED_OPTS,
-  FINISHED_PRIORITY,
   FINISHED_STATE,
   FINISHED_STEPS,
+  makeReady,
   readFinished,
   resetFinished,
 } from "./revive.ts";
@@ -46,35 +40,32 @@ const HAS_CHILDREN = 2;
  * queues it at once, and `completed` reruns a retained job. `tails` is shared by the jobs of a call.
  */
 export function retryFinished(s: Server, base: Bytes, id: Bytes, mode: Bytes, tails: Record<string, Bytes>): number {
-  const call = s.call;
   const row = jobKey(base, id);
   const from = mode === "completed" ? mode : "dead";
   const fields = readFinished(s, row);
   const attempts = fields[FINISHED_ATTEMPTS];
   if (attempts === false || fields[FINISHED_STATE] !== from) {
-    call("ZREM", queueKey(base, from), id);
+    unlistFinished(s, base, from, id);
     return attempts === false ? GONE : WRONG_STATE;
   }
   // `bulk` is `leaf`, but skips a cancelled workflow: its clean-up may have undone the steps that it would rely on.
-  if (mode === "bulk" && hasStarted(fields[FINISHED_STEPS]) && call("HEXISTS", row, "cancel") === 1) return WRONG_STATE;
-  const count = call("GET", dependenciesKey(row));
-  const hasOpen = openIn(s, count) > 0;
+  if (mode === "bulk" && hasStarted(fields[FINISHED_STEPS]) && hasField(s, row, "cancel")) return WRONG_STATE;
+  const hasOpen = openChildCount(s, row) > 0;
   if ((mode === "leaf" || mode === "bulk") && hasOpen) return HAS_CHILDREN;
-  call("ZCARD", queueKey(base, from));
+  typeCheckFinished(s, base, from);
   resetFinished(s, base, id, fields);
-  if (from === "completed") call("ZREM", completedKey(base), id);
+  if (from === "completed") unlistFinished(s, base, "completed", id);
   const first = reclaimExclusivity(s, base, id, fields[FINISHED_DEDUP], fields[FINISHED_OPTS]);
   if (hasOpen) markFailures(s, row, CHILD_OPEN);
-  // Otherwise `RESULT` could report the previous outcome once the job is gone.
-  call("DEL", resultKey(row), failedKey(row));
-  call("HDEL", row, "result", "failed_child", "wait_until");
-  if (fields[FINISHED_FAILED_CHILD] !== false) call("ZREM", ttlKey(base), id);
+  deleteOutcome(s, row);
+  clearAllChildFailures(s, row);
+  clearFields(s, row, ["result", "failed_child", "wait_until"]);
+  if (fields[FINISHED_FAILED_CHILD] !== false) unlistDeadline(s, base, id);
   // A handler that has added children waits for them again when it reruns.
   if (first !== "" && (attempts !== "0" || !hasOpen)) followJob(s, base, id, first, tails);
   else if (mode === "wait" && hasOpen) {
-    call("HSET", row, "state", "awaiting_children");
-    if (attempts !== "0") call("HSET", row, "suspended", "1");
-    call("ZADD", awaitingKey(base), s.now(), id);
-  } else placeReady(s, base, id, fields[FINISHED_LANE], fields[FINISHED_PRIORITY]);
+    awaitChildren(s, base, id);
+    if (attempts !== "0") writeField(s, row, "suspended", "1");
+  } else makeReady(s, base, id, fields);
   return RETRIED;
 }

@@ -8,21 +8,26 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { jobKey, pendingKey } from "../../store/keys.ts";
+import { nestedChange } from "../../store/change.ts";
+import { toReadyAgain } from "../../store/destination.ts";
+import { emitDead, emitJobEvent, findAudience, NO_AUDIENCE } from "../../store/events.ts";
+import { dropOldest } from "../../store/finished.ts";
+import { recordAttempt } from "../../store/history.ts";
+import { type Attribute, clearFields, countOf, readField, readFields, writeField } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
 import { readLanes, releaseLane } from "../../store/lanes/lane.ts";
 import { keepsLane } from "../../store/lanes/lane-hold.ts";
+import { dropLeases, findExpiredLeases } from "../../store/leases.ts";
 import { type Names, readNames, releaseNames } from "../../store/name-release.ts";
-import { removeMembers } from "../bulk.ts";
-import { placeAtLaneFront, placeReturned, restoreOrder } from "../claim/waiting.ts";
-import { emitJobEvent, findAudience } from "../event/event.ts";
-import { notifyWaiters, waitedUntil } from "../finish/result.ts";
-import { dropOldest, type RetentionPolicy } from "../finish/retention.ts";
+import { fromNoSet } from "../../store/origin.ts";
+import { restoreOrder, typeCheckPending } from "../../store/ready.ts";
+import { notifyWaiters, waitedUntil } from "../../store/results.ts";
+import { changeState } from "../../store/state.ts";
+import type { RetentionPolicy } from "../finish/retention.ts";
 import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { startNotified } from "../flow/parent-links.ts";
-import { countOf } from "../row.ts";
 import { hasStarted } from "../steps/journal.ts";
 import { deadLetter, readDeaths } from "./dead-letter.ts";
-import { recordAttempt } from "./history.ts";
 
 /** A sweep's results. */
 export interface StalledJobs {
@@ -42,11 +47,10 @@ function killStalled(
   policy: RetentionPolicy,
   until: number,
 ): void {
-  const call = s.call;
   const row = jobKey(base, id);
-  recordAttempt(s, row, call("HGET", row, "owner"), false);
-  call("HDEL", row, "owner", "held");
-  call("HSET", row, "stalled", stalled);
+  recordAttempt(s, row, readField(s, row, "owner"), false);
+  clearFields(s, row, ["owner", "held"]);
+  writeField(s, row, "stalled", stalled);
   deadLetter(s, base, id, error, policy, until);
 }
 
@@ -70,53 +74,44 @@ function isReserved(fields: (Bytes | false)[]): boolean {
 }
 
 /** Whether this stall fails the job, because it reached the limit or was cancelled. */
-function isDoomed(s: Server, fields: (Bytes | false)[], maxStalled: number): boolean {
+function isFatal(s: Server, fields: (Bytes | false)[], maxStalled: number): boolean {
   if (maxStalled < 0 || fields[STATE] !== "active") return false;
   return (!isReserved(fields) && countOf(s, fields[STALLED]) + 1 >= maxStalled) || fields[CANCEL] !== false;
 }
 
 /** Counts the stalls that fail their jobs. */
-function countDoomed(s: Server, rows: (Bytes | false)[][], maxStalled: number): number {
-  let doomed = 0;
-  for (const fields of rows) if (isDoomed(s, fields, maxStalled)) doomed += 1;
-  return doomed;
+function countFatal(s: Server, rows: (Bytes | false)[][], maxStalled: number): number {
+  let count = 0;
+  for (const fields of rows) if (isFatal(s, fields, maxStalled)) count += 1;
+  return count;
 }
 
 /** Requeues a stalled job, at the front in an ordered lane. */
 function recover(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[], stalled: number): void {
-  const group = fields[GROUP];
   const row = jobKey(base, id);
   const token = fields[ATTEMPTS];
+  let counter: Attribute = "stalled";
+  let count = stalled;
   if (token !== false && isReserved(fields)) {
-    s.call(
-      "HSET",
-      row,
-      "state",
-      "pending",
-      "deferred",
-      countOf(s, fields[DEFERRED]) + 1,
-      "owner",
-      "",
-      "reserved",
-      `-${token}`,
-    );
-  } else {
-    recordAttempt(s, row, s.call("HGET", row, "owner"), false);
-    s.call("HSET", row, "state", "pending", "stalled", stalled, "owner", "");
-  }
-  if (fields[KEEPS_LANE] !== false && group !== false) placeAtLaneFront(s, base, id, group);
-  else placeReturned(s, base, id, group, fields[PRIORITY]);
+    counter = "deferred";
+    count = countOf(s, fields[DEFERRED]) + 1;
+    writeField(s, row, "reserved", `-${token}`);
+  } else recordAttempt(s, row, readField(s, row, "owner"), false);
+  const from = fromNoSet(id, fields[GROUP], fields[PRIORITY]);
+  changeState(s, nestedChange(base, NO_AUDIENCE), from, toReadyAgain(fields[KEEPS_LANE] !== false), [
+    counter,
+    count,
+    "owner",
+    "",
+  ]);
 }
 
 /** Reads stalled jobs and type-checks the keys needed to recover them. */
 function readStalled(s: Server, base: Bytes, ids: Bytes[]): (Bytes | false)[][] {
-  const call = s.call;
   const rows: (Bytes | false)[][] = [];
   const groups: Bytes[] = [];
   for (const id of ids) {
-    const fields = call(
-      "HMGET",
-      jobKey(base, id),
+    const fields = readFields(s, jobKey(base, id), [
       "state",
       "group",
       "priority",
@@ -128,15 +123,15 @@ function readStalled(s: Server, base: Bytes, ids: Bytes[]): (Bytes | false)[][] 
       "deferred",
       "reserved",
       "attempts",
-    );
+    ]);
     // A cancelled job with steps runs again, to finish its clean-up.
-    if (fields[CANCEL] !== false && hasStarted(call("HGET", jobKey(base, id), "steps"))) fields[CANCEL] = false;
+    if (fields[CANCEL] !== false && hasStarted(readField(s, jobKey(base, id), "steps"))) fields[CANCEL] = false;
     const group = fields[GROUP];
     if (group !== false) groups[groups.length] = group;
     fields[KEEPS_LANE] = keepsLane(s, base, id, group) ? "1" : false;
     rows[rows.length] = fields;
   }
-  call("ZCARD", pendingKey(base));
+  typeCheckPending(s, base);
   readLanes(s, base, groups, 1);
   return rows;
 }
@@ -154,7 +149,7 @@ function readNamesOfDead(
   const stop = ids.length;
   for (let i = 0; i < stop; i += 1) {
     const fields = rows[i];
-    const dedup = isDoomed(s, fields, maxStalled) ? fields[DEDUP] : false;
+    const dedup = isFatal(s, fields, maxStalled) ? fields[DEDUP] : false;
     names[i] = readNames(s, base, ids[i], dedup, policy.deadCount === 0);
   }
   return names;
@@ -173,7 +168,7 @@ function notifyOfDeaths(
   const stop = ids.length;
   for (let i = 0; i < stop; i += 1) {
     const fields = rows[i];
-    const until = isDoomed(s, fields, maxStalled) ? waitedUntil(s, fields[WAIT], policy.resultMs) : 0;
+    const until = isFatal(s, fields, maxStalled) ? waitedUntil(s, fields[WAIT], policy.resultMs) : 0;
     if (until > 0) notifyWaiters(s, base, ids[i]);
     untils[i] = until;
   }
@@ -198,7 +193,7 @@ function noteDeaths(
   const stop = ids.length;
   for (let i = 0; i < stop; i += 1) {
     const fields = rows[i];
-    const parent = isDoomed(s, fields, maxStalled) ? fields[PARENT] : false;
+    const parent = isFatal(s, fields, maxStalled) ? fields[PARENT] : false;
     notices[i] = noteEnd(s, base, ids[i], parent, "failed", lastError(fields), true, notified);
   }
   return notices;
@@ -216,9 +211,7 @@ function emitStalled(s: Server, base: Bytes, ids: Bytes[], rows: (Bytes | false)
     if (fields[STATE] === "active") {
       const stalled = countOf(s, fields[STALLED]) + (isReserved(fields) ? 0 : 1);
       emitJobEvent(s, base, "stalled", ids[i], fields[DEDUP], ["stalled", s.text(stalled)]);
-      if (isDoomed(s, fields, maxStalled)) {
-        emitJobEvent(s, base, "dead", ids[i], fields[DEDUP], ["error", lastError(fields)]);
-      }
+      if (isFatal(s, fields, maxStalled)) emitDead(s, base, ids[i], fields[DEDUP], lastError(fields));
     }
   }
 }
@@ -235,10 +228,9 @@ export function takeBack(
   limit: number,
   policy: RetentionPolicy,
 ): StalledJobs {
-  const call = s.call;
   const expiredLeases: StalledJobs = { recovered: [], dead: [], dropped: 0 };
   if (limit === 0) return expiredLeases;
-  const ids = call("ZRANGEBYSCORE", active, "-inf", s.now(), "LIMIT", 0, limit);
+  const ids = findExpiredLeases(s, active, limit);
   const stop = ids.length;
   if (stop === 0) return expiredLeases;
   const rows = readStalled(s, base, ids);
@@ -246,9 +238,9 @@ export function takeBack(
   const untils = notifyOfDeaths(s, base, ids, rows, maxStalled, policy);
   const notices = noteDeaths(s, base, ids, rows, maxStalled);
   const audience = findAudience(s, base);
-  const oldest = maxStalled >= 0 ? readDeaths(s, base, policy, countDoomed(s, rows, maxStalled)) : false;
+  const oldest = maxStalled >= 0 ? readDeaths(s, base, policy, countFatal(s, rows, maxStalled)) : false;
   if (audience > 0) emitStalled(s, base, ids, rows, maxStalled);
-  removeMembers(s, active, ids);
+  dropLeases(s, base, ids);
   for (let i = 0; i < stop; i += 1) {
     const id = ids[i];
     const fields = rows[i];
@@ -256,7 +248,7 @@ export function takeBack(
       const group = fields[GROUP];
       const stalled = countOf(s, fields[STALLED]) + 1;
       if (group !== false) releaseLane(s, base, group);
-      if (isDoomed(s, fields, maxStalled)) {
+      if (isFatal(s, fields, maxStalled)) {
         killStalled(s, base, id, stalled, lastError(fields), policy, untils[i]);
         notifyDead(s, base, notices[i], lastError(fields));
         releaseNames(s, base, names[i]);
@@ -279,17 +271,16 @@ const LANE_SCANS_MAX = 1000;
 
 /** Recovers up to `limit` of a lane's leases among the oldest expired ones. Returns the count. */
 export function takeBackLane(s: Server, active: Bytes, base: Bytes, lane: Bytes, limit: number): number {
-  const call = s.call;
   if (limit === 0) return 0;
-  const expiredLeases = call("ZRANGEBYSCORE", active, "-inf", s.now(), "LIMIT", 0, LANE_SCANS_MAX);
+  const expiredLeases = findExpiredLeases(s, active, LANE_SCANS_MAX);
   const ids: Bytes[] = [];
   for (const id of expiredLeases) {
-    if (ids.length < limit && call("HGET", jobKey(base, id), "group") === lane) ids[ids.length] = id;
+    if (ids.length < limit && readField(s, jobKey(base, id), "group") === lane) ids[ids.length] = id;
   }
   if (ids.length === 0) return 0;
   const rows = readStalled(s, base, ids);
   if (findAudience(s, base) > 0) emitStalled(s, base, ids, rows, -1);
-  removeMembers(s, active, ids);
+  dropLeases(s, base, ids);
   const stop = ids.length;
   const taken: Bytes[] = [];
   for (let i = 0; i < stop; i += 1) {

@@ -6,7 +6,9 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import { emitEvent } from "../../store/events.ts";
 import { jobKey, pendingKey } from "../../store/keys.ts";
 import { hasRoomForLimit } from "../../store/lanes/inherited-limits.ts";
 import { isOrdered, setLimit } from "../../store/lanes/lane.ts";
@@ -18,10 +20,8 @@ import {
   SETTINGS_FULL,
 } from "../../store/lanes/lane-settings.ts";
 import { GROUP_FIELD, LAST_FIELD, OVERLAP_FIELD, readRecordFields, TEMPLATE_FIELD } from "../../store/schedulers.ts";
-import { NUMBER_MAX } from "../bound.ts";
 import { BACKLOG_FULL } from "../enqueue/admission.ts";
 import { admitRuns, startAdmission } from "../enqueue/admit-jobs.ts";
-import { emitEvent } from "../event/event.ts";
 
 /** Maximum occurrences that wait in the lane of a scheduler. */
 const QUEUED_MAX = 100;

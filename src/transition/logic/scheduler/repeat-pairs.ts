@@ -5,8 +5,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { NUMBER_MAX } from "../bound.ts";
 import { badAdmitRow } from "../enqueue/admit-rows.ts";
 
 /** The number of arguments before the pairs, and the template's position. */

@@ -3,8 +3,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { NUMBER_MAX } from "../bound.ts";
 
 /** Maximum changes per call. */
 const CHANGES_MAX = 1000;

@@ -6,9 +6,9 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { dependenciesKey, sentKey, stepsKey } from "../../store/keys.ts";
-import { NUMBER_MAX } from "../bound.ts";
 
 /** Values of the field `steps`. While the job is suspended, the value is its fencing token instead. */
 export const ONLY_MESSAGES = "messages";

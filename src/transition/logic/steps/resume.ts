@@ -8,9 +8,9 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { awaitingKey, jobKey, scheduleKey, stepsKey } from "../../store/keys.ts";
+import { readPlace } from "../../store/ready.ts";
+import { wakeIfClaimable } from "../../store/wake.ts";
 import { promoteJob } from "../claim/promote-due.ts";
-import { readPlace } from "../claim/waiting.ts";
-import { pushIfClaimable } from "../claim/wake.ts";
 import { isSuspended } from "./journal.ts";
 
 /** Positions in the fields that `promoteJob` takes. */
@@ -32,7 +32,7 @@ export function resumeNow(s: Server, base: Bytes, id: Bytes, open: boolean): voi
   s.call("ZREM", scheduleKey(base), id);
   if (fields[STATE] === "awaiting_children") s.call("ZREM", awaitingKey(base), id);
   promoteJob(s, base, id, fields);
-  pushIfClaimable(s, base, open);
+  wakeIfClaimable(s, base, open);
 }
 
 /**

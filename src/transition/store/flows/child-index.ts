@@ -7,8 +7,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { addAtScore, addMembers } from "../../logic/bulk.ts";
 import type { Server } from "../../server.ts";
+import { addAtScore, addMembers } from "../bulk.ts";
 import { childrenKey, childStatesKey, failedKey, processedKey, unsuccessfulKey } from "../keys.ts";
 import {
   countChildren,

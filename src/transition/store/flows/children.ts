@@ -7,10 +7,10 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { NUMBER_MAX } from "../../logic/bound.ts";
-import { writePairs } from "../../logic/bulk.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { childrenKey, dependenciesKey, failedKey, processedKey, unsuccessfulKey } from "../keys.ts";
+import { writePairs } from "../bulk.ts";
+import { childrenKey, dependenciesKey, failedKey, jobKey, processedKey, unsuccessfulKey } from "../keys.ts";
 
 /** Maximum children per parent. */
 export const CHILDREN_MAX = 10000;
@@ -230,4 +230,19 @@ export function firstChildFailure(s: Server, row: Bytes): Bytes[] {
   if (failed.length === 0) return [];
   const error = s.call("HGET", failedKey(row), failed[0]);
   return [failed[0], error === false ? "" : error];
+}
+
+/** Counts a parent's failed children as ignored, keeping their errors. Returns how many there were. */
+export function ignoreFailedChildren(s: Server, row: Bytes): number {
+  const failed = readChildFailures(s, row);
+  writePairs(s, unsuccessfulKey(row), failed);
+  return failed.length / 2;
+}
+
+/** Whether none of one or more jobs is a parent. */
+export function areAllChildless(s: Server, base: Bytes, ids: Bytes[]): boolean {
+  const keys: Bytes[] = [];
+  const stop = ids.length;
+  for (let i = 0; i < stop; i += 1) keys[i] = dependenciesKey(jobKey(base, ids[i]));
+  return s.call("EXISTS", ...keys) === 0;
 }

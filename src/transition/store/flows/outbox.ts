@@ -48,3 +48,12 @@ export function keepUndeliverable(s: Server, base: Bytes, entry: Bytes): void {
 export function trimUndeliverable(s: Server, base: Bytes): void {
   s.call("LTRIM", badSignalsKey(base), -UNDELIVERABLE_MAX, -1);
 }
+
+export function typeCheckOutbox(s: Server, base: Bytes): void {
+  s.call("LLEN", outboxKey(base));
+}
+
+/** Returns the entry at an index, the oldest first, or `false`. */
+export function readOutboxEntry(s: Server, base: Bytes, index: number): Bytes | false {
+  return s.call("LINDEX", outboxKey(base), index);
+}

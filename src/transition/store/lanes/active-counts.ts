@@ -4,8 +4,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { countOf } from "../../logic/row.ts";
 import type { Server } from "../../server.ts";
+import { countOf } from "../job.ts";
 import { activeCountsKey } from "../keys.ts";
 
 export function typeCheckActiveCounts(s: Server, base: Bytes): void {

@@ -5,7 +5,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { NUMBER_MAX } from "../../logic/bound.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { implicitLanesKey, laneAwayKey } from "../keys.ts";
 import { hasAwayJobs } from "./away-jobs.ts";

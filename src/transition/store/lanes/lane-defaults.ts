@@ -5,7 +5,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { NUMBER_MAX, numberIn } from "../../logic/bound.ts";
+import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { exemptLanesKey, heldLanesKey, jobKey, metaKey } from "../keys.ts";
 import { isExclusive } from "./exclusive-job.ts";

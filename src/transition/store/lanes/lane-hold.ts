@@ -10,11 +10,11 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { NUMBER_MAX } from "../../logic/bound.ts";
-import { removeMembers } from "../../logic/bulk.ts";
-import { scoreOf } from "../../logic/row.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import { resumesSteps } from "../../logic/steps/journal.ts";
 import type { Server } from "../../server.ts";
+import { removeMembers } from "../bulk.ts";
+import { scoreOf } from "../job.ts";
 import { heldLanesKey, jobKey, laneHoldKey, laneKey } from "../keys.ts";
 import { isExclusive } from "./exclusive-job.ts";
 import { dropInheritedLimit } from "./inherited-limits.ts";

@@ -7,9 +7,9 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { NUMBER_MAX } from "../../logic/bound.ts";
-import { addAtScore, addMembers } from "../../logic/bulk.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import { addAtScore, addMembers } from "../bulk.ts";
 import {
   jobKey,
   laneAgesKey,

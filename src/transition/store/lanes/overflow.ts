@@ -9,8 +9,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { addMembers, removeMembers } from "../../logic/bulk.ts";
 import type { Server } from "../../server.ts";
+import { addMembers, removeMembers } from "../bulk.ts";
 import { laneLimitsKey, pausedLanesKey, restKey } from "../keys.ts";
 import { hasLaneIndex, indexLanes, isInIndex } from "./lane-index.ts";
 import { hasLaneJobs } from "./lane-jobs.ts";

@@ -7,7 +7,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { SPREAD_MAX } from "../../logic/bound.ts";
+import { SPREAD_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { restKey, ringKey } from "../keys.ts";
 import { throttledLanes } from "../limits/cooldowns.ts";

@@ -8,7 +8,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { numberIn } from "../../logic/bound.ts";
+import { dueIn, numberIn } from "../../bound.ts";
 import { allowance, FIXED_WINDOW, freeAt, RATE_MAX, type Rate, rateOf } from "../../logic/rate-limit/rate.ts";
 import type { Server } from "../../server.ts";
 import { laneUsageKey, ratesKey, rateWindowKey } from "../keys.ts";
@@ -188,4 +188,9 @@ export function setNameRoute(s: Server, base: Bytes, lane: Bytes, isRouted: bool
     if (!hasRate) s.call("HDEL", rates, `m${lane}`);
     if (wasRouted) countRoutedName(s, base, -1);
   }
+}
+
+/** Sets the `limiter` counter, which expires after `ms`. */
+export function writeWindowCount(s: Server, base: Bytes, count: number, ms: number): void {
+  s.call("SET", rateWindowKey(base), count, "PXAT", dueIn(s, ms));
 }

@@ -2,8 +2,8 @@
  * Limits for transitions. Those of values match the argument limits in `spec/`.
  */
 
-import type { Bytes } from "../../protocol/bytes.ts";
-import type { Server } from "../server.ts";
+import type { Bytes } from "../protocol/bytes.ts";
+import type { Server } from "./server.ts";
 
 /** 2^53 - 1, the largest safe integer score. It bounds times, durations and counters. */
 export const NUMBER_MAX = 9007199254740991;

@@ -4,8 +4,8 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { SPREAD_MAX } from "../bound.ts";
 import type { Server } from "../server.ts";
-import { SPREAD_MAX } from "./bound.ts";
 
 /** Whether no string occurs twice. A list that ascends, as IDs usually do, needs no lookup table. */
 export function areDistinct(ids: Bytes[]): boolean {

@@ -10,11 +10,11 @@
  * keys.
  */
 
-import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
-import { tokensKey } from "../../store/keys.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../bound.ts";
-import { removeMembers } from "../bulk.ts";
+import type { Server } from "../server.ts";
+import { removeMembers } from "./bulk.ts";
+import { tokensKey } from "./keys.ts";
 
 /** Maximum entries that are kept. */
 const TOKENS_MAX = 10000;
@@ -26,7 +26,7 @@ const TOKENS_MS = 86400000;
 const TOKENS_TRIM_MAX = 1000;
 
 /** The token range per minute in a score: 2^27. With minutes below 2^26 (until 2097), scores stay below 2^53. */
-export const TOKEN_SPAN = 134217728;
+const TOKEN_SPAN = 134217728;
 
 const MINUTE_MS = 60000;
 
@@ -68,4 +68,18 @@ export function rememberTokens(s: Server, base: Bytes, ids: Bytes[], tokens: num
   const over = call("ZCARD", key) - TOKENS_MAX;
   if (over > 0) call("ZREMRANGEBYRANK", key, 0, over - 1);
   call("PEXPIRE", key, TOKENS_MS);
+}
+
+/** Raises `WRONGTYPE` if the set of saved tokens is damaged. */
+export function typeCheckTokens(s: Server, base: Bytes): void {
+  s.call("ZCARD", tokensKey(base));
+}
+
+/** Returns and deletes the token that was saved for an ID; 0 if there is none. */
+export function takeSavedToken(s: Server, base: Bytes, id: Bytes): number {
+  const score = s.call("ZSCORE", tokensKey(base), id);
+  const packed = score === false ? 0 : s.num(score);
+  const token = packed - Math.floor(packed / TOKEN_SPAN) * TOKEN_SPAN;
+  if (token > 0) s.call("ZREM", tokensKey(base), id);
+  return token;
 }

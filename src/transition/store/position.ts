@@ -8,9 +8,9 @@
  * Only `ZADD` and `ZRANGE` are used here, because a producer's ACL grants little else.
  */
 
-import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
 import { SPREAD_MAX } from "../bound.ts";
+import type { Server } from "../server.ts";
 
 /** The most waiting jobs that one append moves forward to make room at the whole number. */
 const SHIFT_MAX = 128;
@@ -101,6 +101,28 @@ export function appendJobs(s: Server, band: Band, ids: Bytes[]): void {
 export function appendJob(s: Server, key: Bytes, priority: number, id: Bytes): void {
   s.call("ZADD", key, priority, id);
   if (s.call("ZRANGE", key, "-1", "-1")[0] !== id) moveToBack(s, bandOf(key, priority), [id]);
+}
+
+/** Places new jobs as {@link appendJobs} does. Their IDs usually ascend, so it tries ID order first and then verifies. */
+export function appendNewJobs(s: Server, key: Bytes, priority: Bytes, ids: Bytes[]): void {
+  const stop = ids.length;
+  const members: Bytes[] = [priority, ids[0]];
+  for (let i = 1; i < stop; i += 1) {
+    members[i * 2] = priority;
+    members[i * 2 + 1] = ids[i];
+  }
+  s.call("ZADD", key, ...members);
+  // Without priorities the jobs end the whole set, and a read by rank is cheaper than one by score.
+  if (stop === 1 && priority === "0" && s.call("ZRANGE", key, "-1", "-1")[0] === ids[0]) return;
+  const last = s.call("ZRANGE", key, `(${priority}.5`, priority, "BYSCORE", "REV", "LIMIT", "0", stop);
+  let at = 0;
+  while (at < stop && last[at] === ids[stop - 1 - at]) at += 1;
+  if (at < stop) correctOrder(s, key, priority, ids);
+}
+
+/** @cold */
+function correctOrder(s: Server, key: Bytes, priority: Bytes, ids: Bytes[]): void {
+  moveToBack(s, bandOf(key, s.num(priority)), ids);
 }
 
 /** Moves jobs that are at the whole number behind all others of their priority. */

@@ -1,26 +1,42 @@
 /**
- * Validates an acknowledgement and releases the lease.
+ * Validates an acknowledgement and releases the lease. `holder` is the list of fields that {@link readHolder} returns.
  *
  * The token must be current, and the job active, or stalled and not yet reclaimed. An empty `owner` distinguishes a
  * stalled job from a deliberately requeued one, whose token is spent. Check order: existence, token, state.
  */
 
-import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
-import { activeKey, jobKey } from "../../store/keys.ts";
-import { occupyLane, releaseLane } from "../../store/lanes/lane.ts";
-import { stopWaiting } from "../claim/waiting.ts";
-import { countOf, setCount } from "../row.ts";
-import { JOB_DEFERRED, JOB_LANE, JOB_OWNER, JOB_RESERVED, JOB_STALLED, JOB_STATE, JOB_TOKEN } from "./job-fields.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import type { Server } from "../server.ts";
+import { clearField, clearFields, countOf, readFields, setCount, writeField } from "./job.ts";
+import { jobKey } from "./keys.ts";
+import { occupyLane, releaseLane } from "./lanes/lane.ts";
+import { dropLease } from "./leases.ts";
+import { stopWaiting } from "./ready.ts";
+
+// Positions in `holder`.
+
+/** `attempts`, which is the fencing token. */
+export const JOB_TOKEN = 0;
+export const JOB_STATE = 1;
+export const JOB_OWNER = 2;
+/** `group`. */
+export const JOB_LANE = 3;
+export const JOB_PRIORITY = 4;
+export const JOB_STALLED = 5;
+export const JOB_DEFERRED = 6;
+export const JOB_CANCEL = 7;
+export const JOB_DEDUP = 8;
+export const JOB_WAIT = 9;
+export const JOB_PARENT = 10;
+export const JOB_RESERVED = 11;
+export const JOB_STARTED_AT = 12;
 
 /**
- * Reads the fields that an acknowledgement needs, in this order. An expired reservation was counted as an interruption;
+ * Reads the fields that an acknowledgement needs. An expired reservation was counted as an interruption;
  * it is returned as a stall, so that a late acknowledgement reverts both kinds of expiry in the same way.
  */
 export function readHolder(s: Server, row: Bytes): (Bytes | false)[] {
-  const holder = s.call(
-    "HMGET",
-    row,
+  const holder = readFields(s, row, [
     "attempts",
     "state",
     "owner",
@@ -34,7 +50,7 @@ export function readHolder(s: Server, row: Bytes): (Bytes | false)[] {
     "parent",
     "reserved",
     "started_at",
-  );
+  ]);
   const token = holder[JOB_TOKEN];
   if (holder[JOB_OWNER] === "" && token !== false && holder[JOB_RESERVED] === `-${token}`) {
     holder[JOB_STALLED] = s.text(countOf(s, holder[JOB_STALLED]) + 1);
@@ -78,7 +94,7 @@ function leaveWaiting(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)
 export function leavePlace(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
   const group = holder[JOB_LANE];
   if (holder[JOB_STATE] === "active") {
-    s.call("ZREM", activeKey(base), id);
+    dropLease(s, base, id);
     if (group !== false) releaseLane(s, base, group);
   } else leaveWaiting(s, base, id, holder);
 }
@@ -88,18 +104,18 @@ export function endLease(s: Server, base: Bytes, id: Bytes, holder: (Bytes | fal
   const group = holder[JOB_LANE];
   const row = jobKey(base, id);
   leavePlace(s, base, id, holder);
-  if (group === false) s.call("HDEL", row, "owner");
-  else s.call("HDEL", row, "owner", "held");
-  if (holder[JOB_RESERVED] !== false) s.call("HDEL", row, "reserved", "drained");
+  if (group === false) clearField(s, row, "owner");
+  else clearFields(s, row, ["owner", "held"]);
+  if (holder[JOB_RESERVED] !== false) clearFields(s, row, ["reserved", "drained"]);
 }
 
 /** Releases an acknowledged job's lease but keeps it counted as active, so that it blocks its ordered lane. */
 export function keepLane(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], group: Bytes): void {
-  if (holder[JOB_STATE] === "active") s.call("ZREM", activeKey(base), id);
+  if (holder[JOB_STATE] === "active") dropLease(s, base, id);
   else {
     leaveWaiting(s, base, id, holder);
     occupyLane(s, base, group);
   }
-  s.call("HDEL", jobKey(base, id), "owner");
-  s.call("HSET", jobKey(base, id), "held", "1");
+  clearField(s, jobKey(base, id), "owner");
+  writeField(s, jobKey(base, id), "held", "1");
 }

@@ -7,10 +7,11 @@
  * Publishing precedes the job's writes, so a missing channel permission loses nothing.
  */
 
-import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
-import { jobKey, resultKey, resultNameKey, resultsChannel } from "../../store/keys.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../bound.ts";
+import type { Server } from "../server.ts";
+import { readField, writeFields } from "./job.ts";
+import { jobKey, resultKey, resultNameKey, resultsChannel } from "./keys.ts";
 
 /** Maximum stored result size. Larger results are recorded only as too large. */
 export const RESULT_BYTES_MAX = 1048576;
@@ -38,12 +39,12 @@ export function notifyWaiters(s: Server, base: Bytes, id: Bytes): void {
 /** Records a caller that waits `ms` for an unfinished job. `wait` and `waiters` are the job's stored fields. */
 export function addWaiter(s: Server, row: Bytes, wait: Bytes | false, waiters: Bytes | false, ms: number): void {
   const count = waiters !== false && s.int(waiters, 1, NUMBER_MAX - 1) ? s.num(waiters) : 0;
-  s.call("HSET", row, "wait", waitedUntil(s, wait, ms), "waiters", count + 1);
+  writeFields(s, row, ["wait", waitedUntil(s, wait, ms), "waiters", count + 1]);
 }
 
 /** Notifies waiting callers that a job completed. Call it before the job's hash is deleted. */
 export function notifyResult(s: Server, base: Bytes, id: Bytes, result: Bytes | false, resultMs: number): void {
-  const waiters = s.call("HGET", jobKey(base, id), "waiters");
+  const waiters = readField(s, jobKey(base, id), "waiters");
   if (waiters !== false) {
     const outcome = result !== false && result.length > PUBLISHED_BYTES_MAX ? "" : doneOutcome(result);
     s.call("PUBLISH", resultsChannel(base), `${id} ${waiters} ${s.text(resultMs)} ${outcome}`);
@@ -64,11 +65,26 @@ export function doneOutcome(result: Bytes | false): Bytes {
  * @cold
  */
 export function resultAliasKey(s: Server, base: Bytes, id: Bytes): Bytes {
-  const alias = s.call("HGET", jobKey(base, id), "alias");
+  const alias = readField(s, jobKey(base, id), "alias");
   return alias !== false && alias.slice(0, 4) === "%id:" ? resultNameKey(base, alias.slice(4)) : "";
 }
 
 /** Stores a finished job's outcome. */
 export function leaveOutcome(s: Server, base: Bytes, id: Bytes, outcome: Bytes, until: number): void {
   s.call("SET", resultKey(jobKey(base, id)), outcome, "PXAT", until);
+}
+
+/** Returns the outcome that was stored for a job, which may be gone. */
+export function readOutcome(s: Server, row: Bytes): Bytes | false {
+  return s.call("GET", resultKey(row));
+}
+
+/** Deletes the outcome of a job that runs again. Otherwise `RESULT` could report it once the job is gone. */
+export function deleteOutcome(s: Server, row: Bytes): void {
+  s.call("DEL", resultKey(row));
+}
+
+/** Lets a custom ID find a job's outcome for as long as that is stored. `key` comes from {@link resultAliasKey}. */
+export function linkOutcome(s: Server, key: Bytes, id: Bytes, until: number): void {
+  s.call("SET", key, id, "PXAT", until);
 }

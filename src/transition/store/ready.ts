@@ -1,20 +1,23 @@
 /**
- * Places a job in `pending` or its lane, at the front or back of its priority (docs/protocol/order.md).
+ * The sets of ready jobs: `pending`, and one for each lane. A job enters at the front or back of its priority
+ * (docs/protocol/order.md). `group` is its lane, or `false` for `pending`.
  */
 
-import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
-import { jobKey, laneKey, metaKey, orderedLanesKey, pendingKey } from "../../store/keys.ts";
-import { endAbsence } from "../../store/lanes/away-jobs.ts";
-import { BEGUN_SCORE, enterLane, isServable, leaveLane, readLanes } from "../../store/lanes/lane.ts";
-import { inheritsOrder } from "../../store/lanes/lane-defaults.ts";
-import { allowPass } from "../../store/lanes/lane-hold.ts";
-import { laneChanged } from "../../store/lanes/lane-index.ts";
-import { hasOwnOrder } from "../../store/lanes/lane-settings.ts";
-import { joinRing } from "../../store/lanes/ring.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
 import { PRIORITY_MAX } from "../bound.ts";
-import { scoreOf } from "../row.ts";
-import { appendJob, appendJobs, bandOf, prependJobs, recallYielded, yieldToOthers } from "./position.ts";
+import type { Argument, Server } from "../server.ts";
+import { addMembers, removeMembers } from "./bulk.ts";
+import { clearField, hasField, readFields, scoreOf, writeField } from "./job.ts";
+import { activeKey, jobKey, laneKey, metaKey, orderedLanesKey, pendingKey, ringKey } from "./keys.ts";
+import { endAbsence } from "./lanes/away-jobs.ts";
+import { BEGUN_SCORE, enterLane, isServable, leaveLane, readLanes, releaseLane } from "./lanes/lane.ts";
+import { inheritsOrder } from "./lanes/lane-defaults.ts";
+import { allowPass, resumeHolder } from "./lanes/lane-hold.ts";
+import { hasLaneIndex, indexLanes, laneChanged } from "./lanes/lane-index.ts";
+import { hasOwnOrder, mayHaveBlockedLanes } from "./lanes/lane-settings.ts";
+import { joinRing, joinRingTogether, ringLength } from "./lanes/ring.ts";
+import { appendJob, appendJobs, bandOf, isScoreOf, prependJobs, recallYielded, yieldToOthers } from "./position.ts";
+import { hasSetting, readSetting } from "./settings.ts";
 
 /** Places a job in ID order within its priority. */
 export const BY_ID = 0;
@@ -30,7 +33,7 @@ const YIELDING = 3;
 
 /** Type-checks a job's waiting set. Call before the first write. */
 export function readPlace(s: Server, base: Bytes, group: Bytes | false): void {
-  if (group === false) s.call("ZCARD", pendingKey(base));
+  if (group === false) typeCheckPending(s, base);
   else readLanes(s, base, [group], 1);
 }
 
@@ -38,8 +41,8 @@ export function readPlace(s: Server, base: Bytes, group: Bytes | false): void {
 export function orderOf(s: Server, base: Bytes, group: Bytes | false): Bytes {
   if (group !== false && s.holds(orderedLanesKey(base)) === "set" && hasOwnOrder(s, base, group)) return "fifo";
   if (s.holds(metaKey(base)) !== "hash") return "";
-  const order = s.call("HGET", metaKey(base), "order");
-  if (group !== false && order !== "fifo" && s.call("HEXISTS", metaKey(base), "lane_ordered") === 1) {
+  const order = readSetting(s, base, "order");
+  if (group !== false && order !== "fifo" && hasSetting(s, base, "lane_ordered")) {
     if (inheritsOrder(s, base, group)) return "fifo";
   }
   return order === "fifo" ? "fifo" : order === "lifo" ? "lifo" : "";
@@ -79,7 +82,7 @@ export function placeAll(
   if (group !== false && opensLane && isServable(s, base, group)) joinRing(s, base, group);
 }
 
-/** Places one job, or moves it if it already waits in that set. The caller sets the job's state. */
+/** Places one job, or moves it if it already waits in that set.  */
 export function placeOne(
   s: Server,
   base: Bytes,
@@ -106,7 +109,7 @@ const READY_AWAITED_BY = 2;
 
 /** Places a stored job that becomes ready: it is due, retried, moved, or its children have finished. */
 export function placeReady(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
-  const fields = s.call("HMGET", jobKey(base, id), "attempts", "lifo", "awaited_by");
+  const fields = readFields(s, jobKey(base, id), ["attempts", "lifo", "awaited_by"]);
   const side = sideOf(orderOf(s, base, group), fields[READY_ATTEMPTS] === "0", fields[READY_LIFO] !== false);
   const awaitedBy = fields[READY_AWAITED_BY];
   placeOne(s, base, id, group, scoreOf(s, priority), side);
@@ -120,8 +123,8 @@ const DUE_DEFERRED = 2;
 const DUE_AWAITED_BY = 3;
 
 /** Places a job that leaves the schedule. In ID order, one that keeps snoozing yields to the jobs that wait. */
-export function placeDue(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
-  const fields = s.call("HMGET", jobKey(base, id), "attempts", "lifo", "deferred", "awaited_by");
+function placeDue(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
+  const fields = readFields(s, jobKey(base, id), ["attempts", "lifo", "deferred", "awaited_by"]);
   const side = sideOf(orderOf(s, base, group), fields[DUE_ATTEMPTS] === "0", fields[DUE_LIFO] !== false);
   const keepsSnoozing = fields[DUE_DEFERRED] !== false && fields[DUE_DEFERRED] !== "1";
   placeOne(s, base, id, group, scoreOf(s, priority), side === BY_ID && keepsSnoozing ? YIELDING : side);
@@ -129,9 +132,9 @@ export function placeDue(s: Server, base: Bytes, id: Bytes, group: Bytes | false
   if (group !== false) arriveInLane(s, base, id, group, awaitedBy);
 }
 
-/** Returns a claimed job to its place: by ID, or to the front from which it was taken. The caller sets its state. */
+/** Returns a claimed job to its place: by ID, or to the front from which it was taken.  */
 export function placeReturned(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
-  const isById = orderOf(s, base, group) === "" && s.call("HEXISTS", jobKey(base, id), "lifo") === 0;
+  const isById = orderOf(s, base, group) === "" && !hasField(s, jobKey(base, id), "lifo");
   placeOne(s, base, id, group, scoreOf(s, priority), isById ? BY_ID : FRONT);
 }
 
@@ -146,7 +149,7 @@ const RESTORED_STATE = 4;
 export function restoreOrder(s: Server, base: Bytes, ids: Bytes[]): void {
   const isById = orderOf(s, base, false) === "";
   for (let i = ids.length - 2; i >= 0; i -= 1) {
-    const fields = s.call("HMGET", jobKey(base, ids[i]), "group", "priority", "held", "lifo", "state");
+    const fields = readFields(s, jobKey(base, ids[i]), ["group", "priority", "held", "lifo", "state"]);
     if (
       fields[RESTORED_STATE] === "pending" &&
       fields[RESTORED_HELD] === false &&
@@ -163,8 +166,8 @@ export function moveToLanes(s: Server, base: Bytes, ids: Bytes[], lanes: Bytes[]
   const stop = ids.length;
   for (let i = 0; i < stop; i += 1) {
     const row = jobKey(base, ids[i]);
-    s.call("HSET", row, "group", lanes[i]);
-    sides[i] = sideOf(orderOf(s, base, lanes[i]), true, s.call("HEXISTS", row, "lifo") === 1);
+    writeField(s, row, "group", lanes[i]);
+    sides[i] = sideOf(orderOf(s, base, lanes[i]), true, hasField(s, row, "lifo"));
     if (sides[i] !== FRONT) placeOne(s, base, ids[i], lanes[i], priorities[i], sides[i]);
   }
   for (let i = stop - 1; i >= 0; i -= 1) {
@@ -188,7 +191,7 @@ export function takeTurns(s: Server, base: Bytes, lane: Bytes, count: number): v
 
 /** Places a started job at the front of its ordered lane. */
 export function placeAtLaneFront(s: Server, base: Bytes, id: Bytes, group: Bytes): void {
-  s.call("HSET", jobKey(base, id), "held", "1");
+  writeField(s, jobKey(base, id), "held", "1");
   enterLane(s, base, group, id, BEGUN_SCORE);
 }
 
@@ -196,4 +199,113 @@ export function placeAtLaneFront(s: Server, base: Bytes, id: Bytes, group: Bytes
 export function stopWaiting(s: Server, base: Bytes, id: Bytes, group: Bytes | false): number {
   if (group === false) return s.call("ZREM", pendingKey(base), id);
   return leaveLane(s, base, group, id);
+}
+
+/** Positions in the fields that decide a job's place in its lane. */
+const HELD = 0;
+const DUE = 1;
+const STEPS = 2;
+
+/** Promotes a job into its lane. A job that was blocking the lane goes to the front. */
+function enterAgain(s: Server, base: Bytes, id: Bytes, group: Bytes, priority: Bytes | false): void {
+  const row = jobKey(base, id);
+  const order = readFields(s, row, ["held", "due", "steps"]);
+  if (order[DUE] !== false) clearField(s, row, "due");
+  if (order[HELD] === false) {
+    if (order[STEPS] === false || !resumeHolder(s, base, id, group)) placeDue(s, base, id, group, priority);
+    return;
+  }
+  placeAtLaneFront(s, base, id, group);
+  releaseLane(s, base, group);
+}
+
+/** Places a job that was in the schedule. A parent that blocked its ordered lane while it waited resumes there. */
+export function placePromoted(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  group: Bytes | false,
+  priority: Bytes | false,
+  wasParent: boolean,
+): void {
+  if (group === false) placeDue(s, base, id, group, priority);
+  else if (!wasParent || !resumeHolder(s, base, id, group)) enterAgain(s, base, id, group, priority);
+}
+
+/** Raises `WRONGTYPE` if `pending` is damaged. */
+export function typeCheckPending(s: Server, base: Bytes): void {
+  s.call("ZCARD", pendingKey(base));
+}
+
+export function countPending(s: Server, base: Bytes): number {
+  return s.call("ZCARD", pendingKey(base));
+}
+
+/** Whether `pending` or a lane on the ring has a job. */
+export function hasReadyJobs(s: Server, base: Bytes): boolean {
+  return s.call("EXISTS", pendingKey(base), ringKey(base)) > 0;
+}
+
+export function hasReadyOrActiveJobs(s: Server, base: Bytes): boolean {
+  return s.call("EXISTS", pendingKey(base), ringKey(base), activeKey(base)) > 0;
+}
+
+/** Adds new jobs in ID order to `pending`, whose key the caller has. `jobs` alternates priorities and IDs. */
+export function placeNewJobs(s: Server, pending: Bytes, jobs: Argument[]): void {
+  addMembers(s, pending, jobs);
+}
+
+/** Like {@link placeNewJobs}, for 1 to 250 jobs, which fit in one command. @inline */
+export function placeFewNewJobs(s: Server, pending: Bytes, jobs: Bytes[]): void {
+  s.call("ZADD", pending, ...jobs);
+}
+
+/**
+ * Adds new jobs to their lanes in ID order. `jobs` alternates lanes and IDs. A lane joins the ring with its first job.
+ *
+ * @cold
+ */
+export function placeNewLaneJobs(s: Server, base: Bytes, jobs: Bytes[], priorities: number[]): void {
+  const stop = jobs.length;
+  const mayBeBlocked = mayHaveBlockedLanes(s, base);
+  const changed: Bytes[] = [];
+  const opened: Bytes[] = [];
+  for (let i = 0; i < stop; i += 2) {
+    const lane = jobs[i];
+    const key = laneKey(base, lane);
+    const isFirst = s.call("ZADD", key, priorities[i / 2], jobs[i + 1]) === 1 && s.call("ZCARD", key) === 1;
+    changed[changed.length] = lane;
+    if (isFirst && (!mayBeBlocked || isServable(s, base, lane))) opened[opened.length] = lane;
+  }
+  if (hasLaneIndex(s, base)) indexLanes(s, base, changed);
+  if (opened.length > 0) joinRingTogether(s, base, opened, ringLength(s, base));
+}
+
+/** Whether a job waits in its set with this priority. */
+export function waitsAtPriority(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: number): boolean {
+  return isScoreOf(s, s.call("ZSCORE", waitingKey(base, group), id), priority);
+}
+
+/** Returns the next jobs of a waiting set, up to rank `last`. `key` is `pending` or a lane. */
+export function peekReady(s: Server, key: Bytes, last: number): Bytes[] {
+  return s.call("ZRANGE", key, "0", last);
+}
+
+/** Removes the `count` next jobs from a waiting set. For a lane, the caller updates the ring. */
+export function popReady(s: Server, key: Bytes, count: number): void {
+  s.call("ZREMRANGEBYRANK", key, "0", count - 1);
+}
+
+/** Like {@link popReady}, but by ID, because an operator's ACL does not allow removal by rank. */
+export function removeReady(s: Server, key: Bytes, ids: Bytes[]): void {
+  removeMembers(s, key, ids);
+}
+
+export function isReadySetEmpty(s: Server, key: Bytes): boolean {
+  return s.call("EXISTS", key) === 0;
+}
+
+/** Whether a job of a waiting set may be yielding, which takes a score above 0. */
+export function mayHaveYielded(s: Server, key: Bytes): boolean {
+  return s.call("ZCOUNT", key, "(0", "+inf") > 0;
 }

@@ -4,9 +4,10 @@
  * It is in the job hash, so that every client deletes and exports it with the job. Successful jobs never write it.
  */
 
-import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../bound.ts";
+import type { Server } from "../server.ts";
+import { readFields, writeFields } from "./job.ts";
 
 const HISTORY_MAX = 10;
 
@@ -29,7 +30,7 @@ const HISTORY_NEXT = 3;
  */
 export function recordAttempt(s: Server, row: Bytes, owner: Bytes | false, error: Bytes | false): void {
   if (owner === false) return;
-  const fields = s.call("HMGET", row, "attempts", "started_at", "worker", "history_next");
+  const fields = readFields(s, row, ["attempts", "started_at", "worker", "history_next"]);
   // A late acknowledgement has an empty owner, but its stall recorded the worker.
   const former = fields[WORKER];
   const worker = owner === "" && former !== false ? former : owner;
@@ -40,5 +41,5 @@ export function recordAttempt(s: Server, row: Bytes, owner: Bytes | false, error
   const next = fields[HISTORY_NEXT];
   const at = next !== false && s.int(next, 0, HISTORY_MAX - 1) ? s.num(next) : 0;
   const following = at + 1 < HISTORY_MAX ? at + 1 : 0;
-  s.call("HSET", row, "worker", worker, `history:${s.text(at)}`, entry, "history_next", following);
+  writeFields(s, row, ["worker", worker, `history:${s.text(at)}`, entry, "history_next", following]);
 }

@@ -1,5 +1,5 @@
 /**
- * Publishes events on the `events` channel.
+ * Publishes events on the `events` channel, and notices to workers on `control`.
  *
  * Each operation checks for subscribers once, combined with another read where possible. An event precedes its job's
  * writes, so a missing channel permission loses no job. It is a JSON object of strings, starting with `event` and
@@ -9,11 +9,12 @@
  * a result over {@link EVENT_RESULT_BYTES_MAX}, only the size is sent.
  */
 
-import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
-import { eventsChannel, jobKey, listenersKey } from "../../store/keys.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../bound.ts";
-import { mirror } from "./event-stream.ts";
+import type { Server } from "../server.ts";
+import { storeEvent } from "./event-stream.ts";
+import { readField } from "./job.ts";
+import { controlChannel, eventsChannel, jobKey, listenersKey } from "./keys.ts";
 
 /** No subscribers. */
 export const NO_AUDIENCE = 0;
@@ -67,14 +68,14 @@ export function emitEvent(s: Server, base: Bytes, event: Bytes, id: Bytes, more:
   const stop = more.length;
   for (let i = 0; i < stop; i += 2) text = `${text}${eventField(s, more[i], more[i + 1])}`;
   // Store first, so that an add rejected at `maxmemory` publishes nothing.
-  mirror(s, base, event, id, more, text.length);
+  storeEvent(s, base, event, id, more, text.length);
   s.call("PUBLISH", eventsChannel(base), `${text}}`);
 }
 
 /** Returns a job's alias, or an empty string. A job without the `dedup` field has none. */
 export function aliasOfRow(s: Server, base: Bytes, id: Bytes, dedup: Bytes | false): Bytes {
   if (dedup === false) return "";
-  const alias = s.call("HGET", jobKey(base, id), "alias");
+  const alias = readField(s, jobKey(base, id), "alias");
   return alias === false ? "" : alias;
 }
 
@@ -114,4 +115,36 @@ export function emitCompleted(
     const aliasField = alias === "" ? "" : eventField(s, "alias", alias);
     publishEvent(s, base, "completed", id, `,"attempts":"${token}"${eventField(s, name, value)}${aliasField}`);
   } else emitEvent(s, base, "completed", id, ["attempts", token, name, value, "alias", alias]);
+}
+
+/** Reports that an attempt failed. */
+export function emitFailed(s: Server, base: Bytes, id: Bytes, dedup: Bytes | false, token: Bytes, error: Bytes): void {
+  emitJobEvent(s, base, "failed", id, dedup, ["attempts", token, "error", error]);
+}
+
+/** Reports that a job failed permanently. */
+export function emitDead(s: Server, base: Bytes, id: Bytes, dedup: Bytes | false, error: Bytes): void {
+  emitJobEvent(s, base, "dead", id, dedup, ["error", error]);
+}
+
+/** Reports that a job in `state` is removed. */
+export function emitRemoved(s: Server, base: Bytes, id: Bytes, dedup: Bytes | false, state: Bytes): void {
+  emitJobEvent(s, base, "removed", id, dedup, ["state", state]);
+}
+
+/** Publishes a job's progress without checking for subscribers. It is neither truncated nor stored in the stream. */
+export function publishProgress(s: Server, base: Bytes, id: Bytes, progress: Bytes, alias: Bytes | false): void {
+  const aliasField = alias === false ? "" : `,"alias":${s.json(alias)}`;
+  publishEvent(s, base, "progress", id, `,"progress":${s.json(progress)}${aliasField}`);
+}
+
+/**
+ * Notifies workers of a change to `name`. The letter is `c` for a job to stop, `m` for a running job that was sent a
+ * message, `w` for a paused or resumed worker, and `n` if a job waits for a worker that handles its name.
+ *
+ * The notice is only a hint, because the change is also stored. Publish it before any write, so that a missing channel
+ * permission changes nothing.
+ */
+export function notifyWorkers(s: Server, base: Bytes, letter: Bytes, name: Bytes): void {
+  s.call("PUBLISH", controlChannel(base), `${letter}${name}`);
 }

@@ -9,10 +9,11 @@
  * they trim by age first. Adds must be rejected, so they append first.
  */
 
-import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
-import { eventStreamKey, metaKey } from "../../store/keys.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../bound.ts";
+import type { Server } from "../server.ts";
+import { eventStreamKey } from "./keys.ts";
+import { readSettings } from "./settings.ts";
 
 /** The smallest allowed size limit in bytes. */
 export const MIRROR_BYTES_MIN = 65536;
@@ -44,7 +45,7 @@ function cutHead(s: Server, key: Bytes, sum: number, most: number): void {
   if (keep !== "") s.call("XTRIM", key, "MINID", "=", keep);
 }
 
-/** Positions in the fields that {@link mirror} reads. */
+/** Positions in the fields that {@link storeEvent} reads. */
 const EVENTS_BYTES = 0;
 const EVENTS_MS = 1;
 
@@ -54,8 +55,8 @@ const EVENTS_MS = 1;
  *
  * @cold
  */
-export function mirror(s: Server, base: Bytes, event: Bytes, id: Bytes, more: Bytes[], bytes: number): void {
-  const settings = s.call("HMGET", metaKey(base), "events_bytes", "events_ms");
+export function storeEvent(s: Server, base: Bytes, event: Bytes, id: Bytes, more: Bytes[], bytes: number): void {
+  const settings = readSettings(s, base, ["events_bytes", "events_ms"]);
   const most = settings[EVENTS_BYTES];
   if (most === false || !s.int(most, MIRROR_BYTES_MIN, NUMBER_MAX)) return;
   const key = eventStreamKey(base);
@@ -63,8 +64,8 @@ export function mirror(s: Server, base: Bytes, event: Bytes, id: Bytes, more: By
   const now = s.now();
   const from = age !== false && s.int(age, 1, now) ? now - s.num(age) : 0;
   const oldest = `${s.text(from)}-0`;
-  const admits = event === "added" || event === "deduplicated";
-  if (!admits) s.call("XTRIM", key, "MINID", "=", oldest);
+  const isAdd = event === "added" || event === "deduplicated";
+  if (!isAdd) s.call("XTRIM", key, "MINID", "=", oldest);
   const last = s.call("XREVRANGE", key, "+", "-", "COUNT", 1);
   const before = last.length === 0 ? 0 : sumOf(s, last[0][1]);
   const sum = before + bytes + ENTRY_BYTES;
@@ -82,7 +83,7 @@ export function mirror(s: Server, base: Bytes, event: Bytes, id: Bytes, more: By
     }
   }
   s.call("XADD", key, "*", ...fields);
-  if (admits) s.call("XTRIM", key, "MINID", "=", oldest);
+  if (isAdd) s.call("XTRIM", key, "MINID", "=", oldest);
   if (Math.floor(before / STEP_BYTES) !== Math.floor(sum / STEP_BYTES)) {
     cutHead(s, key, sum, s.num(most) - SPARE_BYTES);
   }

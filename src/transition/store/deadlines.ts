@@ -1,0 +1,66 @@
+/**
+ * The deadlines of jobs with a TTL. A deadline is stored in the job's `expires` field and indexed in the `ttl` set, so
+ * that idle queues find it too. The field is authoritative: a stale index entry is dropped when it is due.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../bound.ts";
+import type { Argument, Server } from "../server.ts";
+import { removeMembers } from "./bulk.ts";
+import { clearField, writeField } from "./job.ts";
+import { jobKey, ttlKey } from "./keys.ts";
+
+/** Raises `WRONGTYPE` if the index is damaged. */
+export function typeCheckDeadlines(s: Server, base: Bytes): void {
+  s.call("ZCARD", ttlKey(base));
+}
+
+export function countDeadlines(s: Server, base: Bytes): number {
+  return s.call("ZCARD", ttlKey(base));
+}
+
+/** Makes a sweep examine a job at `time`. */
+export function listDeadline(s: Server, base: Bytes, id: Bytes, time: Argument): void {
+  s.call("ZADD", ttlKey(base), time, id);
+}
+
+export function unlistDeadline(s: Server, base: Bytes, id: Bytes): void {
+  s.call("ZREM", ttlKey(base), id);
+}
+
+export function unlistDeadlines(s: Server, base: Bytes, ids: Bytes[]): void {
+  removeMembers(s, ttlKey(base), ids);
+}
+
+/** Returns up to `most` jobs whose index entry is due. */
+export function findDueDeadlines(s: Server, base: Bytes, most: number): Bytes[] {
+  return s.call("ZRANGEBYSCORE", ttlKey(base), "-inf", s.now(), "LIMIT", 0, most);
+}
+
+function setDeadline(s: Server, base: Bytes, id: Bytes, until: Argument): void {
+  writeField(s, jobKey(base, id), "expires", until);
+  listDeadline(s, base, id, until);
+}
+
+/** Sets a job's deadline. It works at `maxmemory`, because its first write is a deletion. */
+export function replaceDeadline(s: Server, base: Bytes, id: Bytes, until: Argument): void {
+  unlistDeadline(s, base, id);
+  setDeadline(s, base, id, until);
+}
+
+/** Sets a TTL of `ms` from the job's due time (-1 for now). */
+export function limitTime(s: Server, base: Bytes, id: Bytes, due: number, ms: Bytes): void {
+  setDeadline(s, base, id, Math.min(Math.max(due, s.now()) + s.num(ms), NUMBER_MAX));
+}
+
+/** Removes a job's TTL. */
+export function unlimitTime(s: Server, base: Bytes, id: Bytes): void {
+  clearField(s, jobKey(base, id), "expires");
+  unlistDeadline(s, base, id);
+}
+
+/** Shifts the deadline with the due time. A value that is not a number is left unchanged. @cold */
+export function moveTime(s: Server, base: Bytes, id: Bytes, expires: Bytes, byMs: number): void {
+  if (s.int(expires, 0, NUMBER_MAX))
+    replaceDeadline(s, base, id, Math.max(0, Math.min(s.num(expires) + byMs, NUMBER_MAX)));
+}

@@ -1,0 +1,136 @@
+/** Where a job is before `changeState` (state.ts) moves it, and how it leaves that place. */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import type { Server } from "../server.ts";
+import { typeCheckAwaiting, unlistAwaiting } from "./awaiting.ts";
+import { type Change, noteFreeSlot } from "./change.ts";
+import { cancelExpiry, typeCheckExpiry, unlistFinished } from "./finished.ts";
+import { endLease, JOB_LANE, JOB_PRIORITY, JOB_STATE, keepLane, leavePlace } from "./holder.ts";
+import { clearField, clearFields, orEmpty } from "./job.ts";
+import { jobKey } from "./keys.ts";
+import { endAbsence } from "./lanes/away-jobs.ts";
+import { releaseLane } from "./lanes/lane.ts";
+import { stopWaiting } from "./ready.ts";
+import { deleteOutcome } from "./results.ts";
+import { unscheduleJob } from "./schedule.ts";
+
+const NO_SET = 0;
+const LEASE = 1;
+const SCHEDULE = 2;
+const AWAITING = 3;
+
+export interface Origin {
+  readonly originKind: number;
+  readonly jobId: Bytes;
+  /** The job's `group` and `priority` fields, which place it if it becomes ready. */
+  readonly jobLane: Bytes | false;
+  readonly jobPriority: Bytes | false;
+  /** For a lease, the fields from `readHolder`; otherwise empty. */
+  readonly holder: (Bytes | false)[];
+  /** Whether the job goes on blocking its ordered lane after the lease. */
+  readonly keepsLane: boolean;
+}
+
+/** A job whose acknowledgement `judge` has accepted. @inline */
+export function fromLease(id: Bytes, holder: (Bytes | false)[]): Origin {
+  return {
+    originKind: LEASE,
+    jobId: id,
+    jobLane: holder[JOB_LANE],
+    jobPriority: holder[JOB_PRIORITY],
+    holder,
+    keepsLane: false,
+  };
+}
+
+/** Like {@link fromLease}. With `keepsLane`, the job still counts as active in its lane. @inline */
+export function fromLeaseKeepingLane(id: Bytes, holder: (Bytes | false)[], keepsLane: boolean): Origin {
+  return {
+    originKind: LEASE,
+    jobId: id,
+    jobLane: holder[JOB_LANE],
+    jobPriority: holder[JOB_PRIORITY],
+    holder,
+    keepsLane,
+  };
+}
+
+/** A scheduled job. @inline */
+export function fromSchedule(id: Bytes, lane: Bytes | false, priority: Bytes | false): Origin {
+  return { originKind: SCHEDULE, jobId: id, jobLane: lane, jobPriority: priority, holder: [], keepsLane: false };
+}
+
+/** A parent that waits for its children. @inline */
+export function fromAwaiting(id: Bytes, lane: Bytes | false, priority: Bytes | false): Origin {
+  return { originKind: AWAITING, jobId: id, jobLane: lane, jobPriority: priority, holder: [], keepsLane: false };
+}
+
+/** A job that the caller has already taken out of its set, usually together with others. @inline */
+export function fromNoSet(id: Bytes, lane: Bytes | false, priority: Bytes | false): Origin {
+  return { originKind: NO_SET, jobId: id, jobLane: lane, jobPriority: priority, holder: [], keepsLane: false };
+}
+
+/** Whether the job's fields are in `holder`. @inline */
+export function isLease(from: Origin): boolean {
+  return from.originKind === LEASE;
+}
+
+/** @inline */
+export function isAwaitingOrigin(from: Origin): boolean {
+  return from.originKind === AWAITING;
+}
+
+/**
+ * Whether leaving is normally the command's first write, so that the destination must be type-checked now. The other
+ * moves follow earlier writes, and their callers check ahead of those.
+ *
+ * @inline
+ */
+export function isFirstWrite(from: Origin): boolean {
+  return from.originKind === LEASE || from.originKind === SCHEDULE;
+}
+
+/** Takes a job out of its set. That is a deletion, which `maxmemory` allows. `isKept`: the job's hash stays. @inline */
+export function leaveOrigin(s: Server, change: Change, from: Origin, isKept: boolean): void {
+  const base = change.base;
+  const id = from.jobId;
+  const lane = from.jobLane;
+  if (from.originKind === LEASE) {
+    if (from.keepsLane && lane !== false) keepLane(s, base, id, from.holder, lane);
+    else if (isKept) endLease(s, base, id, from.holder);
+    else leavePlace(s, base, id, from.holder);
+    noteFreeSlot(change, lane);
+  } else if (from.originKind !== NO_SET) {
+    if (from.originKind === AWAITING) unlistAwaiting(s, base, id);
+    unscheduleJob(s, base, id);
+  }
+}
+
+/** Takes a job out of `completed` or `dead`, and ends its age limit. */
+export function leaveFinished(s: Server, base: Bytes, id: Bytes, state: Bytes): void {
+  unlistFinished(s, base, state, id);
+  cancelExpiry(s, base, id);
+}
+
+/** Takes a job out of the set of whichever state `holder` shows, and deletes the fields of that state. */
+export function leaveAnyState(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
+  const row = jobKey(base, id);
+  const state = holder[JOB_STATE];
+  const lane = holder[JOB_LANE];
+  if (state === "active") endLease(s, base, id, holder);
+  else if (state === "pending") {
+    stopWaiting(s, base, id, lane);
+    clearFields(s, row, ["owner", "held"]);
+  } else if (state === "completed" || state === "dead") {
+    typeCheckExpiry(s, base);
+    leaveFinished(s, base, id, orEmpty(state));
+    clearFields(s, row, ["finished_at", "cancel", "failed_child"]);
+    deleteOutcome(s, row);
+  } else {
+    typeCheckAwaiting(s, base);
+    unscheduleJob(s, base, id);
+    unlistAwaiting(s, base, id);
+    if (lane !== false) endAbsence(s, base, id, lane);
+    if (lane !== false && clearField(s, row, "held")) releaseLane(s, base, lane);
+  }
+}

@@ -1,0 +1,91 @@
+/**
+ * Wakes workers by pushing one signal to `wake` if it is empty (docs/protocol/wake.md).
+ *
+ * The signal follows the writes that made work claimable, in the same atomic operation. Most commands leave this to
+ * `endChange` (change.ts).
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { isLimited, mayBeLimited, needsSignal } from "../logic/claim/blocked.generated.ts";
+import type { Server } from "../server.ts";
+import { pendingKey, ringKey, wakeKey } from "./keys.ts";
+import { firstScheduledJob } from "./schedule.ts";
+
+/** Clients of protocol 3 expect at most 64 signals, so the list is trimmed to this last index before a push. */
+const LAST_KEPT = 62;
+
+/**
+ * Pushes a signal unless one is pending. The no-op trim counts as a write, which allows the push at `maxmemory`, where
+ * acknowledgements must still work.
+ */
+export function pushSignal(s: Server, wake: Bytes): void {
+  const call = s.call;
+  if (call("EXISTS", wake) === 0) {
+    call("LTRIM", wake, 0, LAST_KEPT);
+    call("LPUSH", wake, "1");
+  }
+}
+
+/** Wakes a worker, whether or not a job can be claimed. */
+export function wakeWorker(s: Server, base: Bytes): void {
+  pushSignal(s, wakeKey(base));
+}
+
+/**
+ * Whether limits block claims.
+ *
+ * @cold
+ */
+function isBlockedByLimits(s: Server, base: Bytes): boolean {
+  return isLimited(s, base);
+}
+
+/**
+ * Wakes a worker if the queue is unpaused, under its limits, and has a job in `pending` or a servable lane. `open` is
+ * the result of `isOpen` from before the first write.
+ */
+export function wakeIfClaimable(s: Server, base: Bytes, open: boolean): void {
+  const call = s.call;
+  const wake = wakeKey(base);
+  // Checked first, because a busy queue almost always has a pending signal.
+  if (!open || call("EXISTS", wake) === 1 || call("EXISTS", pendingKey(base), ringKey(base)) === 0) return;
+  if (mayBeLimited(s, base) && isBlockedByLimits(s, base)) return;
+  pushSignal(s, wake);
+}
+
+/** Pushes unconditionally, up to 64 signals, as in protocol 3. For commands that cannot read the queue's state. */
+export function wakeUnconditionally(s: Server, wake: Bytes): void {
+  s.call("LPUSH", wake, "1");
+  s.call("LTRIM", wake, 0, LAST_KEPT + 1);
+}
+
+/** Wakes a worker if a job that this call scheduled is now first in the schedule, so that the worker sets its timer. */
+export function wakeIfFirstDue(s: Server, base: Bytes, id: Bytes): void {
+  if (firstScheduledJob(s, base) === id) wakeWorker(s, base);
+}
+
+export function hasSignal(s: Server, base: Bytes): boolean {
+  return s.call("EXISTS", wakeKey(base)) === 1;
+}
+
+/** Deletes the signal, because the caller's own worker is about to claim. */
+export function takeSignal(s: Server, wake: Bytes): void {
+  s.call("DEL", wake);
+}
+
+/**
+ * Wakes a worker for a job that this call added to a claimable set of an unpaused queue, unless limits block claims.
+ * It follows a write, so unlike {@link pushSignal} it needs no trim.
+ *
+ * @inline
+ */
+export function wakeForNewJobs(s: Server, base: Bytes, hasSettings: boolean): void {
+  const wake = wakeKey(base);
+  if (s.call("EXISTS", wake) === 0 && !(hasSettings && isLimited(s, base))) s.call("LPUSH", wake, "1");
+}
+
+/** Like {@link wakeForNewJobs}, for a caller that has not checked the pause. */
+export function wakeForNewJobIfOpen(s: Server, base: Bytes, hasSettings: boolean): void {
+  const wake = wakeKey(base);
+  if (hasSettings ? needsSignal(s, base, wake) : s.call("EXISTS", wake) === 0) s.call("LPUSH", wake, "1");
+}

@@ -1,0 +1,122 @@
+/**
+ * The worker registry, stored in the `workers` hash.
+ *
+ * A worker registers with a `w` run in `TURN` at most once per heartbeat. Timestamps use the server clock. An entry is
+ * deleted when its worker leaves or misses ten of its heartbeats. Workers beyond the first 1000 run but are not listed.
+ * The `pruned` field limits full reads of the hash to one per ten seconds.
+ *
+ * Any client can mark an entry as paused. Registration preserves and returns the flag. Paused entries survive an hour
+ * without heartbeats, so an outage does not resume the worker.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../bound.ts";
+import type { Server } from "../server.ts";
+import { workersKey } from "./keys.ts";
+
+/** Maximum registered workers: as many as one call may read. */
+const WORKERS_MAX = 1000;
+
+/** The pruning interval in ms. */
+const PRUNE_MS = 10000;
+
+/** Missed heartbeats after which a worker is dropped. */
+const SILENT_HEARTBEATS = 10;
+
+/** The prefix of a paused worker's entry, and how long it survives without heartbeats, in ms. */
+const PAUSED_HEAD = '{"paused":true,';
+const PAUSED_SILENT_MS = 3600000;
+
+/** Returns up to 16 bytes from `at` to the next comma. */
+function untilComma(s: Server, text: Bytes, at: number): Bytes {
+  let out = "";
+  let next = s.char(text, at);
+  while (next !== "" && next !== "," && out.length < 16) {
+    out = `${out}${next}`;
+    next = s.char(text, at + out.length);
+  }
+  return out;
+}
+
+/** Whether an entry is marked as paused. */
+export function isPausedEntry(entry: Bytes | false): boolean {
+  return entry !== false && entry.slice(0, 15) === PAUSED_HEAD;
+}
+
+/** Sets or clears an entry's pause flag. */
+export function pausedEntry(entry: Bytes, isPaused: boolean): Bytes {
+  const rest = isPausedEntry(entry) ? entry.slice(15) : entry.slice(1);
+  return isPaused ? `${PAUSED_HEAD}${rest}` : `{${rest}`;
+}
+
+/** Whether an entry is stale or malformed. */
+export function isSilent(s: Server, entry: Bytes, now: number): boolean {
+  // {"askedAt":<time>,"beatMs":<ms>,…
+  const at = isPausedEntry(entry) ? 25 : 11;
+  const lastSeenAt = untilComma(s, entry, at);
+  const heartbeatMs = untilComma(s, entry, at + 10 + lastSeenAt.length);
+  if (!s.int(lastSeenAt, 0, NUMBER_MAX) || !s.int(heartbeatMs, 1, 3600000)) return true;
+  const silentMs = now - s.num(lastSeenAt);
+  if (isPausedEntry(entry) && silentMs <= PAUSED_SILENT_MS) return false;
+  return silentMs > SILENT_HEARTBEATS * s.num(heartbeatMs);
+}
+
+/** Prunes stale entries when due. An oversized hash is reset. */
+function pruneWorkers(s: Server, key: Bytes, now: number): void {
+  const call = s.call;
+  const last = call("HGET", key, "pruned");
+  if (last !== false && s.int(last, 0, NUMBER_MAX)) {
+    const age = now - s.num(last);
+    if (age >= 0 && age < PRUNE_MS) return;
+  }
+  if (call("HLEN", key) > WORKERS_MAX + 1) call("DEL", key);
+  const entries = call("HGETALL", key);
+  const stop = entries.length;
+  for (let i = 0; i < stop; i += 2) {
+    if (entries[i] !== "pruned" && isSilent(s, entries[i + 1], now)) call("HDEL", key, entries[i]);
+  }
+  // Deletes before writing, so that it works at `maxmemory`.
+  call("HDEL", key, "pruned");
+  call("HSET", key, "pruned", now);
+}
+
+/** Removes a worker from the registry. */
+export function deregisterWorker(s: Server, base: Bytes, worker: Bytes): void {
+  const key = workersKey(base);
+  if (s.call("HGET", key, worker) !== false) s.call("HDEL", key, worker);
+  // Only the `pruned` field is left.
+  if (s.call("HLEN", key) === 1 && s.call("HEXISTS", key, "pruned") === 1) s.call("DEL", key);
+}
+
+/** Lists a worker with the current time, and returns whether it is paused. `WRONGTYPE` precedes any write. */
+export function registerWorker(
+  s: Server,
+  base: Bytes,
+  worker: Bytes,
+  heartbeatMs: Bytes,
+  concurrency: Bytes,
+  names: Bytes,
+): boolean {
+  const key = workersKey(base);
+  const now = s.now();
+  const entry = s.call("HGET", key, worker);
+  pruneWorkers(s, key, now);
+  if (entry === false && s.call("HLEN", key) > WORKERS_MAX) return false;
+  const isPaused = isPausedEntry(entry);
+  const text = `{"askedAt":${s.text(now)},"beatMs":${heartbeatMs},"concurrency":${concurrency},"names":${names}}`;
+  // Deletes before writing, so that it works at `maxmemory`.
+  s.call("HDEL", key, worker);
+  s.call("HSET", key, worker, isPaused ? pausedEntry(text, true) : text);
+  return isPaused;
+}
+
+/** Returns a worker's entry, or `false`. Never raises, so it may follow a write. */
+export function findWorkerEntry(s: Server, base: Bytes, worker: Bytes): Bytes | false {
+  const key = workersKey(base);
+  return s.holds(key) === "hash" ? s.call("HGET", key, worker) : false;
+}
+
+/** Returns alternating worker IDs and entries. The `pruned` field is among them, and counts as a silent worker. */
+export function listWorkerEntries(s: Server, base: Bytes): Bytes[] {
+  return s.call("HGETALL", workersKey(base));
+}
