@@ -23,7 +23,7 @@ import {
   writeJson,
 } from "../connection/server-command.ts";
 import { type Host, paint } from "../host.ts";
-import { shellWord } from "../terminal/printable.ts";
+import { jobCount, shellWord } from "../terminal/printable.ts";
 import { isOfAge, readAgedJobs } from "./job-age.ts";
 import { type JobReport, jobLine, jobReport } from "./job-report.ts";
 
@@ -76,6 +76,8 @@ interface JobsReport {
   readonly state: ListedState;
   /** Ignores age filters. */
   readonly total: number;
+  /** Further pending jobs, which wait in lanes. Absent if there are none. */
+  readonly inLanes?: number;
   readonly jobs: readonly JobReport[];
   /** The cursor of the next page; `null` when this is the last. */
   readonly next: string | null;
@@ -157,19 +159,31 @@ async function readPage({ queue, state, options }: PageCall, core: QueueCore, en
   const behind =
     page.cursor === undefined ? [] : (await core.listIds(state, { ...place, cursor: page.cursor, limit: 1 })).ids;
   const next = behind.length === 0 ? null : (page.cursor ?? null);
-  return { queue, state, total, jobs: page.jobs.map((job) => jobReport(job, state)), next };
+  const inLanes = state === "pending" && lane === undefined ? (await core.getJobCounts("lanes")).lanes : 0;
+  return {
+    queue,
+    state,
+    total,
+    ...(inLanes > 0 && { inLanes }),
+    jobs: page.jobs.map((job) => jobReport(job, state)),
+    next,
+  };
 }
 
 function pageText(report: JobsReport, call: PageCall, { out }: Host): string {
-  const { state, total, next, jobs } = report;
+  const { queue, state, total, inLanes, next, jobs } = report;
   const { lane, olderThan, newerThan, full } = call.options;
   const lines = jobs.map((job) => jobLine(job, out, { isFull: full === true }));
   const isFiltered = olderThan !== undefined || newerThan !== undefined;
   const count = jobs.length === 0 ? "none" : String(jobs.length);
-  const list = `${total} ${state} jobs${lane === undefined ? "" : " in the lane"}`;
+  const place = inLanes === undefined ? "" : " without a lane";
+  const list = `${total} ${state} jobs${lane === undefined ? place : " in the lane"}`;
   lines.push(
     paint(out, "faint", isFiltered ? `${count} matching the age filter; ${list} in total` : `${count} of ${list}`),
   );
+  if (inLanes !== undefined) {
+    lines.push(`${jobCount(inLanes, "pending")} in lanes; list them with: echomq search ${shellWord(queue)} pending`);
+  }
   if (next !== null) lines.push(paint(out, "faint", `next: ${nextLine(call, next)}`));
   return `${lines.join("\n")}\n`;
 }

@@ -80,7 +80,13 @@ function removalOf({ queue, state, options }: CleanWish): Removal {
     wish: { state, olderThanMs: olderThan, ...(lane === undefined ? {} : { lane }) },
     preview: async (core) => {
       const total = await core.clean({ ...wish, dryRun: true });
-      return { total, text: `${jobCount(total, state)}${place} of ${printable(queue)}${age}` };
+      const missesLanes = total === 0 && state === "pending" && lane === undefined;
+      const keptInLanes = missesLanes ? (await core.getJobCounts("lanes")).lanes : 0;
+      return {
+        total,
+        text: `${jobCount(total, state)}${place} of ${printable(queue)}${age}`,
+        ...(keptInLanes > 0 && { stays: `${keptInLanes} in lanes stay`, details: { keptInLanes } }),
+      };
     },
     remove: async (core, _found, onProgress) => await core.clean({ ...wish, onProgress }),
     successText: (removed) => `removed ${jobCount(removed, state)}${age}`,

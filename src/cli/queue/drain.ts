@@ -74,6 +74,7 @@ function queueRemoval({ queue }: QueueCall, options: DrainCommandOptions): Remov
         total,
         text: `${jobCount(total, list === "" ? "pending" : "")} of ${printable(queue)}${list}`,
         ...(stays.length === 0 ? {} : { stays: `${stays.map(partText).join(" and ")} stay` }),
+        ...(!lanes && counts.lanes > 0 && { details: { keptInLanes: counts.lanes } }),
       };
     },
     remove: async (core, _found, onProgress) => await core.drain({ lanes, scheduled: schedule, suspended, onProgress }),

@@ -4,14 +4,13 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { THROUGHPUT_MINUTES_DEFAULT, THROUGHPUT_MINUTES_MAX } from "../../core/support/defaults.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-import { listOf, numberReply } from "../command/command-reply.ts";
 import { type IdPage, readIdPage } from "../command/id-page.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { indexedTopLanes } from "../command/lane-index.ts";
 import { laneNamePages } from "../command/lane-names.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { type QueueNamesOptions, readQueueNames } from "../command/queue-names.ts";
-import { readReadyTime } from "../command/ready-time.ts";
+import { earlier, readOldestReadyTime } from "../command/ready-time.ts";
 import { readServerNow } from "../command/server-clock.ts";
 import { assertListedState, type ListedState } from "../command/state-names.ts";
 import { badOption, laneKey, listKey } from "./list-key.ts";
@@ -19,9 +18,6 @@ import { badOption, laneKey, listKey } from "./list-key.ts";
 /** Default and maximum page size of {@link QueueQueries.listIds}. */
 const PAGE_DEFAULT = 100;
 const PAGE_MAX = 1000;
-
-/** Maximum priorities per set to search for the oldest job. */
-const PRIORITIES_MAX = 64;
 
 /** Of many lanes, only this number with the oldest next jobs are searched for the oldest job. */
 const OLDEST_LANES = 100;
@@ -49,15 +45,7 @@ export interface MinuteCount {
   readonly failed: number;
 }
 
-/** Jobs checked behind one that became ready after its add. */
-const FOLLOWERS_MAX = 50;
-
 const MINUTE_MS = 60_000;
-
-function earlier(a: number | undefined, b: number | undefined): number | undefined {
-  if (a === undefined || b === undefined) return a ?? b;
-  return Math.min(a, b);
-}
 
 /** The read-only queries of one queue. */
 export class QueueQueries {
@@ -126,42 +114,7 @@ export class QueueQueries {
     return await readQueueNames(this.#engine, options);
   }
 
-  /**
-   * Returns when a waiting set's oldest job became ready. Checks only the first priorities. Within each, it samples
-   * both ends of the jobs placed at the front, the first job in ID order, and the first job placed at the back.
-   */
-  async #oldestIn(key: Bytes): Promise<number | undefined> {
-    let oldest: number | undefined;
-    const check = async (...range: string[]) => {
-      const read = async (offset: number, count: number, ...more: string[]) => {
-        const parts = ["ZRANGE", key, ...range, "BYSCORE", "LIMIT", String(offset), String(count), ...more];
-        return listOf(await this.#engine.command(parts)).flat() as unknown[];
-      };
-      const [id, score] = await read(0, 1, "WITHSCORES");
-      if (typeof id !== "string") return undefined;
-      const first = await readReadyTime(this.#engine, this.#keys, id);
-      // A job that was delayed returns ahead of younger ones, which may have been ready for longer.
-      const followers = first?.readyAt === first?.addedAt ? [] : await read(1, FOLLOWERS_MAX);
-      const others = await Promise.all(
-        followers.map((other) => readReadyTime(this.#engine, this.#keys, String(other))),
-      );
-      for (const time of [first, ...others]) oldest = earlier(oldest, time?.readyAt);
-      return Number(score);
-    };
-    let above = "-inf";
-    for (let seen = 0; seen < PRIORITIES_MAX; seen++) {
-      const score = await check(above, "+inf");
-      if (score === undefined || !Number.isFinite(score)) return oldest;
-      // Skip further reads if the set has only one priority.
-      if (seen === 0 && (await this.#isOneScore(key, String(score)))) return oldest;
-      const priority = Math.round(score);
-      if (score < priority) await check(`(${priority}`, "-inf", "REV");
-      above = score === priority ? `(${priority}` : String(score < priority ? priority : priority + 0.5);
-    }
-    return oldest;
-  }
-
-  async #isOneScore(key: Bytes, score: string): Promise<boolean> {
-    return numberReply(await this.#engine.command(["ZCOUNT", key, `(${score}`, "+inf"])) === 0;
+  #oldestIn(key: Bytes): Promise<number | undefined> {
+    return readOldestReadyTime(this.#engine, this.#keys, key);
   }
 }

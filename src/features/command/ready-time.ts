@@ -1,9 +1,17 @@
-/** Reads since when a pending job has been ready to run. */
+/** Reads since when pending jobs have been ready to run. */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
 import { idTime, isValidId } from "../../protocol/id.ts";
-import { listOf } from "./command-reply.ts";
+import { listOf, numberReply } from "./command-reply.ts";
 import type { QueueKeys } from "./queue-keys.ts";
+
+/** Maximum priorities per set to search for the oldest job. */
+const PRIORITIES_MAX = 64;
+
+/** Jobs checked behind one that became ready after its add, and how many are read at once. */
+const FOLLOWERS_MAX = 50;
+const FOLLOWERS_AT_ONCE = 5;
 
 /** Timestamps of a pending job, in Unix ms. */
 export interface ReadyTime {
@@ -20,4 +28,46 @@ export async function readReadyTime(engine: Engine, keys: QueueKeys, id: string)
   const addedAt = idTime(id).getTime();
   const times = listOf(await engine.command(["HMGET", keys.row(id), "ready_at", "due"])).map(Number);
   return { addedAt, readyAt: Math.max(addedAt, ...times.filter(Number.isSafeInteger)) };
+}
+
+/** The earlier of two times, either of which may be unknown. */
+export function earlier(a: number | undefined, b: number | undefined): number | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  return Math.min(a, b);
+}
+
+/**
+ * Returns when the oldest job of the waiting set `key` became ready. Checks only the first priorities. Within each, it
+ * samples both ends of the jobs placed at the front, the first job in ID order, and the first job placed at the back.
+ */
+export async function readOldestReadyTime(engine: Engine, keys: QueueKeys, key: Bytes): Promise<number | undefined> {
+  let oldest: number | undefined;
+  const check = async (...range: string[]) => {
+    const read = async (offset: number, count: number, ...more: string[]) => {
+      const parts = ["ZRANGE", key, ...range, "BYSCORE", "LIMIT", String(offset), String(count), ...more];
+      return listOf(await engine.command(parts)).flat() as unknown[];
+    };
+    const [id, score] = await read(0, 1, "WITHSCORES");
+    if (typeof id !== "string") return undefined;
+    let ids: unknown[] = [id];
+    for (let offset = 1; ids.length > 0; offset += FOLLOWERS_AT_ONCE) {
+      const times = await Promise.all(ids.map((each) => readReadyTime(engine, keys, String(each))));
+      for (const time of times) oldest = earlier(oldest, time?.readyAt);
+      // A job that was delayed returns ahead of younger ones, which may have been ready for longer.
+      if (offset > FOLLOWERS_MAX || times.some((time) => time?.readyAt === time?.addedAt)) break;
+      ids = await read(offset, FOLLOWERS_AT_ONCE);
+    }
+    return Number(score);
+  };
+  let above = "-inf";
+  for (let seen = 0; seen < PRIORITIES_MAX; seen++) {
+    const score = await check(above, "+inf");
+    if (score === undefined || !Number.isFinite(score)) return oldest;
+    // Skip further reads if the set has only one priority.
+    if (seen === 0 && numberReply(await engine.command(["ZCOUNT", key, `(${score}`, "+inf"])) === 0) return oldest;
+    const priority = Math.round(score);
+    if (score < priority) await check(`(${priority}`, "-inf", "REV");
+    above = score === priority ? `(${priority}` : String(score < priority ? priority : priority + 0.5);
+  }
+  return oldest;
 }

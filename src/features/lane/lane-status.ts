@@ -8,6 +8,7 @@ import { idTime, isValidId } from "../../protocol/id.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { countsAt, type LaneCounts, Lanes, withRateLimitedMs } from "../command/lane-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
+import { readOldestReadyTime } from "../command/ready-time.ts";
 import { readLaneRate } from "../rate-limit/limits.ts";
 
 /**
@@ -30,7 +31,10 @@ export interface OwnLaneSettings {
 
 /** The state of one lane. Its limits are those that apply, whether they are its own or the queue's defaults. */
 export interface LaneStatus extends LaneCounts {
-  /** The ms that its next job has been ready, not counting a delay; `undefined` if no job waits. */
+  /**
+   * The ms that its next job has been ready, not counting a delay; `undefined` if no job waits. If that job has
+   * returned from a delay or a step, it is the age of the job that has been ready longest.
+   */
   readonly ageMs: number | undefined;
   /** How many jobs the lane's limits would let start now. */
   readonly runnable: number;
@@ -71,16 +75,32 @@ export async function readLaneStatuses(engine: Engine, queue: string, lanes: rea
 }
 
 async function readPage(engine: Engine, queue: string, lanes: readonly string[]): Promise<LaneStatus[]> {
-  const { base } = new QueueKeys(queue);
+  const keys = new QueueKeys(queue);
+  const { base } = keys;
   try {
     const [now, ...rows] = listOf(await engine.act("LANESTATUS", [`${base}ring`, base], lanes.map(bytesOf)));
-    return lanes.map((lane, at) => statusOf(lane, listOf(rows[at] ?? null), numberReply(now)));
+    return await Promise.all(
+      lanes.map((lane, at) => withBacklogAge({ engine, keys, lane }, listOf(rows[at] ?? null), numberReply(now))),
+    );
   } catch (error) {
     // The module's ACL rules of earlier releases do not allow the command.
     if (!isEchoMQError(error, "permission")) throw error;
     const counts = await new Lanes(engine).counts(queue, lanes);
     return await Promise.all(counts.map((lane) => statusFromCounts(engine, queue, lane)));
   }
+}
+
+/** A job that has just returned to the front of its lane says nothing about the backlog behind it. */
+async function withBacklogAge(
+  { engine, keys, lane }: { readonly engine: Engine; readonly keys: QueueKeys; readonly lane: string },
+  row: readonly Reply[],
+  now: number,
+): Promise<LaneStatus> {
+  const status = statusOf(lane, row, now);
+  const readyAt = numberReply(row[READY_AT]);
+  if (status.depth < 2 || readyAt === 0 || readyAt > now) return status;
+  const oldest = await readOldestReadyTime(engine, keys, `${keys.base}g:${bytesOf(lane)}:pending`);
+  return withRateLimitedMs({ ...status, ageMs: Math.max(status.ageMs ?? 0, now - (oldest ?? now)) });
 }
 
 function statusOf(lane: string, row: readonly Reply[], now: number): LaneStatus {

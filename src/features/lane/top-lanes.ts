@@ -10,7 +10,7 @@ import { bytesReply, listOf, numberReply, pairsOf } from "../command/command-rep
 import { indexedTopLanes } from "../command/lane-index.ts";
 import { laneNamePages } from "../command/lane-names.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { readReadyTime } from "../command/ready-time.ts";
+import { readOldestReadyTime, readReadyTime } from "../command/ready-time.ts";
 import { type LaneStatus, readLaneStatuses } from "./lane-status.ts";
 
 /** Which lanes to list. */
@@ -79,7 +79,7 @@ async function activeRanks(engine: Engine, { base }: QueueKeys): Promise<Map<Byt
   return ranks;
 }
 
-/** Ranks non-empty lanes by negated depth, or by the time at which their next job became ready. */
+/** Ranks non-empty lanes by negated depth, or by the time from which `ageMs` counts. */
 async function waitingRanks(engine: Engine, keys: QueueKeys, by: "depth" | "age"): Promise<Map<Bytes, number>> {
   const ranks = new Map<Bytes, number>();
   const rank = async (lane: Bytes): Promise<void> => {
@@ -91,7 +91,9 @@ async function waitingRanks(engine: Engine, keys: QueueKeys, by: "depth" | "age"
     }
     const [next] = listOf(await engine.command(["ZRANGE", key, "0", "0"]));
     const times = next === undefined ? undefined : await readReadyTime(engine, keys, bytesReply(next));
-    if (times !== undefined) ranks.set(lane, times.readyAt);
+    if (times === undefined) return;
+    const oldest = times.readyAt === times.addedAt ? undefined : await readOldestReadyTime(engine, keys, key);
+    ranks.set(lane, oldest ?? times.readyAt);
   };
   let compared = 0;
   for await (const names of laneNamePages(engine, keys)) {

@@ -24,13 +24,17 @@ const OTHER_NAME = "{other}";
 /** Arguments per call, which keeps each call short. */
 const ARGUMENTS_MAX = 500;
 
+/** A job whose handler is starting. */
+interface StartedJob {
+  readonly id: string;
+  readonly name: string;
+  readonly token: number;
+  readonly delayMs: number;
+}
+
 /** A finished attempt. */
 interface MeasuredRun {
-  readonly id: string;
-  readonly claimed: { readonly token: number };
-  readonly job: { readonly name: string; readonly delayMs: number } | undefined;
-  /** Client time. */
-  readonly startedAt: number;
+  readonly job: { readonly name: string } | undefined;
   readonly runMs: number;
 }
 
@@ -66,7 +70,13 @@ export class StatsRecorder {
     else counters.failed++;
     if (outcome === "dead") counters.dead++;
     counters.run.record(run.runMs);
-    if (run.claimed.token === 1) counters.wait.record(run.startedAt + this.#skewMs - createdAt(run.id) - job.delayMs);
+  }
+
+  /** Counts how long a job has waited, if this is its first run. However that run ends, the job has one sample. */
+  recordStart(job: StartedJob): void {
+    if (job.token !== 1) return;
+    const now = this.#engine.ports.clock.now() + this.#skewMs;
+    this.#countersFor(job.name).wait.record(now - createdAt(job.id) - job.delayMs);
   }
 
   /** Counts the jobs whose expired leases a sweep has ended. Stalls are rare, so it can afford to read their names. */

@@ -258,7 +258,10 @@ export class WorkerParts {
       ports: this.#ports,
       track: this.tracker.track,
       isStopped: () => this.#options.isClosing() || this.#options.isPaused() || this.loop.isPausedRemotely,
-      onActive: (job) => this.#reporter.events.emit("active", job),
+      onActive: (job) => {
+        this.stats.recordStart(job);
+        this.#reporter.events.emit("active", job);
+      },
       onUnknown: (unknown) => {
         this.loop.expectOtherNames();
         this.#reporter.unknownName(unknown);

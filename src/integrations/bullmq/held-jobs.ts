@@ -9,8 +9,7 @@ export interface HeldJob {
   /** The EchoMQ ID, which saves the server a lookup. */
   readonly id: string;
   readonly owner: Bytes;
-  readonly claimed: { readonly token: number };
-  readonly job: { readonly name: string; readonly delayMs: number };
+  readonly job: { readonly name: string };
   readonly startedAt: number;
   runMs: number;
 }
@@ -40,8 +39,9 @@ export class HeldJobs {
 
   hold(id: string, json: JobJson, owner: Bytes, startedAt: number): void {
     if (this.#byJobId.size >= HELD_MAX) this.#byJobId.clear();
-    const job = { name: json.name, delayMs: json.opts.delay ?? 0 };
-    this.#byJobId.set(json.id, { id, owner, claimed: { token: json.attemptsStarted }, job, startedAt, runMs: 0 });
+    const job = { name: json.name };
+    this.#stats.recordStart({ id, name: json.name, token: json.attemptsStarted, delayMs: json.opts.delay ?? 0 });
+    this.#byJobId.set(json.id, { id, owner, job, startedAt, runMs: 0 });
   }
 
   /** Ends the job's run. Returns `undefined` unless it was claimed here with this token. */
