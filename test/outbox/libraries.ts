@@ -7,6 +7,9 @@ import { fileURLToPath } from "node:url";
 
 export const LIBRARIES = fileURLToPath(new URL("libraries", import.meta.url));
 
+/** The later major versions of some of those libraries. */
+export const NEXT_LIBRARIES = join(LIBRARIES, "next");
+
 /** Compiles better-sqlite3 against the local Node.js headers, unoptimized to save time. */
 const BUILD = {
   npm_config_build_from_source: "true",
@@ -15,13 +18,17 @@ const BUILD = {
   CXXFLAGS: "-O0",
 };
 
-export async function loadLibraries() {
+function install(folder: string, build = "true"): void {
   // Prisma's install script would download an engine that the tests do not need.
-  const steps = "npm ci --ignore-scripts && npm rebuild better-sqlite3 && cp package-lock.json node_modules/.installed";
-  const install = `cmp -s package-lock.json node_modules/.installed || (${steps})`;
+  const steps = `npm ci --ignore-scripts && ${build} && cp package-lock.json node_modules/.installed`;
+  const script = `cmp -s package-lock.json node_modules/.installed || (${steps})`;
   // Test files run in parallel, so they take turns where flock is available.
-  const [program, ...args] = [...(existsSync("/usr/bin/flock") ? ["flock", "."] : []), "sh", "-c", install];
-  execFileSync(program, args, { cwd: LIBRARIES, env: { ...process.env, ...BUILD }, stdio: "pipe" });
+  const [program, ...args] = [...(existsSync("/usr/bin/flock") ? ["flock", "."] : []), "sh", "-c", script];
+  execFileSync(program, args, { cwd: folder, env: { ...process.env, ...BUILD }, stdio: "pipe" });
+}
+
+export async function loadLibraries() {
+  install(LIBRARIES, "npm rebuild better-sqlite3");
   // oxlint-disable-next-line typescript/no-unsafe-return -- their types exist only after this install
   return await import(join(LIBRARIES, "clients.mjs"));
 }
@@ -34,4 +41,11 @@ export async function loadOrms() {
   execFileSync(process.execPath, args, { cwd: LIBRARIES, env, stdio: "pipe" });
   // oxlint-disable-next-line typescript/no-unsafe-return -- their types exist only after the install
   return await import(join(LIBRARIES, "orms.mjs"));
+}
+
+/** Loads Prisma 8 and Drizzle 1.0. Call {@link loadLibraries} first, because they use its drivers. */
+export async function loadNextOrms() {
+  install(NEXT_LIBRARIES);
+  // oxlint-disable-next-line typescript/no-unsafe-return -- their types exist only after the install
+  return await import(join(NEXT_LIBRARIES, "orms.mjs"));
 }

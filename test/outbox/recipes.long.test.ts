@@ -15,11 +15,12 @@ import { Outbox, OutboxRelay, outboxMigration } from "../../src/integrations/out
 import { condaProgram } from "../server/conda-server.ts";
 import { suiteFolder } from "../support/temp-folder.ts";
 import { root } from "../tidy/repository.ts";
-import { LIBRARIES, loadLibraries, loadOrms } from "./libraries.ts";
+import { LIBRARIES, loadLibraries, loadNextOrms, loadOrms, NEXT_LIBRARIES } from "./libraries.ts";
 
 const { pg, Database, Kysely, PostgresDialect, SqliteDialect, kyselySql, drizzle, drizzleSqlite, drizzleSql } =
   await loadLibraries();
 const { PrismaClient, PrismaPg, knex, postgresJs, DataSource, prismaCommands, onPostgres, onSqlite } = await loadOrms();
+const { openPrisma8, drizzle1, drizzle1Sql } = await loadNextOrms();
 const run = promisify(execFile);
 const postgres = await startPostgres();
 const connectionString = postgres.url;
@@ -29,6 +30,7 @@ const pool = new pg.Pool({ connectionString });
 const client = await pool.connect();
 const sqlite = new Database(join(folder, "app.db"));
 const prisma = new PrismaClient({ adapter: new PrismaPg({ connectionString }) });
+const prisma8 = openPrisma8(pool);
 const knexPostgres = knex({ client: "pg", connection: { connectionString } });
 const knexSqlite = knex({ client: "better-sqlite3", connection: { filename: sqlite.name }, useNullAsDefault: true });
 const typeorm = await new DataSource({ type: "postgres", extra: { connectionString } }).initialize();
@@ -88,6 +90,11 @@ const ON_POSTGRES = [
   ["Kysely", withKysely(new PostgresDialect({ pool }))],
   ["Drizzle", withDrizzle],
   ["Prisma", (work) => prisma.$transaction(work, { timeout: 60_000, maxWait: 60_000 })],
+  ["Prisma 8", (work) => prisma8.transaction(work)],
+  [
+    "Drizzle 1.0",
+    (work) => drizzle1({ client: pool }).transaction((tx) => work((...query) => tx.execute(drizzle1Sql(...query)))),
+  ],
   ["Knex", (work) => knexPostgres.transaction(work)],
   ["TypeORM", (work) => typeorm.transaction(work)],
   ["postgres.js", (work) => sql.begin(work)],
@@ -167,7 +174,9 @@ describe("with an async schema", () => {
       await transact(async (tx) => {
         const text = "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE";
         const strings = Object.assign([text], { raw: [text] });
-        await (tx.$executeRaw?.(strings) ?? tx.raw?.(text) ?? tx.query?.(text) ?? tx(strings));
+        const plan = tx.raw?.sql?.(strings).affectedCount().build();
+        if (plan) await tx.execute(plan);
+        else await (tx.$executeRaw?.(strings) ?? tx.raw?.(text) ?? tx.query?.(text) ?? tx(strings));
         const adds = await Promise.allSettled(["invalid", 1].map((data) => outbox.add(tx, "a", data)));
         expect(adds).toMatchObject([{ reason: { code: "invalid_payload" } }, { status: "fulfilled" }]);
       });
@@ -216,6 +225,7 @@ it("the relay takes no predicate lock in a database whose default is SERIALIZABL
 it.each([
   ["a pg client without BEGIN", POSTGRES, () => client],
   ["the Prisma client", POSTGRES, () => prisma],
+  ["the client of Prisma 8", POSTGRES, () => prisma8],
   ["the Knex instance", POSTGRES, () => knexPostgres],
   ["a TypeORM data source", POSTGRES, () => typeorm],
   ["TypeORM's global manager", POSTGRES, () => typeorm.manager],
@@ -241,7 +251,7 @@ it("warns about a TypeORM query runner only outside its transaction", async () =
 });
 
 it("rejects clients that would break the guarantee", async () => {
-  for (const wrong of [pool, kyselySql, drizzleSql, drizzle(pool), undefined]) {
+  for (const wrong of [pool, kyselySql, drizzleSql, drizzle(pool), prisma8.runtime(), undefined]) {
     await expect(new Outbox("q").add(wrong, "a", 1)).rejects.toMatchObject({ code: "invalid_option" });
   }
   expect(() => new OutboxRelay({ database: client, connection })).toThrow("pg.Pool");
@@ -268,22 +278,27 @@ it("node:sqlite adds, rolls back and relays", async () => {
   });
 });
 
+const KIT_0 = { cwd: LIBRARIES, program: "node_modules/drizzle-kit/bin.cjs" };
+const KIT_1 = { cwd: NEXT_LIBRARIES, program: "node_modules/drizzle-kit/bin.js" };
+const PUSH_POSTGRES = { dialect: "postgresql", dbCredentials: { url: connectionString } };
+const PUSH_SQLITE = { dialect: "sqlite", dbCredentials: { url: sqlite.name }, tablesFilter: ["!echomq_*"] };
+
 it.each([
-  ["postgresql", POSTGRES, { dbCredentials: { url: connectionString } }, () => pool.query("SELECT FROM users")],
-  [
-    "sqlite",
-    SQLITE,
-    { dbCredentials: { url: sqlite.name }, tablesFilter: ["!echomq_*"] },
-    () => sqlite.exec("SELECT * FROM users"),
-  ],
-])("the tables survive drizzle-kit push on %s", async (dialect, store, settings, readUsers) => {
-  const config = join(folder, `drizzle.${dialect}.json`);
-  writeFileSync(config, JSON.stringify({ dialect, schema: "drizzle-tables.mjs", ...settings }));
-  const program = join(LIBRARIES, "node_modules/drizzle-kit/bin.cjs");
-  await run(process.execPath, [program, "push", "--force", "--config", config], { cwd: LIBRARIES, timeout: 120_000 });
-  await readUsers();
+  ["0.31 on PostgreSQL", KIT_0, POSTGRES, PUSH_POSTGRES],
+  ["0.31 on SQLite", KIT_0, SQLITE, PUSH_SQLITE],
+  ["1.0 with an existing schema", KIT_1, POSTGRES, { ...PUSH_POSTGRES, schema: "drizzle-*.mjs" }],
+  ["1.0 with schemaFilter", KIT_1, POSTGRES, { ...PUSH_POSTGRES, schemaFilter: ["public"] }],
+  ["1.0 on SQLite", KIT_1, SQLITE, PUSH_SQLITE],
+])("a waiting job survives drizzle-kit push %s", async (_, { cwd, program }, store, settings) => {
+  const execute = async (text: string) => await (store === SQLITE ? sqlite.exec(text) : pool.query(text));
+  await execute("DROP TABLE IF EXISTS users");
   const { outbox, relayed } = setUp(store);
   await outbox.add(store === SQLITE ? sqlite : client, "a", 1);
+  const config = join(folder, "drizzle.config.js");
+  writeFileSync(config, `module.exports = ${JSON.stringify({ schema: "drizzle-tables.mjs", ...settings })};`);
+  const env = { ...process.env, DO_NOT_TRACK: "1" };
+  await run(process.execPath, [program, "push", "--force", "--config", config], { cwd, env, timeout: 120_000 });
+  await execute("SELECT * FROM users");
   expect(await relayed()).toEqual([1]);
 });
 
@@ -333,6 +348,7 @@ describe("Prisma's migration engine", () => {
 
 it("the recipes type-check", () => {
   const flags = "--ignoreConfig --noEmit --strict --skipLibCheck --module nodenext --target esnext".split(" ");
-  const result = spawnSync("npx", ["tsc", ...flags, join(LIBRARIES, "recipes.mts")], { cwd: root, encoding: "utf8" });
+  const files = [LIBRARIES, NEXT_LIBRARIES].map((libraries) => join(libraries, "recipes.mts"));
+  const result = spawnSync("npx", ["tsc", ...flags, ...files], { cwd: root, encoding: "utf8" });
   expect([result.stdout, result.status]).toEqual(["", 0]);
 });

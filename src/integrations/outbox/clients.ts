@@ -49,9 +49,17 @@ export interface KnexTransaction {
   raw(text: string, values: readonly unknown[]): PromiseLike<unknown>;
 }
 
-/** The client of a Prisma interactive transaction. */
+/** The client of an interactive transaction of Prisma 7 or earlier. */
 export interface PrismaTransaction {
   $queryRaw(strings: TemplateStringsArray, ...values: unknown[]): PromiseLike<unknown>;
+}
+
+/** A transaction of Prisma 8. */
+export interface Prisma8Transaction {
+  readonly raw: {
+    sql(strings: TemplateStringsArray, ...values: never[]): { affectedCount(): { build(): unknown } };
+  };
+  execute(plan: never): PromiseLike<unknown>;
 }
 
 /** The `sql` tag of a postgres.js transaction. A call signature here would keep TypeScript from inferring `SqlTag`. */
@@ -61,7 +69,13 @@ export interface PostgresJsTransaction {
 }
 
 /** What `Outbox.add` awaits a statement on. */
-export type OutboxTransaction = PostgresClient | SqlTag | KnexTransaction | PrismaTransaction | PostgresJsTransaction;
+export type OutboxTransaction =
+  | PostgresClient
+  | SqlTag
+  | KnexTransaction
+  | PrismaTransaction
+  | Prisma8Transaction
+  | PostgresJsTransaction;
 
 export function hasMethod(value: unknown, name: string): boolean {
   const isObject = (typeof value === "object" && value !== null) || typeof value === "function";

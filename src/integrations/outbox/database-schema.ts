@@ -7,7 +7,8 @@ import { quote } from "../../protocol/quote.ts";
 export interface DatabaseSchemaOption {
   /**
    * The PostgreSQL schema of the outbox tables. A schema of their own keeps them away from tools that drop unknown
-   * tables, such as Prisma and `drizzle-kit push`. Default: the connection's `search_path`.
+   * tables, such as Prisma. For `drizzle-kit push`, also declare it with `pgSchema(name).existing()`. Default: the
+   * connection's `search_path`.
    */
   readonly databaseSchema?: string | undefined;
 }

@@ -6,6 +6,7 @@ export type {
   OutboxTransaction,
   PostgresClient,
   PostgresJsTransaction,
+  Prisma8Transaction,
   PrismaTransaction,
   SqliteDatabase,
   SqlTag,

@@ -22,6 +22,24 @@ it.each([
   expect(sql).not.toHaveBeenCalled();
 });
 
+it.each([
+  ["no query method", { execute: vi.fn() }],
+  ["a MySQL connection", { query: vi.fn(), escapeId: vi.fn() }],
+  ["Sequelize", { query: vi.fn(), getQueryInterface: vi.fn() }],
+  ["a query method that throws for text", { query: (plan: object) => "sql" in plan }],
+  ["a query method that rejects for text", { query: async (plan: object) => "sql" in plan }],
+])("says what to pass instead of an unknown handle: %s", async (_, handle) => {
+  await expect(new Outbox("mail").add(handle as never, "a", 1)).rejects.toMatchObject({
+    code: "invalid_option",
+    message: expect.stringContaining("must be a transaction of pg"),
+  });
+});
+
+it("passes on the database's own errors", async () => {
+  const error = new Error("deadlock detected");
+  await expect(new Outbox("mail").add({ query: () => Promise.reject(error) }, "a", 1)).rejects.toBe(error);
+});
+
 it("awaits an async schema, except in a synchronous transaction", async () => {
   const outbox = new Outbox("mail", { schemas: { a: z.number().refine(async (n) => n > 0) } });
   const query = vi.fn();
