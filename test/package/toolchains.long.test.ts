@@ -108,6 +108,15 @@ describe("Deno", () => {
   it("runs jobs", async () => {
     expect(await full.json(full.bin("deno"), "run", "--allow-all", "peers.mjs")).toEqual(WITH_PEERS);
   });
+
+  it("ends the endless loop of a thread sandbox by giving it a process, and warns", async () => {
+    expect(await full.json(full.bin("deno"), "run", "--allow-all", "thread-sandbox.mjs")).toEqual({
+      isLoopRunning: false,
+      crash: expect.stringContaining("exited with code 3"),
+      isMainThread: false,
+      warnings: ["sandbox_thread_in_process"],
+    });
+  });
 });
 
 describe("TypeScript", () => {

@@ -39,15 +39,23 @@ export function canLimitHeap(): boolean {
   return !("bun" in process.versions);
 }
 
-/** Starts the sandbox's main script. */
+/** On Deno, `terminate()` does not stop a thread that is in a loop. */
+export function canKillThread(): boolean {
+  return !("deno" in process.versions);
+}
+
+/** Starts the sandbox's main script. A thread that could not be killed gets a process of its own. */
 export function launch(settings: SandboxSettings, listener: LaunchListener): Launched {
-  return settings.mode === "process" ? launchProcess(settings, listener) : launchThread(settings, listener);
+  const needsProcess = settings.mode === "process" || !canKillThread();
+  return needsProcess ? launchProcess(settings, listener) : launchThread(settings, listener);
 }
 
 function launchProcess(settings: SandboxSettings, { onMessage, onExit }: LaunchListener): Launched {
   const { execArgv = inheritedFlags(process.execArgv), heapLimitMb } = settings;
   const { fork } = process.getBuiltinModule("node:child_process");
-  const child = fork(mainScript(), [String(process.pid)], {
+  const isHost = settings.mode === "thread";
+  const args = [process.pid, ...(isHost && heapLimitMb !== undefined ? [heapLimitMb] : [])];
+  const child = fork(childScript(isHost ? "thread-host.js" : "main.js"), args.map(String), {
     ...withHeapLimit(execArgv, process.env, heapLimitMb),
     // Its own process group lets its subprocesses end with it, and keeps Ctrl-C away from them.
     detached: process.platform !== "win32",
@@ -93,7 +101,7 @@ function launchThread(settings: SandboxSettings, { onMessage, onExit }: LaunchLi
   // A thread can inherit process-wide flags, but rejects them in an explicit list. It cannot inherit --input-type.
   const inherits = settings.execArgv === undefined && !process.execArgv.some((flag) => flag.startsWith("--input-type"));
   const { Worker: Thread } = process.getBuiltinModule("node:worker_threads");
-  const thread = new Thread(mainScript(), {
+  const thread = new Thread(childScript("main.js"), {
     ...(inherits ? {} : { execArgv: [...execArgv] }),
     resourceLimits: heapLimitMb === undefined ? {} : { maxOldGenerationSizeMb: heapLimitMb },
     stdout: true,
@@ -111,9 +119,9 @@ function launchThread(settings: SandboxSettings, { onMessage, onExit }: LaunchLi
 }
 
 /** Avoids `new URL`, which bundlers follow. An application's bundle may have no module URL at all. */
-function mainScript(): string {
+function childScript(name: string): string {
   try {
-    const script = join(dirname(fileURLToPath(import.meta.url)), "child", "main.js");
+    const script = join(dirname(fileURLToPath(import.meta.url)), "child", name);
     if (existsSync(script)) return script;
   } catch {
     // Inside `try`, esbuild does not warn that a CommonJS bundle has no module URL.

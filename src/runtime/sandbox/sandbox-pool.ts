@@ -13,7 +13,7 @@ import type { HostedRun, HostedWorker } from "../../features/worker/handler/hand
 import { causeText } from "../../protocol/cause-text.ts";
 import { nodePorts } from "../platform/node-ports.ts";
 import { IdleSandboxes } from "./idle-sandboxes.ts";
-import { canLimitHeap } from "./launch-ports.ts";
+import { canKillThread, canLimitHeap } from "./launch-ports.ts";
 import { Sandbox, type SandboxOwner, type Task } from "./sandbox.ts";
 import type { SandboxSettings } from "./sandbox-options.ts";
 import { captureTrace } from "./trace-context.ts";
@@ -65,6 +65,12 @@ export class SandboxPool {
     this.#idle = new IdleSandboxes(this.#owner, () => this.#usable.size);
     if (settings.heapLimitMb !== undefined && !canLimitHeap())
       worker.logger.warn("Bun ignores sandbox.heapLimitMb. Use recycleAboveMb to bound a sandbox's memory.");
+    if (settings.mode === "thread" && !canKillThread()) {
+      worker.logger.warn("Deno cannot kill a thread, so each thread sandbox runs in a process of its own", {
+        code: "sandbox_thread_in_process",
+        action: 'use sandbox: "process"',
+      });
+    }
   }
 
   /** Starts the first sandbox, which checks the module. Resolves to the job names that it handles. */

@@ -1,12 +1,12 @@
 /** The main script of a sandbox process or thread. A process receives its parent's ID as the only argument. */
 
-import { parentPort, Worker as Thread } from "node:worker_threads";
+import { parentPort } from "node:worker_threads";
 import { nodePorts } from "../../platform/node-ports.ts";
 import type { FromSandbox, Load, ToSandbox } from "../messages.ts";
 import { packError } from "../packed-error.ts";
 import { thisThread } from "../this-thread.ts";
+import { followParent } from "./follow-parent.ts";
 import { JobRunner } from "./job-runner.ts";
-import { killGroup } from "./kill-group.ts";
 import { loadHandlers } from "./load-handlers.ts";
 import { unbuffered, unbufferOutput } from "./output.ts";
 import { flushTelemetry, windDown } from "./wind-down.ts";
@@ -77,13 +77,6 @@ if ("bun" in process.versions)
   process.on("unhandledRejection", (error) => process.listenerCount("unhandledRejection") > 1 || reportFatal(error));
 if (parentPort === null) {
   unbufferOutput();
-  const options = { workerData: Number(process.argv[2]), execArgv: [], env: {} };
-  new Thread(new URL("./watchdog.js", import.meta.url), options).unref();
-  // Service managers signal every process, but the worker decides when its jobs stop.
-  for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => {});
-  process.on("disconnect", () => {
-    // Registered last, so that the module's own exit listeners run first.
-    process.on("exit", killGroup).exit(0);
-  });
+  followParent();
   process.on("message", (message) => receive(message as ToSandbox));
 } else parentPort.on("message", receive);
