@@ -228,8 +228,12 @@ describe("after a migration", () => {
       "migration",
       "done b256b93aae4069b6ec9a0fd8d9e45f2d4c34b42c32ece9b02fbb4e16bf74174b",
     );
-    expect(await back()).toMatchObject({ problems: [] });
-    expect(await old.work()).toEqual(["waits"]);
+    // That marker has no time, so only the comparison can tell this job from the originals.
+    const onCommand = ([name, key]: readonly string[]) =>
+      name === "ZCARD" && key === "bull:main:repeat" && old.add("stray", { jobId: "stray" });
+    expect(await back({ onCommand })).toMatchObject({ queues: [{ outdated: 2, kept: 1 }] });
+    await old.queue.resume();
+    expect(await old.work()).toEqual(["stray", "waits"]);
   });
 
   it("keeps, reports and pauses what may have run on EchoMQ, if an old worker has changed the originals", async () => {
@@ -345,6 +349,27 @@ describe("a scheduler's run", () => {
 });
 
 describe("a rollback", () => {
+  it("keeps the order of more jobs, children and schedulers than fit in a page", async () => {
+    const [moved, old] = [open("echomq"), open("redis")];
+    const numbers = Array.from({ length: 520 }, (_, number) => number);
+    const timestamp = Date.now();
+    for (const opts of [{}, { priority: 3 }, { delay: HOUR, timestamp }])
+      await old.queue.addBulk(numbers.map((data) => ({ name: "job", data, opts })));
+    const children = numbers.map((data) => ({ name: "child", queueName: "children", data }));
+    const { job: parent } = await old.app.flows.add({ name: "parent", queueName: "parents", children });
+    const schedulers = old.app.otherQueue("schedulers");
+    await Promise.all(numbers.map((id) => schedulers.upsertJobScheduler(`s${id}`, { every: HOUR })));
+    await forward();
+    await moved.work(2, ["children"]);
+    expect(await back()).toMatchObject({ problems: [] });
+    for (const state of ["waiting", "prioritized", "delayed"] as const)
+      expect((await old.queue.getJobs(state, 0, -1, true)).map(({ data }) => data as number)).toEqual(numbers);
+    expect(await parent.getDependenciesCount()).toMatchObject({ processed: 2, unprocessed: 518 });
+    expect([await schedulers.getJobSchedulersCount(), await schedulers.count()]).toEqual([520, 520]);
+    expect(await keys("emq:*:series*")).toEqual([]);
+    await expectNothingLeft();
+  });
+
   it("stops while either side has an active job, and puts a crashed worker's job first", async () => {
     const [moved, old] = [open("echomq"), open("redis")];
     await old.add("old");

@@ -43,9 +43,12 @@ export function isSameJob({ marker }: BackendQueue, own: Identity, copy: JobJson
   return isCopy || (own.repeatJobKey !== undefined && own.repeatJobKey === copy.repeatJobKey && !hasRunTwice);
 }
 
-/** Whether the migration completed, and nothing has happened to BullMQ's queue since then except newer adds. */
-async function isUnchanged({ source, marker }: BackendQueue, { onProgress }: Observer): Promise<boolean> {
-  if (marker === undefined || marker.stage === "copying") return false;
+/**
+ * Returns the `timestamp` up to which every job was copied, if the migration completed and nothing has happened to
+ * BullMQ's queue since then except newer adds.
+ */
+async function provenUntil({ source, marker }: BackendQueue, { onProgress }: Observer): Promise<number | undefined> {
+  if (marker === undefined || marker.stage === "copying") return undefined;
   const digest = new Digest();
   for await (const [{ name }, jobs] of jobPages(source)) {
     digest.addJobs(
@@ -55,7 +58,7 @@ async function isUnchanged({ source, marker }: BackendQueue, { onProgress }: Obs
     onProgress("comparing", jobs.length);
   }
   for await (const page of schedulerPages(source)) digest.addSchedulers(page);
-  return digest.end() === marker.digest;
+  return digest.end() === marker.digest ? digest.newestAt : undefined;
 }
 
 /** Whether a parent or a scheduler from EchoMQ would wait for ever for a job that has finished already. */
@@ -94,14 +97,13 @@ export async function findOutdated(
   observer: Observer,
   onOutdated?: (items: Item[]) => Promise<void>,
 ): Promise<Fates> {
-  const { source, marker } = queue;
-  const isProven = await isUnchanged(queue, observer);
-  const copiedUntil = isProven && marker !== undefined ? marker.newestAt : -1;
+  const { source } = queue;
+  const copiedUntil = await provenUntil(queue, observer);
   const fates: Fates = { outdated: 0, kept: 0, uncertain: 0 };
   for await (const [state, jobs] of jobPages(source)) {
     const decisions = jobs.map(async (job): Promise<Item[]> => {
       const { id, timestamp } = job.json;
-      const fate = timestamp <= copiedUntil ? "outdated" : await fateOf(queue, job, state);
+      const fate = timestamp <= (copiedUntil ?? -1) ? "outdated" : await fateOf(queue, job, state);
       fates[fate]++;
       if (fate === "uncertain") {
         const reason = "it may have run on EchoMQ. Remove it if it has, then resume the queue";
@@ -113,7 +115,7 @@ export async function findOutdated(
     await onOutdated?.(items);
     observer.onProgress("reading", jobs.length);
   }
-  if (!isProven) return fates;
+  if (copiedUntil === undefined) return fates;
   for await (const page of schedulerPages(source))
     await onOutdated?.(page.map(({ id }) => ({ container: "repeat", id, timestamp: 0 })));
   return fates;
