@@ -30,6 +30,7 @@ const CR = 13;
 const BULK = 36;
 const ARRAY = 42;
 const STATUS = 43;
+const PLUS = STATUS;
 const MINUS = 45;
 const DIGIT_ZERO = 48;
 const INTEGER = 58;
@@ -129,9 +130,11 @@ export class ReplyParser {
   }
 }
 
+/** RESP allows either sign before the digits. */
 function integerOf(chunk: Chunk, from: number, to: number): number {
   const isNegative = chunk[from] === MINUS;
+  const hasSign = isNegative || chunk[from] === PLUS;
   let value = 0;
-  for (let at = isNegative ? from + 1 : from; at < to; at++) value = value * 10 + ((chunk[at] ?? 0) - DIGIT_ZERO);
+  for (let at = hasSign ? from + 1 : from; at < to; at++) value = value * 10 + ((chunk[at] ?? 0) - DIGIT_ZERO);
   return isNegative ? -value : value;
 }

@@ -58,6 +58,10 @@ describe("the reply parser", () => {
     ]);
   });
 
+  it.each([1, 100])("reads integers with either sign in chunks of %i bytes", (size) => {
+    expect(parse(":+5\r\n:-5\r\n*2\r\n:+0\r\n:+120\r\n", [size])).toEqual([5, -5, [0, 120]]);
+  });
+
   it("rejects another protocol at its first byte", () => {
     expect(() => parse("H", [1])).toThrow('starts with "H", which is not RESP2');
   });
