@@ -104,11 +104,12 @@ describe.each(WAYS)("calls with %s", (_name, way) => {
     const replies = await Promise.all([
       engine.command(["RPUSH", "list", "1"]),
       enqueue(1),
+      engine.command(["ZCARD", "emq:{order}:pending"]),
       engine.command(["RPUSH", "list", "2"]),
       engine.act("CLAIM", ["emq:{none}:pending", "emq:{none}:active", "emq:{none}:"], ["1000"]),
       engine.command(["RPUSH", "list", "3"]),
     ]);
-    expect(replies).toEqual([1, 1, 2, [], 3]);
+    expect(replies).toEqual([1, 1, 1, 2, [], 3]);
     expect(await engine.command(["LRANGE", "list", "0", "-1"])).toEqual(["1", "2", "3"]);
   });
 

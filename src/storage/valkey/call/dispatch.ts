@@ -3,9 +3,10 @@
  *
  * Every call ends by its deadline. It is resent only if the server reports that it did not run (missing script, or busy
  * as in `rejection.ts`). A call whose connection died is rejected, because its outcome is unknown. Calls are sent in
- * order, except for retries.
+ * order, except for retries on a busy server.
  *
- * A missing script is repaired by pipelining `SCRIPT LOAD` and the call. Only the first affected call loads it.
+ * A missing script is repaired by pipelining `SCRIPT LOAD` and the first affected call. Later calls wait meanwhile, so
+ * that they keep their order (script-gate.ts).
  */
 
 import type { Reply } from "../../../core/engine/engine.ts";
@@ -31,6 +32,7 @@ import {
   PendingList,
 } from "./pending-call.ts";
 import { replyTimeout } from "./reply-timeout.ts";
+import { ScriptGate } from "./script-gate.ts";
 
 /** Maximum script reloads per call. More than one is needed only if scripts are flushed repeatedly. */
 const REPAIRS_MAX = 5;
@@ -93,17 +95,14 @@ export class Dispatcher implements CallOwner {
   readonly #loader: CallOwner;
   /** The most recently connected session. */
   #session: Session | undefined;
-  readonly #sessions = new Set<Session>();
+  /** The connected sessions. */
+  readonly #sessions = new Map<Session, ScriptGate>();
   /** Once set, all calls reject with this error. */
   #rejection: EchoMQError | undefined;
   #timer: Timer | undefined;
   #isTimerBackground = true;
   /** False once the server has rejected `EVALSHA_RO`, as Redis 6.2 does. */
   #hasReadonlyEval = true;
-  /** The number of calls sent, including script loads. */
-  #sequence = 0;
-  /** The sequence number of the latest load, per session and script. */
-  readonly #loadedAt = new WeakMap<Session, Map<string, number>>();
   /** `SCRIPT LOAD` errors by SHA. */
   readonly #loadRejections = new Map<string, Bytes>();
 
@@ -141,7 +140,7 @@ export class Dispatcher implements CallOwner {
     // On a busy connection, other queues and workers are likely to call in this tick too.
     call.isAlone = isLast && this.#pending.count === 0;
     this.#pending.append(call);
-    this.#watch();
+    this.#startTimer();
     if (session !== undefined) this.#send(call, session);
   }
 
@@ -155,13 +154,13 @@ export class Dispatcher implements CallOwner {
   /** Registers a connected session and sends the queued calls. */
   onUp(session: Session): void {
     this.#session = session;
-    this.#sessions.add(session);
+    this.#sessions.set(session, new ScriptGate());
     this.resume();
   }
 
-  /** Sends the queued calls that now have a session, since routing may have changed. */
+  /** Sends the queued calls that can go now, because routing may have changed or a gate has opened. */
   resume(): void {
-    this.#watchAnew();
+    this.#restartTimer();
     for (const call of this.#all()) {
       if (call.place !== "waiting") continue;
       // If the session ends during this loop, the remaining calls stay queued.
@@ -180,7 +179,7 @@ export class Dispatcher implements CallOwner {
         this.#fail(call, this.#unreachableError(call, cause));
       }
     }
-    this.#watchAnew();
+    this.#restartTimer();
   }
 
   /** Rejects all pending and future calls. The first reason is kept. */
@@ -195,28 +194,45 @@ export class Dispatcher implements CallOwner {
     const pending = call as PendingCall;
     this.#pending.remove(pending);
     if (pending.session !== undefined) pending.session.repliedAt = this.#options.ports.clock.now();
+    const gate = this.#gateOf(pending.session);
+    gate?.notePresent(pending);
     pending.end.onDone(reply, pending.session);
+    if (gate?.reopen() === true) this.resume();
   }
 
   onErrorReply(call: Call, reply: Bytes): void {
-    const text = withoutScriptPrefix(reply);
     const pending = call as PendingCall;
-    const word = errorPrefix(text);
-    const hasFallback = pending.name.startsWith("emq.") || pending.name === "evalsha_ro";
-    if (pending.operation !== undefined && hasFallback && isUnknownCommand(text)) {
-      return this.#fallBack(pending, pending.operation);
-    }
-    if (word === "NOSCRIPT" && pending.script !== undefined) return this.#repair(pending, pending.script, text);
-    if (!isBusyPrefix(word)) return this.#fail(pending, errorFromReply(text));
-    if (this.#options.route !== undefined && this.#follow(pending, text, this.#options.route)) return;
-    this.#rest(pending, text);
-    if (word === "READONLY") this.#options.onReadonly();
+    const gate = this.#gateOf(pending.session);
+    this.#onRejected(pending, withoutScriptPrefix(reply), gate);
+    if (gate?.reopen() === true) this.resume();
   }
 
   onLost(call: Call, cause: unknown): void {
     const pending = call as PendingCall;
     if (pending.isWritten) this.#fail(pending, lost(cause));
     else this.#unsent(pending, cause);
+  }
+
+  #onRejected(pending: PendingCall, text: Bytes, gate: ScriptGate | undefined): void {
+    const word = errorPrefix(text);
+    const hasFallback = pending.name.startsWith("emq.") || pending.name === "evalsha_ro";
+    if (pending.operation !== undefined && hasFallback && isUnknownCommand(text)) {
+      gate?.noteMissing();
+      return this.#fallBack(pending, pending.operation);
+    }
+    if (word === "NOSCRIPT" && pending.script !== undefined) {
+      gate?.noteMissing(pending.script.sha);
+      return this.#repair(pending, pending.script, text);
+    }
+    gate?.notePresent(pending);
+    if (!isBusyPrefix(word)) return this.#fail(pending, errorFromReply(text));
+    if (this.#options.route !== undefined && this.#follow(pending, text, this.#options.route)) return;
+    this.#retryLater(pending, text);
+    if (word === "READONLY") this.#options.onReadonly();
+  }
+
+  #gateOf(session: Session | undefined): ScriptGate | undefined {
+    return session === undefined ? undefined : this.#sessions.get(session);
   }
 
   #sessionFor(call: PendingCall): Session | undefined {
@@ -228,7 +244,7 @@ export class Dispatcher implements CallOwner {
   #follow(call: PendingCall, text: Bytes, route: Route): boolean {
     const next = route.follow(call, text);
     if (next === "wait" || call.redirectCount >= REDIRECTS_MAX) return false;
-    const fresh = this.#renewed(call);
+    const fresh = this.#replaceForRetry(call);
     fresh.redirectCount += 1;
     fresh.busyText = text;
     if (next === "moved") fresh.askAddress = undefined;
@@ -237,15 +253,19 @@ export class Dispatcher implements CallOwner {
     return true;
   }
 
+  /** Sends a waiting call, unless the session's gate is closed. */
   #send(given: PendingCall, session: Session): void {
+    const gate = this.#sessions.get(session);
+    if (gate?.admit(given) === false) return;
     // The server may have changed since the call was made.
     const content = this.#adapted(given);
     if (content instanceof EchoMQError) return this.#fail(given, content);
-    const call = content === given ? given : this.#renewed(given, content);
+    const call = content === given ? given : this.#replaceForRetry(given, content);
     call.place = "sent";
     call.session = session;
+    if (call.script !== undefined && gate?.needsLoad(call) === true) this.#load(call.script, session);
     if (call.askAddress !== undefined) session.send(new Call(IGNORE_REPLY, { head: ASKING_HEAD, args: [] }));
-    call.sequence = ++this.#sequence;
+    gate?.noteSent(call);
     if (!session.send(call) && call.place === "sent") this.#unsent(call, undefined);
   }
 
@@ -261,44 +281,34 @@ export class Dispatcher implements CallOwner {
   #unsent(call: PendingCall, cause: unknown): void {
     if (this.#options.offline === "fail") return this.#fail(call, this.#unreachableError(call, cause));
     this.#pending.replace(call, call.again());
-    this.#watchAnew();
+    this.#restartTimer();
   }
 
-  /** The server lacks a native command or `EVALSHA_RO`: resends the operation in a form that it has. */
+  /** The server lacks a native command or `EVALSHA_RO`: queues the operation for a form that it has. */
   #fallBack(call: PendingCall, { command }: Operation): void {
     if (call.name === "evalsha_ro") this.#hasReadonlyEval = false;
     const error = call.name === "evalsha_ro" ? undefined : this.#options.form?.fallBack(command);
     if (error !== undefined) return this.#fail(call, error);
-    const fresh = this.#renewed(call);
-    const session = this.#sessionFor(fresh);
-    if (session !== undefined) this.#send(fresh, session);
+    this.#replaceForRetry(call);
   }
 
+  /** Queues a call again, to be sent with its script when the gate opens. */
   #repair(call: PendingCall, script: LoadableScript, text: Bytes): void {
     if (call.repairCount >= REPAIRS_MAX) {
       return this.#fail(call, errorFromReply(this.#loadRejections.get(script.sha) ?? text));
     }
-    const sequence = call.sequence;
-    const fresh = this.#renewed(call);
-    fresh.repairCount += 1;
-    const session = this.#sessionFor(fresh);
-    if (session === undefined) return;
-    // If a load was sent after this call, it will complete before the retry runs.
-    if ((this.#loadedAt.get(session)?.get(script.sha) ?? 0) < sequence) this.#load(script, session);
-    this.#send(fresh, session);
+    this.#replaceForRetry(call).repairCount += 1;
   }
 
   #load(script: LoadableScript, session: Session): void {
-    const loaded = this.#loadedAt.get(session) ?? new Map<string, number>();
-    this.#loadedAt.set(session, loaded.set(script.sha, ++this.#sequence));
     // Pass the SHA to the reply handler as a key. Plain commands do not write their keys.
     session.send(new Call(this.#loader, { head: SCRIPT_HEAD, keys: [script.sha], args: ["LOAD", script.text] }));
   }
 
   /** Schedules a retry of a call that the server did not run. */
-  #rest(call: PendingCall, text: Bytes): void {
+  #retryLater(call: PendingCall, text: Bytes): void {
     const { ports, timeoutMs } = this.#options;
-    const fresh = this.#renewed(call);
+    const fresh = this.#replaceForRetry(call);
     const step = Math.min(RETRY_MS_MIN * 2 ** fresh.backoffCount, RETRY_MS_MAX);
     fresh.backoffCount += 1;
     fresh.busyText = text;
@@ -317,7 +327,7 @@ export class Dispatcher implements CallOwner {
     if (ports.clock.now() + pauseMs < lastAt) fresh.retryTimer = ports.clock.after(pauseMs, wake, { background: true });
   }
 
-  #renewed(call: PendingCall, content?: PendingContent): PendingCall {
+  #replaceForRetry(call: PendingCall, content?: PendingContent): PendingCall {
     const fresh = call.again(content);
     this.#pending.replace(call, fresh);
     return fresh;
@@ -331,7 +341,7 @@ export class Dispatcher implements CallOwner {
   }
 
   /** Sets the timer for the earliest deadline. */
-  #watch(): void {
+  #startTimer(): void {
     const first = this.#pending.first;
     if (this.#timer !== undefined || first === undefined) return;
     const { clock } = this.#options.ports;
@@ -342,11 +352,11 @@ export class Dispatcher implements CallOwner {
     this.#timer = replyTimeout(clock, leftMs, () => this.#expire(), { background: this.#isTimerBackground });
   }
 
-  #watchAnew(): void {
+  #restartTimer(): void {
     if (this.#timer !== undefined && this.#isTimerBackground === this.#sessions.size > 0) return;
     this.#timer?.cancel();
     this.#timer = undefined;
-    this.#watch();
+    this.#startTimer();
   }
 
   #expire(): void {
@@ -359,12 +369,18 @@ export class Dispatcher implements CallOwner {
       this.#fail(call, this.#expired(call));
       call = this.#pending.first;
     }
-    this.#watch();
+    // A gate may have been waiting for the reply to one of those calls.
+    for (const gate of this.#sessions.values()) if (gate.reopen()) this.resume();
+    this.#startTimer();
   }
 
   #expired(call: PendingCall): EchoMQError {
     const { timeoutMs, name } = this.#options;
-    if (call.place === "waiting" && call.busyText === "") return this.#unreachableError(call, undefined);
+    if (call.place === "waiting" && call.busyText === "") {
+      if (this.#gateOf(this.#sessionFor(call))?.isClosed !== true) return this.#unreachableError(call, undefined);
+      const text = `${name} did not reply to an earlier call within ${timeoutMs} ms; this one did not run.`;
+      return new EchoMQError("timeout", text, { details: { sent: false } });
+    }
     if (call.place === "sent") {
       const before = call.busyText === "" ? "" : ` Its last error was: ${textOf(call.busyText)}`;
       const text = `${name} did not reply within ${timeoutMs} ms.${before}`;

@@ -57,13 +57,12 @@ export class PendingCall extends Call {
   readonly script: LoadableScript | undefined;
   readonly operation: Operation | undefined;
   readonly end: CallEnd;
-  /** `waiting` for a connection, `sent`, `delayed` (backing off before a retry), or `over` (removed from the list). */
+  /** `waiting` for a connection or its gate, `sent`, `delayed` (backing off before a retry), or `over` (removed from the list). */
   place: "waiting" | "sent" | "delayed" | "over" = "waiting";
   /** The deadline, by the client clock. */
   deadlineAt = 0;
-  /** The session that carried the call, and its sequence number. */
+  /** The session that carried the call. */
   session: Session | undefined;
-  sequence = 0;
   /** Retry counts for a missing script and for a busy server. */
   repairCount = 0;
   backoffCount = 0;

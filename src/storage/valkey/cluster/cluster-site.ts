@@ -82,8 +82,8 @@ export class ClusterSite implements Site {
   #isStarted = false;
   #refreshTimer: Timer | undefined;
   #refreshMs = 0;
-  #isChecking = false;
-  #isDoubtful = true;
+  #isRefreshing = false;
+  #isStale = true;
   #hasBeenReady = false;
   #cause: unknown;
   #isOutageLogged = false;
@@ -99,7 +99,7 @@ export class ClusterSite implements Site {
       check: options.fence,
       reachOwner: (askedAddress) => this.#reachFenceOwner(askedAddress),
     });
-    map.events = { onStale: () => this.#doubt(), onNamed: (address) => this.#need(address) };
+    map.events = { onStale: () => this.#markStale(), onNamed: (address) => this.#need(address) };
   }
 
   isUp(scope: Scope): boolean {
@@ -122,14 +122,14 @@ export class ClusterSite implements Site {
     this.#loadSource().then(
       (source) => {
         this.#source = source;
-        this.#check();
+        this.#refresh();
       },
       (error: EchoMQError) => this.#options.onFinal(error),
     );
   }
 
   renew(): void {
-    this.#doubt();
+    this.#markStale();
   }
 
   startSubscriber(): void {
@@ -185,31 +185,31 @@ export class ClusterSite implements Site {
   // Slot map.
 
   /** Schedules a map refresh. */
-  #doubt(): void {
-    this.#isDoubtful = true;
-    this.#plan();
+  #markStale(): void {
+    this.#isStale = true;
+    this.#scheduleRefresh();
   }
 
-  #plan(): void {
-    if (this.#isClosed || this.#source === undefined || this.#isChecking || this.#refreshTimer !== undefined) return;
+  #scheduleRefresh(): void {
+    if (this.#isClosed || this.#source === undefined || this.#isRefreshing || this.#refreshTimer !== undefined) return;
     const { clock } = this.#options.ports;
     this.#refreshMs = Math.min(Math.max(this.#refreshMs * 2, REFRESH_MS_MIN), REFRESH_MS_MAX);
-    this.#refreshTimer = clock.after(this.#refreshMs, () => this.#check(), {
+    this.#refreshTimer = clock.after(this.#refreshMs, () => this.#refresh(), {
       background: this.#map.upAddresses.length > 0,
     });
   }
 
-  #check(): void {
+  #refresh(): void {
     this.#refreshTimer = undefined;
     if (this.#isClosed || this.#source === undefined) return;
-    this.#isChecking = true;
-    this.#isDoubtful = false;
+    this.#isRefreshing = true;
+    this.#isStale = false;
     this.#newestRanges(this.#source)
       .then((ranges) => this.#learn(ranges))
       .catch((error: unknown) => this.#refreshFailed(error))
       .finally(() => {
-        this.#isChecking = false;
-        if (this.#isDoubtful || !this.#isWhole()) this.#plan();
+        this.#isRefreshing = false;
+        if (this.#isStale || !this.#isWhole()) this.#scheduleRefresh();
       });
   }
 
@@ -234,12 +234,12 @@ export class ClusterSite implements Site {
 
   async #ranges(source: NodeSource, address: string): Promise<Reply> {
     const session = this.#map.sessionOf(address);
-    if (session !== undefined) return await this.#question(session, REFRESH_TIMEOUT_MS)(["CLUSTER", "SLOTS"]);
-    return await this.#scout(source.client(address));
+    if (session !== undefined) return await this.#runnerFor(session, REFRESH_TIMEOUT_MS)(["CLUSTER", "SLOTS"]);
+    return await this.#queryUnconnected(source.client(address));
   }
 
   /** Queries a node over a temporary session. */
-  #scout(client: Client): Promise<Reply> {
+  #queryUnconnected(client: Client): Promise<Reply> {
     const { clock } = this.#options.ports;
     return new Promise((resolve, reject) => {
       const late = new EchoMQError("timeout", `${client.name} did not answer within ${REFRESH_TIMEOUT_MS} ms.`);
@@ -251,7 +251,7 @@ export class ClusterSite implements Site {
       };
       const session: Session = client.open("command", {
         onOpen: () => {
-          this.#question(
+          this.#runnerFor(
             session,
             REFRESH_TIMEOUT_MS,
           )(["CLUSTER", "SLOTS"]).then(
@@ -272,7 +272,7 @@ export class ClusterSite implements Site {
     if (this.#isClosed) return;
     this.#cause = undefined;
     this.#map.replace(ranges);
-    if (this.#map.takeChange()) this.#vouch();
+    if (this.#map.takeChange()) this.#probeAll();
     for (const address of this.#map.addresses) this.#need(address);
     this.#dropSpare();
     this.#startupTimer ??= this.#options.ports.clock.after(STARTUP_MS_MAX, () => this.#endStartup(), BACKGROUND);
@@ -284,7 +284,7 @@ export class ClusterSite implements Site {
     this.#cause = error;
     if (this.#isClosed) return;
     if (isFinalRejection(error) && !this.#hasBeenReady) return this.#options.onFinal(error);
-    this.#isDoubtful = true;
+    this.#isStale = true;
     if (this.#isOutageLogged || this.#map.upAddresses.length > 0) return;
     this.#isOutageLogged = true;
     const reason = causeText(error);
@@ -334,8 +334,8 @@ export class ClusterSite implements Site {
       ports,
       isProven: () => this.#hasBeenReady,
       prepare: (runCommand) => this.#prepare(runCommand, address),
-      onUp: (session) => this.#risen(address, session),
-      onDown: (cause) => this.#fallen(address, cause),
+      onUp: (session) => this.#onNodeUp(address, session),
+      onDown: (cause) => this.#onNodeDown(address, cause),
       onFailedAttempt: () => this.#attemptEnded(address),
       onFinal: (error) => this.#options.onFinal(error),
     });
@@ -375,16 +375,16 @@ export class ClusterSite implements Site {
   }
 
   /**
-   * Repeats the version check notice on every primary, because the key may have moved and the native module on other
+   * Tells the native module on every primary again that the version check has passed. The key may have moved, and other
    * nodes cannot read it. Replies are ignored: a later rejection triggers the Lua fallback.
    */
-  #vouch(): void {
+  #probeAll(): void {
     for (const address of this.#map.upAddresses) {
       this.#options.probe((parts) => this.#runAt(address, parts)).catch(() => {});
     }
   }
 
-  #risen(address: string, session: Session): void {
+  #onNodeUp(address: string, session: Session): void {
     this.#map.setSession(address, session);
     this.#options.durableWrites?.onUp(session, this.#sourceNow().client(address));
     this.#options.dispatcher.onUp(session);
@@ -399,12 +399,12 @@ export class ClusterSite implements Site {
     this.#settle();
   }
 
-  #fallen(address: string, cause: unknown): void {
+  #onNodeDown(address: string, cause: unknown): void {
     this.#forget(address, cause);
     // The subscriber serves the queues of all nodes, and would take longer to notice a silent one by itself.
     if (address === this.#subscriberAddress) this.#subscriberLink?.reopen("its node is unreachable");
     this.#options.onChange();
-    this.#doubt();
+    this.#markStale();
   }
 
   #forget(address: string, cause: unknown): void {
@@ -422,12 +422,12 @@ export class ClusterSite implements Site {
     const owner = this.#map.ownerOf(this.#fenceSlot);
     const node = this.#nodes.get(owner ?? "");
     if (node === undefined || owner === askedAddress) {
-      this.#doubt();
+      this.#markStale();
       throw new EchoMQError("server_busy", "The hash slot of the version key is moving to another node.");
     }
     if (this.#map.sessionOf(owner) === undefined && !this.#isClosed) await this.#nextAttempt(node);
     const session = this.#map.sessionOf(owner);
-    return session === undefined ? undefined : this.#question(session, FENCE_OWNER_MS_MAX);
+    return session === undefined ? undefined : this.#runnerFor(session, FENCE_OWNER_MS_MAX);
   }
 
   /** Resolves when the node has connected or failed to, or after {@link FENCE_OWNER_MS_MAX}. */
@@ -444,11 +444,11 @@ export class ClusterSite implements Site {
     });
   }
 
-  #question(session: Session, timeoutMs: number): RunCommand {
+  #runnerFor(session: Session, timeoutMs: number): RunCommand {
     return (parts) => runOnSession(session, parts, { clock: this.#options.ports.clock, timeoutMs });
   }
 
-  // Waits and channels.
+  // Blocking sockets and Pub/Sub.
 
   /** Acquires a reference to the named wake line. A name always maps to the same hub type. */
   #use<H extends WakeHub | EntryHub>(name: Bytes, makeHub: MakeHub<H>, key: Bytes = name): WakeLine<H> {
@@ -485,7 +485,7 @@ export class ClusterSite implements Site {
       runAt: (address, parts) => this.#runAt(address, parts),
       run: (parts) => dispatcher.run(parts),
       onRedirect: (text, from) => {
-        if (errorPrefix(text) !== "MOVED" || !this.#map.noteMoved(text, from)) this.#doubt();
+        if (errorPrefix(text) !== "MOVED" || !this.#map.noteMoved(text, from)) this.#markStale();
         line.settle();
       },
       onFinal,
@@ -515,7 +515,7 @@ export class ClusterSite implements Site {
 
   #runAt(address: string | undefined, parts: readonly Bytes[]): Promise<Reply> {
     const session = this.#map.sessionOf(address);
-    if (session !== undefined) return this.#question(session, REFRESH_TIMEOUT_MS)(parts);
+    if (session !== undefined) return this.#runnerFor(session, REFRESH_TIMEOUT_MS)(parts);
     return Promise.reject(new EchoMQError("disconnected", `The node ${address ?? "of the queue"} is not connected.`));
   }
 

@@ -1,3 +1,4 @@
+import { array, assert, constantFrom, property } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
@@ -6,6 +7,7 @@ import { Dispatcher, type DispatcherOptions } from "../../../../../src/storage/v
 import { FakeSession } from "../fake-session.ts";
 
 const SCRIPT = { sha: "abc", text: "return 1" };
+const OTHER_SCRIPT = { sha: "def", text: "return 2" };
 
 function setup(options: Partial<DispatcherOptions> = {}) {
   const ports = createTestPorts();
@@ -23,22 +25,30 @@ function setup(options: Partial<DispatcherOptions> = {}) {
     },
     ...options,
   });
-  const act = (name: string, isLast?: boolean) =>
+  const act = (name: string, isLast?: boolean, script = SCRIPT) =>
     dispatcher.start(
-      { head: scriptHead(SCRIPT.sha, false), keys: [name], args: [], script: SCRIPT },
+      { head: scriptHead(script.sha, false), keys: [name], args: [], script },
       {
         onDone: (reply) => void told.push(`${name}: ${String(reply)}`),
         onFailed: (error) => void told.push(`${name}: ${error.code}`),
       },
       isLast,
     );
-  return { ports, told, dispatcher, act, session: new FakeSession(), readonlyCount: () => readonlyCount };
+  const session = new FakeSession();
+  /** Connects, and runs the script once, so that later calls are pipelined. */
+  const warmUp = () => {
+    dispatcher.onUp(session);
+    act("first");
+    session.reply(0);
+    told.length = 0;
+  };
+  return { ports, told, dispatcher, act, session, warmUp, readonlyCount: () => readonlyCount };
 }
 
 describe("the dispatcher", () => {
   it("lets a call skip the shared write only if it is its caller's last and no other is pending", () => {
-    const { dispatcher, act, session } = setup();
-    dispatcher.onUp(session);
+    const { act, session, warmUp } = setup();
+    warmUp();
     act("a", true);
     act("b", true);
     expect(session.sent.map(({ isAlone }) => isAlone)).toEqual([true, false]);
@@ -54,8 +64,9 @@ describe("the dispatcher", () => {
     act("b");
     dispatcher.onUp(session);
     act("c");
-    expect(session.texts).toEqual(["EVALSHA a", "EVALSHA b", "EVALSHA c"]);
+    expect(session.texts).toEqual(["EVALSHA a"]);
     session.reply(1);
+    expect(session.texts).toEqual(["EVALSHA b", "EVALSHA c"]);
     session.reply(2);
     session.reply(3);
     expect(told).toEqual(["a: 1", "b: 2", "c: 3"]);
@@ -78,8 +89,8 @@ describe("the dispatcher", () => {
   );
 
   it("rejects sent calls when the session ends, and resends none of them", () => {
-    const { dispatcher, act, session, told } = setup();
-    dispatcher.onUp(session);
+    const { dispatcher, act, session, told, warmUp } = setup();
+    warmUp();
     act("sent");
     session.isOpen = false;
     act("unsent");
@@ -174,18 +185,74 @@ describe("the dispatcher", () => {
     expect(told).toEqual(["early: disconnected", "sent: 1", "late: disconnected"]);
   });
 
-  it("loads a missing script once for all calls that missed it, and leaves later ones alone", () => {
-    const { dispatcher, act, session, told } = setup();
-    dispatcher.onUp(session);
+  it("loads a flushed script once for all calls that missed it, and keeps later ones behind them", () => {
+    const { act, session, told, warmUp } = setup();
+    warmUp();
     for (const name of ["a", "b", "c"]) act(name);
     session.reject("NOSCRIPT No matching script.");
     session.reject("NOSCRIPT No matching script.");
     act("d");
     session.reject("NOSCRIPT No matching script.");
-    expect(session.texts).toEqual(["SCRIPT abc LOAD return 1", "EVALSHA a", "EVALSHA b", "EVALSHA d", "EVALSHA c"]);
+    expect(session.texts).toEqual(["SCRIPT abc LOAD return 1", "EVALSHA a"]);
     session.reply("abc");
-    for (const reply of [1, 2, 4, 3]) session.reply(reply);
-    expect(told).toEqual(["a: 1", "b: 2", "d: 4", "c: 3"]);
+    session.reply(1);
+    expect(session.texts).toEqual(["EVALSHA b", "EVALSHA c", "EVALSHA d"]);
+    for (const reply of [2, 3, 4]) session.reply(reply);
+    expect(told).toEqual(["a: 1", "b: 2", "c: 3", "d: 4"]);
+  });
+
+  it("keeps any call behind the first use of a script, because another client may load it at any moment", () => {
+    const { dispatcher, act, session } = setup();
+    dispatcher.onUp(session);
+    act("a");
+    void dispatcher.run(["GET", "b"]);
+    act("c");
+    expect(session.texts).toEqual(["EVALSHA a"]);
+    session.reply(1);
+    expect(session.texts).toEqual(["GET b", "EVALSHA c"]);
+  });
+
+  it("runs the calls of two scripts in order, whenever the cache is flushed", () => {
+    const event = constantFrom("call", "call other", "serve", "serve", "flush");
+    assert(
+      property(array(event, { maxLength: 60, size: "max" }), (events) => {
+        const { dispatcher, act, session } = setup({ pendingMax: 100 });
+        const [cache, ran] = [new Set<string>(), [] as number[]];
+        const serve = () => {
+          const [call] = session.sent;
+          if (call?.name === "script") cache.add(call.keys[0] ?? "");
+          else if (!cache.has(call?.head.sha ?? "")) return session.reject("NOSCRIPT No matching script.");
+          else ran.push(Number(call?.keys[0]));
+          session.reply(1);
+        };
+        dispatcher.onUp(session);
+        let count = 0;
+        let flushes = 0;
+        for (const next of events) {
+          if (next === "serve") serve();
+          else if (next !== "flush") act(String(count++), false, next === "call" ? SCRIPT : OTHER_SCRIPT);
+          // More flushes could exhaust a call's reloads.
+          else if (++flushes <= 4) cache.clear();
+        }
+        while (session.sent.length > 0) serve();
+        expect(ran).toEqual(Array.from({ length: count }, (_, at) => at));
+      }),
+      { numRuns: 300 },
+    );
+  });
+
+  it("sends a call that was held back once the call before it has timed out", async () => {
+    const { dispatcher, act, session, told, ports } = setup();
+    dispatcher.onUp(session);
+    act("silent");
+    const errors: unknown[] = [];
+    dispatcher.run(["GET", "as old"]).catch((error: unknown) => errors.push(error));
+    await ports.clock.advance(1000);
+    act("later");
+    await ports.clock.advance(4000);
+    expect(told).toEqual(["silent: timeout"]);
+    expect(errors).toMatchObject([{ code: "timeout", details: { sent: false } }]);
+    expect(session.texts).toEqual(["EVALSHA silent", "EVALSHA later"]);
   });
 
   it("reloads scripts after each flush, up to a limit", () => {

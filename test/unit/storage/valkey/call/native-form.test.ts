@@ -71,7 +71,9 @@ describe("choosing between native commands and Lua", () => {
     call();
     const session = await connect(server);
     call();
-    expect(session.texts).toEqual([`${command} k`, `${command} k`]);
+    expect(session.texts[0]).toBe(`${command} k`);
+    session.reply(1);
+    expect(session.texts).toEqual([`${command} k`]);
     await connect(server);
     expect(warnings()).toEqual(codes);
   });
