@@ -137,6 +137,7 @@ export class WorkerParts {
     this.runner = runner;
     this.loop = new TurnLoop({
       engine,
+      status: this.status,
       keys,
       prefetchSizer,
       workerId: this.#options.workerId,
@@ -414,8 +415,8 @@ export class WorkerParts {
       pace: this.pace,
       crashLimit: this.#settings.crashLimit,
       keepDead: this.#keepStalled(),
-      onSent: () => this.loop.sweepSent(),
-      onReplied: (sentAt, mayHaveWork) => this.loop.sweepReplied(sentAt, mayHaveWork),
+      onSent: () => this.loop.poller.onSweepSent(),
+      onReplied: (sentAt, mayHaveWork) => this.loop.poller.onSweepReply(sentAt, mayHaveWork),
       onSignals: () => this.flowRelay?.kick(),
       onWaiting: () => this.flowWatch.noteWaiting(),
       onImplicitLanes: () => this.laneCleaner.kick(),
@@ -426,7 +427,7 @@ export class WorkerParts {
         this.poison?.report(ids);
       },
       onError: (error) => {
-        this.loop.sweepFailed();
+        this.loop.poller.onSweepFailure();
         this.#onServiceError("sweeping", error);
       },
     });

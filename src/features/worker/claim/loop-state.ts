@@ -1,12 +1,14 @@
 /** The states of a worker's turn loop. A paused loop still acknowledges jobs; a stopped one sends nothing. */
 
-export type LoopState = "new" | "pausedBeforeStart" | "claiming" | "paused" | "stopped";
+import type { RemotePause } from "./remote-pause.ts";
+
+type State = "new" | "pausedBeforeStart" | "claiming" | "paused" | "stopped";
 
 /** A call that can change the state. */
-export type LoopEvent = "start" | "pause" | "resume" | "stop";
+type LoopEvent = "start" | "pause" | "resume" | "stop";
 
 /** The next state for each event. An event that is not listed changes nothing. */
-export const NEXT_STATE: Readonly<Record<LoopState, Partial<Record<LoopEvent, LoopState>>>> = {
+const NEXT_STATE: Readonly<Record<State, Partial<Record<LoopEvent, State>>>> = {
   new: { start: "claiming", pause: "pausedBeforeStart", stop: "stopped" },
   pausedBeforeStart: { start: "paused", resume: "new", stop: "stopped" },
   claiming: { pause: "paused", stop: "stopped" },
@@ -14,10 +16,47 @@ export const NEXT_STATE: Readonly<Record<LoopState, Partial<Record<LoopEvent, Lo
   stopped: {},
 };
 
-/**
- * What the loop knows about the queue.
- *
- * - `backlog`: jobs may be waiting, so a free slot is reason enough for a TURN.
- * - `drained`: the last claim returned fewer jobs than requested, so the loop waits for a wake-up signal.
- */
-export type QueueState = "backlog" | "drained";
+/** The state of one turn loop. */
+export class LoopState {
+  readonly #remotePause: RemotePause;
+  #state: State = "new";
+
+  constructor(remotePause: RemotePause) {
+    this.#remotePause = remotePause;
+  }
+
+  /** Returns whether the event changed the state. */
+  apply(event: LoopEvent): boolean {
+    const next = NEXT_STATE[this.#state][event];
+    if (next !== undefined) this.#state = next;
+    return next !== undefined;
+  }
+
+  /** Whether the loop has started and not stopped. */
+  get isActive(): boolean {
+    return this.#state === "claiming" || this.#state === "paused";
+  }
+
+  /** Whether the loop is active and not paused locally. */
+  get isClaiming(): boolean {
+    return this.#state === "claiming";
+  }
+
+  get isStopped(): boolean {
+    return this.#state === "stopped";
+  }
+
+  /** Whether this process has paused the worker, or is closing it. */
+  get isPausedLocally(): boolean {
+    return this.#state !== "claiming" && this.#state !== "new";
+  }
+
+  get isPausedRemotely(): boolean {
+    return this.#remotePause.isOn;
+  }
+
+  /** Whether the worker must not claim jobs, for either reason. */
+  get isPaused(): boolean {
+    return this.isPausedLocally || this.#remotePause.isOn;
+  }
+}

@@ -4,29 +4,47 @@ import type { Clock } from "../../../core/engine/ports.ts";
 
 /** The request history of one worker. */
 export class RequestTimes {
-  /** The last TURN or sweep. */
-  checkedAt = 0;
-  /** The last request for work; 0 for never. Sweeps count unless a TURN is in flight, which they must not hide. */
-  sentAt = 0;
-  repliedAt = 0;
   readonly #clock: Clock;
-  readonly #heartbeatMs: number;
-  #isPolling = false;
+  #checkedAt = 0;
+  #sentAt = 0;
+  #repliedAt = 0;
 
-  constructor(clock: Clock, heartbeatMs: number) {
+  constructor(clock: Clock) {
     this.#clock = clock;
-    this.#heartbeatMs = heartbeatMs;
   }
 
-  /** Counts only polls after an idle period. On a busy worker, a poll may simply arrive before the wake-up signal. */
-  notePoll(): void {
-    this.#isPolling = this.#clock.now() - this.repliedAt >= this.#heartbeatMs / 2;
+  /** When the last TURN or sweep was sent. */
+  get checkedAt(): number {
+    return this.#checkedAt;
   }
 
-  /** Returns whether the reply that just arrived was for a poll, so that its jobs came without a wake-up signal. */
-  takePoll(): boolean {
-    const wasPolling = this.#isPolling;
-    this.#isPolling = false;
-    return wasPolling;
+  /** When the last TURN, or the last sweep that replaced one, was sent; 0 for never. */
+  get sentAt(): number {
+    return this.#sentAt;
+  }
+
+  get repliedAt(): number {
+    return this.#repliedAt;
+  }
+
+  /** Returns the current time. */
+  noteTurnSent(): number {
+    this.#sentAt = this.#clock.now();
+    this.#checkedAt = this.#sentAt;
+    return this.#sentAt;
+  }
+
+  noteReply(): void {
+    this.#repliedAt = this.#clock.now();
+  }
+
+  noteSweepSent(): void {
+    this.#checkedAt = this.#clock.now();
+  }
+
+  /** Counts a sweep as a request for work. Not while a TURN is in flight, or health would miss that it hangs. */
+  noteSweepReply(sentAt: number): void {
+    this.#sentAt = Math.max(this.#sentAt, sentAt);
+    this.noteReply();
   }
 }

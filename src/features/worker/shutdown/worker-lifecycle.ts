@@ -91,14 +91,14 @@ export class WorkerLifecycle {
   pause(): void {
     this.#isPaused = true;
     if (this.#state === "running") this.#state = "paused";
-    this.#parts.loop.hold();
+    this.#parts.loop.pause();
   }
 
   /** Resumes claiming unless the worker is closing. */
   resume(): void {
     this.#isPaused = false;
     if (this.#state === "paused") this.#state = "running";
-    if (this.#closing === undefined) this.#parts.loop.release();
+    if (this.#closing === undefined) this.#parts.loop.resume();
   }
 
   /** Closes the worker. The earliest deadline of all calls applies. */
@@ -189,7 +189,7 @@ export class WorkerLifecycle {
     const hasBegun = this.#state === "running" || this.#state === "paused";
     const { clock } = this.#ports;
     this.#state = "closing";
-    this.#parts.loop.hold();
+    this.#parts.loop.pause();
     if (hasBegun) {
       await deadline.waitFor(this.#parts.loop.quiet());
       this.#stopHandlers();

@@ -1,0 +1,117 @@
+/**
+ * Decides how many jobs a worker may claim.
+ *
+ * Running, buffered and requested jobs together never exceed concurrency plus prefetch, or the worker's share of its
+ * pool. That also bounds the start buffer and the settlement queue.
+ */
+
+import type { PoolMember, SlotUser } from "../../pool/pool-member.ts";
+import type { JoinPool } from "../../pool/worker-pool.ts";
+import type { HeldAttempts } from "../lease/held-attempts.ts";
+import type { CrashSuspects } from "./crash-suspects.ts";
+import type { PrefetchSizer } from "./prefetch-size.ts";
+
+/** With as many settlements, this takes about 0.6 ms of server time. */
+const CLAIMS_PER_TURN_MAX = 128;
+
+/** Dependencies of {@link ClaimBudget}. */
+export interface ClaimBudgetOptions {
+  readonly concurrency: number;
+  readonly crashLimit: number;
+  /** A pool further limits the claims. Prefetch must be off. */
+  readonly joinPool: JoinPool | undefined;
+  readonly prefetchSizer: PrefetchSizer;
+  readonly held: HeldAttempts;
+  readonly suspects: CrashSuspects;
+  /** How the pool learns that the worker wants a slot, and offers it one. */
+  readonly demand: Pick<SlotUser, "isWaiting" | "wake">;
+}
+
+/** The jobs that one TURN asks for. */
+export interface ClaimRequest {
+  /** Jobs for free slots. */
+  readonly want: number;
+  /** Jobs to prefetch beyond those. */
+  readonly ahead: number;
+  /** Whether the worker has a free slot, but asks for nothing because it has none from its pool. */
+  readonly lacksPoolSlot: boolean;
+}
+
+/** The concurrency slots of one worker. */
+export class ClaimBudget {
+  /** Can change at any time. Jobs beyond a lowered value still finish. */
+  concurrency: number;
+  readonly #options: ClaimBudgetOptions;
+  readonly #pool: PoolMember | undefined;
+  #requested = 0;
+
+  constructor(options: ClaimBudgetOptions) {
+    this.#options = options;
+    this.concurrency = options.concurrency;
+    this.#pool = options.joinPool?.({ ...options.demand, used: () => this.#used(), room: () => this.#freeSlots() });
+  }
+
+  /** Whether a TURN in flight may bring jobs. */
+  get isAwaitingJobs(): boolean {
+    return this.#requested > 0;
+  }
+
+  /** Whether a concurrency slot is free, and no crash suspect needs the worker to itself. Ignores the pool. */
+  get hasFreeSlot(): boolean {
+    return this.#freeSlots() > 0 && !this.#options.suspects.blocksClaims;
+  }
+
+  /** Whether the worker belongs to a pool that has no slot for it. */
+  get isPoolFull(): boolean {
+    return this.#pool?.available() === 0;
+  }
+
+  /** Whether one more job could start now, within the worker's concurrency and its pool. */
+  get canStartJob(): boolean {
+    return (this.#pool?.available() ?? this.#freeSlots()) > 0;
+  }
+
+  /** Concurrency plus prefetch. */
+  get capacity(): number {
+    // The first crash of a prefetched job is not counted, so it would run again although the limit forbids that.
+    if (this.#options.crashLimit === 1) return this.concurrency;
+    return this.concurrency + this.#options.prefetchSizer.size(this.concurrency);
+  }
+
+  /** The most jobs that the next TURN may ask for, including prefetched ones. */
+  claimable(): number {
+    if (this.#options.suspects.blocksClaims) return 0;
+    const room = this.#pool?.available() ?? this.capacity - this.#used();
+    return Math.min(Math.max(0, room), CLAIMS_PER_TURN_MAX);
+  }
+
+  /** Counts `claims` jobs as requested, until {@link ClaimBudget.release}. */
+  reserve(claims: number): ClaimRequest {
+    const want = Math.min(claims, this.#freeSlots());
+    this.#pool?.take(claims);
+    this.#requested += claims;
+    return { want, ahead: claims - want, lacksPoolSlot: this.#pool !== undefined && claims === 0 && this.hasFreeSlot };
+  }
+
+  /** Ends a reservation, because its TURN has a reply or has failed. */
+  release({ want, ahead }: ClaimRequest): void {
+    this.#requested -= want + ahead;
+  }
+
+  /** Lets the other workers of the pool use the slots that this one no longer needs. */
+  notifyPool(): void {
+    this.#pool?.changed();
+  }
+
+  leavePool(): void {
+    this.#pool?.leave();
+  }
+
+  #used(): number {
+    return this.#options.held.running + this.#options.held.buffered + this.#requested;
+  }
+
+  #freeSlots(): number {
+    return Math.max(0, this.concurrency - this.#used());
+  }
+}

@@ -1,0 +1,102 @@
+/**
+ * Turns claimed and recovered jobs into attempts, and decides for each whether it starts, waits to run alone or goes
+ * back to the queue.
+ */
+
+import type { TurnJob } from "../../command/turn-call.ts";
+import { Attempt } from "../attempt.ts";
+import type { HeldAttempts } from "../lease/held-attempts.ts";
+import type { BacklogEstimate } from "./backlog-estimate.ts";
+import type { ClaimBudget } from "./claim-budget.ts";
+import type { ClaimRecovery, RecoveredJob } from "./claim-recovery.ts";
+import type { CrashSuspects } from "./crash-suspects.ts";
+import type { LoopState } from "./loop-state.ts";
+import type { PrefetchSizer } from "./prefetch-size.ts";
+import type { RequestTimes } from "./request-times.ts";
+import type { StartBuffer } from "./start-buffer.ts";
+import type { SentTurn, TurnOutcome } from "./turn-channel.ts";
+
+/** Dependencies and callbacks of a {@link ClaimIntake}. */
+export interface ClaimIntakeOptions {
+  readonly leaseMs: number;
+  readonly state: LoopState;
+  readonly held: HeldAttempts;
+  readonly buffer: StartBuffer;
+  readonly budget: ClaimBudget;
+  readonly backlog: BacklogEstimate;
+  readonly suspects: CrashSuspects;
+  readonly recovery: ClaimRecovery;
+  readonly prefetchSizer: PrefetchSizer;
+  readonly times: RequestTimes;
+  /** A held job was claimed again, so its first lease must have expired. */
+  readonly onSuperseded: (attempt: Attempt) => void;
+}
+
+/** Receives the jobs of one worker. */
+export class ClaimIntake {
+  readonly #options: ClaimIntakeOptions;
+
+  constructor(options: ClaimIntakeOptions) {
+    this.#options = options;
+  }
+
+  /** Takes the jobs that a TURN has claimed. */
+  takeClaimed(turn: SentTurn, { result, journal }: TurnOutcome): void {
+    const { buffer, backlog, prefetchSizer, times } = this.#options;
+    const { jobs, prefetch = "denied", deadlines } = result;
+    const { want, ahead } = turn.request;
+    prefetchSizer.noteReply(prefetch, times.repliedAt - turn.sentAt);
+    // A crash suspect may run now that the server has recorded its start.
+    for (const attempt of turn.starts) if (attempt.phase === "buffered") buffer.push(attempt);
+    let position = 0;
+    for (const job of jobs) {
+      const attempt = this.#adopt(job, turn.sentAt);
+      attempt.isPrefetched = position >= want && attempt.phase === "buffered";
+      attempt.startBy = turn.startBy;
+      if (journal !== undefined) attempt.journal = { reply: journal, sentAt: turn.sentAt };
+      const deadline = deadlines?.get(job.id);
+      if (deadline !== undefined) attempt.expiry = { serverAt: deadline.at, at: turn.sentAt + deadline.leftMs };
+      position += 1;
+    }
+    this.#requeueUnwanted(turn, { hasPrefetched: jobs.length > want, isPrefetchDenied: prefetch === "denied" });
+    if (want + ahead === 0) return;
+    backlog.noteClaim({ allowed: prefetch === "granted" ? want + ahead : want, received: jobs.length });
+  }
+
+  /** Takes the jobs that a TURN had claimed when its reply was lost. */
+  takeRecovered(jobs: readonly RecoveredJob[], sentAt: number): void {
+    const { budget, recovery, state, buffer } = this.#options;
+    for (const { job, expiry } of jobs) {
+      const mayStart = budget.canStartJob && recovery.mayStartJobs && !state.isPaused;
+      const attempt = this.#adopt(job, sentAt);
+      attempt.expiry = expiry;
+      if (!mayStart) buffer.requeue(attempt);
+    }
+  }
+
+  /** Applies a pause, close or recall that happened while the TURN was in flight. */
+  #requeueUnwanted(turn: SentTurn, reply: { hasPrefetched: boolean; isPrefetchDenied: boolean }): void {
+    const { state, buffer, prefetchSizer } = this.#options;
+    const isRecalled = reply.hasPrefetched && turn.recalls !== buffer.recalls;
+    if (state.isPaused) buffer.requeueAll();
+    else if (isRecalled || reply.isPrefetchDenied) buffer.recall();
+    // Suspend prefetch, or two overlapping TURNs keep requeuing each other's jobs.
+    if (isRecalled) prefetchSizer.tooSlow();
+  }
+
+  #adopt(job: TurnJob, sentAt: number): Attempt {
+    const { held, buffer, suspects, times, leaseMs, onSuperseded } = this.#options;
+    const older = held.under(job.id);
+    // If a failover lost the claim of a running job, the server hands out its fencing token again. Requeuing the new
+    // claim uses up that token, so that the server rejects the writes of the old run.
+    const isTokenInUse = older?.phase === "running" && older.claimed.token === job.token;
+    // A job has one claim at a time, so the older attempt has lost its lease, unless the worker undid that claim itself.
+    if (older !== undefined && older.op !== "u") onSuperseded(older);
+    const attempt = new Attempt(job, times.repliedAt, sentAt + leaseMs);
+    held.add(attempt, older);
+    if (isTokenInUse) buffer.requeue(attempt);
+    else if (suspects.matches(job)) suspects.add(attempt);
+    else buffer.push(attempt);
+    return attempt;
+  }
+}

@@ -1,0 +1,243 @@
+/**
+ * Carries a worker's TURN commands: encodes them, counts those in flight, and resends what a failed one carried.
+ *
+ * A settlement whose reply was lost is sent again. If the job is then gone, the first send is assumed to have succeeded.
+ */
+
+import { isUncertain } from "../../../core/engine/connection-errors.ts";
+import type { ConnectionStatus, Engine, Reply } from "../../../core/engine/engine.ts";
+import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
+import type { QueueKeys } from "../../command/queue-keys.ts";
+import type { RetentionPolicy } from "../../command/retention-policy.ts";
+import { type TurnReply, turnJournal, turnReply } from "../../command/turn-call.ts";
+import type { Attempt, SettlementOp } from "../attempt.ts";
+import type { HeldAttempts } from "../lease/held-attempts.ts";
+import type { Presence } from "../presence.ts";
+import type { ClaimBudget, ClaimRequest } from "./claim-budget.ts";
+import type { ClaimRecovery } from "./claim-recovery.ts";
+import type { CrashSuspects } from "./crash-suspects.ts";
+import type { LoopState } from "./loop-state.ts";
+import type { Outage } from "./outage.ts";
+import type { PrefetchSizer } from "./prefetch-size.ts";
+import type { RequestTimes } from "./request-times.ts";
+import { SettlementQueue } from "./settlement-queue.ts";
+import type { StartBuffer } from "./start-buffer.ts";
+import { StartReports } from "./start-reports.ts";
+import type { WakeKeeper, WakeUps } from "./wake-keeper.ts";
+
+/** With two, the server works on one batch while the worker runs the other. */
+const TURNS_IN_FLIGHT_MAX = 2;
+
+/** The largest step journal to receive with a claim, in fields. Replaying a longer one outweighs a round trip. */
+const JOURNAL_FIELDS_MAX = "200";
+
+/** The worker's settings that go into each TURN. */
+export interface TurnSettings {
+  readonly engine: Engine;
+  readonly keys: QueueKeys;
+  /** Stored in `owner`. It must be unique, because `OWNED` finds lost jobs by it. */
+  readonly workerId: string;
+  /** The handled job names; `undefined` for all. */
+  readonly names: () => readonly string[] | undefined;
+  readonly leaseMs: number;
+  /** The default retention. */
+  readonly retention: RetentionPolicy;
+  /** The jobs to claim from one lane before the next; 0 for the fair share. */
+  readonly laneBatch: number;
+}
+
+/** Dependencies and callbacks of a {@link TurnChannel}. */
+export interface TurnChannelOptions extends TurnSettings {
+  /** The status of the server that holds the queue. */
+  readonly status: ConnectionStatus;
+  readonly state: LoopState;
+  readonly held: HeldAttempts;
+  readonly buffer: StartBuffer;
+  readonly budget: ClaimBudget;
+  readonly suspects: CrashSuspects;
+  readonly recovery: ClaimRecovery;
+  readonly prefetchSizer: PrefetchSizer;
+  readonly presence: Presence;
+  readonly times: RequestTimes;
+  readonly outage: Outage;
+  readonly wake: WakeKeeper;
+  /** Called with the server's verdict, which is absent on plain success. */
+  readonly onAcknowledged: (attempt: Attempt, verdict: string | undefined) => void;
+  /** Called after the TURN's settlements were acknowledged, unless the loop has stopped. */
+  readonly onReply: (turn: SentTurn, outcome: TurnOutcome) => void;
+}
+
+/** A TURN in flight. */
+export interface SentTurn {
+  readonly request: ClaimRequest;
+  /** The deadline for starting the prefetched jobs. */
+  readonly startBy: number;
+  /** The buffer's recall count when the TURN was sent. A later recall also applies to this TURN's prefetched jobs. */
+  readonly recalls: number;
+  /** The attempts whose start it reports. */
+  readonly starts: readonly Attempt[];
+  /** The attempts whose outcome it reports. */
+  readonly settlements: readonly Attempt[];
+  readonly wakeUps: WakeUps;
+  readonly sentAt: number;
+  readonly hasPresence: boolean;
+}
+
+/** What a TURN has done. */
+export interface TurnOutcome {
+  readonly result: TurnReply;
+  /** The step journals of the claimed jobs, if any were sent. */
+  readonly journal: Reply | undefined;
+  /** Whether a settlement has delayed its job or the queue, which needs a timer. */
+  readonly hasScheduled: boolean;
+}
+
+/** The TURN commands of one worker. */
+export class TurnChannel {
+  /** The outcomes that go into the next TURN. */
+  readonly settlements: SettlementQueue;
+  /** The job starts that go into the next TURN. */
+  readonly starts: StartReports = new StartReports();
+  readonly #options: TurnChannelOptions;
+  readonly #keys: readonly Bytes[];
+  readonly #workerBytes: Bytes;
+  readonly #leaseText: Bytes;
+  #inFlight = 0;
+  #settlementsInFlight = 0;
+  #wantsJournals = false;
+
+  constructor(options: TurnChannelOptions) {
+    this.#options = options;
+    this.settlements = new SettlementQueue(options.retention);
+    const { pending, active, schedule, wake, base } = options.keys;
+    this.#keys = [pending, active, schedule, wake, base];
+    this.#workerBytes = bytesOf(options.workerId);
+    this.#leaseText = String(options.leaseMs);
+  }
+
+  /** Whether a TURN is in flight. */
+  get isBusy(): boolean {
+    return this.#inFlight > 0;
+  }
+
+  /** Settlements that are not acknowledged yet. */
+  get unacknowledged(): number {
+    return this.settlements.length + this.#settlementsInFlight;
+  }
+
+  /** Whether the server is reachable, and neither a recovery nor a retry delay is in progress. */
+  get isOpen(): boolean {
+    const { state, recovery, outage, status } = this.#options;
+    return state.isActive && !recovery.isRunning && !outage.isWaiting && status.state === "ready";
+  }
+
+  get canSend(): boolean {
+    return this.#inFlight < TURNS_IN_FLIGHT_MAX && this.isOpen;
+  }
+
+  /** From now on, asks for the step journal of a resumed job with its claim. Workers without steps never do. */
+  requestJournals(): void {
+    this.#wantsJournals = true;
+  }
+
+  /** Sends a TURN with the waiting settlements and starts. Releases `request` from the budget when it ends. */
+  send(request: ClaimRequest): void {
+    const { engine, held, buffer, prefetchSizer, times, wake } = this.#options;
+    const args: Bytes[] = [this.#workerBytes, this.#leaseText, String(request.want)];
+    const hasPresence = this.#appendPresence(args, request);
+    const settlements = this.settlements.take(args);
+    const starts = this.starts.take(args);
+    this.#appendClaimOptions(args, request);
+    const sentAt = times.noteTurnSent();
+    const startBy = sentAt + prefetchSizer.windowMs;
+    const wakeUps = wake.takeWakeUps();
+    const turn = { request, startBy, recalls: buffer.recalls, starts, settlements, wakeUps, sentAt, hasPresence };
+    this.#inFlight += 1;
+    this.#settlementsInFlight += settlements.length;
+    // While handlers run, other workers may send in this tick too, and the TURN waits to share their socket write.
+    const isLast = wakeUps.forToken || held.running === 0;
+    engine.act("TURN", this.#keys, args, isLast).then(
+      (reply) => this.#onReply(turn, reply),
+      (error) => this.#onFailure(turn, error),
+    );
+  }
+
+  #appendPresence(args: Bytes[], { lacksPoolSlot }: ClaimRequest): boolean {
+    const { presence, state, budget, held } = this.#options;
+    const concurrency = state.isPausedLocally ? 0 : budget.concurrency;
+    return presence.appendTo(args, concurrency, held.running, lacksPoolSlot && budget.isPoolFull);
+  }
+
+  /** The letters are those of `spec/job/turn.json`. */
+  #appendClaimOptions(args: Bytes[], { want, ahead }: ClaimRequest): void {
+    const { names, suspects, laneBatch } = this.#options;
+    args.push(names() === undefined ? "h" : "q", "1", String(ahead), String(suspects.threshold));
+    if (laneBatch > 1) args.push("o", "1", String(laneBatch));
+    if (this.#wantsJournals && want > 0) args.push("j", "1", JOURNAL_FIELDS_MAX);
+  }
+
+  #onReply(turn: SentTurn, reply: Reply): void {
+    let result: TurnReply;
+    try {
+      result = turnReply(reply);
+    } catch (error) {
+      this.#onFailure(turn, error);
+      return;
+    }
+    const { times, outage, state, onReply } = this.#options;
+    this.#end(turn);
+    times.noteReply();
+    outage.ended();
+    if (state.isStopped) return;
+    const hasScheduled = this.#acknowledge(turn.settlements, result.exceptions);
+    onReply(turn, { result, journal: turnJournal(reply), hasScheduled });
+  }
+
+  /** Ends the settled attempts. Returns whether one of them has scheduled something. */
+  #acknowledge(settlements: readonly Attempt[], verdicts: TurnReply["exceptions"]): boolean {
+    const { held, recovery, onAcknowledged } = this.#options;
+    let hasScheduled = false;
+    let position = 0;
+    for (const attempt of settlements) {
+      const verdict = verdicts.get(position);
+      position += 1;
+      if (verdict === undefined && schedules(attempt.op)) hasScheduled = true;
+      // An earlier TURN, whose reply was lost, has settled this job. It may also have claimed it again for this worker.
+      if (attempt.wasSent && verdict?.startsWith("EMQSTALE") === true) recovery.request();
+      held.end(attempt);
+      onAcknowledged(attempt, verdict);
+    }
+    return hasScheduled;
+  }
+
+  #onFailure(turn: SentTurn, error: unknown): void {
+    const { presence, held, recovery, wake, state, outage } = this.#options;
+    this.#end(turn);
+    const mayHaveRun = isUncertain(error);
+    if (turn.hasPresence) presence.failed();
+    for (const attempt of turn.settlements) {
+      attempt.wasSent ||= mayHaveRun;
+      if (attempt.op === "u" && mayHaveRun) {
+        // Undoing a claim frees its fencing token for the next claim, which a second undo would then cancel. If the
+        // first one did not run, the recovery finds the job.
+        held.end(attempt);
+        recovery.request();
+      } else this.settlements.push(attempt);
+    }
+    for (const attempt of turn.starts) this.starts.add(attempt);
+    if (mayHaveRun && turn.request.want + turn.request.ahead > 0) recovery.request();
+    wake.restoreWakeUps();
+    if (!state.isStopped) outage.failed(error);
+  }
+
+  #end(turn: SentTurn): void {
+    this.#inFlight -= 1;
+    this.#settlementsInFlight -= turn.settlements.length;
+    this.#options.budget.release(turn.request);
+  }
+}
+
+/** Whether a settlement delays its job or the queue. */
+function schedules(op: SettlementOp | undefined): boolean {
+  return op === "f" || op === "d" || op === "a" || op === "l" || op === "g";
+}
