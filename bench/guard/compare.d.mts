@@ -15,4 +15,5 @@ export function compare(
   baseline: Readonly<Record<string, number>>,
   measured: Readonly<Record<string, number>>,
 ): GuardLine[];
+export function isWithinBaseline(lines: readonly GuardLine[]): boolean;
 export function guardTable(lines: readonly GuardLine[], lacks: readonly string[]): string;

@@ -1,8 +1,13 @@
 /** Compares the guard's measurements with its baseline. */
 
-/** The change that each kind of figure tolerates. Even counts vary, because batch sizes depend on timing. */
+/**
+ * The change that each kind of figure tolerates; the first match applies. A feature's counts come from a fixed sequence
+ * of calls. The other figures come from running workers, whose batch sizes depend on timing.
+ */
 const MARGINS = [
-  { kind: /instructions/, margin: 0.1 },
+  { kind: /instructions/, margin: 0.05 },
+  // Native bulk calls need so few commands per job that one health check would exceed any share of them.
+  { kind: / (?:single|add|backlog) \w+: commands/, margin: 0.05, leastChange: 0.01 },
   { kind: /processor time|server time/, margin: 0.35 },
   { kind: /commands/, margin: 0.1 },
   { kind: /bytes/, margin: 0.05 },
@@ -13,11 +18,16 @@ export function compare(baseline, measured) {
   return Object.entries(measured).map(([name, value]) => {
     const before = baseline[name];
     if (before === undefined) return { name, value, verdict: "new" };
-    const change = value / before - 1;
-    const margin = MARGINS.find(({ kind }) => kind.test(name))?.margin ?? 0;
-    const verdict = change > margin ? "grown" : change < -margin ? "less" : "as before";
-    return { name, before, value, change, verdict };
+    const { margin = 0, leastChange = 0 } = MARGINS.find(({ kind }) => kind.test(name)) ?? {};
+    const hasChanged = Math.abs(value - before) > Math.max(before * margin, leastChange);
+    const verdict = !hasChanged ? "as before" : value > before ? "grown" : "less";
+    return { name, before, value, change: value / before - 1, verdict };
   });
+}
+
+/** Whether every figure has a baseline and is within its margin of it, or lower. */
+export function isWithinBaseline(lines) {
+  return lines.length > 0 && lines.every(({ verdict }) => verdict !== "grown" && verdict !== "new");
 }
 
 export function guardTable(lines, lacks) {

@@ -25,6 +25,9 @@ const PREFETCH = 190;
 /** Valgrind slows the server about fifty times. */
 const COMMAND_MS_MAX = 60_000;
 
+/** Turns down the server's work that depends on elapsed time. The load decides which calls count as slow. */
+const QUIET = ["--hz", "1", "--slowlog-log-slower-than", "-1"];
+
 const CALLGRIND = [
   "valgrind",
   "--tool=callgrind",
@@ -49,7 +52,7 @@ export async function featureCosts(column, { names = COUNTED_FEATURES, countsIns
   if (unknown !== undefined) throw new Error(`--row must be one of ${COUNTED_FEATURES.join(", ")}, not ${unknown}.`);
   const folder = mkdtempSync(join(tmpdir(), "echomq-bench-"));
   const server = await startBenchServer(
-    ["--hz", "1", ...(column === "native" ? ["--loadmodule", MODULE_PATH] : [])],
+    [...QUIET, ...(column === "native" ? ["--loadmodule", MODULE_PATH] : [])],
     countsInstructions ? [...CALLGRIND, `--callgrind-out-file=${folder}/count`] : [],
   );
   const exchange = await Exchange.open(server.url);
@@ -100,8 +103,9 @@ async function phasesOf({ runOne, addMany, drain, size }) {
 async function openClient(name, connection, column, exchange) {
   const feature = COUNTED[name];
   const { options, setup, hasListener, children = 0, isAcross, isAwaited } = feature;
-  const queue = new Queue(name, { connection });
-  const flows = children > 0 ? new FlowProducer({ connection }) : undefined;
+  // Without a node number, a producer reserves IDs in blocks whose size depends on its speed.
+  const queue = new Queue(name, { connection, node: 1 });
+  const flows = children > 0 ? new FlowProducer({ connection, node: 2 }) : undefined;
   const childQueue = isAcross ? `${name}-children` : name;
   await setup?.(queue);
   if (hasListener) await exchange.ask("SET", `emq:{${name}}:listeners`, "9000000000000", "PX", "3600000");

@@ -2,7 +2,7 @@
  * `npm run bench -- guard`: reports whether the cost of a job has grown since baseline.json.
  *
  * It compares only figures that vary little between machines: commands, bytes and instructions per job, and CPU ratios
- * between EchoMQ's engines.
+ * between EchoMQ's engines. With `--instructions`, whose figures do not depend on timing, it fails if one has grown.
  */
 
 import { spawnSync } from "node:child_process";
@@ -11,7 +11,7 @@ import { COLUMNS, skipReason } from "../columns.mjs";
 import { ROWS } from "../rows.mjs";
 import { selectRows } from "../runner/options.mjs";
 import { runRows } from "../runner/run-rows.mjs";
-import { compare, guardTable } from "./compare.mjs";
+import { compare, guardTable, isWithinBaseline } from "./compare.mjs";
 import { featureCosts } from "./feature-costs.mjs";
 
 const BASELINE = new URL("baseline.json", import.meta.url);
@@ -36,7 +36,9 @@ export async function guard(options) {
     writeFileSync(BASELINE, `${JSON.stringify({ ...baseline, ...measured }, round, 2)}\n`);
   }
   const lines = compare(baseline, measured);
-  return { report: { lacks: lacking, lines }, text: guardTable(lines, lacking), hasFailed };
+  const isTooCostly = options.instructions && !options.save && !isWithinBaseline(lines);
+  const text = guardTable(lines, lacking);
+  return { report: { lacks: lacking, lines }, text, hasFailed: hasFailed || isTooCostly };
 }
 
 async function measureTraffic(options) {

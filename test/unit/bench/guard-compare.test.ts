@@ -1,7 +1,7 @@
 /** The guard reports increases that timing noise cannot explain. */
 
 import { describe, expect, it } from "vitest";
-import { compare, guardTable } from "../../../bench/guard/compare.mjs";
+import { compare, guardTable, isWithinBaseline } from "../../../bench/guard/compare.mjs";
 
 const baseline = { "add lua: commands a job": 1, "add lua: bytes to the server a job": 100, "add: server time": 0.5 };
 
@@ -17,6 +17,31 @@ describe("compare", () => {
     ["process lua: commands a job", 3, "new"],
   ])("%s of %d is %s", (name, value, verdict) => {
     expect(compare(baseline, { [name]: value })).toMatchObject([{ name, value, verdict }]);
+  });
+});
+
+describe("the cost check", () => {
+  const saved = {
+    "plain single lua: instructions a job": 1000,
+    "plain backlog lua: commands a job": 4,
+    "plain add native: commands a job": 0.02,
+  };
+
+  it.each([
+    ["plain single lua: instructions a job", 1049, true],
+    ["plain single lua: instructions a job", 1051, false],
+    ["plain single lua: instructions a job", 500, true],
+    ["plain backlog lua: commands a job", 4.19, true],
+    ["plain backlog lua: commands a job", 4.21, false],
+    ["plain add native: commands a job", 0.025, true],
+    ["plain add native: commands a job", 0.035, false],
+    ["unsaved single lua: commands a job", 1, false],
+  ])("with %s of %d, passes: %s", (name, value, passes) => {
+    expect(isWithinBaseline(compare(saved, { ...saved, [name]: value }))).toBe(passes);
+  });
+
+  it("fails if nothing was measured", () => {
+    expect(isWithinBaseline([])).toBe(false);
   });
 });
 
