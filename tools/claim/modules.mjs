@@ -15,8 +15,19 @@ const TYPES = {
   Pass: "claim/pass.generated.ts",
 };
 
+/** The same for the store's functions. Generated code outside `store/` calls the server only through them. */
+const FEATURE_KEYS = "../store/feature-keys.generated.ts";
+const STORE = {
+  isOpen: "../store/settings.ts",
+  readAllSettings: "../store/settings.ts",
+  readSetting: "../store/settings.ts",
+  readFields: "../store/job.ts",
+  queueKey: "../store/keys.ts",
+  countFeatureKeys: FEATURE_KEYS,
+};
+
 const each = (items, write) => items.flatMap((item, at) => write(item, at) || []).join("\n");
-const keyOf = (name) => `\`\${base}${name}\``;
+const keyOf = (name) => `queueKey(base, "${name}")`;
 const repeated = (text, count) => Array(count).fill(text).join(", ");
 const merged = (features, property) => Object.assign({}, ...features.map((feature) => feature[property]));
 const positions = (fields, from = 0) => each(Object.keys(fields), (name, at) => `export const ${name} = ${from + at};`);
@@ -75,6 +86,27 @@ return { lane, from, rows: [], misplaced: false, ${initialized(state)} };
 }`;
 }
 
+function featureKeysModule(features) {
+  const keys = features.flatMap((feature) => feature.keys);
+  const probe = ({
+    name,
+    probe,
+    lengthCommand,
+  }) => `/** Whether \`${name}\` exists. Reading its length also type-checks it. */
+export function ${probe}(s: Server, base: Bytes): boolean {
+return s.call("${lengthCommand}", ${keyOf(name)}) > 0;
+}
+`;
+  return `${each(keys, (key) => key.probe && probe(key))}
+
+/** Counts \`meta\` and the features' keys. \`EXISTS\` counts a repeated key each time, which gives a key its weight. */
+export function countFeatureKeys(s: Server, base: Bytes): number {
+${each(keys, ({ name, count }, at) => count > 1 && `const key${at} = ${keyOf(name)};`)}
+return s.call("EXISTS", ${keyOf("meta")},
+${each(keys, ({ name, count }, at) => `${count > 1 ? repeated(`key${at}`, count) : keyOf(name)},`)});
+}`;
+}
+
 function detectionModule(features) {
   const fields = Object.entries(merged(features, "meta"));
   const keys = features.flatMap((feature) => feature.keys.map((key) => ({ ...key, feature })));
@@ -96,8 +128,7 @@ return -1;
 
 /** Reads the features that have fields in \`meta\`. Returns how much of \`found\` is still unaccounted for. */
 function readMeta(s: Server, base: Bytes, features: Features, found: number): number {
-// Few fields are set, and the server charges for each one that \`HMGET\` names.
-const stored = s.call("HGETALL", ${keyOf("meta")});
+const stored = readAllSettings(s, base);
 const stop = stored.length;
 if (stop === 0) return found;
 const meta: (Bytes | false)[] = [${repeated("false", fields.length)}];
@@ -124,10 +155,7 @@ ${each(keys, (key, at) => readKey(key, `left >= ${key.count}`, at === keys.lengt
  */
 export function readFeatures(s: Server, base: Bytes): Features {
 const features: Features = { ${initialized(stateOf(features))} };
-${each(keys, ({ name, count }, at) => count > 1 && `const key${at} = ${keyOf(name)};`)}
-// \`EXISTS\` counts a repeated key each time.
-const found = s.call("EXISTS", ${keyOf("meta")},
-${each(keys, ({ name, count }, at) => `${count > 1 ? repeated(`key${at}`, count) : keyOf(name)},`)});
+const found = countFeatureKeys(s, base);
 if (found > 0) readEach(s, base, features, found);
 return features;
 }`;
@@ -138,7 +166,7 @@ return features;
  * If only the last feature is in use, a further one skips those, and the reader moves its fields to their positions.
  */
 function reader(features, { JOB_FIELDS, PREFETCH_FIELDS }) {
-  const call = (fields) => `s.call("HMGET", row, ${fields.map((field) => `"${field}"`).join(", ")})`;
+  const call = (fields) => `readFields(s, row, ${JSON.stringify(fields)})`;
   const read = (fields) => `return ${call(fields)};`;
   const usual = Object.values(JOB_FIELDS);
   const users = features.filter(({ jobFields }) => Object.keys(jobFields).length > 0);
@@ -247,15 +275,16 @@ function blockedModule(features) {
   const bySettings = (result) =>
     each(
       blockers.filter(({ blocker }) => blocker.keys.length === 0),
-      ({ blocker, hooks }, at) => `const value${at} = s.call("HGET", ${keyOf("meta")}, "${blocker.field}");
+      ({ blocker, hooks }, at) => `const value${at} = readSetting(s, base, "${blocker.field}");
 if (value${at} !== false && ${hooks.isBlocked.replace(/\bvalue\b/, `value${at}`)}) return ${result};`,
     );
-  return `/** What its \`other\` key adds to {@link countSettings}, which is more than all the rest together. */
-export const OTHER_KEY_COUNT = ${names.length + 2};
+  return `/** What event subscribers add to {@link countSettings}, which is more than all the rest together. */
+export const LISTENERS_WEIGHT = ${names.length + 2};
 
-/** Counts \`meta\` and the keys that can block the queue, and checks for one other key in the same command. */
-export function countSettings(s: Server, base: Bytes, other: Bytes): number {
-return s.call("EXISTS", ${keyOf("meta")}, ${keys}, ${repeated("other", names.length + 2)});
+/** Counts \`meta\` and the keys that can block the queue, and checks for event subscribers in the same command. */
+export function countSettings(s: Server, base: Bytes): number {
+const listeners = ${keyOf("listeners")};
+return s.call("EXISTS", ${keyOf("meta")}, ${keys}, ${repeated("listeners", names.length + 2)});
 }
 
 /** Whether {@link isLimited} can be true. */
@@ -285,7 +314,7 @@ function withImports(file, code, sources) {
   const words = new Set(code.replace(/\/\*\*[\s\S]*?\*\/|\/\/.*/g, "").match(/\w+/g));
   const imports = Object.entries(sources).filter(([name, from]) => words.has(name) && from !== file);
   const statement = ([name, from]) =>
-    `import ${/^[A-Z][a-z]/.test(name) ? "type " : ""}{ ${name} } from "${posix.relative("/a/b/claim", `/a/b/${from}`).replace(/^(?!\.)/, "./")}";`;
+    `import ${/^[A-Z][a-z]/.test(name) ? "type " : ""}{ ${name} } from "${posix.relative(posix.join("/transition/logic", file, ".."), `/transition/logic/${from}`).replace(/^(?!\.)/, "./")}";`;
   return `/**
  * Generated from feature-list.ts by \`npm run generate\`. Do not edit: a test fails when this file is stale.
  */
@@ -304,17 +333,21 @@ export function claimModules(list, spec) {
     ...TYPES,
     ...Object.fromEntries(constants.map((name) => [name, TYPES.Features])),
     ...merged(features, "imports"),
-    isOpen: "../store/settings.ts",
+    ...STORE,
+    ...Object.fromEntries(
+      features.flatMap(({ keys }) => keys.filter(({ probe }) => probe).map(({ probe }) => [probe, FEATURE_KEYS])),
+    ),
   };
   const modules = {
-    features: featuresModule,
-    pass: passModule,
-    "read-features": detectionModule,
-    "feature-hooks": hooksModule,
-    blocked: blockedModule,
+    "claim/features.generated.ts": featuresModule,
+    "claim/pass.generated.ts": passModule,
+    "claim/read-features.generated.ts": detectionModule,
+    "claim/feature-hooks.generated.ts": hooksModule,
+    [FEATURE_KEYS]: featureKeysModule,
+    "../store/blocked.generated.ts": blockedModule,
   };
-  return Object.entries(modules).map(([name, write]) => {
-    const file = `claim/${name}.generated.ts`;
-    return [`src/transition/logic/${file}`, withImports(file, write(features, list), sources)];
-  });
+  return Object.entries(modules).map(([file, write]) => [
+    posix.join("src/transition/logic", file),
+    withImports(file, write(features, list), sources),
+  ]);
 }

@@ -102,8 +102,20 @@ function resolve(entry, earlier, spec, expect) {
       read !== undefined || type in LENGTH_COMMANDS,
       `the key "${name}" is a ${type}, so it needs a read function`,
     );
-    const exists = callOf(read, KEY_PARAMETERS) ?? `s.call("${LENGTH_COMMANDS[type]}", \`\${base}${name}\`) > 0`;
-    return { name, count, isTriedFirst, exists, existsWithSettings: callOf(readWithSettings, KEY_PARAMETERS) };
+    // Without a read function, the build generates one in the store.
+    const probe =
+      read === undefined ? `has${name.replace(/(?:^|\W)(\w)/g, (_, letter) => letter.toUpperCase())}Key` : undefined;
+    const exists = callOf(read, KEY_PARAMETERS) ?? `${probe}(s, base)`;
+    const lengthCommand = LENGTH_COMMANDS[type];
+    return {
+      name,
+      count,
+      isTriedFirst,
+      probe,
+      lengthCommand,
+      exists,
+      existsWithSettings: callOf(readWithSettings, KEY_PARAMETERS),
+    };
   });
   const [[position, field] = []] = Object.entries(entry.meta ?? {});
   const bySettings = position && `features.settings !== false && features.settings[${position}] !== false`;

@@ -4,7 +4,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkAck } from "../check/job/ack.generated.ts";
 import { jobPolicy, readOptions } from "../logic/options/job-policy.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { activeKey, jobKey } from "../store/keys.ts";
+import { jobKey } from "../store/keys.ts";
 import { completeWith } from "./complete.ts";
 
 /** Keys: base, pending. Arguments: id, token, optionally a result. Returns 1, or 0 when the job is gone. */
@@ -13,6 +13,6 @@ export function ack(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   if (rejection !== "") return s.error(rejection);
   const base = keys[0];
   const row = jobKey(base, args[0]);
-  const completeKeys: Bytes[] = [activeKey(base), row, base];
-  return completeWith(s, completeKeys, args, jobPolicy(s, readOptions(s, row)));
+
+  return completeWith(s, base, row, args, jobPolicy(s, readOptions(s, row)));
 }

@@ -29,11 +29,17 @@ function readForCompletion(s: Server, base: Bytes, policy: RetentionPolicy): boo
   return hasCeiling(s, base);
 }
 
-/** Completes a job under a retention policy. Takes the validated keys and first three arguments of `COMPLETE`. */
-export function completeWith(s: Server, keys: Bytes[], args: Bytes[], policy: RetentionPolicy): TransitionReply {
+/** Completes a job under a retention policy. `args` are the validated ID, token and optional result. */
+export function completeWith(
+  s: Server,
+  base: Bytes,
+  row: Bytes,
+  args: Bytes[],
+  policy: RetentionPolicy,
+): TransitionReply {
   const id = args[0];
-  const base = keys[2];
-  const holder = readHolder(s, keys[1]);
+
+  const holder = readHolder(s, row);
   const isConfigured = hasSettingsOrListeners(s, base);
   const isCapped = isConfigured && readForCompletion(s, base, policy);
   const frees = isCapped || holder[JOB_LANE] !== false;
@@ -59,5 +65,5 @@ export function complete(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   if (rejection !== "") return s.error(rejection);
   const policy = completedPolicy(s, args, 3);
   if (args.length < 6) policy.resultMs = keepResultOf(s, readOptions(s, keys[1]));
-  return completeWith(s, keys, args, policy);
+  return completeWith(s, keys[2], keys[1], args, policy);
 }

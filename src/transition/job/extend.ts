@@ -9,7 +9,7 @@ import { checkExtend } from "../check/job/extend.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isCurrent } from "../store/holder.ts";
 import { readFields } from "../store/job.ts";
-import { readLeaseEnd, renewLease } from "../store/leases.ts";
+import { renewLeaseIn } from "../store/leases.ts";
 
 /** Positions in the fields that {@link extend} reads. */
 const ATTEMPTS = 0;
@@ -21,9 +21,7 @@ export function extend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (rejection !== "") return s.error(rejection);
   const fields = readFields(s, keys[1], ["attempts", "cancel"]);
   if (fields[ATTEMPTS] === false) return -1;
-  if (!isCurrent(fields[ATTEMPTS], args[1]) || readLeaseEnd(s, keys[0], args[0]) === false) {
-    return s.error("EMQSTALE extend token mismatch");
-  }
-  renewLease(s, keys[0], args[0], s.now() + s.num(args[2]));
+  const isRenewed = isCurrent(fields[ATTEMPTS], args[1]) && renewLeaseIn(s, keys[0], args[0], s.now() + s.num(args[2]));
+  if (!isRenewed) return s.error("EMQSTALE extend token mismatch");
   return fields[CANCEL] === false ? 1 : 2;
 }

@@ -27,13 +27,13 @@ export function extendm(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   for (let i = 1; i < stop; i += 2) {
     const id = args[i];
     const fields = readFields(s, jobKey(keys[1], id), ["attempts", "cancel"]);
-    if (!isCurrent(fields[ATTEMPTS], args[i + 1]) || readLeaseEnd(s, keys[0], id) === false) {
+    if (!isCurrent(fields[ATTEMPTS], args[i + 1]) || readLeaseEnd(s, keys[1], id) === false) {
       failed[failed.length] = id;
     } else {
       renewed[renewed.length] = id;
       if (fields[CANCEL] !== false) cancelled[cancelled.length] = id;
     }
   }
-  renewLeases(s, keys[0], renewed, s.num(args[0]));
+  renewLeases(s, keys[1], renewed, s.num(args[0]));
   return [failed, cancelled];
 }

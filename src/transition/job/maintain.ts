@@ -5,7 +5,6 @@ import { checkMaintain } from "../check/job/maintain.generated.ts";
 import { DEAD_KEPT } from "../logic/options/job-policy.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readOutboxEntry, typeCheckOutbox } from "../store/flows/outbox.ts";
-import { activeKey, deadKey } from "../store/keys.ts";
 import { sweepQueue } from "./sweep.ts";
 
 const DEFAULT_STALL_LIMIT = "3";
@@ -24,9 +23,9 @@ export function maintain(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const base = keys[0];
   // Type-check before the first write.
   typeCheckOutbox(s, base);
-  const sweepKeys: Bytes[] = [activeKey(base), keys[1], deadKey(base), base];
+
   const sweepArgs: Bytes[] = [args.length > 0 ? args[0] : DEFAULT_STALL_LIMIT, SWEPT_MAX, s.text(DEAD_KEPT)];
-  sweepQueue(s, sweepKeys, sweepArgs, TIMED_MAX);
+  sweepQueue(s, base, sweepArgs, TIMED_MAX);
   const signals: Bytes[] = [];
   let size = 0;
   for (let i = 0; i < SIGNALS_RETURNED_MAX; i += 1) {

@@ -7,8 +7,8 @@ import { attemptLimit, retryDelay } from "../logic/options/retry-policy.ts";
 import { failureNumber } from "../logic/retry/requeue.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { JOB_CANCEL, readHolder } from "../store/holder.ts";
-import { activeKey, deadKey, jobKey, scheduleKey } from "../store/keys.ts";
-import { retry } from "./retry.ts";
+import { jobKey } from "../store/keys.ts";
+import { failWith } from "./retry.ts";
 
 /** Keys: base, pending. Arguments: id, token, error, optionally a mode. Returns `scheduled` or `dead`. */
 export function nack(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -22,16 +22,7 @@ export function nack(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const policy = jobPolicy(s, opts);
   const reason = holder[JOB_CANCEL];
   const limit = args.length > 3 && args[3] === "final" ? 0 : attemptLimit(s, opts);
-  const retryKeys: Bytes[] = [activeKey(base), scheduleKey(base), deadKey(base), row, base];
-  const retryArgs: Bytes[] = [
-    id,
-    args[1],
-    s.text(retryDelay(s, opts, id, failureNumber(s, holder))),
-    s.text(limit),
-    reason === false || reason === "" ? args[2] : reason,
-    s.text(policy.deadCount),
-    s.text(policy.deadMs),
-    s.text(policy.resultMs),
-  ];
-  return retry(s, retryKeys, retryArgs);
+  const delay = retryDelay(s, opts, id, failureNumber(s, holder));
+  const error = reason === false || reason === "" ? args[2] : reason;
+  return failWith(s, base, id, args[1], holder, delay, limit, error, policy);
 }

@@ -35,7 +35,7 @@ export function owned(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const known: Record<string, boolean> = {};
   const stop = args.length;
   for (let i = 2; i < stop; i += 1) known[`s:${args[i]}`] = true;
-  const ids = sampleLeases(s, keys[0], FROM_EITHER_END);
+  const ids = sampleLeases(s, keys[1], FROM_EITHER_END);
   const found: Bytes[] = [];
   const jobs: (Bytes | number)[] = [];
   let bytes = 0;
@@ -57,6 +57,6 @@ export function owned(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     // The two ranges may overlap.
     known[`s:${id}`] = true;
   }
-  renewLeases(s, keys[0], found, s.num(args[1]));
+  renewLeases(s, keys[1], found, s.num(args[1]));
   return jobs;
 }

@@ -4,12 +4,32 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRetry } from "../check/job/retry.generated.ts";
-import { deadPolicy } from "../logic/finish/retention.ts";
+import { deadPolicy, type RetentionPolicy } from "../logic/finish/retention.ts";
 import { keepResultOf, readOptions } from "../logic/options/job-policy.ts";
 import { fail } from "../logic/retry/requeue.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, endChange } from "../store/change.ts";
 import { judge, readHolder } from "../store/holder.ts";
+
+/** Checks the fencing token, then fails the attempt as `fail` describes. */
+export function failWith(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  token: Bytes,
+  holder: (Bytes | false)[],
+  delay: number,
+  max: number,
+  error: Bytes,
+  policy: RetentionPolicy,
+): TransitionReply {
+  const verdict = judge(holder, token, "EMQSTALE job gone", "EMQSTALE retry token mismatch");
+  if (verdict !== "") return s.error(verdict);
+  const change = beginChange(s, base);
+  const state = fail(s, change, id, holder, delay, max, error, policy);
+  endChange(s, change);
+  return state;
+}
 
 /**
  * Keys: active, schedule, dead, row, base. Arguments: id, token, delay_ms, max_attempts, error, optionally dead_n,
@@ -18,16 +38,8 @@ import { judge, readHolder } from "../store/holder.ts";
 export function retry(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkRetry(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const id = args[0];
-  const base = keys[4];
-  const holder = readHolder(s, keys[3]);
-  const verdict = judge(holder, args[1], "EMQSTALE job gone", "EMQSTALE retry token mismatch");
-  if (verdict !== "") return s.error(verdict);
-  const change = beginChange(s, base);
   const policy = deadPolicy(s, args, 5);
   if (args.length < 8) policy.resultMs = keepResultOf(s, readOptions(s, keys[3]));
-
-  const word = fail(s, change, id, holder, s.num(args[2]), s.num(args[3]), args[4], policy);
-  endChange(s, change);
-  return word;
+  const holder = readHolder(s, keys[3]);
+  return failWith(s, keys[4], args[0], args[1], holder, s.num(args[2]), s.num(args[3]), args[4], policy);
 }

@@ -26,9 +26,9 @@ import { findSignals, findUpkeep, IMPLICIT_LANES, isAnythingDue, nextDeadlineIn 
 import { wakeIfClaimable, wakeWorker } from "../store/wake.ts";
 
 /** How much of `limit` expired leases use first. Counted only if other work needs the remainder. */
-function stalledCount(s: Server, active: Bytes, base: Bytes, limit: number): number {
+function stalledCount(s: Server, base: Bytes, limit: number): number {
   if (countDeadlines(s, base) === 0) return limit;
-  return Math.min(limit, countExpiredLeases(s, active));
+  return Math.min(limit, countExpiredLeases(s, base));
 }
 
 /** Returns 1 if parents wait or lanes are held, plus 2 if implicit lanes are due for a check. */
@@ -55,13 +55,11 @@ function upkeepOf(s: Server, base: Bytes): number {
 export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSweep(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  return sweepQueue(s, keys, args, NUMBER_MAX);
+  return sweepQueue(s, keys[3], args, NUMBER_MAX);
 }
 
 /** Runs a validated `SWEEP` that examines at most `timedMax` entries of `ttl`. */
-export function sweepQueue(s: Server, keys: Bytes[], args: Bytes[], timedMax: number): TransitionReply {
-  const base = keys[3];
-
+export function sweepQueue(s: Server, base: Bytes, args: Bytes[], timedMax: number): TransitionReply {
   const open = isOpen(s, base);
   const limit = s.num(args[1]);
   const due = isAnythingDue(s, base);
@@ -70,9 +68,9 @@ export function sweepQueue(s: Server, keys: Bytes[], args: Bytes[], timedMax: nu
   const repeats = args.length > 2 && hasSchedulers(s, base) ? repeatIn(s, base) : -1;
   const expired = findExpired(s, base, args.length > 2 ? limit : 0);
   const policy = deadPolicy(s, args, 2);
-  const timed = args.length > 2 ? Math.min(timedMax, limit - stalledCount(s, keys[0], base, limit)) : 0;
+  const timed = args.length > 2 ? Math.min(timedMax, limit - stalledCount(s, base, limit)) : 0;
   const untimely = findUntimely(s, base, timed, policy);
-  const expiredLeases = takeBack(s, keys[0], base, s.num(args[0]), limit, policy);
+  const expiredLeases = takeBack(s, base, s.num(args[0]), limit, policy);
   const overdue = endUntimely(s, base, untimely, policy);
   const isRewound = hasCooldowns && endRewoundCooldowns(s, base);
   if (open && (due || isRewound)) wakeWorker(s, base);

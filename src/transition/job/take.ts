@@ -4,7 +4,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkTake } from "../check/job/take.generated.ts";
 import { badPresence } from "../logic/claim/presence.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { activeKey, scheduleKey, wakeKey } from "../store/keys.ts";
+import { keysOfTurn } from "../store/command-keys.ts";
 import { turn } from "./turn.ts";
 
 /** Keys: base, pending. Arguments: worker, lease_ms, want, optionally concurrency and names. */
@@ -14,9 +14,9 @@ export function take(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const base = keys[0];
   const concurrency = args.length > 3 ? args[3] : "1";
   const names = args.length > 4 ? args[4] : "null";
-  const turnKeys: Bytes[] = [keys[1], activeKey(base), scheduleKey(base), wakeKey(base), base];
+
   // The `p` run asks for no prefetch, but makes the claim record its start time.
   const turnArgs: Bytes[] = [args[0], args[1], args[2], "w", "1", "1000", concurrency, names, "p", "1", "0", "0"];
   if (badPresence(s, turnArgs, 3) !== "") return s.error("ERR EMQ.TAKE bad argument names");
-  return turn(s, turnKeys, turnArgs);
+  return turn(s, keysOfTurn(base), turnArgs);
 }

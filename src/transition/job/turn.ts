@@ -41,7 +41,6 @@ import { pushSignal, wakeIfClaimable } from "../store/wake.ts";
 
 /** Positions of the keys and of the fixed arguments. */
 const PENDING = 0;
-const ACTIVE = 1;
 
 const WAKE = 3;
 const BASE = 4;
@@ -190,7 +189,7 @@ export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   if (presence === 1) settled.ahead = Math.min(settled.ahead, 0);
   const reply = claimAndReply(s, keys, claim, settled, presence === 1 ? 0 : want);
   const mayUnpack = claim.jobs.length > 0 && Math.floor(s.now() / UNPACK_MS) * UNPACK_MS === s.now();
-  if (mayUnpack && countActive(s, base) >= UNPACK_MIN) unpackLeases(s, keys[ACTIVE]);
+  if (mayUnpack && countActive(s, base) >= UNPACK_MIN) unpackLeases(s, base);
   if (settled.journalMax > 0 && settled.ahead >= 0) appendJournal(s, claim, reply, settled.journalMax);
   if (!registers) return reply;
   // A worker that leaves may have held the schedule timer, so wake another to take over.

@@ -14,7 +14,7 @@ export function greap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const rejection = checkGreap(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const open = isOpen(s, keys[1]);
-  const taken = takeBackLane(s, keys[0], keys[1], args[0], s.num(args[1]));
+  const taken = takeBackLane(s, keys[1], args[0], s.num(args[1]));
   // Even if nothing was requeued, dropping a stale member may have freed a concurrency slot.
   wakeIfClaimable(s, keys[1], open);
   return taken;

@@ -89,6 +89,11 @@ export function jobExists(s: Server, row: Bytes): boolean {
   return s.call("EXISTS", row) === 1;
 }
 
+/** Whether a job exists and is a hash, so that reading it cannot raise. */
+export function isReadableJob(s: Server, row: Bytes): boolean {
+  return s.holds(row) === "hash";
+}
+
 /** Counts how many of one or more jobs exist. */
 export function countJobs(s: Server, rows: Bytes[]): number {
   const stop = rows.length;

@@ -1,4 +1,4 @@
-/** The `active` set: the leased jobs, by the time at which their lease ends. `active` as a parameter is its key. */
+/** The `active` set: the leased jobs, by the time at which their lease ends.  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { Argument, Server } from "../server.ts";
@@ -15,29 +15,38 @@ export function countActive(s: Server, base: Bytes): number {
 }
 
 /** Returns when a job's lease ends, or `false` if it has none. An expired lease stays until a sweep removes it. */
-export function readLeaseEnd(s: Server, active: Bytes, id: Bytes): Bytes | false {
-  return s.call("ZSCORE", active, id);
+export function readLeaseEnd(s: Server, base: Bytes, id: Bytes): Bytes | false {
+  return s.call("ZSCORE", activeKey(base), id);
 }
 
 /** Starts the leases of jobs that `markActive` has updated. `leases` alternates ends and IDs, for 1 to 400 jobs. */
-export function addLeases(s: Server, active: Bytes, leases: Argument[]): void {
-  s.call("ZADD", active, ...leases);
+export function addLeases(s: Server, base: Bytes, leases: Argument[]): void {
+  s.call("ZADD", activeKey(base), ...leases);
 }
 
 /** Like {@link addLeases}, for any number of jobs whose leases last `ms`. */
-export function addLeasesFor(s: Server, active: Bytes, ids: Bytes[], ms: number): void {
-  addAtScore(s, active, s.now() + ms, ids);
+export function addLeasesFor(s: Server, base: Bytes, ids: Bytes[], ms: number): void {
+  addAtScore(s, activeKey(base), s.now() + ms, ids);
 }
 
-/** Moves the end of a lease, if the job has one. It works at `maxmemory`, because its first write is a deletion. */
-export function renewLease(s: Server, active: Bytes, id: Bytes, until: number): void {
-  if (s.call("ZREM", active, id) === 1) s.call("ZADD", active, until, id);
+/**
+ * Moves the end of a lease, and returns whether the job has one. It takes the set's key, because `EXTEND` declares no base
+ * key. It works at `maxmemory`, because its first write is a deletion.
+ */
+export function renewLeaseIn(s: Server, active: Bytes, id: Bytes, until: number): boolean {
+  if (s.call("ZREM", active, id) === 0) return false;
+  s.call("ZADD", active, until, id);
+  return true;
+}
+
+export function renewLease(s: Server, base: Bytes, id: Bytes, until: number): void {
+  renewLeaseIn(s, activeKey(base), id, until);
 }
 
 /** Makes existing leases last `ms` from now. It also works at `maxmemory`. */
-export function renewLeases(s: Server, active: Bytes, ids: Bytes[], ms: number): void {
-  removeMembers(s, active, ids);
-  addLeasesFor(s, active, ids, ms);
+export function renewLeases(s: Server, base: Bytes, ids: Bytes[], ms: number): void {
+  removeMembers(s, activeKey(base), ids);
+  addLeasesFor(s, base, ids, ms);
 }
 
 /** Removes a job from the set, and returns whether it was there. */
@@ -50,18 +59,18 @@ export function dropLeases(s: Server, base: Bytes, ids: Bytes[]): void {
 }
 
 /** Returns up to `most` jobs whose lease has expired, the oldest first. */
-export function findExpiredLeases(s: Server, active: Bytes, most: number): Bytes[] {
-  return s.call("ZRANGEBYSCORE", active, "-inf", s.now(), "LIMIT", 0, most);
+export function findExpiredLeases(s: Server, base: Bytes, most: number): Bytes[] {
+  return s.call("ZRANGEBYSCORE", activeKey(base), "-inf", s.now(), "LIMIT", 0, most);
 }
 
-export function countExpiredLeases(s: Server, active: Bytes): number {
-  return s.call("ZCOUNT", active, "-inf", s.now());
+export function countExpiredLeases(s: Server, base: Bytes): number {
+  return s.call("ZCOUNT", activeKey(base), "-inf", s.now());
 }
 
 /** Returns the `count` jobs whose leases end last, followed by those whose leases end first. They may overlap. */
-export function sampleLeases(s: Server, active: Bytes, count: number): Bytes[] {
-  const ids = s.call("ZREVRANGE", active, 0, count - 1);
-  if (ids.length >= count) for (const id of s.call("ZRANGE", active, 0, count - 1)) ids[ids.length] = id;
+export function sampleLeases(s: Server, base: Bytes, count: number): Bytes[] {
+  const ids = s.call("ZREVRANGE", activeKey(base), 0, count - 1);
+  if (ids.length >= count) for (const id of s.call("ZRANGE", activeKey(base), 0, count - 1)) ids[ids.length] = id;
   return ids;
 }
 
@@ -85,7 +94,7 @@ const LONG_MEMBER = "a temporary member that makes the server store this set as 
  *
  * @cold
  */
-export function unpackLeases(s: Server, active: Bytes): void {
-  s.call("ZADD", active, 0, LONG_MEMBER);
-  s.call("ZREM", active, LONG_MEMBER);
+export function unpackLeases(s: Server, base: Bytes): void {
+  s.call("ZADD", activeKey(base), 0, LONG_MEMBER);
+  s.call("ZREM", activeKey(base), LONG_MEMBER);
 }

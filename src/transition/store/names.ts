@@ -7,7 +7,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { dueIn } from "../bound.ts";
 import type { Server } from "../server.ts";
 import { deleteKeys } from "./bulk.ts";
-import { deduplicationKey, deduplicationNoteKey, listenersKey } from "./keys.ts";
+import { deduplicationKey, deduplicationNoteKey, jobKey, listenersKey } from "./keys.ts";
 
 /** Returns the ID of the job that owns a name, or `false`. That job may be gone. */
 export function nameOwner(s: Server, base: Bytes, name: Bytes): Bytes | false {
@@ -69,20 +69,21 @@ export function isJobOrNameTaken(s: Server, base: Bytes, row: Bytes, dedup: Byte
   return s.call("EXISTS", row, deduplicationKey(base, dedup), deduplicationKey(base, alias)) > 0;
 }
 
-/** Like {@link assignName}, for a caller that has built the name's key. */
-export function assignNameKey(s: Server, key: Bytes, id: Bytes): void {
-  s.call("SET", key, id);
-}
-
 /** Results of {@link probeNewJobs}. */
 const ALL_FREE = 0;
 export const FREE_WITH_LISTENERS = 1;
 export const SOME_TAKEN = 2;
 
-/** Checks that the keys of new jobs and of their names are free, and looks for event subscribers in the same command. */
+/** Checks that new jobs and their aliases are free, and looks for event subscribers in the same command. */
 export function probeNewJobs(s: Server, base: Bytes, keys: Bytes[]): number {
   if (s.call("EXISTS", listenersKey(base), ...keys) === 0) return ALL_FREE;
   return s.call("EXISTS", ...keys) === 0 ? FREE_WITH_LISTENERS : SOME_TAKEN;
+}
+
+/** Sets the entry at `index` in the list that {@link probeNewJobs} takes: the job's hash, then its alias. */
+export function listNewJob(keys: Bytes[], index: number, base: Bytes, id: Bytes, alias: Bytes): void {
+  keys[index * 2] = jobKey(base, id);
+  keys[index * 2 + 1] = deduplicationKey(base, alias);
 }
 
 /** Remembers the BullMQ backend's reference of a name's owner for `ms`, because a timed name can outlive its job. */

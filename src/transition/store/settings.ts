@@ -24,6 +24,11 @@ export function readSettings(s: Server, base: Bytes, names: Bytes[]): (Bytes | f
   return s.call("HMGET", metaKey(base), ...names);
 }
 
+/** Returns alternating names and values. Few are set, so this costs less than naming many to {@link readSettings}. */
+export function readAllSettings(s: Server, base: Bytes): Bytes[] {
+  return s.call("HGETALL", metaKey(base));
+}
+
 /** `settings` alternates names and values. @inline */
 export function writeSettings(s: Server, base: Bytes, settings: Argument[]): void {
   s.call("HSET", metaKey(base), ...settings);

@@ -6,8 +6,8 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
-import { isLimited, mayBeLimited, needsSignal } from "../logic/claim/blocked.generated.ts";
 import type { Server } from "../server.ts";
+import { isLimited, mayBeLimited, needsSignal } from "./blocked.generated.ts";
 import { pendingKey, ringKey, wakeKey } from "./keys.ts";
 import { firstScheduledJob } from "./schedule.ts";
 

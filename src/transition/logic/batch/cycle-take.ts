@@ -6,10 +6,10 @@ import type { Server, TransitionReply } from "../../server.ts";
 import { NO_AUDIENCE } from "../../store/events.ts";
 import { clearField, countFields, readFields, wholeOr, writeFields } from "../../store/job.ts";
 import type { JobField } from "../../store/job-field.generated.ts";
-import { activeKey, jobKey, pendingKey } from "../../store/keys.ts";
+import { jobKey } from "../../store/keys.ts";
 import { addLeasesFor, typeCheckLeases, unpackLeases } from "../../store/leases.ts";
 import { readWindowCount, windowTtl, writeWindowCount } from "../../store/limits/rates.ts";
-import { peekReady, popReady } from "../../store/ready.ts";
+import { peekReady, popReady, waitingKey } from "../../store/ready.ts";
 import { markActive } from "../../store/state.ts";
 import { wakeWorker } from "../../store/wake.ts";
 import { claimFrom } from "../claim/claim.ts";
@@ -141,7 +141,7 @@ function takeAny(s: Server, batch: Batch, taking: Taking, args: Bytes[], found: 
   if (features.hasCooldowns) endCooldowns(s, base, features);
   const room = allowedJobs(s, claim, want);
   if (room > 0 && features.lanes > 0) claimRound(s, claim, room);
-  else claimFrom(s, claim, pendingKey(base), "", room);
+  else claimFrom(s, claim, waitingKey(base, false), "", room);
   const limitedMs = endClaim(s, claim);
   const charged = assignTokens(s, batch, taking, claim, args);
   if (max > 0 && queueMax === false && charged > 0) {
@@ -168,7 +168,7 @@ function readOptional(s: Server, row: Bytes): Bytes[] {
 function takeFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[]): boolean {
   const base = batch.base;
   const jobs: TransitionReply[] = [];
-  const ids = peekReady(s, pendingKey(base), taking.tokens.length - 1);
+  const ids = peekReady(s, waitingKey(base, false), taking.tokens.length - 1);
   if (ids.length === 0) return true;
   const rows: Bytes[] = [];
   const none: Bytes[] = [];
@@ -210,9 +210,9 @@ function leaseFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[], ids:
   const base = batch.base;
   const jobs = taking.jobs;
   const stop = ids.length;
-  popReady(s, pendingKey(base), stop);
-  if (stop >= UNPACK_MIN) unpackLeases(s, activeKey(base));
-  addLeasesFor(s, activeKey(base), ids, s.num(args[LEASE_MS]));
+  popReady(s, waitingKey(base, false), stop);
+  if (stop >= UNPACK_MIN) unpackLeases(s, base);
+  addLeasesFor(s, base, ids, s.num(args[LEASE_MS]));
   for (let i = 0; i < stop; i += 1) {
     const ref = jobs[i * TAKEN_WIDTH + TAKEN_REFERENCE] as Bytes;
     const token = taking.tokens[i];

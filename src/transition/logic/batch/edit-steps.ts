@@ -17,7 +17,7 @@ import {
   writeField,
 } from "../../store/job.ts";
 import type { JobField } from "../../store/job-field.generated.ts";
-import { activeKey, jobKey } from "../../store/keys.ts";
+import { jobKey } from "../../store/keys.ts";
 import { allowWrites, readLeaseEnd, renewLease } from "../../store/leases.ts";
 import { appendLog } from "../../store/logs.ts";
 import { freeNotedName, heldDedup } from "../../store/names.ts";
@@ -175,7 +175,7 @@ function changeJob(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at:
     allowWrites(s, base);
     discardJob(s, batch, id, args[at + 1]);
     group.id = "";
-  } else if (op === "extend") renewLease(s, activeKey(base), id, dueIn(s, s.num(args[at + 1])));
+  } else if (op === "extend") renewLease(s, base, id, dueIn(s, s.num(args[at + 1])));
   else if (op === "log") group.reply[group.reply.length] = s.text(appendLog(s, row, args[at + 1], s.num(args[at + 2])));
   else if (op === "reset") resetCounter(s, row, args[at + 1]);
   else if (op === "priority") reprioritize(s, base, id, s.num(args[at + 1]), args[at + 2]);
@@ -195,7 +195,7 @@ function runJobStep(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at
   if (op === "equal") return orEmpty(readField(s, row, args[at + 1] as JobField)) === args[at + 2] ? "" : "changed";
   if (op === "owner") return ownerFault(readField(s, row, "state"), readField(s, row, "owner"), args[at + 1]);
   if (op === "waits") return waitFault(s, row, args[at + 1]);
-  if (op === "idle") return countOf(s, readLeaseEnd(s, activeKey(base), group.id)) > s.now() ? "locked" : "";
+  if (op === "idle") return countOf(s, readLeaseEnd(s, base, group.id)) > s.now() ? "locked" : "";
   if (op === "signal") {
     if (!recordChild(s, batch, group.id, args[at + 1], args[at + 2], args[at + 3])) return "no_children";
     resumeIfUnblocked(s, batch, group.id);

@@ -8,8 +8,7 @@ import type { Server, TransitionReply } from "../../server.ts";
 import { areDistinct } from "../../store/bulk.ts";
 import { appendEnqueued } from "../../store/change-log.ts";
 import { wholeOr } from "../../store/job.ts";
-import { deduplicationKey, jobKey } from "../../store/keys.ts";
-import { FREE_WITH_LISTENERS, probeNewJobs, SOME_TAKEN } from "../../store/names.ts";
+import { FREE_WITH_LISTENERS, listNewJob, probeNewJobs, SOME_TAKEN } from "../../store/names.ts";
 import { appendNewJobs } from "../../store/position.ts";
 import { readSettings, writeSettings } from "../../store/settings.ts";
 import { wakeIfClaimable } from "../../store/wake.ts";
@@ -52,8 +51,7 @@ export function plainPut(s: Server, keys: Bytes[], args: Bytes[], from: number, 
     if (ref === "") ref = `%id:${s.text(serial + count + 1)}`;
     else hasAliases = true;
     ids[count] = args[at + 3];
-    free[count * 2] = jobKey(base, args[at + 3]);
-    free[count * 2 + 1] = deduplicationKey(base, ref);
+    listNewJob(free, count, base, args[at + 3], ref);
     changes[count * 2] = ref;
     changes[count * 2 + 1] = args[at + 5];
     count += 1;
@@ -65,7 +63,7 @@ export function plainPut(s: Server, keys: Bytes[], args: Bytes[], from: number, 
   if (found === SOME_TAKEN) return from;
   appendNewJobs(s, keys[1], level, ids);
   for (let i = 0; i < count; i += 1) {
-    storeNew(s, free[i * 2], free[i * 2 + 1], changes[i * 2], "", args, from + i * BARE_ADD_WIDTH + 2);
+    storeNew(s, base, free[i * 2], changes[i * 2], "", args, from + i * BARE_ADD_WIDTH + 2);
     replies[replies.length] = changes[i * 2];
   }
   writeSettings(s, base, ["serial", serial + count, "changes_left", left]);

@@ -9,9 +9,9 @@ import { toSchedule } from "../../store/destination.ts";
 import { NO_AUDIENCE } from "../../store/events.ts";
 import { registerChild, writeOpenCount } from "../../store/flows/children.ts";
 import { createJob, jobExists, readFields, writeField, writeFields } from "../../store/job.ts";
-import { deduplicationKey, jobKey } from "../../store/keys.ts";
+import { jobKey } from "../../store/keys.ts";
 import { PARKED_AT } from "../../store/name-release.ts";
-import { assignNameKey, isNameTaken } from "../../store/names.ts";
+import { assignName, isNameTaken } from "../../store/names.ts";
 import { fromNoSet } from "../../store/origin.ts";
 import { FRONT, placeAll, placeOne, sideOf } from "../../store/ready.ts";
 import { scheduleJob } from "../../store/schedule.ts";
@@ -110,8 +110,8 @@ function placeNew(s: Server, batch: Batch, putting: Putting, ref: Bytes, args: B
 
 export function storeNew(
   s: Server,
+  base: Bytes,
   row: Bytes,
-  aliasKey: Bytes,
   ref: Bytes,
   dedup: Bytes,
   args: Bytes[],
@@ -119,7 +119,7 @@ export function storeNew(
 ): void {
   const state = args[at + 9] === "back" || args[at + 9] === "front" ? "pending" : args[at + 9];
   createJob(s, row, state, args[at + 4], ["name", args[at + 3], "opts", args[at + 5], "alias", ref, "dedup", dedup]);
-  assignNameKey(s, aliasKey, args[at + 1]);
+  assignName(s, base, ref, args[at + 1]);
   if (args[at + 6] !== "0") writeField(s, row, "priority", args[at + 6]);
   if (args[at + 8] !== "0") writeField(s, row, "delay", args[at + 8]);
 }
@@ -170,7 +170,7 @@ function putUnlessHeld(
     leader = rule.leader;
   }
   if (args[at + 9] !== "back" && args[at + 9] !== "front") typeCheckState(s, base, args[at + 9]);
-  storeNew(s, jobKey(base, id), deduplicationKey(base, ref), ref, dedup, args, at);
+  storeNew(s, base, jobKey(base, id), ref, dedup, args, at);
   if (leader === "") placeNew(s, batch, putting, ref, args, at);
   else
     changeState(s, nestedChange(base, NO_AUDIENCE), fromNoSet(id, false, false), toSchedule(PARKED_AT), [

@@ -3,7 +3,6 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { activeKey } from "../../store/keys.ts";
 import type { Rate } from "../rate-limit/rate.ts";
 import type { Features } from "./features.generated.ts";
 
@@ -25,7 +24,7 @@ export const CLAIMED_WIDTH = 8;
 
 export interface Claim {
   readonly base: Bytes;
-  readonly active: Bytes;
+
   /** Written to `owner`. If empty, the claimed jobs have no owner. */
   readonly worker: Bytes;
   readonly leaseMs: number;
@@ -88,7 +87,7 @@ export interface Effects {
 export function startClaim(base: Bytes, features: Features, worker: Bytes, leaseMs: number): Claim {
   return {
     base,
-    active: activeKey(base),
+
     worker,
     leaseMs,
     features,

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { readFields } from "../../store/job.ts";
 import { emitActive, noteAlias } from "../event/claim-event.ts";
 import { delayJobs, noteDelayed } from "../lane/delayed-job.ts";
 import { chargeJob, roomUnderRate, saveQueueUsage } from "../rate-limit/claim-limits.ts";
@@ -46,17 +47,15 @@ export function jobWidth(claim: Claim, pass: Pass): number {
 /** Reads a waiting job. Every claim command reads its jobs here. */
 export function readJob(s: Server, claim: Claim, row: Bytes, width: number): (Bytes | false)[] {
   if (claim.isPrefetch)
-    return s.call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group", "priority", "dedup");
-  if (width === 6) return s.call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group");
-  if (width === 7) return s.call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group", "alias");
+    return readFields(s, row, ["state", "attempts", "payload", "name", "opts", "group", "priority", "dedup"]);
+  if (width === 6) return readFields(s, row, ["state", "attempts", "payload", "name", "opts", "group"]);
+  if (width === 7) return readFields(s, row, ["state", "attempts", "payload", "name", "opts", "group", "alias"]);
   if (width === 8)
-    return s.call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group", "alias", "expires");
+    return readFields(s, row, ["state", "attempts", "payload", "name", "opts", "group", "alias", "expires"]);
   if (width === 9)
-    return s.call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group", "alias", "expires", "cost");
+    return readFields(s, row, ["state", "attempts", "payload", "name", "opts", "group", "alias", "expires", "cost"]);
   if (width !== LAST_ONLY)
-    return s.call(
-      "HMGET",
-      row,
+    return readFields(s, row, [
       "state",
       "attempts",
       "payload",
@@ -69,10 +68,8 @@ export function readJob(s: Server, claim: Claim, row: Bytes, width: number): (By
       "due",
       "stalled",
       "deferred",
-    );
-  const job = s.call(
-    "HMGET",
-    row,
+    ]);
+  const job = readFields(s, row, [
     "state",
     "attempts",
     "payload",
@@ -82,7 +79,7 @@ export function readJob(s: Server, claim: Claim, row: Bytes, width: number): (By
     "due",
     "stalled",
     "deferred",
-  );
+  ]);
   // Its fields arrive at the positions of the skipped ones.
   const field0 = job[WAITING_ALIAS];
   const field1 = job[WAITING_EXPIRES];

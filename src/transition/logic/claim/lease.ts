@@ -43,6 +43,6 @@ export function leaseJobs(s: Server, claim: Claim, pass: Pass): void {
     leases[i * 2] = deadline;
     leases[i * 2 + 1] = jobs[at];
   }
-  addLeases(s, claim.active, leases);
+  addLeases(s, claim.base, leases);
   if (pass.lane !== "") addActiveInLane(s, claim.base, pass.lane, count);
 }

@@ -4,6 +4,14 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  countFeatureKeys,
+  hasCursorKey,
+  hasRestKey,
+  hasTokensKey,
+  hasTtlKey,
+} from "../../store/feature-keys.generated.ts";
+import { readAllSettings } from "../../store/settings.ts";
 import { readListeners } from "../event/claim-event.ts";
 import { readRingLength } from "../lane/lane-detection.ts";
 import { keepTenancy } from "../lane/tenancy.ts";
@@ -40,8 +48,7 @@ function positionOf(field: Bytes): number {
 
 /** Reads the features that have fields in `meta`. Returns how much of `found` is still unaccounted for. */
 function readMeta(s: Server, base: Bytes, features: Features, found: number): number {
-  // Few fields are set, and the server charges for each one that `HMGET` names.
-  const stored = s.call("HGETALL", `${base}meta`);
+  const stored = readAllSettings(s, base);
   const stop = stored.length;
   if (stop === 0) return found;
   const meta: (Bytes | false)[] = [false, false, false, false, false, false, false, false, false, false];
@@ -77,7 +84,7 @@ function readMeta(s: Server, base: Bytes, features: Features, found: number): nu
 function readEach(s: Server, base: Bytes, features: Features, found: number): void {
   let left = readMeta(s, base, features, found);
   if (left === 0) return;
-  if (left === 3 && s.call("ZCARD", `${base}ttl`) > 0) {
+  if (left === 3 && hasTtlKey(s, base)) {
     left -= 3;
     features.hasExpiry = true;
     features.restrictsClaims = true;
@@ -86,7 +93,7 @@ function readEach(s: Server, base: Bytes, features: Features, found: number): vo
     left -= 2;
     features.restrictsClaims = true;
   }
-  if (left >= 2 && s.call("HLEN", `${base}cursor`) > 0) {
+  if (left >= 2 && hasCursorKey(s, base)) {
     left -= 2;
     features.hasCursor = true;
   }
@@ -96,12 +103,12 @@ function readEach(s: Server, base: Bytes, features: Features, found: number): vo
   if (left >= 1 && readSchedule(s, base, features)) {
     left -= 1;
   }
-  if (left >= 3 && s.call("ZCARD", `${base}ttl`) > 0) {
+  if (left >= 3 && hasTtlKey(s, base)) {
     left -= 3;
     features.hasExpiry = true;
     features.restrictsClaims = true;
   }
-  if (left >= 1 && s.call("ZCARD", `${base}rest`) > 0) {
+  if (left >= 1 && hasRestKey(s, base)) {
     left -= 1;
     features.hasCooldowns = true;
     features.restrictsClaims = true;
@@ -110,7 +117,7 @@ function readEach(s: Server, base: Bytes, features: Features, found: number): vo
     left -= 1;
     features.restrictsClaims = true;
   }
-  if (left >= 1 && s.call("ZCARD", `${base}tokens`) > 0) {
+  if (left >= 1 && hasTokensKey(s, base)) {
     features.hasTokens = true;
   }
 }
@@ -137,26 +144,7 @@ export function readFeatures(s: Server, base: Bytes): Features {
     firstDueAt: 0,
     rates: false,
   };
-  const key0 = `${base}ring`;
-  const key1 = `${base}cursor`;
-  const key4 = `${base}ttl`;
-  // `EXISTS` counts a repeated key each time.
-  const found = s.call(
-    "EXISTS",
-    `${base}meta`,
-    key0,
-    key0,
-    key1,
-    key1,
-    `${base}listeners`,
-    `${base}schedule`,
-    key4,
-    key4,
-    key4,
-    `${base}rest`,
-    `${base}rate`,
-    `${base}tokens`,
-  );
+  const found = countFeatureKeys(s, base);
   if (found > 0) readEach(s, base, features, found);
   return features;
 }

@@ -21,6 +21,7 @@ import {
   clearField,
   clearFields,
   countOf,
+  isReadableJob,
   readField,
   readFields,
   replaceField,
@@ -96,7 +97,7 @@ export function unclaim(s: Server, change: Change, id: Bytes, holder: (Bytes | f
 export function markDrained(s: Server, base: Bytes): void {
   for (const id of listNewestLeases(s, base, DRAIN_SCANS_MAX)) {
     const row = jobKey(base, id);
-    const token = s.holds(row) === "hash" ? readField(s, row, "reserved") : false;
+    const token = isReadableJob(s, row) ? readField(s, row, "reserved") : false;
     if (token !== false) replaceField(s, row, "drained", token);
   }
 }

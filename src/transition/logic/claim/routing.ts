@@ -11,8 +11,9 @@ import type { Change } from "../../store/change.ts";
 import { notifyWorkers } from "../../store/events.ts";
 import { JOB_LANE, JOB_PRIORITY } from "../../store/holder.ts";
 import { readField, scoreOf } from "../../store/job.ts";
-import { jobKey, laneKey } from "../../store/keys.ts";
-import { moveToLanes, peekReady, readPlace, stopWaiting } from "../../store/ready.ts";
+import { jobKey } from "../../store/keys.ts";
+import { headOfLane } from "../../store/lanes/lane-jobs.ts";
+import { moveToLanes, readPlace, stopWaiting } from "../../store/ready.ts";
 import { findWorkerEntry, isPausedEntry, isSilent, listWorkerEntries } from "../../store/workers.ts";
 import { requeue } from "../retry/requeue.ts";
 
@@ -83,7 +84,7 @@ function readJobName(s: Server, base: Bytes, id: Bytes): Bytes {
  * @cold
  */
 export function isLaneForOthers(s: Server, routing: Routing, group: Bytes): boolean {
-  const head = peekReady(s, laneKey(routing.base, group), 0);
+  const head = headOfLane(s, routing.base, group);
   return head.length > 0 && isForOthers(s, routing, readJobName(s, routing.base, head[0]));
 }
 

@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { countSettings, LISTENERS_WEIGHT } from "../../store/blocked.generated.ts";
 import { limitTime, typeCheckDeadlines } from "../../store/deadlines.ts";
 import { LIVE_ONLY, NO_AUDIENCE } from "../../store/events.ts";
 import {
@@ -19,13 +20,12 @@ import {
   readField,
   writeField,
 } from "../../store/job.ts";
-import { jobKey, listenersKey } from "../../store/keys.ts";
+import { jobKey } from "../../store/keys.ts";
 import { readLanes } from "../../store/lanes/lane.ts";
 import { placeNewJobs, placeNewLaneJobs, typeCheckPending } from "../../store/ready.ts";
 import { firstScheduledJob, scheduleJobs, typeCheckSchedule } from "../../store/schedule.ts";
 import { isOpen, readSetting } from "../../store/settings.ts";
 import { wakeForNewJobs, wakeIfClaimable, wakeWorker } from "../../store/wake.ts";
-import { countSettings, OTHER_KEY_COUNT } from "../claim/blocked.generated.ts";
 import { judgeNamed, placeNamed, writeNamed } from "../deduplication/dedup-rows.ts";
 import { type Admission, type Arrival, addLetters, dueOf, except, passCaps, place, stateOf } from "./admission.ts";
 import { emitAddEvents } from "./admit-event.ts";
@@ -170,9 +170,9 @@ function readOrderAndCaps(s: Server, admission: Admission): void {
 /** Reads subscribers and job order into the plan. Returns whether the queue has settings or cooldowns. */
 function readAddSettings(s: Server, admission: Admission): boolean {
   const base = admission.base;
-  const found = countSettings(s, base, listenersKey(base));
-  const hasSettings = found !== 0 && found !== OTHER_KEY_COUNT;
-  if (found >= OTHER_KEY_COUNT) admission.audience = hasSettings ? 1 : 1 + LIVE_ONLY;
+  const found = countSettings(s, base);
+  const hasSettings = found !== 0 && found !== LISTENERS_WEIGHT;
+  if (found >= LISTENERS_WEIGHT) admission.audience = hasSettings ? 1 : 1 + LIVE_ONLY;
   if (hasSettings) readOrderAndCaps(s, admission);
   return hasSettings;
 }

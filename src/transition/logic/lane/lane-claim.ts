@@ -10,6 +10,7 @@ import type { Server } from "../../server.ts";
 import { NO_AUDIENCE } from "../../store/events.ts";
 import { pendingKey } from "../../store/keys.ts";
 import { dropFirstOnRing, firstOnRing, refillAfter, rotateRing } from "../../store/lanes/ring.ts";
+import { countActive } from "../../store/leases.ts";
 import { wakeIfFirstDue } from "../../store/wake.ts";
 import { claimFrom } from "../claim/claim.ts";
 import {
@@ -35,7 +36,7 @@ export const BY_WEIGHT = 0;
 /** Starts a claim without an owner. `active` is read first, so that `WRONGTYPE` cannot lose a job. */
 function startOwnerless(s: Server, base: Bytes, leaseMs: number): Claim {
   const claim = startClaim(base, readFeatures(s, base), "", leaseMs);
-  s.call("ZCARD", claim.active);
+  countActive(s, claim.base);
   return claim;
 }
 

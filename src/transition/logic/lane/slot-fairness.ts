@@ -15,6 +15,7 @@ import { countActiveInLanes, countBusyLanes, storedActiveCounts } from "../../st
 import { clearCursor, writeCursorPassed } from "../../store/lanes/cursor.ts";
 import { storedLaneWeights } from "../../store/lanes/lane-settings.ts";
 import { appendToRing, joinBehindRing, lanesOnRing, takeOffRing } from "../../store/lanes/ring.ts";
+import { countActive } from "../../store/leases.ts";
 import { wakeWorker } from "../../store/wake.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-state.ts";
@@ -60,7 +61,7 @@ function loadOf(candidate: Candidate): number {
 
 /** Returns `pending` as a candidate. Beside too many busy lanes, it gets one turn per round. */
 function pendingCandidate(s: Server, claim: Claim, isItsTurn: boolean): Candidate {
-  let active = s.call("ZCARD", claim.active);
+  let active = countActive(s, claim.base);
   if (countBusyLanes(s, claim.base) <= BUSY_LANES_MAX) active -= countActiveInLanes(s, claim.base);
   else if (isItsTurn) active = 0;
   return { lane: "", weight: 1, active: Math.max(0, active), isOpen: true, movesBack: false };

@@ -4,7 +4,6 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { laneKey } from "../../store/keys.ts";
 import { isOrdered, isServable } from "../../store/lanes/lane.ts";
 import { hasLaneIndex, indexFirstJob, indexLane } from "../../store/lanes/lane-index.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
@@ -12,11 +11,12 @@ import { hasOwnOrder, mayHaveBlockedLanes } from "../../store/lanes/lane-setting
 import { addToOverflowAt, NO_PLACE, nextPlaceWithoutCooldowns } from "../../store/lanes/overflow.ts";
 import { joinRingOf, RING_MAX, ringLength } from "../../store/lanes/ring.ts";
 import { placeInOrder } from "../../store/position.ts";
+import { waitingKey } from "../../store/ready.ts";
 
 /** What is known about a lane before the first write. */
 export interface LaneEntry {
   readonly lane: Bytes;
-  readonly key: Bytes;
+
   /** Whether any lane may be paused, limited or in a cooldown. */
   readonly mayBeBlocked: boolean;
   readonly isIndexed: boolean;
@@ -32,7 +32,6 @@ export interface LaneEntry {
 
 /** Reads and type-checks what {@link enterSingle} needs. `order` is the queue's. */
 export function readLaneEntry(s: Server, base: Bytes, lane: Bytes, order: Bytes, hasDefaults: boolean): LaneEntry {
-  const key = laneKey(base, lane);
   const lanes = ringLength(s, base);
   const place = lanes >= RING_MAX ? nextPlaceWithoutCooldowns(s, base) : NO_PLACE;
   const isIndexed = hasLaneIndex(s, base);
@@ -40,15 +39,14 @@ export function readLaneEntry(s: Server, base: Bytes, lane: Bytes, order: Bytes,
   const mayBeBlocked = mayHaveBlockedLanes(s, base);
   const opens = isEmpty && (!mayBeBlocked || isServable(s, base, lane));
   // Only LIFO order gives the first job of a lane another score.
-  if (isEmpty && order !== "lifo")
-    return { lane, key, mayBeBlocked, isIndexed, isEmpty, opens, lanes, place, order: "" };
+  if (isEmpty && order !== "lifo") return { lane, mayBeBlocked, isIndexed, isEmpty, opens, lanes, place, order: "" };
   const isStrict = hasDefaults ? isOrdered(s, base, lane) : hasOwnOrder(s, base, lane);
-  return { lane, key, mayBeBlocked, isIndexed, isEmpty, opens, lanes, place, order: isStrict ? "fifo" : order };
+  return { lane, mayBeBlocked, isIndexed, isEmpty, opens, lanes, place, order: isStrict ? "fifo" : order };
 }
 
 /** Adds a new job to its lane. */
 export function enterSingle(s: Server, base: Bytes, entry: LaneEntry, id: Bytes, priority: number): void {
-  placeInOrder(s, entry.key, entry.order, id, priority);
+  placeInOrder(s, waitingKey(base, entry.lane), entry.order, id, priority);
   if (entry.isIndexed && entry.isEmpty) indexFirstJob(s, base, entry.lane);
   else if (entry.isIndexed) indexLane(s, base, entry.lane);
   if (!entry.opens) return;

@@ -8,13 +8,13 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { countSettings, LISTENERS_WEIGHT } from "../../store/blocked.generated.ts";
 import { areDistinct } from "../../store/bulk.ts";
 import { eventField, publishEvent } from "../../store/events.ts";
 import { countJobs, createPendingJob, isJobId, writeFields } from "../../store/job.ts";
-import { jobKey, listenersKey } from "../../store/keys.ts";
+import { jobKey } from "../../store/keys.ts";
 import { placeFewNewJobs } from "../../store/ready.ts";
 import { wakeForNewJobs } from "../../store/wake.ts";
-import { countSettings, OTHER_KEY_COUNT } from "../claim/blocked.generated.ts";
 import { isPlainShape } from "../enqueue/admit-rows.ts";
 import { admitSingle } from "./single-admit.ts";
 
@@ -37,9 +37,9 @@ export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]
   const count = s.num(args[1]);
   const isPlain = isAwaited || isPlainShape(shape);
   if (count > (isPlain ? JOBS_MAX : 1) || args.length !== 2 + count * width) return false;
-  const found = countSettings(s, base, listenersKey(base));
-  const hasSettings = found !== 0 && found !== OTHER_KEY_COUNT;
-  if (hasSettings || !isPlain) return count === 1 && admitSingle(s, base, args, hasSettings, found >= OTHER_KEY_COUNT);
+  const found = countSettings(s, base);
+  const hasSettings = found !== 0 && found !== LISTENERS_WEIGHT;
+  if (hasSettings || !isPlain) return count === 1 && admitSingle(s, base, args, hasSettings, found >= LISTENERS_WEIGHT);
   // The placeholders give each list room for one job, so that Lua need not grow it for a single add.
   const ids: Bytes[] = [""];
   const rows: Bytes[] = [""];

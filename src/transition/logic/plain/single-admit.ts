@@ -11,9 +11,10 @@ import { dueIn } from "../../bound.ts";
 import type { Argument, Server } from "../../server.ts";
 import { listDeadline, typeCheckDeadlines } from "../../store/deadlines.ts";
 import { createJob, isJobId } from "../../store/job.ts";
-import { jobKey, pendingKey } from "../../store/keys.ts";
+import { jobKey } from "../../store/keys.ts";
 import { assignName, isJobOrNameTaken } from "../../store/names.ts";
 import { placeInOrder } from "../../store/position.ts";
+import { waitingKey } from "../../store/ready.ts";
 import { isOpen, readSetting } from "../../store/settings.ts";
 import { wakeForNewJobIfOpen, wakeIfClaimable } from "../../store/wake.ts";
 import { emitAdded } from "../enqueue/admit-event.ts";
@@ -100,7 +101,7 @@ export function admitSingle(
   if (run.expire > 0) typeCheckDeadlines(s, base);
 
   if (hasAudience) emitAdded(s, base, run, args, ROW, id, "pending");
-  if (entry === false) placeInOrder(s, pendingKey(base), order, id, priority);
+  if (entry === false) placeInOrder(s, waitingKey(base, false), order, id, priority);
   else enterSingle(s, base, entry, id, priority);
   writeJob(s, base, row, run, args);
   if (dedup !== "") assignName(s, base, dedup, id);

@@ -6,6 +6,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { activeKey, metaKey } from "../../store/keys.ts";
+import { countActive } from "../../store/leases.ts";
 import type { Claim } from "../claim/claim-state.ts";
 import { META_CONCURRENCY } from "../claim/features.generated.ts";
 
@@ -13,7 +14,7 @@ import { META_CONCURRENCY } from "../claim/features.generated.ts";
 export function roomUnderCeiling(s: Server, claim: Claim, want: number): number {
   const meta = claim.features.settings;
   const ceiling = meta === false ? 0 : numberIn(s, meta[META_CONCURRENCY], NUMBER_MAX, 0);
-  return ceiling > 0 ? Math.min(want, Math.max(0, ceiling - s.call("ZCARD", claim.active))) : want;
+  return ceiling > 0 ? Math.min(want, Math.max(0, ceiling - countActive(s, claim.base))) : want;
 }
 
 /** Whether the active jobs have reached the limit `value`. @cold */

@@ -5,6 +5,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import { isLimited } from "../../store/blocked.generated.ts";
 import { jobKey, metaKey, metricsKey, pendingKey, ringKey, wakeKey, workersKey } from "../../store/keys.ts";
 import { CURSOR_CREDIT, CURSOR_PASSED, CURSOR_SHARE, clearCursor, readCursor } from "../../store/lanes/cursor.ts";
 import { clearWindowCount, readWindowCount, windowTtl } from "../../store/limits/rates.ts";
@@ -19,7 +20,6 @@ import {
   writeNextRun,
 } from "../../store/schedulers.ts";
 import { boundTokens } from "../../store/tokens.ts";
-import { isLimited } from "../claim/blocked.generated.ts";
 import { LEFT, REPAIRED, RIGHT } from "./repair-job.ts";
 
 /** The maximum wake list length, which other implementations may reach. */

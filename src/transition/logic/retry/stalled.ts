@@ -222,7 +222,7 @@ function emitStalled(s: Server, base: Bytes, ids: Bytes[], rows: (Bytes | false)
  */
 export function takeBack(
   s: Server,
-  active: Bytes,
+
   base: Bytes,
   maxStalled: number,
   limit: number,
@@ -230,7 +230,7 @@ export function takeBack(
 ): StalledJobs {
   const expiredLeases: StalledJobs = { recovered: [], dead: [], dropped: 0 };
   if (limit === 0) return expiredLeases;
-  const ids = findExpiredLeases(s, active, limit);
+  const ids = findExpiredLeases(s, base, limit);
   const stop = ids.length;
   if (stop === 0) return expiredLeases;
   const rows = readStalled(s, base, ids);
@@ -270,9 +270,9 @@ export function takeBack(
 const LANE_SCANS_MAX = 1000;
 
 /** Recovers up to `limit` of a lane's leases among the oldest expired ones. Returns the count. */
-export function takeBackLane(s: Server, active: Bytes, base: Bytes, lane: Bytes, limit: number): number {
+export function takeBackLane(s: Server, base: Bytes, lane: Bytes, limit: number): number {
   if (limit === 0) return 0;
-  const expiredLeases = findExpiredLeases(s, active, LANE_SCANS_MAX);
+  const expiredLeases = findExpiredLeases(s, base, LANE_SCANS_MAX);
   const ids: Bytes[] = [];
   for (const id of expiredLeases) {
     if (ids.length < limit && readField(s, jobKey(base, id), "group") === lane) ids[ids.length] = id;

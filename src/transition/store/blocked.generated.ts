@@ -1,0 +1,42 @@
+/**
+ * Generated from feature-list.ts by `npm run generate`. Do not edit: a test fails when this file is stale.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { isAtCeiling } from "../logic/rate-limit/concurrency-limit.ts";
+import { isCoolingDown } from "../logic/rate-limit/queue-cooldown.ts";
+import type { Server } from "../server.ts";
+import { queueKey } from "./keys.ts";
+import { isOpen, readSetting } from "./settings.ts";
+
+/** What event subscribers add to {@link countSettings}, which is more than all the rest together. */
+export const LISTENERS_WEIGHT = 3;
+
+/** Counts `meta` and the keys that can block the queue, and checks for event subscribers in the same command. */
+export function countSettings(s: Server, base: Bytes): number {
+  const listeners = queueKey(base, "listeners");
+  return s.call("EXISTS", queueKey(base, "meta"), queueKey(base, "rest"), listeners, listeners, listeners);
+}
+
+/** Whether {@link isLimited} can be true. */
+export function mayBeLimited(s: Server, base: Bytes): boolean {
+  return s.call("EXISTS", queueKey(base, "meta"), queueKey(base, "rest")) > 0;
+}
+
+/** Whether a feature other than the pause blocks all claims. It may run after writes. */
+export function isLimited(s: Server, base: Bytes): boolean {
+  if (isCoolingDown(s, base)) return true;
+  const value0 = readSetting(s, base, "concurrency");
+  if (value0 !== false && isAtCeiling(s, base, value0)) return true;
+  return false;
+}
+
+/** Whether a queue with settings needs a wake-up signal: it has none, and is neither paused nor limited. */
+export function needsSignal(s: Server, base: Bytes, wake: Bytes): boolean {
+  const found = s.call("EXISTS", wake, wake, queueKey(base, "rest"));
+  if (found > 1 || !isOpen(s, base)) return false;
+  if (found > 0) return !isLimited(s, base);
+  const value0 = readSetting(s, base, "concurrency");
+  if (value0 !== false && isAtCeiling(s, base, value0)) return false;
+  return true;
+}
