@@ -1,7 +1,7 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.ENQUEUE. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local S,T,s=redis.call s={
-function(a,b)if#a~=2 then return redis.error_reply("ERR EMQ.ENQUEUE takes 2 keys")elseif#b~=2 then return redis.error_reply("ERR wrong number of arguments for 'EMQ.ENQUEUE' command")else local c=string.sub(a[2],1,-8)if string.find(c,"^emq:{[^{}%z]*}:$")==nil or a[1]~=c.."job:"..b[1]or a[2]~=c.."pending"then return redis.error_reply("ERR EMQ.ENQUEUE keys do not match the wire-4 layout")end end local c=b[1]if string.sub(c,1,3)~="JOB"then return redis.error_reply("EMQKIND job id must be JOB-namespaced")end if S("EXISTS",a[1])==1 then return 0 end S("ZADD",a[2],"0",c)S("HSET",a[1],"state","pending","attempts","0","payload",b[2],nil,nil,nil,nil)return 1 end}
+function(a,b)if#a~=2 then return redis.error_reply("ERR EMQ.ENQUEUE takes 2 keys")elseif#b~=2 then return redis.error_reply("ERR wrong number of arguments for 'EMQ.ENQUEUE' command")else local c=string.sub(a[2],1,-8)if string.find(c,"^emq:{[^{}%z]*}:$")==nil or a[1]~=c.."job:"..b[1]or a[2]~=c.."pending"then return redis.error_reply("ERR EMQ.ENQUEUE keys do not match the wire-4 layout")end end local c=b[1]if string.sub(c,1,3)~="JOB"then return redis.error_reply("EMQKIND job id must be JOB-namespaced")end if S("EXISTS",a[1])==1 then return 0 end S("ZADD",a[2],"0",c)S("HSET",a[1],"state","pending","attempts","0","payload",b[2])return 1 end}
 local v=redis.REDIS_VERSION_NUM or 0
 if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
 for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "97f1a4bcc363516e";
+export const REVISION: string = "bacb22558a264824";

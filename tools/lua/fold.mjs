@@ -122,12 +122,15 @@ function foldedConcatenation(left, right) {
 export const unpacked = (node) =>
   node?.callee?.name === "unpack" && node.values.length === 1 ? node.values[0] : undefined;
 
+/** Returns the items of a list literal. The `nil`s of an empty one only reserve room (tighten.mjs). */
+export const itemsOf = (list) => list.items.filter(({ value }) => value.text !== "nil");
+
 /** A spread list literal becomes arguments. `math.min` and `math.max` of two atoms become a comparison. */
 function foldedCall(node) {
   const { callee, values } = node;
   const list = unpacked(values.at(-1));
   if (list?.type === "table")
-    return { ...node, values: [...values.slice(0, -1), ...list.items.map(({ value }) => value)] };
+    return { ...node, values: [...values.slice(0, -1), ...itemsOf(list).map(({ value }) => value)] };
   const op = callee.object?.type === "global" && callee.object.name === "math" && { min: "<", max: ">" }[callee.name];
   if (!op || values.length !== 2 || !values.every(isAtom)) return node;
   return binary("or", binary("and", binary(op, ...values), values[0]), values[1]);

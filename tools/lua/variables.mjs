@@ -3,7 +3,7 @@
  * what replaces them all, or `undefined`.
  */
 
-import { isAtom, isInteger, unpacked } from "./fold.mjs";
+import { isAtom, isInteger, itemsOf, unpacked } from "./fold.mjs";
 import { assign, contains, declare, Variable } from "./parse.mjs";
 import { isFunctionName, mentions, rewritten, substituted, usageOf, writes } from "./usage.mjs";
 
@@ -62,18 +62,23 @@ export function mergeWithCopy(variable, value, rest) {
   return [...start, ...substituted(before, variable, target), ...rest.slice(at + 1)];
 }
 
-/** Gives each field its own variable if an object is only ever indexed by constants, or spread. */
+/** Gives each field its own variable if an object is only ever indexed by constants, or only spread. */
 export function splitObject(variable, value, rest) {
   if (value?.type !== "table" || value.items.some((item) => isMultiple(item.value))) return undefined;
   let position = 0;
   const keys = value.items.map(({ name }) => (name === "" ? `[${++position}]` : name));
   const fields = new Map(keys.map((key) => [key, new Variable()]));
-  const asLiteral = { ...value, items: value.items.map((item, at) => ({ ...item, value: fields.get(keys[at]) })) };
+  const items = itemsOf(value).map((item, at) => ({ ...item, value: fields.get(keys[at]) }));
+  let isSpread = false;
+  let isIndexed = false;
   const split = rewritten(rest, variable, (node) => {
-    if (unpacked(node) === variable) return { ...node, values: [asLiteral] };
+    isSpread ||= unpacked(node) === variable;
+    isIndexed ||= node.object === variable;
+    if (unpacked(node) === variable) return { ...node, values: [{ ...value, items }] };
     return node.object === variable ? fields.get(`[${node.key?.text}]`) : undefined;
   });
-  if (mentions(split, variable) > 0) return undefined;
+  // An assignment to an index may change how many values a spread yields.
+  if (mentions(split, variable) > 0 || (isSpread && isIndexed)) return undefined;
   return [...value.items.map((item, at) => declare(fields.get(keys[at]), item.value)), ...split];
 }
 

@@ -82,6 +82,9 @@ const PROGRAMS: Record<string, Record<string, string>> = {
   "a spread list": {
     main: "()local a={}local b={`note(a,7),`note(a,2)}`note(a,1)return{math.max(3,unpack(b)),math.max(3,unpack({})),a}end",
   },
+  "a spread of an empty list that has room reserved": {
+    main: "()local a={nil,nil}local b={nil,nil}b[1]=5 return{math.max(1,unpack(a)),math.max(2,unpack(a)),math.max(3,unpack(b)),math.max(4,unpack({nil,nil}))}end",
+  },
   recursion: { main: "()return `sum(4)end", sum: "(a)if a==0 then return 0 end return a+`sum(a-1)end" },
 };
 
