@@ -4,6 +4,9 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { statusOf } from "../../src/core/engine/node-status.ts";
 import { assertQueueExists } from "../../src/features/command/queue-names.ts";
 import { type Engine, FlowProducer, type Handler, Queue, QueueEvents, Worker } from "../../src/index.ts";
+import { createBackend } from "../../src/integrations/bullmq/index.ts";
+import { createDashboard } from "../../src/integrations/dashboard/index.ts";
+import { Application } from "../bullmq/application.ts";
 import { openEngine, recordingPorts } from "../integration/valkey/setup-engine.ts";
 import { type LopsidedCluster, startLopsidedCluster } from "../server/lopsided-cluster.ts";
 import { until } from "../support/until.ts";
@@ -96,6 +99,39 @@ describe("while a cluster primary is down", () => {
     expect(hit.worker.health().state).toBe("starting");
     await restart();
     expect(await hit.queue.addAndWait("after", {})).toBe("after");
+  });
+
+  it("a new process serves the other queues if the primary is silent instead of refusing connections", async () => {
+    await connected();
+    cluster.victim.freeze();
+    onTestFinished(() => cluster.victim.thaw());
+    const engine = connection();
+    await expectWorking(open("silent", engine), engine);
+  });
+
+  it("the dashboard shows the other queues, and BullMQ workers serve them", async () => {
+    const engine = await connected();
+    await killVictim();
+    await until(() => statusOf(engine, "{emq}:").state === "down");
+    const dashboard = createDashboard({
+      connection: engine,
+      queues: ["shown", cluster.victimQueue],
+      authorize: () => true,
+    });
+    onTestFinished(() => dashboard.close());
+    const overview = async (): Promise<unknown> =>
+      (await dashboard.fetch(new Request("http://localhost/_api/overview"))).json();
+    await expect.poll(overview, { timeout: 60_000 }).toMatchObject({
+      queues: [{ name: "shown" }],
+      errors: [[cluster.victimQueue, "The cluster primary of this queue is down."]],
+    });
+
+    const bullmq = new Application(createBackend({ connection: engine }), { connection: {} });
+    onTestFinished(() => bullmq.close());
+    const ran: string[] = [];
+    bullmq.worker(async ({ name }) => void ran.push(name));
+    await bullmq.queue.add("during", {});
+    await until(() => ran.includes("during"));
   });
 
   it("a child's result reaches its parent, although an earlier one cannot", async () => {

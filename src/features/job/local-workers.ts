@@ -1,10 +1,16 @@
 /**
- * Tracks workers that share a connection with each other or with a producer (docs/protocol/wake.md).
+ * Shortcuts for a producer and workers that share a connection. docs/internals/single-job-cost.md has the measurements.
  *
- * A worker can pipeline its `TURN` behind an add, so the job starts after one round trip instead of two. If the add
- * also takes its own wake-up signal, that `TURN` is the only request. This would keep jobs from the workers of other
- * processes, so adds do it only while every signal comes back to this connection. The embedded engine has no round trip
- * to save.
+ * Normally an add pushes a wake-up signal, a worker's `BLPOP` receives it, and the worker then sends a `TURN`.
+ *
+ * 1. An idle worker sends its `TURN` directly behind the add. The job starts after one round trip instead of two.
+ * 2. While no other process waits for the queue, the add also takes its own signal, so no `BLPOP` returns. That saves
+ *    a third of the socket writes and a quarter of the client's CPU time for a lone job. It would keep jobs from other
+ *    processes, so it is used only while every signal comes back to this connection.
+ * 3. A signal goes to a worker whose completions are waiting (ack-delay.ts), so that one `TURN` serves both. That saves
+ *    a quarter of the calls under steady traffic.
+ *
+ * The embedded engine has no round trip to save, and uses none of them.
  */
 
 import type { Engine } from "../../core/engine/engine.ts";

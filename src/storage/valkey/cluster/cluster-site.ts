@@ -37,14 +37,14 @@ export const WAKE_LINES_MAX = 32;
 const REFRESH_MS_MIN = 100;
 const REFRESH_MS_MAX = 1000;
 
-/** Timeout for fetching the map from one node, including connecting, in ms. */
+/** Timeout for an internal query to one node, such as for the map, including connecting, in ms. */
 const REFRESH_TIMEOUT_MS = 3000;
 
-/** How long a connection waits for the node that owns the version key, in ms. */
-const FENCE_OWNER_MS_MAX = 3000;
-
-/** How long the primaries that have connected wait for the others before they first report that they are up, in ms. */
-const STARTUP_MS_MAX = 2000;
+/**
+ * How long the primaries that have connected wait for a silent one, in ms: at startup before they report that they are
+ * up, and in the version check. With one {@link REFRESH_TIMEOUT_MS}, this is below the default command timeout.
+ */
+const SILENT_NODE_MS_MAX = 1500;
 
 /** How long to keep a node without slots, in ms. Allows for replies in flight and slots migrating to it. */
 const SPARE_MS = 10_000;
@@ -275,7 +275,7 @@ export class ClusterSite implements Site {
     if (this.#map.takeChange()) this.#probeAll();
     for (const address of this.#map.addresses) this.#need(address);
     this.#dropSpare();
-    this.#startupTimer ??= this.#options.ports.clock.after(STARTUP_MS_MAX, () => this.#endStartup(), BACKGROUND);
+    this.#startupTimer ??= this.#options.ports.clock.after(SILENT_NODE_MS_MAX, () => this.#endStartup(), BACKGROUND);
     this.#settle();
     if (this.#isSubscriberWanted) this.startSubscriber();
   }
@@ -427,10 +427,10 @@ export class ClusterSite implements Site {
     }
     if (this.#map.sessionOf(owner) === undefined && !this.#isClosed) await this.#nextAttempt(node);
     const session = this.#map.sessionOf(owner);
-    return session === undefined ? undefined : this.#runnerFor(session, FENCE_OWNER_MS_MAX);
+    return session === undefined ? undefined : this.#runnerFor(session, REFRESH_TIMEOUT_MS);
   }
 
-  /** Resolves when the node has connected or failed to, or after {@link FENCE_OWNER_MS_MAX}. */
+  /** Resolves when the node has connected or failed to, or after {@link SILENT_NODE_MS_MAX}. */
   #nextAttempt(node: Node): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {
@@ -438,7 +438,7 @@ export class ClusterSite implements Site {
         timer.cancel();
         resolve();
       };
-      const timer = this.#options.ports.clock.after(FENCE_OWNER_MS_MAX, end);
+      const timer = this.#options.ports.clock.after(SILENT_NODE_MS_MAX, end);
       node.waiters.add(end);
       node.link.retryNow();
     });

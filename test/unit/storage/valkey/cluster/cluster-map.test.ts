@@ -60,6 +60,14 @@ describe("the cluster map", () => {
 });
 
 describe("calls in a cluster", () => {
+  it("avoid a node that has gone silent, if they have no key", async () => {
+    const { ports, dispatcher, act, a, b } = setup();
+    act();
+    await ports.clock.advance(5000);
+    void dispatcher.run(["TIME"]);
+    expect([a.texts, b.texts]).toEqual([[`EVALSHA ${KEY}`], ["TIME"]]);
+  });
+
   it("follow MOVED at once, and later calls go directly to the new owner", () => {
     const { act, a, b, ends, told } = setup();
     act();
