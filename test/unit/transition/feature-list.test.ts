@@ -6,7 +6,7 @@ import { resolveFeatures } from "../../../tools/claim/read-list.mjs";
 import { readJson } from "../../tidy/repository.ts";
 
 const spec = { keys: readJson("spec/keys.json"), record: readJson("spec/record.json") };
-const VALID = { name: "new", file: "claim/pause.ts", meta: { META_NEW: "importing" }, restrictsClaims: true };
+const VALID = { name: "new", file: "../store/wake.ts", meta: { META_NEW: "importing" }, restrictsClaims: true };
 const withEntry = (change: object) => () => resolveFeatures([...CLAIM_FEATURES, { ...VALID, ...change }], spec);
 
 it("reads only described fields of every job", () => {
@@ -20,16 +20,19 @@ it("accepts a new entry", () => {
 
 it.each<[object, string]>([
   [{ hook: {} }, 'unknown property "hook"'],
-  [{ hooks: { allowJob: "push" } }, 'unknown hook "allowJob"; use one of readSettings, allowJobs'],
+  [{ hooks: { allowJob: "pushSignal" } }, 'unknown hook "allowJob"; use one of readSettings, allowJobs'],
   [{ file: "claim/absent.ts" }, "the file src/transition/logic/claim/absent.ts does not exist"],
   [{ restrictsClaims: undefined }, "restrictsClaims must be true or false"],
   [{ meta: undefined }, "give either partOf, or the meta field or key"],
   [{ meta: undefined, partOf: "lane" }, 'partOf must name an earlier feature, not "lane"'],
   [{ meta: undefined, partOf: "order" }, 'it restricts claims, so "order" must too'],
-  [{ meta: undefined, partOf: "lanes", hooks: { endClaim: "push" } }, "endClaim runs outside a pass"],
-  [{ hooks: { allowJobs: "absent" } }, "claim/pause.ts does not export a function absent"],
-  [{ hooks: { allowJobs: "push" } }, 'push has the parameter "wake", but may take only s, claim, want'],
-  [{ restrictsClaims: false, hooks: { holdJob: "push" } }, "holdJob can hold jobs back, so restrictsClaims must be"],
+  [{ meta: undefined, partOf: "lanes", hooks: { endClaim: "pushSignal" } }, "endClaim runs outside a pass"],
+  [{ hooks: { allowJobs: "absent" } }, "../store/wake.ts does not export a function absent"],
+  [{ hooks: { allowJobs: "pushSignal" } }, 'pushSignal has the parameter "wake", but may take only s, claim, want'],
+  [
+    { restrictsClaims: false, hooks: { holdJob: "pushSignal" } },
+    "holdJob can hold jobs back, so restrictsClaims must be",
+  ],
   [{ allows: ["prefetch"] }, "a feature that restricts claims allows no shortcut"],
   [
     { restrictsClaims: false, allows: ["prefetch"], jobFields: { WAITING_LIFO: "lifo" } },
