@@ -6,7 +6,7 @@ function(a,b)local c=S("ZRANGE",a.."schedule",0,0)if(#c>0 and c[1]or"")==b then 
 function(a)if S("EXISTS",a)==0 then S("LTRIM",a,0,62)S("LPUSH",a,"1")end end)(a.."wake")end end)(a,d)return 1 end,
 function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 then return false end if string.find(a,"^[1-9]%d*$")then if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end elseif#a<4 or not string.find(a,"^[1-9]%.?%d*e%+%d%d?$")or a%1e8~=0 then return false end a=a+0 return a>=b and a<=c end,
 function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T end,
-function(a,b,c,d,e)local f=c[(d=="due"and 2 or 3)+1]c=c[2]f=f and s[2](f,0,9007199254740991)and tonumber(f)or(T or s[3]())S("ZCARD",a.."ttl")S("HDEL",a.."job:"..b,d)S("HSET",a.."job:"..b,d,e)if c then s[5](a,b,c,e-f)end return 1 end,
+function(a,b,c,d,e)local f=c[(d=="due"and 2 or 3)+1]c=c[2]f=f and s[2](f,0,9007199254740991)and tonumber(f)or(T or s[3]())S("ZCARD",a.."ttl")local g=a.."job:"..b S("HDEL",g,d)S("HSET",g,d,e)if c then s[5](a,b,c,e-f)end return 1 end,
 __index=function(s,k)local f
 f=function(a,b,c,d)if s[2](c,0,9007199254740991)then local e=math.max(0,math.min(tonumber(c)+d,9007199254740991))S("ZREM",a.."ttl",b)S("HSET",a.."job:"..b,"expires",e)S("ZADD",a.."ttl",e,b)end end s[k]=f return f end}setmetatable(s,s)
 local v=redis.REDIS_VERSION_NUM or 0

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "bacb22558a264824";
+export const REVISION: string = "fad115dab2f3452c";

@@ -12,17 +12,15 @@ import { emitAdded, readJobPlace, stateOf, valueOf, widthOfJob, writeJob } from 
 import { rejection } from "../logic/flow/flow-steps.ts";
 import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/link.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { findAudience } from "../store/events.ts";
-import { isJobId, NO_JOB_ID } from "../store/job.ts";
+import { beginChange, endChange, hasListeners, noteClaimable } from "../store/change.ts";
+import { isJobId, jobExists, NO_JOB_ID, readField } from "../store/job.ts";
 import { jobKey } from "../store/keys.ts";
 import { assignName, assignNameFor, nameOwner } from "../store/names.ts";
-import { isOpen } from "../store/settings.ts";
-import { wakeIfClaimable, wakeIfFirstDue } from "../store/wake.ts";
 
 /** The job's position in the arguments. */
 const JOB_AT = 3;
 
-/** Positions of a receipt's lifetime and names in the `new` group, counted from the end. */
+/** Positions of a receipt's lifetime and names in the `new` clause, counted from the end. */
 const RECEIPT_MS = 3;
 const ALIAS_RECEIPT = 2;
 const DEDUP_RECEIPT = 1;
@@ -36,11 +34,11 @@ function linksOf(args: Bytes[]): number[] {
   return links;
 }
 
-/** Returns the ID and state of an alias's holder, or an empty list if its hash is missing. */
-function holderOf(s: Server, base: Bytes, name: Bytes): Bytes[] {
+/** Returns the ID and state of the job that owns a name, or an empty list if its hash is missing. */
+function findOwner(s: Server, base: Bytes, name: Bytes): Bytes[] {
   const id = nameOwner(s, base, name);
   if (id === false || !s.branded(id)) return [];
-  const state = s.call("HGET", jobKey(base, id), "state");
+  const state = readField(s, jobKey(base, id), "state");
   return state === false ? [] : [id, state];
 }
 
@@ -74,16 +72,16 @@ function awaitSubstitute(
   return reply;
 }
 
-/** Keys: row, pending, base. Arguments: link, job, groups. Returns 1, 0, -1, or the deduplication result. */
+/** Keys: row, pending, base. Arguments: link, job, clauses. Returns 1, 0, -1, or the deduplication result. */
 export function child(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkChild(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   return addChild(s, keys[2], args, false);
 }
 
-/** Positions in the reply of {@link holderOf}. */
-const HOLDER_ID = 0;
-const HOLDER_STATE = 1;
+/** Positions in the reply of {@link findOwner}. */
+const OWNER_ID = 0;
+const OWNER_STATE = 1;
 
 /** Adds a child, given the validated arguments of `CHILD`. */
 export function addChild(s: Server, base: Bytes, args: Bytes[], isStep: boolean): TransitionReply {
@@ -91,36 +89,37 @@ export function addChild(s: Server, base: Bytes, args: Bytes[], isStep: boolean)
   const row = jobKey(base, id);
   if (!isJobId(id)) return rejection(s, NO_JOB_ID, isStep);
   const known = knownAs(args, JOB_AT + widthOfJob(args[JOB_AT]));
-  if (s.call("EXISTS", row) === 1) {
+  if (jobExists(s, row)) {
     if (known !== "" && !isLinked(s, base, id, args, 0, known)) return -1;
     return awaitSubstitute(s, base, id, args, 0, 0, isStep);
   }
   const alias = valueOf(args, JOB_AT, "j");
-  const named = alias === "" ? [] : holderOf(s, base, alias);
+  const named = alias === "" ? [] : findOwner(s, base, alias);
   if (named.length > 0)
     return awaitSubstitute(
       s,
       base,
-      named[HOLDER_ID],
+      named[OWNER_ID],
       args,
-      [1, named[HOLDER_ID], named[HOLDER_STATE]],
+      [1, named[OWNER_ID], named[OWNER_STATE]],
       ALIAS_RECEIPT,
       isStep,
     );
   const dedup = valueOf(args, JOB_AT, "d");
-  const held = dedup === "" ? [] : holderOf(s, base, dedup);
-  if (held.length > 0 && held[HOLDER_STATE] !== "dead" && held[HOLDER_STATE] !== "completed") {
-    return awaitSubstitute(s, base, held[HOLDER_ID], args, [2, held[HOLDER_ID]], DEDUP_RECEIPT, isStep);
+  const duplicate = dedup === "" ? [] : findOwner(s, base, dedup);
+  if (duplicate.length > 0 && duplicate[OWNER_STATE] !== "dead" && duplicate[OWNER_STATE] !== "completed") {
+    return awaitSubstitute(s, base, duplicate[OWNER_ID], args, [2, duplicate[OWNER_ID]], DEDUP_RECEIPT, isStep);
   }
-  const open = isOpen(s, base);
+  const change = beginChange(s, base);
   readJobPlace(s, base, args, JOB_AT);
-  if (findAudience(s, base) > 0) emitAdded(s, base, args, JOB_AT, stateOf(s, base, args, JOB_AT));
+  if (hasListeners(s, change)) emitAdded(s, base, args, JOB_AT, stateOf(s, base, args, JOB_AT));
   const links = linksOf(args);
   const childId = known === id ? "" : known;
-  const state = writeJob(s, base, args, JOB_AT, linkFields(base, args, 0, childId));
+  writeJob(s, change, args, JOB_AT, linkFields(base, args, 0, childId));
   for (let i = 1; i < links.length; i += 1) addParent(s, base, row, args, links[i], childId);
   writeNames(s, base, id, dedup, valueOf(args, JOB_AT, "t"), alias);
-  wakeIfClaimable(s, base, open);
-  if (state === "scheduled") wakeIfFirstDue(s, base, id);
+  noteClaimable(change);
+  endChange(s, change);
+
   return 1;
 }

@@ -24,6 +24,7 @@ import {
   isChildDone,
   isChildIgnored,
   isForgotten,
+  mayHaveFailedChildren,
   openChildCount,
   readChildEntry,
   registerChild,
@@ -31,11 +32,10 @@ import {
   writeOpenCount,
 } from "../store/flows/children.ts";
 import { hasOtherOwner, isCurrent } from "../store/holder.ts";
-import { failedKey } from "../store/keys.ts";
+import { readFields, writeField } from "../store/job.ts";
 
 /** Registers the child at `at`. Returns 0 if finished, 1 if unfinished, or 2 if unfinished and new. */
 function expectOne(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number): number {
-  const call = s.call;
   const id = args[at];
   const policy = args[at + 2];
   const known = readChildEntry(s, row, id);
@@ -51,7 +51,7 @@ function expectOne(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number
   }
   if (known === false || args[at + 3] !== "")
     registerChild(s, row, id, childEntry(base, args, at, args[at + 3], args[at + 4]));
-  if (known === false && isIgnored && policy === CONTINUE) call("HSET", row, "eager", "1");
+  if (known === false && isIgnored && policy === CONTINUE) writeField(s, row, "eager", "1");
   if (known === false && hasEnded) reindexChild(s, row, id);
   if (hasEnded) return 0;
   return known === false ? 2 : 1;
@@ -77,11 +77,10 @@ const OWNER = 2;
 export function expect(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkExpect(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
   const row = keys[0];
   const base = keys[1];
   const token = args[1];
-  const fields = call("HMGET", row, "attempts", "state", "owner");
+  const fields = readFields(s, row, ["attempts", "state", "owner"]);
   if (fields[ATTEMPTS] === false) return -1;
   if (token !== "" && !isCurrent(fields[ATTEMPTS], token)) return s.error("EMQSTALE expect token mismatch");
   if (token !== "" && fields[STATE] !== "active") return s.error("EMQSTATE job is not active");
@@ -105,7 +104,7 @@ export function expect(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (listed + (stop - 2) / 5 > UNINDEXED_CHILDREN_MAX) {
     indexAdded(s, row, countChildren(s, row) - listed, added, CHILD_OPEN);
     // A child can fail its parent before it is registered.
-    if (s.holds(failedKey(row)) === "hash") for (const id of added) reindexChild(s, row, id);
+    if (mayHaveFailedChildren(s, row)) for (const id of added) reindexChild(s, row, id);
   }
   return open;
 }

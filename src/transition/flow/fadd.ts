@@ -1,5 +1,5 @@
 /**
- * `FADD`: runs a batch of `CHILD` and `HOLD` calls in one queue.
+ * `FADD`: runs several `CHILD` and `HOLD` calls in one queue.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";

@@ -1,5 +1,5 @@
 /**
- * `FEDIT`: applies a batch of changes to the flow jobs of one queue (docs/protocol/flows.md).
+ * `FEDIT`: applies several changes to the flow jobs of one queue (docs/protocol/flows.md).
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -12,11 +12,12 @@ import { IGNORE, startNotified } from "../logic/flow/parent-links.ts";
 import { retryFinished } from "../logic/retry/retry-finished.ts";
 import { resumesSteps } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginChange, type Change, endChange, noteClaimable, noteDue } from "../store/change.ts";
 import { openChildCount } from "../store/flows/children.ts";
-import { jobKey, scheduleKey } from "../store/keys.ts";
+import { readField, readFields, replaceField } from "../store/job.ts";
+import { jobKey } from "../store/keys.ts";
 import { allowPass, reopenLane, verifyHold } from "../store/lanes/lane-hold.ts";
-import { isOpen } from "../store/settings.ts";
-import { wakeIfClaimable, wakeIfFirstDue } from "../store/wake.ts";
+import { scheduleJob, unscheduleJob } from "../store/schedule.ts";
 import { deliverFailure } from "./ffail.ts";
 
 /** Positions in the fields of an awaited job. */
@@ -47,7 +48,7 @@ function deliverResults(s: Server, base: Bytes, values: Bytes[], open: boolean):
  */
 function skipChildren(s: Server, base: Bytes, values: Bytes[]): number {
   const parent = values[0];
-  if (s.call("HGET", jobKey(base, parent), "state") !== "dead") return 0;
+  if (readField(s, jobKey(base, parent), "state") !== "dead") return 0;
   let skipped = 0;
   const stop = values.length;
   for (let i = 1; i < stop; i += 2)
@@ -60,12 +61,13 @@ function skipChildren(s: Server, base: Bytes, values: Bytes[]): number {
  *
  * @cold
  */
-function retryAll(s: Server, base: Bytes, values: Bytes[], open: boolean): number[] {
+function retryAll(s: Server, change: Change, values: Bytes[]): number[] {
+  const base = change.base;
   const outcomes: number[] = [];
   const tails: Record<string, Bytes> = {};
   const stop = values.length;
   for (let i = 1; i < stop; i += 1) outcomes[i - 1] = retryFinished(s, base, values[i], values[0], tails);
-  wakeIfClaimable(s, base, open);
+  noteClaimable(change);
   return outcomes;
 }
 
@@ -77,7 +79,7 @@ function retryAll(s: Server, base: Bytes, values: Bytes[], open: boolean): numbe
  */
 function linkJob(s: Server, base: Bytes, values: Bytes[]): number {
   const id = values[0];
-  const state = s.call("HGET", jobKey(base, id), "state");
+  const state = readField(s, jobKey(base, id), "state");
   if (state === false) return 0;
   if (isLinked(s, base, id, values, 2, values[1])) return 1;
   // The parent already knows of a dead job's failure, and needs the outcome of its retry.
@@ -86,27 +88,25 @@ function linkJob(s: Server, base: Bytes, values: Bytes[]): number {
 }
 
 /**
- * Values: a lane's holder, then IDs of jobs that it waits for. Returns those that have unfinished children.
+ * Values: a suspended job that holds a lane, then IDs of jobs that it waits for. Returns those that have unfinished children.
  *
  * @cold
  */
-function markAwaited(s: Server, base: Bytes, values: Bytes[], open: boolean): Bytes[] {
-  const call = s.call;
+function markAwaited(s: Server, change: Change, values: Bytes[]): Bytes[] {
+  const base = change.base;
   const parents: Bytes[] = [];
   const stop = values.length;
   for (let i = 1; i < stop; i += 1) {
     const row = jobKey(base, values[i]);
-    const fields = call("HMGET", row, "state", "group");
-    const group = fields[LANE];
+    const fields = readFields(s, row, ["state", "group"]);
+    const lane = fields[LANE];
     if (fields[STATE] !== false && fields[STATE] !== "completed") {
       if (openChildCount(s, row) > 0) parents[parents.length] = values[i];
-      // Deletes before writing, so that it works at `maxmemory`.
-      call("HDEL", row, "awaited_by");
-      call("HSET", row, "awaited_by", values[0]);
-      if (fields[STATE] === "pending" && group !== false) allowPass(s, base, values[i], group, values[0]);
+      replaceField(s, row, "awaited_by", values[0]);
+      if (fields[STATE] === "pending" && lane !== false) allowPass(s, base, values[i], lane, values[0]);
     }
   }
-  wakeIfClaimable(s, base, open);
+  noteClaimable(change);
   return parents;
 }
 
@@ -115,10 +115,11 @@ function markAwaited(s: Server, base: Bytes, values: Bytes[], open: boolean): By
  *
  * @cold
  */
-function checkHeldLane(s: Server, base: Bytes, group: Bytes, open: boolean): number {
-  if (verifyHold(s, base, group)) return 1;
-  reopenLane(s, base, group);
-  wakeIfClaimable(s, base, open);
+function checkHeldLane(s: Server, change: Change, lane: Bytes): number {
+  const base = change.base;
+  if (verifyHold(s, base, lane)) return 1;
+  reopenLane(s, base, lane);
+  noteClaimable(change);
   return 0;
 }
 
@@ -127,40 +128,42 @@ function checkHeldLane(s: Server, base: Bytes, group: Bytes, open: boolean): num
  *
  * @cold
  */
-function resumeJob(s: Server, base: Bytes, id: Bytes): number {
+function resumeJob(s: Server, change: Change, id: Bytes): number {
+  const base = change.base;
   const row = jobKey(base, id);
-  const state = s.call("HGET", row, "state");
-  const isAtStep = state === "scheduled" && resumesSteps(s, row, s.call("HGET", row, "attempts"));
+  const state = readField(s, row, "state");
+  const isAtStep = state === "scheduled" && resumesSteps(s, row, readField(s, row, "attempts"));
   if (state !== "awaiting_children" && !isAtStep) return 0;
-  s.call("ZREM", scheduleKey(base), id);
-  s.call("ZADD", scheduleKey(base), s.now(), id);
-  wakeIfFirstDue(s, base, id);
+  unscheduleJob(s, base, id);
+  scheduleJob(s, base, id, s.now());
+  noteDue(change, id);
   return 1;
 }
 
-function applyStep(s: Server, base: Bytes, name: Bytes, values: Bytes[], open: boolean): TransitionReply {
-  if (name === "done") return deliverResults(s, base, values, open);
+function applyStep(s: Server, change: Change, name: Bytes, values: Bytes[]): TransitionReply {
+  const base = change.base;
+  if (name === "done") return deliverResults(s, base, values, change.isQueueOpen);
   if (name === "fail") return deliverFailure(s, base, values[0], values[1], values[2], values[3]);
   if (name === "skip") return skipChildren(s, base, values);
-  if (name === "retry") return retryAll(s, base, values, open);
+  if (name === "retry") return retryAll(s, change, values);
   if (name === "link") return linkJob(s, base, values);
-  if (name === "resume") return resumeJob(s, base, values[0]);
+  if (name === "resume") return resumeJob(s, change, values[0]);
   if (name === "unused") return dropUnusedLanes(s, base, s.num(values[0]));
-  if (name === "await") return markAwaited(s, base, values, open);
-  return checkHeldLane(s, base, values[0], open);
+  if (name === "await") return markAwaited(s, change, values);
+  return checkHeldLane(s, change, values[0]);
 }
 
 /** Keys: pending, base. Arguments: steps. Returns the reply of each step. */
 export function fedit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkFedit(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[1];
-  const open = isOpen(s, base);
   const replies: TransitionReply[] = [];
   let at = 0;
   while (at < args.length) {
     const values = stepValues(s, args, at);
-    replies[replies.length] = applyStep(s, base, args[at], values, open);
+    const change = beginChange(s, keys[1]);
+    replies[replies.length] = applyStep(s, change, args[at], values);
+    endChange(s, change);
     at += 2 + values.length;
   }
   return replies;

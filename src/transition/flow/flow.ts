@@ -3,7 +3,6 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
-import { SPREAD_MAX } from "../bound.ts";
 import { checkFlow } from "../check/flow/flow.generated.ts";
 import { backlogError, hasTenancy, readBacklog, takeRoom } from "../logic/enqueue/backlog.ts";
 import { childrenAt } from "../logic/flow/flow-args.ts";
@@ -20,14 +19,16 @@ import {
 } from "../logic/flow/flow-job.ts";
 import { linkFields } from "../logic/flow/link.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { writePairs } from "../store/bulk.ts";
-import { findAudience } from "../store/events.ts";
+import { typeCheckAwaiting } from "../store/awaiting.ts";
+import { beginChange, endChange, hasListeners, noteClaimable } from "../store/change.ts";
+import { typeCheckDeadlines } from "../store/deadlines.ts";
 import { indexNewParent } from "../store/flows/child-index.ts";
-import { isJobId, NO_JOB_ID } from "../store/job.ts";
-import { awaitingKey, childrenKey, jobKey, pendingKey, scheduleKey, ttlKey } from "../store/keys.ts";
+import { registerChildren } from "../store/flows/children.ts";
+import { countJobs, isJobId, jobExists, NO_JOB_ID } from "../store/job.ts";
+import { jobKey } from "../store/keys.ts";
 import { readLanes } from "../store/lanes/lane.ts";
-import { isOpen } from "../store/settings.ts";
-import { wakeIfClaimable, wakeWorker } from "../store/wake.ts";
+import { typeCheckPending } from "../store/ready.ts";
+import { typeCheckSchedule } from "../store/schedule.ts";
 
 /** The children's keys follow this one. */
 const ROWS_AT = 3;
@@ -44,18 +45,18 @@ function jobsOf(args: Bytes[]): number[] {
 }
 
 /** Splits the children into runs that differ only in ID and payload. */
-function groupsOf(args: Bytes[], jobs: number[]): number[][] {
-  const groups: number[][] = [];
-  let group: number[] = [];
+function runsOf(args: Bytes[], jobs: number[]): number[][] {
+  const runs: number[][] = [];
+  let run: number[] = [];
   for (const at of jobs) {
-    if (group.length > 0 && (args[at - 1] !== args[group[0] - 1] || !isLike(args, at, group[0]))) {
-      groups[groups.length] = group;
-      group = [];
+    if (run.length > 0 && (args[at - 1] !== args[run[0] - 1] || !isLike(args, at, run[0]))) {
+      runs[runs.length] = run;
+      run = [];
     }
-    group[group.length] = at;
+    run[run.length] = at;
   }
-  groups[groups.length] = group;
-  return groups;
+  runs[runs.length] = run;
+  return runs;
 }
 
 /** Whether the keys after the third are the children's hashes, in order. */
@@ -66,27 +67,13 @@ function isLaidOut(keys: Bytes[], args: Bytes[], jobs: number[]): boolean {
   return true;
 }
 
-/** Whether none of the children exists, checked in batches. */
-function areFresh(s: Server, keys: Bytes[]): boolean {
-  let part: Bytes[] = [];
-  const stop = keys.length;
-  for (let i = ROWS_AT; i < stop; i += 1) {
-    part[part.length] = keys[i];
-    if (part.length >= SPREAD_MAX || i === stop - 1) {
-      if (s.call("EXISTS", ...part) > 0) return false;
-      part = [];
-    }
-  }
-  return true;
-}
-
-/** Validates the children. Returns an error or an empty string. */
+/** Returns an error if a child exists already, or else an empty string. */
 function judgeChildren(s: Server, keys: Bytes[], args: Bytes[], jobs: number[]): Bytes {
-  if (areFresh(s, keys)) return "";
+  const rows: Bytes[] = [];
   const stop = jobs.length;
-  for (let i = 0; i < stop; i += 1) {
-    if (s.call("EXISTS", keys[ROWS_AT + i]) === 1) return `EMQSTATE child exists ${args[jobs[i] + 1]}`;
-  }
+  for (let i = 0; i < stop; i += 1) rows[i] = keys[ROWS_AT + i];
+  if (countJobs(s, rows) === 0) return "";
+  for (let i = 0; i < stop; i += 1) if (jobExists(s, rows[i])) return `EMQSTATE child exists ${args[jobs[i] + 1]}`;
   return "";
 }
 
@@ -102,16 +89,15 @@ function judgeBacklog(s: Server, base: Bytes, args: Bytes[], jobs: number[]): By
 
 /** Type-checks the jobs' destination keys. */
 function readPlaces(s: Server, base: Bytes, args: Bytes[], jobs: number[]): void {
-  const call = s.call;
   const lanes: Bytes[] = [];
   for (const at of jobs) {
     const lane = laneOf(args, at);
     if (lane !== false) lanes[lanes.length] = lane;
   }
-  call("ZCARD", pendingKey(base));
-  call("ZCARD", scheduleKey(base));
-  call("ZCARD", awaitingKey(base));
-  call("ZCARD", ttlKey(base));
+  typeCheckPending(s, base);
+  typeCheckSchedule(s, base);
+  typeCheckAwaiting(s, base);
+  typeCheckDeadlines(s, base);
   readLanes(s, base, lanes, 1);
 }
 
@@ -130,34 +116,33 @@ export function flow(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   if (!isLaidOut(keys, args, jobs)) return s.error("ERR EMQ.FLOW keys do not match the wire-4 layout");
   if (!isJobId(args[1])) return s.error(NO_JOB_ID);
   for (const at of jobs) if (!isJobId(args[at + 1])) return s.error(NO_JOB_ID);
-  if (s.call("EXISTS", keys[0]) === 1) return 0;
+  if (jobExists(s, keys[0])) return 0;
   const taken = judgeChildren(s, keys, args, jobs);
   if (taken !== "") return s.error(taken);
   const full = hasTenancy(s, base) ? judgeBacklog(s, base, args, jobs) : "";
   if (full !== "") return s.error(full);
-  const open = isOpen(s, base);
+  const change = beginChange(s, base);
   readPlaces(s, base, args, jobs);
-  if (findAudience(s, base) > 0) emitAllAdded(s, base, args, jobs);
+  if (hasListeners(s, change)) emitAllAdded(s, base, args, jobs);
   writeParent(s, base, args, 0, [], jobs.length);
-  const later: Record<string, boolean> = {};
+
   const known: Bytes[] = [];
-  for (const group of groupsOf(args, jobs)) {
-    const policy = args[group[0] - 1];
+  for (const run of runsOf(args, jobs)) {
+    const policy = args[run[0] - 1];
     const links = linkFields(base, [args[1], "", policy], 0, "");
     const entry = `${policy}\0`;
-    const isDirect = isDirectShape(args[group[0]]);
-    if (isDirect) writeAlike(s, base, args, group, links);
-    for (const at of group) {
+    const isDirect = isDirectShape(args[run[0]]);
+    if (isDirect) writeAlike(s, base, args, run, links);
+    for (const at of run) {
       const id = args[at + 1];
       known[known.length] = id;
       known[known.length] = entry;
-      if (!isDirect && writeJob(s, base, args, at, links) === "scheduled") later[`s:${id}`] = true;
+      if (!isDirect) writeJob(s, change, args, at, links);
     }
   }
-  writePairs(s, childrenKey(keys[0]), known);
+  registerChildren(s, keys[0], known);
   indexNewParent(s, keys[0], known);
-  wakeIfClaimable(s, base, open);
-  const head = s.call("ZRANGE", scheduleKey(base), 0, 0);
-  if (head.length > 0 && later[`s:${head[0]}`] === true) wakeWorker(s, base);
+  noteClaimable(change);
+  endChange(s, change);
   return jobs.length;
 }

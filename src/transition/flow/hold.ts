@@ -12,11 +12,13 @@ import { childEntry, emitAdded, widthOfJob, writeParent } from "../logic/flow/fl
 import { rejection } from "../logic/flow/flow-steps.ts";
 import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/link.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { writePairs } from "../store/bulk.ts";
+import { typeCheckAwaiting } from "../store/awaiting.ts";
+import { typeCheckDeadlines } from "../store/deadlines.ts";
 import { findAudience } from "../store/events.ts";
 import { indexNewParent } from "../store/flows/child-index.ts";
-import { isJobId, NO_JOB_ID } from "../store/job.ts";
-import { awaitingKey, childrenKey, jobKey, ttlKey } from "../store/keys.ts";
+import { registerChildren } from "../store/flows/children.ts";
+import { isJobId, jobExists, NO_JOB_ID } from "../store/job.ts";
+import { jobKey } from "../store/keys.ts";
 
 /** The positions of parent links, starting at `from`. */
 function linksOf(args: Bytes[], from: number): number[] {
@@ -40,7 +42,7 @@ function childrenOf(base: Bytes, args: Bytes[], from: number): Bytes[] {
   return pairs;
 }
 
-/** Keys: row, pending, base. Arguments: n, job, link, groups. Returns 1, 0 if the job exists, or -1. */
+/** Keys: row, pending, base. Arguments: n, job, link, clauses. Returns 1, 0 if the job exists, or -1. */
 export function hold(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkHold(s, keys, args);
   if (rejection !== "") return s.error(rejection);
@@ -49,27 +51,26 @@ export function hold(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
 
 /** Adds a waiting parent, given the validated arguments of `HOLD`. */
 export function addParentJob(s: Server, base: Bytes, args: Bytes[], isStep: boolean): TransitionReply {
-  const call = s.call;
   const id = args[2];
   const row = jobKey(base, id);
   if (!isJobId(id)) return rejection(s, NO_JOB_ID, isStep);
   const from = 1 + widthOfJob(args[1]);
   const links = linksOf(args, from);
   const known = knownAs(args, from + 3);
-  if (call("EXISTS", row) === 1) {
+  if (jobExists(s, row)) {
     if (known !== "" && links.length > 0 && !isLinked(s, base, id, args, links[0], known)) return -1;
     const full = links.length > 0 ? linkExisting(s, base, id, args, links, known === "" ? id : known) : "";
     return full === "" ? 0 : rejection(s, full, isStep);
   }
-  call("ZCARD", awaitingKey(base));
-  call("ZCARD", ttlKey(base));
+  typeCheckAwaiting(s, base);
+  typeCheckDeadlines(s, base);
   if (findAudience(s, base) > 0) emitAdded(s, base, args, 1, "awaiting_children");
   const childId = known === id ? "" : known;
   const first: Bytes[] = links.length > 0 ? linkFields(base, args, links[0], childId) : [];
   writeParent(s, base, args, 1, first, s.num(args[0]));
   for (let i = 1; i < links.length; i += 1) addParent(s, base, row, args, links[i], childId);
   const children = childrenOf(base, args, from);
-  writePairs(s, childrenKey(row), children);
+  registerChildren(s, row, children);
   indexNewParent(s, row, children);
   return 1;
 }

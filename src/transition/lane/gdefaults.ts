@@ -12,6 +12,7 @@ import { markTenancy } from "../store/lanes/lane-defaults.ts";
 import { hasLaneIndex, renewIndex } from "../store/lanes/lane-index.ts";
 import { typeCheckLaneCaps } from "../store/lanes/lane-settings.ts";
 import { countCooldowns } from "../store/limits/cooldowns.ts";
+import { clearSetting, readSetting, writeSettings } from "../store/settings.ts";
 
 /** Positions in the arguments. */
 const CONCURRENCY = 0;
@@ -23,40 +24,39 @@ const MAX_WAITING = 7;
 const FAIRNESS = 8;
 
 /** Stores a setting, or removes it for the value `none`. Returns 1 if it changed. */
-function store(s: Server, meta: Bytes, field: Bytes, value: Bytes, none: Bytes): number {
-  const before = s.call("HGET", meta, field);
+function store(s: Server, base: Bytes, field: Bytes, value: Bytes, none: Bytes): number {
+  const before = readSetting(s, base, field);
   if (value === "" || value === (before === false ? none : before)) return 0;
   // Deleting first lets the command run on a full server.
-  s.call("HDEL", meta, field);
-  if (value !== none) s.call("HSET", meta, field, value);
+  clearSetting(s, base, field);
+  if (value !== none) writeSettings(s, base, [field, value]);
   return 1;
 }
 
 /** Returns the number of the rate's fields that changed. */
-function storeRate(s: Server, meta: Bytes, args: Bytes[]): number {
+function storeRate(s: Server, base: Bytes, args: Bytes[]): number {
   if (args[RATE_MAX] === "") return 0;
   const isRemoved = args[RATE_MAX] === "0";
   const burst = burstOf(args, RATE_MAX);
-  const max = store(s, meta, "lane_max", args[RATE_MAX], "0");
-  const duration = store(s, meta, "lane_duration", isRemoved ? "0" : args[RATE_DURATION], "0");
-  return max + duration + store(s, meta, "lane_burst", isRemoved || burst === "" ? "window" : burst, "window");
+  const max = store(s, base, "lane_max", args[RATE_MAX], "0");
+  const duration = store(s, base, "lane_duration", isRemoved ? "0" : args[RATE_DURATION], "0");
+  return max + duration + store(s, base, "lane_burst", isRemoved || burst === "" ? "window" : burst, "window");
 }
 
 /** Keys: meta, base. Returns how many lanes `GREVIEW` must look at for their limits, and for their rates. */
 export function gdefaults(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGdefaults(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const meta = keys[0];
   const base = keys[1];
   const full = countInheritedLimits(s, base);
   const cooling = countCooldowns(s, base);
   typeCheckLaneCaps(s, base);
-  const concurrency = store(s, meta, "lane_concurrency", args[CONCURRENCY], "0");
-  const order = store(s, meta, "lane_ordered", args[ORDERED], "0");
-  const rate = storeRate(s, meta, args);
-  store(s, meta, "lane_max_waiting", args[LANE_MAX_WAITING], "0");
-  if (args[FAIRNESS] !== "same") store(s, meta, "fairness", args[FAIRNESS], "jobs");
-  if (store(s, meta, "max_waiting", args[MAX_WAITING], "0") === 1 && hasLaneIndex(s, base)) renewIndex(s, base);
+  const concurrency = store(s, base, "lane_concurrency", args[CONCURRENCY], "0");
+  const order = store(s, base, "lane_ordered", args[ORDERED], "0");
+  const rate = storeRate(s, base, args);
+  store(s, base, "lane_max_waiting", args[LANE_MAX_WAITING], "0");
+  if (args[FAIRNESS] !== "same") store(s, base, "fairness", args[FAIRNESS], "jobs");
+  if (store(s, base, "max_waiting", args[MAX_WAITING], "0") === 1 && hasLaneIndex(s, base)) renewIndex(s, base);
   markTenancy(s, base);
   return [concurrency + order > 0 ? full : 0, rate > 0 ? cooling : 0];
 }

@@ -9,13 +9,12 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGenqueue } from "../check/lane/genqueue.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isJobId, NO_JOB_ID } from "../store/job.ts";
-import { wakeKey } from "../store/keys.ts";
+import { createJob, isJobId, jobExists, NO_JOB_ID } from "../store/job.ts";
 import { addToLaneOnly } from "../store/lanes/lane.ts";
 import { laneDepth } from "../store/lanes/lane-jobs.ts";
 import { isUnderLimit } from "../store/lanes/lane-settings.ts";
 import { appendToRing, typeCheckRing } from "../store/lanes/ring.ts";
-import { wakeUnconditionally } from "../store/wake.ts";
+import { typeCheckSignals, wakeUnconditionally } from "../store/wake.ts";
 
 /**
  * Keys: row, lane, ring, paused, glimit, gactive, wake. Arguments: id, payload, group. Returns 1, or 0 for a duplicate.
@@ -25,19 +24,18 @@ export function genqueue(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   if (rejection !== "") return s.error(rejection);
   const row = keys[0];
   const id = args[0];
-  const group = args[2];
+  const lane = args[2];
   if (!isJobId(id)) return s.error(NO_JOB_ID);
-  const call = s.call;
-  if (call("EXISTS", row) === 1) return 0;
+  if (jobExists(s, row)) return 0;
   const base = keys[2].slice(0, -4);
-  const first = laneDepth(s, base, group) === 0;
+  const first = laneDepth(s, base, lane) === 0;
   typeCheckRing(s, base);
-  call("LLEN", wakeKey(base));
-  const servable = isUnderLimit(s, base, group);
-  addToLaneOnly(s, base, group, id);
-  call("HSET", row, "state", "pending", "attempts", "0", "payload", args[1], "group", group);
+  typeCheckSignals(s, base);
+  const servable = isUnderLimit(s, base, lane);
+  addToLaneOnly(s, base, lane, id);
+  createJob(s, row, "pending", args[1], ["group", lane]);
   if (first && servable) {
-    appendToRing(s, base, group);
+    appendToRing(s, base, lane);
     wakeUnconditionally(s, keys[6]);
   }
   return 1;

@@ -99,13 +99,14 @@ export function gindex(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   let stage = continues ? indexValue(s, base, "{stage}") : 0;
   const page = pageOfStage(s, base, rotation, stage, continues ? indexValue(s, base, "{cursor}") : 0);
   const lanes: Bytes[] = [];
-  for (const group of page.lanes) if (s.name(group)) lanes[lanes.length] = group;
+  for (const lane of page.lanes) if (s.name(lane)) lanes[lanes.length] = lane;
   if (!exists) {
     // Type-checks the lanes before the first write, as `indexLanes` does.
-    for (const group of lanes) typeCheckLaneJobs(s, base, group);
+    for (const lane of lanes) typeCheckLaneJobs(s, base, lane);
     resetIndex(s, base);
   }
-  // The overflow may have outdated entries, so it counts only once an older script has appended to a full ring.
+  // The index must list at least the ring's lanes. The overflow may have outdated entries, so its lanes are counted
+  // only if the ring is overlong, which shows that a script without the index has run.
   const lacksLanes = countIndexedNames(s, base) - 1 < (onRing > RING_MAX ? rotation.size : onRing);
   const isWrong = indexLanes(s, base, lanes) || lacksLanes;
   if (args.length > 0) renewAges(s, base);

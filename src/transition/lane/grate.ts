@@ -10,13 +10,12 @@ import { checkGrate } from "../check/lane/grate.generated.ts";
 import { endLaneCooldown } from "../logic/lane/lane-review.ts";
 import { burstOf, changesCounting } from "../logic/rate-limit/rate.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginChange, endChange, noteClaimable } from "../store/change.ts";
 import { readLanes } from "../store/lanes/lane.ts";
 import { EXEMPT_RATE, isExemptionFull, setFlag } from "../store/lanes/lane-defaults.ts";
 import { LANE_SETTINGS_MAX, SETTINGS_FULL } from "../store/lanes/lane-settings.ts";
 import { typeCheckBackoffs } from "../store/limits/cooldowns.ts";
 import { countRateFields, countRoutedName, forgetSpent, readLaneRateRule, setLaneRate } from "../store/limits/rates.ts";
-import { isOpen } from "../store/settings.ts";
-import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Maximum fields in `rate`. A lane needs three before any usage, and six in a sliding window. */
 const FIELDS_MAX = 3 * LANE_SETTINGS_MAX;
@@ -40,7 +39,7 @@ export function grate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const isExempt = args.length > 5 && !isWanted;
   if (isExemptionFull(s, base, lane, isExempt)) return s.error(SETTINGS_FULL);
   typeCheckBackoffs(s, base);
-  const open = isOpen(s, base);
+  const change = beginChange(s, base);
   readLanes(s, base, [lane], 1);
   endLaneCooldown(s, base, lane);
   if (!isWanted || changesCounting(before, args[2], burst)) forgetSpent(s, base, lane);
@@ -49,6 +48,7 @@ export function grate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     countRoutedName(s, base, isWanted ? 1 : -1);
   }
   setFlag(s, base, lane, EXEMPT_RATE, isExempt);
-  wakeIfClaimable(s, base, open);
+  noteClaimable(change);
+  endChange(s, change);
   return 1;
 }

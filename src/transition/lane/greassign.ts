@@ -6,14 +6,14 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGreassign } from "../check/lane/greassign.generated.ts";
 import { hasTenancy, laneRoom, readDefaultCap } from "../logic/enqueue/backlog.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginChange, endChange, noteClaimable } from "../store/change.ts";
+import { clearField, readFields, writeField } from "../store/job.ts";
 import { leaveLane, readLanes } from "../store/lanes/lane.ts";
 import { scoreInLane } from "../store/lanes/lane-jobs.ts";
 import { placeReady } from "../store/ready.ts";
-import { isOpen } from "../store/settings.ts";
-import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Positions in the fields that {@link greassign} reads. */
-const GROUP = 0;
+const LANE = 0;
 const PRIORITY = 1;
 
 /** Keys: row, lane, ring, paused, glimit, gactive, wake, base. Arguments: id, dst. Returns 1, 0, -1 or -2. */
@@ -21,23 +21,23 @@ export function greassign(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   const rejection = checkGreassign(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const row = keys[0];
-  const call = s.call;
   const base = keys[7];
   const id = args[0];
-  const fields = call("HMGET", row, "group", "priority");
-  const source = fields[GROUP];
+  const fields = readFields(s, row, ["group", "priority"]);
+  const source = fields[LANE];
   if (source === false) return -1;
   if (source === args[1]) return 0;
   if (scoreInLane(s, base, source, id) === false) return -2;
   if (hasTenancy(s, base) && laneRoom(s, base, args[1], readDefaultCap(s, base)) <= 0) {
     return s.error(`EMQBACKLOG no room in lane ${args[1]}`);
   }
-  const open = isOpen(s, base);
+  const change = beginChange(s, base);
   readLanes(s, base, [source, args[1]], 1);
   leaveLane(s, base, source, id);
-  call("HDEL", row, "held");
-  call("HSET", row, "group", args[1]);
+  clearField(s, row, "held");
+  writeField(s, row, "group", args[1]);
   placeReady(s, base, id, args[1], fields[PRIORITY]);
-  wakeIfClaimable(s, base, open);
+  noteClaimable(change);
+  endChange(s, change);
   return 1;
 }

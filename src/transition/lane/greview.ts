@@ -1,19 +1,18 @@
 /**
- * `GREVIEW`: returns one page of the lanes that an earlier default holds back to the ring.
+ * `GREVIEW`: after a default has changed, puts one page of the lanes that it blocked back on the ring.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGreview } from "../check/lane/greview.generated.ts";
 import { endLaneCooldown, reviewLimit } from "../logic/lane/lane-review.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginChange, endChange, noteClaimable } from "../store/change.ts";
 import { readLanes } from "../store/lanes/lane.ts";
 import { isListedAsHeld, typeCheckHeldLanes, verifyHold } from "../store/lanes/lane-hold.ts";
 import { scanLanes } from "../store/lanes/lane-scan.ts";
 import { overflowSize } from "../store/lanes/overflow.ts";
 import { isBackingOff, throttledLanes } from "../store/limits/cooldowns.ts";
 import { hasOwnRate } from "../store/limits/rates.ts";
-import { isOpen } from "../store/settings.ts";
-import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Cooldowns examined per call. */
 const PAGE = 100;
@@ -49,8 +48,9 @@ export function greview(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const rejection = checkGreview(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const base = keys[1];
-  const open = isOpen(s, base);
+  const change = beginChange(s, base);
   const next = args[0] === "limits" ? reviewLimits(s, base, args[1]) : reviewRates(s, base, s.num(args[1]));
-  wakeIfClaimable(s, base, open);
+  noteClaimable(change);
+  endChange(s, change);
   return next;
 }

@@ -14,8 +14,8 @@ export function lanecounts(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   if (rejection !== "") return s.error(rejection);
   const defaults = readLaneDefaults(s, keys[1]);
   const out: number[] = [];
-  for (const group of args) {
-    const counts = readLaneCounts(s, keys[1], group, defaults);
+  for (const lane of args) {
+    const counts = readLaneCounts(s, keys[1], lane, defaults);
     out[out.length] = counts.depth;
     out[out.length] = counts.active;
     out[out.length] = counts.limit;

@@ -10,6 +10,7 @@ import { type LaneCounts, readLaneCounts } from "../logic/lane/lane-counts.ts";
 import { readEffectiveRate } from "../logic/lane/lane-rate.ts";
 import type { Rate } from "../logic/rate-limit/rate.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { readField } from "../store/job.ts";
 import { jobKey } from "../store/keys.ts";
 import { countDelayed } from "../store/lanes/away-jobs.ts";
 import { storedInheritedLimit } from "../store/lanes/inherited-limits.ts";
@@ -38,7 +39,7 @@ function ownFlags(s: Server, base: Bytes, lane: Bytes, rate: Rate | false): numb
 function awaitsDelay(s: Server, base: Bytes, lane: Bytes): boolean {
   const head = headOfLane(s, base, lane);
   if (head.length === 0 || hasHoldEntries(s, base, lane)) return false;
-  return numberIn(s, s.call("HGET", jobKey(base, head[0]), "due"), NUMBER_MAX, 0) > s.now();
+  return numberIn(s, readField(s, jobKey(base, head[0]), "due"), NUMBER_MAX, 0) > s.now();
 }
 
 /** Returns why a lane can start no job, or an empty string. */

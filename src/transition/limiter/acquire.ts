@@ -111,7 +111,7 @@ function deferJob(s: Server, limiter: Limiter, job: Bytes, supply: Supply, waiti
     Math.max(BACKLOG_MS_MAX, windowsWaitMs(s, supply.windows, 0, 0, 0)),
   );
   let backlogMs = Math.max(0, delayOf(s, supply, ahead, waiting) - firstMs) + Math.floor(fullMs / 4);
-  // A prime step scatters neighbours over the whole range.
+  // Beyond the bound, spread jobs over the whole range. Multiplying by a prime keeps consecutive jobs apart.
   if (backlogMs > BACKLOG_MS_MAX) {
     const scattered = (ahead + 1) * 104729;
     backlogMs = scattered - Math.floor(scattered / BACKLOG_MS_MAX) * BACKLOG_MS_MAX;

@@ -1,8 +1,8 @@
 /**
  * `DRAIN`: removes waiting jobs in batches.
  *
- * The order is `pending`, the schedule (if declared), lanes on the ring, then other lanes. Each non-empty lane yields a
- * job, which bounds the lanes visited. Empty lanes have a separate budget of the same size.
+ * The order is `pending`, the schedule (if declared), lanes on the ring, then other lanes. Every lane that has
+ * jobs uses up some of the budget, which bounds the lanes visited. Empty lanes have a separate budget of the same size.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -11,29 +11,28 @@ import { markDrained } from "../logic/claim/reservation.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { type Drain, drainScheduled, drainWaiting } from "../logic/remove/drain.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginChange, endChange, noteClaimable } from "../store/change.ts";
 import { findAudience } from "../store/events.ts";
-import { laneKey, pendingKey } from "../store/keys.ts";
 import { laneChanged } from "../store/lanes/lane-index.ts";
 import { hasLaneJobs } from "../store/lanes/lane-jobs.ts";
 import { type LaneSettings, scanLanes } from "../store/lanes/lane-scan.ts";
 import { dropFirstOnRing, fillRing, firstOnRing, ringLength } from "../store/lanes/ring.ts";
-import { isOpen } from "../store/settings.ts";
-import { wakeIfClaimable } from "../store/wake.ts";
+import { hasPendingJobs } from "../store/ready.ts";
 
 /** Drains lanes from the head of the ring and drops the emptied ones. Returns the number of jobs removed. */
 function drainRing(s: Server, base: Bytes, budget: number, how: Drain): number {
   let drained = 0;
   let empty = 0;
   while (drained < budget && empty < budget) {
-    let group = firstOnRing(s, base);
-    if (group === false && fillRing(s, base) > 0) group = firstOnRing(s, base);
-    if (group === false) return drained;
-    const lane = laneKey(base, group);
+    let lane = firstOnRing(s, base);
+    if (lane === false && fillRing(s, base) > 0) lane = firstOnRing(s, base);
+    if (lane === false) return drained;
+
     const removed = drainWaiting(s, base, lane, budget - drained, how);
     if (removed === 0) empty += 1;
-    else laneChanged(s, base, group);
+    else laneChanged(s, base, lane);
     drained += removed;
-    if (!hasLaneJobs(s, base, group)) dropFirstOnRing(s, base);
+    if (!hasLaneJobs(s, base, lane)) dropFirstOnRing(s, base);
   }
   return drained;
 }
@@ -47,7 +46,7 @@ function drainNamed(s: Server, base: Bytes, settings: LaneSettings, budget: numb
     const page = scanLanes(s, base, settings, cursor);
     for (const lane of page.lanes) {
       scans += 1;
-      const removed = drainWaiting(s, base, laneKey(base, lane), budget - drained, how);
+      const removed = drainWaiting(s, base, lane, budget - drained, how);
       if (removed > 0) laneChanged(s, base, lane);
       drained += removed;
     }
@@ -66,14 +65,15 @@ export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (rejection !== "") return s.error(rejection);
   const base = keys[1];
   const budget = s.num(args[0]);
-  const open = isOpen(s, base);
+  const change = beginChange(s, base);
   const how: Drain = { audience: findAudience(s, base), failure: args.length > 2 ? DISCARDED_ERROR : "" };
   if (args.length > 3) {
     const removed = keys.length > 2 ? drainScheduled(s, base, s.num(args[3]), budget, how) : 0;
-    wakeIfClaimable(s, base, open);
+    noteClaimable(change);
+    endChange(s, change);
     return removed;
   }
-  let drained = drainWaiting(s, base, keys[0], budget, how);
+  let drained = drainWaiting(s, base, false, budget, how);
   if (keys.length > 2) drained += drainScheduled(s, base, -1, budget - drained, how);
   if (args[1] === "1") {
     drained += drainRing(s, base, budget - drained, how);
@@ -87,7 +87,8 @@ export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
       drained += drainNamed(s, base, "rest", budget - drained, how);
     }
   }
-  if (s.call("EXISTS", pendingKey(base)) === 0) markDrained(s, base);
-  wakeIfClaimable(s, base, open);
+  if (!hasPendingJobs(s, base)) markDrained(s, base);
+  noteClaimable(change);
+  endChange(s, change);
   return drained;
 }

@@ -8,17 +8,18 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkObliterate } from "../check/operator/obliterate.generated.ts";
-import { type Notice, noteLast, notifyRemoved } from "../logic/flow/notify-parents.ts";
+import { type Notice, noteLast } from "../logic/flow/notify-parents.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
-import { startNotified } from "../logic/flow/parent-links.ts";
+import { signalRemoved, startNotified } from "../logic/flow/parent-links.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { deleteKeys, removeMembers } from "../store/bulk.ts";
-import { gatherRow } from "../store/job.ts";
-import { activeKey, jobKey, laneKey, queueKey } from "../store/keys.ts";
+import { isReadableJob, readFields, unlinkJobs } from "../store/job.ts";
+import { jobKey } from "../store/keys.ts";
 import { deleteIndex } from "../store/lanes/lane-index.ts";
 import { hasLaneJobs } from "../store/lanes/lane-jobs.ts";
 import { deleteLaneEntry, type LaneSettings, scanLanes } from "../store/lanes/lane-scan.ts";
 import { dropFirstOnRing, firstOnRing } from "../store/lanes/ring.ts";
+import { countActive } from "../store/leases.ts";
+import { firstInState, unlistAllFromState } from "../store/membership.ts";
 import { isOpen } from "../store/settings.ts";
 
 /** Keys that name lanes which may not be on the ring. */
@@ -34,8 +35,7 @@ function noteGone(s: Server, base: Bytes, ids: Bytes[], failure: Bytes): Notice[
   const notified = startNotified();
   for (const id of ids) {
     const row = jobKey(base, id);
-    const fields: (Bytes | false)[] =
-      s.holds(row) === "hash" ? s.call("HMGET", row, "state", "parent") : [false, false];
+    const fields: (Bytes | false)[] = isReadableJob(s, row) ? readFields(s, row, ["state", "parent"]) : [false, false];
     const state = fields[STATE];
     const parent = fields[PARENT];
     if (parent !== false && state !== "dead" && state !== "completed") {
@@ -46,16 +46,14 @@ function noteGone(s: Server, base: Bytes, ids: Bytes[], failure: Bytes): Notice[
   return notices;
 }
 
-/** Unlinks up to `most` jobs of a set with their related keys. Returns the count. */
-function wipe(s: Server, base: Bytes, set: Bytes, most: number, failure: Bytes): number {
+/** Unlinks up to `most` jobs of one state or lane with their related keys. Returns the count. */
+function wipe(s: Server, base: Bytes, state: Bytes, lane: Bytes | false, most: number, failure: Bytes): number {
   if (most <= 0) return 0;
-  const ids = s.call("ZRANGE", set, 0, most - 1);
-  const toDelete: Bytes[] = [];
+  const ids = firstInState(s, base, state, lane, most);
   const notices = noteGone(s, base, ids, failure);
-  for (const id of ids) gatherRow(toDelete, jobKey(base, id));
-  deleteKeys(s, "UNLINK", toDelete);
-  removeMembers(s, set, ids);
-  for (const notice of notices) notifyRemoved(s, base, notice);
+  unlinkJobs(s, base, ids);
+  unlistAllFromState(s, base, state, lane, ids);
+  for (const notice of notices) signalRemoved(s, base, notice.links, notice.failure);
   return ids.length;
 }
 
@@ -63,11 +61,10 @@ function wipe(s: Server, base: Bytes, set: Bytes, most: number, failure: Bytes):
 function wipeRing(s: Server, base: Bytes, budget: number, failure: Bytes): number {
   let left = budget;
   while (left > 0) {
-    const group = firstOnRing(s, base);
-    if (group === false) return left;
-    const lane = laneKey(base, group);
-    left -= wipe(s, base, lane, left, failure) + 1;
-    if (!hasLaneJobs(s, base, group)) dropFirstOnRing(s, base);
+    const lane = firstOnRing(s, base);
+    if (lane === false) return left;
+    left -= wipe(s, base, "pending", lane, left, failure) + 1;
+    if (!hasLaneJobs(s, base, lane)) dropFirstOnRing(s, base);
   }
   return left;
 }
@@ -80,8 +77,7 @@ function wipeNamed(s: Server, base: Bytes, settings: LaneSettings, budget: numbe
     const page = scanLanes(s, base, settings, cursor);
     const stop = page.lanes.length;
     for (let i = 0; i < stop && left > 0; i += 1) {
-      const lane = laneKey(base, page.lanes[i]);
-      left -= wipe(s, base, lane, left, failure) + 1;
+      left -= wipe(s, base, "pending", page.lanes[i], left, failure) + 1;
       if (!hasLaneJobs(s, base, page.lanes[i])) deleteLaneEntry(s, base, settings, page.entries[i]);
     }
     if (page.cursor === "0") return left;
@@ -99,11 +95,11 @@ export function obliterate(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   if (rejection !== "") return s.error(rejection);
   const base = keys[1];
   if (isOpen(s, base)) return s.error("EMQSTATE not paused");
-  if (args[0] === "" && s.call("ZCARD", activeKey(base)) > 0) return s.error("EMQSTATE active jobs present");
+  if (args[0] === "" && countActive(s, base) > 0) return s.error("EMQSTATE active jobs present");
   const failure = args.length > 2 ? DISCARDED_ERROR : "";
   let left = s.num(args[1]);
-  for (const set of ["active", "pending", "schedule", "awaiting", "dead", "completed"])
-    left -= wipe(s, base, queueKey(base, set), left, failure);
+  for (const state of ["active", "pending", "scheduled", "awaiting_children", "dead", "completed"])
+    left -= wipe(s, base, state, false, left, failure);
   deleteIndex(s, base);
   left = wipeRing(s, base, left, failure);
   for (const settings of LANE_SETTINGS) left = wipeNamed(s, base, settings, left, failure);

@@ -7,12 +7,13 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPriority } from "../check/operator/priority.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { laneKey } from "../store/keys.ts";
+import { clearField, readFields, writeField } from "../store/job.ts";
+import { scoreInState } from "../store/membership.ts";
 import { FRONT, orderOf, placeOne, sideOf } from "../store/ready.ts";
 
 /** Positions in the fields that {@link priority} reads. */
 const STATE = 0;
-const GROUP = 1;
+const LANE = 1;
 
 /** Keys: row, pending, schedule, base. Arguments: id, priority, optionally lifo. Returns 1, or -1 if it is gone. */
 export function priority(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -20,24 +21,22 @@ export function priority(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   if (rejection !== "") return s.error(rejection);
   const base = keys[3];
   const row = keys[0];
-  const call = s.call;
   const id = args[0];
-  const fields = call("HMGET", row, "state", "group");
+  const fields = readFields(s, row, ["state", "group"]);
   const state = fields[STATE];
-  const group = fields[GROUP];
+  const lane = fields[LANE];
   if (state === false) return -1;
-  const lane = group === false ? keys[1] : laneKey(base, group);
-  const place = state === "scheduled" ? keys[2] : lane;
+
   if (state !== "scheduled" && state !== "pending") return s.error("EMQSTATE not waiting");
-  const score = call("ZSCORE", place, id);
+  const score = scoreInState(s, base, state, lane, id);
   if (score === false) return s.error("EMQSTATE not waiting");
-  call("HDEL", row, "priority");
-  if (args[1] !== "0") call("HSET", row, "priority", args[1]);
+  clearField(s, row, "priority");
+  if (args[1] !== "0") writeField(s, row, "priority", args[1]);
   const isLifo = args.length > 2;
-  if (isLifo) call("HSET", row, "lifo", "1");
-  else call("HDEL", row, "lifo");
+  if (isLifo) writeField(s, row, "lifo", "1");
+  else clearField(s, row, "lifo");
   if (state === "pending" && score !== "-1") {
-    placeOne(s, base, id, group, s.num(args[1]), isLifo ? FRONT : sideOf(orderOf(s, base, group), false, false));
+    placeOne(s, base, id, lane, s.num(args[1]), isLifo ? FRONT : sideOf(orderOf(s, base, lane), false, false));
   }
   return 1;
 }

@@ -8,7 +8,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPurge } from "../check/operator/purge.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { deleteKeys } from "../store/bulk.ts";
+import { purgeKeys } from "../store/declared-keys.ts";
 import { isOpen } from "../store/settings.ts";
 
 /** Maximum keys per call, excluding the two fixed keys. */
@@ -23,5 +23,5 @@ export function purge(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (isOpen(s, keys[1])) return s.error("EMQSTATE not paused");
   const toDelete: Bytes[] = [];
   for (let i = 2; i < stop; i += 1) toDelete[toDelete.length] = keys[i];
-  return deleteKeys(s, "UNLINK", toDelete);
+  return purgeKeys(s, toDelete);
 }

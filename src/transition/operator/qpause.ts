@@ -7,14 +7,14 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkQpause } from "../check/operator/qpause.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { metaKey } from "../store/keys.ts";
+import { clearSetting, writeSettings } from "../store/settings.ts";
 
 /** Keys: meta. No arguments. Returns 1. */
 export function qpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkQpause(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const base = keys[0].slice(0, -4);
-  s.call("HDEL", metaKey(base), "paused");
-  s.call("HSET", metaKey(base), "paused", "1");
+  clearSetting(s, base, "paused");
+  writeSettings(s, base, ["paused", "1"]);
   return 1;
 }

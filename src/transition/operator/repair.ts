@@ -18,8 +18,8 @@ import {
 } from "../logic/repair/repair-key.ts";
 import { repairLane } from "../logic/repair/repair-lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen } from "../store/settings.ts";
-import { wakeIfClaimable } from "../store/wake.ts";
+import { beginChange, endChange, noteClaimable } from "../store/change.ts";
+import { deleteStrayKey, hasType } from "../store/declared-keys.ts";
 
 /** Arguments before the ids or fields. */
 const FIXED = 4;
@@ -29,9 +29,9 @@ const MORE_MAX = 1000;
 
 /** Unlinks a key that is unknown or has the wrong type. */
 function dropKey(s: Server, keys: Bytes[], type: Bytes, mayDestroy: boolean): number {
-  if (keys.length !== 3 || s.holds(keys[2]) !== type) return RIGHT;
+  if (keys.length !== 3 || !hasType(s, keys[2], type)) return RIGHT;
   if (!mayDestroy) return LEFT;
-  return s.call("DEL", keys[2]) === 1 ? REPAIRED : RIGHT;
+  return deleteStrayKey(s, keys[2]) ? REPAIRED : RIGHT;
 }
 
 /** Repairs the subject and returns 0, 1 or 2. */
@@ -66,8 +66,9 @@ export function repair(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const base = keys[1];
   // Delete an invalid key first, because it may be the one that stores the pause.
   if (args[0] === "key") return dropKey(s, keys, args[1], args[3] === "destroy");
-  const open = isOpen(s, base);
-  const outcome = repairSubject(s, base, args, more, open);
-  if (outcome === REPAIRED) wakeIfClaimable(s, base, open);
+  const change = beginChange(s, base);
+  const outcome = repairSubject(s, base, args, more, change.isQueueOpen);
+  if (outcome === REPAIRED) noteClaimable(change);
+  endChange(s, change);
   return outcome;
 }

@@ -11,8 +11,10 @@ import { checkReschedule } from "../check/operator/reschedule.generated.ts";
 import { isSuccessor } from "../logic/deduplication/successor.ts";
 import { isSuspended, moveSleeps } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { moveTime } from "../store/deadlines.ts";
-import { jobKey, scheduleKey, ttlKey } from "../store/keys.ts";
+import { moveTime, typeCheckDeadlines } from "../store/deadlines.ts";
+import { type Attribute, readFields, replaceField } from "../store/job.ts";
+import { jobKey } from "../store/keys.ts";
+import { readDueTime, scheduleJob, unscheduleJob } from "../store/schedule.ts";
 import { wakeIfFirstDue } from "../store/wake.ts";
 
 /** Positions in the job's fields. */
@@ -24,13 +26,19 @@ const ATTEMPTS = 4;
 const STEPS = 5;
 
 /** Changes the earliest start of a job that also waits for its turn. `field` stores that time. */
-function moveStart(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[], field: Bytes, due: number): number {
+function moveStart(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  fields: (Bytes | false)[],
+  field: Attribute,
+  due: number,
+): number {
   const before = fields[field === "due" ? DUE : FOLLOW_AT];
   const expires = fields[EXPIRES];
   const from = before !== false && s.int(before, 0, NUMBER_MAX) ? s.num(before) : s.now();
-  s.call("ZCARD", ttlKey(base));
-  s.call("HDEL", jobKey(base, id), field);
-  s.call("HSET", jobKey(base, id), field, due);
+  typeCheckDeadlines(s, base);
+  replaceField(s, jobKey(base, id), field, due);
   if (expires !== false) moveTime(s, base, id, expires, due - from);
   return 1;
 }
@@ -40,10 +48,9 @@ export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   const rejection = checkReschedule(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const row = keys[0];
-  const call = s.call;
   const base = keys[2];
   const id = args[0];
-  const fields = call("HMGET", row, "state", "expires", "due", "follow_at", "attempts", "steps");
+  const fields = readFields(s, row, ["state", "expires", "due", "follow_at", "attempts", "steps"]);
   const state = fields[STATE];
   const expires = fields[EXPIRES];
   if (state === false) return -1;
@@ -51,15 +58,15 @@ export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   const due = args[1] === "in" ? dueIn(s, ms) : ms;
   const keepsTurn = args.length > 3;
   if (keepsTurn && state === "pending" && fields[DUE] !== false) return moveStart(s, base, id, fields, "due", due);
-  const before = call("ZSCORE", scheduleKey(base), id);
+  const before = readDueTime(s, base, id);
   if (state !== "scheduled" || before === false) return s.error("EMQSTATE not scheduled");
   if (keepsTurn && isSuccessor(s, base, id)) return moveStart(s, base, id, fields, "follow_at", due);
-  if (expires !== false) call("ZCARD", ttlKey(base));
-  call("ZREM", scheduleKey(base), id);
+  if (expires !== false) typeCheckDeadlines(s, base);
+  unscheduleJob(s, base, id);
   // A job at a step still resumes at its old time, because a wait may time out then.
   const isAtStep = isSuspended(fields[STEPS], fields[ATTEMPTS]);
   if (isAtStep) moveSleeps(s, row, due);
-  call("ZADD", scheduleKey(base), isAtStep ? Math.min(due, s.num(before)) : due, id);
+  scheduleJob(s, base, id, isAtStep ? Math.min(due, s.num(before)) : due);
   if (expires !== false) moveTime(s, base, id, expires, due - s.num(before));
   wakeIfFirstDue(s, base, id);
   return 1;

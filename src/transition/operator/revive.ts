@@ -9,29 +9,29 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRevive } from "../check/operator/revive.generated.ts";
 import { FINISHED_ATTEMPTS, FINISHED_STATE, readFinished, reviveDead } from "../logic/retry/revive.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { deadKey, jobKey } from "../store/keys.ts";
-import { isOpen } from "../store/settings.ts";
-import { wakeIfClaimable } from "../store/wake.ts";
+import { beginChange, endChange, noteClaimable } from "../store/change.ts";
+import { isFinished, unlistFinished } from "../store/finished.ts";
+import { jobKey } from "../store/keys.ts";
 
 /** Keys: dead, pending, base. Arguments: ids. Returns the number of jobs requeued. */
 export function revive(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkRevive(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
   const base = keys[2];
-  const open = isOpen(s, base);
+  const change = beginChange(s, base);
   let revived = 0;
   for (const id of args) {
-    if (call("ZSCORE", deadKey(base), id) !== false) {
+    if (isFinished(s, base, "dead", id)) {
       const fields = readFinished(s, jobKey(base, id));
       if (fields[FINISHED_ATTEMPTS] !== false && fields[FINISHED_STATE] === "dead") {
         reviveDead(s, base, id, fields);
         revived += 1;
       } else {
-        call("ZREM", deadKey(base), id);
+        unlistFinished(s, base, "dead", id);
       }
     }
   }
-  if (revived > 0) wakeIfClaimable(s, base, open);
+  if (revived > 0) noteClaimable(change);
+  endChange(s, change);
   return revived;
 }

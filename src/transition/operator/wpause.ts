@@ -8,22 +8,19 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkWpause } from "../check/operator/wpause.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { notifyWorkers } from "../store/events.ts";
-import { workersKey } from "../store/keys.ts";
-import { isPausedEntry, pausedEntry } from "../store/workers.ts";
+import { isPausedEntry, pausedEntry, readWorkerEntry, replaceWorkerEntry } from "../store/workers.ts";
 
 /** Keys: workers, base. Arguments: worker, on or off. Returns 1, 0 if unchanged, or -1 for an unknown worker. */
 export function wpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkWpause(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const base = keys[1];
-  const call = s.call;
   const worker = args[0];
-  const entry = call("HGET", workersKey(base), worker);
+  const entry = readWorkerEntry(s, base, worker);
   if (entry === false || entry.slice(0, 1) !== "{") return -1;
   const isPaused = args[1] === "on";
   if (isPausedEntry(entry) === isPaused) return 0;
   notifyWorkers(s, base, "w", worker);
-  call("HDEL", workersKey(base), worker);
-  call("HSET", workersKey(base), worker, pausedEntry(entry, isPaused));
+  replaceWorkerEntry(s, base, worker, pausedEntry(entry, isPaused));
   return 1;
 }

@@ -5,9 +5,10 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkCounts } from "../check/read/counts.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { readTally } from "../store/counters.ts";
 import { countOf } from "../store/job.ts";
-import { metricsKey } from "../store/keys.ts";
 import { countJobsInLanes } from "../store/lanes/lane-scan.ts";
+import { countDeclaredSet } from "../store/membership.ts";
 
 /** Keys: base, pending, further sets. Arguments: counters. Returns one number each, in this order. */
 export function counts(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -15,10 +16,10 @@ export function counts(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (rejection !== "") return s.error(rejection);
   const out: number[] = [];
   const sets = keys.length;
-  for (let i = 1; i < sets; i += 1) out[out.length] = s.call("ZCARD", keys[i]);
+  for (let i = 1; i < sets; i += 1) out[out.length] = countDeclaredSet(s, keys[i]);
   for (const counter of args) {
     if (counter === "lanes") out[out.length] = countJobsInLanes(s, keys[0]);
-    else out[out.length] = countOf(s, s.call("HGET", metricsKey(keys[0], counter), "count"));
+    else out[out.length] = countOf(s, readTally(s, keys[0], counter));
   }
   return out;
 }

@@ -6,14 +6,15 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkMaxed } from "../check/read/maxed.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { countOf } from "../store/job.ts";
-import { activeKey, metaKey } from "../store/keys.ts";
+import { countActive } from "../store/leases.ts";
+import { readSetting } from "../store/settings.ts";
 
 /** Keys: meta, active. No arguments. Returns 0, or an error at the concurrency limit. */
 export function maxed(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkMaxed(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const base = keys[0].slice(0, -4);
-  const ceiling = countOf(s, s.call("HGET", metaKey(base), "concurrency"));
-  if (ceiling > 0 && s.call("ZCARD", activeKey(base)) >= ceiling) return s.error("EMQRATE at concurrency ceiling");
+  const ceiling = countOf(s, readSetting(s, base, "concurrency"));
+  if (ceiling > 0 && countActive(s, base) >= ceiling) return s.error("EMQRATE at concurrency ceiling");
   return 0;
 }

@@ -16,7 +16,7 @@ import {
 } from "../logic/scheduler/occurrence.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isJobId, NO_JOB_ID } from "../store/job.ts";
-import { GROUP_FIELD, readNextRun, readRecord, TEMPLATE_FIELD, writeRecordFields } from "../store/schedulers.ts";
+import { LANE_FIELD, readNextRun, readRecord, TEMPLATE_FIELD, writeRecordFields } from "../store/schedulers.ts";
 
 /** Keys: set, record, row, base. Arguments: name, id. Returns 1, 2, 3, 0 or -1. */
 export function firenow(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -30,7 +30,7 @@ export function firenow(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   if (isOverlapping(s, keys[3], fields)) return LEFT_OUT;
   const slot = s.now();
   const outcome = admitOccurrence(s, keys[3], record, fields, args[0], args[1], slot, 0);
-  if (outcome === NO_ROOM) return s.error(backlogError(readBacklog(s, keys[3]), fields[GROUP_FIELD]));
+  if (outcome === NO_ROOM) return s.error(backlogError(readBacklog(s, keys[3]), fields[LANE_FIELD]));
   if (outcome === MADE_JOB) writeRecordFields(s, record, ["last", args[1], "last_slot", slot]);
   return outcome === ID_TAKEN || outcome === MADE_JOB || outcome === MADE_NONE ? outcome : s.error(outcome as Bytes);
 }

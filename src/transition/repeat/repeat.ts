@@ -63,7 +63,7 @@ function contentFields(): Bytes[] {
 const CONTENT = 20;
 const EVERY_AT = 0;
 const TEMPLATE_AT = 1;
-const GROUP_AT = 4;
+const LANE_AT = 4;
 const LIMIT_AT = 14;
 const UNTIL_AT = 15;
 const OVERLAP_AT = 16;
@@ -105,9 +105,9 @@ function nextAfterChange(
 
 /** Whether the update moves the scheduler out of an ordered lane that is empty. */
 function leavesLane(s: Server, base: Bytes, before: (Bytes | false)[], args: Bytes[]): boolean {
-  const group = before[GROUP_AT];
-  if (pairOf(args, "overlap") === "queue" && pairOf(args, "group") === group) return false;
-  return mayFreeLane(s, base, before[OVERLAP_AT], group);
+  const lane = before[LANE_AT];
+  if (pairOf(args, "overlap") === "queue" && pairOf(args, "group") === lane) return false;
+  return mayFreeLane(s, base, before[OVERLAP_AT], lane);
 }
 
 /** Writes the new definition and deletes omitted fields. */
@@ -152,7 +152,7 @@ export function upsertRepeat(s: Server, keys: Bytes[], args: Bytes[]): Transitio
   const kept = pausedOccurrence(s, score, before[PAUSED_AT]);
   const occurrence = nextAfterChange(s, before, kept === false ? score : kept, args, fired);
   const next = kept === false ? occurrence : ENDED_AT;
-  const lane = leavesLane(s, keys[2], before, args) ? before[GROUP_AT] : false;
+  const lane = leavesLane(s, keys[2], before, args) ? before[LANE_AT] : false;
   if (isEarliestRun(s, set, next)) notifyWorkers(s, keys[2], "r", "");
   writeNextRun(s, set, name, next);
   const rev = mayReplace ? Math.max(s.now(), numberOf(s, before[REV_AT]) + 1) : 0;

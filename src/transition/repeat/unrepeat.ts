@@ -8,7 +8,7 @@ import { freeLane, mayFreeLane } from "../logic/scheduler/repeat-lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   deleteRecord,
-  GROUP_FIELD,
+  LANE_FIELD,
   OVERLAP_FIELD,
   readRecord,
   typeCheckSchedulers,
@@ -24,11 +24,11 @@ export function unrepeat(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const base = keys[2];
   const fields = readRecord(s, record);
   typeCheckSchedulers(s, set);
-  const group = fields[GROUP_FIELD];
-  const hasLane = mayFreeLane(s, base, fields[OVERLAP_FIELD], group);
+  const lane = fields[LANE_FIELD];
+  const hasLane = mayFreeLane(s, base, fields[OVERLAP_FIELD], lane);
   const removed = unlistScheduler(s, set, args[0]);
   deleteRecord(s, record);
   // After the deletions, so that it works at `maxmemory`.
-  if (hasLane && group !== false) freeLane(s, base, group);
+  if (hasLane && lane !== false) freeLane(s, base, lane);
   return removed;
 }

@@ -95,3 +95,21 @@ export function endChange(s: Server, change: Change): void {
     wakeIfClaimable(s, base, change.isQueueOpen);
   for (const id of change.scheduledIds) wakeIfFirstDue(s, base, id);
 }
+
+/**
+ * Like {@link beginChange}, for changes that emit no events of their own. `isQueueOpen` is the result of `isOpen` from
+ * before the first write; if it is false, only a new first job in the schedule wakes a worker.
+ *
+ * @inline
+ */
+export function beginSilentChange(base: Bytes, isQueueOpen: boolean): Change {
+  return {
+    base,
+    isOutermost: true,
+    isQueueOpen,
+    listeners: NO_AUDIENCE,
+    hasClaimableJob: false,
+    hasFreeSlot: false,
+    scheduledIds: [],
+  };
+}

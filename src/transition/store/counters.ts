@@ -59,3 +59,12 @@ export function sampleMinutes(s: Server, base: Bytes, now: number, which: Bytes,
   call("LTRIM", metricsPointsKey(base, which), 0, points - 1);
   call("HSET", key, "sampled_at", now, "sampled_before", before);
 }
+
+/** Returns how many jobs have ended `completed` or `failed`, as it is stored. */
+export function readTally(s: Server, base: Bytes, which: Bytes): Bytes | false {
+  return s.call("HGET", metricsKey(base, which), "count");
+}
+
+export function clearTally(s: Server, base: Bytes, which: Bytes): void {
+  s.call("HDEL", metricsKey(base, which), "count");
+}

@@ -64,3 +64,8 @@ export function moveTime(s: Server, base: Bytes, id: Bytes, expires: Bytes, byMs
   if (s.int(expires, 0, NUMBER_MAX))
     replaceDeadline(s, base, id, Math.max(0, Math.min(s.num(expires) + byMs, NUMBER_MAX)));
 }
+
+/** Returns when a sweep will examine a job, or `false`. */
+export function readListedDeadline(s: Server, base: Bytes, id: Bytes): Bytes | false {
+  return s.call("ZSCORE", ttlKey(base), id);
+}

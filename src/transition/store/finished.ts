@@ -59,8 +59,9 @@ export function expireAfter(s: Server, base: Bytes, id: Bytes, ms: number): void
   s.call("ZADD", expiryKey(base), dueIn(s, ms), id);
 }
 
-export function cancelExpiry(s: Server, base: Bytes, id: Bytes): void {
-  s.call("ZREM", expiryKey(base), id);
+/** Ends a job's age limit, and returns whether it had one. */
+export function cancelExpiry(s: Server, base: Bytes, id: Bytes): boolean {
+  return s.call("ZREM", expiryKey(base), id) === 1;
 }
 
 /** Maximum jobs that one acknowledgement evicts beyond those it adds. */
@@ -196,4 +197,9 @@ export function evictCompleted(s: Server, base: Bytes, excess: number, added: nu
   if (others.length > 0) deleteKeys(s, "DEL", others);
   call("ZREMRANGEBYRANK", key, 0, count - 1);
   if (hasExpiry) removeMembers(s, expiryKey(base), ids);
+}
+
+/** Returns when a retained job will be deleted, or `false`. */
+export function readExpiry(s: Server, base: Bytes, id: Bytes): Bytes | false {
+  return s.call("ZSCORE", expiryKey(base), id);
 }

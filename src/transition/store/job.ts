@@ -16,6 +16,7 @@ import {
   deduplicationKey,
   dependenciesKey,
   failedKey,
+  jobKey,
   jobPartKey,
   lockKey,
   logsKey,
@@ -271,4 +272,36 @@ export function gatherRow(toDelete: Bytes[], row: Bytes): void {
 /** Deletes the keys that {@link gatherRow} collected. */
 export function deleteGathered(s: Server, toDelete: Bytes[]): void {
   deleteKeys(s, "DEL", toDelete);
+}
+
+/** Returns a job's existing related keys. An expiring result is excluded, because it may outlive the hash. */
+export function sideKeysOf(s: Server, row: Bytes): Bytes[] {
+  const call = s.call;
+  const present: Bytes[] = [];
+  for (const type of SIDE_TYPES) {
+    if (call("EXISTS", jobPartKey(row, type)) === 1) present[present.length] = type;
+  }
+  if (call("PTTL", resultKey(row)) === -1) present[present.length] = "result";
+  return present;
+}
+
+/** Deletes the keys that {@link sideKeysOf} returned. */
+export function deleteSideKeys(s: Server, row: Bytes, types: Bytes[]): void {
+  for (const type of types) s.call("DEL", jobPartKey(row, type));
+}
+
+export function listFieldNames(s: Server, row: Bytes): Bytes[] {
+  return s.call("HKEYS", row);
+}
+
+/** Deletes a malformed or unknown field other than `state`. Returns 1 if it existed. */
+export function deleteInvalidField(s: Server, row: Bytes, field: Bytes): number {
+  return s.call("HDEL", row, field);
+}
+
+/** Deletes jobs with all their related keys. Memory is freed in the background. */
+export function unlinkJobs(s: Server, base: Bytes, ids: Bytes[]): void {
+  const toDelete: Bytes[] = [];
+  for (const id of ids) gatherRow(toDelete, jobKey(base, id));
+  deleteKeys(s, "UNLINK", toDelete);
 }

@@ -98,3 +98,8 @@ export function unpackLeases(s: Server, base: Bytes): void {
   s.call("ZADD", activeKey(base), 0, LONG_MEMBER);
   s.call("ZREM", activeKey(base), LONG_MEMBER);
 }
+
+/** Whether the set exists and has the right type. */
+export function mayReadLeases(s: Server, base: Bytes): boolean {
+  return s.holds(activeKey(base)) === "zset";
+}

@@ -8,8 +8,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { Server } from "../server.ts";
-import { deduplicationKey, jobKey, scheduleKey, wakeKey } from "./keys.ts";
-import { wakeIfFirstDue } from "./wake.ts";
+import { clearFields, readFields } from "./job.ts";
+import { deduplicationKey, jobKey } from "./keys.ts";
+import { readDueTime, scheduleJob } from "./schedule.ts";
+import { typeCheckSignals, wakeIfFirstDue } from "./wake.ts";
 
 /** The schedule score of a successor. It is never due, until its predecessor finishes or it is promoted. */
 export const PARKED_AT = 9007199254740991;
@@ -28,8 +30,8 @@ export interface Names {
 }
 
 /** Whether a key is free once the job `id` has finished. */
-function isFree(held: Bytes | false, id: Bytes): boolean {
-  return held === false || held === id;
+function isFree(owner: Bytes | false, id: Bytes): boolean {
+  return owner === false || owner === id;
 }
 
 /** Positions in a job's own names. */
@@ -49,22 +51,22 @@ const NEXT_DEDUP = 3;
  */
 function readNamesOf(s: Server, base: Bytes, id: Bytes, dedup: Bytes, rowGoes: boolean): Names {
   const call = s.call;
-  const own = call("HMGET", jobKey(base, id), "alias", "next");
+  const own = readFields(s, jobKey(base, id), ["alias", "next"]);
   const keys: Bytes[] = [];
   let key = dedup === "" ? "" : deduplicationKey(base, dedup);
-  const holder = key === "" ? false : call("GET", key);
-  if (holder === id) keys[0] = key;
-  if (!isFree(holder, id)) key = "";
+  const owner = key === "" ? false : call("GET", key);
+  if (owner === id) keys[0] = key;
+  if (!isFree(owner, id)) key = "";
   if (rowGoes && own[OWN_ALIAS] !== false && own[OWN_ALIAS] !== "") {
     const alias = deduplicationKey(base, own[OWN_ALIAS]);
     if (call("GET", alias) === id) keys[keys.length] = alias;
   }
   const next = own[OWN_NEXT];
   if (next === false) return { keys, key, next: "", at: false, alias: "" };
-  const fields = call("HMGET", jobKey(base, next), "state", "alias", "follow_at", "dedup");
+  const fields = readFields(s, jobKey(base, next), ["state", "alias", "follow_at", "dedup"]);
   // A successor under another name (this job's alias) would never release this one.
   if (fields[NEXT_DEDUP] !== dedup) key = "";
-  const score = call("ZSCORE", scheduleKey(base), next);
+  const score = readDueTime(s, base, next);
   if (fields[NEXT_STATE] !== "scheduled" || score === false || s.num(score) !== PARKED_AT) {
     return { keys, key, next: "", at: false, alias: "" };
   }
@@ -93,10 +95,10 @@ function startNext(s: Server, base: Bytes, names: Names): void {
   const call = s.call;
   const next = names.next;
   const now = s.now();
-  call("HDEL", jobKey(base, next), "follows", "follow_at");
+  clearFields(s, jobKey(base, next), ["follows", "follow_at"]);
   if (names.key !== "") call("SET", names.key, next);
   if (names.alias !== "") call("SET", names.alias, next);
-  call("ZADD", scheduleKey(base), names.at === false ? now : Math.max(now, s.num(names.at)), next);
+  scheduleJob(s, base, next, names.at === false ? now : Math.max(now, s.num(names.at)));
   wakeIfFirstDue(s, base, next);
 }
 
@@ -124,21 +126,21 @@ const LEADER_NEXT = 1;
  */
 export function readStray(s: Server, base: Bytes, id: Bytes): Names | false {
   const call = s.call;
-  const own = call("HMGET", jobKey(base, id), "state", "follows", "follow_at", "dedup", "alias");
+  const own = readFields(s, jobKey(base, id), ["state", "follows", "follow_at", "dedup", "alias"]);
   const leader = own[STRAY_FOLLOWS];
-  const score = call("ZSCORE", scheduleKey(base), id);
+  const score = readDueTime(s, base, id);
   if (own[STRAY_STATE] !== "scheduled" || leader === false || score === false || s.num(score) !== PARKED_AT)
     return false;
-  const led: (Bytes | false)[] = s.branded(leader) ? call("HMGET", jobKey(base, leader), "state", "next") : [false];
+  const led: (Bytes | false)[] = s.branded(leader) ? readFields(s, jobKey(base, leader), ["state", "next"]) : [false];
   const isOver = led[LEADER_STATE] === false || led[LEADER_STATE] === "dead" || led[LEADER_STATE] === "completed";
   if (!isOver && led[LEADER_NEXT] === id) return false;
   let key = own[STRAY_DEDUP] === false || own[STRAY_DEDUP] === "" ? "" : deduplicationKey(base, own[STRAY_DEDUP]);
   let alias = own[STRAY_ALIAS] === false || own[STRAY_ALIAS] === "" ? "" : deduplicationKey(base, own[STRAY_ALIAS]);
   // The predecessor keeps its name until it finishes.
-  const holder = isOver ? leader : id;
-  if (key !== "" && !isFree(call("GET", key), holder)) key = "";
-  if (alias !== "" && !isFree(call("GET", alias), holder)) alias = "";
-  call("LLEN", wakeKey(base));
+  const owner = isOver ? leader : id;
+  if (key !== "" && !isFree(call("GET", key), owner)) key = "";
+  if (alias !== "" && !isFree(call("GET", alias), owner)) alias = "";
+  typeCheckSignals(s, base);
   return { keys: [], key, next: id, at: own[STRAY_FOLLOW_AT], alias };
 }
 
@@ -154,7 +156,7 @@ export function aliasesOf(s: Server, base: Bytes, ids: Bytes[]): Bytes[] {
   const call = s.call;
   const keys: Bytes[] = [];
   for (const id of ids) {
-    const fields = call("HMGET", jobKey(base, id), "dedup", "alias");
+    const fields = readFields(s, jobKey(base, id), ["dedup", "alias"]);
     if (fields[DEDUP] !== false && fields[ALIAS] !== false) {
       const alias = deduplicationKey(base, fields[ALIAS]);
       if (call("GET", alias) === id) keys[keys.length] = alias;

@@ -6,7 +6,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { PRIORITY_MAX } from "../bound.ts";
 import type { Argument, Server } from "../server.ts";
-import { addMembers, removeMembers } from "./bulk.ts";
+import { addAtScore, addMembers, removeMembers } from "./bulk.ts";
 import { clearField, hasField, readFields, scoreOf, writeField } from "./job.ts";
 import { activeKey, jobKey, laneKey, metaKey, orderedLanesKey, pendingKey, ringKey } from "./keys.ts";
 import { endAbsence } from "./lanes/away-jobs.ts";
@@ -308,4 +308,14 @@ export function isReadySetEmpty(s: Server, key: Bytes): boolean {
 /** Whether a job of a waiting set may be yielding, which takes a score above 0. */
 export function mayHaveYielded(s: Server, key: Bytes): boolean {
   return s.call("ZCOUNT", key, "(0", "+inf") > 0;
+}
+
+/** Whether any job without a lane is ready. Never raises. */
+export function hasPendingJobs(s: Server, base: Bytes): boolean {
+  return s.call("EXISTS", pendingKey(base)) === 1;
+}
+
+/** Adds new jobs without a lane in ID order. */
+export function placeByIdAtPriority(s: Server, base: Bytes, ids: Bytes[], priority: number): void {
+  addAtScore(s, pendingKey(base), priority, ids);
 }

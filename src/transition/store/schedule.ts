@@ -61,3 +61,8 @@ export function firstScheduledJob(s: Server, base: Bytes): Bytes {
   const head = s.call("ZRANGE", scheduleKey(base), 0, 0);
   return head.length > 0 ? head[0] : "";
 }
+
+/** Returns when a job is due, or `false` if it is not in the schedule. */
+export function readDueTime(s: Server, base: Bytes, id: Bytes): Bytes | false {
+  return s.call("ZSCORE", scheduleKey(base), id);
+}

@@ -21,7 +21,7 @@ export const UNTIL_FIELD = 4;
 export const OVERLAP_FIELD = 5;
 export const FIRED_FIELD = 6;
 export const LAST_FIELD = 7;
-export const GROUP_FIELD = 8;
+export const LANE_FIELD = 8;
 export const SKIPPED_FIELD = 9;
 
 /** Reads the record fields that operations use. A missing template means the record does not exist. */

@@ -43,3 +43,18 @@ export function hasSettingsOrListeners(s: Server, base: Bytes): boolean {
 export function addToSetting(s: Server, base: Bytes, name: Bytes, amount: number): number {
   return s.call("HINCRBY", metaKey(base), name, amount);
 }
+
+/** Raises `WRONGTYPE` if `meta` is damaged. */
+export function typeCheckSettings(s: Server, base: Bytes): void {
+  s.call("HLEN", metaKey(base));
+}
+
+/** Deletes a setting, and returns whether it was set. At `maxmemory`, that allows the writes that follow. */
+export function clearSetting(s: Server, base: Bytes, name: Bytes): boolean {
+  return s.call("HDEL", metaKey(base), name) === 1;
+}
+
+/** @inline */
+export function clearSettings(s: Server, base: Bytes, names: Bytes[]): void {
+  s.call("HDEL", metaKey(base), ...names);
+}

@@ -89,3 +89,23 @@ export function wakeForNewJobIfOpen(s: Server, base: Bytes, hasSettings: boolean
   const wake = wakeKey(base);
   if (hasSettings ? needsSignal(s, base, wake) : s.call("EXISTS", wake) === 0) s.call("LPUSH", wake, "1");
 }
+
+/** Counts the pending signals. */
+export function countSignals(s: Server, base: Bytes): number {
+  return s.call("LLEN", wakeKey(base));
+}
+
+/** Deletes a list that has more than 64 signals or a malformed one. Returns whether it did. */
+export function clearInvalidSignals(s: Server, base: Bytes): boolean {
+  const wake = wakeKey(base);
+  const signals = s.call("LRANGE", wake, 0, LAST_KEPT + 2);
+  let isInvalid = signals.length > LAST_KEPT + 2;
+  for (const signal of signals) if (signal !== "1") isInvalid = true;
+  if (isInvalid) s.call("DEL", wake);
+  return isInvalid;
+}
+
+/** Raises `WRONGTYPE` if the list is damaged. */
+export function typeCheckSignals(s: Server, base: Bytes): void {
+  s.call("LLEN", wakeKey(base));
+}

@@ -120,3 +120,22 @@ export function findWorkerEntry(s: Server, base: Bytes, worker: Bytes): Bytes | 
 export function listWorkerEntries(s: Server, base: Bytes): Bytes[] {
   return s.call("HGETALL", workersKey(base));
 }
+
+/** Like {@link findWorkerEntry}, but raises `WRONGTYPE` if the registry is damaged. */
+export function readWorkerEntry(s: Server, base: Bytes, worker: Bytes): Bytes | false {
+  return s.call("HGET", workersKey(base), worker);
+}
+
+/** Deletes before writing, so that it works at `maxmemory`. */
+export function replaceWorkerEntry(s: Server, base: Bytes, worker: Bytes, entry: Bytes): void {
+  s.call("HDEL", workersKey(base), worker);
+  s.call("HSET", workersKey(base), worker, entry);
+}
+
+export function countWorkerEntries(s: Server, base: Bytes): number {
+  return s.call("HLEN", workersKey(base));
+}
+
+export function clearWorkers(s: Server, base: Bytes): void {
+  s.call("DEL", workersKey(base));
+}

@@ -12,8 +12,13 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn, NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { limitTime, unlimitTime } from "../../store/deadlines.ts";
-import { jobKey, queueKey, scheduleKey, ttlKey } from "../../store/keys.ts";
+import { nestedChange } from "../../store/change.ts";
+import { limitTime, typeCheckDeadlines, unlimitTime } from "../../store/deadlines.ts";
+import { toUnlisted } from "../../store/destination.ts";
+import { NO_AUDIENCE } from "../../store/events.ts";
+import { typeCheckExpiry } from "../../store/finished.ts";
+import { clearFields, createJob, hasField, readFields, writeField } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
 import { storedActiveCount } from "../../store/lanes/active-counts.ts";
 import { endAbsence } from "../../store/lanes/away-jobs.ts";
 import { isExclusive } from "../../store/lanes/exclusive-job.ts";
@@ -26,12 +31,16 @@ import {
   LANE_SETTINGS_MAX,
   SETTINGS_FULL,
   storedLaneLimit,
+  typeCheckLaneLimit,
   writeLaneLimit,
 } from "../../store/lanes/lane-settings.ts";
 import { leaveRing, typeCheckRing } from "../../store/lanes/ring.ts";
 import { PARKED_AT, readNames } from "../../store/name-release.ts";
 import { assignName, assignNameFor, extendName, freeName, nameOwner } from "../../store/names.ts";
+import { fromNoSet } from "../../store/origin.ts";
 import { stopWaiting } from "../../store/ready.ts";
+import { readDueTime, typeCheckSchedule, unscheduleJob } from "../../store/schedule.ts";
+import { changeState, typeCheckState } from "../../store/state.ts";
 import {
   type Admission,
   addLetters,
@@ -46,9 +55,9 @@ import {
 import type { Run } from "../enqueue/run.ts";
 import { erase } from "../remove/erase.ts";
 
-/** Fields of a holder's row, in the order in which {@link readRow} reads them. */
+/** Fields of a owner's row, in the order in which {@link readRow} reads them. */
 const STATE = 0;
-const GROUP = 1;
+const LANE = 1;
 const DEDUP = 2;
 const ALIAS = 3;
 const NEXT = 4;
@@ -59,12 +68,12 @@ const SUSPENDED = 8;
 
 /** The possible actions for a row with a deduplication ID. */
 const FRESH = 0;
-const HELD_BACK = 1;
+const SUPPRESS = 1;
 const REPLACE = 2;
 const FOLLOW = 3;
 
 function readRow(s: Server, row: Bytes): (Bytes | false)[] {
-  return s.call("HMGET", row, "state", "group", "dedup", "alias", "next", "attempts", "latest", "held", "suspended");
+  return readFields(s, row, ["state", "group", "dedup", "alias", "next", "attempts", "latest", "held", "suspended"]);
 }
 
 /** Returns a name's cache slot. */
@@ -95,35 +104,35 @@ function plannedState(s: Server, entry: Entry, args: Bytes[]): Bytes {
   return entry.follows !== "" || dueOf(s, entry.run, args, entry.at) >= 0 ? "scheduled" : "pending";
 }
 
-/** The state of a slot's holder, `false` when there is none. */
-function holderState(s: Server, slot: Slot, args: Bytes[]): Bytes | false {
+/** The state of a slot's owner, `false` when there is none. */
+function ownerState(s: Server, slot: Slot, args: Bytes[]): Bytes | false {
   const entry = slot.entry;
   return entry === false ? slot.fields[STATE] : plannedState(s, entry, args);
 }
 
-/** Chooses a row's action from its mode and the holder's `state`. */
+/** Chooses a row's action from its mode and the owner's `state`. */
 function decide(slot: Slot, mode: Bytes, state: Bytes | false): number {
-  if (mode === "throttle" || mode === "slide") return slot.id === "" ? FRESH : HELD_BACK;
+  if (mode === "throttle" || mode === "slide") return slot.id === "" ? FRESH : SUPPRESS;
   const begun =
     state === "active" || (slot.entry === false && (slot.fields[HELD] === "1" || slot.fields[SUSPENDED] === "1"));
   if (begun && state !== "dead" && state !== "completed") {
     if (mode === "debounce" || mode === "short") return FRESH;
-    return mode === "follow" || mode === "latest" ? FOLLOW : HELD_BACK;
+    return mode === "follow" || mode === "latest" ? FOLLOW : SUPPRESS;
   }
   if (state === "pending" || state === "scheduled") {
-    return mode === "replace" || mode === "debounce" || mode === "latest" ? REPLACE : HELD_BACK;
+    return mode === "replace" || mode === "debounce" || mode === "latest" ? REPLACE : SUPPRESS;
   }
-  return state === "awaiting_children" ? HELD_BACK : FRESH;
+  return state === "awaiting_children" ? SUPPRESS : FRESH;
 }
 
-/** Finds the holder's successor, ignoring one that was deleted or manually promoted. */
+/** Finds the owner's successor, ignoring one that was deleted or manually promoted. */
 function seekNext(s: Server, base: Bytes, slot: Slot): void {
   const next = slot.fields[NEXT];
   if (slot.sought) return;
   slot.sought = true;
   if (slot.entry !== false || next === false || next === undefined) return;
   const fields = readRow(s, jobKey(base, next));
-  const score = s.call("ZSCORE", scheduleKey(base), next);
+  const score = readDueTime(s, base, next);
   if (fields[STATE] !== "scheduled" || score === false || s.num(score) !== PARKED_AT) return;
   slot.nextId = next;
   slot.nextFields = fields;
@@ -131,8 +140,8 @@ function seekNext(s: Server, base: Bytes, slot: Slot): void {
 
 /** Type-checks a stored job's current set before the first write. */
 function readStoredPlace(s: Server, base: Bytes, fields: (Bytes | false)[]): void {
-  const group = fields[GROUP];
-  if (group !== false) readLanes(s, base, [group], 1);
+  const lane = fields[LANE];
+  if (lane !== false) readLanes(s, base, [lane], 1);
 }
 
 /** Releases an entry's alias. */
@@ -156,7 +165,7 @@ function giveUpAlias(s: Server, base: Bytes, named: Named, entry: Entry): void {
   known.entry = false;
 }
 
-/** Assigns an alias, deferred while the entry's predecessor holds it. */
+/** Assigns an alias, deferred while the entry's predecessor owns it. */
 function takeAlias(entry: Entry, alias: Bytes, slot: Slot): void {
   entry.alias = alias;
   if (slot.id !== "" && slot.id !== entry.id) return;
@@ -266,7 +275,7 @@ function admitNew(
   boundDue(s, entry, args);
   if (alias !== "") takeAlias(entry, alias, slotOf(s, admission.base, named, alias));
   if (slot !== false) {
-    // A window that outlasts its job must not be released with it.
+    // A throttled name outlasts its job, so the job does not record it and does not free it when it ends.
     if (mode !== "throttle" && mode !== "slide") entry.dedup = args[at + run.dedup];
     if (follows === "") {
       slot.id = id;
@@ -283,7 +292,7 @@ function admitNew(
   admission.admitted[id] = plannedState(s, entry, args);
 }
 
-/** Adds a successor to the active holder, or updates the existing successor. Returns its ID. */
+/** Adds a successor to the active owner, or updates the existing successor. Returns its ID. */
 function follow(
   s: Server,
   admission: Admission,
@@ -311,7 +320,7 @@ function follow(
   return follower.id;
 }
 
-/** Replaces the deduplication holder's values with a row's. */
+/** Replaces the deduplication owner's values with a row's. */
 function replace(
   s: Server,
   admission: Admission,
@@ -343,7 +352,7 @@ function isChanged(slot: Slot | false, what: number, id: Bytes): boolean {
   return id === slot.id || id === follower;
 }
 
-/** Returns false for a duplicate alias. It is available if unused, or held by a job that this row replaces. */
+/** Returns false for a duplicate alias. It is available if unused, or owned by a job that this row replaces. */
 function passAlias(
   s: Server,
   admission: Admission,
@@ -356,7 +365,7 @@ function passAlias(
   position: number,
 ): boolean {
   const own = slotOf(s, admission.base, named, aliasOf(run, args, at));
-  const state = holderState(s, own, args);
+  const state = ownerState(s, own, args);
   const isOver = own.entry === false && (state === "dead" || state === "completed");
   const gives = isOver && run.reusesAlias;
   if (state !== false && !gives) {
@@ -364,10 +373,10 @@ function passAlias(
     except(admission, position, [1, own.id, state]);
     return false;
   }
-  if (what === HELD_BACK) return true;
+  if (what === SUPPRESS) return true;
   if (what === FRESH && admission.backlog !== false && !passCaps(s, admission, run, args, at, position)) return false;
   if (gives) {
-    named.finished[named.finished.length] = { id: own.id, group: own.fields[GROUP], dedup: own.fields[DEDUP] };
+    named.finished[named.finished.length] = { id: own.id, group: own.fields[LANE], dedup: own.fields[DEDUP] };
     readStoredPlace(s, admission.base, own.fields);
     readNames(s, admission.base, own.id, own.fields[DEDUP], true);
     if (what === FRESH) except(admission, position, [4, own.id, state]);
@@ -390,7 +399,7 @@ function judgeRow(
   const dedupAt = run.dedup;
   const slot = dedupAt > 0 ? slotOf(s, admission.base, named, args[at + dedupAt]) : false;
   const mode = modeOf(run, args, at);
-  const what = slot === false ? FRESH : decide(slot, mode, holderState(s, slot, args));
+  const what = slot === false ? FRESH : decide(slot, mode, ownerState(s, slot, args));
   if (slot !== false && what === FOLLOW) seekNext(s, admission.base, slot);
   if (aliasOf(run, args, at) !== "") {
     if (!passAlias(s, admission, named, run, args, at, slot, what, position)) return "";
@@ -410,7 +419,7 @@ function judgeRow(
   return "";
 }
 
-/** Whether a lane's limit is only the copy of a higher default, which ends when the lane has a free slot. */
+/** Whether the lane's stored limit is only a copy of a default that is higher than `limit`, so that `limit` replaces it. */
 function replacesCopy(s: Server, admission: Admission, lane: Bytes, limit: Bytes): boolean {
   const copy = admission.hasTenancy ? storedInheritedLimit(s, admission.base, lane) : false;
   if (copy === false || !s.int(copy, s.num(limit) + 1, NUMBER_MAX)) return false;
@@ -436,7 +445,7 @@ function noteLimit(s: Server, admission: Admission, named: Named, run: Run, args
   if (hasLaneLimit(s, admission.base, lane) && !replacesCopy(s, admission, lane, args[at + offset])) return true;
   if (countOwnLimits(s, admission.base) + named.limits.length / 2 >= LANE_SETTINGS_MAX) return false;
   // Type-check before the first write, because applying a lane limit touches these keys.
-  storedActiveCount(s, admission.base, lane);
+  typeCheckLaneLimit(s, admission.base, lane);
   typeCheckRing(s, admission.base);
   named.limited[`l:${lane}`] = true;
   named.limits[named.limits.length] = lane;
@@ -506,11 +515,12 @@ export function placeNamed(s: Server, admission: Admission, args: Bytes[]): void
     admission.admitted[entry.id] = entry.state;
   }
   if (movesStored) {
-    s.call("ZCARD", scheduleKey(admission.base));
-    s.call("ZCARD", ttlKey(admission.base));
+    typeCheckSchedule(s, admission.base);
+    typeCheckDeadlines(s, admission.base);
   }
   if (named.finished.length > 0) {
-    for (const set of ["active", "dead", "completed", "expiry"]) s.call("ZCARD", queueKey(admission.base, set));
+    for (const state of ["active", "dead", "completed"]) typeCheckState(s, admission.base, state);
+    typeCheckExpiry(s, admission.base);
   }
 }
 
@@ -518,44 +528,37 @@ export function placeNamed(s: Server, admission: Admission, args: Bytes[]): void
 function leaveOldPlace(s: Server, base: Bytes, entry: Entry, args: Bytes[]): void {
   const stored = entry.stored;
   const later = entry.state === "scheduled";
-  const group = stored[GROUP];
+  const oldLane = stored[LANE];
   const lane = entry.run.lane > 0 ? args[entry.at + entry.run.lane] : false;
   if (stored[STATE] === "scheduled") {
-    if (!later) s.call("ZREM", scheduleKey(base), entry.id);
-    if (group !== false && (!later || group !== lane)) endAbsence(s, base, entry.id, group);
-  } else if (later || group !== lane) stopWaiting(s, base, entry.id, group);
+    if (!later) unscheduleJob(s, base, entry.id);
+    if (oldLane !== false && (!later || oldLane !== lane)) endAbsence(s, base, entry.id, oldLane);
+  } else if (later || oldLane !== lane) stopWaiting(s, base, entry.id, oldLane);
 }
 
-/** Links a predecessor to its new successor, whichever job ends up holding the name. */
+/** Links a predecessor to its new successor, whichever job ends up owning the name. */
 function linkPredecessor(s: Server, base: Bytes, entry: Entry): void {
-  const call = s.call;
-  const leader = jobKey(base, entry.follows);
-  // A job added under a window has no name, but successors are looked up only if this field exists.
-  if (call("HEXISTS", leader, "dedup") === 0) call("HSET", leader, "dedup", "");
-  call("HSET", leader, "next", entry.id);
+  const row = jobKey(base, entry.follows);
+  // Successors are looked up only if this field exists, and a throttled job lacks it.
+  if (!hasField(s, row, "dedup")) writeField(s, row, "dedup", "");
+  writeField(s, row, "next", entry.id);
+}
+
+/** Deletes what a replaced job's earlier data and attempts have left in its hash. */
+function resetReplaced(s: Server, base: Bytes, entry: Entry): void {
+  // `owner` must go, or the worker of an expired lease could acknowledge the new data with its old fencing token.
+  clearFields(s, entry.row, ["owner", "last_error", "progress", "stalled", "deferred", "cancel", "held", "due"]);
+  clearFields(s, entry.row, ["group", "name", "priority", "opts", "cost", "lifo", "follow_at"]);
+  unlimitTime(s, base, entry.id);
+  const attempts = entry.stored[ATTEMPTS];
+  if (attempts !== false && attempts !== "0") writeField(s, entry.row, "deferred", attempts);
 }
 
 /** Writes a new job hash, or resets a replaced one. */
 function writeEntry(s: Server, admission: Admission, entry: Entry, args: Bytes[]): void {
   const at = entry.at;
   const stored = entry.stored;
-  const fields: Bytes[] = ["state", entry.state];
-  if (stored.length === 0) {
-    fields[2] = "attempts";
-    fields[3] = "0";
-  } else {
-    // With an owner, the late holder of an expired lease could acknowledge the new data with its old token.
-    s.call("HDEL", entry.row, "owner", "last_error", "progress", "stalled", "deferred", "cancel", "held", "due");
-    s.call("HDEL", entry.row, "group", "name", "priority", "opts", "cost", "lifo", "follow_at");
-    unlimitTime(s, admission.base, entry.id);
-    const attempts = stored[ATTEMPTS];
-    if (attempts !== false && attempts !== "0") {
-      fields[2] = "deferred";
-      fields[3] = attempts;
-    }
-  }
-  fields[fields.length] = "payload";
-  fields[fields.length] = args[at + 1];
+  const fields: Bytes[] = [];
   addLetters(fields, entry.run, args, at);
   // A job with an alias needs this field, even if empty, because finishing a job checks only this one.
   if (entry.dedup !== "" || entry.alias !== "") {
@@ -566,13 +569,19 @@ function writeEntry(s: Server, admission: Admission, entry: Entry, args: Bytes[]
     fields[fields.length] = "alias";
     fields[fields.length] = entry.alias;
   }
-  s.call("HSET", entry.row, ...fields);
+  if (stored.length === 0) createJob(s, entry.row, entry.state, args[at + 1], fields);
+  else {
+    resetReplaced(s, admission.base, entry);
+    writeField(s, entry.row, "payload", args[at + 1]);
+    const change = nestedChange(admission.base, NO_AUDIENCE);
+    changeState(s, change, fromNoSet(entry.id, false, false), toUnlisted(entry.state), fields);
+  }
   const due = admission.dues[entry.id];
-  if (due !== undefined) s.call("HSET", entry.row, "due", due);
-  if (entry.latest >= 0) s.call("HSET", entry.row, "latest", entry.latest);
+  if (due !== undefined) writeField(s, entry.row, "due", due);
+  if (entry.latest >= 0) writeField(s, entry.row, "latest", entry.latest);
   if (entry.follows !== "") {
-    s.call("HSET", entry.row, "follows", entry.follows);
-    if (entry.due >= 0) s.call("HSET", entry.row, "follow_at", entry.due);
+    writeField(s, entry.row, "follows", entry.follows);
+    if (entry.due >= 0) writeField(s, entry.row, "follow_at", entry.due);
     if (stored.length === 0) linkPredecessor(s, admission.base, entry);
   }
   const expire = entry.run.expire;

@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { readField } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { isLaneBusy } from "../../store/lanes/active-counts.ts";
 import { firstAway, hasAwayJobs, unlistAway } from "../../store/lanes/away-jobs.ts";
@@ -49,7 +50,7 @@ export function restoreExclusive(s: Server, base: Bytes, id: Bytes, lane: Bytes)
 function pruneAway(s: Server, base: Bytes, lane: Bytes): number {
   let isAway = false;
   for (const id of firstAway(s, base, lane, AWAY_SCANS)) {
-    const state = s.branded(id) ? s.call("HGET", jobKey(base, id), "state") : false;
+    const state = s.branded(id) ? readField(s, jobKey(base, id), "state") : false;
     if (state === false || state === "dead" || state === "completed") unlistAway(s, base, lane, id);
     else isAway = true;
   }

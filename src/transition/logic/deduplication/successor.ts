@@ -4,10 +4,17 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { jobKey, scheduleKey } from "../../store/keys.ts";
+import { nestedChange } from "../../store/change.ts";
+import { toSchedule } from "../../store/destination.ts";
+import { NO_AUDIENCE } from "../../store/events.ts";
+import { clearField, hasField, readField, writeField } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
 import { PARKED_AT } from "../../store/name-release.ts";
 import { assignName, nameOwner } from "../../store/names.ts";
+import { fromNoSet } from "../../store/origin.ts";
+import { readDueTime } from "../../store/schedule.ts";
 import { readRecordField, recordOf, schedulerSet, writeRecordFields } from "../../store/schedulers.ts";
+import { changeState } from "../../store/state.ts";
 
 /** Maximum successors that one retry passes to find its place. */
 const CHAIN_MAX = 1000;
@@ -17,19 +24,19 @@ const OCCURRENCE_PREFIX = '{"repeat":"';
 
 /** Whether a job waits for its predecessor to finish. */
 export function isSuccessor(s: Server, base: Bytes, id: Bytes): boolean {
-  const score = s.call("ZSCORE", scheduleKey(base), id);
-  return score !== false && s.int(score, PARKED_AT, PARKED_AT) && s.call("HEXISTS", jobKey(base, id), "follows") === 1;
+  const score = readDueTime(s, base, id);
+  return score !== false && s.int(score, PARKED_AT, PARKED_AT) && hasField(s, jobKey(base, id), "follows");
 }
 
 function isUnfinished(s: Server, base: Bytes, id: Bytes): boolean {
-  const state = s.branded(id) ? s.call("HGET", jobKey(base, id), "state") : false;
+  const state = s.branded(id) ? readField(s, jobKey(base, id), "state") : false;
   return state !== false && state !== "dead" && state !== "completed";
 }
 
 /** Returns a job's waiting successor, or an empty string. */
 function successorOf(s: Server, base: Bytes, id: Bytes): Bytes {
-  const next = s.call("HGET", jobKey(base, id), "next");
-  return next !== false && s.call("HGET", jobKey(base, next), "follows") === id ? next : "";
+  const next = readField(s, jobKey(base, id), "next");
+  return next !== false && readField(s, jobKey(base, next), "follows") === id ? next : "";
 }
 
 /** Returns the record of the scheduler that created a job, if it forbids overlap; otherwise an empty string. */
@@ -64,14 +71,13 @@ export function reclaimExclusivity(
   dedup: Bytes | false,
   opts: Bytes | false,
 ): Bytes {
-  const call = s.call;
   const record = exclusiveScheduler(s, base, opts);
   const last = record === "" ? false : readRecordField(s, record, "last");
   const name = dedup === false ? "" : dedup;
-  const holder = name === "" ? false : nameOwner(s, base, name);
-  call("HDEL", jobKey(base, id), "next");
+  const owner = name === "" ? false : nameOwner(s, base, name);
+  clearField(s, jobKey(base, id), "next");
   if (record !== "") writeRecordFields(s, record, ["last", id]);
-  if (holder !== false && holder !== id && isUnfinished(s, base, holder)) return holder;
+  if (owner !== false && owner !== id && isUnfinished(s, base, owner)) return owner;
   if (name !== "") assignName(s, base, name, id);
   return last !== false && last !== id && isUnfinished(s, base, last) ? last : "";
 }
@@ -82,7 +88,6 @@ export function reclaimExclusivity(
  * @cold
  */
 export function followJob(s: Server, base: Bytes, id: Bytes, first: Bytes, tails: Record<string, Bytes>): void {
-  const call = s.call;
   const cached = tails[`t:${first}`];
   let tail = cached === undefined ? first : cached;
   let next = successorOf(s, base, tail);
@@ -95,12 +100,14 @@ export function followJob(s: Server, base: Bytes, id: Bytes, first: Bytes, tails
   tails[`t:${first}`] = id;
   // Successors are looked up only for jobs that have this field.
   for (const each of [tail, id]) {
-    if (call("HEXISTS", jobKey(base, each), "dedup") === 0) call("HSET", jobKey(base, each), "dedup", "");
+    if (!hasField(s, jobKey(base, each), "dedup")) writeField(s, jobKey(base, each), "dedup", "");
   }
-  call("HSET", jobKey(base, tail), "next", id);
-  call("HSET", jobKey(base, id), "state", "scheduled", "follows", tail);
-  call("ZADD", scheduleKey(base), PARKED_AT, id);
+  writeField(s, jobKey(base, tail), "next", id);
+  changeState(s, nestedChange(base, NO_AUDIENCE), fromNoSet(id, false, false), toSchedule(PARKED_AT), [
+    "follows",
+    tail,
+  ]);
   if (next === "") return;
-  call("HSET", jobKey(base, id), "next", next);
-  call("HSET", jobKey(base, next), "follows", id);
+  writeField(s, jobKey(base, id), "next", next);
+  writeField(s, jobKey(base, next), "follows", id);
 }

@@ -1,5 +1,8 @@
 /**
  * Validates the variable arguments of flow commands: jobs, and links to parents and children.
+ *
+ * Further links come in clauses of five arguments, which errors call `group`: `p` for a parent, `c` for a child, and a
+ * last clause `new` for a job whose ID was generated.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -70,7 +73,7 @@ function badChildOf(s: Server, args: Bytes[], at: number): Bytes {
 }
 
 /**
- * Returns the ID in the optional trailing `new` group, searching from `from`, or an empty string. That group marks the
+ * Returns the ID in the optional trailing `new` clause, searching from `from`, or an empty string. That clause marks the
  * job's ID as generated and gives the ID that its parents use for it.
  */
 export function knownAs(args: Bytes[], from: number): Bytes {
@@ -78,14 +81,14 @@ export function knownAs(args: Bytes[], from: number): Bytes {
   return at >= from && args[at] === "new" ? args[at + 1] : "";
 }
 
-/** Checks the values after the ID of the `new` group at `at`. Only that of a `CHILD` can ask for a receipt. */
-function isValidNewGroup(s: Server, args: Bytes[], at: number, isChild: boolean): boolean {
+/** Checks the values after the ID of the `new` clause at `at`. Only that of a `CHILD` can ask for a receipt. */
+function isValidNewClause(s: Server, args: Bytes[], at: number, isChild: boolean): boolean {
   if (`${args[at + 2]}${args[at + 3]}${args[at + 4]}` === "") return true;
   return isChild && s.int(args[at + 2], 1, NUMBER_MAX) && s.name(args[at + 3]) && s.name(args[at + 4]);
 }
 
-/** The name of the first invalid value of the group at `at`. */
-function badGroup(s: Server, args: Bytes[], at: number, own: Bytes): Bytes {
+/** The name of the first invalid value of the clause at `at`. */
+function badClause(s: Server, args: Bytes[], at: number, own: Bytes): Bytes {
   const isChild = args[at] === "c";
   if (!isChild && args[at] !== "p") return "group";
   const bad = isChild ? badChildOf(s, args, at + 1) : badLink(s, args, at + 1);
@@ -95,19 +98,19 @@ function badGroup(s: Server, args: Bytes[], at: number, own: Bytes): Bytes {
 }
 
 /**
- * Validates the groups and returns the first invalid value's name. There must be `open` children, and the job `own`
+ * Validates the clauses and returns the first invalid value's name. There must be `open` children, and the job `own`
  * cannot be its own parent or child.
  */
-function badGroups(s: Server, args: Bytes[], from: number, open: number, own: Bytes): Bytes {
+function badClauses(s: Server, args: Bytes[], from: number, open: number, own: Bytes): Bytes {
   const known = knownAs(args, from);
   const stop = known === "" ? args.length : args.length - 5;
   if (known !== "" && !s.branded(known)) return "child_id";
-  if (known !== "" && !isValidNewGroup(s, args, stop, open < 0)) return "group";
+  if (known !== "" && !isValidNewClause(s, args, stop, open < 0)) return "group";
   const seen: Record<string, boolean> = {};
   let children = 0;
   if (stop - from > LINKS_MAX * 5) return "group";
   for (let at = from; at < stop; at += 5) {
-    const bad = at + 5 > stop ? "group" : badGroup(s, args, at, own);
+    const bad = at + 5 > stop ? "group" : badClause(s, args, at, own);
     if (bad !== "") return bad;
     if (args[at] === "c") {
       if (seen[`s:${args[at + 1]}`] === true) return "child_id";
@@ -118,7 +121,7 @@ function badGroups(s: Server, args: Bytes[], from: number, open: number, own: By
   return children === 0 || children === open ? "" : "n";
 }
 
-/** The name of the first invalid argument of `HOLD`: job, then optionally the first link and groups. */
+/** The name of the first invalid argument of `HOLD`: job, then optionally the first link and clauses. */
 export function badHold(s: Server, args: Bytes[], from: number): Bytes {
   const bad = badJob(s, args, from - 3, PARENT_LETTERS);
   if (bad !== "") return bad;
@@ -129,7 +132,7 @@ export function badHold(s: Server, args: Bytes[], from: number): Bytes {
   const isRoot = args[at] === "" && args[at + 1] === "" && args[at + 2] === "";
   const wrong = isRoot ? "" : badLink(s, args, at);
   if (args[at] === args[from - 2]) return "parent_id";
-  return wrong === "" ? badGroups(s, args, at + 3, s.num(args[0]), args[from - 2]) : wrong;
+  return wrong === "" ? badClauses(s, args, at + 3, s.num(args[0]), args[from - 2]) : wrong;
 }
 
 /** The name of the first invalid argument of `CHILD`: link, job, then optionally further links. */
@@ -139,7 +142,7 @@ export function badChild(s: Server, args: Bytes[], from: number): Bytes {
   const wrong = badJob(s, args, from - 3, NAMED_CHILD_LETTERS);
   if (wrong !== "") return wrong;
   if (args[0] === args[from - 2]) return "parent_id";
-  return badGroups(s, args, from - 3 + widthOfJob(args[from - 3]), -1, args[from - 2]);
+  return badClauses(s, args, from - 3 + widthOfJob(args[from - 3]), -1, args[from - 2]);
 }
 
 /** The name of the first invalid argument of `EXPECT`: children, each with the job that substitutes for it or empty. */

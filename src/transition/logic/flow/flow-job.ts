@@ -8,14 +8,16 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { addAtScore } from "../../store/bulk.ts";
-import { limitTime } from "../../store/deadlines.ts";
+import { listAwaiting } from "../../store/awaiting.ts";
+import { type Change, noteDue } from "../../store/change.ts";
+import { limitTime, typeCheckDeadlines } from "../../store/deadlines.ts";
 import { emitEvent } from "../../store/events.ts";
 import { writeOpenCount } from "../../store/flows/children.ts";
-import { scoreOf } from "../../store/job.ts";
-import { awaitingKey, jobKey, pendingKey, scheduleKey, ttlKey } from "../../store/keys.ts";
+import { createJob, scoreOf, writeField } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
 import { isOrdered } from "../../store/lanes/lane.ts";
-import { BY_ID, orderOf, placeAll, placeOne, readPlace, sideOf } from "../../store/ready.ts";
+import { BY_ID, orderOf, placeAll, placeByIdAtPriority, placeOne, readPlace, sideOf } from "../../store/ready.ts";
+import { scheduleJob, typeCheckSchedule } from "../../store/schedule.ts";
 import { badValue, lettersOf } from "../enqueue/admit-rows.ts";
 import { hasTenancy, occupyBacklog } from "../enqueue/backlog.ts";
 import { queueOf } from "./parent-links.ts";
@@ -28,9 +30,6 @@ export const CHILD_LETTERS = "npgoaixcf";
 
 /** The shape letters allowed for a child added separately, which include deduplication and aliases. */
 export const NAMED_CHILD_LETTERS = "npgoaidtjxcf";
-
-/** The position of the payload in {@link fieldsOf}. */
-const PAYLOAD_AT = 5;
 
 /** Encodes the child at `at` for its parent's list, with its substitute `job` and name `key` (each empty for none). */
 export function childEntry(base: Bytes, args: Bytes[], at: number, job: Bytes, key: Bytes): Bytes {
@@ -106,8 +105,8 @@ export function stateOf(s: Server, base: Bytes, args: Bytes[], at: number): Byte
 
 /** Type-checks the destination keys of the job at `at`. */
 export function readJobPlace(s: Server, base: Bytes, args: Bytes[], at: number): void {
-  s.call("ZCARD", scheduleKey(base));
-  s.call("ZCARD", ttlKey(base));
+  typeCheckSchedule(s, base);
+  typeCheckDeadlines(s, base);
   readPlace(s, base, laneOf(args, at));
 }
 
@@ -143,27 +142,29 @@ function addLetters(fields: Bytes[], args: Bytes[], at: number): void {
   addField(fields, "alias", alias, "");
 }
 
-/** Returns the hash of the job at `at`. `links` holds its parent link and any extra fields. */
-function fieldsOf(args: Bytes[], at: number, state: Bytes, links: Bytes[]): Bytes[] {
-  const fields = ["state", state, "attempts", "0", "payload", args[at + 2]];
+/** Returns the optional fields of the job at `at`. `links` holds its parent link and any extra fields. */
+function fieldsOf(args: Bytes[], at: number, links: Bytes[]): Bytes[] {
+  if (args[at] === "") return links;
+  const fields: Bytes[] = [];
   for (const part of links) fields[fields.length] = part;
-  if (args[at] !== "") addLetters(fields, args, at);
+  addLetters(fields, args, at);
   return fields;
 }
 
 function writeRow(s: Server, base: Bytes, args: Bytes[], at: number, state: Bytes, links: Bytes[]): void {
   const id = args[at + 1];
-  s.call("HSET", jobKey(base, id), ...fieldsOf(args, at, state, links));
+  createJob(s, jobKey(base, id), state, args[at + 2], fieldsOf(args, at, links));
   const expire = valueOf(args, at, "x");
   if (expire !== "") limitTime(s, base, id, dueAt(s, args, at), expire);
 }
 
-/** Writes the job at `at` as pending or scheduled and returns its state. */
-export function writeJob(s: Server, base: Bytes, args: Bytes[], at: number, links: Bytes[]): Bytes {
+/** Writes the job at `at` as pending or scheduled. */
+export function writeJob(s: Server, change: Change, args: Bytes[], at: number, links: Bytes[]): void {
+  const base = change.base;
   const id = args[at + 1];
   const due = dueAt(s, args, at);
   const state = stateOf(s, base, args, at);
-  if (state === "scheduled") s.call("ZADD", scheduleKey(base), due, id);
+  if (state === "scheduled") scheduleJob(s, base, id, due);
   else {
     const lane = laneOf(args, at);
     const side = sideOf(orderOf(s, base, lane), true, valueOf(args, at, "f") !== "");
@@ -171,8 +172,8 @@ export function writeJob(s: Server, base: Bytes, args: Bytes[], at: number, link
   }
   writeRow(s, base, args, at, state, links);
   if (state === "scheduled" && hasTenancy(s, base)) occupyBacklog(s, base, id, due);
-  if (state === "pending" && due >= 0) s.call("HSET", jobKey(base, id), "due", due);
-  return state;
+  if (state === "pending" && due >= 0) writeField(s, jobKey(base, id), "due", due);
+  if (state === "scheduled") noteDue(change, id);
 }
 
 /** Whether jobs of a shape go straight to `pending`, so that {@link writeAlike} can write them. */
@@ -183,20 +184,18 @@ export function isDirectShape(shape: Bytes): boolean {
 
 /** Like {@link writeJob} for each of these positions, whose jobs have a direct shape and are all alike. */
 export function writeAlike(s: Server, base: Bytes, args: Bytes[], jobs: number[], links: Bytes[]): void {
-  const call = s.call;
   const first = jobs[0];
-  const fields = fieldsOf(args, first, "pending", links);
+  const fields = fieldsOf(args, first, links);
   const ids: Bytes[] = [];
   const stop = jobs.length;
   for (let i = 0; i < stop; i += 1) {
     const at = jobs[i];
     ids[i] = args[at + 1];
-    fields[PAYLOAD_AT] = args[at + 2];
-    call("HSET", jobKey(base, args[at + 1]), ...fields);
+    createJob(s, jobKey(base, args[at + 1]), "pending", args[at + 2], fields);
   }
   const priority = scoreOf(s, priorityOf(args, first));
   const side = sideOf(orderOf(s, base, false), true, valueOf(args, first, "f") !== "");
-  if (side === BY_ID) addAtScore(s, pendingKey(base), priority, ids);
+  if (side === BY_ID) placeByIdAtPriority(s, base, ids, priority);
   else placeAll(s, base, ids, false, priority, side);
 }
 
@@ -206,7 +205,7 @@ export function writeAlike(s: Server, base: Bytes, args: Bytes[], jobs: number[]
  */
 export function writeParent(s: Server, base: Bytes, args: Bytes[], at: number, links: Bytes[], open: number): void {
   const id = args[at + 1];
-  s.call("ZADD", awaitingKey(base), s.now(), id);
+  listAwaiting(s, base, id, s.now());
   addField(links, "delay", valueOf(args, at, "i"), "0");
   writeRow(s, base, args, at, "awaiting_children", links);
   writeOpenCount(s, jobKey(base, id), open);

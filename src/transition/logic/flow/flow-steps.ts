@@ -24,7 +24,7 @@ export function stepValues(s: Server, args: Bytes[], at: number): Bytes[] {
   return values;
 }
 
-/** Returns an error as a call's reply, or as plain text in the reply of a batch, whose other steps continue. */
+/** Returns an error as the call's reply, or as plain text for a step of `FADD`, whose other steps continue. */
 export function rejection(s: Server, text: Bytes, isStep: boolean): TransitionReply {
   if (isStep) return text;
   return s.error(text);

@@ -9,6 +9,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { addExtraParent, countExtraParents, hasExtraParent, typeCheckExtraParents } from "../../store/flows/parents.ts";
+import { hasField, readFields, writeFields } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import {
   callDeliverer,
@@ -79,7 +80,7 @@ const LINK_PARENT_AS = 2;
 /** Whether a job is linked to the parent of the link at `at` under this id. */
 export function isLinked(s: Server, base: Bytes, id: Bytes, args: Bytes[], at: number, childId: Bytes): boolean {
   const row = jobKey(base, id);
-  const fields = s.call("HMGET", row, "parent", "parent_queue", "parent_as");
+  const fields = readFields(s, row, ["parent", "parent_queue", "parent_as"]);
   const queue = fields[LINK_PARENT_QUEUE] === false ? "" : fields[LINK_PARENT_QUEUE];
   const known = fields[LINK_PARENT_AS] === false ? id : fields[LINK_PARENT_AS];
   if (fields[LINK_PARENT] === args[at] && queue === storedQueue(base, args[at + 1]) && known === childId) return true;
@@ -131,7 +132,7 @@ function signalOutcome(
  */
 export function linkExisting(s: Server, base: Bytes, id: Bytes, args: Bytes[], links: number[], childId: Bytes): Bytes {
   const missing = missingLinks(s, base, id, args, links, childId);
-  const fields = s.call("HMGET", jobKey(base, id), "state", "result", "last_error");
+  const fields = readFields(s, jobKey(base, id), ["state", "result", "last_error"]);
   if (fields[STATE] === "completed" || fields[STATE] === "dead") {
     // A linked parent is signalled too, because it may have been removed and added again since the job finished.
     signalOutcome(s, base, fields, args, links, childId);
@@ -145,10 +146,10 @@ export function storeLinks(s: Server, base: Bytes, id: Bytes, args: Bytes[], mis
   const row = jobKey(base, id);
   if (countExtraParents(s, row) + missing.length > PARENTS_MAX) return PARENTS_FULL;
   const name = childId === id ? "" : childId;
-  let hasFirst = s.call("HEXISTS", row, "parent") === 1;
+  let hasFirst = hasField(s, row, "parent");
   for (const at of missing) {
     if (hasFirst) addParent(s, base, row, args, at, name);
-    else s.call("HSET", row, ...linkFields(base, args, at, name));
+    else writeFields(s, row, linkFields(base, args, at, name));
     hasFirst = true;
   }
   return "";

@@ -59,7 +59,7 @@ function noteParentLinks(
 
 /**
  * Prepares a notification before the first write; `false` without parents. `how` is `done`, `failed` or `removed`.
- * `wakes` is false in `TURN`, which sends its own signal. `notified` is the state shared by a batch, or `false`.
+ * `wakes` is false in `TURN`, which sends its own signal. `notified` is shared by all jobs that one call finishes, or `false`.
  */
 export function noteEnd(
   s: Server,
@@ -127,7 +127,7 @@ export function noCompletions(): Completions {
 }
 
 /**
- * Prepares a run's notifications in one batch, before the first write. The caller wakes workers for released parents.
+ * Prepares the notifications of several completed jobs, before the first write. The caller wakes workers for released parents.
  *
  * @cold
  */
@@ -152,7 +152,7 @@ interface Fold {
 }
 
 /**
- * Delivers a run's completions, updating each parent in this queue once.
+ * Delivers several completions, updating each parent in this queue once.
  *
  * @cold
  */

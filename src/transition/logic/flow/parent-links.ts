@@ -15,6 +15,7 @@ import type { Server } from "../../server.ts";
 import { notifyWorkers } from "../../store/events.ts";
 import { isOutboxEmpty, postCompletion, postFailure } from "../../store/flows/outbox.ts";
 import { readExtraParents } from "../../store/flows/parents.ts";
+import { readFields } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 
 /** Failure policies. Only the parent knows the last two; signals carry `id` for them. */
@@ -64,10 +65,9 @@ const PARENT_AS = 2;
  * @cold
  */
 export function readParentLinks(s: Server, base: Bytes, id: Bytes, parent: Bytes, near: boolean): ParentLinks {
-  const call = s.call;
   const row = jobKey(base, id);
   const own = queueOf(base);
-  const fields = call("HMGET", row, "parent_queue", "parent_policy", "parent_as");
+  const fields = readFields(s, row, ["parent_queue", "parent_policy", "parent_as"]);
   const further = readExtraParents(s, row);
   const far: Bytes[] = [];
   const child = fields[PARENT_AS] === false ? id : fields[PARENT_AS];

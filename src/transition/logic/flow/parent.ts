@@ -12,7 +12,12 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn, NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { emitJobEvent, findAudience } from "../../store/events.ts";
+import { typeCheckAwaiting } from "../../store/awaiting.ts";
+import { beginSilentChange, endChange, nestedChange } from "../../store/change.ts";
+import { listDeadline, typeCheckDeadlines } from "../../store/deadlines.ts";
+import { toDead, toReady, toSchedule } from "../../store/destination.ts";
+import { emitDead, findAudience, NO_AUDIENCE } from "../../store/events.ts";
+import { typeCheckFinished } from "../../store/finished.ts";
 import { CHILD_DONE, hasChildIndex, markPairs, reindexChild } from "../../store/flows/child-index.ts";
 import {
   clearChildFailure,
@@ -31,21 +36,24 @@ import {
   readChildEntry,
   readChildResults,
   readIgnoredErrors,
-  readOpenCount,
   recordChildFailure,
   recordChildResults,
   recordIgnoredError,
+  typeCheckOpenCount,
 } from "../../store/flows/children.ts";
 import { typeCheckExtraParents } from "../../store/flows/parents.ts";
-import { awaitingKey, deadKey, jobKey, scheduleKey, ttlKey } from "../../store/keys.ts";
-import { endHold, resumeHolder } from "../../store/lanes/lane-hold.ts";
+import { clearField, readFields, writeField } from "../../store/job.ts";
+import type { JobField } from "../../store/job-field.generated.ts";
+import { jobKey } from "../../store/keys.ts";
+import { endHold } from "../../store/lanes/lane-hold.ts";
 import { readNames, releaseNames } from "../../store/name-release.ts";
-import { placeReady, readPlace } from "../../store/ready.ts";
-import { notifyWaiters, waitedUntil } from "../../store/results.ts";
+import { fromAwaiting } from "../../store/origin.ts";
+import { readPlace } from "../../store/ready.ts";
+import { leaveOutcome, notifyWaiters, waitedUntil } from "../../store/results.ts";
+import { typeCheckSchedule } from "../../store/schedule.ts";
 import { isOpen } from "../../store/settings.ts";
-import { wakeIfClaimable, wakeIfFirstDue } from "../../store/wake.ts";
-import { defaultPolicy } from "../finish/retention.ts";
-import { deadLetter } from "../retry/dead-letter.ts";
+import { changeState } from "../../store/state.ts";
+import { wakeIfClaimable } from "../../store/wake.ts";
 import { signalSteps } from "../steps/resume.ts";
 import {
   CONTINUE,
@@ -99,16 +107,15 @@ function readKill(
   error: Bytes,
   notified: Notified,
 ): void {
-  const call = s.call;
-  call("ZCARD", deadKey(base));
-  call("ZCARD", ttlKey(base));
+  typeCheckFinished(s, base, "dead");
+  typeCheckDeadlines(s, base);
   readNames(s, base, parent, fields[READ_DEDUP], false);
   if (fields[READ_PARENT] !== false) {
     typeCheckExtraParents(s, jobKey(base, parent));
     callDeliverer(s, base, notified);
   }
   if (waitedUntil(s, fields[READ_WAIT], 0) > 0) notifyWaiters(s, base, parent);
-  if (findAudience(s, base) > 0) emitJobEvent(s, base, "dead", parent, fields[READ_DEDUP], ["error", error]);
+  if (findAudience(s, base) > 0) emitDead(s, base, parent, fields[READ_DEDUP], error);
 }
 
 /**
@@ -127,21 +134,20 @@ export function readParent(
   error: Bytes,
   notified: Notified,
 ): void {
-  const call = s.call;
   const row = jobKey(base, parent);
   // Only a failure can decide the parent's outcome, so other outcomes need just one check.
   if (how !== "failed" && notified.read[`p:${parent}`] === true) return;
   notified.read[`p:${parent}`] = true;
-  const fields = call("HMGET", row, "state", "group", "dedup", "wait", "parent");
+  const fields = readFields(s, row, ["state", "group", "dedup", "wait", "parent"]);
   if (fields[READ_STATE] === false) return;
   const known = readChildEntry(s, row, child);
   const isDone = isChildDone(s, row, child);
   const isIgnored = isChildIgnored(s, row, child);
   const isFailed = isChildFailed(s, row, child);
-  readOpenCount(s, row);
+  typeCheckOpenCount(s, row);
   if (fields[READ_STATE] !== "awaiting_children") return;
-  call("ZCARD", awaitingKey(base));
-  call("ZCARD", scheduleKey(base));
+  typeCheckAwaiting(s, base);
+  typeCheckSchedule(s, base);
   readPlace(s, base, fields[READ_LANE]);
   if (how === "done" || isDone || isIgnored || isForgotten(s, known)) return;
   const word = policyFor(known, policy, how === "removed", error);
@@ -152,38 +158,24 @@ export function readParent(
   notified.decided[`p:${parent}`] = true;
 }
 
-/** Removes a parent from the sets where it waits for children. */
-function stopAwaiting(s: Server, base: Bytes, parent: Bytes): void {
-  s.call("ZREM", awaitingKey(base), parent);
-  s.call("ZREM", scheduleKey(base), parent);
-}
-
 /** The fields needed to release a parent. */
-const RELEASE_FIELDS = ["state", "group", "priority", "wait_until", "attempts", "delay", "steps"];
-
-/** Schedules a parent's own delay, which starts now that its children have finished. */
-function delayParent(s: Server, base: Bytes, parent: Bytes, delay: Bytes): void {
-  s.call("HSET", jobKey(base, parent), "state", "scheduled");
-  s.call("ZADD", scheduleKey(base), dueIn(s, s.num(delay)), parent);
-  wakeIfFirstDue(s, base, parent);
-}
+const RELEASE_FIELDS: JobField[] = ["state", "group", "priority", "wait_until", "attempts", "delay", "steps"];
 
 /**
- * Releases a parent and clears its timeout. A first run may be delayed. With `open`, wakes a worker if the queue is
- * claimable.
+ * Releases a parent and clears its timeout. The delay of a parent that has never run starts now. With `open`, wakes a
+ * worker if the queue is claimable.
  */
 function releaseParent(s: Server, base: Bytes, parent: Bytes, fields: (Bytes | false)[], open: boolean): void {
-  stopAwaiting(s, base, parent);
+  const change = beginSilentChange(base, open);
+  const from = fromAwaiting(parent, fields[LANE], fields[PRIORITY]);
   const delay = fields[DELAY];
   if (delay !== false && fields[ATTEMPTS] === "0" && s.int(delay, 1, NUMBER_MAX)) {
-    delayParent(s, base, parent, delay);
-    return;
+    changeState(s, change, from, toSchedule(dueIn(s, s.num(delay))), []);
+  } else {
+    changeState(s, change, from, toReady(), []);
+    if (fields[WAIT_UNTIL] !== false) clearField(s, jobKey(base, parent), "wait_until");
   }
-  if (fields[WAIT_UNTIL] !== false) s.call("HDEL", jobKey(base, parent), "wait_until");
-  s.call("HSET", jobKey(base, parent), "state", "pending", "ready_at", s.now());
-  const group = fields[LANE];
-  if (group === false || !resumeHolder(s, base, parent, group)) placeReady(s, base, parent, group, fields[PRIORITY]);
-  if (open) wakeIfClaimable(s, base, true);
+  endChange(s, change);
 }
 
 /**
@@ -193,17 +185,18 @@ function releaseParent(s: Server, base: Bytes, parent: Bytes, fields: (Bytes | f
  * @cold
  */
 function killParent(s: Server, base: Bytes, parent: Bytes, child: Bytes, error: Bytes): boolean {
-  const call = s.call;
   const row = jobKey(base, parent);
-  const fields = call("HMGET", row, "state", "group", "dedup", "wait", "parent");
+  const fields = readFields(s, row, ["state", "group", "dedup", "wait", "parent"]);
   const names = readNames(s, base, parent, fields[READ_DEDUP], false);
-  const group = fields[READ_LANE];
-  stopAwaiting(s, base, parent);
-  if (group !== false && endHold(s, base, parent, group)) wakeIfClaimable(s, base, isOpen(s, base));
-  call("HDEL", row, "expires");
-  call("HSET", row, "failed_child", child);
-  call("ZADD", ttlKey(base), s.now(), parent);
-  deadLetter(s, base, parent, error, defaultPolicy(), waitedUntil(s, fields[READ_WAIT], 0));
+  const lane = fields[READ_LANE];
+  const until = waitedUntil(s, fields[READ_WAIT], 0);
+  // `readKill` has emitted the event, before the first write.
+  const change = nestedChange(base, NO_AUDIENCE);
+  changeState(s, change, fromAwaiting(parent, lane, false), toDead(error, 0), ["failed_child", child]);
+  if (lane !== false && endHold(s, base, parent, lane)) wakeIfClaimable(s, base, isOpen(s, base));
+  clearField(s, row, "expires");
+  listDeadline(s, base, parent, s.now());
+  if (until > 0) leaveOutcome(s, base, parent, `k${error}`, until);
   const own = fields[READ_PARENT];
   if (own !== false) signalFailed(s, base, readParentLinks(s, base, parent, own, false), error);
   releaseNames(s, base, names);
@@ -252,9 +245,8 @@ export function childrenDone(
   results: Bytes[],
   open: boolean,
 ): number {
-  const call = s.call;
   const row = jobKey(base, parent);
-  const fields = call("HMGET", row, ...RELEASE_FIELDS);
+  const fields = readFields(s, row, RELEASE_FIELDS);
   if (fields[STATE] === false) return 0;
   let news = 0;
   let counted = 0;
@@ -319,9 +311,8 @@ export function childFailed(
   isRemoved: boolean,
   open: boolean,
 ): number {
-  const call = s.call;
   const row = jobKey(base, parent);
-  const fields = call("HMGET", row, ...RELEASE_FIELDS);
+  const fields = readFields(s, row, RELEASE_FIELDS);
   const state = fields[STATE];
   if (state === false || isChildDone(s, row, child)) return 0;
   if (isChildIgnored(s, row, child)) return 0;
@@ -341,9 +332,9 @@ export function childFailed(
   clearChildFailure(s, row, child);
   const mayRun = ignoreFailure(s, row, child, error, known, word);
   const isWaiting = state === "awaiting_children";
-  // A delayed parent that has run will check again whether to wait; one that never ran has not checked yet.
+  // `eager` makes the parent's next `PARK` return at once. A parent that has never run sees the failure when it starts.
   const canWakeEarly = state === "active" || (isWaiting && fields[ATTEMPTS] !== "0");
-  if (word === CONTINUE && canWakeEarly) call("HSET", row, "eager", "1");
+  if (word === CONTINUE && canWakeEarly) writeField(s, row, "eager", "1");
   if (mayRun && isWaiting) releaseParent(s, base, parent, fields, open);
   if (fields[STEPS] !== false) signalSteps(s, base, parent, open);
   return 1;

@@ -6,9 +6,16 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { jobKey, scheduleKey } from "../../store/keys.ts";
+import { nestedChange } from "../../store/change.ts";
+import { toSchedule } from "../../store/destination.ts";
+import { NO_AUDIENCE } from "../../store/events.ts";
+import { clearField, writeField } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
 import { addActiveInLane } from "../../store/lanes/active-counts.ts";
 import { isOrdered } from "../../store/lanes/lane.ts";
+import { fromNoSet } from "../../store/origin.ts";
+import { typeCheckSchedule } from "../../store/schedule.ts";
+import { changeState } from "../../store/state.ts";
 import { type Claim, effectsOf, LANE_HELD } from "../claim/claim-state.ts";
 import { WAITING_DUE } from "../claim/features.generated.ts";
 import type { Pass } from "../claim/pass.generated.ts";
@@ -18,7 +25,7 @@ export function noteDelayed(s: Server, claim: Claim, pass: Pass, id: Bytes, job:
   const due = job[WAITING_DUE];
   if (due === false || !s.int(due, s.now() + 1, NUMBER_MAX)) return false;
   const delayed: Bytes[] = pass.delayed === false ? [] : pass.delayed;
-  if (delayed.length === 0) s.call("ZCARD", scheduleKey(claim.base));
+  if (delayed.length === 0) typeCheckSchedule(s, claim.base);
   delayed[delayed.length] = id;
   delayed[delayed.length] = due;
   pass.delayed = delayed;
@@ -30,18 +37,19 @@ export function noteDelayed(s: Server, claim: Claim, pass: Pass, id: Bytes, job:
 export function delayJobs(s: Server, claim: Claim, pass: Pass): void {
   const delayed = pass.delayed;
   if (delayed === false) return;
-  const call = s.call;
+  const change = nestedChange(claim.base, NO_AUDIENCE);
   const scheduled = effectsOf(claim).scheduled;
   const stop = delayed.length;
   for (let i = 0; i < stop; i += 2) {
     const id = delayed[i];
     const row = jobKey(claim.base, id);
+    changeState(s, change, fromNoSet(id, pass.lane, false), toSchedule(s.num(delayed[i + 1])), []);
     if (claim.stop === LANE_HELD) {
-      call("HSET", row, "state", "scheduled", "held", "1");
+      writeField(s, row, "held", "1");
       addActiveInLane(s, claim.base, pass.lane, 1);
-    } else call("HSET", row, "state", "scheduled");
-    call("HDEL", row, "owner");
-    call("ZADD", scheduleKey(claim.base), delayed[i + 1], id);
+    }
+    clearField(s, row, "owner");
+
     scheduled[scheduled.length] = id;
   }
 }

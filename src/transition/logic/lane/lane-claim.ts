@@ -8,9 +8,9 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NO_AUDIENCE } from "../../store/events.ts";
-import { pendingKey } from "../../store/keys.ts";
 import { dropFirstOnRing, firstOnRing, refillAfter, rotateRing } from "../../store/lanes/ring.ts";
-import { countActive } from "../../store/leases.ts";
+import { typeCheckLeases } from "../../store/leases.ts";
+import { waitingKey } from "../../store/ready.ts";
 import { wakeIfFirstDue } from "../../store/wake.ts";
 import { claimFrom } from "../claim/claim.ts";
 import {
@@ -36,7 +36,7 @@ export const BY_WEIGHT = 0;
 /** Starts a claim without an owner. `active` is read first, so that `WRONGTYPE` cannot lose a job. */
 function startOwnerless(s: Server, base: Bytes, leaseMs: number): Claim {
   const claim = startClaim(base, readFeatures(s, base), "", leaseMs);
-  countActive(s, claim.base);
+  typeCheckLeases(s, base);
   return claim;
 }
 
@@ -59,7 +59,7 @@ function finishOwnerless(s: Server, claim: Claim, withLanes: boolean): (Bytes | 
 /** Claims up to `want` jobs from `pending`, within the queue's limits. */
 export function claimPending(s: Server, base: Bytes, leaseMs: number, want: number): (Bytes | number)[][] {
   const claim = startOwnerless(s, base, leaseMs);
-  claimFrom(s, claim, pendingKey(base), "", allowedJobs(s, claim, want));
+  claimFrom(s, claim, waitingKey(base, false), "", allowedJobs(s, claim, want));
   return finishOwnerless(s, claim, false);
 }
 

@@ -1,5 +1,5 @@
 /**
- * Returns a lane to the ring after a setting that held it back has changed. The next claim applies the new setting.
+ * Returns a lane to the ring after a setting that blocked it has changed. The next claim applies the new setting.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";

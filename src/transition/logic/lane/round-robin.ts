@@ -15,7 +15,6 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { countOf } from "../../store/job.ts";
-import { pendingKey } from "../../store/keys.ts";
 import {
   CURSOR_AHEAD,
   CURSOR_CREDIT,
@@ -34,6 +33,7 @@ import {
   rotateRing,
   skipFirstOnRing,
 } from "../../store/lanes/ring.ts";
+import { countPending, waitingKey } from "../../store/ready.ts";
 import { wakeWorker } from "../../store/wake.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-state.ts";
@@ -78,22 +78,22 @@ function endRound(round: Round): void {
 /** Serves the lane at the head of the ring and returns the number of jobs claimed. */
 function serveHead(s: Server, claim: Claim, round: Round, room: number): number {
   const base = claim.base;
-  const group = firstOnRing(s, base);
-  if (group === false) {
+  const lane = firstOnRing(s, base);
+  if (lane === false) {
     round.lanes = 0;
     return 0;
   }
   const service = round.service;
   const share = Math.max(round.share, claim.laneBatch);
-  const turn = service.hasWeights ? share * laneWeight(s, base, group) : share;
+  const turn = service.hasWeights ? share * laneWeight(s, base, lane) : share;
   const rest = round.credit > 0 ? Math.min(round.credit, turn) : turn;
-  const got = serveLane(s, claim, service, group, Math.min(rest, room));
+  const got = serveLane(s, claim, service, lane, Math.min(rest, room));
   if (service.isDone) {
     dropFirstOnRing(s, base);
     round.lanes -= 1;
     round.credit = 0;
   } else if (got >= rest || service.isHeld || service.isKept) {
-    rotateRing(s, base, group, service.isRingFull);
+    rotateRing(s, base, lane, service.isRingFull);
     round.passed += 1;
     if (service.isKept) round.kept += 1;
     round.credit = 0;
@@ -107,7 +107,7 @@ function serveHead(s: Server, claim: Claim, round: Round, room: number): number 
 function servePending(s: Server, claim: Claim, round: Round, room: number): number {
   const share = Math.max(round.share, claim.laneBatch);
   const rest = round.credit < 0 ? Math.min(-round.credit, share) : share;
-  const got = claimFrom(s, claim, pendingKey(claim.base), "", Math.min(rest, room));
+  const got = claimFrom(s, claim, waitingKey(claim.base, false), "", Math.min(rest, room));
   if (got >= rest || got < room) endRound(round);
   else round.credit = got - rest;
   round.hasServedPending = true;
@@ -117,11 +117,11 @@ function servePending(s: Server, claim: Claim, round: Round, room: number): numb
 
 /** Skips the lane at the head of the ring if its next job is for other workers. Returns whether it did. @cold */
 function skipHead(s: Server, routing: Routing, round: Round): boolean {
-  const group = firstOnRing(s, routing.base);
-  if (group === false || !isLaneForOthers(s, routing, group)) return false;
+  const lane = firstOnRing(s, routing.base);
+  if (lane === false || !isLaneForOthers(s, routing, lane)) return false;
   skipFirstOnRing(s, routing.base);
   const skipped: Bytes[] = round.skipped === false ? [] : round.skipped;
-  skipped[skipped.length] = group;
+  skipped[skipped.length] = lane;
   round.skipped = skipped;
   round.passed += 1;
   round.credit = 0;
@@ -133,7 +133,8 @@ function endSkips(s: Server, base: Bytes, round: Round, skipped: Bytes[], skips:
   // After too many skips the ring stays rotated, so that the next claim looks further.
   if (skips < SKIPS_MAX) restoreSkipped(s, base, skipped);
   else if (round.service.isRingFull) deferSkipped(s, base, skipped);
-  // An idle turn sends no signal: workers without a handler would pass it around forever.
+  // Wake a worker that can run the skipped jobs, but only if this call moved jobs. Otherwise, workers that all lack
+  // the handler would wake each other forever.
   if (hasMovedJobs) wakeWorker(s, base);
 }
 
@@ -165,7 +166,7 @@ function saveCursor(
   stored: (Bytes | false)[] | false,
   hasPending: boolean,
 ): void {
-  // Claims on an empty ring ignore the cursor, so its share could be long out of date when a lane returns.
+  // Start a new round if the ring is empty. Claims then ignore the cursor, so a kept share would go out of date.
   if (round.lanes <= 0) endRound(round);
   const ahead = hasPending ? Math.max(0, round.lanes - round.passed) : -1;
   if (
@@ -235,7 +236,7 @@ function claimInTurns(
  * @cold
  */
 export function claimRound(s: Server, claim: Claim, want: number): void {
-  const hasPending = claim.head === false ? s.call("ZCARD", pendingKey(claim.base)) > 0 : claim.head.length > 0;
+  const hasPending = claim.head === false ? countPending(s, claim.base) > 0 : claim.head.length > 0;
   // Serving a lane can change `pending`.
   claim.head = false;
   const lanes = claim.features.lanes;

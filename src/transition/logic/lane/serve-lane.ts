@@ -5,7 +5,6 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { countOf } from "../../store/job.ts";
-import { laneKey } from "../../store/keys.ts";
 import { countActiveInLane, countBusyLanes, typeCheckActiveCounts } from "../../store/lanes/active-counts.ts";
 import { inheritLimit } from "../../store/lanes/inherited-limits.ts";
 import {
@@ -20,6 +19,7 @@ import { hasLaneIndex, indexLane } from "../../store/lanes/lane-index.ts";
 import { countLaneKeys, LANE_KEY_COUNT, storedLaneLimit, storedLaneWeight } from "../../store/lanes/lane-settings.ts";
 import { RING_MAX } from "../../store/lanes/ring.ts";
 import { readLaneRate, saveUsage } from "../../store/limits/rates.ts";
+import { waitingKey } from "../../store/ready.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { CLAIMED_WIDTH, type Claim, LANE_HELD, RUNNING } from "../claim/claim-state.ts";
 import { spend } from "../rate-limit/claim-limits.ts";
@@ -51,7 +51,7 @@ export interface LaneService {
   isHeld: boolean;
 }
 
-/** Finds out once per call which lane settings may exist. A count that is too high only costs reads. @cold */
+/** Finds out once per call which lane settings may exist, by subtracting the known keys from a count of all. @cold */
 export function startLaneService(s: Server, claim: Claim): LaneService {
   const base = claim.base;
   const counted = claim.features.laneKeys;
@@ -103,7 +103,7 @@ function rateOfLane(
   return readDefaultRate(s, claim.base, lane, defaults, exemptions);
 }
 
-/** Like `spend`, but the default rate gives an emptied lane no cooldown, which would outlast its usage. @cold */
+/** Like `spend`, but an emptied lane gets no cooldown from the default rate, so that idle lanes store nothing. @cold */
 function spendLaneRate(s: Server, claim: Claim, rate: Rate): boolean {
   if (rate.counting === "" || claim.hasMore) return spend(s, claim, rate);
   if (rate.spent > 0) saveUsage(s, claim.base, rate);
@@ -123,7 +123,7 @@ function keepsFullLanes(s: Server, claim: Claim, want: number): boolean {
   return lanes > 2 * (countBusyLanes(s, claim.base) + want - claim.jobs.length / CLAIMED_WIDTH);
 }
 
-/** Lets a full lane wait at the tail of a long ring if only running jobs hold it back. Returns whether it does. */
+/** Lets a full lane wait at the tail of a long ring if only running jobs block it. Returns whether it does. */
 function keepOnRing(s: Server, claim: Claim, service: LaneService, got: number, rate: Rate | false): boolean {
   if (got === 0 || service.isHeld || rate !== false) return false;
   if (service.undecidedWant > 0) service.keepsFullLanes = keepsFullLanes(s, claim, service.undecidedWant);
@@ -140,7 +140,7 @@ function fullRingScans(claim: Claim, got: number): number {
 /** Claims up to `want` jobs from a lane and returns how many. The caller moves the lane on the ring. @cold */
 export function serveLane(s: Server, claim: Claim, service: LaneService, lane: Bytes, want: number): number {
   const base = claim.base;
-  const key = laneKey(base, lane);
+  const key = waitingKey(base, lane);
   const defaults = service.defaults;
   const mayBeExempt = defaults !== false && (defaults.hasExemptions || hasInternalName(s, lane));
   const exemptions = mayBeExempt ? exemptionsOf(s, base, lane, true) : 0;

@@ -10,12 +10,12 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { countOf } from "../../store/job.ts";
-import { pendingKey } from "../../store/keys.ts";
 import { countActiveInLanes, countBusyLanes, storedActiveCounts } from "../../store/lanes/active-counts.ts";
 import { clearCursor, writeCursorPassed } from "../../store/lanes/cursor.ts";
 import { storedLaneWeights } from "../../store/lanes/lane-settings.ts";
 import { appendToRing, joinBehindRing, lanesOnRing, takeOffRing } from "../../store/lanes/ring.ts";
 import { countActive } from "../../store/leases.ts";
+import { waitingKey } from "../../store/ready.ts";
 import { wakeWorker } from "../../store/wake.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-state.ts";
@@ -59,7 +59,7 @@ function loadOf(candidate: Candidate): number {
   return Math.floor((candidate.active * LOAD_SCALE) / candidate.weight);
 }
 
-/** Returns `pending` as a candidate. Beside too many busy lanes, it gets one turn per round. */
+/** Returns `pending` as a candidate. If too many lanes are busy to count its active jobs, it gets one turn per round. */
 function pendingCandidate(s: Server, claim: Claim, isItsTurn: boolean): Candidate {
   let active = countActive(s, claim.base);
   if (countBusyLanes(s, claim.base) <= BUSY_LANES_MAX) active -= countActiveInLanes(s, claim.base);
@@ -101,7 +101,7 @@ function serveCandidate(s: Server, claim: Claim, sharing: Sharing, candidate: Ca
   const lane = candidate.lane;
   let got = 0;
   if (lane === "") {
-    got = claimFrom(s, claim, pendingKey(claim.base), "", want);
+    got = claimFrom(s, claim, waitingKey(claim.base, false), "", want);
     sharing.hasPending = claim.hasMore;
     sharing.passed = 0;
     candidate.isOpen = claim.hasMore && got === want;
@@ -196,7 +196,8 @@ export function claimBySlots(
     unseen -= moveServedBack(s, base, candidates, service.isRingFull);
   }
   claim.hasMore = sharing.hasPending;
-  // An idle turn sends no signal: workers without a handler would pass it around forever.
+  // Wake a worker that can run the skipped jobs, but only if this call moved jobs. Otherwise, workers that all lack
+  // the handler would wake each other forever.
   if (sharing.hasSkipped && hasMovedJobs) wakeWorker(s, base);
   const needsCursor = claim.features.lanes > 0 || (sharing.hasPending && sharing.passed > 0);
   if (needsCursor && hasPending && sharing.room < want) writeCursorPassed(s, base, sharing.passed);

@@ -7,7 +7,6 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { metaKey } from "../../store/keys.ts";
 import { readLaneDefaults } from "../../store/lanes/lane-defaults.ts";
 import { overflowSize } from "../../store/lanes/overflow.ts";
 import {
@@ -18,6 +17,7 @@ import {
   throttledLanes,
 } from "../../store/limits/cooldowns.ts";
 import { readQueueRate, readQueueRateUsage, typeOfRates } from "../../store/limits/rates.ts";
+import { hasSetting, readSettings } from "../../store/settings.ts";
 import { readEffectiveRate } from "../lane/lane-rate.ts";
 import type { Rate } from "./rate.ts";
 
@@ -39,12 +39,11 @@ const BURST = 2;
 
 /** Returns whether a cooldown became due. `meta` and `rest` must be type-checked. @cold */
 export function endRewoundCooldowns(s: Server, base: Bytes): boolean {
-  const call = s.call;
-  const hasDefault = call("HEXISTS", metaKey(base), "lane_max") === 1;
+  const hasDefault = hasSetting(s, base, "lane_max");
   const type = typeOfRates(s, base);
   if (type !== "hash" && (type !== "none" || !hasDefault)) return false;
   const defaults = hasDefault ? readLaneDefaults(s, base) : false;
-  const settings = call("HMGET", metaKey(base), "max", "duration", "burst");
+  const settings = readSettings(s, base, ["max", "duration", "burst"]);
   const usage = readQueueRateUsage(s, base);
   let hasEnded = endIfRewound(
     s,

@@ -5,8 +5,8 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { activeKey, metaKey } from "../../store/keys.ts";
-import { countActive } from "../../store/leases.ts";
+import { countActive, mayReadLeases } from "../../store/leases.ts";
+import { hasSetting } from "../../store/settings.ts";
 import type { Claim } from "../claim/claim-state.ts";
 import { META_CONCURRENCY } from "../claim/features.generated.ts";
 
@@ -20,10 +20,10 @@ export function roomUnderCeiling(s: Server, claim: Claim, want: number): number 
 /** Whether the active jobs have reached the limit `value`. @cold */
 export function isAtCeiling(s: Server, base: Bytes, value: Bytes): boolean {
   const ceiling = numberIn(s, value, NUMBER_MAX, 0);
-  return ceiling > 0 && s.holds(activeKey(base)) === "zset" && s.call("ZCARD", activeKey(base)) >= ceiling;
+  return ceiling > 0 && mayReadLeases(s, base) && countActive(s, base) >= ceiling;
 }
 
 /** Whether the queue has a concurrency limit, so that finishing any job can unblock another. */
 export function hasCeiling(s: Server, base: Bytes): boolean {
-  return s.call("HEXISTS", metaKey(base), "concurrency") === 1;
+  return hasSetting(s, base, "concurrency");
 }

@@ -22,7 +22,7 @@ import { wakeWorker } from "../../store/wake.ts";
 import { type Claim, effectsOf } from "../claim/claim-state.ts";
 import type { Features } from "../claim/features.generated.ts";
 
-/** Maximum lanes restored per call, and beside a full ring, which each has to search. */
+/** Maximum lanes restored per call. It is lower if the ring is full, because each lane is looked for on the ring. */
 const RETURNS_MAX = 100;
 const FULL_RING_RETURNS_MAX = 25;
 
@@ -58,8 +58,8 @@ export function endCooldowns(s: Server, base: Bytes, features: Features): number
 }
 
 /**
- * Milliseconds until the first cooldown ends, or -1. Wakes a worker if this call started it. The overflow is due
- * while the ring has room.
+ * Milliseconds until the first cooldown ends, or -1. Wakes a worker if this call started it. Returns 0 if lanes wait
+ * in the overflow although the ring has room.
  *
  * @cold
  */

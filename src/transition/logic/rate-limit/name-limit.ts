@@ -4,7 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { scoreOf } from "../../store/job.ts";
+import { readField, scoreOf } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { readLanes } from "../../store/lanes/lane.ts";
 import { hasRateOrRoute } from "../../store/limits/rates.ts";
@@ -30,7 +30,7 @@ export function noteRouted(s: Server, claim: Claim, pass: Pass, id: Bytes, job: 
   routed[routed.length] = id;
   routed[routed.length] = lane;
   // Parsed now, because an invalid priority must abort before the ID leaves the set.
-  routed[routed.length] = s.text(scoreOf(s, s.call("HGET", jobKey(base, id), "priority")));
+  routed[routed.length] = s.text(scoreOf(s, readField(s, jobKey(base, id), "priority")));
   pass.routed = routed;
   const effects = effectsOf(claim);
   effects.routed += 1;

@@ -1,5 +1,5 @@
 /**
- * Holds all claims while the whole queue is in a cooldown (store/limits/).
+ * Blocks all claims while the whole queue is in a cooldown (store/limits/).
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";

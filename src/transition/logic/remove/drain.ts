@@ -12,8 +12,8 @@ import { countDeadlines, unlistDeadlines } from "../../store/deadlines.ts";
 import { emitRemoved } from "../../store/events.ts";
 import { deleteGathered, gatherRow, readFields } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
+import { firstInState, unlistAllFromState } from "../../store/membership.ts";
 import { type Names, readNames, releaseNames } from "../../store/name-release.ts";
-import { peekReady, removeReady } from "../../store/ready.ts";
 import { notifyWaiters, waitedUntil } from "../../store/results.ts";
 import { listScheduled } from "../../store/schedule.ts";
 import { lastToken, rememberTokens } from "../../store/tokens.ts";
@@ -39,10 +39,10 @@ export interface Drain {
   readonly failure: Bytes;
 }
 
-/** Removes up to `most` jobs from `pending` or a lane and returns the count. */
-export function drainWaiting(s: Server, base: Bytes, set: Bytes, most: number, drain: Drain): number {
+/** Removes up to `most` jobs from a lane, or from `pending` for `false`, and returns the count. */
+export function drainWaiting(s: Server, base: Bytes, lane: Bytes | false, most: number, drain: Drain): number {
   if (most <= 0) return 0;
-  const ids = peekReady(s, set, most - 1);
+  const ids = firstInState(s, base, "pending", lane, most);
   const toDelete: Bytes[] = [];
   const allNames: Names[] = [];
   const waited: Bytes[] = [];
@@ -63,7 +63,7 @@ export function drainWaiting(s: Server, base: Bytes, set: Bytes, most: number, d
   }
   const timed = countDeadlines(s, base);
   for (const id of waited) notifyWaiters(s, base, id);
-  removeReady(s, set, ids);
+  unlistAllFromState(s, base, "pending", lane, ids);
   if (timed > 0) unlistDeadlines(s, base, ids);
   deleteGathered(s, toDelete);
   rememberTokens(s, base, ids, tokens);

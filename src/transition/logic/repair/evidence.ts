@@ -6,50 +6,31 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server, TransitionReply } from "../../server.ts";
+import { readListedDeadline } from "../../store/deadlines.ts";
+import { readExpiry } from "../../store/finished.ts";
 import { countChildren, countOpen, readOpenCount } from "../../store/flows/children.ts";
-import { SIDE_TYPES } from "../../store/job.ts";
-import {
-  activeKey,
-  awaitingKey,
-  completedKey,
-  deadKey,
-  expiryKey,
-  jobKey,
-  jobPartKey,
-  metaKey,
-  pendingKey,
-  resultKey,
-  scheduleKey,
-  ttlKey,
-} from "../../store/keys.ts";
+import { jobExists, listFieldNames, readField, readFields, sideKeysOf } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
 import { storedActiveCount } from "../../store/lanes/active-counts.ts";
-import { laneDepth, scoreInLane } from "../../store/lanes/lane-jobs.ts";
+import { laneDepth } from "../../store/lanes/lane-jobs.ts";
 import { hasOwnOrder, isLanePaused, storedLaneLimit, storedLaneWeight } from "../../store/lanes/lane-settings.ts";
 import { isInOverflow } from "../../store/lanes/overflow.ts";
 import { ringPlaces } from "../../store/lanes/ring.ts";
+import { countActive } from "../../store/leases.ts";
 import { isThrottled, storedBackoff } from "../../store/limits/cooldowns.ts";
 import { hasRateOrRoute } from "../../store/limits/rates.ts";
+import { firstInState, scoreInState } from "../../store/membership.ts";
 import { nameOwner, nameTtl } from "../../store/names.ts";
+import { hasSetting } from "../../store/settings.ts";
 
 /** Maximum leases examined to count a lane's active jobs. Equals one operation's budget. */
 const LEASED_MAX = 1000;
 
-/** Returns a job's existing related keys. An expiring result is excluded, because it may outlive the hash. */
-export function sideKeysOf(s: Server, row: Bytes): Bytes[] {
-  const call = s.call;
-  const present: Bytes[] = [];
-  for (const type of SIDE_TYPES) {
-    if (call("EXISTS", jobPartKey(row, type)) === 1) present[present.length] = type;
-  }
-  if (call("PTTL", resultKey(row)) === -1) present[present.length] = "result";
-  return present;
-}
-
 /** Returns the state and next-job link of a job's predecessor, or an empty list. */
 function leaderOf(s: Server, base: Bytes, row: Bytes): (Bytes | false)[] {
-  const leader = s.call("HGET", row, "follows");
+  const leader = readField(s, row, "follows");
   if (leader === false) return [];
-  return s.branded(leader) ? s.call("HMGET", jobKey(base, leader), "state", "next") : [false, false];
+  return s.branded(leader) ? readFields(s, jobKey(base, leader), ["state", "next"]) : [false, false];
 }
 
 /** The remaining budget for examining children. */
@@ -71,28 +52,21 @@ function familyOf(s: Server, row: Bytes, budget: ChildBudget): (Bytes | number)[
 }
 
 /** Positions in an examined job's fields. */
-const GROUP = 2;
-
-/** Positions in an examined job's scores. */
-const OWN_LANE_SCORE = 5;
-const GIVEN_LANE_SCORE = 6;
+const LANE = 2;
 
 /** Returns a job's field values, field names, set scores, orphaned keys, predecessor and child counts. */
 export function examineJob(s: Server, base: Bytes, id: Bytes, lane: Bytes, budget: ChildBudget): TransitionReply[] {
-  const call = s.call;
   const row = jobKey(base, id);
   let fields: (Bytes | false)[] = [];
   let names: Bytes[] = [];
   let side: Bytes[] = [];
   let leader: (Bytes | false)[] = [];
   let family: (Bytes | number)[] = [];
-  let group: Bytes | false = false;
+  let ownLane: Bytes | false = false;
   if (s.branded(id)) {
-    names = call("HKEYS", row);
+    names = listFieldNames(s, row);
     if (names.length > 0) {
-      fields = call(
-        "HMGET",
-        row,
+      fields = readFields(s, row, [
         "state",
         "attempts",
         "group",
@@ -106,45 +80,38 @@ export function examineJob(s: Server, base: Bytes, id: Bytes, lane: Bytes, budge
         "due",
         "expires",
         "cost",
-      );
-      group = fields[GROUP];
+      ]);
+      ownLane = fields[LANE];
       leader = leaderOf(s, base, row);
       family = familyOf(s, row, budget);
     } else {
       side = sideKeysOf(s, row);
     }
   }
-  const scores: (Bytes | false)[] = [
-    call("ZSCORE", pendingKey(base), id),
-    call("ZSCORE", activeKey(base), id),
-    call("ZSCORE", scheduleKey(base), id),
-    call("ZSCORE", deadKey(base), id),
-    call("ZSCORE", completedKey(base), id),
-    false,
-    false,
-    call("ZSCORE", expiryKey(base), id),
-    call("ZSCORE", awaitingKey(base), id),
-    call("ZSCORE", ttlKey(base), id),
-  ];
-  if (group !== false && s.name(group)) scores[OWN_LANE_SCORE] = scoreInLane(s, base, group, id);
-  if (lane !== "" && lane !== group) scores[GIVEN_LANE_SCORE] = scoreInLane(s, base, lane, id);
+  const scores: (Bytes | false)[] = [];
+  for (const state of ["pending", "active", "scheduled", "dead", "completed"]) {
+    scores[scores.length] = scoreInState(s, base, state, false, id);
+  }
+  scores[scores.length] = ownLane !== false && s.name(ownLane) ? scoreInState(s, base, "pending", ownLane, id) : false;
+  scores[scores.length] = lane !== "" && lane !== ownLane ? scoreInState(s, base, "pending", lane, id) : false;
+  scores[scores.length] = readExpiry(s, base, id);
+  scores[scores.length] = scoreInState(s, base, "awaiting_children", false, id);
+  scores[scores.length] = readListedDeadline(s, base, id);
   return [fields, names, scores, side, leader, family];
 }
 
 /** Positions in the fields that {@link countLeased} reads. */
-const LEASED_GROUP = 0;
+const LEASED_LANE = 0;
 const LEASED_STATE = 1;
 
 /** Counts a lane's leased jobs. Returns -1 if there are too many leases to examine. */
 export function countLeased(s: Server, base: Bytes, lane: Bytes): number {
-  const call = s.call;
-  const active = activeKey(base);
-  if (call("ZCARD", active) > LEASED_MAX) return -1;
+  if (countActive(s, base) > LEASED_MAX) return -1;
   let count = 0;
-  for (const id of call("ZRANGE", active, 0, -1)) {
+  for (const id of firstInState(s, base, "active", false, LEASED_MAX)) {
     if (s.branded(id)) {
-      const fields = call("HMGET", jobKey(base, id), "group", "state");
-      if (fields[LEASED_GROUP] === lane && fields[LEASED_STATE] === "active") count += 1;
+      const fields = readFields(s, jobKey(base, id), ["group", "state"]);
+      if (fields[LEASED_LANE] === lane && fields[LEASED_STATE] === "active") count += 1;
     }
   }
   return count;
@@ -157,7 +124,7 @@ export function countLeased(s: Server, base: Bytes, lane: Bytes): number {
 export function cooldownOf(s: Server, base: Bytes, lane: Bytes): number {
   if (!isThrottled(s, base, lane)) return 0;
   if (isInOverflow(s, base, lane) || hasRateOrRoute(s, base, lane)) return 1;
-  const hasDefault = s.call("HEXISTS", metaKey(base), "lane_max") === 1;
+  const hasDefault = hasSetting(s, base, "lane_max");
   return hasDefault || storedBackoff(s, base, lane) !== false ? 1 : 2;
 }
 
@@ -178,13 +145,12 @@ export function examineLane(s: Server, base: Bytes, lane: Bytes, count: Bytes): 
   ];
 }
 
-/** Returns a deduplication key's holder, whether that job exists, and whether the key expires. */
+/** Returns a deduplication key's owner, whether that job exists, and whether the key expires. */
 export function examineDedup(s: Server, base: Bytes, dedup: Bytes): TransitionReply[] {
-  const call = s.call;
-  const holder = nameOwner(s, base, dedup);
-  if (holder === false) return [];
-  const isAlive = s.branded(holder) ? call("EXISTS", jobKey(base, holder)) : 0;
+  const owner = nameOwner(s, base, dedup);
+  if (owner === false) return [];
+  const isAlive = s.branded(owner) && jobExists(s, jobKey(base, owner)) ? 1 : 0;
   // The exact expiry is omitted because it differs between engines.
   const ends = nameTtl(s, base, dedup) >= 0 ? 1 : 0;
-  return [holder, isAlive, ends];
+  return [owner, isAlive, ends];
 }

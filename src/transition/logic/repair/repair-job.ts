@@ -8,15 +8,33 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, PRIORITY_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import { nestedChange } from "../../store/change.ts";
+import { listDeadline, readListedDeadline, typeCheckDeadlines, unlistDeadline } from "../../store/deadlines.ts";
+import { toUnlisted } from "../../store/destination.ts";
+import { NO_AUDIENCE } from "../../store/events.ts";
+import { cancelExpiry, typeCheckExpiry } from "../../store/finished.ts";
 import { countOpen, hasChildList, openChildCount, readOpenCount, writeOpenCount } from "../../store/flows/children.ts";
-import { expiryKey, jobKey, jobPartKey, queueKey, ttlKey } from "../../store/keys.ts";
+import {
+  type Attribute,
+  deleteInvalidField,
+  deleteSideKeys,
+  hasField,
+  jobExists,
+  readField,
+  readFields,
+  sideKeysOf,
+  writeField,
+} from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
 import { BEGUN_SCORE, enterLane, leaveLane, readLanes, rescoreInLane } from "../../store/lanes/lane.ts";
 import { scoreInLane } from "../../store/lanes/lane-jobs.ts";
+import { listInState, scoreInState, unlistFromState } from "../../store/membership.ts";
 import { readStray, releaseNames } from "../../store/name-release.ts";
+import { fromNoSet } from "../../store/origin.ts";
 import { isScoreOf } from "../../store/position.ts";
+import { changeState } from "../../store/state.ts";
 import { RATE_MAX } from "../rate-limit/rate.ts";
 import { erase } from "../remove/erase.ts";
-import { sideKeysOf } from "./evidence.ts";
 
 /** Repair outcomes. */
 export const RIGHT = 0;
@@ -29,11 +47,11 @@ export const LEFT = 2;
  */
 const AGAIN_MS = 30000;
 
-/** The sets that correspond to job states. */
-const SETS = ["pending", "active", "schedule", "dead", "completed", "awaiting"];
+/** The job states, in the order of a job's scores. */
+const STATES = ["pending", "active", "scheduled", "dead", "completed", "awaiting_children"];
 
 /** Counter fields and their ranges. A zero counter is absent. */
-const COUNTERS = ["stalled", "deferred", "finished_at", "wait", "due", "expires", "cost"];
+const COUNTERS: Attribute[] = ["stalled", "deferred", "finished_at", "wait", "due", "expires", "cost"];
 const LEAST = [1, 1, 0, 0, 0, 0, 1];
 const MOST = [NUMBER_MAX, NUMBER_MAX, NUMBER_MAX, NUMBER_MAX, NUMBER_MAX, NUMBER_MAX, RATE_MAX];
 
@@ -43,20 +61,15 @@ interface Found {
   readonly id: Bytes;
   readonly row: Bytes;
   /** The lane in the job hash; empty for none. */
-  readonly group: Bytes;
+  readonly ownLane: Bytes;
   /** Another lane that may contain the job; empty for none. */
-  readonly lane: Bytes;
+  readonly otherLane: Bytes;
   readonly scores: (Bytes | false)[];
   readonly laneScore: Bytes | false;
 }
 
 function isWhole(s: Server, text: Bytes | false, min: number, max: number): boolean {
   return text !== false && s.int(text, min, max);
-}
-
-/** Returns a state's set, or an empty string if it has none. */
-function setOf(state: Bytes): Bytes {
-  return state === "scheduled" ? "schedule" : state === "awaiting_children" ? "awaiting" : state;
 }
 
 /** Whether a string is a valid state. */
@@ -84,39 +97,38 @@ function stateByPlace(scores: (Bytes | false)[]): Bytes {
 
 /** Removes a job from every set and lane except the correct one. Returns the number of removals. */
 function leavePlaces(s: Server, found: Found, state: Bytes): number {
-  const call = s.call;
-  const own = setOf(state);
-  const waitsInLane = state === "pending" && found.group !== "";
+  const waitsInLane = state === "pending" && found.ownLane !== "";
   let left = 0;
-  for (const set of SETS) {
+  for (const other of STATES) {
     // A parent with a timeout is also in the schedule.
-    const isTime = set === "schedule" && state === "awaiting_children";
-    if ((set !== own && !isTime) || waitsInLane) left += call("ZREM", queueKey(found.base, set), found.id);
+    const isTimeout = other === "scheduled" && state === "awaiting_children";
+    if ((other !== state && !isTimeout) || waitsInLane) left += unlistFromState(s, found.base, other, found.id);
   }
-  if (state !== "dead" && state !== "completed") left += call("ZREM", expiryKey(found.base), found.id);
-  if (found.group !== "" && !waitsInLane) left += leaveLane(s, found.base, found.group, found.id);
-  if (found.lane !== "" && found.lane !== found.group) left += leaveLane(s, found.base, found.lane, found.id);
+  if (state !== "dead" && state !== "completed" && cancelExpiry(s, found.base, found.id)) left += 1;
+  if (found.ownLane !== "" && !waitsInLane) left += leaveLane(s, found.base, found.ownLane, found.id);
+  if (found.otherLane !== "" && found.otherLane !== found.ownLane)
+    left += leaveLane(s, found.base, found.otherLane, found.id);
   return left;
 }
 
-/** Fixes a missing or incorrect score. Returns the number of scores written. */
-function enterSet(s: Server, found: Found, set: Bytes, score: number, isAny: boolean, at: number): number {
+/** Fixes a missing or incorrect score; with `isAny`, every valid one is correct. Returns the number of scores written. */
+function enterSet(s: Server, found: Found, state: Bytes, score: number, isAny: boolean, at: number): number {
   const present = found.scores[at];
   if (present !== false && isAny && s.int(present, 0, NUMBER_MAX)) return 0;
   if (present !== false && !isAny && s.int(present, 0, NUMBER_MAX) && s.num(present) === score) return 0;
-  s.call("ZADD", queueKey(found.base, set), score, found.id);
+  listInState(s, found.base, state, found.id, score);
   return 1;
 }
 
 /** Places a job in its waiting set and returns the number of scores written. */
 function enterWaiting(s: Server, found: Found, priority: number, isHeld: boolean): number {
-  if (isScoreOf(s, found.group === "" ? found.scores[IN_PENDING] : found.laneScore, priority)) return 0;
-  if (found.group === "") return enterSet(s, found, "pending", priority, false, IN_PENDING);
+  if (isScoreOf(s, found.ownLane === "" ? found.scores[IN_PENDING] : found.laneScore, priority)) return 0;
+  if (found.ownLane === "") return enterSet(s, found, "pending", priority, false, IN_PENDING);
   const present = found.laneScore;
   if (present === "-1" && isHeld) return 0;
   const score = isHeld ? BEGUN_SCORE : priority;
-  if (present === false) enterLane(s, found.base, found.group, found.id, score);
-  else rescoreInLane(s, found.base, found.group, found.id, score);
+  if (present === false) enterLane(s, found.base, found.ownLane, found.id, score);
+  else rescoreInLane(s, found.base, found.ownLane, found.id, score);
   return 1;
 }
 
@@ -130,7 +142,7 @@ function enterDead(s: Server, found: Found, finished: Bytes | false): number {
 /** Positions in the fields that {@link repairJob} reads. */
 const STATE = 0;
 const ATTEMPTS = 1;
-const GROUP = 2;
+const LANE = 2;
 const PRIORITY = 3;
 const OWNER = 4;
 const HELD = 5;
@@ -145,35 +157,35 @@ function enterPlace(s: Server, found: Found, state: Bytes, fields: (Bytes | fals
     return enterWaiting(s, found, rank, fields[HELD] !== false);
   }
   if (state === "active") return enterSet(s, found, "active", now + AGAIN_MS, true, IN_ACTIVE);
-  if (state === "scheduled") return enterSet(s, found, "schedule", now, true, IN_SCHEDULE);
-  if (state === "awaiting_children") return enterSet(s, found, "awaiting", now, true, IN_AWAITING);
+  if (state === "scheduled") return enterSet(s, found, state, now, true, IN_SCHEDULE);
+  if (state === "awaiting_children") return enterSet(s, found, state, now, true, IN_AWAITING);
   const finished = fields[FINISHED_AT];
   if (state === "dead") return enterDead(s, found, finished);
   if (state !== "completed") return 0;
   if (finished !== false && s.int(finished, 0, NUMBER_MAX)) {
     return enterSet(s, found, "completed", s.num(finished), false, IN_COMPLETED);
   }
-  s.call("HSET", found.row, "finished_at", now);
+  writeField(s, found.row, "finished_at", now);
   return enterSet(s, found, "completed", now, false, IN_COMPLETED);
 }
 
 /** Deletes invalid fields and the unknown fields in `more`. Returns the count. */
 function dropFields(s: Server, found: Found, state: Bytes, fields: (Bytes | false)[], more: Bytes[]): number {
-  const call = s.call;
   let dropped = 0;
   if (fields[PRIORITY] !== false && !s.int(fields[PRIORITY], 1, PRIORITY_MAX))
-    dropped += call("HDEL", found.row, "priority");
-  if (fields[GROUP] !== false && found.group === "") dropped += call("HDEL", found.row, "group");
+    dropped += deleteInvalidField(s, found.row, "priority");
+  if (fields[LANE] !== false && found.ownLane === "") dropped += deleteInvalidField(s, found.row, "group");
   const owner = fields[OWNER];
   const mayHaveOwner = state === "active" || (state === "pending" && owner === "");
-  if (owner !== false && !mayHaveOwner) dropped += call("HDEL", found.row, "owner");
+  if (owner !== false && !mayHaveOwner) dropped += deleteInvalidField(s, found.row, "owner");
   for (let i = 0; i < COUNTERS.length; i += 1) {
-    const text = call("HGET", found.row, COUNTERS[i]);
-    if (text !== false && !s.int(text, LEAST[i], MOST[i])) dropped += call("HDEL", found.row, COUNTERS[i]);
+    const text = readField(s, found.row, COUNTERS[i]);
+    if (text !== false && !s.int(text, LEAST[i], MOST[i])) dropped += deleteInvalidField(s, found.row, COUNTERS[i]);
   }
   for (const field of more) {
     // Never delete the three initial fields, even on request.
-    if (field !== "state" && field !== "attempts" && field !== "payload") dropped += call("HDEL", found.row, field);
+    if (field !== "state" && field !== "attempts" && field !== "payload")
+      dropped += deleteInvalidField(s, found.row, field);
   }
   return dropped;
 }
@@ -184,23 +196,23 @@ function dropGhost(s: Server, found: Found, mayDestroy: boolean): number {
   const left = leavePlaces(s, found, "");
   if (side.length === 0) return left > 0 ? REPAIRED : RIGHT;
   if (!mayDestroy) return LEFT;
-  for (const type of side) s.call("DEL", jobPartKey(found.row, type));
+  deleteSideKeys(s, found.row, side);
   return REPAIRED;
 }
 
 /** Reads a job and type-checks the keys that a repair writes. */
-function find(s: Server, base: Bytes, id: Bytes, lane: Bytes, group: Bytes): Found {
+function find(s: Server, base: Bytes, id: Bytes, otherLane: Bytes, ownLane: Bytes): Found {
   const scores: (Bytes | false)[] = [];
-  for (const set of SETS) scores[scores.length] = s.call("ZSCORE", queueKey(base, set), id);
-  s.call("ZCARD", expiryKey(base));
-  s.call("ZCARD", ttlKey(base));
+  for (const state of STATES) scores[scores.length] = scoreInState(s, base, state, false, id);
+  typeCheckExpiry(s, base);
+  typeCheckDeadlines(s, base);
   let laneScore: Bytes | false = false;
-  if (group !== "") {
-    readLanes(s, base, [group], 1);
-    laneScore = scoreInLane(s, base, group, id);
+  if (ownLane !== "") {
+    readLanes(s, base, [ownLane], 1);
+    laneScore = scoreInLane(s, base, ownLane, id);
   }
-  if (lane !== "") readLanes(s, base, [lane], 1);
-  return { base, id, row: jobKey(base, id), group, lane, scores, laneScore };
+  if (otherLane !== "") readLanes(s, base, [otherLane], 1);
+  return { base, id, row: jobKey(base, id), ownLane, otherLane, scores, laneScore };
 }
 
 /**
@@ -223,19 +235,18 @@ function hasNoOpenChildren(s: Server, row: Bytes): boolean {
 
 /** Indexes a waiting job's TTL deadline, if any. Returns the number of entries written. */
 function listTime(s: Server, found: Found, state: Bytes): number {
-  const expires = s.call("HGET", found.row, "expires");
+  const expires = readField(s, found.row, "expires");
   const waits = state === "pending" || state === "scheduled" || state === "awaiting_children";
   if (!waits || expires === false || !s.int(expires, 0, NUMBER_MAX)) return 0;
-  const listed = s.call("ZSCORE", ttlKey(found.base), found.id);
+  const listed = readListedDeadline(s, found.base, found.id);
   if (listed !== false && s.int(listed, 0, NUMBER_MAX) && s.num(listed) <= s.num(expires)) return 0;
-  s.call("ZREM", ttlKey(found.base), found.id);
-  s.call("ZADD", ttlKey(found.base), expires, found.id);
+  unlistDeadline(s, found.base, found.id);
+  listDeadline(s, found.base, found.id, expires);
   return 1;
 }
 
 /** Repairs a runnable job's hash and membership. Returns {@link REPAIRED} if anything changed. */
 function repairRow(s: Server, found: Found, fields: (Bytes | false)[], more: Bytes[]): number {
-  const call = s.call;
   const word = fields[STATE];
   let state: Bytes = word !== false && isState(word) ? word : stateByPlace(found.scores);
   const count = readOpenCount(s, found.row);
@@ -244,11 +255,11 @@ function repairRow(s: Server, found: Found, fields: (Bytes | false)[], more: Byt
   changes += leavePlaces(s, found, state);
   changes += dropFields(s, found, state, fields, more);
   if (word !== state) {
-    call("HSET", found.row, "state", state);
+    changeState(s, nestedChange(found.base, NO_AUDIENCE), fromNoSet(found.id, false, false), toUnlisted(state), []);
     changes += 1;
   }
   if (!isWhole(s, fields[ATTEMPTS], 0, NUMBER_MAX)) {
-    call("HSET", found.row, "attempts", 0);
+    writeField(s, found.row, "attempts", 0);
     changes += 1;
   }
   changes += enterPlace(s, found, state, fields);
@@ -256,16 +267,22 @@ function repairRow(s: Server, found: Found, fields: (Bytes | false)[], more: Byt
   return changes > 0 ? REPAIRED : RIGHT;
 }
 
-/** Repairs one job. `lane` is another lane it was found in, and `more` lists fields to delete. */
-export function repairJob(s: Server, base: Bytes, id: Bytes, lane: Bytes, mayDestroy: boolean, more: Bytes[]): number {
-  const call = s.call;
+/** Repairs one job. `otherLane` is another lane it was found in, and `more` lists fields to delete. */
+export function repairJob(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  otherLane: Bytes,
+  mayDestroy: boolean,
+  more: Bytes[],
+): number {
   const row = jobKey(base, id);
-  if (!s.branded(id) || call("EXISTS", row) === 0) return dropGhost(s, find(s, base, id, lane, ""), mayDestroy);
-  const fields = call("HMGET", row, "state", "attempts", "group", "priority", "owner", "held", "finished_at");
-  const named = fields[GROUP];
-  const group = named !== false && s.name(named) ? named : "";
-  const found = find(s, base, id, lane, group);
-  if (call("HEXISTS", row, "payload") === 1) {
+  if (!s.branded(id) || !jobExists(s, row)) return dropGhost(s, find(s, base, id, otherLane, ""), mayDestroy);
+  const fields = readFields(s, row, ["state", "attempts", "group", "priority", "owner", "held", "finished_at"]);
+  const named = fields[LANE];
+  const ownLane = named !== false && s.name(named) ? named : "";
+  const found = find(s, base, id, otherLane, ownLane);
+  if (hasField(s, row, "payload")) {
     const stray = readStray(s, base, id);
     const outcome = repairRow(s, found, fields, mayDestroy ? more : []);
     releaseNames(s, base, stray);
@@ -273,8 +290,8 @@ export function repairJob(s: Server, base: Bytes, id: Bytes, lane: Bytes, mayDes
   }
   // The job lacks the data needed to run.
   if (!mayDestroy) return LEFT;
-  const own: Bytes | false = group === "" ? false : group;
-  erase(s, base, id, own, false);
-  if (lane !== "" && lane !== group) leaveLane(s, base, lane, id);
+  const ownOrNone: Bytes | false = ownLane === "" ? false : ownLane;
+  erase(s, base, id, ownOrNone, false);
+  if (otherLane !== "" && otherLane !== ownLane) leaveLane(s, base, otherLane, id);
   return REPAIRED;
 }

@@ -6,10 +6,13 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { isLimited } from "../../store/blocked.generated.ts";
-import { jobKey, metaKey, metricsKey, pendingKey, ringKey, wakeKey, workersKey } from "../../store/keys.ts";
+import { clearTally, readTally } from "../../store/counters.ts";
+import { jobExists } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
 import { CURSOR_CREDIT, CURSOR_PASSED, CURSOR_SHARE, clearCursor, readCursor } from "../../store/lanes/cursor.ts";
 import { clearWindowCount, readWindowCount, windowTtl } from "../../store/limits/rates.ts";
 import { freeName, nameOwner, nameTtl } from "../../store/names.ts";
+import { hasReadyJobs } from "../../store/ready.ts";
 import {
   deleteRecord,
   hasRecord,
@@ -19,11 +22,11 @@ import {
   unlistScheduler,
   writeNextRun,
 } from "../../store/schedulers.ts";
+import { clearSetting, readSetting } from "../../store/settings.ts";
 import { boundTokens } from "../../store/tokens.ts";
+import { clearInvalidSignals, countSignals } from "../../store/wake.ts";
+import { clearWorkers, countWorkerEntries } from "../../store/workers.ts";
 import { LEFT, REPAIRED, RIGHT } from "./repair-job.ts";
-
-/** The maximum wake list length, which other implementations may reach. */
-const WAKE_TOKENS_MAX = 64;
 
 /** Maximum fields in `workers`: 1000 workers plus the pruning timestamp. */
 const WORKERS_MAX = 1001;
@@ -35,8 +38,8 @@ export function repairTokens(s: Server, base: Bytes): number {
 
 /** Clears an oversized registry. Live workers register again at their next heartbeat. */
 export function repairWorkers(s: Server, base: Bytes): number {
-  if (s.call("HLEN", workersKey(base)) <= WORKERS_MAX) return RIGHT;
-  s.call("DEL", workersKey(base));
+  if (countWorkerEntries(s, base) <= WORKERS_MAX) return RIGHT;
+  clearWorkers(s, base);
   return REPAIRED;
 }
 
@@ -45,25 +48,16 @@ export function repairWorkers(s: Server, base: Bytes): number {
  * empty. `open` means the queue is not paused.
  */
 export function repairWake(s: Server, base: Bytes, open: boolean): number {
-  const call = s.call;
-  const wake = wakeKey(base);
-  if (call("LLEN", wake) === 0) {
-    return open && call("EXISTS", pendingKey(base), ringKey(base)) > 0 && !isLimited(s, base) ? REPAIRED : RIGHT;
-  }
-  let isWrong = call("LLEN", wake) > WAKE_TOKENS_MAX;
-  for (const token of call("LRANGE", wake, 0, WAKE_TOKENS_MAX)) if (token !== "1") isWrong = true;
-  if (!isWrong) return RIGHT;
-  call("DEL", wake);
-  return REPAIRED;
+  if (countSignals(s, base) > 0) return clearInvalidSignals(s, base) ? REPAIRED : RIGHT;
+  return open && hasReadyJobs(s, base) && !isLimited(s, base) ? REPAIRED : RIGHT;
 }
 
 /** Deletes a deduplication key that has no expiry and points to a missing job. */
 export function repairDedup(s: Server, base: Bytes, dedup: Bytes): number {
-  const call = s.call;
   if (!s.name(dedup)) return RIGHT;
-  const holder = nameOwner(s, base, dedup);
-  if (holder === false || nameTtl(s, base, dedup) !== -1) return RIGHT;
-  if (s.branded(holder) && call("EXISTS", jobKey(base, holder)) === 1) return RIGHT;
+  const owner = nameOwner(s, base, dedup);
+  if (owner === false || nameTtl(s, base, dedup) !== -1) return RIGHT;
+  if (s.branded(owner) && jobExists(s, jobKey(base, owner))) return RIGHT;
   freeName(s, base, dedup);
   return REPAIRED;
 }
@@ -92,11 +86,10 @@ export function repairCursor(s: Server, base: Bytes): number {
 /** Resets a counter that cannot be incremented. */
 export function repairCounter(s: Server, base: Bytes, which: Bytes, mayDestroy: boolean): number {
   if (which !== "completed" && which !== "failed") return RIGHT;
-  const key = metricsKey(base, which);
-  const count = s.call("HGET", key, "count");
+  const count = readTally(s, base, which);
   if (count === false || s.int(count, 0, NUMBER_MAX)) return RIGHT;
   if (!mayDestroy) return LEFT;
-  s.call("HDEL", key, "count");
+  clearTally(s, base, which);
   return REPAIRED;
 }
 
@@ -112,10 +105,10 @@ export function repairLimiter(s: Server, base: Bytes): number {
 export function repairSetting(s: Server, base: Bytes, field: Bytes, mayDestroy: boolean): number {
   const isOne = field === "concurrency" || field === "max" || field === "duration" || field === "burst";
   if (!isOne && field !== "keep_n" && field !== "keep_ms") return RIGHT;
-  const text = s.call("HGET", metaKey(base), field);
+  const text = readSetting(s, base, field);
   if (text === false || s.int(text, 0, NUMBER_MAX)) return RIGHT;
   if (!mayDestroy) return LEFT;
-  s.call("HDEL", metaKey(base), field);
+  clearSetting(s, base, field);
   return REPAIRED;
 }
 

@@ -8,6 +8,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import { readFields } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { clearActiveCount, storedActiveCount, writeActiveCount } from "../../store/lanes/active-counts.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
@@ -28,7 +29,7 @@ import { REPAIRED, RIGHT } from "./repair-job.ts";
 
 /** Positions in the fields that {@link countHolding} reads. */
 const STATE = 0;
-const GROUP = 1;
+const LANE = 1;
 const HELD = 2;
 
 /** How many of the given jobs are scheduled and hold the lane. */
@@ -36,8 +37,8 @@ function countHolding(s: Server, base: Bytes, lane: Bytes, ids: Bytes[]): number
   let count = 0;
   for (const id of ids) {
     if (s.branded(id)) {
-      const fields = s.call("HMGET", jobKey(base, id), "state", "group", "held");
-      if (fields[STATE] === "scheduled" && fields[GROUP] === lane && fields[HELD] !== false) count += 1;
+      const fields = readFields(s, jobKey(base, id), ["state", "group", "held"]);
+      if (fields[STATE] === "scheduled" && fields[LANE] === lane && fields[HELD] !== false) count += 1;
     }
   }
   return count;

@@ -9,7 +9,8 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { emitEvent } from "../../store/events.ts";
-import { jobKey, pendingKey } from "../../store/keys.ts";
+import { readField } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
 import { hasRoomForLimit } from "../../store/lanes/inherited-limits.ts";
 import { isOrdered, setLimit } from "../../store/lanes/lane.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
@@ -19,7 +20,8 @@ import {
   markLaneOrdered,
   SETTINGS_FULL,
 } from "../../store/lanes/lane-settings.ts";
-import { GROUP_FIELD, LAST_FIELD, OVERLAP_FIELD, readRecordFields, TEMPLATE_FIELD } from "../../store/schedulers.ts";
+import { waitingKey } from "../../store/ready.ts";
+import { LANE_FIELD, LAST_FIELD, OVERLAP_FIELD, readRecordFields, TEMPLATE_FIELD } from "../../store/schedulers.ts";
 import { BACKLOG_FULL } from "../enqueue/admission.ts";
 import { admitRuns, startAdmission } from "../enqueue/admit-jobs.ts";
 
@@ -36,7 +38,7 @@ export const NO_ROOM = 4;
 /** Whether the previous occurrence's job is unfinished. */
 function isLastAlive(s: Server, base: Bytes, last: Bytes | false): boolean {
   if (last === false || !s.branded(last)) return false;
-  const state = s.call("HGET", jobKey(base, last), "state");
+  const state = readField(s, jobKey(base, last), "state");
   return state === "pending" || state === "active" || state === "scheduled" || state === "awaiting_children";
 }
 
@@ -44,8 +46,8 @@ function isLastAlive(s: Server, base: Bytes, last: Bytes | false): boolean {
 export function isOverlapping(s: Server, base: Bytes, fields: (Bytes | false)[]): boolean {
   const overlap = fields[OVERLAP_FIELD];
   if (overlap === "skip") return isLastAlive(s, base, fields[LAST_FIELD]);
-  if (overlap !== "queue" || fields[GROUP_FIELD] === false) return false;
-  return laneDepth(s, base, fields[GROUP_FIELD]) >= QUEUED_MAX;
+  if (overlap !== "queue" || fields[LANE_FIELD] === false) return false;
+  return laneDepth(s, base, fields[LANE_FIELD]) >= QUEUED_MAX;
 }
 
 /** Builds the job's options: scheduler and slot, followed by the caller's options. */
@@ -105,18 +107,18 @@ function occurrenceRow(
 
 /** Returns an error if the lane needs ordering and lane settings are full. Call before any write. */
 export function orderRejection(s: Server, base: Bytes, fields: (Bytes | false)[]): Bytes {
-  const group = fields[GROUP_FIELD];
-  if (fields[OVERLAP_FIELD] !== "queue" || group === false || isOrdered(s, base, group)) return "";
+  const lane = fields[LANE_FIELD];
+  if (fields[OVERLAP_FIELD] !== "queue" || lane === false || isOrdered(s, base, lane)) return "";
   if (countOrderedLanes(s, base) >= LANE_SETTINGS_MAX) return SETTINGS_FULL;
-  return hasRoomForLimit(s, base, group) ? "" : SETTINGS_FULL;
+  return hasRoomForLimit(s, base, lane) ? "" : SETTINGS_FULL;
 }
 
 /** Makes a scheduler's lane strictly ordered. */
 function putInOrder(s: Server, base: Bytes, fields: (Bytes | false)[]): void {
-  const group = fields[GROUP_FIELD];
-  if (fields[OVERLAP_FIELD] !== "queue" || group === false || isOrdered(s, base, group)) return;
-  setLimit(s, base, group, 1);
-  markLaneOrdered(s, base, group);
+  const lane = fields[LANE_FIELD];
+  if (fields[OVERLAP_FIELD] !== "queue" || lane === false || isOrdered(s, base, lane)) return;
+  setLimit(s, base, lane, 1);
+  markLaneOrdered(s, base, lane);
 }
 
 /** Validates and enqueues an occurrence's job. Returns the outcome or an error. */
@@ -135,7 +137,7 @@ export function admitOccurrence(
   const template = fields[TEMPLATE_FIELD];
   const admission = startAdmission(base);
   const row = occurrenceRow(s, record, name, id, template === false ? "" : template, slot, delayMs);
-  const verdict = admitRuns(s, admission, pendingKey(base), row);
+  const verdict = admitRuns(s, admission, waitingKey(base, false), row);
   if (verdict !== "") return verdict;
   if (admission.exceptions.length > 0) {
     const outcome = (admission.exceptions[1] as (Bytes | number)[])[0];

@@ -246,3 +246,7 @@ export function areAllChildless(s: Server, base: Bytes, ids: Bytes[]): boolean {
   for (let i = 0; i < stop; i += 1) keys[i] = dependenciesKey(jobKey(base, ids[i]));
   return s.call("EXISTS", ...keys) === 0;
 }
+
+export function typeCheckOpenCount(s: Server, row: Bytes): void {
+  s.call("GET", dependenciesKey(row));
+}

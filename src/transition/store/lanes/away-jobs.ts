@@ -7,7 +7,8 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { laneAwayKey, scheduleKey } from "../../store/keys.ts";
+import { laneAwayKey, scheduleKey } from "../keys.ts";
+import { readDueTime } from "../schedule.ts";
 
 /** Maximum outdated entries deleted with each job that leaves the list. */
 const PRUNED_MAX = 10;
@@ -23,7 +24,7 @@ export function listDelayed(s: Server, base: Bytes, id: Bytes, lane: Bytes, due:
 export function countDelayed(s: Server, base: Bytes, lane: Bytes): number {
   const key = laneAwayKey(base, lane);
   const first = s.call("ZRANGE", key, 0, 0);
-  return first.length === 0 || s.call("ZSCORE", scheduleKey(base), first[0]) === false ? 0 : s.call("ZCARD", key);
+  return first.length === 0 || readDueTime(s, base, first[0]) === false ? 0 : s.call("ZCARD", key);
 }
 
 /** Deletes the first entries of delayed jobs while they are not scheduled. @cold */
@@ -31,7 +32,7 @@ function pruneDelayed(s: Server, base: Bytes, key: Bytes): void {
   const type = s.holds(scheduleKey(base));
   if (type !== "zset" && type !== "none") return;
   for (const id of s.call("ZRANGE", key, 1, "+inf", "BYSCORE", "LIMIT", 0, PRUNED_MAX)) {
-    if (s.call("ZSCORE", scheduleKey(base), id) !== false) return;
+    if (readDueTime(s, base, id) !== false) return;
     s.call("ZREM", key, id);
   }
 }
@@ -55,4 +56,8 @@ export function hasAwayJobs(s: Server, base: Bytes, lane: Bytes): boolean {
 
 export function unlistAway(s: Server, base: Bytes, lane: Bytes, id: Bytes): void {
   s.call("ZREM", laneAwayKey(base, lane), id);
+}
+
+export function typeCheckAway(s: Server, base: Bytes, lane: Bytes): void {
+  s.call("ZCARD", laneAwayKey(base, lane));
 }

@@ -8,7 +8,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { implicitLanesKey, laneAwayKey } from "../keys.ts";
-import { hasAwayJobs } from "./away-jobs.ts";
+import { typeCheckAway } from "./away-jobs.ts";
 
 /** The time until a lane is checked again. */
 export const LANE_CHECK_MS = 2000;
@@ -26,7 +26,7 @@ export function checkLaneIn(s: Server, base: Bytes, lane: Bytes, ms: number, own
 /** Type-checks the keys that {@link listExclusive} writes. @cold */
 export function readExclusive(s: Server, base: Bytes, lane: Bytes): void {
   s.call("ZCARD", implicitLanesKey(base));
-  hasAwayJobs(s, base, lane);
+  typeCheckAway(s, base, lane);
 }
 
 /** Lists a job's lane, and the job `away` unless that is empty. `isNewLimit`: this call has set the limit. @cold */

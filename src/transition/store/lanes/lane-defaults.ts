@@ -7,9 +7,11 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import { readField } from "../job.ts";
 import { exemptLanesKey, heldLanesKey, jobKey, metaKey } from "../keys.ts";
+import { clearSetting, readSettings, writeSettings } from "../settings.ts";
 import { isExclusive } from "./exclusive-job.ts";
-import { countInheritedLimits, storedInheritedLimit } from "./inherited-limits.ts";
+import { storedInheritedLimit, typeCheckInheritedLimits } from "./inherited-limits.ts";
 import { firstInLane } from "./lane-jobs.ts";
 import { countLaneCaps, LANE_SETTINGS_MAX, storedLaneLimit } from "./lane-settings.ts";
 
@@ -79,13 +81,13 @@ export function storedFlags(s: Server, base: Bytes, lane: Bytes): number {
   return numberIn(s, s.call("ZSCORE", exemptLanesKey(base), lane), DEDUPLICATION_LANE + EXEMPT_ALL, 0);
 }
 
-/** Whether one claim could take a job from a lane that has no deduplication policy. @cold */
+/** Whether the jobs that a claim would take next from a lane include one that is not exclusive. @cold */
 function leadsWithTenantJob(s: Server, base: Bytes, lane: Bytes): boolean {
   const limit = numberIn(s, storedLaneLimit(s, base, lane), NUMBER_MAX, 0);
   // A deduplication lane has a limit of its own.
   if (limit === 0) return true;
   for (const id of firstInLane(s, base, lane, Math.min(limit, LEADING_JOBS_MAX))) {
-    if (s.branded(id) && !isExclusive(s.call("HGET", jobKey(base, id), "opts"))) return true;
+    if (s.branded(id) && !isExclusive(readField(s, jobKey(base, id), "opts"))) return true;
   }
   return false;
 }
@@ -107,7 +109,7 @@ export function exemptionsOf(s: Server, base: Bytes, lane: Bytes, mayBeListed: b
   return leadsWithTenantJob(s, base, lane) ? flags - DEDUPLICATION_LANE : EXEMPT_ALL;
 }
 
-/** Whether the default cap applies to a lane. The jobs of deduplication policies never ask. @cold */
+/** Whether the default cap applies to a lane. Exclusive jobs are exempt, so their adds do not call this. @cold */
 export function inheritsCap(s: Server, base: Bytes, lane: Bytes): boolean {
   return !hasInternalName(s, lane) && !hasFlag(storedFlags(s, base, lane), EXEMPT_BACKLOG);
 }
@@ -145,7 +147,6 @@ export function inheritsOrder(s: Server, base: Bytes, lane: Bytes): boolean {
 
 /** Sets the field of `meta` that tells adds and claims to read the settings of this file and of backlog.ts. @cold */
 export function markTenancy(s: Server, base: Bytes): void {
-  const meta = metaKey(base);
   const names: Bytes[] = [
     "lane_concurrency",
     "lane_ordered",
@@ -155,14 +156,14 @@ export function markTenancy(s: Server, base: Bytes): void {
     "fairness",
   ];
   let isUsed = countLaneCaps(s, base) > 0;
-  for (const value of s.call("HMGET", meta, ...names)) if (value !== false) isUsed = true;
-  s.call("HDEL", meta, "tenancy");
-  if (isUsed) s.call("HSET", meta, "tenancy", "1");
+  for (const value of readSettings(s, base, names)) if (value !== false) isUsed = true;
+  clearSetting(s, base, "tenancy");
+  if (isUsed) writeSettings(s, base, ["tenancy", "1"]);
 }
 
 /** Whether a lane needs an entry in `gexempt` and there is no room. Also type-checks the keys of lane defaults. */
-export function isExemptionFull(s: Server, base: Bytes, group: Bytes, isExempt: boolean): boolean {
-  countInheritedLimits(s, base);
+export function isExemptionFull(s: Server, base: Bytes, lane: Bytes, isExempt: boolean): boolean {
+  typeCheckInheritedLimits(s, base);
   const isFull = s.call("ZCARD", exemptLanesKey(base)) >= LANE_SETTINGS_MAX;
-  return isExempt && isFull && s.call("ZSCORE", exemptLanesKey(base), group) === false;
+  return isExempt && isFull && s.call("ZSCORE", exemptLanesKey(base), lane) === false;
 }

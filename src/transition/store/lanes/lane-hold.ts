@@ -14,7 +14,7 @@ import { NUMBER_MAX } from "../../bound.ts";
 import { resumesSteps } from "../../logic/steps/journal.ts";
 import type { Server } from "../../server.ts";
 import { removeMembers } from "../bulk.ts";
-import { scoreOf } from "../job.ts";
+import { readField, scoreOf, writeField } from "../job.ts";
 import { heldLanesKey, jobKey, laneHoldKey, laneKey } from "../keys.ts";
 import { isExclusive } from "./exclusive-job.ts";
 import { dropInheritedLimit } from "./inherited-limits.ts";
@@ -34,11 +34,11 @@ const ID_BYTES = 14;
  *
  * @cold
  */
-export function reopenLane(s: Server, base: Bytes, group: Bytes): void {
-  if (isUnderLimit(s, base, group)) dropInheritedLimit(s, base, group);
-  if (laneDepth(s, base, group) === 0 || !isServable(s, base, group)) return;
-  leaveRing(s, base, group, 0);
-  joinRing(s, base, group);
+export function reopenLane(s: Server, base: Bytes, lane: Bytes): void {
+  if (isUnderLimit(s, base, lane)) dropInheritedLimit(s, base, lane);
+  if (laneDepth(s, base, lane) === 0 || !isServable(s, base, lane)) return;
+  leaveRing(s, base, lane, 0);
+  joinRing(s, base, lane);
 }
 
 /** Returns the first holder of a lane, or an empty list. */
@@ -49,16 +49,16 @@ function firstHolder(s: Server, key: Bytes): Bytes[] {
 /** Whether a job waits for children, as a parent or at a step. */
 function canHold(s: Server, base: Bytes, id: Bytes): boolean {
   const row = jobKey(base, id);
-  const state = s.call("HGET", row, "state");
+  const state = readField(s, row, "state");
   return (
-    state === "awaiting_children" || (state === "scheduled" && resumesSteps(s, row, s.call("HGET", row, "attempts")))
+    state === "awaiting_children" || (state === "scheduled" && resumesSteps(s, row, readField(s, row, "attempts")))
   );
 }
 
 /** Deletes what is left of a hold without holders. */
-function clearHold(s: Server, base: Bytes, group: Bytes): void {
-  const key = laneHoldKey(base, group);
-  s.call("ZREM", heldLanesKey(base), group);
+function clearHold(s: Server, base: Bytes, lane: Bytes): void {
+  const key = laneHoldKey(base, lane);
+  s.call("ZREM", heldLanesKey(base), lane);
   removeMembers(s, key, s.call("ZRANGE", key, 0, -1));
 }
 
@@ -67,9 +67,9 @@ function clearHold(s: Server, base: Bytes, group: Bytes): void {
  *
  * @cold
  */
-export function verifyHold(s: Server, base: Bytes, group: Bytes): boolean {
-  const key = laneHoldKey(base, group);
-  let scans = isOrdered(s, base, group) || storedLaneLimit(s, base, group) === "1" ? 0 : STALE_MAX;
+export function verifyHold(s: Server, base: Bytes, lane: Bytes): boolean {
+  const key = laneHoldKey(base, lane);
+  let scans = isOrdered(s, base, lane) || storedLaneLimit(s, base, lane) === "1" ? 0 : STALE_MAX;
   while (scans < STALE_MAX) {
     const first = firstHolder(s, key);
     scans = first.length === 0 ? STALE_MAX : scans + 1;
@@ -78,22 +78,22 @@ export function verifyHold(s: Server, base: Bytes, group: Bytes): boolean {
       s.call("ZREM", key, first[0]);
     }
   }
-  clearHold(s, base, group);
+  clearHold(s, base, lane);
   return false;
 }
 
 /** Whether a started job blocks its lane while it is not running. Call before the first write. */
-export function keepsLane(s: Server, base: Bytes, id: Bytes, group: Bytes | false): boolean {
-  if (group === false) return false;
-  if (isOrdered(s, base, group)) return true;
-  return storedLaneLimit(s, base, group) === "1" && isExclusive(s.call("HGET", jobKey(base, id), "opts"));
+export function keepsLane(s: Server, base: Bytes, id: Bytes, lane: Bytes | false): boolean {
+  if (lane === false) return false;
+  if (isOrdered(s, base, lane)) return true;
+  return storedLaneLimit(s, base, lane) === "1" && isExclusive(readField(s, jobKey(base, id), "opts"));
 }
 
 /** Makes a suspended job hold its lane, if the lane is ordered or the job is exclusive. */
-export function holdLane(s: Server, base: Bytes, id: Bytes, group: Bytes): void {
-  if (!keepsLane(s, base, id, group)) return;
-  s.call("ZADD", laneHoldKey(base, group), 0, id);
-  s.call("ZADD", heldLanesKey(base), s.now(), group);
+export function holdLane(s: Server, base: Bytes, id: Bytes, lane: Bytes): void {
+  if (!keepsLane(s, base, id, lane)) return;
+  s.call("ZADD", laneHoldKey(base, lane), 0, id);
+  s.call("ZADD", heldLanesKey(base), s.now(), lane);
 }
 
 /**
@@ -101,19 +101,19 @@ export function holdLane(s: Server, base: Bytes, id: Bytes, group: Bytes): void 
  *
  * @cold
  */
-export function endHold(s: Server, base: Bytes, id: Bytes, group: Bytes): boolean {
-  const key = laneHoldKey(base, group);
+export function endHold(s: Server, base: Bytes, id: Bytes, lane: Bytes): boolean {
+  const key = laneHoldKey(base, lane);
   if (s.call("ZSCORE", key, id) !== "0") return false;
   s.call("ZREM", key, id);
-  if (firstHolder(s, key).length === 0) clearHold(s, base, group);
-  reopenLane(s, base, group);
+  if (firstHolder(s, key).length === 0) clearHold(s, base, lane);
+  reopenLane(s, base, lane);
   return true;
 }
 
 /** Makes a pending job the next of its lane. */
-function moveToFront(s: Server, base: Bytes, id: Bytes, group: Bytes): void {
-  s.call("HSET", jobKey(base, id), "held", "1");
-  enterLane(s, base, group, id, BEGUN_SCORE);
+function moveToFront(s: Server, base: Bytes, id: Bytes, lane: Bytes): void {
+  writeField(s, jobKey(base, id), "held", "1");
+  enterLane(s, base, lane, id, BEGUN_SCORE);
 }
 
 /**
@@ -121,9 +121,9 @@ function moveToFront(s: Server, base: Bytes, id: Bytes, group: Bytes): void {
  *
  * @cold
  */
-export function resumeHolder(s: Server, base: Bytes, id: Bytes, group: Bytes): boolean {
-  if (!endHold(s, base, id, group)) return false;
-  moveToFront(s, base, id, group);
+export function resumeHolder(s: Server, base: Bytes, id: Bytes, lane: Bytes): boolean {
+  if (!endHold(s, base, id, lane)) return false;
+  moveToFront(s, base, id, lane);
   return true;
 }
 
@@ -133,19 +133,19 @@ export function resumeHolder(s: Server, base: Bytes, id: Bytes, group: Bytes): b
  *
  * @cold
  */
-export function allowPass(s: Server, base: Bytes, id: Bytes, group: Bytes, awaitedBy: Bytes): void {
+export function allowPass(s: Server, base: Bytes, id: Bytes, lane: Bytes, awaitedBy: Bytes): void {
   const call = s.call;
-  const key = laneHoldKey(base, group);
+  const key = laneHoldKey(base, lane);
   if (call("ZCARD", key) === 0) return;
   if (awaitedBy.length === ID_BYTES && !canHold(s, base, awaitedBy)) return;
-  const score = 1 + scoreOf(s, call("HGET", jobKey(base, id), "priority"));
-  if (call("ZADD", key, score, id) === 1) reopenLane(s, base, group);
+  const score = 1 + scoreOf(s, readField(s, jobKey(base, id), "priority"));
+  if (call("ZADD", key, score, id) === 1) reopenLane(s, base, lane);
 }
 
 /** Whether a job waits in its lane and a claim would not expire it, which would let the next job through. */
-function canStart(s: Server, base: Bytes, id: Bytes, group: Bytes): boolean {
-  if (scoreInLane(s, base, group, id) === false) return false;
-  const expires = s.call("HGET", jobKey(base, id), "expires");
+function canStart(s: Server, base: Bytes, id: Bytes, lane: Bytes): boolean {
+  if (scoreInLane(s, base, lane, id) === false) return false;
+  const expires = readField(s, jobKey(base, id), "expires");
   return expires === false || !s.int(expires, 0, NUMBER_MAX) || s.num(expires) > s.now();
 }
 
@@ -154,17 +154,17 @@ function canStart(s: Server, base: Bytes, id: Bytes, group: Bytes): boolean {
  *
  * @cold
  */
-function advancePassing(s: Server, base: Bytes, group: Bytes): boolean {
+function advancePassing(s: Server, base: Bytes, lane: Bytes): boolean {
   const call = s.call;
-  const key = laneHoldKey(base, group);
-  const started = call("ZRANGEBYSCORE", laneKey(base, group), BEGUN_SCORE, BEGUN_SCORE, "LIMIT", 0, 1);
-  if (started.length > 0) return canStart(s, base, started[0], group);
+  const key = laneHoldKey(base, lane);
+  const started = call("ZRANGEBYSCORE", laneKey(base, lane), BEGUN_SCORE, BEGUN_SCORE, "LIMIT", 0, 1);
+  if (started.length > 0) return canStart(s, base, started[0], lane);
   for (let i = 0; i < STALE_MAX; i += 1) {
     const next = call("ZRANGEBYSCORE", key, 1, "+inf", "LIMIT", 0, 1);
     if (next.length === 0) return false;
     call("ZREM", key, next[0]);
-    if (canStart(s, base, next[0], group)) {
-      moveToFront(s, base, next[0], group);
+    if (canStart(s, base, next[0], lane)) {
+      moveToFront(s, base, next[0], lane);
       return true;
     }
   }
@@ -172,17 +172,17 @@ function advancePassing(s: Server, base: Bytes, group: Bytes): boolean {
 }
 
 /** Whether a claim must skip a lane with limit 1. If not, the job at its head may run. */
-export function isLaneHeld(s: Server, base: Bytes, group: Bytes): boolean {
-  if (s.call("ZCARD", laneHoldKey(base, group)) === 0) return false;
-  return verifyHold(s, base, group) && !advancePassing(s, base, group);
+export function isLaneHeld(s: Server, base: Bytes, lane: Bytes): boolean {
+  if (s.call("ZCARD", laneHoldKey(base, lane)) === 0) return false;
+  return verifyHold(s, base, lane) && !advancePassing(s, base, lane);
 }
 
 /** Whether a suspended job holds a lane and no job may pass it. Writes nothing. */
-export function isBlockedByHolder(s: Server, base: Bytes, group: Bytes): boolean {
-  const key = laneHoldKey(base, group);
+export function isBlockedByHolder(s: Server, base: Bytes, lane: Bytes): boolean {
+  const key = laneHoldKey(base, lane);
   const first = firstHolder(s, key);
   if (first.length === 0 || !canHold(s, base, first[0])) return false;
-  return s.call("ZCOUNT", key, 1, "+inf") + s.call("ZCOUNT", laneKey(base, group), BEGUN_SCORE, BEGUN_SCORE) === 0;
+  return s.call("ZCOUNT", key, 1, "+inf") + s.call("ZCOUNT", laneKey(base, lane), BEGUN_SCORE, BEGUN_SCORE) === 0;
 }
 
 export function typeCheckHeldLanes(s: Server, base: Bytes): void {
@@ -197,4 +197,8 @@ export function isListedAsHeld(s: Server, base: Bytes, lane: Bytes): boolean {
 /** Whether a lane lists any holder or passing job, without verifying them. */
 export function hasHoldEntries(s: Server, base: Bytes, lane: Bytes): boolean {
   return s.call("ZCARD", laneHoldKey(base, lane)) > 0;
+}
+
+export function typeCheckHold(s: Server, base: Bytes, lane: Bytes): void {
+  s.call("ZCARD", laneHoldKey(base, lane));
 }

@@ -10,6 +10,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { addAtScore, addMembers } from "../bulk.ts";
+import { readFields } from "../job.ts";
 import {
   jobKey,
   laneAgesKey,
@@ -23,6 +24,7 @@ import {
   ringKey,
 } from "../keys.ts";
 import { countThrottled } from "../limits/cooldowns.ts";
+import { hasSetting } from "../settings.ts";
 import { headOfLane, laneDepth } from "./lane-jobs.ts";
 import { countPausedLanes } from "./lane-settings.ts";
 
@@ -48,7 +50,7 @@ const ID_EPOCH = 1704067200000;
 const MS_PER_SPAN = 923521;
 const UNITS_PER_SPAN = 262144;
 
-/** Creates an empty index. The empty name keeps its key, and so its expiry, alive without lanes. @cold */
+/** Creates an empty index. It lists the empty name, so that the key and its expiry exist even without lanes. @cold */
 export function createIndex(s: Server, base: Bytes): void {
   s.call("ZADD", laneDepthsKey(base), 0, "{total}");
   s.call("ZADD", laneNamesKey(base), 0, "");
@@ -72,7 +74,7 @@ function needsIndex(s: Server, base: Bytes): boolean {
   if (s.holds(laneLimitsKey(base)) === "hash") lanes += s.call("HLEN", laneLimitsKey(base));
   if (s.holds(restKey(base)) === "zset") lanes += countThrottled(s, base);
   if (lanes * 2 > UNINDEXED_MAX) return true;
-  return s.holds(metaKey(base)) === "hash" && s.call("HEXISTS", metaKey(base), "max_waiting") === 1;
+  return s.holds(metaKey(base)) === "hash" && hasSetting(s, base, "max_waiting");
 }
 
 /** Postpones the expiry of an existing index. @cold */
@@ -101,20 +103,20 @@ function timeOfId(s: Server, id: Bytes): number {
 /** Returns when a job's last delay or wait ended or will end; 0 if it had none. @cold */
 export function storedReadyTime(s: Server, base: Bytes, id: Bytes): number {
   let latest = 0;
-  for (const time of s.call("HMGET", jobKey(base, id), "ready_at", "due")) {
+  for (const time of readFields(s, jobKey(base, id), ["ready_at", "due"])) {
     if (time !== false && s.int(time, 0, NUMBER_MAX)) latest = Math.max(latest, s.num(time));
   }
   return latest;
 }
 
 /** Records since when a lane's next job has been ready, in an existing `gindex:ages`. @cold */
-export function indexAge(s: Server, base: Bytes, group: Bytes): void {
-  const head = headOfLane(s, base, group);
+export function indexAge(s: Server, base: Bytes, lane: Bytes): void {
+  const head = headOfLane(s, base, lane);
   if (head.length === 0 || !s.branded(head[0])) {
-    s.call("ZREM", laneAgesKey(base), group);
+    s.call("ZREM", laneAgesKey(base), lane);
     return;
   }
-  s.call("ZADD", laneAgesKey(base), Math.max(timeOfId(s, head[0]), storedReadyTime(s, base, head[0])), group);
+  s.call("ZADD", laneAgesKey(base), Math.max(timeOfId(s, head[0]), storedReadyTime(s, base, head[0])), lane);
 }
 
 /** Whether the queue has a lane index. Never raises, so it may follow a write. */
@@ -129,77 +131,77 @@ export function indexValue(s: Server, base: Bytes, member: Bytes): number {
 }
 
 /** Deletes an empty lane from an existing index. @cold */
-export function unindexLane(s: Server, base: Bytes, group: Bytes): void {
+export function unindexLane(s: Server, base: Bytes, lane: Bytes): void {
   const call = s.call;
   const depths = laneDepthsKey(base);
-  const recorded = call("ZSCORE", depths, group);
+  const recorded = call("ZSCORE", depths, lane);
   if (recorded === false) return;
-  call("ZREM", depths, group);
-  call("ZREM", laneNamesKey(base), group);
+  call("ZREM", depths, lane);
+  call("ZREM", laneNamesKey(base), lane);
   if (s.int(recorded, 1, NUMBER_MAX)) call("ZADD", depths, "INCR", `-${recorded}`, "{total}");
-  if (s.holds(laneAgesKey(base)) === "zset") call("ZREM", laneAgesKey(base), group);
+  if (s.holds(laneAgesKey(base)) === "zset") call("ZREM", laneAgesKey(base), lane);
 }
 
 /** Records a lane's depth in an existing index. @cold */
-export function indexLane(s: Server, base: Bytes, group: Bytes): void {
+export function indexLane(s: Server, base: Bytes, lane: Bytes): void {
   const call = s.call;
-  const depth = laneDepth(s, base, group);
+  const depth = laneDepth(s, base, lane);
   if (depth === 0) {
-    unindexLane(s, base, group);
+    unindexLane(s, base, lane);
     return;
   }
-  const recorded = indexValue(s, base, group);
+  const recorded = indexValue(s, base, lane);
   if (depth === recorded) return;
-  call("ZADD", laneDepthsKey(base), depth, group, indexValue(s, base, "{total}") + depth - recorded, "{total}");
-  if (recorded === 0) call("ZADD", laneNamesKey(base), 0, group);
+  call("ZADD", laneDepthsKey(base), depth, lane, indexValue(s, base, "{total}") + depth - recorded, "{total}");
+  if (recorded === 0) call("ZADD", laneNamesKey(base), 0, lane);
   // A job that is added behind others does not change the lane's age.
-  if ((recorded === 0 || depth < recorded) && s.holds(laneAgesKey(base)) === "zset") indexAge(s, base, group);
+  if ((recorded === 0 || depth < recorded) && s.holds(laneAgesKey(base)) === "zset") indexAge(s, base, lane);
 }
 
 /** Like {@link indexLane}, for a lane that has just received its only job. */
-export function indexFirstJob(s: Server, base: Bytes, group: Bytes): void {
+export function indexFirstJob(s: Server, base: Bytes, lane: Bytes): void {
   const call = s.call;
   const depths = laneDepthsKey(base);
   // The lane is still listed if a client without the index emptied it.
-  if (call("ZADD", laneNamesKey(base), "0", group) === 0) {
-    indexLane(s, base, group);
+  if (call("ZADD", laneNamesKey(base), "0", lane) === 0) {
+    indexLane(s, base, lane);
     return;
   }
-  call("ZADD", depths, "1", group);
+  call("ZADD", depths, "1", lane);
   call("ZADD", depths, "INCR", "1", "{total}");
-  if (s.holds(laneAgesKey(base)) === "zset") indexAge(s, base, group);
+  if (s.holds(laneAgesKey(base)) === "zset") indexAge(s, base, lane);
 }
 
 /** Like {@link indexLane} for each of these lanes, with shared writes. Returns whether any had changed. @cold */
-export function indexLanes(s: Server, base: Bytes, groups: Bytes[]): boolean {
+export function indexLanes(s: Server, base: Bytes, lanes: Bytes[]): boolean {
   const seen: Record<string, boolean> = {};
   const scores: (Bytes | number)[] = [];
   const added: Bytes[] = [];
   const shrunk: Bytes[] = [];
   let growth = 0;
-  for (const group of groups) {
-    const key = laneKey(base, group);
+  for (const lane of lanes) {
+    const key = laneKey(base, lane);
     if (seen[key] !== true) {
       seen[key] = true;
       const depth = s.call("ZCARD", key);
-      const recorded = indexValue(s, base, group);
-      if (depth < recorded) shrunk[shrunk.length] = group;
+      const recorded = indexValue(s, base, lane);
+      if (depth < recorded) shrunk[shrunk.length] = lane;
       else if (depth > recorded) {
         growth += depth - recorded;
         scores[scores.length] = depth;
-        scores[scores.length] = group;
-        if (recorded === 0) added[added.length] = group;
+        scores[scores.length] = lane;
+        if (recorded === 0) added[added.length] = lane;
       }
     }
   }
-  for (const group of shrunk) indexLane(s, base, group);
+  for (const lane of shrunk) indexLane(s, base, lane);
   if (growth === 0) return shrunk.length > 0;
   scores[scores.length] = indexValue(s, base, "{total}") + growth;
   scores[scores.length] = "{total}";
   addMembers(s, laneDepthsKey(base), scores);
   if (added.length === 0) return true;
   addAtScore(s, laneNamesKey(base), 0, added);
-  if (s.holds(laneAgesKey(base)) === "zset") for (const group of added) indexAge(s, base, group);
+  if (s.holds(laneAgesKey(base)) === "zset") for (const lane of added) indexAge(s, base, lane);
   return true;
 }
 
@@ -208,8 +210,8 @@ export function indexLanes(s: Server, base: Bytes, groups: Bytes[]): boolean {
  *
  * @cold
  */
-export function laneChanged(s: Server, base: Bytes, group: Bytes): void {
-  if (hasLaneIndex(s, base)) indexLane(s, base, group);
+export function laneChanged(s: Server, base: Bytes, lane: Bytes): void {
+  if (hasLaneIndex(s, base)) indexLane(s, base, lane);
 }
 
 /** The oldest lanes whose ages {@link renewAges} verifies. */
@@ -226,10 +228,10 @@ export function resetIndex(s: Server, base: Bytes): void {
 }
 
 export function indexAges(s: Server, base: Bytes, lanes: Bytes[]): void {
-  for (const group of lanes) if (s.name(group)) indexAge(s, base, group);
+  for (const lane of lanes) if (s.name(lane)) indexAge(s, base, lane);
 }
 
-/** Keeps the ages for another hour. Older scripts leave outdated ones, which collect at the start. */
+/** Keeps the ages for another hour, and verifies the oldest, because that is where outdated ones end up. */
 export function renewAges(s: Server, base: Bytes): void {
   const ages = laneAgesKey(base);
   s.call("ZADD", ages, -1, "");

@@ -33,13 +33,13 @@ function append(list: Bytes[] | false, item: Bytes): Bytes[] {
   return list;
 }
 
-/** Returns the distinct lanes of `groups`, and counts their jobs in `finished`. @cold */
-function countByLane(groups: Bytes[], finished: Record<string, number>): Bytes[] {
+/** Returns the distinct lanes of `jobLanes`, and counts their jobs in `finished`. @cold */
+function countByLane(jobLanes: Bytes[], finished: Record<string, number>): Bytes[] {
   const lanes: Bytes[] = [];
-  for (const group of groups) {
-    const key = `s:${group}`;
+  for (const lane of jobLanes) {
+    const key = `s:${lane}`;
     const count = finished[key];
-    if (count === undefined) lanes[lanes.length] = group;
+    if (count === undefined) lanes[lanes.length] = lane;
     finished[key] = count === undefined ? 1 : count + 1;
   }
   return lanes;
@@ -61,11 +61,11 @@ function planOpening(
   if (!isLanePaused(s, base, lane)) plan.reopened = append(plan.reopened, lane);
 }
 
-/** Plans the release of one slot for each of `groups`, and type-checks their keys before the first write. @cold */
-export function planReleases(s: Server, base: Bytes, features: Features, groups: Bytes[]): Releases {
+/** Plans the release of one slot for each of `jobLanes`, and type-checks their keys before the first write. @cold */
+export function planReleases(s: Server, base: Bytes, features: Features, jobLanes: Bytes[]): Releases {
   const call = s.call;
   const finished: Record<string, number> = {};
-  const lanes = groups.length === 1 ? groups : countByLane(groups, finished);
+  const lanes = jobLanes.length === 1 ? jobLanes : countByLane(jobLanes, finished);
   const actives = storedActiveCounts(s, base, lanes);
   const limits = features.laneKeys === 0 ? false : call("HMGET", laneLimitsKey(base), ...lanes);
   let copies: (Bytes | false)[] | false = false;
@@ -76,7 +76,7 @@ export function planReleases(s: Server, base: Bytes, features: Features, groups:
     const active = actives[i];
     const limit = limits === false ? false : limits[i];
     const before = active === "1" ? 1 : countOf(s, active);
-    const after = before - (stop === groups.length ? 1 : finished[`s:${lane}`]);
+    const after = before - (stop === jobLanes.length ? 1 : finished[`s:${lane}`]);
     if (after <= 0) plan.idle = append(plan.idle, lane);
     else plan.counts = append(append(plan.counts, lane), s.text(after));
     const most = countOf(s, limit);

@@ -5,12 +5,11 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { laneKey, laneLimitsKey, pausedLanesKey, queueKey } from "../keys.ts";
+import { laneKey, laneLimitsKey, orderedLanesKey, pausedLanesKey, queueKey } from "../keys.ts";
 import { clearCooldown, countThrottled, isThrottled, throttledLanes } from "../limits/cooldowns.ts";
 import { ratedLane } from "../limits/rates.ts";
 import { UNINDEXED_MAX } from "./lane-index.ts";
-import { laneDepth } from "./lane-jobs.ts";
-import { countPausedLanes, hasOwnOrder, unmarkLaneOrdered } from "./lane-settings.ts";
+import { countPausedLanes, unmarkLaneOrdered } from "./lane-settings.ts";
 import { eraseFromRing, lanesOnRing, ringLength, typeCheckRing } from "./ring.ts";
 
 /** Names requested per scan page. */
@@ -73,11 +72,11 @@ export function countJobsInLanes(s: Server, base: Bytes): number {
     call("HKEYS", limits),
     throttledLanes(s, base, 0, -1),
   ]) {
-    for (const group of some) {
-      const lane = laneKey(base, group);
-      if (seen[lane] !== true) {
-        seen[lane] = true;
-        waiting += laneDepth(s, base, group);
+    for (const lane of some) {
+      const key = laneKey(base, lane);
+      if (seen[key] !== true) {
+        seen[key] = true;
+        waiting += call("ZCARD", key);
       }
     }
   }
@@ -99,7 +98,7 @@ const LANE_HASHES = ["gactive", "glimit", "gweight"];
 export function forgetLaneName(s: Server, base: Bytes, name: Bytes): number {
   const call = s.call;
   typeCheckRing(s, base);
-  hasOwnOrder(s, base, name);
+  s.call("SISMEMBER", orderedLanesKey(base), name);
   if (name !== "") isThrottled(s, base, name);
   for (const hash of LANE_HASHES) call("HEXISTS", queueKey(base, hash), name);
   let dropped = call("SREM", pausedLanesKey(base), name) + unmarkLaneOrdered(s, base, name);

@@ -8,6 +8,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Argument, Server } from "../../server.ts";
 import {
+  activeCountsKey,
   exemptLanesKey,
   heldLanesKey,
   laneCapsKey,
@@ -25,17 +26,17 @@ export const LANE_SETTINGS_MAX = 100000;
 /** The error for too many lane settings. */
 export const SETTINGS_FULL = "EMQFULL settings of lanes";
 /** Whether a lane is strictly ordered by a setting of its own. */
-export function hasOwnOrder(s: Server, base: Bytes, group: Bytes): boolean {
-  return s.call("SISMEMBER", orderedLanesKey(base), group) === 1;
+export function hasOwnOrder(s: Server, base: Bytes, lane: Bytes): boolean {
+  return s.call("SISMEMBER", orderedLanesKey(base), lane) === 1;
 }
 
 /** Whether a lane is unpaused and under its concurrency limit. Commands whose keys predate rate limits check only this. */
-export function isUnderLimit(s: Server, base: Bytes, group: Bytes): boolean {
+export function isUnderLimit(s: Server, base: Bytes, lane: Bytes): boolean {
   const call = s.call;
-  if (call("SISMEMBER", pausedLanesKey(base), group) === 1) return false;
-  const limit = call("HGET", laneLimitsKey(base), group);
+  if (call("SISMEMBER", pausedLanesKey(base), lane) === 1) return false;
+  const limit = call("HGET", laneLimitsKey(base), lane);
   if (limit === false) return true;
-  const active = storedActiveCount(s, base, group);
+  const active = storedActiveCount(s, base, lane);
   return (active === false ? 0 : s.num(active)) < s.num(limit);
 }
 
@@ -170,4 +171,14 @@ export function countLaneKeysAndPending(s: Server, base: Bytes, pending: Bytes):
     heldLanesKey(base),
     pending,
   );
+}
+
+/** Type-checks the concurrency limits and the active counts, with a command that producers may use. */
+export function typeCheckLaneLimit(s: Server, base: Bytes, lane: Bytes): void {
+  s.call("HGET", laneLimitsKey(base), lane);
+  s.call("HGET", activeCountsKey(base), lane);
+}
+
+export function typeCheckLanePause(s: Server, base: Bytes, lane: Bytes): void {
+  s.call("SISMEMBER", pausedLanesKey(base), lane);
 }

@@ -11,9 +11,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { laneKey, metaKey } from "../keys.ts";
+import { laneKey } from "../keys.ts";
 import { isThrottled, typeCheckCooldowns } from "../limits/cooldowns.ts";
-import { addActiveInLane, clearActiveCount, countActiveInLane, storedActiveCount } from "./active-counts.ts";
+import { hasSetting } from "../settings.ts";
+import { addActiveInLane, clearActiveCount, countActiveInLane } from "./active-counts.ts";
 import { dropInheritedLimit } from "./inherited-limits.ts";
 import { inheritsOrder } from "./lane-defaults.ts";
 import { hasLaneIndex, laneChanged, unindexLane } from "./lane-index.ts";
@@ -24,6 +25,8 @@ import {
   isLanePaused,
   isUnderLimit,
   storedLaneLimit,
+  typeCheckLaneLimit,
+  typeCheckLanePause,
   writeLaneLimit,
 } from "./lane-settings.ts";
 import { leaveOverflow } from "./overflow.ts";
@@ -33,99 +36,98 @@ import { joinRing, leaveRing, typeCheckRing } from "./ring.ts";
 export const BEGUN_SCORE = -1;
 
 /** Whether a lane is unpaused, under its concurrency limit, and neither rate-limited nor in the overflow. */
-export function isServable(s: Server, base: Bytes, group: Bytes): boolean {
-  return isUnderLimit(s, base, group) && !isThrottled(s, base, group);
+export function isServable(s: Server, base: Bytes, lane: Bytes): boolean {
+  return isUnderLimit(s, base, lane) && !isThrottled(s, base, lane);
 }
 
 /** Type-checks the keys of each distinct lane at every `step`-th position. Call before the first write. */
-export function readLanes(s: Server, base: Bytes, groups: Bytes[], step: number): void {
-  const stop = groups.length;
+export function readLanes(s: Server, base: Bytes, lanes: Bytes[], step: number): void {
+  const stop = lanes.length;
   if (stop === 0) return;
   const seen: Record<string, boolean> = {};
   typeCheckRing(s, base);
   typeCheckCooldowns(s, base);
-  isLanePaused(s, base, groups[0]);
-  storedLaneLimit(s, base, groups[0]);
-  storedActiveCount(s, base, groups[0]);
+  typeCheckLanePause(s, base, lanes[0]);
+  typeCheckLaneLimit(s, base, lanes[0]);
   for (let i = 0; i < stop; i += step) {
-    const lane = laneKey(base, groups[i]);
-    if (seen[lane] !== true) {
-      seen[lane] = true;
-      s.call("ZCARD", lane);
+    const key = laneKey(base, lanes[i]);
+    if (seen[key] !== true) {
+      seen[key] = true;
+      s.call("ZCARD", key);
     }
   }
 }
 
 /** Whether a job's lane is strictly ordered, by itself or by default. Call before the first write. */
-export function isOrdered(s: Server, base: Bytes, group: Bytes | false): boolean {
-  if (group === false) return false;
-  if (hasOwnOrder(s, base, group)) return true;
-  return s.call("HEXISTS", metaKey(base), "lane_ordered") === 1 && inheritsOrder(s, base, group);
+export function isOrdered(s: Server, base: Bytes, lane: Bytes | false): boolean {
+  if (lane === false) return false;
+  if (hasOwnOrder(s, base, lane)) return true;
+  return hasSetting(s, base, "lane_ordered") && inheritsOrder(s, base, lane);
 }
 
 /** Adds a job to its lane. A claimable lane joins the ring with its first job. */
-export function enterLane(s: Server, base: Bytes, group: Bytes, id: Bytes, score: number): void {
+export function enterLane(s: Server, base: Bytes, lane: Bytes, id: Bytes, score: number): void {
   const call = s.call;
-  const lane = laneKey(base, group);
-  const added = call("ZADD", lane, score, id);
-  laneChanged(s, base, group);
-  if (added === 1 && laneDepth(s, base, group) === 1 && isServable(s, base, group)) joinRing(s, base, group);
+  const key = laneKey(base, lane);
+  const added = call("ZADD", key, score, id);
+  laneChanged(s, base, lane);
+  if (added === 1 && call("ZCARD", key) === 1 && isServable(s, base, lane)) joinRing(s, base, lane);
 }
 
 /** Removes a waiting job from its lane. An emptied lane leaves the ring. */
-export function leaveLane(s: Server, base: Bytes, group: Bytes, id: Bytes): number {
+export function leaveLane(s: Server, base: Bytes, lane: Bytes, id: Bytes): number {
   const call = s.call;
-  const lane = laneKey(base, group);
-  const removed = call("ZREM", lane, id);
+  const key = laneKey(base, lane);
+  const removed = call("ZREM", key, id);
   if (removed === 0) return 0;
-  if (laneDepth(s, base, group) > 0) {
-    laneChanged(s, base, group);
+  if (call("ZCARD", key) > 0) {
+    laneChanged(s, base, lane);
     return 1;
   }
   if (hasLaneIndex(s, base)) {
-    unindexLane(s, base, group);
-    if (leaveOverflow(s, base, group)) return 1;
+    unindexLane(s, base, lane);
+    if (leaveOverflow(s, base, lane)) return 1;
   }
   // A rate-limited lane may be on the ring too, because `GENQUEUE` cannot see rates.
-  if (isUnderLimit(s, base, group)) leaveRing(s, base, group, 1);
+  if (isUnderLimit(s, base, lane)) leaveRing(s, base, lane, 1);
   return 1;
 }
 
 /** Decrements the active count. A lane that drops below its limit rejoins the ring. */
-export function releaseLane(s: Server, base: Bytes, group: Bytes): void {
-  const active = addActiveInLane(s, base, group, -1);
-  if (active <= 0) clearActiveCount(s, base, group);
-  const limit = storedLaneLimit(s, base, group);
+export function releaseLane(s: Server, base: Bytes, lane: Bytes): void {
+  const active = addActiveInLane(s, base, lane, -1);
+  if (active <= 0) clearActiveCount(s, base, lane);
+  const limit = storedLaneLimit(s, base, lane);
   if (limit === false) return;
   const ceiling = s.num(limit);
   if (active >= ceiling || active + 1 < ceiling) return;
-  dropInheritedLimit(s, base, group);
-  if (laneDepth(s, base, group) === 0) return;
-  if (isLanePaused(s, base, group) || isThrottled(s, base, group)) return;
-  joinRing(s, base, group);
+  dropInheritedLimit(s, base, lane);
+  if (laneDepth(s, base, lane) === 0) return;
+  if (isLanePaused(s, base, lane) || isThrottled(s, base, lane)) return;
+  joinRing(s, base, lane);
 }
 
 /** Increments the active count for a lane job claimed from `pending`. A lane that reaches its limit leaves the ring. */
-export function occupyLane(s: Server, base: Bytes, group: Bytes): void {
-  const active = addActiveInLane(s, base, group, 1);
-  const limit = storedLaneLimit(s, base, group);
+export function occupyLane(s: Server, base: Bytes, lane: Bytes): void {
+  const active = addActiveInLane(s, base, lane, 1);
+  const limit = storedLaneLimit(s, base, lane);
   if (limit === false || active !== s.num(limit)) return;
-  if (laneDepth(s, base, group) > 0) leaveRing(s, base, group, 1);
+  if (laneDepth(s, base, lane) > 0) leaveRing(s, base, lane, 1);
 }
 
 /** Sets a lane's limit (0 for none) and updates the ring. All reads precede the first write, which uses no memory. */
-export function setLimit(s: Server, base: Bytes, group: Bytes, limit: number): void {
-  const before = storedLaneLimit(s, base, group);
-  const active = countActiveInLane(s, base, group);
-  const mayWait = !isLanePaused(s, base, group) && !isThrottled(s, base, group);
-  const waits = mayWait && laneDepth(s, base, group) > 0;
+export function setLimit(s: Server, base: Bytes, lane: Bytes, limit: number): void {
+  const before = storedLaneLimit(s, base, lane);
+  const active = countActiveInLane(s, base, lane);
+  const mayWait = !isLanePaused(s, base, lane) && !isThrottled(s, base, lane);
+  const waits = mayWait && laneDepth(s, base, lane) > 0;
   typeCheckRing(s, base);
   const was = waits && (before === false || active < s.num(before));
   const is = waits && (limit === 0 || active < limit);
-  clearLaneLimit(s, base, group);
-  if (limit > 0) writeLaneLimit(s, base, group, limit);
-  if (was && !is) leaveRing(s, base, group, 1);
-  if (is && !was) joinRing(s, base, group);
+  clearLaneLimit(s, base, lane);
+  if (limit > 0) writeLaneLimit(s, base, lane, limit);
+  if (was && !is) leaveRing(s, base, lane, 1);
+  if (is && !was) joinRing(s, base, lane);
 }
 
 /** Changes the score of a job that is already in its lane. */

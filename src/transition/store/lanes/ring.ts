@@ -35,7 +35,7 @@ function pushEach(s: Server, base: Bytes, lanes: Bytes[], from: number, past: nu
   return length;
 }
 
-/** Creates the lane index for a new overflow, unless it exists or a longer list needs a whole pass anyway. @cold */
+/** Creates the lane index for a new overflow. An overlong ring gets none, because `GINDEX` must read all of it. @cold */
 function startIndex(s: Server, base: Bytes): void {
   if (hasIndexKeys(s, base)) return;
   if (s.call("LLEN", ringKey(base)) <= RING_MAX) createIndexAfter(s, base, RING_MAX);
@@ -89,8 +89,9 @@ export function refillRing(s: Server, base: Bytes, most: number): number {
 }
 
 /**
- * Refills a ring that had `before` lanes, and returns its length. A list that is still too long gets half of its lanes
- * replaced: it shrinks, and older producers that keep it long cannot starve the overflow. The clock rounds the half.
+ * Refills a ring that had `before` lanes, and returns its length. Older scripts and `GENQUEUE` can make the list
+ * longer than {@link RING_MAX}. Half of the lanes that left such a list are replaced, so that it shrinks and the
+ * overflow still gets turns. The parity of the clock decides whether a half is rounded up or down.
  *
  * @cold
  */
