@@ -82,6 +82,13 @@ const back = (options: RunOptions = {}, action = rollBack) =>
     action(await findBackendQueues(session, from, { ...ALL, names: options.names ?? [] }), observer),
   );
 
+/** Waiting parents and finished jobs are listed by time, and each backend breaks a tie by its own IDs. */
+async function comparable(queue: bullmq.Queue): Promise<unknown> {
+  const found = (await snapshot(queue)) as { states: { id: string }[][] };
+  for (const jobs of found.states.slice(-3)) jobs.sort((a, b) => a.id.localeCompare(b.id));
+  return found;
+}
+
 function open(backend: "redis" | "echomq") {
   const app = new Application(backend === "redis" ? bullmq.createRedisBackend : createBackend(), {
     connection: connectionTo(server()),
@@ -108,7 +115,7 @@ function open(backend: "redis" | "echomq") {
   const add = async (names: string, opts: bullmq.JobsOptions = {}) => {
     for (const name of names.split(" ")) await app.queue.add(name, {}, opts);
   };
-  const snapshots = () => Promise.all(QUEUES.map((name) => snapshot(app.otherQueue(name))));
+  const snapshots = () => Promise.all(QUEUES.map((name) => comparable(app.otherQueue(name))));
   return { app, queue: app.queue, next, work, add, snapshots };
 }
 
