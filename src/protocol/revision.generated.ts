@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "fad115dab2f3452c";
+export const REVISION: string = "e1bcb1593bec711b";

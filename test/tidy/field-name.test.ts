@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { readText, trackedFiles } from "./repository.ts";
 
-const HASH_READ = /const (\w+) = (?:s\.)?call\(\s*"HMGET"/g;
+const HASH_READ = /const (\w+) = (?:(?:s\.)?call\(\s*"HMGET"|read(?:Fields|Settings|RecordFields)\()/g;
 
 it("no transition indexes an HMGET reply with a number", () => {
   const transitions = trackedFiles().filter((path) => path.startsWith("src/transition/"));

@@ -1,4 +1,4 @@
-/** `CYCLE`: finishes and claims jobs under tokens that the caller chooses (docs/protocol/batches.md). */
+/** `CYCLE`: finishes and claims jobs under lock tokens that the caller chooses (docs/protocol/batches.md). */
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkCycle } from "../check/job/cycle.generated.ts";
@@ -27,7 +27,7 @@ export function runCycle(s: Server, keys: Bytes[], args: Bytes[], usesShortcuts:
   while (at < args.length) {
     const op = args[at];
     if (op === "take") {
-      // A `take` without a token continues the step before it, and only if that step succeeded.
+      // A `take` without a lock token reuses that of the step before it, if that step succeeded.
       if (args[at + 1] !== "") taking.tokens[taking.tokens.length] = args[at + 1];
       else if (freed !== "") taking.tokens[taking.tokens.length] = freed;
       freed = "";

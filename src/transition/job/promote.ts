@@ -6,8 +6,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPromote } from "../check/job/promote.generated.ts";
 import { promoteDue } from "../logic/claim/promote-due.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen } from "../store/settings.ts";
-import { wakeIfClaimable } from "../store/wake.ts";
+import { beginChange, endChange, noteClaimable } from "../store/change.ts";
 
 /** Maximum members examined per call. */
 const SCANS_MAX = 1000;
@@ -16,8 +15,9 @@ const SCANS_MAX = 1000;
 export function promote(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkPromote(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const open = isOpen(s, keys[2]);
+  const change = beginChange(s, keys[2]);
   const moved = promoteDue(s, keys[2], s.num(args[0]), SCANS_MAX).moved;
-  if (moved > 0) wakeIfClaimable(s, keys[2], open);
+  if (moved > 0) noteClaimable(change);
+  endChange(s, change);
   return moved;
 }

@@ -8,16 +8,16 @@ import { checkReap } from "../check/job/reap.generated.ts";
 import { defaultPolicy } from "../logic/finish/retention.ts";
 import { takeBack } from "../logic/retry/stalled.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen } from "../store/settings.ts";
-import { wakeIfClaimable } from "../store/wake.ts";
+import { beginChange, endChange, noteClaimable } from "../store/change.ts";
 
 /** Keys: active, pending, base. Arguments: limit. Returns the number of jobs requeued. */
 export function reap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkReap(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const open = isOpen(s, keys[2]);
+  const change = beginChange(s, keys[2]);
   const expiredLeases = takeBack(s, keys[2], -1, s.num(args[0]), defaultPolicy());
   // Dropping a stale member may have freed a concurrency slot.
-  if (expiredLeases.recovered.length + expiredLeases.dropped > 0) wakeIfClaimable(s, keys[2], open);
+  if (expiredLeases.recovered.length + expiredLeases.dropped > 0) noteClaimable(change);
+  endChange(s, change);
   return expiredLeases.recovered.length;
 }

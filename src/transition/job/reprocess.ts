@@ -6,11 +6,10 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkReprocess } from "../check/job/reprocess.generated.ts";
 import { FINISHED_ATTEMPTS, readFinished, reviveDead } from "../logic/retry/revive.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginChange, endChange, noteClaimable } from "../store/change.ts";
 import { isFinished, unlistFinished } from "../store/finished.ts";
 import { clearField } from "../store/job.ts";
 import { deleteOutcome } from "../store/results.ts";
-import { isOpen } from "../store/settings.ts";
-import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Keys: row, dead, pending, base. Arguments: id, optionally `completed`. Returns 1, or -1 when the job is gone. */
 export function reprocess(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -22,13 +21,14 @@ export function reprocess(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   const isRerun = args.length > 1;
   if (isRerun && !isFinished(s, keys[3], "completed", id)) return s.error("EMQSTATE not completed");
   if (!isRerun && !isFinished(s, keys[3], "dead", id)) return s.error("EMQSTATE not dead");
-  const open = isOpen(s, keys[3]);
+  const change = beginChange(s, keys[3]);
   reviveDead(s, keys[3], id, fields);
   if (isRerun) {
     unlistFinished(s, keys[3], "completed", id);
     clearField(s, keys[0], "result");
   }
   deleteOutcome(s, keys[0]);
-  wakeIfClaimable(s, keys[3], open);
+  noteClaimable(change);
+  endChange(s, change);
   return 1;
 }

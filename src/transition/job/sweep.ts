@@ -9,7 +9,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { checkSweep } from "../check/job/sweep.generated.ts";
-import { endUntimely, findUntimely } from "../logic/claim/ttl.ts";
+import { applyOverdue, findOverdue } from "../logic/claim/ttl.ts";
 import { hasLaneToCheck } from "../logic/deduplication/exclusive-lane.ts";
 import { deadPolicy } from "../logic/finish/retention.ts";
 import { endRewoundCooldowns } from "../logic/rate-limit/clock-correction.ts";
@@ -31,7 +31,7 @@ function stalledCount(s: Server, base: Bytes, limit: number): number {
   return Math.min(limit, countExpiredLeases(s, base));
 }
 
-/** Returns 1 if parents wait or lanes are held, plus 2 if implicit lanes are due for a check. */
+/** Returns 1 if parents wait or block lanes, plus 2 if implicit lanes are due for a check. */
 function upkeepOf(s: Server, base: Bytes): number {
   const found = findUpkeep(s, base);
   return found >= IMPLICIT_LANES && !hasLaneToCheck(s, base) ? found - IMPLICIT_LANES : found;
@@ -69,20 +69,20 @@ export function sweepQueue(s: Server, base: Bytes, args: Bytes[], timedMax: numb
   const expired = findExpired(s, base, args.length > 2 ? limit : 0);
   const policy = deadPolicy(s, args, 2);
   const timed = args.length > 2 ? Math.min(timedMax, limit - stalledCount(s, base, limit)) : 0;
-  const untimely = findUntimely(s, base, timed, policy);
+  const entries = findOverdue(s, base, timed, policy);
   const expiredLeases = takeBack(s, base, s.num(args[0]), limit, policy);
-  const overdue = endUntimely(s, base, untimely, policy);
+  const overdue = applyOverdue(s, base, entries, policy);
   const isRewound = hasCooldowns && endRewoundCooldowns(s, base);
   if (open && (due || isRewound)) wakeWorker(s, base);
   else wakeIfClaimable(s, base, open);
   if (hasLaneIndex(s, base)) reviewIndexExpiry(s, base);
   if (args.length === 2) return [expiredLeases.recovered, expiredLeases.dead];
   const scanned = expiredLeases.recovered.length + expiredLeases.dead.length + expiredLeases.dropped;
-  const gone = dropExpired(s, base, expired, limit - scanned - untimely.ids.length);
+  const gone = dropExpired(s, base, expired, limit - scanned - entries.ids.length);
   const found = findSignals(s, base);
   const hasOutbox = found >= 2 ? 1 : 0;
   const hasWakeSignal = found - hasOutbox * 2;
-  const scans = untimely.ids.length;
+  const scans = entries.ids.length;
   const reply: TransitionReply[] = [
     expiredLeases.recovered,
     expiredLeases.dead,

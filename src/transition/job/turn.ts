@@ -192,7 +192,7 @@ export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   if (mayUnpack && countActive(s, base) >= UNPACK_MIN) unpackLeases(s, base);
   if (settled.journalMax > 0 && settled.ahead >= 0) appendJournal(s, claim, reply, settled.journalMax);
   if (!registers) return reply;
-  // A worker that leaves may have held the schedule timer, so wake another to take over.
+  // A worker that leaves may have been the one waiting for the next due job, so wake another to take over.
   if (args[CONCURRENCY] === "0" && claim.features.firstScheduled !== "") pushSignal(s, keys[WAKE]);
   reply[4] = presence;
   return reply;

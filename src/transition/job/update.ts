@@ -1,5 +1,5 @@
 /**
- * `UPDATE`: replaces the payload, in any state; with a token, only for its holder.
+ * `UPDATE`: replaces the payload, in any state; with a fencing token, only if that is current.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";

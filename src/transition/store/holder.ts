@@ -1,7 +1,8 @@
 /**
- * Validates an acknowledgement and releases the lease. `holder` is the list of fields that {@link readHolder} returns.
+ * Validates an acknowledgement and releases the lease. `holder` is the job's fields as {@link readHolder}
+ * returns them, which show who holds its lease.
  *
- * The token must be current, and the job active, or stalled and not yet reclaimed. An empty `owner` distinguishes a
+ * The fencing token must be current, and the job active, or stalled and not yet reclaimed. An empty `owner` distinguishes a
  * stalled job from a deliberately requeued one, whose token is spent. Check order: existence, token, state.
  */
 
@@ -60,7 +61,7 @@ export function readHolder(s: Server, row: Bytes): (Bytes | false)[] {
   return holder;
 }
 
-/** Whether a token is current. `0` is the initial value and is never valid. */
+/** Whether a fencing token is current. `0` is the initial value and is never valid. */
 export function isCurrent(attempts: Bytes | false, token: Bytes): boolean {
   return token !== "0" && attempts === token;
 }
@@ -92,29 +93,29 @@ function leaveWaiting(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)
 
 /** Removes an acknowledged job from its set without updating its hash, which is about to be deleted. */
 export function leavePlace(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
-  const group = holder[JOB_LANE];
+  const lane = holder[JOB_LANE];
   if (holder[JOB_STATE] === "active") {
     dropLease(s, base, id);
-    if (group !== false) releaseLane(s, base, group);
+    if (lane !== false) releaseLane(s, base, lane);
   } else leaveWaiting(s, base, id, holder);
 }
 
 /** Releases an acknowledged job's lease. A late acknowledgement also reverts the stall. */
 export function endLease(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
-  const group = holder[JOB_LANE];
+  const lane = holder[JOB_LANE];
   const row = jobKey(base, id);
   leavePlace(s, base, id, holder);
-  if (group === false) clearField(s, row, "owner");
+  if (lane === false) clearField(s, row, "owner");
   else clearFields(s, row, ["owner", "held"]);
   if (holder[JOB_RESERVED] !== false) clearFields(s, row, ["reserved", "drained"]);
 }
 
 /** Releases an acknowledged job's lease but keeps it counted as active, so that it blocks its ordered lane. */
-export function keepLane(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], group: Bytes): void {
+export function keepLane(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], lane: Bytes): void {
   if (holder[JOB_STATE] === "active") dropLease(s, base, id);
   else {
     leaveWaiting(s, base, id, holder);
-    occupyLane(s, base, group);
+    occupyLane(s, base, lane);
   }
   clearField(s, jobKey(base, id), "owner");
   writeField(s, jobKey(base, id), "held", "1");

@@ -214,11 +214,6 @@ export function deletePlainJob(s: Server, base: Bytes, row: Bytes, alias: Bytes)
   s.call("DEL", row, logsKey(row), deduplicationKey(base, alias));
 }
 
-/** Deletes a child's list of additional parents, which {@link deleteRows} may leave. */
-export function deleteParentList(s: Server, row: Bytes): void {
-  s.call("DEL", parentsKey(row));
-}
-
 /** Deletes a retained job and its related keys. A stored outcome is left to expire. */
 export function deleteKept(s: Server, row: Bytes): void {
   deleteWith(s, row, row);

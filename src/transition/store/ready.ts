@@ -1,12 +1,12 @@
 /**
  * The sets of ready jobs: `pending`, and one for each lane. A job enters at the front or back of its priority
- * (docs/protocol/order.md). `group` is its lane, or `false` for `pending`.
+ * (docs/protocol/order.md). `lane` is its lane, or `false` for `pending`.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { PRIORITY_MAX } from "../bound.ts";
 import type { Argument, Server } from "../server.ts";
-import { addAtScore, addMembers, removeMembers } from "./bulk.ts";
+import { addAtScore, addMembers } from "./bulk.ts";
 import { clearField, hasField, readFields, scoreOf, writeField } from "./job.ts";
 import { activeKey, jobKey, laneKey, metaKey, orderedLanesKey, pendingKey, ringKey } from "./keys.ts";
 import { endAbsence } from "./lanes/away-jobs.ts";
@@ -28,22 +28,22 @@ export const FRONT = 1;
 /** Places a job last within its priority. */
 const BACK = 2;
 
-/** A job waits behind those in ID order, including later ones, until `takeTurns` recalls it. */
+/** Places a job behind all that are in ID order, even those added later, until {@link takeTurns} moves it forward. */
 const YIELDING = 3;
 
 /** Type-checks a job's waiting set. Call before the first write. */
-export function readPlace(s: Server, base: Bytes, group: Bytes | false): void {
-  if (group === false) typeCheckPending(s, base);
-  else readLanes(s, base, [group], 1);
+export function readPlace(s: Server, base: Bytes, lane: Bytes | false): void {
+  if (lane === false) typeCheckPending(s, base);
+  else readLanes(s, base, [lane], 1);
 }
 
 /** Returns `fifo`, `lifo`, or the empty string for ID order. Never raises, so it may follow a write. */
-export function orderOf(s: Server, base: Bytes, group: Bytes | false): Bytes {
-  if (group !== false && s.holds(orderedLanesKey(base)) === "set" && hasOwnOrder(s, base, group)) return "fifo";
+export function orderOf(s: Server, base: Bytes, lane: Bytes | false): Bytes {
+  if (lane !== false && s.holds(orderedLanesKey(base)) === "set" && hasOwnOrder(s, base, lane)) return "fifo";
   if (s.holds(metaKey(base)) !== "hash") return "";
   const order = readSetting(s, base, "order");
-  if (group !== false && order !== "fifo" && hasSetting(s, base, "lane_ordered")) {
-    if (inheritsOrder(s, base, group)) return "fifo";
+  if (lane !== false && order !== "fifo" && hasSetting(s, base, "lane_ordered")) {
+    if (inheritsOrder(s, base, lane)) return "fifo";
   }
   return order === "fifo" ? "fifo" : order === "lifo" ? "lifo" : "";
 }
@@ -55,8 +55,8 @@ export function sideOf(order: Bytes, isNew: boolean, isLifo: boolean): number {
 }
 
 /** Returns the waiting set's key: the lane, or `pending`. */
-export function waitingKey(base: Bytes, group: Bytes | false): Bytes {
-  return group === false ? pendingKey(base) : laneKey(base, group);
+export function waitingKey(base: Bytes, lane: Bytes | false): Bytes {
+  return lane === false ? pendingKey(base) : laneKey(base, lane);
 }
 
 /**
@@ -68,35 +68,28 @@ export function placeAll(
   s: Server,
   base: Bytes,
   ids: Bytes[],
-  group: Bytes | false,
-  level: number,
-  side: number,
-): void {
-  const key = waitingKey(base, group);
-  const opensLane = group !== false && s.call("ZCARD", key) === 0;
-  if (side === BACK && ids.length === 1) appendJob(s, key, level, ids[0]);
-  else if (side === BACK) appendJobs(s, bandOf(key, level), ids);
-  else if (side === FRONT) prependJobs(s, bandOf(key, level), ids);
-  else for (const id of ids) yieldToOthers(s, bandOf(key, level), id);
-  if (group !== false) laneChanged(s, base, group);
-  if (group !== false && opensLane && isServable(s, base, group)) joinRing(s, base, group);
-}
-
-/** Places one job, or moves it if it already waits in that set.  */
-export function placeOne(
-  s: Server,
-  base: Bytes,
-  id: Bytes,
-  group: Bytes | false,
+  lane: Bytes | false,
   priority: number,
   side: number,
 ): void {
-  if (side !== BY_ID) placeAll(s, base, [id], group, priority, side);
-  else if (group === false) s.call("ZADD", pendingKey(base), priority, id);
-  else enterLane(s, base, group, id, priority);
+  const key = waitingKey(base, lane);
+  const wasLaneEmpty = lane !== false && s.call("ZCARD", key) === 0;
+  if (side === BACK && ids.length === 1) appendJob(s, key, priority, ids[0]);
+  else if (side === BACK) appendJobs(s, bandOf(key, priority), ids);
+  else if (side === FRONT) prependJobs(s, bandOf(key, priority), ids);
+  else for (const id of ids) yieldToOthers(s, bandOf(key, priority), id);
+  if (lane !== false) laneChanged(s, base, lane);
+  if (lane !== false && wasLaneEmpty && isServable(s, base, lane)) joinRing(s, base, lane);
 }
 
-/** Does the bookkeeping for a stored job that has entered its lane. @cold */
+/** Places one job, or moves it if it already waits in that set.  */
+export function placeOne(s: Server, base: Bytes, id: Bytes, lane: Bytes | false, priority: number, side: number): void {
+  if (side !== BY_ID) placeAll(s, base, [id], lane, priority, side);
+  else if (lane === false) s.call("ZADD", pendingKey(base), priority, id);
+  else enterLane(s, base, lane, id, priority);
+}
+
+/** Takes a job that has entered its lane off the list of delayed jobs, and lets it pass a parent that waits for it. @cold */
 function arriveInLane(s: Server, base: Bytes, id: Bytes, lane: Bytes, awaitedBy: Bytes | false): void {
   endAbsence(s, base, id, lane);
   if (awaitedBy !== false) allowPass(s, base, id, lane, awaitedBy);
@@ -108,12 +101,12 @@ const READY_LIFO = 1;
 const READY_AWAITED_BY = 2;
 
 /** Places a stored job that becomes ready: it is due, retried, moved, or its children have finished. */
-export function placeReady(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
+export function placeReady(s: Server, base: Bytes, id: Bytes, lane: Bytes | false, priority: Bytes | false): void {
   const fields = readFields(s, jobKey(base, id), ["attempts", "lifo", "awaited_by"]);
-  const side = sideOf(orderOf(s, base, group), fields[READY_ATTEMPTS] === "0", fields[READY_LIFO] !== false);
+  const side = sideOf(orderOf(s, base, lane), fields[READY_ATTEMPTS] === "0", fields[READY_LIFO] !== false);
   const awaitedBy = fields[READY_AWAITED_BY];
-  placeOne(s, base, id, group, scoreOf(s, priority), side);
-  if (group !== false) arriveInLane(s, base, id, group, awaitedBy);
+  placeOne(s, base, id, lane, scoreOf(s, priority), side);
+  if (lane !== false) arriveInLane(s, base, id, lane, awaitedBy);
 }
 
 /** Positions in the fields that {@link placeDue} reads. */
@@ -123,29 +116,29 @@ const DUE_DEFERRED = 2;
 const DUE_AWAITED_BY = 3;
 
 /** Places a job that leaves the schedule. In ID order, one that keeps snoozing yields to the jobs that wait. */
-function placeDue(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
+function placeDue(s: Server, base: Bytes, id: Bytes, lane: Bytes | false, priority: Bytes | false): void {
   const fields = readFields(s, jobKey(base, id), ["attempts", "lifo", "deferred", "awaited_by"]);
-  const side = sideOf(orderOf(s, base, group), fields[DUE_ATTEMPTS] === "0", fields[DUE_LIFO] !== false);
+  const side = sideOf(orderOf(s, base, lane), fields[DUE_ATTEMPTS] === "0", fields[DUE_LIFO] !== false);
   const keepsSnoozing = fields[DUE_DEFERRED] !== false && fields[DUE_DEFERRED] !== "1";
-  placeOne(s, base, id, group, scoreOf(s, priority), side === BY_ID && keepsSnoozing ? YIELDING : side);
+  placeOne(s, base, id, lane, scoreOf(s, priority), side === BY_ID && keepsSnoozing ? YIELDING : side);
   const awaitedBy = fields[DUE_AWAITED_BY];
-  if (group !== false) arriveInLane(s, base, id, group, awaitedBy);
+  if (lane !== false) arriveInLane(s, base, id, lane, awaitedBy);
 }
 
 /** Returns a claimed job to its place: by ID, or to the front from which it was taken.  */
-export function placeReturned(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
-  const isById = orderOf(s, base, group) === "" && !hasField(s, jobKey(base, id), "lifo");
-  placeOne(s, base, id, group, scoreOf(s, priority), isById ? BY_ID : FRONT);
+export function placeReturned(s: Server, base: Bytes, id: Bytes, lane: Bytes | false, priority: Bytes | false): void {
+  const isById = orderOf(s, base, lane) === "" && !hasField(s, jobKey(base, id), "lifo");
+  placeOne(s, base, id, lane, scoreOf(s, priority), isById ? BY_ID : FRONT);
 }
 
 /** Positions in the fields that {@link restoreOrder} reads. */
-const RESTORED_GROUP = 0;
+const RESTORED_LANE = 0;
 const RESTORED_PRIORITY = 1;
 const RESTORED_HELD = 2;
 const RESTORED_LIFO = 3;
 const RESTORED_STATE = 4;
 
-/** Restores the order of jobs that `placeReturned` has just returned one by one, which reverses them at the front. */
+/** Returning jobs to the front one by one reverses their order. This restores it, after the last {@link placeReturned}. */
 export function restoreOrder(s: Server, base: Bytes, ids: Bytes[]): void {
   const isById = orderOf(s, base, false) === "";
   for (let i = ids.length - 2; i >= 0; i -= 1) {
@@ -155,7 +148,7 @@ export function restoreOrder(s: Server, base: Bytes, ids: Bytes[]): void {
       fields[RESTORED_HELD] === false &&
       (!isById || fields[RESTORED_LIFO] !== false)
     ) {
-      placeOne(s, base, ids[i], fields[RESTORED_GROUP], scoreOf(s, fields[RESTORED_PRIORITY]), FRONT);
+      placeOne(s, base, ids[i], fields[RESTORED_LANE], scoreOf(s, fields[RESTORED_PRIORITY]), FRONT);
     }
   }
 }
@@ -176,29 +169,30 @@ export function moveToLanes(s: Server, base: Bytes, ids: Bytes[], lanes: Bytes[]
 }
 
 /**
- * Recalls one yielding job for each of `count` first claims, so that new jobs cannot starve snoozing ones either.
+ * Returns one yielding job to ID order for each of `count` new jobs that were claimed. Otherwise a stream of new jobs
+ * would starve the jobs that snooze. `laneName` is empty for `pending`.
  *
  * @cold
  */
-export function takeTurns(s: Server, base: Bytes, lane: Bytes, count: number): void {
-  const group = lane === "" ? false : lane;
-  if (count === 0 || orderOf(s, base, group) !== "") return;
-  const key = waitingKey(base, group);
+export function takeTurns(s: Server, base: Bytes, laneName: Bytes, count: number): void {
+  const lane = laneName === "" ? false : laneName;
+  if (count === 0 || orderOf(s, base, lane) !== "") return;
+  const key = waitingKey(base, lane);
   const head = s.call("ZRANGE", key, 0, 0, "WITHSCORES");
   const priority = head.length === 0 ? -1 : s.scaled(head[1], 1);
   if (priority >= 0 && priority <= PRIORITY_MAX) recallYielded(s, bandOf(key, priority), count);
 }
 
 /** Places a started job at the front of its ordered lane. */
-export function placeAtLaneFront(s: Server, base: Bytes, id: Bytes, group: Bytes): void {
+export function placeAtLaneFront(s: Server, base: Bytes, id: Bytes, lane: Bytes): void {
   writeField(s, jobKey(base, id), "held", "1");
-  enterLane(s, base, group, id, BEGUN_SCORE);
+  enterLane(s, base, lane, id, BEGUN_SCORE);
 }
 
 /** Removes a job from its waiting set. Returns 1 if it was there. */
-export function stopWaiting(s: Server, base: Bytes, id: Bytes, group: Bytes | false): number {
-  if (group === false) return s.call("ZREM", pendingKey(base), id);
-  return leaveLane(s, base, group, id);
+export function stopWaiting(s: Server, base: Bytes, id: Bytes, lane: Bytes | false): number {
+  if (lane === false) return s.call("ZREM", pendingKey(base), id);
+  return leaveLane(s, base, lane, id);
 }
 
 /** Positions in the fields that decide a job's place in its lane. */
@@ -207,16 +201,16 @@ const DUE = 1;
 const STEPS = 2;
 
 /** Promotes a job into its lane. A job that was blocking the lane goes to the front. */
-function enterAgain(s: Server, base: Bytes, id: Bytes, group: Bytes, priority: Bytes | false): void {
+function returnToLane(s: Server, base: Bytes, id: Bytes, lane: Bytes, priority: Bytes | false): void {
   const row = jobKey(base, id);
   const order = readFields(s, row, ["held", "due", "steps"]);
   if (order[DUE] !== false) clearField(s, row, "due");
   if (order[HELD] === false) {
-    if (order[STEPS] === false || !resumeHolder(s, base, id, group)) placeDue(s, base, id, group, priority);
+    if (order[STEPS] === false || !resumeHolder(s, base, id, lane)) placeDue(s, base, id, lane, priority);
     return;
   }
-  placeAtLaneFront(s, base, id, group);
-  releaseLane(s, base, group);
+  placeAtLaneFront(s, base, id, lane);
+  releaseLane(s, base, lane);
 }
 
 /** Places a job that was in the schedule. A parent that blocked its ordered lane while it waited resumes there. */
@@ -224,12 +218,12 @@ export function placePromoted(
   s: Server,
   base: Bytes,
   id: Bytes,
-  group: Bytes | false,
+  lane: Bytes | false,
   priority: Bytes | false,
   wasParent: boolean,
 ): void {
-  if (group === false) placeDue(s, base, id, group, priority);
-  else if (!wasParent || !resumeHolder(s, base, id, group)) enterAgain(s, base, id, group, priority);
+  if (lane === false) placeDue(s, base, id, lane, priority);
+  else if (!wasParent || !resumeHolder(s, base, id, lane)) returnToLane(s, base, id, lane, priority);
 }
 
 /** Raises `WRONGTYPE` if `pending` is damaged. */
@@ -282,8 +276,8 @@ export function placeNewLaneJobs(s: Server, base: Bytes, jobs: Bytes[], prioriti
 }
 
 /** Whether a job waits in its set with this priority. */
-export function waitsAtPriority(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: number): boolean {
-  return isScoreOf(s, s.call("ZSCORE", waitingKey(base, group), id), priority);
+export function waitsAtPriority(s: Server, base: Bytes, id: Bytes, lane: Bytes | false, priority: number): boolean {
+  return isScoreOf(s, s.call("ZSCORE", waitingKey(base, lane), id), priority);
 }
 
 /** Returns the next jobs of a waiting set, up to rank `last`. `key` is `pending` or a lane. */
@@ -294,11 +288,6 @@ export function peekReady(s: Server, key: Bytes, last: number): Bytes[] {
 /** Removes the `count` next jobs from a waiting set. For a lane, the caller updates the ring. */
 export function popReady(s: Server, key: Bytes, count: number): void {
   s.call("ZREMRANGEBYRANK", key, "0", count - 1);
-}
-
-/** Like {@link popReady}, but by ID, because an operator's ACL does not allow removal by rank. */
-export function removeReady(s: Server, key: Bytes, ids: Bytes[]): void {
-  removeMembers(s, key, ids);
 }
 
 export function isReadySetEmpty(s: Server, key: Bytes): boolean {

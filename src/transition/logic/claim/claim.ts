@@ -112,19 +112,19 @@ function takeJob(
   const count = rows.length;
   const at = pass.from + count * CLAIMED_WIDTH;
   const attempts = job[WAITING_ATTEMPTS];
-  const group = job[WAITING_LANE];
+  const lane = job[WAITING_LANE];
   rows[count] = row;
   jobs[at] = id;
   jobs[at + CLAIMED_TOKEN] = 1;
   jobs[at + CLAIMED_PAYLOAD] = payload;
   jobs[at + CLAIMED_NAME] = job[WAITING_NAME] === false ? "" : job[WAITING_NAME];
   jobs[at + CLAIMED_OPTIONS] = job[WAITING_OPTIONS] === false ? "" : job[WAITING_OPTIONS];
-  jobs[at + CLAIMED_LANE] = group === false ? "" : group;
+  jobs[at + CLAIMED_LANE] = lane === false ? "" : lane;
   jobs[at + CLAIMED_STALLED] = "";
   jobs[at + CLAIMED_DEFERRED] = "";
   const hasCounters = pass.lane !== "" && (job[WAITING_STALLED] !== false || job[WAITING_DEFERRED] !== false);
   if ((attempts !== "0" || hasCounters) && attempts !== false) readCounters(s, claim, row, at, attempts);
-  if (group !== false && pass.lane === "") noteMisplaced(s, claim, pass, group);
+  if (lane !== false && pass.lane === "") noteMisplaced(s, claim, pass, lane);
 }
 
 /** Reads up to `room` waiting jobs into the claim, and returns how many IDs leave the set. */
@@ -160,16 +160,16 @@ function readWaiting(s: Server, claim: Claim, pass: Pass, ids: Bytes[], room: nu
 }
 
 /** Type-checks and records the lane of a job that another client put in `pending`. @cold */
-function noteMisplaced(s: Server, claim: Claim, pass: Pass, group: Bytes): void {
-  readLanes(s, claim.base, [group], 1);
+function noteMisplaced(s: Server, claim: Claim, pass: Pass, lane: Bytes): void {
+  readLanes(s, claim.base, [lane], 1);
   const lanes: Bytes[] = pass.misplaced === false ? [] : pass.misplaced;
-  lanes[lanes.length] = group;
+  lanes[lanes.length] = lane;
   pass.misplaced = lanes;
 }
 
 /** @cold */
-function occupyMisplaced(s: Server, base: Bytes, groups: Bytes[]): void {
-  for (const group of groups) occupyLane(s, base, group);
+function occupyMisplaced(s: Server, base: Bytes, lanes: Bytes[]): void {
+  for (const lane of lanes) occupyLane(s, base, lane);
 }
 
 /** Claims up to `room` of the first `ids` of a set, and returns how many. */

@@ -36,7 +36,7 @@ export function leaseJobs(s: Server, claim: Claim, pass: Pass): void {
     } else if (worker !== "") {
       markActive(s, row, token, ["owner", worker]);
     } else {
-      // An owner left by an earlier claim would validate its token.
+      // An owner left by an earlier claim would let that claim's worker acknowledge the job.
       clearField(s, row, "owner");
       markActive(s, row, token, []);
     }

@@ -29,42 +29,42 @@ export interface Promoted {
 
 /** Positions in the fields that {@link readDue} reads. */
 const STATE = 0;
-const GROUP = 1;
+const LANE = 1;
 const PRIORITY = 2;
 const OWNER = 3;
 
 /** Reads due jobs and type-checks their destination keys. */
 function readDue(s: Server, base: Bytes, due: Bytes[]): (Bytes | false)[][] {
   const rows: (Bytes | false)[][] = [];
-  const groups: Bytes[] = [];
+  const lanes: Bytes[] = [];
   for (const id of due) {
     const fields = readFields(s, jobKey(base, id), ["state", "group", "priority", "owner"]);
-    const group = fields[GROUP];
-    if (group !== false) groups[groups.length] = group;
+    const lane = fields[LANE];
+    if (lane !== false) lanes[lanes.length] = lane;
     if (fields[STATE] === "awaiting_children") typeCheckAwaiting(s, base);
     rows[rows.length] = fields;
   }
   typeCheckPending(s, base);
-  readLanes(s, base, groups, 1);
+  readLanes(s, base, lanes, 1);
   return rows;
 }
 
 /**
  * Promotes a job that has left the schedule. `fields` starts with those that {@link readDue} reads. It clears any `owner`
- * left by another implementation, which would validate an old token.
+ * left by another implementation, which would validate an old fencing token.
  */
 export function promoteJob(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[]): void {
   const to = toReadyWhenDue(fields[STATE] === "awaiting_children");
-  changeState(s, nestedChange(base, NO_AUDIENCE), fromNoSet(id, fields[GROUP], fields[PRIORITY]), to, []);
+  changeState(s, nestedChange(base, NO_AUDIENCE), fromNoSet(id, fields[LANE], fields[PRIORITY]), to, []);
   if (fields[OWNER] !== false) clearField(s, jobKey(base, id), "owner");
 }
 
-/** Promotes up to `batch` due jobs, examining at most `most` members. */
-export function promoteDue(s: Server, base: Bytes, batch: number, most: number): Promoted {
+/** Promotes up to `count` due jobs, examining at most `most` members. */
+export function promoteDue(s: Server, base: Bytes, count: number, most: number): Promoted {
   const now = s.now();
   const promoted: Promoted = { moved: 0, scans: 0, hasLanes: false };
-  while (promoted.moved < batch && promoted.scans < most) {
-    const room = Math.min(batch - promoted.moved, most - promoted.scans);
+  while (promoted.moved < count && promoted.scans < most) {
+    const room = Math.min(count - promoted.moved, most - promoted.scans);
     const due = findDueJobs(s, base, now, room);
     const stop = due.length;
     if (stop === 0) return promoted;
@@ -76,7 +76,7 @@ export function promoteDue(s: Server, base: Bytes, batch: number, most: number):
       if (isParent || rows[i][STATE] === "scheduled") {
         promoteJob(s, base, due[i], rows[i]);
         promoted.moved += 1;
-        if (rows[i][GROUP] !== false) promoted.hasLanes = true;
+        if (rows[i][LANE] !== false) promoted.hasLanes = true;
       }
     }
     promoted.scans += stop;

@@ -11,8 +11,8 @@ import { CLAIMED_DEFERRED, CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim } from "./cl
 import type { Pass } from "./pass.generated.ts";
 
 /**
- * Raises the first-claim tokens of a pass by the saved tokens of reused IDs. Counts
- * those as interruptions, and deletes them.
+ * For each job on its first claim, continues from the fencing token that was saved for its ID, if any. The skipped
+ * numbers count as interruptions, so that they use up no attempts.
  *
  * @cold
  */

@@ -83,8 +83,8 @@ function readJobName(s: Server, base: Bytes, id: Bytes): Bytes {
  *
  * @cold
  */
-export function isLaneForOthers(s: Server, routing: Routing, group: Bytes): boolean {
-  const head = headOfLane(s, routing.base, group);
+export function isLaneForOthers(s: Server, routing: Routing, lane: Bytes): boolean {
+  const head = headOfLane(s, routing.base, lane);
   return head.length > 0 && isForOthers(s, routing, readJobName(s, routing.base, head[0]));
 }
 

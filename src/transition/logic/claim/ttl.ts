@@ -61,7 +61,7 @@ export interface Overdue {
   readonly group: Bytes | false;
   readonly dedup: Bytes | false;
   /** Whether it is first in an ordered lane, which it blocks while it is scheduled. */
-  readonly isHeld: boolean;
+  readonly blocksLane: boolean;
   readonly names: Names | false;
   /** Its pending parent notification. */
   readonly notice: Notice | false;
@@ -128,7 +128,7 @@ export function readOverdue(
     state: fields[STATE],
     group: fields[LANE],
     dedup: fields[DEDUP],
-    isHeld: fields[HELD] !== false,
+    blocksLane: fields[HELD] !== false,
     names,
     notice,
     notified,
@@ -142,7 +142,7 @@ export function endOverdue(s: Server, base: Bytes, job: Overdue, names: Names | 
   clearFields(s, jobKey(base, job.id), ["expires", "owner", "doomed", "held"]);
   if (job.state === "scheduled" && job.group !== false) {
     endAbsence(s, base, job.id, job.group);
-    if (job.isHeld) releaseLane(s, base, job.group);
+    if (job.blocksLane) releaseLane(s, base, job.group);
   }
   if (job.state === "awaiting_children" || job.error === CHILD_ERROR)
     writeField(s, jobKey(base, job.id), "failed_child", "");
@@ -152,7 +152,7 @@ export function endOverdue(s: Server, base: Bytes, job: Overdue, names: Names | 
 }
 
 /** The due `ttl` entries that a sweep found. */
-export interface Untimely {
+export interface OverdueEntries {
   /** All due IDs, in order. */
   readonly ids: Bytes[];
   readonly overdue: Overdue[];
@@ -161,19 +161,19 @@ export interface Untimely {
   readonly aliases: Bytes[];
   /** IDs whose hash has a later deadline, with that deadline. */
   readonly later: Bytes[];
-  readonly untils: Bytes[];
+  readonly laterDeadlines: Bytes[];
   /** Dead jobs to evict. */
   readonly oldest: Leavers;
 }
 
 /** Finds up to `limit` due entries and notifies callers waiting for the expired jobs. */
-export function findUntimely(s: Server, base: Bytes, limit: number, policy: RetentionPolicy): Untimely {
+export function findOverdue(s: Server, base: Bytes, limit: number, policy: RetentionPolicy): OverdueEntries {
   const none: Bytes[] = [];
   const ids = limit > 0 ? findDueDeadlines(s, base, limit) : none;
   const overdue: Overdue[] = [];
   const ended: Bytes[] = [];
   const later: Bytes[] = [];
-  const untils: Bytes[] = [];
+  const laterDeadlines: Bytes[] = [];
   const waiting: Bytes[] = [];
   const rows: (Bytes | false)[][] = [];
   const lanes: Bytes[] = [];
@@ -187,13 +187,13 @@ export function findUntimely(s: Server, base: Bytes, limit: number, policy: Rete
         if (fields[LANE] !== false) lanes[lanes.length] = fields[LANE];
       } else if (fields[EXPIRES] !== false && s.int(fields[EXPIRES], 0, NUMBER_MAX)) {
         later[later.length] = id;
-        untils[untils.length] = fields[EXPIRES];
+        laterDeadlines[laterDeadlines.length] = fields[EXPIRES];
       }
     } else if (state === "dead" && (fields[LAST_ERROR] === EXPIRED_ERROR || fields[FAILED_CHILD] !== false))
       ended[ended.length] = id;
   }
   if (waiting.length + ended.length === 0) {
-    return { ids, overdue, ended, aliases: [], later, untils, oldest: { ids: [], aliases: [] } };
+    return { ids, overdue, ended, aliases: [], later, laterDeadlines, oldest: { ids: [], aliases: [] } };
   }
   readLanes(s, base, lanes, 1);
   typeCheckPending(s, base);
@@ -204,11 +204,11 @@ export function findUntimely(s: Server, base: Bytes, limit: number, policy: Rete
   const aliases = policy.deadCount === 0 ? aliasesOf(s, base, ended) : [];
   const stop = waiting.length;
   for (let i = 0; i < stop; i += 1) overdue[i] = readOverdue(s, base, waiting[i], rows[i], policy, notified);
-  return { ids, overdue, ended, aliases, later, untils, oldest };
+  return { ids, overdue, ended, aliases, later, laterDeadlines, oldest };
 }
 
 /** Applies retention to a job that a claim expired. */
-function settleEnded(s: Server, base: Bytes, id: Bytes, policy: RetentionPolicy): void {
+function retainExpired(s: Server, base: Bytes, id: Bytes, policy: RetentionPolicy): void {
   if (policy.deadCount === 0) {
     const token = lastToken(s, base, readField(s, jobKey(base, id), "attempts"));
     unlistFinished(s, base, "dead", id);
@@ -219,12 +219,12 @@ function settleEnded(s: Server, base: Bytes, id: Bytes, policy: RetentionPolicy)
   }
 }
 
-/** Applies the findings of {@link findUntimely} and returns the IDs of the newly dead jobs. */
-export function endUntimely(s: Server, base: Bytes, found: Untimely, policy: RetentionPolicy): Bytes[] {
+/** Applies the findings of {@link findOverdue} and returns the IDs of the newly dead jobs. */
+export function applyOverdue(s: Server, base: Bytes, found: OverdueEntries, policy: RetentionPolicy): Bytes[] {
   const dead: Bytes[] = [];
   unlistDeadlines(s, base, found.ids);
   const stop = found.later.length;
-  for (let i = 0; i < stop; i += 1) listDeadline(s, base, found.later[i], found.untils[i]);
+  for (let i = 0; i < stop; i += 1) listDeadline(s, base, found.later[i], found.laterDeadlines[i]);
   for (const job of found.overdue) {
     if (job.state === "awaiting_children") unlistAwaiting(s, base, job.id);
     if (job.state === "scheduled" || job.state === "awaiting_children") unscheduleJob(s, base, job.id);
@@ -234,7 +234,7 @@ export function endUntimely(s: Server, base: Bytes, found: Untimely, policy: Ret
     endOverdue(s, base, job, names, policy);
     dead[dead.length] = job.id;
   }
-  for (const id of found.ended) settleEnded(s, base, id, policy);
+  for (const id of found.ended) retainExpired(s, base, id, policy);
   freeHeldNames(s, found.aliases);
   dropOldest(s, base, "dead", found.oldest);
   return dead;

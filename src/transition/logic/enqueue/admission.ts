@@ -16,7 +16,7 @@ import type { Run } from "./run.ts";
 /** A job that enters its priority at the front or the back, not by ID. */
 export interface Arrival {
   readonly id: Bytes;
-  readonly group: Bytes | false;
+  readonly lane: Bytes | false;
   readonly priority: number;
   readonly side: number;
 }
@@ -24,13 +24,13 @@ export interface Arrival {
 /** The cached state of one name. */
 export interface Slot {
   readonly name: Bytes;
-  /** The id that holds it, empty for none. */
+  /** The ID of the job that owns the name; empty for none. */
   id: Bytes;
-  /** The holder's stored fields. */
+  /** That job's stored fields. */
   fields: (Bytes | false)[];
-  /** The holder, if this call writes it. */
+  /** That job, if this call writes it. */
   entry: Entry | false;
-  /** The holder's successor, if this call writes it. */
+  /** Its successor, if this call writes it. */
   follower: Entry | false;
   /** The stored successor's ID and fields; empty for none. `sought` is set after the lookup. */
   nextId: Bytes;
@@ -153,14 +153,14 @@ export function place(
   id: Bytes,
   due: number,
 ): Bytes {
-  const group = run.lane > 0 ? args[at + run.lane] : false;
-  if (group !== false && group !== admission.lastLane) {
-    admission.lastLane = group;
+  const lane = run.lane > 0 ? args[at + run.lane] : false;
+  if (lane !== false && lane !== admission.lastLane) {
+    admission.lastLane = lane;
     admission.isLastOrdered = admission.hasTenancy
-      ? isOrdered(s, admission.base, group)
-      : hasOwnOrder(s, admission.base, group);
+      ? isOrdered(s, admission.base, lane)
+      : hasOwnOrder(s, admission.base, lane);
   }
-  const inOrderedLane = group !== false && admission.isLastOrdered;
+  const inOrderedLane = lane !== false && admission.isLastOrdered;
   if (due >= 0 && inOrderedLane) {
     admission.dues[id] = due;
   } else if (due >= 0) {
@@ -175,8 +175,8 @@ export function place(
   if (side !== BY_ID) {
     const arrivals = admission.arrivals;
     const count = arrivals.length;
-    if (count === 0 || arrivals[count - 1].group !== group) readPlace(s, admission.base, group);
-    const arrival: Arrival = { id, group, priority: score, side };
+    if (count === 0 || arrivals[count - 1].lane !== lane) readPlace(s, admission.base, lane);
+    const arrival: Arrival = { id, lane, priority: score, side };
     arrivals[count] = arrival;
   } else if (run.lane > 0) {
     admission.lanes[admission.lanes.length] = args[at + run.lane];
@@ -192,13 +192,13 @@ export function place(
 }
 
 /** Appends a field unless its value is empty or the default. */
-function addField(fields: Bytes[], name: Bytes, value: Bytes, silent: Bytes): void {
-  if (value === "" || value === silent) return;
+function addField(fields: Bytes[], name: Bytes, value: Bytes, byDefault: Bytes): void {
+  if (value === "" || value === byDefault) return;
   fields[fields.length] = name;
   fields[fields.length] = value;
 }
 
-/** Appends the fields that a row's letters name. */
+/** Appends the fields for the options in a row's shape. */
 export function addLetters(fields: Bytes[], run: Run, args: Bytes[], at: number): void {
   if (run.lane > 0) addField(fields, "group", args[at + run.lane], "");
   if (run.name > 0) addField(fields, "name", args[at + run.name], "default");

@@ -31,7 +31,7 @@ function lineUp(s: Server, admission: Admission, args: Bytes[]): Arrival[] {
   }
   for (const job of arrivals) {
     if (indexes[job.id] !== -1) {
-      if (job.side === FRONT || !waitsAtPriority(s, admission.base, job.id, job.group, job.priority))
+      if (job.side === FRONT || !waitsAtPriority(s, admission.base, job.id, job.lane, job.priority))
         line[line.length] = job;
     }
   }
@@ -40,7 +40,7 @@ function lineUp(s: Server, admission: Admission, args: Bytes[]): Arrival[] {
 
 /** Whether two jobs enter the same set and priority at the same side. */
 function isSamePlace(one: Arrival, other: Arrival): boolean {
-  return one.group === other.group && one.priority === other.priority && one.side === other.side;
+  return one.lane === other.lane && one.priority === other.priority && one.side === other.side;
 }
 
 /**
@@ -56,7 +56,7 @@ export function placeArrivals(s: Server, admission: Admission, args: Bytes[]): v
     const job = line[i];
     ids[ids.length] = job.id;
     if (i === stop - 1 || !isSamePlace(job, line[i + 1])) {
-      placeAll(s, admission.base, ids, job.group, job.priority, job.side);
+      placeAll(s, admission.base, ids, job.lane, job.priority, job.side);
       ids = [];
     }
   }

@@ -17,6 +17,7 @@ import {
   typeCheckExpiry,
   typeCheckFinished,
 } from "../../store/finished.ts";
+import { clearExtraParents } from "../../store/flows/parents.ts";
 import {
   JOB_DEDUP,
   JOB_LANE,
@@ -28,7 +29,7 @@ import {
   judge,
   readHolder,
 } from "../../store/holder.ts";
-import { clearFields, deleteParentList, deleteRows, orEmpty, readFields, writeField } from "../../store/job.ts";
+import { clearFields, deleteRows, orEmpty, readFields, writeField } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { planReleases, releaseLanes } from "../../store/lanes/lane-release.ts";
 import { dropLease, dropLeases, typeCheckLeases } from "../../store/leases.ts";
@@ -250,7 +251,7 @@ function writeCompletions(s: Server, base: Bytes, settled: Settled, run: Complet
   if (releases !== false) releaseLanes(s, base, settled.features, releases);
   tally(s, base, "completed", count);
   if (children === false || allLinks === false) return retained;
-  for (const id of children.ids) deleteParentList(s, jobKey(base, id));
+  for (const id of children.ids) clearExtraParents(s, jobKey(base, id));
   notifyRunCompleted(s, base, allLinks, children.results);
   settled.hasMovedJobs = true;
   return retained;

@@ -23,8 +23,9 @@ export interface LaneEntry {
   readonly isEmpty: boolean;
   /** Whether the job brings the lane onto the ring. */
   readonly opens: boolean;
-  /** The length of the ring, and the next score in its overflow if `rest` holds only that. */
+  /** The length of the ring. */
   readonly lanes: number;
+  /** The next score in the overflow of a full ring; `NO_PLACE` if the ring has room or a lane is in a cooldown. */
   readonly place: number;
   /** The order that places the job, as `orderOf` returns it. */
   readonly order: Bytes;

@@ -29,8 +29,8 @@ const PARENT = 3;
 const STEPS = 4;
 
 /** Deletes a job and releases the parents that wait for it. */
-export function erase(s: Server, base: Bytes, id: Bytes, group: Bytes | false, dedup: Bytes | false): void {
-  discard(s, base, id, group, dedup, "");
+export function erase(s: Server, base: Bytes, id: Bytes, lane: Bytes | false, dedup: Bytes | false): void {
+  discard(s, base, id, lane, dedup, "");
 }
 
 /**
@@ -41,7 +41,7 @@ export function discard(
   s: Server,
   base: Bytes,
   id: Bytes,
-  group: Bytes | false,
+  lane: Bytes | false,
   dedup: Bytes | false,
   failure: Bytes,
 ): void {
@@ -51,8 +51,8 @@ export function discard(
   typeCheckFinished(s, base, "completed");
   typeCheckExpiry(s, base);
   typeCheckDeadlines(s, base);
-  if (group !== false) readLanes(s, base, [group], 1);
-  const blocksLane = group !== false && hasField(s, jobKey(base, id), "held");
+  if (lane !== false) readLanes(s, base, [lane], 1);
+  const blocksLane = lane !== false && hasField(s, jobKey(base, id), "held");
   const names = readNames(s, base, id, dedup, true);
   const fields = readFields(s, jobKey(base, id), ["wait", "attempts", "state", "parent", "steps"]);
   const token = lastToken(s, base, fields[ATTEMPTS]);
@@ -70,11 +70,11 @@ export function discard(
   cancelExpiry(s, base, id);
   unlistDeadline(s, base, id);
   if (isAwaiting) unlistAwaiting(s, base, id);
-  if (group !== false) {
-    leaveLane(s, base, group, id);
-    if (wasScheduled) endAbsence(s, base, id, group);
-    if (wasActive || (wasScheduled && blocksLane)) releaseLane(s, base, group);
-    if (isAwaiting || fields[STEPS] !== false) endHold(s, base, id, group);
+  if (lane !== false) {
+    leaveLane(s, base, lane, id);
+    if (wasScheduled) endAbsence(s, base, id, lane);
+    if (wasActive || (wasScheduled && blocksLane)) releaseLane(s, base, lane);
+    if (isAwaiting || fields[STEPS] !== false) endHold(s, base, id, lane);
   }
   deleteRow(s, jobKey(base, id));
   rememberTokens(s, base, [id], [token]);
