@@ -11,7 +11,7 @@ const UNKNOWN_KEY = /^(?:no type of spec\/keys\.json|is not an EchoMQ key)$/;
 const HISTORY_FIELDS =
   /^has the unknown field(?: (?:claim_expires|history:\d+|history_next|log:\d+|log_next|ready_at|started_at|worker),?)+$/;
 
-/** Expects no findings, except that 0.1.0 does not recognize job history or the failure times of dead jobs. */
+/** Expects no findings, except those of an old doctor about data that it does not know. */
 export async function expectNoDamage(queue: Queue, options: Connected): Promise<void> {
   const { name } = queue;
   const { findings } = await queue.doctor();

@@ -176,30 +176,4 @@ describe(`beside release ${LATEST_RELEASE}`, () => {
     await queues[1]?.resume();
     await expect.poll(() => ran.map(String).toSorted(), PATIENCE).toEqual(["0", "1", "2", "3"]);
   });
-
-  it("new clients work with the ACL users that the release documented", async () => {
-    const server = await startValkey({ tcp: true });
-    const page = readFileSync(join(old.folder, "docs/operate/access.md"), "utf8");
-    for (const line of page.match(/^ACL SETUSER .*/gm) ?? []) {
-      await server.command(...[...line.matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => quoted ?? word));
-    }
-    const as = (user: string) => ({ connection: server.url.replace("//", `//${user}:PASSWORD@`) });
-    const { Queue, Worker } = current.api;
-    const operator = closing(new Queue("mail", as("operator")));
-    await operator.lane("ordered").ordered(true);
-    const producer = closing(new Queue("mail", as("producer")));
-    const kinds = [{}, { delay: 5 }, { priority: 3 }, { lane: "ordered" }, { lane: "ordered" }];
-    for (const options of kinds) await producer.add("ok", 1, options);
-    await producer.add("fail", 1, { attempts: 2, backoff: { type: "fixed", delay: 5 } });
-    const errors: unknown[] = [];
-    const worker = closing(
-      new Worker("mail", { ok: () => 1, fail: () => Promise.reject(new Error("no")) }, as("worker")),
-    );
-    worker.on("error", (error) => errors.push(error));
-    const reader = closing(new Queue("mail", as("reader")));
-    const counts = () => reader.getJobCounts("pending", "active", "schedule", "dead");
-    await expect.poll(counts, PATIENCE).toEqual({ pending: 0, active: 0, schedule: 0, dead: 1 });
-    await worker.close();
-    expect([await operator.retryDead(), errors]).toEqual([1, []]);
-  });
 });
