@@ -5,7 +5,7 @@
  *
  * 1. An idle worker sends its `TURN` directly behind the add. The job starts after one round trip instead of two.
  * 2. While no other process waits for the queue, the add also takes its own signal, so no `BLPOP` returns. That saves
- *    a third of the socket writes and a quarter of the client's CPU time for a lone job. It would keep jobs from other
+ *    a third of the socket writes and over a quarter of the client's CPU time for a lone job. It would keep jobs from other
  *    processes, so it is used only while every signal comes back to this connection.
  * 3. A signal goes to a worker whose completions are waiting (ack-delay.ts), so that one `TURN` serves both. That saves
  *    a quarter of the calls under steady traffic.
@@ -46,7 +46,7 @@ export interface SharedTraffic {
 interface Group extends SharedTraffic {
   /** In the order in which they take turns. */
   readonly workers: Set<LocalWorker>;
-  /** Whether the signal of a local add has not arrived yet. */
+  /** Whether a local add has pushed a signal that this connection has not received. Another process may have it. */
   isSignalOut: boolean;
   /** How many such signals in a row have arrived, and the local time of the last. */
   returnedCount: number;
@@ -118,11 +118,11 @@ export function hasLocalWorker(engine: Engine, wakeKey: Bytes): boolean {
   return GROUPS.get(engine)?.has(wakeKey) === true;
 }
 
-/** Makes one worker claim behind a command that was just sent and that signals, if all are idle. */
+/** Call this right after sending a command that pushes a wake-up signal. If all workers are idle, one claims at once. */
 export function claimAfterAdd(engine: Engine, wakeKey: Bytes): void {
   const workers = GROUPS.get(engine)?.get(wakeKey)?.workers;
   if (workers === undefined) return;
-  // The early claim costs an extra call, which a queue with steady traffic would pay for most jobs.
+  // The signal still requires a TURN of its own, so under steady traffic most jobs would cost an extra call.
   for (const worker of workers) if (!worker.holdsNothing) return;
   for (const worker of workers) if (worker.claimAfterAdd()) return rotate(workers, worker);
 }

@@ -1,7 +1,7 @@
 /**
  * Reads the socket of EchoMQ's own iovalkey in place of the library, whose pinned version is known to allow this.
  *
- * For a job that arrives alone, a readable stream, the library's parser and its reply handling cost over a tenth of
+ * For a job that arrives alone, a readable stream, the library's parser and its reply handling cost about a tenth of
  * the client's CPU time. The library still logs in, keeps the queue of commands and closes the socket.
  */
 
