@@ -82,7 +82,9 @@ export interface ConnectionStatus {
   onState(listener: (state: EngineState) => void): () => void;
 }
 
-/** A connection to a store. On a cluster, it is `ready` while any primary is reachable; see {@link Engine.nodeStatus}. */
+/**
+ * A connection to a store. On a cluster, it is `ready` while any primary is reachable; see {@link Engine.nodeStatus}.
+ */
 export interface Engine extends ConnectionStatus {
   /** The engine type, for messages and capability checks. */
   readonly kind: "embedded" | "valkey";

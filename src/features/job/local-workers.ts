@@ -5,8 +5,8 @@
  *
  * 1. An idle worker sends its `TURN` directly behind the add. The job starts after one round trip instead of two.
  * 2. While no other process waits for the queue, the add also takes its own signal, so no `BLPOP` returns. That saves
- *    a third of the socket writes and over a quarter of the client's CPU time for a lone job. It would keep jobs from other
- *    processes, so it is used only while every signal comes back to this connection.
+ *    a third of the socket writes and over a quarter of the client's CPU time for a lone job. It would keep jobs from
+ *    other processes, so it is used only while every signal comes back to this connection.
  * 3. A signal goes to a worker whose completions are waiting (ack-delay.ts), so that one `TURN` serves both. That saves
  *    a quarter of the calls under steady traffic.
  *
@@ -118,7 +118,9 @@ export function hasLocalWorker(engine: Engine, wakeKey: Bytes): boolean {
   return GROUPS.get(engine)?.has(wakeKey) === true;
 }
 
-/** Call this right after sending a command that pushes a wake-up signal. If all workers are idle, one claims at once. */
+/**
+ * Call this right after sending a command that pushes a wake-up signal. If all workers are idle, one claims at once.
+ */
 export function claimAfterAdd(engine: Engine, wakeKey: Bytes): void {
   const workers = GROUPS.get(engine)?.get(wakeKey)?.workers;
   if (workers === undefined) return;

@@ -35,7 +35,9 @@ export interface SiteOptions {
   readonly onFinal: (error: EchoMQError) => void;
 }
 
-/** Part of a cluster: the owner of one hash slot, any primary or every primary. All are the same for a single server. */
+/**
+ * Part of a cluster: the owner of one hash slot, any primary or every primary. All are the same for a single server.
+ */
 export type Scope = number | "any" | "every";
 
 /** The sockets of an engine. */

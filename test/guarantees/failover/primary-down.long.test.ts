@@ -11,7 +11,7 @@ import { realTimeTarget, SILENT, type Target } from "../target.ts";
 
 const THEMES = ["flow", "spawn", "scheduler", "ordered lane"];
 
-it("keeps the guarantees for clients that connected before a primary died, and for those that start later", async () => {
+it("keeps the guarantees for clients that start before and after a primary dies", async () => {
   const cluster = await startLopsidedCluster();
   onTestFinished(() => cluster.stop());
   const build = currentBuild();

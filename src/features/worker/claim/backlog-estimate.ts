@@ -1,7 +1,8 @@
 /**
  * Tracks whether the queue may have jobs for this worker.
  *
- * While it may, a free slot is reason enough for a TURN. Otherwise the worker waits for a wake-up signal or its next poll.
+ * While it may, a free slot is reason enough for a TURN. Otherwise the worker waits for a wake-up signal or its next
+ * poll.
  */
 
 /** What one worker believes about its queue. */

@@ -90,7 +90,7 @@ export class ClaimIntake {
     // If a failover lost the claim of a running job, the server hands out its fencing token again. Requeuing the new
     // claim uses up that token, so that the server rejects the writes of the old run.
     const isTokenInUse = older?.phase === "running" && older.claimed.token === job.token;
-    // A job has one claim at a time, so the older attempt has lost its lease, unless the worker undid that claim itself.
+    // A job has one claim at a time, so the older attempt has lost its lease, unless the worker undid its claim.
     if (older !== undefined && older.op !== "u") onSuperseded(older);
     const attempt = new Attempt(job, times.repliedAt, sentAt + leaseMs);
     held.add(attempt, older);

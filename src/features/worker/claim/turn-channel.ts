@@ -1,7 +1,8 @@
 /**
  * Carries a worker's TURN commands: encodes them, counts those in flight, and resends what a failed one carried.
  *
- * A settlement whose reply was lost is sent again. If the job is then gone, the first send is assumed to have succeeded.
+ * A settlement whose reply was lost is sent again. If the job is then gone, the first send is assumed to have
+ * succeeded.
  */
 
 import { isUncertain } from "../../../core/engine/connection-errors.ts";

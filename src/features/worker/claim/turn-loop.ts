@@ -242,7 +242,9 @@ export class TurnLoop {
     this.#channel.requestJournals();
   }
 
-  /** The queue has jobs that this worker cannot handle. Claiming behind local adds would take and delay each of them. */
+  /**
+   * The queue has jobs that this worker cannot handle. Claiming behind local adds would take and delay each of them.
+   */
   expectOtherNames(): void {
     this.#local.leave();
   }
@@ -428,7 +430,9 @@ export class TurnLoop {
     return this.#channel.settlements.length > 0 && !this.#local.ackDelay.isOn;
   }
 
-  /** Whether to collect more settlements first, because a TURN is in flight and buffered jobs keep the handlers busy. */
+  /**
+   * Whether to collect more settlements first, because a TURN is in flight and buffered jobs keep the handlers busy.
+   */
   #waitsForMoreSettlements(): boolean {
     if (!this.#channel.isBusy || this.#held.buffered === 0) return false;
     return this.#channel.settlements.length < Math.min(BURST_MAX, this.#budget.capacity * SECOND_TURN_SHARE);

@@ -57,7 +57,10 @@ export class PendingCall extends Call {
   readonly script: LoadableScript | undefined;
   readonly operation: Operation | undefined;
   readonly end: CallEnd;
-  /** `waiting` for a connection or its gate, `sent`, `delayed` (backing off before a retry), or `over` (removed from the list). */
+  /**
+   * `waiting` for a connection or its gate, `sent`, `delayed` (backing off before a retry), or `over` (removed from the
+   * list).
+   */
   place: "waiting" | "sent" | "delayed" | "over" = "waiting";
   /** The deadline, by the client clock. */
   deadlineAt = 0;

@@ -1,7 +1,7 @@
 /**
  * Parses RESP2 replies straight into byte strings, however they are split into chunks. The library's parser creates a
- * `Buffer` for every field, which would then be converted again. Together with session-reader.ts, this saves about 11% of
- * a worker's CPU time on a backlog (docs/internals/single-job-cost.md).
+ * `Buffer` for every field, which would then be converted again. Together with session-reader.ts, this saves about 11%
+ * of a worker's CPU time on a backlog (docs/internals/single-job-cost.md).
  */
 
 import type { Reply } from "../../../core/engine/engine.ts";
