@@ -107,7 +107,7 @@ function startPrograms(
   // Sandboxes only add processes: the worker makes their calls.
   const available = featuresOf(base).filter((name) => !FEATURES[name].needsRealTime);
   const mayGetStuck = !isPromised(Object.keys(ROWS)[0]);
-  const mayLoseClaims = !isPromised("Tokens increase, and completed jobs stay completed");
+  const mayLoseClaims = !isPromised("Fencing tokens increase, and completed jobs stay completed");
   const runs = Array.from({ length: rounds(5) * THEMES.length }, (_, at) => {
     const setUp = signal();
     const onSetUp = () => {

@@ -155,7 +155,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
   "5, 6, 8: what you added stays until it is finished": { guarantees: [5, 6, 8], scenario: addedJobStays },
   "7: a cancelled job stays cancelled": { guarantees: [7], scenario: cancelledJobStaysAway },
   "One piece of work has one job ID": { guarantees: [9], scenario: occurrenceKeepsItsId },
-  "Tokens increase, and completed jobs stay completed": {
+  "Fencing tokens increase, and completed jobs stay completed": {
     guarantees: [10],
     scenario: runsOfOrderedLane((runs) => new Set(runs.map(({ name, token }) => name + token)).size === runs.length),
   },
