@@ -376,12 +376,11 @@ export class Dispatcher implements CallOwner {
 
   #expired(call: PendingCall): EchoMQError {
     const { timeoutMs, name } = this.#options;
-    if (call.place === "waiting" && call.busyText === "") {
-      if (this.#gateOf(this.#sessionFor(call))?.isClosed !== true) return this.#unreachableError(call, undefined);
-      const text = `${name} did not reply to an earlier call within ${timeoutMs} ms; this one did not run.`;
-      return new EchoMQError("timeout", text, { details: { sent: false } });
-    }
-    if (call.place === "sent") {
+    // A call behind a closed gate fails as if it had been pipelined. Reporting it as unsent would tell the user that
+    // nothing happened, although an earlier call of the same operation may have.
+    const isHeld = call.place === "waiting" && this.#gateOf(this.#sessionFor(call))?.isClosed === true;
+    if (call.place === "waiting" && !isHeld && call.busyText === "") return this.#unreachableError(call, undefined);
+    if (call.place === "sent" || (isHeld && call.busyText === "")) {
       const before = call.busyText === "" ? "" : ` Its last error was: ${textOf(call.busyText)}`;
       const text = `${name} did not reply within ${timeoutMs} ms.${before}`;
       return new EchoMQError("timeout", text, { details: { sent: true } });

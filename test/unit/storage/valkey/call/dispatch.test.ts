@@ -251,7 +251,7 @@ describe("the dispatcher", () => {
     act("later");
     await ports.clock.advance(4000);
     expect(told).toEqual(["silent: timeout"]);
-    expect(errors).toMatchObject([{ code: "timeout", details: { sent: false } }]);
+    expect(errors).toMatchObject([{ code: "timeout", details: { sent: true } }]);
     expect(session.texts).toEqual(["EVALSHA silent", "EVALSHA later"]);
   });
 
