@@ -1,0 +1,78 @@
+/** Only `src/transition/store/` touches stored data (docs/internals/transitions.md). */
+
+import { expect, it } from "vitest";
+import { readText, trackedFiles } from "./repository.ts";
+
+const ROOT = "src/transition/";
+
+/** Files that do not use the store yet. Never add one; a test fails when an entry is no longer needed. */
+const UNCONVERTED = [
+  "job/cancel.ts",
+  "logic/steps/journal.ts",
+  "logic/steps/resume.ts",
+  "logic/steps/resumed-journal.ts",
+  "steps/spark.ts",
+  "steps/spoll.ts",
+  "steps/sread.ts",
+  "steps/sreset.ts",
+  "steps/sresume.ts",
+  "steps/srewind.ts",
+  "steps/ssave.ts",
+  "steps/ssend.ts",
+];
+
+const files = trackedFiles()
+  .filter((path) => path.startsWith(ROOT) && path.endsWith(".ts"))
+  .map((path) => path.slice(ROOT.length));
+const converted = files.filter((file) => !UNCONVERTED.includes(file));
+const outsideStore = converted.filter((file) => !file.startsWith("store/"));
+
+/** The primitives of `Server` that access data. */
+const SERVER_CALL = /.*\b(?:s|server)\.(?:call|holds|increment)\b.*/g;
+
+/** A template or sum that extends a queue's prefix or a job's key. */
+const KEY_TEMPLATE = /`\$\{(?:\w+\.)?(?:base|row|job|key|keys\[\w+\])\}[^`]|\b(?:base|row) \+ ["`]/g;
+
+/** A statement that writes to a hash and names the field `state`. */
+const STATE_WRITE = /(?:call\(\s*"H(?:SET|DEL)"|\b(?:write|clear|replace)Fields?\()[^;]*"state"/g;
+
+function matchesIn(some: readonly string[], pattern: RegExp): string[] {
+  return some.flatMap((file) => [...readText(ROOT + file).matchAll(pattern)].map(([text]) => `${file}: ${text}`));
+}
+
+function filesMatching(some: readonly string[], pattern: RegExp): string[] {
+  return some.filter((file) => matchesIn([file], pattern).length > 0).toSorted();
+}
+
+/** The names that the files outside the store import from one of its modules. */
+function importedFrom(module: string): string[] {
+  const pattern = new RegExp(String.raw`import \{([^}]*)\} from "[./]+/store/${module}\.ts"`, "g");
+  const lists = outsideStore.flatMap((file) => [...readText(ROOT + file).matchAll(pattern)]);
+  return [...new Set(lists.flatMap(([, names = ""]) => names.match(/\w+/g) ?? []))];
+}
+
+it("only the store calls the server", () => {
+  expect(matchesIn(outsideStore, SERVER_CALL)).toEqual([]);
+});
+
+it("only the store sends commands to a key of the caller's choice", () => {
+  expect(importedFrom("bulk")).toEqual(["areDistinct"]);
+});
+
+it("only keys.ts spells out a key", () => {
+  // The generated argument checks compare the declared keys with the layout, and access nothing.
+  const unchecked = files.filter((file) => !file.startsWith("check/"));
+  expect(filesMatching(unchecked, KEY_TEMPLATE)).toEqual(["store/keys.ts"]);
+});
+
+it("the only key that a transition asks for is a job's, which identifies the job to the store", () => {
+  expect(importedFrom("keys")).toEqual(["jobKey"]);
+});
+
+it("only job.ts, which creates jobs, and state.ts write a job's state", () => {
+  expect(filesMatching(converted, STATE_WRITE)).toEqual(["store/job.ts", "store/state.ts"]);
+});
+
+it("every file that is listed as unconverted still calls the server", () => {
+  expect(filesMatching(UNCONVERTED, SERVER_CALL)).toEqual(UNCONVERTED);
+});
