@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "e1bcb1593bec711b";
+export const REVISION: string = "bea99560e83a239e";

@@ -81,7 +81,7 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["96a20f4538b780fce572a7de2c863724fe03615c", "PURGE"],
   ["310f8c4b93428224e50061d910e6ad9986004df6", "QPAUSE"],
   ["c6e14637bfc12b27e31a76d055f0f1d53ffc0101", "QRESUME"],
-  ["b9fd9e76fd276bfa8f2b4403a59dde388d6d4a61", "REPAIR"],
+  ["79514d97f8e0adfb91fd4ab8ab6644f3d70da77e", "REPAIR"],
   ["908ea58449fb47906d0451a7b18de3f99f47da79", "RESCHEDULE"],
   ["40588424c0422d3a59f228a5a984a4bb1abaf9de", "REVIVE"],
   ["2cfe80df27057dc7ca38d944645db4225df78e48", "WPAUSE"],

@@ -45,6 +45,13 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     ["PUT", "EDIT", "CYCLE"].includes(command) &&
     outcomes.length === 0 &&
     stored.every(({ name, changed }) => name.startsWith("job:") && changed.join() === "ready_at"),
+  "A repair releases a parent as its last child would": ({ command, outcomes, stored }) =>
+    command === "REPAIR" &&
+    outcomes.length === 0 &&
+    stored.every(
+      ({ name, changed }) =>
+        name.startsWith("job:") && changed.every((field) => field === "ready_at" || field === "wait_until"),
+    ),
   "A retry does not go forward over a workflow's clean-up": (difference) =>
     ["REPROCESS", "REVIVE", "FEDIT", "SREWIND"].includes(difference.command) && workflows(difference).length > 0,
 };

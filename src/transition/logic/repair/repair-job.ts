@@ -16,6 +16,7 @@ import { cancelExpiry, typeCheckExpiry } from "../../store/finished.ts";
 import { countOpen, hasChildList, openChildCount, readOpenCount, writeOpenCount } from "../../store/flows/children.ts";
 import {
   type Attribute,
+  clearField,
   deleteInvalidField,
   deleteSideKeys,
   hasField,
@@ -251,12 +252,18 @@ function repairRow(s: Server, found: Found, fields: (Bytes | false)[], more: Byt
   let state: Bytes = word !== false && isState(word) ? word : stateByPlace(found.scores);
   const count = readOpenCount(s, found.row);
   let changes = count === false ? 0 : repairCount(s, found.row, count);
-  if (state === "awaiting_children" && hasNoOpenChildren(s, found.row)) state = "pending";
+  const isReleased = state === "awaiting_children" && hasNoOpenChildren(s, found.row);
+  if (isReleased) state = "pending";
   changes += leavePlaces(s, found, state);
   changes += dropFields(s, found, state, fields, more);
   if (word !== state) {
     changeState(s, nestedChange(found.base, NO_AUDIENCE), fromNoSet(found.id, false, false), toUnlisted(state), []);
     changes += 1;
+  }
+  if (isReleased) {
+    // As if its last child had released it.
+    clearField(s, found.row, "wait_until");
+    writeField(s, found.row, "ready_at", s.now());
   }
   if (!isWhole(s, fields[ATTEMPTS], 0, NUMBER_MAX)) {
     writeField(s, found.row, "attempts", 0);
