@@ -98,6 +98,7 @@ export async function releasedModule(release: Release): Promise<string> {
   const { folder } = await releasedBuild(release);
   const cached = join(folder, basename(MODULE_PATH));
   if (existsSync(cached)) return cached;
+  await run(process.execPath, ["tools/rust/generate.mjs"], { cwd: folder });
   // Sharing the target folder reuses compiled dependencies. Another library name keeps the current module intact.
   const cwd = join(folder, "native/trafikey");
   const manifest = join(cwd, "Cargo.toml");
