@@ -18,7 +18,7 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["7c7b2e2eef32d431213b99a62c4a619dd3718be1", "HOLD"],
   ["146e8f50ba35e68b61c64e888aa766ac9f2d029e", "PARK"],
   ["ddfe5e89e073a74dff512cc075fe0e83ce579a10", "ACK"],
-  ["d31c50171b2c00a95cfc46ff3fe5b8e9c0ea8620", "ADMIT"],
+  ["370519a3af23136bb583906d0ef11f4db44bd648", "ADMIT"],
   ["41da4667ecdf9d2be89015abab20db245b3094e9", "BCLAIM"],
   ["9c07bd2b663aee6d75744c8053436a010cf49e66", "CANCEL"],
   ["51071def04c90a9faefe8a8f75a937b051f6a45c", "CLAIM"],

@@ -60,8 +60,8 @@ const FULL_RING_PROMOTE_MAX = 25;
 const BUSY_MAX = 50;
 
 /**
- * A set of this many leases is worth converting (`unpackLeases`). Counting them in every claim would cost more than that
- * saves, so a claim counts only if the time in ms is a multiple of `UNPACK_MS`.
+ * A set of this many leases is worth converting (`unpackLeases`). Counting them in every claim would cost more than
+ * that saves, so a claim counts only if the time in ms is a multiple of `UNPACK_MS`.
  */
 const UNPACK_MIN = 24;
 const UNPACK_MS = 61;

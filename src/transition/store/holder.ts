@@ -1,9 +1,10 @@
 /**
- * Validates an acknowledgement and releases the lease. `holder` is the job's fields as {@link readHolder}
- * returns them, which show who holds its lease.
+ * Validates an acknowledgement and releases the lease. `holder` is the job's fields as {@link readHolder} returns them,
+ * which show who holds its lease.
  *
- * The fencing token must be current, and the job active, or stalled and not yet reclaimed. An empty `owner` distinguishes a
- * stalled job from a deliberately requeued one, whose token is spent. Check order: existence, token, state.
+ * The fencing token must be current, and the job active, or stalled and not yet reclaimed. An empty `owner`
+ * distinguishes a stalled job from a deliberately requeued one, whose token is spent. Check order: existence, token,
+ * state.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";

@@ -30,8 +30,8 @@ export function addLeasesFor(s: Server, base: Bytes, ids: Bytes[], ms: number): 
 }
 
 /**
- * Moves the end of a lease, and returns whether the job has one. It takes the set's key, because `EXTEND` declares no base
- * key. It works at `maxmemory`, because its first write is a deletion.
+ * Moves the end of a lease, and returns whether the job has one. It takes the set's key, because `EXTEND` declares no
+ * base key. It works at `maxmemory`, because its first write is a deletion.
  */
 export function renewLeaseIn(s: Server, active: Bytes, id: Bytes, until: number): boolean {
   if (s.call("ZREM", active, id) === 0) return false;

@@ -103,7 +103,9 @@ export function appendJob(s: Server, key: Bytes, priority: number, id: Bytes): v
   if (s.call("ZRANGE", key, "-1", "-1")[0] !== id) moveToBack(s, bandOf(key, priority), [id]);
 }
 
-/** Places new jobs as {@link appendJobs} does. Their IDs usually ascend, so it tries ID order first and then verifies. */
+/**
+ * Places new jobs as {@link appendJobs} does. Their IDs usually ascend, so it tries ID order first and then verifies.
+ */
 export function appendNewJobs(s: Server, key: Bytes, priority: Bytes, ids: Bytes[]): void {
   const stop = ids.length;
   const members: Bytes[] = [priority, ids[0]];

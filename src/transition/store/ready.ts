@@ -89,7 +89,11 @@ export function placeOne(s: Server, base: Bytes, id: Bytes, lane: Bytes | false,
   else enterLane(s, base, lane, id, priority);
 }
 
-/** Takes a job that has entered its lane off the list of delayed jobs, and lets it pass a parent that waits for it. @cold */
+/**
+ * Takes a job that has entered its lane off the list of delayed jobs, and lets it pass a parent that waits for it.
+ *
+ * @cold
+ */
 function arriveInLane(s: Server, base: Bytes, id: Bytes, lane: Bytes, awaitedBy: Bytes | false): void {
   endAbsence(s, base, id, lane);
   if (awaitedBy !== false) allowPass(s, base, id, lane, awaitedBy);
@@ -138,7 +142,9 @@ const RESTORED_HELD = 2;
 const RESTORED_LIFO = 3;
 const RESTORED_STATE = 4;
 
-/** Returning jobs to the front one by one reverses their order. This restores it, after the last {@link placeReturned}. */
+/**
+ * Returning jobs to the front one by one reverses their order. This restores it, after the last {@link placeReturned}.
+ */
 export function restoreOrder(s: Server, base: Bytes, ids: Bytes[]): void {
   const isById = orderOf(s, base, false) === "";
   for (let i = ids.length - 2; i >= 0; i -= 1) {

@@ -1,6 +1,7 @@
 /**
- * A batch is one call of `PUT`, `EDIT` or `CYCLE`, the commands of the BullMQ backend. Its steps share the caller's clock
- * and the change log. A lock token is BullMQ's name for the owner of a lease, and is unrelated to the fencing token.
+ * A batch is one call of `PUT`, `EDIT` or `CYCLE`, the commands of the BullMQ backend. Its steps share the caller's
+ * clock and the change log. A lock token is BullMQ's name for the owner of a lease, and is unrelated to the fencing
+ * token.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";

@@ -161,8 +161,8 @@ const DONE_ALIAS = 6;
 /**
  * `done`: reference, lock token, result. Returns `ok` or the failed condition.
  *
- * It is a shortcut for a job without children or other links, which saves 25% (one job) to 44% (ten retained jobs) of the
- * server's instructions for the call.
+ * It is a shortcut for a job without children or other links, which saves 25% (one job) to 44% (ten retained jobs) of
+ * the server's instructions for the call.
  */
 export function finishDone(
   s: Server,

@@ -1,6 +1,6 @@
 /**
- * The shortcut of `PUT`: groups that only add a job, of one priority, whose IDs and aliases are free. It saves 22% of the
- * server's instructions, and gives up before its first write if anything is unusual.
+ * The shortcut of `PUT`: groups that only add a job, of one priority, whose IDs and aliases are free. It saves 22% of
+ * the server's instructions, and gives up before its first write if anything is unusual.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";

@@ -50,8 +50,8 @@ function readDue(s: Server, base: Bytes, due: Bytes[]): (Bytes | false)[][] {
 }
 
 /**
- * Promotes a job that has left the schedule. `fields` starts with those that {@link readDue} reads. It clears any `owner`
- * left by another implementation, which would validate an old fencing token.
+ * Promotes a job that has left the schedule. `fields` starts with those that {@link readDue} reads. It clears any
+ * `owner` left by another implementation, which would validate an old fencing token.
  */
 export function promoteJob(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[]): void {
   const to = toReadyWhenDue(fields[STATE] === "awaiting_children");

@@ -7,7 +7,7 @@ import type { Server } from "../../server.ts";
 import { isOrdered, isServable } from "../../store/lanes/lane.ts";
 import { hasLaneIndex, indexFirstJob, indexLane } from "../../store/lanes/lane-index.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
-import { hasOwnOrder, mayHaveBlockedLanes } from "../../store/lanes/lane-settings.ts";
+import { areLanesUnused, hasOwnOrder, mayHaveBlockedLanes } from "../../store/lanes/lane-settings.ts";
 import { addToOverflowAt, NO_PLACE, nextPlaceWithoutCooldowns } from "../../store/lanes/overflow.ts";
 import { joinRingOf, RING_MAX, ringLength } from "../../store/lanes/ring.ts";
 import { placeInOrder } from "../../store/position.ts";
@@ -33,6 +33,19 @@ export interface LaneEntry {
 
 /** Reads and type-checks what {@link enterSingle} needs. `order` is the queue's. */
 export function readLaneEntry(s: Server, base: Bytes, lane: Bytes, order: Bytes, hasDefaults: boolean): LaneEntry {
+  // The usual case for an idle queue, where one command answers all the reads below.
+  if (order !== "lifo" && areLanesUnused(s, base, lane)) {
+    return {
+      lane,
+      mayBeBlocked: false,
+      isIndexed: false,
+      isEmpty: true,
+      opens: true,
+      lanes: 0,
+      place: NO_PLACE,
+      order: "",
+    };
+  }
   const lanes = ringLength(s, base);
   const place = lanes >= RING_MAX ? nextPlaceWithoutCooldowns(s, base) : NO_PLACE;
   const isIndexed = hasLaneIndex(s, base);

@@ -13,11 +13,13 @@ import {
   heldLanesKey,
   laneCapsKey,
   laneDepthsKey,
+  laneKey,
   laneLimitsKey,
   laneWeightsKey,
   orderedLanesKey,
   pausedLanesKey,
   restKey,
+  ringKey,
 } from "../keys.ts";
 import { storedActiveCount } from "./active-counts.ts";
 
@@ -181,4 +183,19 @@ export function typeCheckLaneLimit(s: Server, base: Bytes, lane: Bytes): void {
 
 export function typeCheckLanePause(s: Server, base: Bytes, lane: Bytes): void {
   s.call("SISMEMBER", pausedLanesKey(base), lane);
+}
+
+/** Whether `lane` and the ring are empty, no lane is blocked or limited, and there is no lane index. */
+export function areLanesUnused(s: Server, base: Bytes, lane: Bytes): boolean {
+  return (
+    s.call(
+      "EXISTS",
+      laneKey(base, lane),
+      ringKey(base),
+      pausedLanesKey(base),
+      laneLimitsKey(base),
+      restKey(base),
+      laneDepthsKey(base),
+    ) === 0
+  );
 }
