@@ -88,7 +88,8 @@ function linkJob(s: Server, base: Bytes, values: Bytes[]): number {
 }
 
 /**
- * Values: a suspended job that holds a lane, then IDs of jobs that it waits for. Returns those that have unfinished children.
+ * Values: a suspended job that holds a lane, then IDs of jobs that it waits for. Returns those that have unfinished
+ * children.
  *
  * @cold
  */

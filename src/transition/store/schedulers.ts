@@ -1,6 +1,6 @@
 /**
- * Schedulers. Each has a record (`repeat:<name>` or `cron:<name>`) and a member of the matching sorted set, which always
- * exist together. `set` and `record` are those two keys, as the command declares them.
+ * Schedulers. Each has a record (`repeat:<name>` or `cron:<name>`) and a member of the matching sorted set, which
+ * always exist together. `set` and `record` are those two keys, as the command declares them.
  *
  * The score is the next occurrence in server ms. An ended scheduler keeps both, with a score that is never due.
  */

@@ -419,7 +419,9 @@ function judgeRow(
   return "";
 }
 
-/** Whether the lane's stored limit is only a copy of a default that is higher than `limit`, so that `limit` replaces it. */
+/**
+ * Whether the lane's stored limit is only a copy of a default that is higher than `limit`, so that `limit` replaces it.
+ */
 function replacesCopy(s: Server, admission: Admission, lane: Bytes, limit: Bytes): boolean {
   const copy = admission.hasTenancy ? storedInheritedLimit(s, admission.base, lane) : false;
   if (copy === false || !s.int(copy, s.num(limit) + 1, NUMBER_MAX)) return false;

@@ -73,8 +73,8 @@ function badChildOf(s: Server, args: Bytes[], at: number): Bytes {
 }
 
 /**
- * Returns the ID in the optional trailing `new` clause, searching from `from`, or an empty string. That clause marks the
- * job's ID as generated and gives the ID that its parents use for it.
+ * Returns the ID in the optional trailing `new` clause, searching from `from`, or an empty string. That clause marks
+ * the job's ID as generated and gives the ID that its parents use for it.
  */
 export function knownAs(args: Bytes[], from: number): Bytes {
   const at = args.length - 5;

@@ -59,7 +59,8 @@ function noteParentLinks(
 
 /**
  * Prepares a notification before the first write; `false` without parents. `how` is `done`, `failed` or `removed`.
- * `wakes` is false in `TURN`, which sends its own signal. `notified` is shared by all jobs that one call finishes, or `false`.
+ * `wakes` is false in `TURN`, which sends its own signal. `notified` is shared by all jobs that one call finishes, or
+ * `false`.
  */
 export function noteEnd(
   s: Server,
@@ -127,7 +128,8 @@ export function noCompletions(): Completions {
 }
 
 /**
- * Prepares the notifications of several completed jobs, before the first write. The caller wakes workers for released parents.
+ * Prepares the notifications of several completed jobs, before the first write. The caller wakes workers for released
+ * parents.
  *
  * @cold
  */

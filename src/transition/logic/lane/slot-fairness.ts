@@ -59,7 +59,9 @@ function loadOf(candidate: Candidate): number {
   return Math.floor((candidate.active * LOAD_SCALE) / candidate.weight);
 }
 
-/** Returns `pending` as a candidate. If too many lanes are busy to count its active jobs, it gets one turn per round. */
+/**
+ * Returns `pending` as a candidate. If too many lanes are busy to count its active jobs, it gets one turn per round.
+ */
 function pendingCandidate(s: Server, claim: Claim, isItsTurn: boolean): Candidate {
   let active = countActive(s, claim.base);
   if (countBusyLanes(s, claim.base) <= BUSY_LANES_MAX) active -= countActiveInLanes(s, claim.base);

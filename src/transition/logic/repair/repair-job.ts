@@ -112,7 +112,9 @@ function leavePlaces(s: Server, found: Found, state: Bytes): number {
   return left;
 }
 
-/** Fixes a missing or incorrect score; with `isAny`, every valid one is correct. Returns the number of scores written. */
+/**
+ * Fixes a missing or incorrect score; with `isAny`, every valid one is correct. Returns the number of scores written.
+ */
 function enterSet(s: Server, found: Found, state: Bytes, score: number, isAny: boolean, at: number): number {
   const present = found.scores[at];
   if (present !== false && isAny && s.int(present, 0, NUMBER_MAX)) return 0;

@@ -1,9 +1,9 @@
 /**
  * Indexes the children of a wide parent by state and ID, so that a page of them needs no search.
  *
- * `job:<id>:states` repeats what the parent's other keys say. It starts when a parent outgrows {@link UNINDEXED_CHILDREN_MAX}
- * children. Older scripts do not maintain it, so `FPAGE` verifies it before use. Nothing here raises on the index, so
- * it may follow a write.
+ * `job:<id>:states` repeats what the parent's other keys say. It starts when a parent outgrows {@link
+ * UNINDEXED_CHILDREN_MAX} children. Older scripts do not maintain it, so `FPAGE` verifies it before use. Nothing here
+ * raises on the index, so it may follow a write.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";

@@ -1,4 +1,6 @@
-/** Reads the jobs that are ready in one lane. Changes go through lane.ts, which keeps the ring and the index in step. */
+/**
+ * Reads the jobs that are ready in one lane. Changes go through lane.ts, which keeps the ring and the index in step.
+ */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";

@@ -32,7 +32,9 @@ export function hasOwnOrder(s: Server, base: Bytes, lane: Bytes): boolean {
   return s.call("SISMEMBER", orderedLanesKey(base), lane) === 1;
 }
 
-/** Whether a lane is unpaused and under its concurrency limit. Commands whose keys predate rate limits check only this. */
+/**
+ * Whether a lane is unpaused and under its concurrency limit. Commands whose keys predate rate limits check only this.
+ */
 export function isUnderLimit(s: Server, base: Bytes, lane: Bytes): boolean {
   const call = s.call;
   if (call("SISMEMBER", pausedLanesKey(base), lane) === 1) return false;

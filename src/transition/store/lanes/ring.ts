@@ -35,7 +35,9 @@ function pushEach(s: Server, base: Bytes, lanes: Bytes[], from: number, past: nu
   return length;
 }
 
-/** Creates the lane index for a new overflow. An overlong ring gets none, because `GINDEX` must read all of it. @cold */
+/**
+ * Creates the lane index for a new overflow. An overlong ring gets none, because `GINDEX` must read all of it. @cold
+ */
 function startIndex(s: Server, base: Bytes): void {
   if (hasIndexKeys(s, base)) return;
   if (s.call("LLEN", ringKey(base)) <= RING_MAX) createIndexAfter(s, base, RING_MAX);

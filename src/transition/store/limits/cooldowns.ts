@@ -1,8 +1,8 @@
 /**
  * Cooldowns: the times before which a rate-limited lane, or the whole queue, starts no job.
  *
- * `rest` scores each lane with the end of its cooldown; the empty name stands for the queue. Such a lane is off the ring.
- * The ring's overflow shares the set, with negative scores (lanes/overflow.ts), and "throttled" covers both. A
+ * `rest` scores each lane with the end of its cooldown; the empty name stands for the queue. Such a lane is off the
+ * ring. The ring's overflow shares the set, with negative scores (lanes/overflow.ts), and "throttled" covers both. A
  * back-off is a cooldown that a handler requested; `gbackoff` only records that cause.
  */
 

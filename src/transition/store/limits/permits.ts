@@ -67,7 +67,9 @@ export function countPermitWaiters(s: Server, limiter: Limiter): number {
   return s.call("ZCOUNT", limiter.waiting, s.now() + 1, "+inf");
 }
 
-/** Drops callers that have timed out, and returns how many others are ahead of this one; negative if it does not wait. */
+/**
+ * Drops callers that have timed out, and returns how many others are ahead of this one; negative if it does not wait.
+ */
 export function findPlaceInLine(s: Server, limiter: Limiter, permit: Bytes): number {
   const expired = trimUntil(s, limiter.waiting, s.now());
   const rank = s.call("ZRANK", limiter.waiting, permit);
