@@ -143,7 +143,7 @@ async function serveTarget(runCommand: RunCommand): Promise<Target | undefined> 
   if (typeof info !== "string" || !/^server_name:echomq$/m.test(info)) return undefined;
   const revision = await optional(runCommand(["EMQ.REVISION"]));
   if (isEchoMQError(revision, "refused") || UNSUPPORTED_REVISIONS.includes(revision)) {
-    const message = `The server is an echomq serve older than ${RELEASED.version}, which this client cannot use. Upgrade it.`;
+    const message = `This client needs echomq serve ${RELEASED.version} or later. Upgrade the server.`;
     throw new EchoMQError("unsuitable_server", message);
   }
   if (revision === REVISION) return undefined;
