@@ -77,8 +77,11 @@ export type { FlowQueueOptions } from "./features/flow/flow-queues.ts";
 export type { FlowRemoval } from "./features/flow/flow-removal.ts";
 export type { FlowRetry } from "./features/flow/flow-retry.ts";
 export type { FlowTree, FlowTreeOptions } from "./features/flow/flow-tree.ts";
+export type { CancelOutcome } from "./features/flow/job-actions.ts";
+export type { CleanUpState } from "./features/job/clean-up-state.ts";
 export { AddedJob, type AddOutcome, type ExistingJob, Job, StoredJob } from "./features/job/job.ts";
 export type {
+  CancelOptions,
   RemoveOptions,
   RetryFlowOptions,
   RetryOptions,
@@ -149,7 +152,18 @@ export type { QueueStats, StatsOptions } from "./features/stats/queue-stats.ts";
 export type { StepError, StepFailure, StepKind, StepState } from "./features/steps/journal.ts";
 export type { StepInfo } from "./features/steps/read-steps.ts";
 export type { SendArguments, SendOptions } from "./features/steps/send-message.ts";
-export type { Step, StepContext, StepMessage, StepRunOptions, StepWaitOptions } from "./features/steps/step.ts";
+export type {
+  RaceBranches,
+  RaceResult,
+  Step,
+  StepCallOptions,
+  StepContext,
+  StepMessage,
+  StepRunOptions,
+  StepWaitOptions,
+  Undo,
+  UndoContext,
+} from "./features/steps/step.ts";
 export type { SendOutcome } from "./features/steps/step-commands.ts";
 export type {
   FailedRecord,

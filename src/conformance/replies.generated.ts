@@ -44,7 +44,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
     type: "array",
     items: { type: "array", prefixItems: [{ type: "string" }, { type: "string" }, { type: "integer" }] },
   },
-  CANCEL: { enum: [1, 2, -1] },
+  CANCEL: { enum: [1, 2, 3, -1] },
   CLAIM: {
     anyOf: [
       { type: "array", maxItems: 0 },
@@ -344,7 +344,12 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
   SRESET: { enum: [1, 0] },
   SRESUME: { enum: [1, 0] },
   SREWIND: { enum: ["ok", "gone", "wrong_state", "no_step"] },
-  SSAVE: { type: "array", prefixItems: [{ type: "integer" }, { type: ["string", "null"] }] },
+  SSAVE: {
+    anyOf: [
+      { type: "array", prefixItems: [{ type: "integer" }, { type: ["string", "null"] }] },
+      { type: "array", prefixItems: [{ type: "integer" }, { type: ["string", "null"] }, { type: "integer" }] },
+    ],
+  },
   SSEND: { enum: ["sent", "duplicate", "finished", "gone"] },
   SAPPEND: { type: "array", items: { type: "string" } },
   SLEAVE: { enum: [1, 0] },

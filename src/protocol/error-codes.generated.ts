@@ -42,6 +42,8 @@ export type ErrorCode =
   | "children_timeout"
   | "step_failed"
   | "step_limit"
+  | "step_deadline"
+  | "clean_up_failed"
   | "invalid_step"
   | "unknown_state"
   | "invalid_connection"
@@ -133,6 +135,8 @@ export const ERROR_CODES: Readonly<Record<ErrorCode, { readonly retryable: boole
   children_timeout: { retryable: false },
   step_failed: { retryable: false },
   step_limit: { retryable: false },
+  step_deadline: { retryable: false },
+  clean_up_failed: { retryable: false },
   invalid_step: { retryable: false },
   unknown_state: { retryable: false },
   invalid_connection: { retryable: false },

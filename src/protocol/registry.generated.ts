@@ -205,6 +205,7 @@ export const RECORD_FIELDS = [
   "waiters",
   "suspended",
   "steps",
+  "clean_up",
   "awaited_by",
   "failed_child",
   "wait_until",

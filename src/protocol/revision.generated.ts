@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "c8d7e30a6f1e22d3";
+export const REVISION: string = "1b4feeeb73804703";

@@ -913,7 +913,10 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "id", kind: "bytes" },
       { name: "reason", kind: "bytes" },
     ],
-    optional: [{ name: "parents", kind: "word", words: ["fail"] }],
+    optional: [
+      { name: "parents", kind: "word", words: ["fail"] },
+      { name: "force", kind: "word", words: ["force"] },
+    ],
     uses: [
       "meta",
       "gexempt",
@@ -4220,7 +4223,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "state", kind: "word", words: ["dead", "completed"] },
       { name: "step", kind: "name", empty: true },
     ],
-    optional: [],
+    optional: [{ name: "only", kind: "word", words: ["clean_up"] }],
     uses: ["job:<id>:steps"],
   },
   SSAVE: {
@@ -4256,7 +4259,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "data", kind: "bytes" },
       { name: "key", kind: "name", empty: true },
     ],
-    optional: [],
+    optional: [{ name: "resume", kind: "word", words: ["any"] }],
     uses: [
       "meta",
       "gexempt",

@@ -6,7 +6,14 @@ import type { Clock, Logger } from "../engine/ports.ts";
 import { LogThrottle } from "./log-throttle.ts";
 
 /** What a warning is about. The list is closed, which bounds the log's memory. */
-type WorkerTopic = "dropped-write" | "waiting-call" | "interrupted" | "dropped-result" | "long-running" | "options";
+type WorkerTopic =
+  | "dropped-write"
+  | "waiting-call"
+  | "interrupted"
+  | "dropped-result"
+  | "long-running"
+  | "options"
+  | "unread-messages";
 
 /** The throttled warnings of one worker or consumer. */
 export class ThrottledLog<Topic extends string = WorkerTopic> {

@@ -114,6 +114,10 @@ function stepWords({ completed, waiting }: Extract<Reason, { kind: "steps" }>): 
       sleep: "sleeps",
       wait: `waits for the message ${names.map((each) => quote(each)).join(" or ")}`,
       call: `waits for job ${child?.id} of queue ${quote(child?.queueName)}`,
+      undo: "waits to retry its undo",
+      children: "waits for children",
+      race: "waits for its branches",
+      restart: "waits to restart",
     }[kind];
     return `Step ${quote(name)} ${action}${dueAt === undefined ? "" : ` until ${isoOf(dueAt)}`}.`;
   });

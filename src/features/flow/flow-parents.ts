@@ -44,9 +44,10 @@ export async function waitsFor(engine: Engine, job: JobPlace, target: JobPlace):
   return seen.has(keyOf(job));
 }
 
-/** Whether a parent that has not been cancelled still waits for this job. */
-export async function hasWaitingParent(engine: Engine, job: JobPlace): Promise<boolean> {
+/** Whether a parent other than `except`, which has not been cancelled, still waits for this job. */
+export async function hasWaitingParent(engine: Engine, job: JobPlace, except?: JobPlace): Promise<boolean> {
   for (const link of await readLinks(engine, job)) {
+    if (except !== undefined && keyOf(link) === keyOf(except)) continue;
     const [cancel] = await readFields(engine, link, "cancel");
     if (cancel === undefined && (await isStillWaiting(engine, link))) return true;
   }

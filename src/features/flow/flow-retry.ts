@@ -47,6 +47,12 @@ export async function retryJob(engine: Engine, job: JobPlace, request: RetryRequ
   return (await retryWithDescendants(engine, [job], request.skipFailedChildren ? "failed" : "none")).outcome;
 }
 
+/** Queues a dead job at once, whatever has become of its children. */
+export async function retryWithoutChildren(engine: Engine, job: JobPlace): Promise<RetryOutcome> {
+  const [outcome] = await sendRetries(engine, job.queueName, { mode: "run", ids: [job.id] });
+  return outcome === "ok" ? outcome : outcome === "wrong_state" ? "not_dead" : "gone";
+}
+
 /** Retries a job's dead ancestors, the job itself, and all their dead required descendants. */
 export async function retryFlow(engine: Engine, job: JobPlace, skipFailedChildren: boolean): Promise<FlowRetry> {
   // A failure that is still climbing would kill an ancestor after the retry.

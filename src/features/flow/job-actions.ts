@@ -21,14 +21,21 @@ export const FAIL_PARENTS = "fail";
 /** The argument that keeps a job waiting for its turn. */
 const KEEP_TURN = "keep";
 
-/** Removes a waiting job and fails the parents that require it, or marks an active one. */
-export async function cancelJob(engine: Engine, job: JobPlace, reason: string): Promise<"marked" | "removed" | "gone"> {
+/** The result of `cancel`. Only a forced one returns `dead`. */
+export type CancelOutcome = "marked" | "removed" | "dead" | "gone";
+
+/**
+ * Removes a waiting job and fails the parents that require it, or marks an active one or a workflow. With `force`, such
+ * a job is dead at once instead.
+ */
+export async function cancelJob(engine: Engine, job: JobPlace, reason: string, force = false): Promise<CancelOutcome> {
   const keys = new QueueKeys(job.queueName);
   const id = assertValidId(job.id);
-  const reply = await engine.act("CANCEL", [keys.row(id), keys.active, keys.base], [id, bytesOf(reason), FAIL_PARENTS]);
-  if (reply !== 2) return reply === 1 ? "marked" : "gone";
+  const args = [id, bytesOf(reason), FAIL_PARENTS, ...(force ? ["force"] : [])];
+  const reply = await engine.act("CANCEL", [keys.row(id), keys.active, keys.base], args);
+  if (reply !== 2 && reply !== 3) return reply === 1 ? "marked" : "gone";
   await flushSignals(engine, job.queueName);
-  return "removed";
+  return reply === 2 ? "removed" : "dead";
 }
 
 /** Removes the given jobs (up to 999) that are unlocked and in `state`, and fails the parents that require them. */

@@ -31,6 +31,14 @@ export interface RetryOptions {
   readonly skipFailedChildren?: boolean | undefined;
   /** Runs this step again, and those that started after it ended. Default: continue at the failed step. */
   readonly fromStep?: string | undefined;
+  /** Repeats only what failed in the job's clean-up. The job is dead again afterwards. Default `false`. */
+  readonly cleanUp?: boolean | undefined;
+}
+
+/** Options of `cancel`. */
+export interface CancelOptions {
+  /** Makes a running job or a workflow dead at once. None of its code runs, so it does not clean up. Default `false`. */
+  readonly force?: boolean | undefined;
 }
 
 /** The validated argument of `retry`. */
@@ -38,6 +46,7 @@ export interface RetryRequest {
   readonly state: "dead" | "completed";
   readonly skipFailedChildren: boolean;
   readonly fromStep?: string | undefined;
+  readonly cleanUp?: boolean | undefined;
 }
 
 /** Options of `remove`. */
@@ -54,10 +63,24 @@ const REMOVE_TABLE = { owner: "remove", known: ["removeChildren"], example: "{ r
 /** Validates the argument of `retry`. Throws `unknown_option` or `invalid_option`. */
 export function checkedRetry(how: RetryState | RetryOptions | undefined): RetryRequest {
   if (typeof how !== "object" || how === null) return { state: checkedRetryState(how), skipFailedChildren: false };
-  assertKnownOptions(how, { owner: "retry", known: ["state", "skipFailedChildren", "fromStep"] });
-  const { state, fromStep, ...rest } = how;
+  assertKnownOptions(how, { owner: "retry", known: ["state", "skipFailedChildren", "fromStep", "cleanUp"] });
+  const { state, fromStep, cleanUp = false, ...rest } = how;
   if (fromStep !== undefined) assertName(fromStep, "step name", { mayBeEmpty: false });
-  return { state: checkedRetryState(state), skipFailedChildren: skipsFailedChildren(rest), fromStep };
+  assertBoolean(cleanUp, "cleanUp");
+  if (cleanUp && (fromStep !== undefined || state === "completed")) {
+    throw new EchoMQError("invalid_option", "cleanUp repeats a dead job's clean-up, so it takes no fromStep or state");
+  }
+  return { state: checkedRetryState(state), skipFailedChildren: skipsFailedChildren(rest), fromStep, cleanUp };
+}
+
+/** Validates the options of `cancel`. Throws `unknown_option` or `invalid_option`. */
+export function isForced(options: CancelOptions | undefined): boolean {
+  // `ids.map(queue.cancel)` and similar calls pass other values, which earlier releases ignored.
+  if (typeof options !== "object" || options === null || Array.isArray(options)) return false;
+  assertKnownOptions(options, { owner: "cancel", known: ["force"], foreign: { terminate: "use force" } });
+  const { force = false } = options;
+  assertBoolean(force, "force");
+  return force;
 }
 
 /** Validates the options of `retryFlow`. Throws `unknown_option` or `invalid_option`. */

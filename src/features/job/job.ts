@@ -15,6 +15,7 @@ import type { PriorityOptions } from "../command/queue-order.ts";
 import { aliasText, dedupText } from "../deduplication/dedup-name.ts";
 import { decodePayload, encodePayload } from "../payload/json-codec.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
+import { type CleanUpState, cleanUpOf } from "./clean-up-state.ts";
 import type { RemoveOptions, RetryOptions, RetryOutcome, RetryState } from "./job-arguments.ts";
 import type { JobError } from "./job-error.ts";
 import { type JobAttempt, lastRun, readHistory, readLastError } from "./job-history.ts";
@@ -298,6 +299,8 @@ export class StoredJob<Data = unknown, Name extends string = string> extends Job
   readonly deathReason: "failed" | "crashed" | "cancelled" | "expired" | undefined;
   /** The cancellation reason, if the job was cancelled while running. */
   readonly cancelReason: string | undefined;
+  /** How far its clean-up is. `undefined` if none has begun, or if it had no undo and nothing failed. */
+  readonly cleanUp: CleanUpState | undefined;
   /** The worker that holds or held it. */
   readonly owner: string | undefined;
   /** The worker options that the job overrides. */
@@ -326,6 +329,7 @@ export class StoredJob<Data = unknown, Name extends string = string> extends Job
     this.deferred = count(row, "deferred");
     this.deathReason = deathReason(row);
     this.cancelReason = text(row, "cancel");
+    this.cleanUp = cleanUpOf(row.get("state"), row.get("clean_up"));
     this.owner = text(row, "owner");
     this.options = readOverrides(text(row, "opts") ?? "");
     this.#row = row;
@@ -491,6 +495,8 @@ function deathReason(row: ReadonlyMap<string, Bytes>): StoredJob["deathReason"] 
   if ((row.get("failed_child") ?? "") !== "") return "failed";
   const error = row.get("last_error");
   if (error === STALLED && row.has("stalled")) return "crashed";
+  // A clean-up starts with a new crash count, and its own failure comes first in the error.
+  if (row.has("clean_up") && (error === STALLED || error?.endsWith(`: ${STALLED}`) === true)) return "crashed";
   // A handler can throw the same text, but then one claim was not an interruption.
   return error === EXPIRED && count(row, "attempts") <= count(row, "deferred") ? "expired" : "failed";
 }

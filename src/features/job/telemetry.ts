@@ -77,7 +77,7 @@ export interface TracedStep {
   /** The job's ID. */
   readonly id: string;
   readonly name: string;
-  readonly kind: "run" | "sleep" | "wait" | "call";
+  readonly kind: "run" | "sleep" | "wait" | "call" | "undo";
   /** The step's attempt number, starting at 1. */
   readonly attempt: number;
   /** When the step began, in Unix ms, if that was before this call. */

@@ -9,8 +9,9 @@ import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { ThrottledLog } from "../../core/support/throttled-log.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import { RequeueError } from "../retry/control-error.ts";
 import type { BatchContext } from "../worker/batch/batch-gatherer.ts";
-import { type Context, JOB_ID } from "../worker/handler/context.ts";
+import { CALLER_RUN, type CallerRun, type Context, JOB_ID } from "../worker/handler/context.ts";
 import { limiterKeys } from "./limiter-keys.ts";
 import {
   assertLimiterName,
@@ -64,7 +65,7 @@ export class LimiterCore implements AsyncDisposable {
     action: () => Result | PromiseLike<Result>,
     options?: LimiterRunOptions,
   ): Promise<Result> {
-    const caller = callerOf(context, action);
+    const { caller, run } = callerOf(context, action);
     const key = checkedKey(options);
     if (this.#isClosed) throw new EchoMQError("closed", `The limiter ${quote(this.name)} is closed`);
     // The server orders callers of the same millisecond by ID.
@@ -72,15 +73,27 @@ export class LimiterCore implements AsyncDisposable {
     const permit = new Permit(this.#source, limiterKeys(this.name, key), id);
     const permits = this.#permits.get(key) ?? new Set();
     this.#permits.set(key, permits.add(permit));
-    try {
-      await permit.acquire(caller);
-      return await action();
-    } finally {
+    const release = async (): Promise<void> => {
       const wasListed = await permit.release();
-      permits.delete(permit);
+      if (!permits.delete(permit)) return;
       if (wasListed) wakeFirst(permits);
       if (permits.size === 0) this.#permits.delete(key);
       if (this.#isClosed && this.#permits.size === 0) await this.#lease.release();
+    };
+    // A suspended job runs no `finally` block.
+    let isSuspended = false;
+    const forget = run?.onSuspend(() => {
+      isSuspended = true;
+      return release();
+    });
+    try {
+      const granted = permit.acquire(caller);
+      await (run?.during(granted) ?? granted);
+      if (isSuspended) throw new RequeueError();
+      return await action();
+    } finally {
+      forget?.();
+      await release();
     }
   }
 
@@ -101,10 +114,11 @@ function wakeFirst(permits: Iterable<Permit>): void {
   for (const permit of permits) if (permit.wake()) return;
 }
 
-function callerOf(context: Context | BatchContext, action: unknown): Caller {
+function callerOf(context: Context | BatchContext, action: unknown): { caller: Caller; run?: CallerRun | undefined } {
   if (typeof context === "object" && context !== null && typeof action === "function") {
-    if ("of" in context) return { jobId: "", signal: undefined };
-    if ("signal" in context) return { jobId: (context as { [JOB_ID]?: string })[JOB_ID] ?? "", signal: context.signal };
+    if ("of" in context) return { caller: { jobId: "", signal: undefined } };
+    const { [JOB_ID]: jobId = "", [CALLER_RUN]: run } = context as { [JOB_ID]?: string; [CALLER_RUN]?: CallerRun };
+    if ("signal" in context) return { caller: { jobId, signal: (run ?? context).signal }, run };
   }
   const example = "(job, context) => limiter.run(context, () => send(job.data))";
   throw new EchoMQError("invalid_option", `run needs a handler's context and a function: write ${example}`);

@@ -12,10 +12,12 @@ import { type Explanation, explainJob } from "../admin/explain.ts";
 import type { PriorityOptions } from "../command/queue-order.ts";
 import { removeJob } from "../flow/flow-removal.ts";
 import { type FlowRetry, retryFlow } from "../flow/flow-retry.ts";
-import { delayJob, promoteJob } from "../flow/job-actions.ts";
+import { type CancelOutcome, delayJob, promoteJob } from "../flow/job-actions.ts";
 import { storedJob } from "../job/job.ts";
 import {
+  type CancelOptions,
   checkedRetry,
+  isForced,
   type RemoveOptions,
   type RetryFlowOptions,
   type RetryOptions,
@@ -95,15 +97,20 @@ export abstract class JobMethods<Payloads extends PayloadMap<Payloads>> extends 
    *
    * An active job's signal is aborted immediately, or without pub/sub at the next renewal (a third of the lease). If
    * the handler throws or exceeds `stopGrace`, the job is dead with `reason` as its error. If it returns, the job
-   * completes. A job that has stored steps is always `marked`: its pending step throws, and it dies after its clean-up.
+   * completes. A job that has started a step is always `marked`: its pending step throws, and it dies after its
+   * clean-up.
    *
    * @param reason passed to the handler and stored; at most 4096 bytes.
    * @throws EchoMQError `invalid_option`, `invalid_id`.
    */
-  async cancel(id: string, reason = ""): Promise<"marked" | "removed" | "gone"> {
+  cancel(id: string, reason?: string): Promise<"marked" | "removed" | "gone">;
+  /** With `force`, a job that would be `marked` is `dead` at once. Its steps stay stored, and none of its code runs. */
+  cancel(id: string, reason: string | undefined, options: CancelOptions | undefined): Promise<CancelOutcome>;
+  async cancel(id: string, reason = "", options?: CancelOptions): Promise<CancelOutcome> {
     const context = this[CONTEXT].requireOpen();
     assertReason(reason);
-    const outcome = await cancelWorkflow(context.engine, await context.placeOf(id), reason);
+    const force = isForced(options);
+    const outcome = await cancelWorkflow(context.engine, await context.placeOf(id), reason, force);
     if (outcome === "marked") warnIfShared(context.engine, context.logger, "cancel() of an active job");
     return outcome;
   }

@@ -5,34 +5,51 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { QueueKeys } from "../command/queue-keys.ts";
 import { readChildrenIn } from "../flow/child-pages.ts";
 import { type Child, placeOf } from "../flow/flow-children.ts";
+import { flushSignals } from "../flow/flow-delivery.ts";
 import { hasWaitingParent } from "../flow/flow-parents.ts";
-import { cancelJob } from "../flow/job-actions.ts";
-import { type JobPlace, readEach } from "../flow/job-place.ts";
+import { type CancelOutcome, cancelJob } from "../flow/job-actions.ts";
+import { type JobPlace, readEach, readFields } from "../flow/job-place.ts";
 import { isStepChild } from "./journal.ts";
+import { StepCommands } from "./step-commands.ts";
 
 /** Like {@link cancelJob}. Leaves the children to the job's next run if they cannot be reached now. */
-export async function cancelWorkflow(engine: Engine, job: JobPlace, reason: string): ReturnType<typeof cancelJob> {
-  const outcome = await cancelJob(engine, job, reason);
-  if (outcome === "marked") await cancelCalls(engine, job, reason).catch(() => {});
+export async function cancelWorkflow(
+  engine: Engine,
+  job: JobPlace,
+  reason: string,
+  force = false,
+): Promise<CancelOutcome> {
+  const outcome = await cancelJob(engine, job, reason, force);
+  if (outcome === "marked" || outcome === "dead") await cancelCalls(engine, job, reason, force).catch(() => {});
   return outcome;
 }
 
-/** Cancels the child of a call, unless it existed before the call or another job still waits for it. */
-export async function cancelCall(engine: Engine, child: Child, reason: string): Promise<void> {
+/**
+ * Cancels a child of `parent`, unless it existed before or another job still waits for it. Returns whether it has yet
+ * to end. Otherwise its outcome, if it has one, has reached the parent.
+ */
+export async function cancelChild(engine: Engine, parent: JobPlace, child: Child, reason: string): Promise<boolean> {
   const place = placeOf(child);
-  if (child.substituteId !== undefined || (await hasWaitingParent(engine, place))) return;
-  await cancelWorkflow(engine, place, reason);
+  const isShared = child.substituteId !== undefined || (await hasWaitingParent(engine, place, parent));
+  if (!isShared && (await cancelWorkflow(engine, place, reason)) === "marked") return true;
+  await flushSignals(engine, place.queueName);
+  return false;
 }
 
-async function cancelCalls(engine: Engine, { id, queueName }: JobPlace, reason: string): Promise<void> {
-  const journal = `${new QueueKeys(queueName).row(id)}:steps`;
-  if ((await engine.command(["EXISTS", journal])) === 0) return;
-  const calls = (await readChildrenIn(engine, { id, queueName }, "open")).filter(isStepChild);
-  if (calls.length === 0) return;
-  // Once the job is cleaning up, its calls must finish.
-  if ((await engine.command(["HEXISTS", journal, "cancelled"])) === 1) return;
-  await readEach(calls, (child) => cancelCall(engine, child, reason));
+async function cancelCalls(engine: Engine, job: JobPlace, reason: string, force: boolean): Promise<void> {
+  const [steps] = await readFields(engine, job, "steps");
+  if (steps === undefined) return;
+  const calls = (await readChildrenIn(engine, job, "open")).filter(isStepChild);
+  const read = calls.length === 0 ? "gone" : await new StepCommands(engine, job).read();
+  if (read === "gone") return;
+  const { entries, fields } = read.journal;
+  // Once the job is cleaning up, its calls must finish. So must those in a shield.
+  if (!force && fields.has("cancelled")) return;
+  const spared = new Set([...entries.values()].map(({ shielded, child }) => shielded && !force && child?.id));
+  await readEach(
+    calls.filter(({ id }) => !spared.has(id)),
+    (child) => cancelChild(engine, job, child, reason),
+  );
 }

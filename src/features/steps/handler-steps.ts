@@ -6,25 +6,67 @@
 
 import { assertName } from "../../core/support/option-check.ts";
 import type { Step } from "./step.ts";
-import { callRequest, runRequest, type StepRequest, sleepRequest, waitRequest } from "./step-request.ts";
+import { StepPromise } from "./step-promise.ts";
+import { assertBranches, runRace } from "./step-race.ts";
+import { assertFunction, callRequest, runRequest, sleepRequest, waitRequest } from "./step-request.ts";
 import type { StepRun } from "./step-run.ts";
+import type { Scope } from "./step-scope.ts";
 
-/** Returns the step methods. They do not use `this`, so handlers can destructure them. */
-export function handlerSteps(run: () => StepRun): Step {
-  const call = (name: string, request: () => StepRequest): Promise<never> => {
+/** What the step methods need from a handler's context. */
+export interface StepAccess {
+  /** Returns the attempt's run, which it starts if necessary. */
+  run(): StepRun;
+  isReplaying(): boolean;
+  onSuspend(listener: () => unknown): () => void;
+}
+
+/** Returns the step methods of a scope. They do not use `this`, so handlers can destructure them. */
+export function handlerSteps(access: StepAccess, bound?: Scope): Step {
+  /** Every error becomes a rejection, and none is unhandled: a handler may start a step and await it later. */
+  const guarded = (action: (run: StepRun, scope: Scope) => Promise<unknown>): Promise<never> => {
+    let outcome: Promise<unknown>;
     try {
-      assertName(name, "step name", { mayBeEmpty: false });
-      return run().call(name, request()) as Promise<never>;
+      const run = access.run();
+      outcome = action(run, (bound ?? run.root).current);
     } catch (error) {
-      return rejected(error);
+      outcome = rejected(error);
     }
+    return StepPromise.following(outcome) as Promise<unknown> as Promise<never>;
   };
+  const named = (name: string, action: Parameters<typeof guarded>[0]): Promise<never> =>
+    guarded((run, scope) => {
+      assertName(name, "step name", { mayBeEmpty: false });
+      return action(run, scope);
+    });
   return {
-    run: (name, work, options) => call(name, () => runRequest(work, options)),
-    sleep: (name, until) => call(name, () => sleepRequest(until)),
-    wait: (name, options) => call(name, () => waitRequest(name, options)),
-    call: (name, job) => call(name, () => callRequest(job)),
-    restart: async (data) => await run().restart(data),
+    run: (name, work, options) =>
+      named(name, (run, scope) => run.call(name, runRequest(work, options as never), scope)),
+    sleep: (name, until) => named(name, (run, scope) => run.call(name, sleepRequest(until), scope)),
+    wait: (name, options) => named(name, (run, scope) => run.call(name, waitRequest(name, options), scope)),
+    call: (name, job, options) =>
+      named(name, (run, scope) => run.call(name, callRequest(job, options as never), scope)),
+    race: (name, branches) =>
+      named(name, (run, scope) => {
+        assertBranches(branches);
+        run.assertCallable(name);
+        const entries = Object.entries(branches).map(
+          ([key, branch]) => [key, (own: Scope) => branch(handlerSteps(access, own))] as const,
+        );
+        return runRace(run, { name, scope, branches: new Map(entries) });
+      }),
+    shield: (work) =>
+      guarded((run, scope) => {
+        assertFunction(work, "step.shield takes a function");
+        return run.shield(scope, (own) => work(handlerSteps(access, own)));
+      }),
+    restart: (data) => guarded((run, scope) => run.callInternal("", { kind: "restart", data }, scope)),
+    onSuspend(listener) {
+      assertFunction(listener, "step.onSuspend takes a function");
+      return access.onSuspend(listener);
+    },
+    get isReplaying() {
+      return access.isReplaying();
+    },
   };
 }
 

@@ -9,12 +9,11 @@ import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 
-/** Maximum steps per journal, and the size from which it accepts no further step. */
-export const STEPS_MAX = 25_000;
-export const JOURNAL_BYTES_MAX = 16 * 2 ** 20;
+/** The method that created a step. `children` is a wait of `context.children`. */
+export type StepKind = "run" | "sleep" | "wait" | "call" | "race" | "undo" | "children" | "restart";
 
-/** The method that created a step. */
-export type StepKind = "run" | "sleep" | "wait" | "call";
+/** The value of the journal field `from` that asks a retry to repeat only the failed clean-up. */
+export const FROM_CLEAN_UP = "{}";
 
 /** `waiting` includes a step that waits for its next attempt. */
 export type StepState = "waiting" | "completed" | "timed_out" | "failed" | "cancelled";
@@ -71,8 +70,22 @@ export interface StepEntry {
   readonly dueAt?: number | undefined;
   /** The limiter that had no permit for its function's latest call. */
   readonly limiter?: string | undefined;
-  /** Set while a sleep or wait is `waiting`, but has lost a race. */
+  /** Set while a sleep or wait is `waiting`, but has lost a `Promise.race`. */
   readonly lost?: true | undefined;
+  /** The `step.race` or the call with a deadline for which it was cancelled, or for which an undo ran. */
+  readonly lostTo?: string | undefined;
+  /** The winning branch of a race. */
+  readonly winner?: string | undefined;
+  /** It has started and has an undo. */
+  readonly undo?: true | undefined;
+  /** It is a call inside a shield, so a cancellation spares its child. */
+  readonly shielded?: true | undefined;
+  /** Its children were cancelled, and it waits for them to end until this time. */
+  readonly stopBy?: number | undefined;
+  /** They had not ended by then. */
+  readonly abandoned?: true | undefined;
+  /** A call failed although its child completed: too late, or with a result that cannot be read. */
+  readonly childCompleted?: true | undefined;
   /** How many attempts have failed since the last manual retry, and the latest failures. */
   readonly failed?: number | undefined;
   readonly failures?: readonly StepFailure[] | undefined;
@@ -105,9 +118,37 @@ export interface Journal {
   readonly bytes: number;
 }
 
-/** The journal field that holds a step. */
+/** The name of a step that the engine runs by itself. It has braces, which users' step names cannot have. */
+export function internalName(kind: "undo" | "children" | "restart", name: string): string {
+  return `{${kind}}${name}`;
+}
+
+/** A step's name without the prefix of {@link internalName}. */
+export function publicName(name: string): string {
+  return name.slice(name.indexOf("}") + 1);
+}
+
+/** The journal field that holds a step. Release 0.3 reads only the fields that start with `s:`. */
 export function entryField(name: string): Bytes {
-  return `s:${bytesOf(name)}`;
+  return `${name.startsWith("{") ? "i" : "s"}:${bytesOf(name)}`;
+}
+
+/** Whether the job's cancellation ended this step. */
+export function endedByCancel({ state, lostTo }: StepEntry): boolean {
+  return state === "cancelled" && lostTo === undefined;
+}
+
+/** The `order` at which the handler received the job's cancellation; `Infinity` if it has not. */
+export function cancelOrderOf({ entries, fields }: Pick<Journal, "entries" | "fields">): number {
+  let first = Number.POSITIVE_INFINITY;
+  if (!fields.has("cancelled")) return first;
+  for (const entry of entries.values()) if (endedByCancel(entry)) first = Math.min(first, entry.order ?? first);
+  return first;
+}
+
+/** Whether a step may have an effect that its undo must reverse. A child that died has undone its own work. */
+export function needsUndo({ undo, kind, state, childCompleted }: StepEntry): boolean {
+  return undo === true && (kind === "run" || state === "completed" || childCompleted === true);
 }
 
 /** The change that stores a step, or deletes it. */
@@ -125,7 +166,7 @@ export function parseJournal(stored: ReadonlyMap<string, Bytes>): Journal {
   const fields = new Map<string, Bytes>();
   let bytes = 0;
   for (const [field, value] of stored) {
-    if (field.startsWith("s:")) {
+    if (field.startsWith("s:") || field.startsWith("i:")) {
       const name = textOf(field.slice(2));
       entries.set(name, parseEntry(name, value));
       bytes += field.length + value.length;

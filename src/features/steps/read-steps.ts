@@ -5,12 +5,20 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { JobPlace } from "../flow/job-place.ts";
-import type { Journal, StepEntry, StepFailure, StepKind, StepState } from "./journal.ts";
+import {
+  type Journal,
+  publicName,
+  type StepEntry,
+  type StepFailure,
+  type StepKind,
+  type StepState,
+} from "./journal.ts";
 import { applyOperatorChanges } from "./operator-changes.ts";
 import { StepCommands } from "./step-commands.ts";
 
-/** A stored step. A function appears once an attempt has ended. Times are Unix ms. */
+/** A stored step. A function without an undo appears once an attempt has ended. Times are Unix ms. */
 export interface StepInfo<Result = unknown> {
+  /** An undo has the name of its step. */
   readonly name: string;
   readonly kind: StepKind;
   /** A sleep or wait that has lost a race is `cancelled`, until the handler awaits it again. */
@@ -30,6 +38,8 @@ export interface StepInfo<Result = unknown> {
   /** The message names that a wait accepts, and the one that it received. */
   readonly for: readonly string[] | undefined;
   readonly message: string | undefined;
+  /** The branch that won a race. */
+  readonly winner: string | undefined;
   /** The job that a call added. */
   readonly child: { readonly id: string; readonly queueName: string } | undefined;
 }
@@ -64,7 +74,7 @@ function infoOf(name: string, entry: StepEntry): StepInfo<Bytes> {
   const { kind, startedAt, finishedAt, failed = 0, failures = [], message, child } = entry;
   const state = entry.lost === true ? "cancelled" : entry.state;
   return {
-    name,
+    name: publicName(name),
     kind,
     state,
     startedAt,
@@ -76,6 +86,7 @@ function infoOf(name: string, entry: StepEntry): StepInfo<Bytes> {
     decodeError: undefined,
     for: entry.for,
     message,
+    winner: entry.winner,
     child: child && { id: child.substituteId ?? child.id, queueName: child.queueName },
   };
 }

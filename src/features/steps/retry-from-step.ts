@@ -1,28 +1,50 @@
 /**
- * Retries a job, from a chosen step if the request names one.
+ * Retries one job: from where it failed, from a chosen step, or only its failed clean-up.
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { retryJob } from "../flow/flow-retry.ts";
-import type { JobPlace } from "../flow/job-place.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { retryJob, retryWithoutChildren } from "../flow/flow-retry.ts";
+import { type JobPlace, readFields } from "../flow/job-place.ts";
 import type { RetryOutcome, RetryRequest } from "../job/job-arguments.ts";
+import { FROM_CLEAN_UP, needsUndo } from "./journal.ts";
 import { StepCommands } from "./step-commands.ts";
 import { invalidStep } from "./step-errors.ts";
 
-/** @throws EchoMQError `invalid_step` if the job has no such step; nothing is changed then. */
+/**
+ * @throws EchoMQError `invalid_step` if the job has no such step, `clean_up_failed` if an undo has failed and the
+ *   request does not say how to go on, and `invalid_option` if no clean-up has failed. Nothing is changed then.
+ */
 export async function retryFromStep(engine: Engine, job: JobPlace, request: RetryRequest): Promise<RetryOutcome> {
-  const { state, fromStep } = request;
-  if (fromStep === undefined) return await retryJob(engine, job, request);
+  const { state, fromStep, cleanUp = false } = request;
   const commands = new StepCommands(engine, job);
-  const marked = await commands.rewind(state, fromStep);
-  if (marked === "no_step") throw invalidStep(fromStep, `is not a step of job ${job.id}. List them with getSteps.`);
+  if (fromStep === undefined && state === "dead") await assertFitsCleanUp(engine, job, cleanUp);
+  const from = cleanUp ? FROM_CLEAN_UP : fromStep;
+  if (from === undefined) return await retryJob(engine, job, request);
+  const marked = await commands.rewind(state, from);
+  if (marked === "no_step") throw invalidStep(from, `is not a step of job ${job.id}. List them with getSteps.`);
   if (marked !== "ok") return marked === "gone" ? marked : `not_${state}`;
   let outcome: RetryOutcome | undefined;
   try {
-    outcome = await retryJob(engine, job, request);
+    outcome = await (cleanUp ? retryWithoutChildren(engine, job) : retryJob(engine, job, request));
     return outcome;
   } finally {
     // Otherwise a later plain retry would discard results. This changes nothing if the retry did happen.
     if (outcome !== "ok") await commands.rewind(state, "").catch(() => {});
   }
+}
+
+async function assertFitsCleanUp(engine: Engine, job: JobPlace, wantsCleanUp: boolean): Promise<void> {
+  const [state, cleanUp] = await readFields(engine, job, "state", "clean_up");
+  if (state !== "dead") return;
+  const hasFailed = cleanUp !== undefined && cleanUp !== "done";
+  if (wantsCleanUp && !hasFailed) {
+    throw new EchoMQError("invalid_option", `Job ${job.id} has no failed clean-up. Retry it without cleanUp.`);
+  }
+  if (wantsCleanUp || !hasFailed) return;
+  // Without undos, the step that failed is the clean-up step, and a plain retry repeats that.
+  const read = await new StepCommands(engine, job).read();
+  if (read === "gone" || ![...read.journal.entries.values()].some(needsUndo)) return;
+  const message = `The clean-up of job ${job.id} failed. Retry with { cleanUp: true } to repeat it, or with fromStep to run the job again.`;
+  throw new EchoMQError("clean_up_failed", message, { details: { id: job.id } });
 }

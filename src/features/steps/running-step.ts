@@ -51,12 +51,20 @@ export class RunningStep {
     return Math.max(1, this.#endsBy - this.#options.clock.now());
   }
 
-  /** The name of the unfinished step of `owner` whose function is the caller, if any. */
-  static enclosing(owner: object): string | undefined {
+  get name(): string {
+    return this.#options.name;
+  }
+
+  get signal(): Signal {
+    this.#controller ??= new AbortController();
+    if (this.stopReason !== undefined) this.#controller.abort(this.stopReason);
+    return this.#controller.signal;
+  }
+
+  /** The unfinished step of `owner` whose function is the caller, if any. */
+  static enclosing(owner: object): RunningStep | undefined {
     const step = current.getStore();
-    return step !== undefined && step.#options.owner === owner && step.#resolve !== undefined
-      ? step.#options.name
-      : undefined;
+    return step !== undefined && step.#options.owner === owner && step.#resolve !== undefined ? step : undefined;
   }
 
   /** Calls the function. Never rejects. */
@@ -68,7 +76,7 @@ export class RunningStep {
         this.stop(new EchoMQError("job_timeout", message, { details: { step: name, timeoutMs } }));
       });
     }
-    const signalOf = () => this.#signal();
+    const signalOf = () => this.signal;
     const context = {
       key,
       attempt,
@@ -94,12 +102,6 @@ export class RunningStep {
     this.#timer?.cancel();
     this.#timer = clock.after(stopGraceMs, () => this.#end({ error: reason }), { background: true });
     this.#controller?.abort(reason);
-  }
-
-  #signal(): Signal {
-    this.#controller ??= new AbortController();
-    if (this.stopReason !== undefined) this.#controller.abort(this.stopReason);
-    return this.#controller.signal;
   }
 
   #end(ending: Ending): void {

@@ -10,6 +10,7 @@ import type { Ending } from "./running-step.ts";
 import { finalStepError, storedError, withFailure } from "./step-errors.ts";
 import type { StepHost } from "./step-host.ts";
 import type { Deadline, RunRequest } from "./step-request.ts";
+import type { StepValues } from "./step-values.ts";
 
 /** The delay of a step that a failure of the queue's server interrupted. It uses no attempt. */
 const TROUBLE_DELAY_MS = 1000;
@@ -26,6 +27,7 @@ export interface EndedAttempt {
 /** The job's retry policy. */
 export interface RetryDefaults {
   readonly host: StepHost;
+  readonly values: StepValues;
   readonly attempts: number;
   readonly random: () => number;
 }
@@ -37,14 +39,15 @@ export interface RetryDefaults {
  */
 export async function judgeAttempt(
   { entry: before, request, ending, startedAt, finishedAt }: EndedAttempt,
-  { host, attempts, random }: RetryDefaults,
-): Promise<{ readonly entry: StepEntry; readonly deadline?: Deadline }> {
+  { host, values, attempts, random }: RetryDefaults,
+): Promise<{ readonly entry: StepEntry; readonly deadline?: Deadline; readonly value?: unknown }> {
   const entry = { ...before, limiter: undefined };
   const failedWith = (error: unknown) => withFailure(entry, { startedAt, finishedAt, error: storedError(error) });
   if ("value" in ending) {
     try {
-      const result = ending.value === undefined ? undefined : await host.encode(ending.value);
-      return { entry: { ...entry, state: "completed", result } };
+      const result = ending.value === undefined ? undefined : await values.encode(ending.value);
+      const completed = { ...entry, state: "completed", result } as const;
+      return { entry: completed, value: await values.decode(completed) };
     } catch (error) {
       // The work is done, so a result that cannot be stored must not make it run again.
       return { entry: { ...failedWith(error), state: "failed" } };

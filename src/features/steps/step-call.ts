@@ -5,6 +5,7 @@
 import type { StepEntry } from "./journal.ts";
 import type { StepPromise } from "./step-promise.ts";
 import type { StepRequest } from "./step-request.ts";
+import type { Scope } from "./step-scope.ts";
 
 /** A step between its call and the delivery of its outcome. */
 export interface StepCall {
@@ -14,6 +15,21 @@ export interface StepCall {
   entry: StepEntry;
   /** Whether the journal has an entry for it. */
   isStored: boolean;
+  readonly scope: Scope;
+  /** The `order` of the failure that the handler was reacting to when it made this call, or 0. */
+  readonly cause: number;
+  /** This run has started it, or has begun to wait for it. */
+  hasStarted?: boolean;
+  /** It runs in spite of a pending cancellation, because a deploy added it before that cancellation's place. */
+  isSpared?: boolean;
+  /** It is a call that has missed its deadline. */
+  isLate?: boolean;
+  /** Its children were cancelled, and it waits only for them to end. */
+  isStopping?: boolean;
+  /** It has ended as far as a cancellation lets it, and only waits to throw. */
+  isStopped?: boolean;
+  /** The decoded result of an outcome from this run. */
+  decoded?: { readonly value: unknown } | undefined;
   /** Runs a function in the async context of the call. */
   readonly inContext: <Result>(action: () => Result) => Result;
   readonly outcome: StepPromise;
@@ -24,6 +40,11 @@ export interface StepCall {
 /** Whether it is a sleep or wait that has lost a race. Functions and children go on, because their work has begun. */
 export function hasLost({ request, outcome }: StepCall): boolean {
   return (request.kind === "sleep" || request.kind === "wait") && outcome.isAbandoned;
+}
+
+/** Whether child jobs may be working for it. */
+export function hasChildren({ entry }: StepCall): boolean {
+  return entry.child !== undefined || entry.kind === "children";
 }
 
 /** Steps with a stored outcome, by the order of those outcomes. */
@@ -42,7 +63,12 @@ export class OutcomeQueue {
     this.#calls.splice(low, 0, call);
   }
 
-  /** Removes and returns the step with the earliest outcome. */
+  /** The step with the earliest outcome. */
+  get first(): StepCall | undefined {
+    return this.#calls.at(-1);
+  }
+
+  /** Removes and returns the first step. */
   take(): StepCall | undefined {
     return this.#calls.pop();
   }

@@ -8,8 +8,10 @@ import { assertValidId } from "../../protocol/id.ts";
 import { actOrRejection } from "../command/command-call.ts";
 import { bytesReply, listOf, numberReply, pairsOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
+import { readChildrenIn } from "../flow/child-pages.ts";
+import type { Child } from "../flow/flow-children.ts";
 import type { JobPlace } from "../flow/job-place.ts";
-import { type Change, type Journal, type Message, parseJournal } from "./journal.ts";
+import { type Change, FROM_CLEAN_UP, isStepChild, type Journal, type Message, parseJournal } from "./journal.ts";
 
 /** Maximum children per `SPOLL`. */
 const CHILDREN_PER_CALL = 1000;
@@ -28,12 +30,48 @@ export interface StoredJournal extends Status {
   readonly journal: Journal;
 }
 
+/** When a job was cancelled: the server time, and the number of the last message before that. */
+export interface CancelPlace {
+  readonly at: number;
+  readonly sent: number;
+}
+
+/** A finished child. */
+export interface ChildOutcome {
+  readonly isDone: boolean;
+  /** Its encoded result or its error. */
+  readonly value: Bytes;
+  /** When its parent heard of it, if that was asked for and is known. */
+  readonly at?: number | undefined;
+}
+
+/** The children that were added with `context.children`, as a whole. */
+export interface OwnChildren {
+  /** `failed`: a required child has failed. */
+  readonly state: "open" | "done" | "failed";
+  readonly openCount: number;
+  /** When the latest one finished. */
+  readonly at: number;
+}
+
+/** What a poll reads. */
+export interface PollRequest {
+  /** The number of the last message that is already known. */
+  readonly seen: number;
+  readonly childIds: readonly string[];
+  /** Whether the order of the children's outcomes among other events matters. */
+  readonly wantsTimes: boolean;
+  readonly wantsOwnChildren: boolean;
+}
+
 /** What can end a job's waits. */
 export interface Signals extends Status {
   readonly version: number;
   readonly messages: readonly Message[];
-  /** The finished children by ID, each with its encoded result or its error. */
-  readonly children: ReadonlyMap<string, { readonly isDone: boolean; readonly value: Bytes }>;
+  /** The finished children by ID. */
+  readonly children: ReadonlyMap<string, ChildOutcome>;
+  readonly ownChildren: OwnChildren | undefined;
+  readonly cancelPlace: CancelPlace | undefined;
 }
 
 /** What a suspended job waits for. */
@@ -51,6 +89,7 @@ export type SendOutcome = "sent" | "duplicate" | "finished" | "gone";
 export class StepCommands {
   readonly #engine: Engine;
   readonly #id: string;
+  readonly #queueName: string;
   readonly #row: Bytes;
   readonly #base: Bytes;
 
@@ -58,6 +97,7 @@ export class StepCommands {
     const keys = new QueueKeys(queueName);
     this.#engine = engine;
     this.#id = assertValidId(id);
+    this.#queueName = queueName;
     this.#row = keys.row(id);
     this.#base = keys.base;
   }
@@ -71,15 +111,16 @@ export class StepCommands {
     token: number,
     worker: Bytes,
     write: { readonly number: number; readonly changes: Change[] },
-  ): Promise<Status | "lost"> {
-    const args = [this.#id, String(token), String(write.number), ...write.changes.flat(), "worker", worker];
+  ): Promise<(Status & { readonly unread: number }) | "lost"> {
+    const changes = [...write.changes.flat(), "unread", ""];
+    const args = [this.#id, String(token), String(write.number), ...changes, "worker", worker];
     const reply = await actOrRejection(this.#engine, { command: "SSAVE", keys: [this.#row, this.#base], args }, LOST);
-    return typeof reply === "string" ? "lost" : statusOf(reply);
+    return typeof reply === "string" ? "lost" : { ...statusOf(reply), unread: Number(listOf(reply)[2] ?? 0) };
   }
 
   /** The version is read first, so a child that finishes during a later page still prevents a suspension. */
-  async poll(seen: number, childIds: readonly string[]): Promise<Signals | "gone"> {
-    const children = new Map<string, { isDone: boolean; value: Bytes }>();
+  async poll({ seen, childIds, wantsTimes, wantsOwnChildren }: PollRequest): Promise<Signals | "gone"> {
+    const children = new Map<string, ChildOutcome>();
     let first: Reply | undefined;
     for (let at = 0; first === undefined || at < childIds.length; at += CHILDREN_PER_CALL) {
       const args = [this.#id, String(seen), ...childIds.slice(at, at + CHILDREN_PER_CALL)];
@@ -96,8 +137,12 @@ export class StepCommands {
       }
     }
     const [, , version, messages = []] = listOf(first);
+    const status = statusOf(first);
+    if (wantsTimes || status.cancel !== undefined) await this.#addTimes(children);
     return {
-      ...statusOf(first),
+      ...status,
+      ownChildren: wantsOwnChildren ? await this.#readOwnChildren() : undefined,
+      cancelPlace: status.cancel === undefined ? undefined : await this.#readCancelPlace(),
       version: numberReply(version),
       messages: parseJournal(pairsOf(messages)).messages,
       children,
@@ -120,13 +165,58 @@ export class StepCommands {
   }
 
   async send(message: { readonly name: string; readonly data: Bytes; readonly key: string }): Promise<SendOutcome> {
-    const args = [this.#id, bytesOf(message.name), message.data, bytesOf(message.key)];
+    const args = [this.#id, bytesOf(message.name), message.data, bytesOf(message.key), "any"];
     return (await this.#engine.act("SSEND", [this.#row, this.#base], args)) as SendOutcome;
   }
 
   /** Marks where the next retry continues. An empty `step` removes the mark. */
   async rewind(state: "dead" | "completed", step: string): Promise<"ok" | "gone" | "wrong_state" | "no_step"> {
-    return (await this.#engine.act("SREWIND", [this.#row, this.#base], [this.#id, state, bytesOf(step)])) as "ok";
+    const from = step === FROM_CLEAN_UP ? ["", "clean_up"] : [bytesOf(step)];
+    return (await this.#engine.act("SREWIND", [this.#row, this.#base], [this.#id, state, ...from])) as "ok";
+  }
+
+  /** The number of buffered messages. */
+  async countUnread(): Promise<number> {
+    const [count] = await this.#readFields(["buffered"]);
+    return Number(count ?? 0);
+  }
+
+  async #addTimes(children: Map<string, ChildOutcome>): Promise<void> {
+    const all = [...children];
+    for (let from = 0; from < all.length; from += CHILDREN_PER_CALL) {
+      const page = all.slice(from, from + CHILDREN_PER_CALL);
+      const times = await this.#readFields(page.map(([id]) => `c:${id}`));
+      for (const [at, [id, outcome]] of page.entries()) {
+        if (times[at] !== undefined) children.set(id, { ...outcome, at: Number(times[at]) });
+      }
+    }
+  }
+
+  async #readOwnChildren(): Promise<OwnChildren> {
+    const children = await readOwnChildren(
+      this.#engine,
+      { id: this.#id, queueName: this.#queueName },
+      "open",
+      "failed",
+    );
+    const [at = "0"] = await this.#readFields(["c:"]);
+    const openCount = children.filter(({ state }) => state === "open").length;
+    return {
+      state: openCount < children.length ? "failed" : openCount > 0 ? "open" : "done",
+      openCount,
+      at: Number(at),
+    };
+  }
+
+  async #readCancelPlace(): Promise<CancelPlace | undefined> {
+    const [place] = await this.#readFields(["cancel_at"]);
+    const [at, sent = 0] = place?.split(" ").map(Number) ?? [];
+    return at === undefined ? undefined : { at, sent };
+  }
+
+  async #readFields(fields: readonly Bytes[]): Promise<(Bytes | undefined)[]> {
+    const values = listOf(await this.#engine.command(["HMGET", `${this.#row}:steps`, ...fields]));
+    return values.map((value) => (value === null ? undefined : bytesReply(value)));
   }
 
   async #release(command: "SPARK" | "SRESET", args: readonly Bytes[]): Promise<boolean | "lost"> {
@@ -134,6 +224,11 @@ export class StepCommands {
     const reply = await actOrRejection(this.#engine, call, LOST);
     return typeof reply === "string" ? "lost" : reply === 1;
   }
+}
+
+/** Reads the children in some states that were added with `context.children`, or with the job's flow. */
+export async function readOwnChildren(engine: Engine, job: JobPlace, ...states: Child["state"][]): Promise<Child[]> {
+  return (await readChildrenIn(engine, job, ...states)).filter((child) => !isStepChild(child));
 }
 
 /** Parses the reply of `SREAD` for a job that exists. */

@@ -3,9 +3,11 @@
  */
 
 import { ERROR_MARKS, errorText } from "../../core/support/error-text.ts";
+import { isServerTrouble } from "../../core/support/server-trouble.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import type { StepEntry, StepError, StepFailure } from "./journal.ts";
+import { controlOf } from "../retry/control-error.ts";
+import { publicName, type StepEntry, type StepError, type StepFailure } from "./journal.ts";
 
 /** How many of a step's latest failures are kept. */
 const FAILURES_KEPT = 5;
@@ -14,6 +16,9 @@ const FAILURES_KEPT = 5;
 const MESSAGE_CHARACTERS_MAX = 1000;
 const STACK_CHARACTERS_MAX = 1000;
 const NAME_CHARACTERS_MAX = 100;
+
+/** Tells the journal's own limit from a `step_limit` that a function or a child threw. */
+const LIMIT_ERROR_NAME = "JournalLimit";
 
 /** How many levels of `cause` are searched, which also ends a cycle. */
 const CAUSE_DEPTH_MAX = 5;
@@ -49,7 +54,8 @@ export function withFailure(entry: StepEntry, failure: StepFailure): StepEntry {
 }
 
 /** The error that a failed step throws. */
-export function stepFailed(step: string, { failures = [], failed = 1, child }: StepEntry): EchoMQError {
+export function stepFailed(stepName: string, { kind, failures = [], failed = 1, child }: StepEntry): EchoMQError {
+  const step = publicName(stepName);
   const { name, message, code, stack } = failures.at(-1)?.error ?? { name: "Error", message: "unknown error" };
   const cause = Object.assign(new Error(message), code === undefined ? { name } : { name, code });
   cause.stack = stack === undefined ? `${name}: ${message}` : `${name}: ${message}\n${stack}`;
@@ -59,7 +65,32 @@ export function stepFailed(step: string, { failures = [], failed = 1, child }: S
     attempts: failed,
     ...(child === undefined ? {} : { childId: child.substituteId ?? child.id }),
   };
-  return new EchoMQError("step_failed", `Step ${quote(step)} failed${times}: ${message}`, { cause, details });
+  if (name === LIMIT_ERROR_NAME) return new EchoMQError("step_limit", message, { details });
+  const subject = kind === "undo" ? "The undo of step" : "Step";
+  return new EchoMQError("step_failed", `${subject} ${quote(step)} failed${times}: ${message}`, { cause, details });
+}
+
+/** The failure to store for a result that does not fit in the journal. The step throws it as `step_limit`. */
+export function resultTooLarge(step: string, bytesMax: number): StepError {
+  const message = `The result of step ${quote(step)} was not stored, because the job has reached its limit of ${bytesMax} bytes. Use step.restart or child jobs.`;
+  return { name: LIMIT_ERROR_NAME, message, code: "step_limit" };
+}
+
+/** The failure to store for a call whose child did not finish in time. */
+export function deadlineMissed(): StepError {
+  return storedError(new EchoMQError("step_deadline", "The child job did not finish by its deadline"));
+}
+
+/** The error for a step in a branch that lost a race. */
+export function lostRace(race: string): EchoMQError {
+  const reason = `its branch lost the race ${quote(race)}`;
+  return new EchoMQError("cancelled", `The step was cancelled: ${reason}`, { details: { reason, race } });
+}
+
+/** Whether a thrown value makes the job run again without using an attempt. */
+export function isInterruption(thrown: unknown): boolean {
+  const { kind = "unrecoverable" } = controlOf(thrown) ?? {};
+  return kind !== "unrecoverable" || isEchoMQError(thrown, "closing") || isServerTrouble(thrown);
 }
 
 /** The error for a cancelled job. */
@@ -75,10 +106,15 @@ export function invalidStep(step: string, problem: string): EchoMQError {
 
 /** Finds, in a thrown value or its causes, a step error that every replay would throw again. Never throws. */
 export function finalStepError(thrown: unknown): EchoMQError | undefined {
+  return findError(thrown, ["step_failed", "step_limit", "invalid_step"]);
+}
+
+/** Finds an error with one of the codes in a thrown value or its causes. Never throws. */
+export function findError(thrown: unknown, codes: readonly string[]): EchoMQError | undefined {
   let error = thrown;
   try {
     for (let depth = 0; depth < CAUSE_DEPTH_MAX && error instanceof Error; depth++) {
-      if (isEchoMQError(error) && ["step_failed", "step_limit", "invalid_step"].includes(error.code)) return error;
+      if (isEchoMQError(error) && codes.includes(error.code)) return error;
       error = error instanceof AggregateError ? error.errors.at(0) : error.cause;
     }
   } catch {

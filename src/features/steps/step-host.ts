@@ -6,7 +6,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { FlowJob } from "../flow/flow-literal.ts";
 import type { Change, Journal, StepChild, StepEntry } from "./journal.ts";
-import type { Signals, Suspension } from "./step-commands.ts";
+import type { PollRequest, Signals, Suspension } from "./step-commands.ts";
 
 /** What a run needs to start. */
 export interface OpenedJournal {
@@ -14,18 +14,30 @@ export interface OpenedJournal {
   /** The server time when it was read; `undefined` for a first run, which reads nothing. */
   readonly now: number | undefined;
   readonly cancel: string | undefined;
+  /** Whether an ordinary error of the handler makes the job dead. */
+  readonly isLastAttempt: boolean;
+  /** Whether a run has crashed since the journal was last written. */
+  readonly hasCrashed: boolean;
   /** The job's settings, which are the defaults of its steps. */
   readonly attempts: number;
   readonly timeoutMs: number;
   readonly stopGraceMs: number;
 }
 
+/** How a job dies. */
+export interface Death {
+  /** Its `lastError`. */
+  readonly text: Bytes;
+  /** `undefined` if it had nothing to clean up. */
+  readonly cleanUp: "done" | "failed" | undefined;
+}
+
 /** One attempt's access to its job. */
 export interface StepHost {
   open(): Promise<OpenedJournal>;
-  /** Stores changes atomically, after those of earlier calls. */
+  /** Stores changes atomically, after those of earlier calls. Any write marks the job as one that has steps. */
   save(changes: readonly Change[]): Promise<void>;
-  poll(seen: number, childIds: readonly string[]): Promise<Signals>;
+  poll(request: PollRequest): Promise<Signals>;
   /** Releases the job. Returns false, and keeps it, if there are new signals. */
   suspend(suspension: Suspension): Promise<boolean>;
   /** Releases the job with an empty journal. Returns false, and keeps it, if it was cancelled. */
@@ -39,8 +51,15 @@ export interface StepHost {
   backoffMs(failures: number, error: unknown): Promise<number>;
   /** Records a call's child in its entry, then stores the child unless that has happened. */
   addChild(name: string, entry: StepEntry, job: FlowJob): Promise<StepChild>;
-  /** Cancels a call's child, unless it is shared with someone who still needs it. */
-  cancelChild(child: StepChild, reason: string): Promise<void>;
+  /**
+   * Cancels a call's child, or else the children of `context.children`, except those that another parent needs. Returns
+   * whether any has yet to end.
+   */
+  cancelChildren(child: StepChild | undefined, reason: string): Promise<boolean>;
+  /** Makes the error with which the run ends next the job's death. */
+  die(death: Death): Promise<void>;
+  /** Records that the handler has called a step. */
+  noteUse(): void;
   /** Restarts the job's timeout, extended by the time for which running steps may still run; 0 if there are none. */
   extendTimeout(ms: number): void;
 }

@@ -2,71 +2,132 @@
  * A run's view of its journal: matches calls with stored steps, enforces the limits and numbers the outcomes.
  */
 
+import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import {
-  type Change,
-  counterOf,
-  entryChange,
-  JOURNAL_BYTES_MAX,
-  type Journal,
-  STEPS_MAX,
-  type StepEntry,
-} from "./journal.ts";
+import { type Change, counterOf, entryChange, type Journal, type StepEntry } from "./journal.ts";
+import type { ReplayPosition } from "./replay-position.ts";
+import { dropsStale, isStale } from "./stale-steps.ts";
 import type { StepCall } from "./step-call.ts";
-import { invalidStep } from "./step-errors.ts";
+import { invalidStep, resultTooLarge, withFailure } from "./step-errors.ts";
+
+/** The limits of a journal, and the higher ones that leave room for clean-up. Undos have no limit of their own. */
+const LIMITS = { steps: 25_000, bytes: 16 * 2 ** 20 };
+const CLEAN_UP_LIMITS = { steps: 26_000, bytes: 20 * 2 ** 20 };
 
 /** The bookkeeping of one run. */
 export class StepLedger {
-  readonly #stored: Map<string, StepEntry>;
-  readonly #epoch: number | undefined;
+  /** The journal as this run has changed it, including writes that are in flight. */
+  readonly journal: Journal;
+  /** Whether the journal exists on the server. */
+  hasStarted: boolean;
+  readonly #position: ReplayPosition;
   #count: number;
   #bytes: number;
   #lastOrder = 0;
+  #isCleaningUp = false;
 
-  constructor(journal: Journal) {
-    this.#stored = journal.entries;
-    this.#epoch = counterOf(journal, "epoch") || undefined;
+  constructor(journal: Journal, position: ReplayPosition) {
+    this.journal = journal;
+    this.hasStarted = journal.fields.has("writes");
+    this.#position = position;
     this.#count = journal.entries.size;
     this.#bytes = journal.bytes;
     for (const { order = 0 } of journal.entries.values()) this.#lastOrder = Math.max(this.#lastOrder, order);
   }
 
+  /** The `order` that the next outcome will get. */
+  get nextOrder(): number {
+    return this.#lastOrder + 1;
+  }
+
+  get isFull(): boolean {
+    return this.#count >= this.#limits.steps || this.#bytes >= this.#limits.bytes;
+  }
+
+  /** Lets the steps that are called from now on use the room that is kept for clean-up. */
+  allowCleanUp(): void {
+    this.#isCleaningUp = true;
+  }
+
   /**
-   * Gives a call its stored entry, or makes room for a new one. Limits are checked before a step starts, so that a
-   * result is never dropped for lack of room.
+   * Gives a call its stored entry, or makes room for a new one.
    *
    * @throws EchoMQError `invalid_step`, `step_limit`.
    */
   admit(call: StepCall, now: number): void {
     const { name, entry } = call;
-    const stored = this.#stored.get(name);
+    const stored = this.#position.take(name);
     if (stored !== undefined) {
       if (stored.kind !== entry.kind) {
         throw invalidStep(name, `is stored as step.${stored.kind}, but was called as step.${entry.kind}. Rename it.`);
       }
-      this.#stored.delete(name);
       call.entry = stored;
       call.isStored = true;
       return;
     }
-    if (this.#count >= STEPS_MAX || this.#bytes >= JOURNAL_BYTES_MAX) {
-      const limit = this.#count >= STEPS_MAX ? `${STEPS_MAX} steps` : `${JOURNAL_BYTES_MAX} bytes`;
+    if (this.isFull && entry.kind !== "undo" && entry.kind !== "restart") {
+      const limit = this.#count >= this.#limits.steps ? `${LIMITS.steps} steps` : `${LIMITS.bytes} bytes`;
       const message = `Step ${quote(name)} was not started, because the job has reached its limit of ${limit}. Use step.restart or child jobs.`;
       throw new EchoMQError("step_limit", message, { details: { step: name, steps: this.#count, bytes: this.#bytes } });
     }
     this.#count += 1;
-    call.entry = { ...entry, epoch: this.#epoch, startedAt: now };
+    call.entry = { ...entry, epoch: counterOf(this.journal, "epoch") || undefined, startedAt: now };
   }
 
-  /** Updates a step, and returns the change to store. An outcome gets the next position in the order. */
-  update(call: StepCall, entry: StepEntry, now: number): Change {
-    if (call.isStored) this.#bytes -= sizeOf(entryChange(call.name, call.entry));
+  /** Updates a step, and returns the changes to store. An outcome gets the next position in the order. */
+  update(call: StepCall, next: StepEntry, now: number): Change[] {
+    const entry = this.#fitted(call.name, next, now);
     call.entry = entry.state === "waiting" ? entry : { ...entry, order: ++this.#lastOrder, finishedAt: now };
+    const changes = [this.rewrite(call), ...this.#dropStale(call.entry)];
+    // The replay has got further than the run that died.
+    if (this.journal.fields.has("w:reopen")) changes.push(this.mark("w:reopen", ""));
+    return changes;
+  }
+
+  /** Returns the change that stores a step's entry as it is. */
+  rewrite(call: StepCall): Change {
+    const { name, entry } = call;
+    const before = this.journal.entries.get(name);
+    const change = entryChange(name, entry);
+    this.#bytes += sizeOf(change) - (before === undefined ? 0 : sizeOf(entryChange(name, before)));
+    this.journal.entries.set(name, entry);
     call.isStored = true;
-    const change = entryChange(call.name, call.entry);
-    this.#bytes += sizeOf(change);
     return change;
+  }
+
+  /** Sets a field, or deletes it if the value is empty. Returns the change to store. */
+  mark(field: string, value: Bytes): Change {
+    if (value === "") this.journal.fields.delete(field);
+    else this.journal.fields.set(field, value);
+    return [field, value];
+  }
+
+  get #limits(): typeof LIMITS {
+    return this.#isCleaningUp ? CLEAN_UP_LIMITS : LIMITS;
+  }
+
+  /** Turns a result that does not fit into a failure. A message is never lost that way. */
+  #fitted(name: string, entry: StepEntry, now: number): StepEntry {
+    const { result, kind, startedAt } = entry;
+    if (result === undefined || kind === "wait" || this.#bytes + result.length <= this.#limits.bytes) return entry;
+    const failure = { startedAt, finishedAt: now, error: resultTooLarge(name, LIMITS.bytes) };
+    const childCompleted = kind === "call" || undefined;
+    return { ...withFailure(entry, failure), state: "failed", result: undefined, childCompleted };
+  }
+
+  #dropStale(outcome: StepEntry): Change[] {
+    if (!dropsStale(this.journal, outcome)) return [];
+    const changes: Change[] = [];
+    for (const [name, entry] of this.#position.uncalled) {
+      if (!isStale(this.journal, entry)) continue;
+      this.#position.forget(name);
+      this.journal.entries.delete(name);
+      this.#count -= 1;
+      this.#bytes -= sizeOf(entryChange(name, entry));
+      changes.push(entryChange(name, undefined));
+    }
+    return [...changes, this.mark("w:stale", "")];
   }
 }
 

@@ -42,13 +42,19 @@ export class StepPromise<Value = unknown> extends Promise<Value> {
   }
 
   /** Creates a step's promise. It calls `onSubscribe` when the handler subscribes to it or to a derived promise. */
-  static of(executor: Executor<unknown>, onSubscribe: () => void): StepPromise {
+  static of<Value>(executor: Executor<Value>, onSubscribe: (() => void) | undefined): StepPromise<Value> {
     const promise = new StepPromise(executor);
     // A handler may start a step and await it later. An unhandled rejection in between would end the process.
     void Promise.prototype.then.call(promise, undefined, () => {});
     promise.#awaits = 0;
     promise.#onSubscribe = onSubscribe;
     return promise;
+  }
+
+  /** Returns a step's promise that settles like `promise`. */
+  static following(promise: Promise<unknown>): StepPromise {
+    if (#awaits in promise) return promise;
+    return StepPromise.of((resolve, reject) => void promise.then(resolve, reject), undefined);
   }
 
   /** Whether it has subscribers, and all of them are groups that have settled without it. */
@@ -74,13 +80,12 @@ export class StepPromise<Value = unknown> extends Promise<Value> {
   ): Promise<Fulfilled | Rejected> {
     const isGroup = this.#awaits > 0 && onFulfilled?.name === "" && onRejected?.name === "";
     const awaits = this.#awaits - Number(isGroup);
-    const derived = new StepPromise<Fulfilled | Rejected>((resolve, reject) => {
+    const derived = StepPromise.of<Fulfilled | Rejected>((resolve, reject) => {
       const next = isGroup ? super.then(noted(onFulfilled), noted(onRejected)) : super.then(onFulfilled, onRejected);
       next.then(resolve, reject);
-    });
+    }, this.#onSubscribe);
     // Neither the combinator's read of `constructor` nor that of `super.then` was an `await`.
     this.#awaits = awaits;
-    derived.#onSubscribe = this.#onSubscribe;
     if (isGroup) this.#groups.push([joined(onFulfilled), joined(onRejected)]);
     else this.#derived.push(derived);
     return derived;

@@ -9,7 +9,7 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { type FlowJob, splitOptions } from "../flow/flow-literal.ts";
 import { type CheckedBackoff, checkedBackoff } from "../retry/backoff.ts";
-import type { StepContext, StepRunOptions, StepWaitOptions } from "./step.ts";
+import type { StepCallOptions, StepContext, StepRunOptions, StepWaitOptions, Undo } from "./step.ts";
 
 /** Maximum message names per wait. */
 const NAMES_MAX = 100;
@@ -17,26 +17,58 @@ const NAMES_MAX = 100;
 /** A time in server ms, or a duration from when the step starts. */
 export type Deadline = { readonly atMs: number } | { readonly inMs: number };
 
-/** The arguments of `step.run`. */
-export interface RunRequest {
-  readonly kind: "run";
+/** The retry options of a function; `undefined` for the job's. */
+export interface RetryOptions {
+  readonly attempts?: number | undefined;
+  readonly backoff?: CheckedBackoff | undefined;
+  readonly timeoutMs?: number | undefined;
+}
+
+/** The arguments of `step.run`, or the undo of a step. */
+export interface RunRequest extends RetryOptions {
+  readonly kind: "run" | "undo";
   readonly work: (context: StepContext) => unknown;
-  readonly attempts: number | undefined;
-  readonly backoff: CheckedBackoff | undefined;
-  readonly timeoutMs: number | undefined;
+  readonly undo?: Undo | undefined;
+}
+
+/** The arguments of `step.call`. */
+export interface CallRequest {
+  readonly kind: "call";
+  readonly job: FlowJob;
+  readonly deadline: Deadline | undefined;
+  readonly undo: Undo | undefined;
+}
+
+/** A wait for the children that were added with `context.children`. */
+export interface ChildrenRequest {
+  readonly kind: "children";
+  readonly deadline: Deadline | undefined;
+  /** Adds the children of `children.run`. Without it, nothing identifies the wait, so its end is not stored. */
+  readonly add: (() => Promise<void>) | undefined;
+  /** Waits as a job without steps does. Throws a `ParkedError` if that released the job. */
+  readonly park: () => Promise<void>;
 }
 
 /** The validated arguments of a step. */
 export type StepRequest =
   | RunRequest
+  | CallRequest
+  | ChildrenRequest
   | { readonly kind: "sleep"; readonly deadline: Deadline }
   | { readonly kind: "wait"; readonly deadline: Deadline | undefined; readonly names: readonly string[] }
-  | { readonly kind: "call"; readonly job: FlowJob };
+  | { readonly kind: "race"; readonly winner: string }
+  | { readonly kind: "restart"; readonly data: unknown };
 
 const RUN_TABLE = {
   owner: "step.run",
-  known: ["attempts", "backoff", "timeout"],
-  foreign: { retries: "use attempts, which counts the first run too" },
+  known: ["attempts", "backoff", "timeout", "undo"],
+  foreign: { retries: "use attempts, which counts the first run too", rollback: "use undo", compensate: "use undo" },
+};
+
+const CALL_TABLE = {
+  owner: "step.call",
+  known: ["deadline", "undo"],
+  foreign: { timeout: "use deadline", attempts: "put it in the child's opts" },
 };
 
 const WAIT_TABLE = {
@@ -47,13 +79,14 @@ const WAIT_TABLE = {
 };
 
 export function runRequest(work: RunRequest["work"], options: StepRunOptions = {}): RunRequest {
-  if (typeof work !== "function") throw invalid(`step.run takes a name and a function, not ${quote(work)}`);
+  assertFunction(work, "step.run takes a name and a function");
   assertKnownOptions(options, RUN_TABLE);
   const { attempts, backoff, timeout } = options;
   if (attempts !== undefined) assertWhole(attempts, "attempts", { min: 1, max: ATTEMPTS_MAX });
   return {
     kind: "run",
     work,
+    undo: checkedUndo(options.undo),
     attempts,
     backoff: backoff === undefined ? undefined : checkedBackoff(backoff),
     timeoutMs: timeout === undefined ? undefined : durationMs(timeout, "timeout"),
@@ -73,13 +106,34 @@ export function waitRequest(name: string, options: StepWaitOptions = {}): StepRe
   return { kind: "wait", deadline, names };
 }
 
-export function callRequest(job: FlowJob): StepRequest {
+export function callRequest(job: FlowJob, own: StepCallOptions = {}): StepRequest {
+  assertKnownOptions(own, CALL_TABLE);
   if (typeof job !== "object" || job === null) {
     throw invalid(`step.call takes a name and { queueName, name, data }, not ${quote(job)}`);
   }
   const { options, policy } = splitOptions(job.opts);
   if (policy !== undefined) throw invalid("step.call takes no onFailure: the step throws if the child dies");
-  return { kind: "call", job: { ...job, opts: { ...options, onFailure: "ignore" } } };
+  return {
+    kind: "call",
+    job: { ...job, opts: { ...options, onFailure: "ignore" } },
+    deadline: own.deadline === undefined ? undefined : deadlineOf(own.deadline, "deadline"),
+    undo: checkedUndo(own.undo),
+  };
+}
+
+/** The undo that a step declares, if any. */
+export function undoOf(request: StepRequest): Undo | undefined {
+  return "undo" in request ? request.undo : undefined;
+}
+
+/** @throws EchoMQError `invalid_option` unless `value` is a function. `usage` says what was expected. */
+export function assertFunction(value: unknown, usage: string): void {
+  if (typeof value !== "function") throw invalid(`${usage}, not ${quote(value)}`);
+}
+
+function checkedUndo(undo: Undo | undefined): Undo | undefined {
+  if (undo !== undefined) assertFunction(undo, "undo must be a function");
+  return undo;
 }
 
 function deadlineOf(until: Duration | Date, option: string): Deadline {

@@ -9,26 +9,43 @@
 
 import { captureContext } from "../../core/engine/context-ports.ts";
 import type { Ports } from "../../core/engine/ports.ts";
-import { MS_MAX } from "../../core/support/defaults.ts";
-import { isServerTrouble } from "../../core/support/server-trouble.ts";
-import { bytesOf, textOf } from "../../protocol/bytes.ts";
+import { tolerateRejection } from "../../core/engine/rejection-ports.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
-import type { FlowJob } from "../flow/flow-literal.ts";
 import { ParkedError } from "../retry/control-error.ts";
-import { type Change, counterOf, type StepEntry } from "./journal.ts";
-import { RunningStep } from "./running-step.ts";
-import { judgeAttempt } from "./step-attempt.ts";
-import { hasLost, OutcomeQueue, type StepCall } from "./step-call.ts";
-import { cancelledError, finalStepError, invalidStep, stepFailed, storedError, withFailure } from "./step-errors.ts";
+import { Cancellation } from "./cancellation.ts";
+import { Conditions } from "./conditions.ts";
+import { endJob, resumeCleanUp } from "./job-ending.ts";
+import { counterOf, endedByCancel, internalName, publicName, type StepEntry } from "./journal.ts";
+import { OpenSteps } from "./open-steps.ts";
+import { ReplayPosition } from "./replay-position.ts";
+import type { RunParts } from "./run-parts.ts";
+import { type Ending, RunningStep } from "./running-step.ts";
+import { OutcomeQueue, type StepCall } from "./step-call.ts";
+import { invalidStep, isInterruption, lostRace, stepFailed } from "./step-errors.ts";
+import type { Circumstances } from "./step-fate.ts";
 import type { OpenedJournal, StepHost } from "./step-host.ts";
 import { StepLedger } from "./step-ledger.ts";
 import { StepPromise } from "./step-promise.ts";
-import type { Deadline, RunRequest, StepRequest } from "./step-request.ts";
-import { type BeginStep, traceEnded, traceWork } from "./step-trace.ts";
-import { type EndedWait, WaitingSteps } from "./waiting-steps.ts";
+import type { StepRequest } from "./step-request.ts";
+import { Scope } from "./step-scope.ts";
+import { needsUndoMark, StepTasks } from "./step-tasks.ts";
+import type { BeginStep } from "./step-trace.ts";
+import { Undos } from "./undos.ts";
+import { WaitingSteps } from "./waiting-steps.ts";
 
 /** How long a run waits for a handler that an earlier run found busy outside its steps, before it suspends anyway. */
 const LINGER_MS_MAX = 60_000;
+
+/** How long, in all, a replay holds outcomes back for a handler that is busy outside its steps. */
+const CATCH_UP_MS_MAX = 5000;
+
+/** How long a cancelled job stays active after the server has declined to suspend it. */
+const DECLINED_MS = 100;
+
+/** How many steps of a lost branch throw. Later ones never settle, which ends a loop that swallows errors. */
+const THROWS_MAX = 100;
+
+const NEVER = Number.POSITIVE_INFINITY;
 
 /** Dependencies of {@link StepRun}. */
 export interface StepRunSource {
@@ -36,361 +53,475 @@ export interface StepRunSource {
   readonly host: StepHost;
   readonly ports: Ports;
   readonly beginStep: BeginStep | undefined;
-  /** The run is over without the handler, as if that had thrown `error`. A `ParkedError` means the job was released. */
-  readonly onExit: (error: unknown) => void;
+  /** The handler has reached its job's cancellation, so its signal must be aborted. */
+  readonly onCancel: (reason: EchoMQError) => void;
+  /** The run is over, and code of the handler may be left waiting for a step. Called before `onExit`. */
+  readonly onAbandon: () => void;
+  /** Called once, with how the run has ended. A `ParkedError` means that the job was released. */
+  readonly onExit: (ending: Ending) => void;
 }
 
 /** The steps of one attempt. */
 export class StepRun {
+  readonly root: Scope = new Scope();
+  /** Resolves once the journal has been read. Stays pending if that fails. */
+  readonly parts: Promise<RunParts>;
+  /** Resolves once the journal has been read, or that has failed. */
+  readonly opening: Promise<unknown>;
   readonly #source: StepRunSource;
   readonly #names = new Set<string>();
-  /** A call moves from `called` to `outcomes`, through the others unless its outcome is stored. */
+  /** A call moves from `called` to `outcomes`, through the open steps unless its outcome is stored. */
   #called: StepCall[] = [];
-  #unstarted: StepCall[] = [];
-  readonly #running = new Set<RunningStep>();
-  readonly #waiting: WaitingSteps;
   readonly #outcomes = new OutcomeQueue();
-  /** Waiting steps whose deadline starts at the next snapshot. */
-  readonly #deadlines = new Map<StepCall, Deadline | undefined>();
-  /** Sleeps and waits that have lost a race. They do nothing unless the handler awaits them again. */
-  readonly #lost = new Set<StepCall>();
-  /** Outcomes that have their place in the order, but are not stored yet. */
-  #storing = 0;
-  /** Functions, writes and other work in progress. */
-  #tasks = 0;
-  /** Set by the loop before anything uses them. */
-  #opened!: OpenedJournal;
-  #ledger!: StepLedger;
-  #lastDelivered = 0;
-  /** Calls that have not settled. The end of the handler counts as one. */
-  #unsettled = 0;
+  readonly #waiting: WaitingSteps;
+  readonly #cancel = new Cancellation();
+  #parts: RunParts | undefined;
+  /** The `order` of the failure that led to the latest outcome, or 0. */
+  #cause = 0;
+  #hasLosers = false;
+  /** Calls of the handler, other than steps, that keep the job from being suspended. */
+  #sideCalls = 0;
   #mustYield = true;
   #lingerUntil: number | undefined;
-  /** The reason of a cancellation that no step has thrown yet. */
-  #cancel: string | undefined;
-  #isCleaningUp = false;
-  #restart: { readonly data: unknown } | undefined;
-  /** Why the loop must end. Without an error, the handler has ended. */
-  #stop: { readonly error?: unknown } | undefined;
+  #catchUpLeftMs = CATCH_UP_MS_MAX;
+  #handlerEnding: Ending | undefined;
+  /** Why the loop must end. */
+  #stop: Ending | undefined;
   /** How many steps the handler had called when the job was suspended. */
   #suspendedAt: number | undefined;
   #wake: (() => void) | undefined;
-  readonly #loop: Promise<void>;
 
   constructor(source: StepRunSource) {
     this.#source = source;
     this.#waiting = new WaitingSteps(source.ports.clock);
-    this.#loop = this.#runLoop();
+    const opening = source.host.open().then((opened) => this.#open(opened));
+    this.opening = opening.catch(() => {});
+    this.parts = new Promise((resolve) => void opening.then(resolve, () => {}));
+    void this.#runLoop(opening);
+  }
+
+  /** Whether the handler has received its job's cancellation. */
+  get hasThrownCancel(): boolean {
+    return this.#cancel.order !== undefined;
+  }
+
+  /** Whether the calling code has run before. `undefined` until the journal has been read. */
+  get isReplaying(): boolean | undefined {
+    return RunningStep.enclosing(this) === undefined && this.#parts?.state.position.isReplaying;
+  }
+
+  get isDying(): boolean {
+    return this.#parts?.ledger.journal.fields.has("dying") === true;
+  }
+
+  /** Whether the job has called a step, in this run or an earlier one. */
+  get hasSteps(): boolean {
+    return this.#names.size > 0 || this.#parts?.ledger.hasStarted === true;
+  }
+
+  /** @throws EchoMQError `invalid_step` if the name is taken, or the caller is a step's function. */
+  assertCallable(name: string): void {
+    const outer = RunningStep.enclosing(this)?.name;
+    if (outer !== undefined) {
+      throw invalidStep(publicName(name), `was called inside step ${JSON.stringify(outer)}. Steps cannot be nested.`);
+    }
+    if (this.#names.has(name)) throw invalidStep(name, "was called twice. Give each step its own name.");
   }
 
   /** Registers a step and returns its outcome. Throws `invalid_step`. */
-  call(name: string, request: StepRequest): Promise<unknown> {
-    this.#assertNotNested(name);
-    if (this.#names.has(name)) throw invalidStep(name, "was called twice. Give each step its own name.");
-    const index = this.#names.size;
+  call(name: string, request: StepRequest, scope: Scope, lostTo?: string): Promise<unknown> {
+    this.assertCallable(name);
+    const lost = request.kind === "undo" ? undefined : scope.lostBranch;
+    if (lost !== undefined && ++lost.thrown > THROWS_MAX) return new Promise(() => {});
+    if (this.#names.size === 0) this.#source.host.noteUse();
+    const after = this.#parts?.state.position.lastOrder ?? 0;
+    const entry: StepEntry = {
+      kind: request.kind,
+      state: "waiting",
+      index: this.#names.size,
+      after,
+      startedAt: 0,
+      lostTo,
+    };
     this.#names.add(name);
-    const entry: StepEntry = { kind: request.kind, state: "waiting", index, after: this.#lastDelivered, startedAt: 0 };
     let settle!: Pick<StepCall, "resolve" | "reject">;
     const outcome = StepPromise.of(
       (resolve, reject) => {
         settle = { resolve, reject };
       },
-      () => this.#revive(call),
+      () => this.#parts?.open.revive(call) === true && this.#noteActivity(),
     );
-    const call: StepCall = { name, request, entry, isStored: false, inContext: captureContext(), outcome, ...settle };
+    const origin = { scope, cause: this.#cause, inContext: captureContext() };
+    const call: StepCall = { name, request, entry, isStored: false, outcome, ...origin, ...settle };
     this.#called.push(call);
-    this.#noteProgress();
+    scope.count("steps", 1);
+    this.#noteActivity();
     return outcome;
   }
 
-  /** Requests a restart. The promise never settles. */
-  restart(data: unknown): Promise<never> {
-    this.#assertNotNested("restart");
-    this.#restart ??= { data };
-    this.#noteProgress();
-    return new Promise(() => {});
+  /** Registers a step that the handler did not name. Its name is `label`, with a number if that is taken. */
+  callInternal(label: string, request: StepRequest & { kind: "children" | "restart" }, scope: Scope): Promise<unknown> {
+    const first = internalName(request.kind, label === "" ? request.kind : label);
+    let name = first;
+    for (let count = 2; this.#names.has(name); count++) name = `${first} ${count}`;
+    return this.call(name, request, scope);
+  }
+
+  /** Calls `work` in a new shield inside `parent`. */
+  async shield<Result>(parent: Scope, work: (scope: Scope) => Result): Promise<Awaited<Result>> {
+    const scope = new Scope(parent);
+    scope.isShield = true;
+    scope.count("shields", 1);
+    try {
+      return await scope.run(() => work(scope));
+    } finally {
+      scope.isShield = false;
+      scope.count("shields", -1);
+      this.#noteChange();
+    }
+  }
+
+  /** Marks branches as the losers of a race. */
+  lose(branches: readonly Scope[], race: string): void {
+    for (const branch of branches) branch.lostRace = race;
+    this.#hasLosers = true;
+    this.#noteChange();
+  }
+
+  /** Keeps the job active until `call` settles. */
+  async during<Result>(call: Promise<Result>): Promise<Result> {
+    this.#sideCalls += 1;
+    try {
+      return await call;
+    } finally {
+      this.#sideCalls -= 1;
+      this.#noteChange();
+    }
   }
 
   /** Notes that a message may have arrived. */
   notify(): void {
-    this.#waiting.setStale(true);
+    this.#waiting.isStale = true;
     this.#wake?.();
   }
 
-  /** Makes the pending steps throw if the job was cancelled, and ends the run for any other reason. */
-  abort(reason: EchoMQError): void {
-    if (reason.code !== "cancelled") this.#halt(reason);
-    else if (!this.#isCleaningUp) {
-      this.#cancel ??= String(reason.details["reason"]);
-      this.#abortRunning(reason);
-      this.#wake?.();
-    }
+  /** Notes that the job was cancelled. The handler hears of it when it reaches the place where the job was. */
+  cancel(reason: string): void {
+    const parts = this.#parts;
+    const isReplaying = parts?.state.position.isReplaying ?? true;
+    this.#cancel.note(reason, isReplaying);
+    // Only a handler that is outside its steps, and can be aborted at once, must stop within the grace period.
+    const isOutside = this.root.steps + this.root.shields === 0 && this.#cancel.isPending && !isReplaying;
+    if (parts === undefined) this.#source.host.extendTimeout(0);
+    else if (!isOutside && parts.state.phase !== "collecting") parts.tasks.extendTimeout();
+    this.#wake?.();
   }
 
-  /**
-   * Ends the run after its handler has. After an error, waits for running steps, whose results the next run can use.
-   * Resolves to false if the run has already ended in another way. Never rejects.
-   */
-  async end(ending: { readonly error?: unknown }): Promise<boolean> {
-    this.#stop ??= {};
-    this.#noteProgress();
-    this.#abortRunning(new EchoMQError("cancelled", "The handler ended without waiting for this step"));
-    await this.#loop;
-    if ("error" in this.#stop) return false;
-    if (!("error" in ending)) return true;
-    while (this.#tasks > 0) await this.#idle(Number.POSITIVE_INFINITY);
-    const failure = finalStepError(ending.error);
-    if (failure?.code === "step_failed") {
-      await this.#source.host.save([["escaped", bytesOf(String(failure.details["step"]))]]).catch(() => {});
-    }
-    return true;
+  /** Ends the run without the handler, once the running functions have ended and their results are stored. */
+  halt(error: unknown): void {
+    this.#finish({ error });
   }
 
-  async #runLoop(): Promise<void> {
-    try {
-      await this.#open();
-      while (this.#stop === undefined) await this.#advance();
-    } catch (error) {
-      this.#halt(error);
-    }
-    const stop = this.#stop ?? {};
-    if (!("error" in stop)) return;
-    // A handler that timed out between steps keeps its slot until it stops, so that a retry does not overlap it.
-    const isBusy = () => this.#unsettled === 0 && isEchoMQError(stop.error, "job_timeout");
-    while (this.#running.size > 0 || isBusy()) await this.#idle(Number.POSITIVE_INFINITY);
-    this.#source.onExit(stop.error);
-  }
-
-  async #open(): Promise<void> {
-    this.#opened = await this.#source.host.open();
-    const { journal, now, cancel } = this.#opened;
-    this.#ledger = new StepLedger(journal);
-    this.#isCleaningUp = journal.fields.has("cancelled");
-    this.#cancel = this.#isCleaningUp ? undefined : (this.#cancel ?? cancel);
-    if (now === undefined) return;
-    this.#waiting.update({
-      now,
-      version: counterOf(journal, "version"),
-      messages: journal.messages,
-      children: new Map(),
+  /** Notes that the handler has ended. The run may still have to clean up. */
+  end(ending: Ending): void {
+    this.#handlerEnding = ending;
+    this.#noteActivity();
+    void this.parts.then(async (parts) => {
+      if (parts.state.phase !== "forward" || this.#stop !== undefined) return;
+      const isPlain = !this.hasSteps || ("error" in ending && isInterruption(ending.error));
+      this.#finish(isPlain ? ending : await endJob(parts, ending).catch((error: unknown) => ({ error })));
     });
-    this.#waiting.seen = counterOf(journal, "sent");
-    this.#waiting.setStale(false);
+  }
+
+  async #runLoop(opening: Promise<RunParts>): Promise<void> {
+    try {
+      const parts = await opening;
+      while (this.#stop === undefined) await this.#advance(parts);
+    } catch (error) {
+      this.halt(error);
+    }
+    const stop = this.#stop ?? { value: undefined };
+    // A handler that timed out between steps keeps its slot until it stops, so that a retry does not overlap it.
+    const isBusy = (error: unknown): boolean =>
+      this.#handlerEnding === undefined &&
+      this.root.steps === 0 &&
+      (isEchoMQError(error, "job_timeout") || error instanceof ParkedError);
+    const mustWait = (): boolean => "error" in stop && ((this.#parts?.tasks.count ?? 0) > 0 || isBusy(stop.error));
+    while (mustWait()) await this.#idle(NEVER);
+    if (this.#handlerEnding === undefined || this.root.steps > 0) this.#source.onAbandon();
+    this.#source.onExit(stop);
+  }
+
+  #open(opened: OpenedJournal): RunParts {
+    const { journal, now, cancel } = opened;
+    const parts = this.#createParts(opened);
+    if (cancel !== undefined) this.#cancel.note(cancel, true);
+    this.#cancel.load(journal);
+    this.#parts = parts;
+    if (now !== undefined) {
+      const version = counterOf(journal, "version");
+      this.#waiting.update({ now, version, messages: journal.messages, children: new Map(), ownChildren: undefined });
+      this.#waiting.seen = counterOf(journal, "sent");
+      this.#waiting.isStale = false;
+    }
+    if (journal.fields.has("dying")) {
+      parts.state.phase = "collecting";
+      resumeCleanUp(parts, () => this.#handlerEnding).then(
+        (ending) => this.#finish(ending),
+        (error: unknown) => this.halt(error),
+      );
+    }
+    return parts;
+  }
+
+  #createParts(opened: OpenedJournal): RunParts {
+    const { id, host, ports } = this.#source;
+    const { journal } = opened;
+    const waiting = this.#waiting;
+    const position = new ReplayPosition(journal);
+    const state: Circumstances = { phase: "forward", cleanUpAfter: NEVER, skipped: 0, cancel: this.#cancel, position };
+    const ledger = new StepLedger(journal, position);
+    const tasks = new StepTasks({
+      ...this.#source,
+      opened,
+      ledger,
+      waiting,
+      run: this,
+      mayStart: (call) => this.#stop === undefined && open.fateOf(call) === "go",
+      onIdle: (call) => open.add(call),
+      onWaiting: (call, deadline) => open.addWaiting(call, deadline),
+      onOutcome: (call) => this.#outcomes.add(call),
+      onThrown: (call, error) => this.#reject(call, error),
+      onTaskEnd: () => this.#wake?.(),
+      onError: (error) => this.halt(error),
+    });
+    const open: OpenSteps = new OpenSteps({ state, ledger, tasks, waiting, onPass: (call) => this.#resolve(call) });
+    const call = (name: string, request: StepRequest, lostTo: string | undefined) =>
+      this.shield(this.root, (scope) => this.call(name, request, scope, lostTo));
+    const undos = new Undos({ id, journal, values: tasks.values, call });
+    const conditions = new Conditions(ports.clock, () => this.#noteChange());
+    const isQuiet = () =>
+      this.#outcomes.first === undefined && tasks.count + waiting.calls.size === 0 && open.isAllHeld;
+    const enter: RunParts["enter"] = async (phase, cleanUpAfter = NEVER) => {
+      // A replay that stopped short of its last outcome must not deliver it after all.
+      if (state.phase === "collecting") while (this.#outcomes.take() !== undefined);
+      Object.assign(state, { phase, cleanUpAfter });
+      await conditions.until(() => isQuiet() && (phase === "undoing" || this.root.shields === 0));
+    };
+    return { id, host, opened, state, ledger, tasks, open, undos, conditions, reactedTo: new Set(), isQuiet, enter };
   }
 
   /** Does the most urgent thing, or waits until there is one. */
-  async #advance(): Promise<void> {
+  async #advance(parts: RunParts): Promise<void> {
+    const { state, open, conditions } = parts;
     if (this.#mustYield) {
       await new Promise<void>((resolve) => this.#source.ports.later(resolve));
       this.#mustYield = false;
       return;
     }
-    if (this.#called.length > 0) return this.#admit();
-    const finished = this.#outcomes.take();
-    if (finished !== undefined) return await this.#deliver(finished);
-    if (this.#restart !== undefined) return await this.#startOver(this.#restart.data);
-    if (this.#cancel !== undefined) return await this.#cancelPending(this.#cancel);
-    if (this.#unstarted.length > 0) return this.#startSteps();
-    if (this.#deadlines.size > 0) return await this.#poll();
-    this.#setLosersAside();
-    if (this.#waiting.calls.size === 0) return await this.#idle(Number.POSITIVE_INFINITY);
-    const ended = this.#waiting.takeEnded(this.#storing > 0);
-    if (ended.length > 0) return await this.#endWaits(ended);
-    const { pollInMs } = this.#waiting;
-    if (pollInMs === 0) return await this.#poll();
-    return await (this.#tasks > 0 || this.#mustLinger() ? this.#idle(pollInMs) : this.#suspend());
+    if (this.#called.length > 0) return this.#admit(parts);
+    if (conditions.check()) return this.#noteChange();
+    const next = this.#outcomes.first;
+    if (next !== undefined)
+      return await (this.#mustCatchUp(parts, next) ? this.#letCatchUp() : this.#deliver(parts, next));
+    const isCancelDue = this.#cancel.isPending && state.phase === "forward";
+    if (open.review(this.#hasLosers || this.#cancel.reason !== undefined || state.phase !== "forward")) return;
+    if (open.releasing !== undefined) return await this.#release(parts, open.releasing);
+    if (open.deadlines.size > 0) return await this.#poll(parts);
+    open.setLosersAside();
+    const work = this.#waiting.calls.size > 0 && parts.tasks.adding === 0 && this.#endWaits(parts, isCancelDue);
+    if (work !== false) return await work;
+    if (isCancelDue && this.#throwCancel(parts)) return;
+    await this.#rest(parts);
   }
 
-  #admit(): void {
+  #admit({ ledger, open, undos, tasks, reactedTo }: RunParts): void {
+    let hasHitLimit = false;
     for (const call of this.#called.splice(0)) {
       try {
-        this.#ledger.admit(call, this.#waiting.now);
-        if (call.entry.state === "waiting") this.#unstarted.push(call);
-        else this.#outcomes.add(call);
+        ledger.admit(call, this.#waiting.now);
       } catch (error) {
-        call.reject(error);
-        this.#unsettled -= 1;
-        this.#mustYield = true;
+        hasHitLimit ||= isEchoMQError(error, "step_limit");
+        this.#reject(call, error);
+        continue;
       }
+      const { state, failed, child } = call.entry;
+      undos.declare(call);
+      if (call.entry.kind !== "undo") reactedTo.add(call.cause);
+      // A deploy has given an undo to a step that had started without one.
+      const hasRun = state === "completed" || failed !== undefined || child !== undefined;
+      if (hasRun && needsUndoMark(call)) tasks.spawn(tasks.declareUndo(call));
+      if (state === "waiting") open.add(call);
+      else this.#outcomes.add(call);
     }
+    if (hasHitLimit) ledger.allowCleanUp();
   }
 
-  async #deliver({ name, entry, resolve, reject }: StepCall): Promise<void> {
-    const { state, result, message, order = 0 } = entry;
-    const data = result === undefined ? undefined : await this.#source.host.decode(result, entry.child?.queueName);
-    if (this.#stop !== undefined) return;
-    this.#unsettled -= 1;
-    this.#lastDelivered = Math.max(this.#lastDelivered, order);
-    this.#mustYield = true;
-    if (state === "failed") reject(stepFailed(name, entry));
-    else if (state === "cancelled") reject(cancelledError(textOf(this.#opened.journal.fields.get("cancelled") ?? "")));
-    else resolve(message === undefined ? data : { name: message, data });
+  #mustCatchUp({ state }: RunParts, { entry }: StepCall): boolean {
+    return this.#catchUpLeftMs > 0 && state.position.wouldOvertake(entry);
   }
 
-  #startSteps(): void {
-    for (const call of this.#unstarted.splice(0)) {
-      const { request, entry } = call;
-      if (request.kind === "call") this.#spawn(this.#addChild(call, request.job));
-      else if (request.kind === "run" && entry.dueAt === undefined) this.#spawn(this.#attempt(call, request));
-      else if (request.kind === "run" || call.isStored) this.#waiting.calls.add(call);
-      else {
-        if (request.kind === "wait") call.entry = { ...entry, for: request.names };
-        this.#startWaiting(call, request.deadline);
-      }
-    }
+  async #letCatchUp(): Promise<void> {
+    const { clock } = this.#source.ports;
+    const startedAt = clock.now();
+    await this.#idle(this.#catchUpLeftMs);
+    this.#catchUpLeftMs -= Math.max(1, clock.now() - startedAt);
   }
 
-  #startWaiting(call: StepCall, deadline: Deadline | undefined): void {
-    this.#deadlines.set(call, deadline);
-    this.#waiting.calls.add(call);
-  }
-
-  /** Keeps the losers of races from taking messages and from resuming the job. The stored mark is only for readers. */
-  #setLosersAside(): void {
-    for (const call of this.#waiting.calls) {
-      const lost = hasLost(call) || undefined;
-      if (lost !== call.entry.lost) this.#spawn(this.#record(call, { ...call.entry, lost }));
-      if (lost === undefined) continue;
-      this.#waiting.calls.delete(call);
-      this.#lost.add(call);
-    }
-  }
-
-  #revive(call: StepCall): void {
-    if (!this.#lost.delete(call)) return;
-    this.#unstarted.push(call);
-    this.#noteActivity();
-  }
-
-  async #attempt(call: StepCall, request: RunRequest): Promise<void> {
-    const { id, host, ports, beginStep } = this.#source;
-    const { attempts, timeoutMs, stopGraceMs } = this.#opened;
+  async #deliver({ state, ledger, tasks, undos }: RunParts, call: StepCall): Promise<void> {
+    this.#outcomes.take();
     const { name, entry } = call;
-    const attempt = (entry.failed ?? 0) + 1;
-    const key = `${id}:${entry.epoch ?? 0}:${name}`;
-    const settings = { clock: ports.clock, timeoutMs: request.timeoutMs ?? timeoutMs, stopGraceMs };
-    const step = new RunningStep({ owner: this, name, key, attempt, ...settings });
-    const startedAt = this.#waiting.now;
-    this.#running.add(step);
-    // Before the function starts, because it may block a sandbox.
-    this.#extendTimeout();
-    const work = traceWork(beginStep, { name, kind: "run", attempt }, request.work);
-    const ending = await call.inContext(() => step.run(work));
-    this.#running.delete(step);
-    this.#extendTimeout();
-    // An attempt that failed because its job is stopping does not count.
-    if ("error" in ending && step.stopReason !== undefined && step.stopReason.code !== "job_timeout") {
-      this.#unstarted.push(call);
-      // The handler has ended. The entry keeps the step's key through a retry from one of its siblings.
-      if (!call.isStored && this.#stop !== undefined && !("error" in this.#stop)) await this.#record(call, entry);
-      return;
+    const { message, lostTo, order = 0 } = entry;
+    const isValue = entry.state === "completed";
+    const data = isValue ? (call.decoded ?? { value: await tasks.values.decode(entry) }).value : undefined;
+    if (this.#stop !== undefined) return;
+    call.decoded = undefined;
+    state.position.noteDelivered(entry);
+    this.#cause = entry.state === "failed" ? order : call.cause;
+    if (endedByCancel(entry)) ledger.allowCleanUp();
+    if (entry.state === "cancelled") {
+      if (lostTo === undefined && this.#cancel.reason !== undefined) {
+        this.#cancel.order ??= order;
+        this.#source.onCancel(this.#cancel.error);
+      }
+      return this.#reject(call, lostTo === undefined ? this.#cancel.error : lostRace(lostTo));
     }
-    const ended = { entry, request, ending, startedAt, finishedAt: this.#waiting.now };
-    const next = await judgeAttempt(ended, { host, attempts, random: () => ports.random() });
-    if (next.deadline === undefined) return await this.#record(call, next.entry);
-    call.entry = next.entry;
-    this.#startWaiting(call, next.deadline);
+    if (entry.state !== "failed") {
+      const isTimeout = entry.kind === "children" && !isValue;
+      return this.#resolve(
+        call,
+        isTimeout ? "timed_out" : message === undefined || !isValue ? data : { name: message, data },
+      );
+    }
+    const error = stepFailed(name, entry);
+    if (error.code === "step_limit" || ledger.isFull) ledger.allowCleanUp();
+    if (entry.childCompleted !== true || entry.failures?.at(-1)?.error.code !== "step_deadline")
+      return this.#reject(call, error);
+    // The handler goes on as if the child had done nothing, so its work is undone first.
+    this.#mustYield = true;
+    void undos.run([call], name).then(([failure]) => this.#reject(call, failure ?? error));
   }
 
-  async #addChild(call: StepCall, job: FlowJob): Promise<void> {
-    try {
-      call.entry = { ...call.entry, child: await this.#source.host.addChild(call.name, call.entry, job) };
-    } catch (error) {
-      if (isServerTrouble(error) || isEchoMQError(error, "lease_lost") || this.#stop !== undefined) throw error;
-      const failure = { startedAt: call.entry.startedAt, finishedAt: this.#waiting.now, error: storedError(error) };
-      return await this.#record(call, { ...withFailure(call.entry, failure), state: "failed" });
-    }
-    this.#waiting.calls.add(call);
-    this.#waiting.setStale(true);
+  #resolve(call: StepCall, value?: unknown): void {
+    call.scope.count("steps", -1);
+    call.resolve(value);
+    this.#noteChange();
   }
 
-  /** Stores a step's new state, and queues it for delivery if that is an outcome. */
-  async #record(call: StepCall, entry: StepEntry, ...others: Change[]): Promise<void> {
-    const outcomes = Number(entry.state !== "waiting");
-    this.#storing += outcomes;
-    await this.#source.host.save([this.#ledger.update(call, entry, this.#waiting.now), ...others]);
-    this.#storing -= outcomes;
-    this.#extendTimeout();
-    if (entry.state === "waiting") return;
-    if (entry.kind !== "run") call.inContext(() => traceEnded(this.#source.beginStep, call.name, entry));
-    this.#outcomes.add(call);
+  #reject(call: StepCall, error: unknown): void {
+    call.scope.count("steps", -1);
+    tolerateRejection(error, this.#source.ports);
+    call.reject(error);
+    this.#noteChange();
   }
 
   /** Takes a new snapshot, and starts the deadlines that were waiting for the server's time. */
-  async #poll(): Promise<void> {
-    const deadlines = [...this.#deadlines];
-    this.#waiting.setStale(false);
-    const signals = await this.#source.host.poll(this.#waiting.seen, this.#waiting.childIds);
+  async #poll({ host, open, state }: RunParts): Promise<void> {
+    const deadlines = [...open.deadlines];
+    const wasCancelled = this.#cancel.reason !== undefined;
+    this.#waiting.isStale = false;
+    const signals = await host.poll(this.#waiting.pollRequest);
     this.#waiting.update(signals);
-    if (signals.cancel !== undefined) this.abort(cancelledError(signals.cancel));
-    for (const [call, deadline] of deadlines) {
-      this.#deadlines.delete(call);
-      const dueAt = deadline && ("atMs" in deadline ? deadline.atMs : Math.min(signals.now + deadline.inMs, MS_MAX));
-      this.#spawn(this.#record(call, { ...call.entry, dueAt }));
+    if (signals.cancel !== undefined) this.#cancel.note(signals.cancel, state.position.isReplaying);
+    // A cancellation without a stored time precedes everything.
+    if (wasCancelled || signals.cancel !== undefined) this.#cancel.place ??= signals.cancelPlace ?? { at: 0, sent: 0 };
+    open.startDeadlines(deadlines, signals.now);
+  }
+
+  /** Ends the waits that are over, or does what is needed to find out. Returns false if there is nothing to do. */
+  #endWaits(parts: RunParts, isCancelDue: boolean): Promise<void> | false {
+    const { tasks, open } = parts;
+    const waiting = this.#waiting;
+    const hasTasks = tasks.count + this.#sideCalls > 0;
+    const calls = [...waiting.calls];
+    const [first] = calls;
+    if (calls.some((call) => this.#mustCatchUp(parts, call))) return this.#letCatchUp();
+    if (first !== undefined && !hasTasks && !isCancelDue && calls.every(waitsOnlyForChildren)) {
+      waiting.calls.delete(first);
+      return this.#release(parts, first);
     }
-  }
-
-  /** Records the waits that have ended. A message is delivered before the next one is assigned. */
-  async #endWaits(ended: readonly EndedWait[]): Promise<void> {
-    for (const { call, entry, message } of ended) {
-      if (entry.state === "waiting") {
-        call.entry = { ...entry, dueAt: undefined };
-        this.#unstarted.push(call);
-      } else if (message === undefined) this.#spawn(this.#record(call, entry));
-      else await this.#record(call, entry, [`m:${message.number}`, ""]);
+    for (const call of calls) {
+      const { request, entry, isStopping } = call;
+      const deadline = request.kind === "children" && entry.dueAt === undefined ? request.deadline : undefined;
+      if (deadline !== undefined && isStopping !== true) open.deadlines.set(call, deadline);
     }
+    if (waiting.isStale || open.deadlines.size > 0 || (isCancelDue && this.#cancel.place === undefined)) {
+      return this.#poll(parts);
+    }
+    const cancel = isCancelDue ? this.#cancel.place : undefined;
+    const ended = waiting.takeEnded({ isStoring: tasks.storing > 0, hasTasks, cancel });
+    return ended.length > 0 && open.end(ended);
   }
 
-  /** Makes every pending step throw, once the running ones have ended. The steps after that are clean-up steps. */
-  async #cancelPending(reason: string): Promise<void> {
-    const pending = [...this.#unstarted, ...this.#waiting.calls, ...this.#lost];
-    // The handler would not notice a cancellation that only the loser of a race throws.
-    if (this.#tasks > 0 || pending.every(hasLost)) return await this.#idle(Number.POSITIVE_INFINITY);
-    const { host } = this.#source;
-    await Promise.all(
-      pending.flatMap(({ entry }) => (entry.child === undefined ? [] : host.cancelChild(entry.child, reason))),
-    );
-    this.#unstarted = [];
-    this.#waiting.calls.clear();
-    this.#lost.clear();
-    this.#deadlines.clear();
-    this.#cancel = undefined;
-    this.#isCleaningUp = true;
-    const mark: Change = ["cancelled", bytesOf(cancelledError(reason).details["reason"] as string)];
-    this.#opened.journal.fields.set(...mark);
-    const writes = pending.map((call, at) =>
-      this.#record(call, { ...call.entry, state: "cancelled" }, ...(at === pending.length - 1 ? [mark] : [])),
-    );
-    await Promise.all(writes);
+  /** Moves a pending cancellation on. It is thrown once no shield is open and all work has stopped. */
+  #throwCancel({ tasks, open, ledger, state }: RunParts): boolean {
+    if (tasks.count === 0 && open.stopWaits()) return true;
+    if (this.root.shields > 0) return false;
+    const isStill = tasks.count + this.#waiting.calls.size === 0;
+    if (isStill && open.hasHeld) {
+      this.#cancel.order = ledger.nextOrder;
+      return true;
+    }
+    // A handler that is busy outside its steps, or a function that uses the handler's signal, can only be aborted.
+    if (tasks.isAborting || (isStill && !state.position.isReplaying)) this.#source.onCancel(this.#cancel.error);
+    return false;
   }
 
-  async #startOver(data: unknown): Promise<void> {
-    this.#abortRunning(new EchoMQError("cancelled", "The job is restarting"));
-    if (this.#tasks > 0) return await this.#idle(Number.POSITIVE_INFINITY);
-    const isReleased = await this.#source.host.restart(data);
-    this.#stop = { error: isReleased ? new ParkedError() : cancelledError(this.#cancel ?? "") };
-  }
-
-  async #suspend(): Promise<void> {
+  /** Waits for the next change: as a suspended job if nothing is running. */
+  async #rest(parts: RunParts): Promise<void> {
+    if (this.#waiting.calls.size === 0 || parts.tasks.adding > 0) return await this.#idle(NEVER);
+    const { pollInMs } = this.#waiting;
+    if (pollInMs === 0 || this.#waiting.isStale) return await this.#poll(parts);
+    if (parts.tasks.count + this.#sideCalls > 0 || this.#mustLinger(parts)) return await this.#idle(pollInMs);
+    const accepted = this.#acceptCancel(parts);
+    if (accepted !== undefined) return await accepted;
     const calls = this.#names.size;
-    if (!(await this.#source.host.suspend(this.#waiting.suspension))) return this.#waiting.setStale(true);
-    this.#stop = { error: new ParkedError() };
-    this.#suspendedAt = calls;
-    if (this.#mustYield) this.#noteActivity();
+    if (await parts.host.suspend(this.#waiting.suspension)) {
+      this.#finish({ error: new ParkedError() });
+      this.#suspendedAt = calls;
+      if (this.#mustYield) this.#noteActivity();
+      return;
+    }
+    if (this.#cancel.isPending) await this.#idle(DECLINED_MS);
+    this.#waiting.isStale = true;
+  }
+
+  /** Lets the server release a job whose cancellation has to wait. Returns the write, if one is needed. */
+  #acceptCancel({ ledger, tasks }: RunParts): Promise<void> | undefined {
+    const { fields } = ledger.journal;
+    if (this.#cancel.reason === undefined || fields.has("cancelled") || fields.has("cancel_seen")) return undefined;
+    return tasks.save([ledger.mark("cancel_seen", "1")]);
+  }
+
+  /** Restarts the job, or lets it wait for its children on the server. */
+  async #release(parts: RunParts, call: StepCall): Promise<void> {
+    const { tasks, open, host } = parts;
+    const { request } = call;
+    if (request.kind === "restart") tasks.abortRunning(() => new EchoMQError("cancelled", "The job is restarting"));
+    if (tasks.count > 0) return await this.#idle(NEVER);
+    open.releasing = undefined;
+    if (open.fateOf(call) !== "go") return open.add(call);
+    if (request.kind === "restart") {
+      if (await host.restart(request.data)) return this.#finish({ error: new ParkedError() });
+      await this.#poll(parts);
+      return open.add(call);
+    }
+    await this.#acceptCancel(parts);
+    try {
+      if (request.kind === "children") await request.park();
+      open.endChildren(call, { ...call.entry, state: "completed" });
+    } catch (error) {
+      this.#reject(call, error);
+      if (error instanceof ParkedError) this.halt(error);
+    }
   }
 
   /** Whether an earlier run found that the handler goes on by itself from here. */
-  #mustLinger(): boolean {
-    if (this.#names.size > counterOf(this.#opened.journal, "busy")) return false;
+  #mustLinger({ ledger, state }: RunParts): boolean {
+    if (state.phase === "undoing" || this.#names.size > counterOf(ledger.journal, "busy")) return false;
     const now = this.#source.ports.clock.now();
     this.#lingerUntil ??= now + LINGER_MS_MAX;
     return now < this.#lingerUntil;
-  }
-
-  /** The handler called a step or ended. */
-  #noteProgress(): void {
-    this.#unsettled += 1;
-    this.#noteActivity();
   }
 
   /**
@@ -398,56 +529,45 @@ export class StepRun {
    * later than it starts it, and nothing else would resume the job in time.
    */
   #noteActivity(): void {
-    this.#mustYield = true;
     this.#lingerUntil = undefined;
-    this.#wake?.();
+    this.#noteChange();
     if (this.#suspendedAt !== undefined) this.#source.host.resume(this.#suspendedAt).catch(() => {});
     this.#suspendedAt = undefined;
   }
 
-  #assertNotNested(name: string): void {
-    const outer = RunningStep.enclosing(this);
-    if (outer !== undefined)
-      throw invalidStep(name, `was called inside step ${JSON.stringify(outer)}. Steps cannot be nested.`);
-  }
-
-  #spawn(task: Promise<void>): void {
-    this.#tasks += 1;
-    void task
-      .catch((error: unknown) => this.#halt(error))
-      .finally(() => {
-        this.#tasks -= 1;
-        this.#wake?.();
-      });
-  }
-
-  #halt(error: unknown): void {
-    this.#stop ??= { error };
-    this.#abortRunning(isEchoMQError(error) ? error : new EchoMQError("closing", "The job is being requeued"));
+  /** Lets the code that a change has set off run before the loop decides again. */
+  #noteChange(): void {
+    this.#mustYield = true;
     this.#wake?.();
   }
 
-  #abortRunning(reason: EchoMQError): void {
-    for (const step of this.#running) step.stop(reason);
-  }
-
-  #extendTimeout(): void {
-    let ms = 0;
-    for (const step of this.#running) {
-      ms = Math.max(ms, step.remainingMs);
-      if (ms === Number.POSITIVE_INFINITY) break;
-    }
-    this.#source.host.extendTimeout(ms);
+  #finish(ending: Ending): void {
+    this.#stop ??= ending;
+    const error = "error" in ending ? ending.error : undefined;
+    const isStop = isEchoMQError(error) && error.code !== "step_failed";
+    const unwanted = new EchoMQError("cancelled", "The handler ended without waiting for this step");
+    const reason = isStop
+      ? error
+      : error === undefined
+        ? unwanted
+        : new EchoMQError("closing", "The job is being requeued");
+    this.#parts?.tasks.abortRunning(() => reason);
+    this.#wake?.();
   }
 
   /** Waits until something happens, for at most `ms`. */
   #idle(ms: number): Promise<void> {
     return new Promise((resolve) => {
-      const timer = ms === Number.POSITIVE_INFINITY ? undefined : this.#source.ports.clock.after(ms, resolve);
+      const timer = ms === NEVER ? undefined : this.#source.ports.clock.after(ms, resolve);
       this.#wake = () => {
         timer?.cancel();
         resolve();
       };
     });
   }
+}
+
+/** Whether the server can wait for this step's children without the journal. */
+function waitsOnlyForChildren({ entry, isStopping }: StepCall): boolean {
+  return entry.kind === "children" && entry.dueAt === undefined && isStopping !== true;
 }

@@ -36,8 +36,8 @@ export function traceWork(begin: BeginStep | undefined, step: Parameters<BeginSt
 
 /** Records the span of a sleep, wait or call that has ended. */
 export function traceEnded(begin: BeginStep | undefined, name: string, entry: StepEntry): void {
-  if (begin === undefined) return;
   const { kind, state, startedAt } = entry;
+  if (begin === undefined || (kind !== "sleep" && kind !== "wait" && kind !== "call")) return;
   const error = state === "failed" ? stepFailed(name, entry) : undefined;
   const outcome = error !== undefined ? "threw" : state === "cancelled" ? "put-off" : "returned";
   unlessThrown(() => begin({ name, kind, attempt: 1, startedAt })?.end({ outcome, error }));

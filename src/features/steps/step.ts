@@ -17,8 +17,21 @@ export interface StepContext {
   readonly attempt: number;
 }
 
+/** The argument of an undo. Its `key` differs from that of its step. */
+export interface UndoContext<Result = unknown> extends StepContext {
+  /** The step's result, or `undefined` if the step started but stored none. Its effect may still have happened. */
+  readonly result: Result | undefined;
+  /** The idempotency key that the step had. */
+  readonly stepKey: string;
+}
+
+/** Reverses a step's effect. It must tolerate work that never happened. */
+export type Undo<Result = unknown> = (context: UndoContext<Result>) => unknown;
+
 /** Options of {@link Step.run}. The defaults are the job's. */
-export interface StepRunOptions {
+export interface StepRunOptions<Result = unknown> {
+  /** Runs before the job dies, or when the step's branch loses a race. It gets the same options as its step. */
+  readonly undo?: Undo<Result> | undefined;
   /** How often the step may fail, including the first run. */
   readonly attempts?: number | undefined;
   /** The delay before each retry. */
@@ -26,6 +39,22 @@ export interface StepRunOptions {
   /** The time limit of one attempt; 0 for none. */
   readonly timeout?: Duration | undefined;
 }
+
+/** Options of {@link Step.call}. */
+export interface StepCallOptions<Result = unknown> {
+  /** Like the `undo` of {@link Step.run}, but runs only if the child completed. */
+  readonly undo?: Undo<Result> | undefined;
+  /** How long the child may take, or until when. It is then cancelled, and the step throws. Default: no limit. */
+  readonly deadline?: Duration | Date | undefined;
+}
+
+/** The branches of {@link Step.race} by name. */
+export type RaceBranches = Readonly<Record<string, (step: Step) => unknown>>;
+
+/** The result of {@link Step.race}. Checking `winner` narrows `value`. */
+export type RaceResult<Branches extends RaceBranches> = {
+  [Name in keyof Branches & string]: { readonly winner: Name; readonly value: Awaited<ReturnType<Branches[Name]>> };
+}[keyof Branches & string];
 
 /** Options of {@link Step.wait}. */
 export interface StepWaitOptions<Name extends string = string> {
@@ -53,7 +82,11 @@ export interface Step {
    *
    * @throws EchoMQError `step_failed` once the step has used its attempts. `cause` is a copy of the last error.
    */
-  run<Result>(name: string, work: (context: StepContext) => Result, options?: StepRunOptions): Promise<Awaited<Result>>;
+  run<Result>(
+    name: string,
+    work: (context: StepContext) => Result,
+    options?: StepRunOptions<NoInfer<Awaited<Result>>>,
+  ): Promise<Awaited<Result>>;
   /** Suspends the job for a duration, or until a date by the server's clock. */
   sleep(name: string, until: Duration | Date): Promise<void>;
   /** Suspends the job until a message from `queue.send` arrives. Earlier messages are kept for it. */
@@ -69,9 +102,28 @@ export interface Step {
   /**
    * Adds a child job, suspends this job until it finishes, and returns its result.
    *
-   * @throws EchoMQError `step_failed` if the child is invalid, dies or is removed.
+   * @throws EchoMQError `step_failed` if the child is invalid, dies, is removed or misses its deadline.
    */
-  call<Result = unknown>(name: string, job: FlowJob): Promise<Result>;
-  /** Runs the handler again with an empty journal, and with `data` if given. Buffered messages stay. Never resolves. */
+  call<Result = unknown>(name: string, job: FlowJob, options?: StepCallOptions<Result>): Promise<Result>;
+  /**
+   * Runs the branches together, and stores which one returns or throws first. The steps of the others throw
+   * `cancelled`, their children are cancelled, and their undos run before the race ends.
+   *
+   * @throws the winner's error; EchoMQError `step_failed` if an undo fails.
+   */
+  race<Branches extends RaceBranches>(name: string, branches: Branches): Promise<RaceResult<Branches>>;
+  /** Runs steps that a cancellation must not interrupt. It waits until `work` has ended. */
+  shield<Result>(work: (step: Step) => Result): Promise<Awaited<Result>>;
+  /**
+   * Runs the handler again with an empty journal, and with `data` if given. Buffered messages stay, and undos are
+   * discarded. Never resolves.
+   */
   restart(data?: unknown): Promise<never>;
+  /**
+   * Calls `listener` if this run ends before the handler does, as at a suspension, which runs no `finally` block.
+   * Returns a function that removes the listener.
+   */
+  onSuspend(listener: () => unknown): () => void;
+  /** Whether the handler is repeating code that an earlier run has passed. It is `false` inside a step's function. */
+  readonly isReplaying: boolean;
 }

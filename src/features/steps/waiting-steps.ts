@@ -1,23 +1,27 @@
 /**
- * The steps of a run that wait for a time, a message or a child, and the decision which of them have ended.
+ * The steps of a run that wait for a time, a message or children, and the decision which of them have ended.
  *
  * Decisions use one snapshot of the server's time and signals, and follow the order in which things happened. A job
  * that resumes late therefore takes the same branch as one that resumes at once.
  */
 
 import type { Clock } from "../../core/engine/ports.ts";
-import { textOf } from "../../protocol/bytes.ts";
 import { PARKED_AT } from "../../protocol/score.ts";
+import { endedCall } from "./child-outcome.ts";
 import type { Message, StepEntry } from "./journal.ts";
-import type { StepCall } from "./step-call.ts";
-import type { Signals, Suspension } from "./step-commands.ts";
-import { withFailure } from "./step-errors.ts";
+import { hasChildren, type StepCall } from "./step-call.ts";
+import type { CancelPlace, PollRequest, Signals, Suspension } from "./step-commands.ts";
 
 /** How often a job that stays active looks for messages and child outcomes. Messages are also announced. */
 const MESSAGE_POLL_MS = 1000;
 const CHILD_POLL_MS = 100;
 
-/** A wait that has ended. The entry of a function whose backoff is over still has the state `waiting`. */
+const NEVER = Number.POSITIVE_INFINITY;
+
+/**
+ * A wait that has ended. The entry is still `waiting` if the step goes on: a function's backoff is over, a call has
+ * missed its deadline, or a required child has failed.
+ */
 export interface EndedWait {
   readonly call: StepCall;
   readonly entry: StepEntry;
@@ -25,19 +29,32 @@ export interface EndedWait {
   readonly message?: Message;
 }
 
+/** What else the run is doing. */
+export interface RunActivity {
+  /** Outcomes are being written, and will be delivered before any that ends now. */
+  readonly isStoring: boolean;
+  readonly hasTasks: boolean;
+  /** The place of a cancellation that has not been thrown. Outside shields, what happened later ends no wait. */
+  readonly cancel: CancelPlace | undefined;
+}
+
 /** The waiting steps of one run. */
 export class WaitingSteps {
   readonly calls: Set<StepCall> = new Set();
   /** The number of the last message that was read. */
   seen = 0;
+  /** Whether the snapshot is out of date, and no new one has been requested. */
+  isStale = true;
   readonly #clock: Clock;
   #messages: Message[] = [];
   #children: Signals["children"] = new Map();
+  #ownChildren: Signals["ownChildren"];
   #version = 0;
   /** The snapshot's server time, and the client time at which it arrived. */
   #serverAt = 0;
   #clientAt = 0;
-  #isStale = true;
+  /** How late the run is: the time between the latest event that it has reacted to and its reaction. */
+  #lagMs = NEVER;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -48,108 +65,130 @@ export class WaitingSteps {
     return this.#serverAt + this.#clock.now() - this.#clientAt;
   }
 
-  get childIds(): string[] {
-    return [...this.calls].flatMap(({ entry }) => entry.child?.id ?? []);
+  get pollRequest(): PollRequest {
+    const calls = [...this.calls];
+    const childIds = calls.flatMap(({ entry }) => entry.child?.id ?? []);
+    return {
+      seen: this.seen,
+      childIds,
+      wantsTimes: calls.length > 1 || calls.some(({ entry }) => entry.dueAt !== undefined),
+      wantsOwnChildren: calls.some(({ entry }) => entry.kind === "children"),
+    };
   }
 
   /** The ms until a new snapshot is needed. */
   get pollInMs(): number {
-    let ms = Number.POSITIVE_INFINITY;
-    for (const { entry } of this.calls) {
-      if (entry.dueAt !== undefined) ms = Math.min(ms, entry.dueAt - this.#serverAt);
-      ms = Math.min(ms, entry.kind === "call" ? CHILD_POLL_MS : MESSAGE_POLL_MS);
+    let ms = NEVER;
+    for (const call of this.calls) {
+      const dueInMs = dueAtOf(call) - this.#serverAt;
+      // A wait that is already due is being held back, and is looked at again soon.
+      ms = Math.min(ms, dueInMs > 0 ? dueInMs : CHILD_POLL_MS, hasChildren(call) ? CHILD_POLL_MS : MESSAGE_POLL_MS);
     }
-    if (this.#isStale && this.calls.size > 0) return 0;
     return Math.max(0, ms - Math.abs(this.#clock.now() - this.#clientAt));
   }
 
   get suspension(): Suspension {
     const names = new Set<string>();
-    let [dueAt, hasChildren] = [PARKED_AT, false];
-    for (const { entry, request } of this.calls) {
-      dueAt = Math.min(dueAt, entry.dueAt ?? PARKED_AT);
-      hasChildren ||= entry.kind === "call";
-      if (request.kind === "wait") for (const name of request.names) names.add(name);
+    let dueAt = PARKED_AT;
+    for (const call of this.calls) {
+      dueAt = Math.min(dueAt, dueAtOf(call));
+      if (call.request.kind === "wait") for (const name of call.request.names) names.add(name);
     }
-    return { version: this.#version, dueAt, hasChildren, messages: [...names] };
+    return { version: this.#version, dueAt, hasChildren: [...this.calls].some(hasChildren), messages: [...names] };
   }
 
-  /** Records that the snapshot is out of date, or that a new one has been requested. */
-  setStale(isStale: boolean): void {
-    this.#isStale = isStale;
-  }
-
-  update({ now, version, messages, children }: Omit<Signals, "cancel">): void {
+  update({ now, version, messages, children, ownChildren }: Omit<Signals, "cancel" | "cancelPlace">): void {
     this.#serverAt = now;
     this.#clientAt = this.#clock.now();
     this.#version = version;
     this.#children = children;
+    this.#ownChildren = ownChildren;
     this.#messages.push(...messages);
     this.seen = Math.max(this.seen, messages.at(-1)?.number ?? 0);
   }
 
+  /** Notes that a function starts. If no wait has ended before it, the run is not late. */
+  noteWork(): void {
+    if (this.#lagMs === NEVER) this.#lagMs = 0;
+  }
+
   /**
-   * Removes and returns the waits that have ended, earliest first. It stops after one message, because the handler's
-   * reaction decides which wait should get the next. A wait in a race gets its message only once every earlier outcome
-   * is delivered, because one of them may win. `isStoring` says that some are still being written.
+   * Removes and returns the waits that have ended, earliest first. It stops after a message, because the handler's
+   * reaction decides which wait should get the next. A wait in a race ends alone, once every earlier outcome is
+   * delivered. If the run is late, it also leaves the other branches as much time as they would have had.
    */
-  takeEnded(isStoring: boolean): EndedWait[] {
-    const ended = [...this.calls].flatMap((call) => this.#endOf(call) ?? []).sort(byTime);
-    const firstMessage = ended.findIndex(({ message }) => message !== undefined);
-    const mayLose = (isStoring || firstMessage > 0) && ended[firstMessage]?.call.outcome.hasRival;
-    if (firstMessage >= 0) ended.length = mayLose ? firstMessage : firstMessage + 1;
-    for (const { call, message } of ended) {
+  takeEnded({ isStoring, hasTasks, cancel }: RunActivity): EndedWait[] {
+    const all = [...this.calls].flatMap((call) => this.#endOf(call, call.scope.isShielded ? undefined : cancel) ?? []);
+    const ended: EndedWait[] = [];
+    for (const wait of all.sort(byTime)) {
+      const { call, at, message } = wait;
+      const isRacing = call.scope.isRacing || call.outcome.hasRival;
+      const isEarly = hasTasks && at > this.now - this.#lagMs;
+      if (isRacing && (isStoring || isEarly || ended.length > 0)) break;
+      ended.push(wait);
       this.calls.delete(call);
+      this.#lagMs = Math.max(0, Math.min(this.#lagMs, this.now - at));
       if (message !== undefined) this.#messages = this.#messages.filter((other) => other !== message);
+      if (isRacing || message !== undefined) break;
     }
     return ended;
   }
 
-  #endOf(call: StepCall): EndedWait | undefined {
+  #endOf(call: StepCall, cancel: CancelPlace | undefined): EndedWait | undefined {
+    const ended = call.isStopping === true ? this.#endOfStopping(call) : this.#endOfWaiting(call, cancel);
+    // A child that completed has had its effect, so the handler must hear of it, as of a function that returned.
+    const isExempt = call.isStopping === true || ended?.message !== undefined || isCompletedCall(ended);
+    if (ended === undefined || cancel === undefined || isExempt) return ended;
+    // In the same millisecond, the cancellation is what ended the children.
+    return ended.at < cancel.at || (ended.at === cancel.at && !hasChildren(call)) ? ended : undefined;
+  }
+
+  #endOfWaiting(call: StepCall, cancel: CancelPlace | undefined): EndedWait | undefined {
     const { entry, request } = call;
-    const { dueAt = Number.POSITIVE_INFINITY } = entry;
-    if (request.kind === "call") return this.#endOfCall(call);
+    const dueAt = dueAtOf(call);
+    const outcome = this.#children.get(entry.child?.id ?? "");
+    const childAt = outcome?.at ?? Math.min(dueAt, cancel?.at ?? 0);
+    if (outcome !== undefined && childAt <= dueAt) {
+      return { call, at: childAt, entry: endedCall(entry, outcome, this.#serverAt) };
+    }
+    if (request.kind === "children" && this.#ownChildren !== undefined && this.#ownChildren.state !== "open") {
+      const { state, at } = this.#ownChildren;
+      return { call, at, entry: state === "done" ? { ...entry, state: "completed" } : entry };
+    }
     if (request.kind === "wait") {
       const message = this.#messages.find(({ name, sentAt }) => request.names.includes(name) && sentAt <= dueAt);
-      if (message !== undefined) {
-        const result = message.data === "" ? undefined : message.data;
-        return {
-          call,
-          at: message.sentAt,
-          message,
-          entry: { ...entry, state: "completed", message: message.name, result },
-        };
+      if (message !== undefined && message.number <= (cancel?.sent ?? NEVER)) {
+        const received = { message: message.name, result: message.data === "" ? undefined : message.data };
+        return { call, at: message.sentAt, message, entry: { ...entry, state: "completed", ...received } };
       }
     }
     if (dueAt > this.#serverAt) return undefined;
-    const state = ({ run: "waiting", sleep: "completed", wait: "timed_out" } as const)[request.kind];
+    const isTimeout = request.kind === "wait" || request.kind === "children";
+    const state = request.kind === "sleep" ? "completed" : isTimeout ? "timed_out" : "waiting";
     return { call, at: dueAt, entry: { ...entry, state } };
   }
 
-  /** A parent does not record when a child finished, so a child that has finished beats every timer. */
-  #endOfCall(call: StepCall): EndedWait | undefined {
+  /** The entry is `completed` if a call's child completed after all, and otherwise still `waiting`. */
+  #endOfStopping(call: StepCall): EndedWait | undefined {
     const { entry } = call;
+    const at = this.#serverAt;
     const outcome = this.#children.get(entry.child?.id ?? "");
-    if (outcome === undefined) return undefined;
-    const { isDone, value } = outcome;
-    // A child without a result reports its ID.
-    if (isDone)
-      return {
-        call,
-        at: 0,
-        entry: { ...entry, state: "completed", result: NO_RESULT.test(value) ? undefined : value },
-      };
-    const [headline = "", ...frames] = textOf(value).split("\n");
-    const [, name = "Error", message = headline] = /^(\w*Error): (.*)$/.exec(headline) ?? [];
-    const error = { name, message, stack: frames.length > 0 ? frames.join("\n") : undefined };
-    const failure = { startedAt: entry.startedAt, finishedAt: this.#serverAt, error };
-    return { call, at: 0, entry: { ...withFailure(entry, failure), state: "failed" } };
+    if (outcome?.isDone === true) return { call, at, entry: endedCall(entry, outcome, at) };
+    const hasEnded = entry.kind === "children" ? this.#ownChildren?.openCount === 0 : outcome !== undefined;
+    if (hasEnded || entry.stopBy === undefined) return { call, at, entry };
+    return entry.stopBy <= at ? { call, at, entry: { ...entry, abandoned: true } } : undefined;
   }
 }
 
-const NO_RESULT = /^JOB[0-9A-Za-z]{11}$/;
+function dueAtOf({ entry, isStopping }: StepCall): number {
+  return (isStopping === true ? entry.stopBy : entry.dueAt) ?? NEVER;
+}
 
-/** Of two waits for one message, the later call gets it: the earlier one may have lost a race unnoticed. */
+function isCompletedCall(ended: EndedWait | undefined): boolean {
+  return ended?.entry.kind === "call" && ended.entry.state === "completed";
+}
+
+/** Of two waits for one message, the later call gets it: the older wait may belong to a finished `Promise.race`. */
 function byTime(a: EndedWait, b: EndedWait): number {
   const byMessage = (a.message?.number ?? PARKED_AT) - (b.message?.number ?? PARKED_AT);
   return (

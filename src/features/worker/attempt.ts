@@ -26,6 +26,17 @@ export interface Expiry {
   readonly at: number;
 }
 
+/** What an attempt needs from its handler's context. */
+export interface AttemptContext {
+  /** Whether the handler may have noticed an abort. */
+  readonly isWatched: boolean;
+  abort(reason: EchoMQError): void;
+  /** Tells a job with steps of its cancellation. */
+  cancel(reason: EchoMQError): void;
+  /** The run of a handler in this thread, if its job may have steps. */
+  stepsIfAny?(): StepRun | undefined;
+}
+
 /** One claim of a job. */
 export class Attempt {
   readonly claimed: TurnJob;
@@ -53,8 +64,7 @@ export class Attempt {
   /** The first reason for aborting the handler. */
   stopReason: EchoMQError | undefined;
   job: WorkerJob | undefined;
-  /** `isWatched`: the handler may have noticed an abort. */
-  context: { readonly isWatched: boolean; abort(reason: EchoMQError): void } | undefined;
+  context: AttemptContext | undefined;
   /** The timer for the job's expiry, the handler's timeout or the grace period after it. */
   timer: Timer | undefined;
 
@@ -67,6 +77,16 @@ export class Attempt {
   journal: { readonly reply: Reply; readonly sentAt: number } | undefined;
   /** Why a job with steps was cancelled. Unlike a stop, that lets the handler go on to clean up. */
   cancelReason: EchoMQError | undefined;
+  /** The `lastError` of a job whose steps have decided that it dies. */
+  deathText: Bytes | undefined;
+  /** Whether the job is cleaning up before it dies. */
+  isDying = false;
+  /** Whether the job may have messages that no wait has taken. */
+  mayHaveUnread = false;
+  /** How many calls of its steps are waiting for the server. */
+  stepCalls = 0;
+  /** Calls a function in the async context of the handler's span. */
+  inSpan: (<Result>(action: () => Result) => Result) | undefined;
   /** Ends the span of a traced handler that will never return. */
   endSpan: ((error: unknown) => void) | undefined;
 
@@ -98,6 +118,7 @@ export class Attempt {
   /** A message has arrived, which a journal that was read earlier lacks. */
   noteMessage(): void {
     this.journal = undefined;
+    this.mayHaveUnread = true;
     this.steps?.notify();
   }
 

@@ -42,6 +42,7 @@ import { HandlerCalls } from "./handler/handler-calls.ts";
 import type { HandlerHost } from "./handler/handler-host.ts";
 import { HandlerRunner } from "./handler/handler-runner.ts";
 import type { HandlerTable } from "./handler/handler-table.ts";
+import { warnOfUnread } from "./handler/unread-messages.ts";
 import { LeaseKeeper } from "./lease/lease-keeper.ts";
 import { type PoisonHook, PoisonReporter } from "./lease/poison-reporter.ts";
 import { StalledJobSweeper } from "./lease/stalled-job-sweeper.ts";
@@ -201,6 +202,7 @@ export class WorkerParts {
       // Only JSON has default data.
       writesJson: codec.defaultData() !== undefined,
       isTraced: telemetry !== undefined,
+      allowsSteps: !isSharedMode(this.#engine),
     });
   }
 
@@ -273,6 +275,8 @@ export class WorkerParts {
         const onOpen = () => this.loop.expectSteps();
         return new AttemptSteps({ ...family, settings: this.#settings, schemas, runner, onOpen }, attempt, overrides);
       },
+      allowsSteps: !isSharedMode(this.#engine),
+      onUnread: (attempt) => warnOfUnread(this.#engine, this.#options.queue, attempt, this.#reporter.log),
       isBatchDone: ({ id }) => isBatchDone(this.#engine, this.#options.queue, id),
       onSettled: (attempt) => this.loop.settle(attempt),
       onDropped: (attempt) => this.loop.drop(attempt),

@@ -23,6 +23,7 @@ export interface Run {
   readonly claimed: Omit<TurnJob, "payload">;
   readonly data: unknown;
   readonly trace: Record<string, string> | undefined;
+  readonly allowsSteps: boolean;
 }
 
 /** Calls a method of the real job, or of its children or steps, in the worker. */
@@ -62,7 +63,8 @@ export type ToSandbox =
   | Load
   | Run
   | ({ readonly emq: "reply"; readonly call: number } & Outcome)
-  | { readonly emq: "abort"; readonly reason: PackedError }
+  /** `cancel` is for a job with steps, which goes on to clean up. */
+  | { readonly emq: "abort" | "cancel"; readonly reason: PackedError }
   | { readonly emq: "exit" };
 
 /** A message from a sandbox. */

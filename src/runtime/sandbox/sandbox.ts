@@ -91,6 +91,7 @@ export class Sandbox {
         claimed: { ...claimed, bytes: "" },
         data: job.data,
         trace: task.trace,
+        allowsSteps: this.#owner.worker.allowsSteps,
       });
     } catch (cause) {
       task.reject(new EchoMQError("invalid_payload", `Cannot send the job's data to a sandbox: ${causeText(cause)}`));
@@ -105,8 +106,9 @@ export class Sandbox {
   /** Aborts the handler's signal, and kills the sandbox if the handler outlasts the grace period. */
   abort(task: Task, reason: unknown): void {
     if (task !== this.#task) return;
-    this.#child.send({ emq: "abort", reason: packError(reason) });
-    if (task.run.isCleaningUp()) return;
+    const isCleaningUp = task.run.isCleaningUp();
+    this.#child.send({ emq: isCleaningUp ? "cancel" : "abort", reason: packError(reason) });
+    if (isCleaningUp) return;
     this.#killAfter(this.#owner.worker.stopGraceMs, "was stopped because its handler ignored the abort signal");
   }
 
@@ -166,7 +168,7 @@ export class Sandbox {
       const stepCall = target === "steps" ? this.#steps.serve({ run, method, args }, task?.run) : undefined;
       if (stepCall !== undefined) return this.#child.send({ emq: "reply", call, value: await stepCall });
       if (task === undefined) throw new EchoMQError("lease_lost", `Cannot call ${method} after the handler has ended`);
-      const object = target === "job" ? task.run.job : task.run.context.children;
+      const object = target === "job" ? task.run.job : task.run.children();
       const value: unknown = await Reflect.apply(Reflect.get(object, method) as () => unknown, object, args);
       this.#child.send({ emq: "reply", call, value });
     } catch (error) {

@@ -7,12 +7,14 @@ import { dueIn } from "../bound.ts";
 import { checkPark } from "../check/flow/park.generated.ts";
 import { deadPolicy } from "../logic/finish/retention.ts";
 import { kill } from "../logic/retry/requeue.ts";
+import { resumeNow } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, type Change, endChange, noteDue } from "../store/change.ts";
 import { toAwaiting } from "../store/destination.ts";
 import { FAILED_CHILD, FAILED_ERROR, firstChildFailure, openChildCount } from "../store/flows/children.ts";
-import { JOB_DEFERRED, JOB_LANE, judge, readHolder } from "../store/holder.ts";
-import { clearField, countOf, writeField } from "../store/job.ts";
+import { JOB_CANCEL, JOB_DEFERRED, JOB_LANE, judge, readHolder } from "../store/holder.ts";
+import { clearField, countOf, readField, writeField } from "../store/job.ts";
+import { hasStarted, hasUnseenCancel } from "../store/journal.ts";
 import { jobKey } from "../store/keys.ts";
 import { holdLane } from "../store/lanes/lane-hold.ts";
 import { fromLease } from "../store/origin.ts";
@@ -47,10 +49,10 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const failure = firstChildFailure(s, row);
   if (failure.length > 0) {
     const policy = deadPolicy(s, args, 3);
-    kill(s, change, id, holder, failure[FAILED_ERROR], policy);
-    if (policy.deadCount > 0) writeField(s, row, "failed_child", failure[FAILED_CHILD]);
+    const isDead = kill(s, change, id, holder, failure[FAILED_ERROR], policy) === "dead";
+    if (policy.deadCount > 0 || !isDead) writeField(s, row, "failed_child", failure[FAILED_CHILD]);
     endChange(s, change);
-    return "dead";
+    return isDead ? "dead" : 1;
   }
   const left = openChildCount(s, row);
   // The flag applies to one wait, even if all children have finished.
@@ -69,6 +71,10 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     const lane = holder[JOB_LANE];
     writeField(s, row, "suspended", "1");
     if (lane !== false) holdLane(s, base, id, lane);
+  }
+  // A cancellation that arrived just before would otherwise wait for the children.
+  if (holder[JOB_CANCEL] !== false && hasStarted(readField(s, row, "steps")) && hasUnseenCancel(s, row)) {
+    resumeNow(s, change.base, id, change.isQueueOpen);
   }
   endChange(s, change);
   return 1;

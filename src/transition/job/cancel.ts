@@ -1,6 +1,6 @@
 /**
- * `CANCEL`: removes a waiting job, or marks an active one so that its holder stops. A waiting job that has stored steps
- * is marked and resumed, so that it can clean up.
+ * `CANCEL`: removes a waiting job, or marks an active one so that its holder stops. A waiting job that has started a
+ * step is marked and resumed, so that it can clean up. With `force`, a job that would be marked is dead at once.
  *
  * The worker is notified on `control`, or at its next lease renewal. Deletes before writing, so that it works at
  * `maxmemory`.
@@ -9,12 +9,20 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkCancel } from "../check/job/cancel.generated.ts";
 import { isSuccessor } from "../logic/deduplication/successor.ts";
+import { defaultPolicy } from "../logic/finish/retention.ts";
 import { DISCARDED_PREFIX } from "../logic/flow/parent.ts";
 import { discard } from "../logic/remove/erase.ts";
-import { hasStarted } from "../logic/steps/journal.ts";
+import { kill } from "../logic/retry/requeue.ts";
+import { beginCleanUp, CLEANING_UP, hasUndos } from "../logic/steps/clean-up.ts";
 import { resumeNow } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginChange, endChange } from "../store/change.ts";
 import { emitJobEvent, findAudience, notifyWorkers } from "../store/events.ts";
+import { readHolder } from "../store/holder.ts";
+import { readField, readFields, replaceField } from "../store/job.ts";
+import { hasStarted, noteCancel } from "../store/journal.ts";
+import { jobKey } from "../store/keys.ts";
+import { endHold } from "../store/lanes/lane-hold.ts";
 import { isOpen } from "../store/settings.ts";
 import { wakeIfClaimable } from "../store/wake.ts";
 
@@ -24,33 +32,51 @@ const LANE = 1;
 const DEDUP = 2;
 const STEPS = 3;
 
-/** Keys: row, active, base. Arguments: id, reason, optionally `fail`. Returns 1 marked, 2 removed, -1 otherwise. */
+/** Fails an active or pending job at once. Its undos, if it has any, are left for a retry of its clean-up. @cold */
+function killAtOnce(s: Server, base: Bytes, id: Bytes, reason: Bytes): void {
+  const row = jobKey(base, id);
+  const change = beginChange(s, base);
+  const lane = readField(s, row, "group");
+  const error = reason === "" ? "no reason was given" : reason;
+  if (hasUndos(s, row)) beginCleanUp(s, row, error);
+  const isCutShort = readField(s, row, "clean_up") === CLEANING_UP;
+  const text = isCutShort ? `the job was cancelled by force: ${error}` : error;
+  kill(s, change, id, readHolder(s, row), text, defaultPolicy());
+  if (lane !== false) endHold(s, base, id, lane);
+  endChange(s, change);
+}
+
+/**
+ * Keys: row, active, base. Arguments: id, reason, optionally `fail` and `force`. Returns 1 marked, 2 removed, 3 dead,
+ * or -1.
+ */
 export function cancel(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkCancel(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
-  const fields = call("HMGET", keys[0], "state", "group", "dedup", "steps");
+  const row = keys[0];
+  const base = keys[2];
+  const id = args[0];
+  const reason = args[1];
+  const fields = readFields(s, row, ["state", "group", "dedup", "steps"]);
   const state = fields[STATE];
-  const waits = state === "pending" || state === "scheduled" || state === "awaiting_children";
-  if (state !== "active" && !waits) return -1;
-  if (findAudience(s, keys[2]) > 0) {
-    emitJobEvent(s, keys[2], "cancelled", args[0], fields[DEDUP], ["state", state, "reason", args[1]]);
+  const isParked = state === "scheduled" || state === "awaiting_children";
+  if (state !== "active" && state !== "pending" && !isParked) return -1;
+  if (findAudience(s, base) > 0)
+    emitJobEvent(s, base, "cancelled", id, fields[DEDUP], ["state", state, "reason", reason]);
+  const open = state !== "active" && isOpen(s, base);
+  if (state !== "active" && !hasStarted(fields[STEPS])) {
+    const failure = reason === "" ? `${DISCARDED_PREFIX}cancelled` : `${DISCARDED_PREFIX}cancelled: ${reason}`;
+    discard(s, base, id, fields[LANE], fields[DEDUP], args.length > 2 ? failure : "");
+    if (fields[LANE] !== false) wakeIfClaimable(s, base, open);
+    return 2;
   }
-  if (state === "active") {
-    notifyWorkers(s, keys[2], "c", args[0]);
-    call("HDEL", keys[0], "cancel");
-    call("HSET", keys[0], "cancel", args[1]);
-    return 1;
-  }
-  const open = isOpen(s, keys[2]);
-  if (hasStarted(fields[STEPS])) {
-    call("HDEL", keys[0], "cancel");
-    call("HSET", keys[0], "cancel", args[1]);
-    if (state !== "pending" && !isSuccessor(s, keys[2], args[0])) resumeNow(s, keys[2], args[0], open);
-    return 1;
-  }
-  const failure = args[1] === "" ? `${DISCARDED_PREFIX}cancelled` : `${DISCARDED_PREFIX}cancelled: ${args[1]}`;
-  discard(s, keys[2], args[0], fields[LANE], fields[DEDUP], args.length > 2 ? failure : "");
-  if (fields[LANE] !== false) wakeIfClaimable(s, keys[2], open);
-  return 2;
+  if (state === "active") notifyWorkers(s, base, "c", id);
+  replaceField(s, row, "cancel", reason);
+  if (fields[STEPS] !== false) noteCancel(s, row);
+  // A job that waits for its predecessor cannot pass it, so it cleans up in its turn.
+  if (isParked && isSuccessor(s, base, id)) return 1;
+  if (isParked) resumeNow(s, base, id, open);
+  if (args.length < 4) return 1;
+  killAtOnce(s, base, id, reason);
+  return 3;
 }

@@ -5,11 +5,11 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRelease } from "../check/job/release.generated.ts";
 import { isSuccessor } from "../logic/deduplication/successor.ts";
-import { isSuspended, moveSleeps } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, endChange } from "../store/change.ts";
 import { toReadyWhenDue } from "../store/destination.ts";
 import { clearField, readFields } from "../store/job.ts";
+import { isSuspended, moveSleeps } from "../store/journal.ts";
 import { fromSchedule } from "../store/origin.ts";
 import { changeState } from "../store/state.ts";
 

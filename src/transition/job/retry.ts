@@ -28,7 +28,7 @@ export function failWith(
   const change = beginChange(s, base);
   const state = fail(s, change, id, holder, delay, max, error, policy);
   endChange(s, change);
-  return state;
+  return state === "dead" ? state : "scheduled";
 }
 
 /**

@@ -5,7 +5,8 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSread } from "../check/steps/sread.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { stepsKey } from "../store/keys.ts";
+import { readFields } from "../store/job.ts";
+import { readJournal } from "../store/journal.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -19,8 +20,8 @@ const STEPS = 2;
 export function sread(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSread(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const fields = s.call("HMGET", keys[0], "state", "cancel", "steps");
+  const fields = readFields(s, keys[0], ["state", "cancel", "steps"]);
   if (fields[STATE] === false) return -1;
-  const journal: Bytes[] = fields[STEPS] === false ? [] : s.call("HGETALL", stepsKey(keys[0]));
+  const journal: Bytes[] = fields[STEPS] === false ? [] : readJournal(s, keys[0]);
   return [s.now(), fields[CANCEL], fields[STATE], journal];
 }

@@ -6,17 +6,17 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSresume } from "../check/steps/sresume.generated.ts";
 import { resumeSteps } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { stepsKey } from "../store/keys.ts";
+import { readField } from "../store/job.ts";
+import { markJournal } from "../store/journal.ts";
 import { isOpen } from "../store/settings.ts";
 
 /** Keys: row, base. Arguments: id, token, calls. Returns 1, or 0 if that token did not make the latest suspension. */
 export function sresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSresume(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  if (s.call("HGET", keys[0], "steps") !== args[1]) return 0;
+  if (readField(s, keys[0], "steps") !== args[1]) return 0;
   const open = isOpen(s, keys[1]);
-  s.call("HDEL", stepsKey(keys[0]), "busy");
-  s.call("HSET", stepsKey(keys[0]), "busy", args[2]);
+  markJournal(s, keys[0], "busy", args[2]);
   resumeSteps(s, keys[1], args[0], open);
   return 1;
 }

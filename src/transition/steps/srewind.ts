@@ -4,25 +4,32 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSrewind } from "../check/steps/srewind.generated.ts";
-import { hasStarted } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { stepsKey } from "../store/keys.ts";
+import { readFields } from "../store/job.ts";
+import { hasStarted, hasStep, markJournal } from "../store/journal.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
 const STEPS = 1;
 
-/** Keys: row, base. Arguments: id, state, step or empty. Returns `ok`, `gone`, `wrong_state` or `no_step`. */
+/** The value of `from` that repeats only a failed clean-up. No step can have this name. */
+const FROM_CLEAN_UP = "{}";
+
+/**
+ * Keys: row, base. Arguments: id, state, step or empty, optionally `clean_up`. Returns `ok`, `gone`, `wrong_state` or
+ * `no_step`.
+ */
 export function srewind(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSrewind(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const journal = stepsKey(keys[0]);
+  const row = keys[0];
   const step = args[2];
-  const fields = s.call("HMGET", keys[0], "state", "steps");
+  const from = args.length > 3 ? FROM_CLEAN_UP : step;
+  const fields = readFields(s, row, ["state", "steps"]);
   if (fields[STATE] === false) return "gone";
   if (fields[STATE] !== args[1]) return "wrong_state";
-  if (step !== "" && (!hasStarted(fields[STEPS]) || s.call("HEXISTS", journal, `s:${step}`) === 0)) return "no_step";
-  s.call("HDEL", journal, "from");
-  if (step !== "") s.call("HSET", journal, "from", step);
+  if (from !== "" && !hasStarted(fields[STEPS])) return "no_step";
+  if (step !== "" && !hasStep(s, row, step)) return "no_step";
+  markJournal(s, row, "from", from);
   return "ok";
 }

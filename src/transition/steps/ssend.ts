@@ -1,19 +1,28 @@
 /**
  * `SSEND`: buffers a message for an unfinished job, and resumes the job if it waits for that name.
+ *
+ * With `any`, it resumes a suspended job whatever that waited for, because new code may wait for other names.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSsend } from "../check/steps/ssend.generated.ts";
-import { counterIn, createJournal, MESSAGE_BYTES_MAX, MESSAGES_MAX, ONLY_MESSAGES } from "../logic/steps/journal.ts";
 import { resumeSteps } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { notifyWorkers } from "../store/events.ts";
-import { sentKey, stepsKey } from "../store/keys.ts";
+import { readFields, wholeOr, writeField } from "../store/job.ts";
+import {
+  createJournal,
+  hasMessageKey,
+  hasStarted,
+  MESSAGE_BYTES_MAX,
+  MESSAGES_MAX,
+  ONLY_MESSAGES,
+  readJournalFields,
+  rememberMessageKey,
+  writeJournal,
+} from "../store/journal.ts";
 import { readPlace } from "../store/ready.ts";
 import { isOpen } from "../store/settings.ts";
-
-/** How many of a job's latest message keys are remembered. */
-const KEYS_MAX = 10000;
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -27,56 +36,52 @@ const BUFFERED_BYTES = 2;
 const VERSION = 3;
 const AWAITS = 4;
 
-/** Keys: row, base. Arguments: id, name, data, key. Returns `sent`, `duplicate`, `finished` or `gone`. */
+/** Keys: row, base. Arguments: id, name, data, key, optionally `any`. Returns `sent`, `duplicate`, `finished` or `gone`. */
 export function ssend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSsend(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const call = s.call;
   const row = keys[0];
   const base = keys[1];
   const key = args[3];
-  const fields = call("HMGET", row, "state", "steps", "group");
+  const fields = readFields(s, row, ["state", "steps", "group"]);
   const state = fields[STATE];
   if (state === false) return "gone";
   const isFirst = fields[STEPS] === false;
-  if (!isFirst && key !== "" && call("ZSCORE", sentKey(row), key) !== false) return "duplicate";
+  if (!isFirst && key !== "" && hasMessageKey(s, row, key)) return "duplicate";
   if (state === "dead" || state === "completed") return "finished";
   const journal: (Bytes | false)[] = isFirst
     ? [false, false, false, false, false]
-    : call("HMGET", stepsKey(row), "sent", "buffered", "buffered_bytes", "version", "awaits");
+    : readJournalFields(s, row, ["sent", "buffered", "buffered_bytes", "version", "awaits"]);
   const message = `${s.text(s.now())}\0${args[1]}\0${args[2]}`;
-  const buffered = counterIn(s, journal[BUFFERED]) + 1;
-  const bytes = counterIn(s, journal[BUFFERED_BYTES]) + message.length;
+  const buffered = wholeOr(s, journal[BUFFERED], 0) + 1;
+  const bytes = wholeOr(s, journal[BUFFERED_BYTES], 0) + message.length;
   if (buffered > MESSAGES_MAX || bytes > MESSAGE_BYTES_MAX) return s.error("EMQFULL messages of a job");
   const open = isOpen(s, base);
   const awaits = journal[AWAITS];
-  const resumes = awaits !== false && `\0${awaits}\0`.indexOf(`\0${args[1]}\0`) >= 0;
+  const isAwaited = awaits !== false && `\0${awaits}\0`.indexOf(`\0${args[1]}\0`) >= 0;
+  const resumes = isAwaited || (args.length > 4 && state === "scheduled" && hasStarted(fields[STEPS]));
   if (resumes) readPlace(s, base, fields[LANE]);
   if (state === "active") notifyWorkers(s, base, "m", args[0]);
   if (isFirst) {
     // This write comes first, so that a full server rejects the message.
-    call("HSET", row, "steps", ONLY_MESSAGES);
+    writeField(s, row, "steps", ONLY_MESSAGES);
     createJournal(s, row);
   }
-  const number = counterIn(s, journal[SENT]) + 1;
-  const version = counterIn(s, journal[VERSION]) + 1;
-  const field = `m:${s.text(number)}`;
-  call(
-    "HSET",
-    stepsKey(row),
-    field,
+  const number = wholeOr(s, journal[SENT], 0) + 1;
+  const version = wholeOr(s, journal[VERSION], 0) + 1;
+  writeJournal(s, row, [
+    `m:${s.text(number)}`,
     message,
     "sent",
-    number,
+    s.text(number),
     "buffered",
-    buffered,
+    s.text(buffered),
     "buffered_bytes",
-    bytes,
+    s.text(bytes),
     "version",
-    version,
-  );
-  if (key !== "") call("ZADD", sentKey(row), number, key);
-  if (key !== "" && call("ZCARD", sentKey(row)) > KEYS_MAX) call("ZREMRANGEBYRANK", sentKey(row), 0, 0);
+    s.text(version),
+  ]);
+  if (key !== "") rememberMessageKey(s, row, key, number);
   if (resumes) resumeSteps(s, base, args[0], open);
   return "sent";
 }

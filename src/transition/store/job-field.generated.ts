@@ -49,6 +49,7 @@ export type JobField =
   | "waiters"
   | "suspended"
   | "steps"
+  | "clean_up"
   | "awaited_by"
   | "failed_child"
   | "wait_until"

@@ -41,6 +41,15 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
   "Draining spares a workflow that is cleaning up": (difference) =>
     ["DRAIN", "GDRAIN", "CLEAN"].includes(difference.command) &&
     workflows(difference).some(({ before }) => "cancel" in before),
+  "A cancelled workflow that fails has its usual attempts": (difference) =>
+    ["RETRY", "NACK", "TURN"].includes(difference.command) &&
+    workflows(difference).some(({ before }) => "cancel" in before),
+  "A cancelled workflow does not wait for its children": (difference) =>
+    difference.command === "PARK" && workflows(difference).some(({ before }) => "cancel" in before),
+  "The death of a required child resumes a workflow": ({ stored }) =>
+    stored.some(
+      ({ name, changed }) => /^job:\w+:steps$/.test(name) && changed.includes("version") && changed.includes("c:"),
+    ),
   "The BullMQ backend records when a job becomes ready": ({ command, outcomes, stored }) =>
     ["PUT", "EDIT", "CYCLE"].includes(command) &&
     outcomes.length === 0 &&
@@ -57,4 +66,7 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */
-export const NEW_DATA: readonly { readonly key: RegExp; readonly field: RegExp }[] = [];
+export const NEW_DATA: readonly { readonly key: RegExp; readonly field: RegExp }[] = [
+  // When a child finished, which orders it among its parent's timers.
+  { key: /^job:\w+:steps$/, field: /^c:/ },
+];

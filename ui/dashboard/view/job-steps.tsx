@@ -21,7 +21,16 @@ interface Place {
 type StepProps = Place & { step: Step; state: string };
 
 const FILTERS: Record<Filter, string> = { all: "All", waiting: "Waiting", failures: "With failures" };
-const WAITS = { run: "Retrying", sleep: "Sleeping", wait: "Waiting", call: "Waiting" };
+const WAITS = {
+  run: "Retrying",
+  sleep: "Sleeping",
+  wait: "Waiting",
+  call: "Waiting",
+  undo: "Retrying",
+  children: "Waiting",
+  race: "Waiting",
+  restart: "Waiting",
+};
 const ENDS = {
   completed: ["Completed", "good"],
   timed_out: ["Timed out", "warn"],

@@ -315,9 +315,10 @@ export class TurnLoop {
     this.wakeUp();
   }
 
-  /** Requeues running jobs without waiting for their handlers. */
-  abandonRunning(): void {
+  /** Requeues running jobs without waiting for their handlers, except those that `spares` selects. */
+  abandonRunning(spares?: (attempt: Attempt) => boolean): void {
     for (const attempt of this.#held.atWork()) {
+      if (spares?.(attempt) === true) continue;
       attempt.timer?.cancel();
       if (attempt.isLost) {
         this.drop(attempt);

@@ -27,6 +27,8 @@ const COMPLETED: Judgement = { kind: "completed" };
  */
 export function judgeSettlement(attempt: Attempt, verdict: string | undefined, now: number): Judgement {
   const isOurOwn = attempt.wasSent && now < attempt.leaseUntil;
+  // The server has requeued the job instead, so that its undos run before it dies.
+  if (verdict === "clean_up") return { kind: "returned" };
   switch (attempt.op) {
     case "c":
     case "r":

@@ -19,11 +19,12 @@ import { type Child, placeOf } from "../../flow/flow-children.ts";
 import { type Flows, type KnownChild, POLICY_WORDS } from "../../flow/flow-commands.ts";
 import type { FlowJob } from "../../flow/flow-literal.ts";
 import { retryJob } from "../../flow/flow-retry.ts";
+import { readEach } from "../../flow/job-place.ts";
 import { assertValidUpdate } from "../../job/job-schema.ts";
 import type { JobOverrides } from "../../job/stored-options.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import type { CheckedSchemas } from "../../payload/schema.ts";
-import { cancelCall } from "../../steps/cancel-workflow.ts";
+import { cancelChild } from "../../steps/cancel-workflow.ts";
 import {
   type Change,
   counterOf,
@@ -36,6 +37,8 @@ import {
 import { JournalWriter } from "../../steps/journal-writer.ts";
 import { applyOperatorChanges } from "../../steps/operator-changes.ts";
 import {
+  type PollRequest,
+  readOwnChildren,
   type Signals,
   type Status,
   StepCommands,
@@ -44,7 +47,7 @@ import {
   storedJournalOf,
 } from "../../steps/step-commands.ts";
 import { cancelledError } from "../../steps/step-errors.ts";
-import type { OpenedJournal, StepHost } from "../../steps/step-host.ts";
+import type { Death, OpenedJournal, StepHost } from "../../steps/step-host.ts";
 import type { Attempt } from "../attempt.ts";
 import { inSharedTick } from "../claim/shared-tick.ts";
 import type { WorkerSettings } from "../worker-options.ts";
@@ -56,6 +59,9 @@ import { retryDelayMs } from "./settlement.ts";
 
 /** A journal that came with the claim is read again after this long, because it also tells the server's time. */
 const JOURNAL_AGE_MS_MAX = 50;
+
+/** The server gives a clean-up as many further attempts as its job had, but at least this many. */
+const CLEAN_UP_ATTEMPTS_MIN = 3;
 
 /** Dependencies of {@link AttemptSteps}. */
 export interface StepsSource {
@@ -103,25 +109,41 @@ export class AttemptSteps implements StepHost {
     if (attempt.stopReason !== undefined) throw attempt.stopReason;
     // Protocol 3 clients would delete a job without its journal, and retry one that was cancelled.
     if (isSharedMode(engine)) throw new EchoMQError("shared_mode", "Steps are not available in shared mode");
-    attempt.usesSteps = true;
-    this.#source.onOpen();
     const { attempts = settings.attempts } = this.#overrides;
-    const defaults = { attempts, timeoutMs: attempt.timeoutMs, stopGraceMs: settings.stopGraceMs };
-    if (attempt.claimed.token === 1) {
-      return { journal: parseJournal(new Map()), now: undefined, cancel: undefined, ...defaults };
-    }
-    const { journal, now, cancel } = await this.#call(() => this.#read());
-    this.#writeCount = counterOf(journal, "writes");
-    await Promise.all(applyOperatorChanges(journal).map((changes) => this.save(changes)));
-    return { journal, now, cancel, ...defaults };
+    const isFirstRun = attempt.claimed.token === 1;
+    const { journal, now, cancel } = isFirstRun
+      ? { journal: parseJournal(new Map()), now: undefined, cancel: undefined }
+      : await this.#readJournal();
+    attempt.isDying = journal.fields.has("dying");
+    return {
+      journal,
+      now,
+      cancel,
+      attempts,
+      timeoutMs: attempt.timeoutMs,
+      stopGraceMs: settings.stopGraceMs,
+      isLastAttempt:
+        attempt.failureNumber >= attempts + (attempt.isDying ? Math.max(attempts, CLEAN_UP_ATTEMPTS_MIN) : 0),
+      hasCrashed: attempt.claimed.stalled > 0,
+    };
+  }
+
+  noteUse(): void {
+    this.#attempt.usesSteps = true;
+    this.#source.onOpen();
+  }
+
+  async die({ text, cleanUp }: Death): Promise<void> {
+    if (cleanUp !== undefined) await this.save([["clean_up", cleanUp]]);
+    this.#attempt.deathText = text;
   }
 
   save(changes: readonly Change[]): Promise<void> {
     return this.#writer.save(changes);
   }
 
-  poll(seen: number, childIds: readonly string[]): Promise<Signals> {
-    return this.#call(() => this.#commands.poll(seen, childIds));
+  poll(request: PollRequest): Promise<Signals> {
+    return this.#call(() => this.#commands.poll(request));
   }
 
   async suspend(suspension: Suspension): Promise<boolean> {
@@ -137,10 +159,7 @@ export class AttemptSteps implements StepHost {
     const { id, claimed } = this.#attempt;
     const payload = data === undefined ? undefined : await codec.encode(data, resultBytesMax);
     if (data !== undefined) await assertValidUpdate(this.#source, id, data);
-    if (await this.#release(() => this.#commands.restart(claimed.token, payload))) return true;
-    // The reply has the cancellation's reason.
-    await this.poll(Number.MAX_SAFE_INTEGER, []);
-    return false;
+    return await this.#release(() => this.#commands.restart(claimed.token, payload));
   }
 
   async encode(value: unknown): Promise<Bytes> {
@@ -216,13 +235,33 @@ export class AttemptSteps implements StepHost {
     await retryJob(engine, placeOf(openChild(child)), { state: "dead", skipFailedChildren: false });
   }
 
-  async cancelChild(child: StepChild, reason: string): Promise<void> {
-    const { engine, calls } = this.#source;
-    await calls.retrying(this.#attempt, () => cancelCall(engine, openChild(child), reason));
+  async cancelChildren(child: StepChild | undefined, reason: string): Promise<boolean> {
+    const { engine, calls, queue: queueName } = this.#source;
+    const job = { id: this.#attempt.id, queueName };
+    return await calls.retrying(this.#attempt, async () => {
+      const children = child === undefined ? await readOwnChildren(engine, job, "open") : [openChild(child)];
+      return (await readEach(children, (each) => cancelChild(engine, job, each, reason))).includes(true);
+    });
   }
 
   extendTimeout(ms: number): void {
     this.#source.runner.extendTimeout(this.#attempt, ms);
+  }
+
+  /** Reads the journal, and stores what an operator has asked of it. */
+  async #readJournal(): Promise<StoredJournal> {
+    const stored = await this.#call(async () => {
+      const read = await this.#read();
+      // Before its cancellation is passed on, which would otherwise stop the handler.
+      if (read !== "gone" && read.journal.fields.has("writes")) this.noteUse();
+      return read;
+    });
+    const { journal } = stored;
+    this.#writeCount = counterOf(journal, "writes");
+    this.#attempt.mayHaveUnread ||= journal.messages.length > 0;
+    await Promise.all(applyOperatorChanges(journal).map((changes) => this.save(changes)));
+    const { cancelReason } = this.#attempt;
+    return { ...stored, cancel: stored.cancel ?? (cancelReason && String(cancelReason.details["reason"])) };
   }
 
   async #read(): Promise<StoredJournal | "gone"> {
@@ -235,17 +274,25 @@ export class AttemptSteps implements StepHost {
 
   async #write(changes: Change[]): Promise<void> {
     const write = { number: ++this.#writeCount, changes };
-    await this.#call(() => this.#commands.save(this.#attempt.claimed.token, this.#source.worker, write));
+    const attempt = this.#attempt;
+    // A message that is announced from now on may have arrived after this write.
+    attempt.mayHaveUnread = false;
+    const { unread } = await this.#call(() => this.#commands.save(attempt.claimed.token, this.#source.worker, write));
+    attempt.mayHaveUnread ||= unread > 0;
   }
 
   /** Makes an idempotent call, and passes on a cancellation that its reply reports. */
   async #call<Reply extends Status>(send: () => Promise<Reply | "gone" | "lost">): Promise<Reply> {
     const attempt = this.#attempt;
     if (attempt.phase !== "running") throw leaseLost();
-    const reply = await this.#source.calls.retrying(attempt, async () => {
+    const sendHeld = async (): Promise<Reply> => {
       const reply = await send();
       if (typeof reply === "string") throw leaseLost();
       return reply;
+    };
+    attempt.stepCalls += 1;
+    const reply = await this.#source.calls.retrying(attempt, sendHeld).finally(() => {
+      attempt.stepCalls -= 1;
     });
     if (reply.cancel !== undefined) this.#source.runner.cancel(attempt, cancelledError(reply.cancel));
     return reply;

@@ -104,6 +104,12 @@ export interface Children {
   ): Promise<{ readonly [Key in keyof Results]: Results[Key] | undefined }>;
 }
 
+/** The children of one attempt, with the parts from which `run` is made. */
+export interface ChildAccess extends Omit<Children, "run"> {
+  /** The results of the children with these keys, by key. */
+  resultsByKey(keys: readonly string[]): Promise<Record<string, unknown>>;
+}
+
 /** Dependencies of {@link AttemptChildren}. */
 export interface ChildrenSource {
   readonly engine: Engine;
@@ -131,7 +137,7 @@ const OVER: ReadonlySet<string> = new Set(["absent", "completed", "dead"]);
 const WAIT_TABLE = { owner: "wait", known: ["timeout"], foreign: { ttl: "it is called timeout" } };
 
 /** Implements {@link Children} for one attempt. */
-export class AttemptChildren implements Children {
+export class AttemptChildren implements ChildAccess {
   readonly #source: ChildrenSource;
   readonly #attempt: Attempt;
   readonly #jobs: Jobs;
@@ -176,8 +182,7 @@ export class AttemptChildren implements Children {
   }
 
   async wait(options: WaitOptions = {}): Promise<void> {
-    assertKnownOptions(options, WAIT_TABLE);
-    const timeoutMs = timeoutOf(options);
+    const timeoutMs = checkedWaitMs(options);
     await this.#retrying(() => this.#assertInTime());
     // Only a rerun can find unstored children.
     if (this.#attempt.claimed.token > 1 && (await this.#retrying(() => this.#lacksOne()))) return;
@@ -189,17 +194,11 @@ export class AttemptChildren implements Children {
     throw new ParkedError();
   }
 
-  async run<Results extends Readonly<Record<string, unknown>> = Record<string, unknown>>(
-    children: { readonly [Key in keyof Results]: FlowJob },
-    options: WaitOptions = {},
-  ): Promise<{ readonly [Key in keyof Results]: Results[Key] | undefined }> {
-    timeoutOf(options);
-    await this.add(children);
-    await this.wait(options);
-    const own = await this.#resultsOf(({ key }) => key !== undefined && Object.hasOwn(children, key));
+  async resultsByKey(keys: readonly string[]): Promise<Record<string, unknown>> {
+    const wanted = new Set(keys);
+    const own = await this.#resultsOf(({ key }) => key !== undefined && wanted.has(key));
     const resultOf = new Map(own.map(({ key, result }) => [key, result]));
-    const results = Object.keys(children).map((key) => [key, resultOf.get(key)]);
-    return Object.fromEntries(results) as { readonly [Key in keyof Results]: Results[Key] | undefined };
+    return Object.fromEntries(keys.map((key) => [key, resultOf.get(key)]));
   }
 
   /** Leaves out the children of `step.call`, or a replay would list more children than the first run did. */
@@ -327,8 +326,10 @@ function nameOf({ id, queueName, key }: Child): ChildName {
   return { id, queueName, key };
 }
 
-/** The time to wait in ms, 0 for no limit. */
-function timeoutOf({ timeout }: WaitOptions): number {
+/** Validates the options of a wait, and returns its timeout in ms; 0 for no limit. */
+export function checkedWaitMs(options: WaitOptions): number {
+  assertKnownOptions(options, WAIT_TABLE);
+  const { timeout } = options;
   if (timeout === undefined) return 0;
   const ms = durationMs(timeout, "timeout");
   assertWhole(ms, "timeout", { min: 1, max: MS_MAX });

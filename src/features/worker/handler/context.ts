@@ -9,16 +9,33 @@ import { runInCleanContext } from "../../../core/engine/context-ports.ts";
 import type { Signal } from "../../../core/support/signal.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
 import { handlerSteps } from "../../steps/handler-steps.ts";
+import { RunningStep } from "../../steps/running-step.ts";
 import type { Step } from "../../steps/step.ts";
-import type { StepRun } from "../../steps/step-run.ts";
-import type { Attempt } from "../attempt.ts";
-import type { Children } from "./children.ts";
+import type { StepRun, StepRunSource } from "../../steps/step-run.ts";
+import type { Attempt, AttemptContext } from "../attempt.ts";
+import type { ChildAccess, Children } from "./children.ts";
+import { childrenBesideSteps } from "./children-beside-steps.ts";
 import type { WorkerJob } from "./worker-job.ts";
 
 declare const AbortController: new () => { readonly signal: Signal; abort(reason: unknown): void };
 
 /** The key under which a limiter, which may come from another copy of the package, reads the ID of a context's job. */
 export const JOB_ID: unique symbol = Symbol.for("echomq.jobId");
+
+/** The key under which it reads the {@link CallerRun}. */
+export const CALLER_RUN: unique symbol = Symbol.for("echomq.callerRun");
+
+/** How many job names are remembered to use steps. */
+const WORKFLOW_NAMES_MAX = 1000;
+
+/** What a limiter needs to know of the code that calls it. */
+export interface CallerRun {
+  /** Aborted when that code should stop. Clean-up after a cancellation has none, unless it is a step's function. */
+  readonly signal: Signal | undefined;
+  /** Keeps the job from being suspended until `call` settles. */
+  readonly during: <Result>(call: Promise<Result>) => Promise<Result>;
+  readonly onSuspend: Step["onSuspend"];
+}
 
 /** The second argument of a handler. */
 export interface Context {
@@ -41,44 +58,70 @@ export interface Context {
 
 /** Creates the members of a context that reach the server. */
 export interface ContextParts {
-  childrenOf(attempt: Attempt): Children;
-  stepsOf(attempt: Attempt): StepRun;
+  childrenOf(attempt: Attempt): ChildAccess;
+  stepsOf(attempt: Attempt, hooks: Pick<StepRunSource, "onCancel" | "onAbandon">): StepRun;
+  /** The names of the jobs whose handlers have taken `step`. `undefined` where steps cannot run. */
+  readonly workflowNames: Set<string> | undefined;
+  /** Reports an error of an `onSuspend` listener. */
+  readonly onListenerError: (id: string, error: unknown) => void;
 }
 
 /** The context of one attempt. */
-export class JobContext implements Context {
+export class JobContext implements Context, AttemptContext {
   readonly token: number;
   readonly #job: WorkerJob;
   #controller: { readonly signal: Signal; abort(reason: unknown): void } | undefined;
+  /** Why the signal is aborted, and why the run must end. A cancellation of a job with steps sets only the first. */
   #reason: EchoMQError | undefined;
+  #stopReason: EchoMQError | undefined;
   readonly #attempt: Attempt;
   readonly #parts: ContextParts;
   #step: Step | undefined;
   #children: Children | undefined;
   #log: Context["log"] | undefined;
   #progress: Context["progress"] | undefined;
+  #suspendListeners: Set<() => unknown> | undefined;
 
   constructor(job: WorkerJob, attempt: Attempt, parts: ContextParts) {
     this.token = job.token;
     this.#job = job;
     this.#attempt = attempt;
     this.#parts = parts;
-    this.#reason = attempt.cancelReason;
   }
 
   get [JOB_ID](): string {
     return this.#job.id;
   }
 
+  get [CALLER_RUN](): CallerRun {
+    const run = this.#attempt.steps;
+    const isCleaningUp = run?.hasThrownCancel === true && this.#stopReason === undefined;
+    return {
+      signal: (run && RunningStep.enclosing(run)?.signal) ?? (isCleaningUp ? undefined : this.signal),
+      during: (call) => run?.during(call) ?? call,
+      onSuspend: (listener) => this.#onSuspend(listener),
+    };
+  }
+
   get children(): Children {
-    this.#children ??= this.#parts.childrenOf(this.#attempt);
+    const attempt = this.#attempt;
+    this.#children ??= childrenBesideSteps(attempt.id, this.#parts.childrenOf(attempt), () => this.stepsIfAny());
     return this.#children;
   }
 
   get step(): Step {
-    this.#step ??= handlerSteps(() => {
-      this.#attempt.steps ??= this.#parts.stepsOf(this.#attempt);
-      return this.#attempt.steps;
+    if (this.#step !== undefined) return this.#step;
+    const names = this.#parts.workflowNames;
+    if (names !== undefined && names.size < WORKFLOW_NAMES_MAX) names.add(this.#job.name);
+    this.#step = handlerSteps({
+      run: () => {
+        const run = this.#run();
+        if (this.#stopReason !== undefined) run.halt(this.#stopReason);
+        return run;
+      },
+      // Until the journal has been read, only the claim can tell: a job that has suspended or crashed is replayed.
+      isReplaying: () => this.stepsIfAny()?.isReplaying ?? this.#job.interruptions + this.#job.crashes > 0,
+      onSuspend: (listener) => this.#onSuspend(listener),
     });
     return this.#step;
   }
@@ -96,18 +139,38 @@ export class JobContext implements Context {
     return this.#controller !== undefined;
   }
 
-  /** Aborts the signal, even if it is created later. */
+  /**
+   * Returns the run, and starts it if an earlier run may have left steps. That costs a read, so it is done only for a
+   * job that has run before, and whose handler is known to use steps.
+   */
+  stepsIfAny(): StepRun | undefined {
+    const { steps, cancelReason, phase } = this.#attempt;
+    const names = this.#parts.workflowNames;
+    if (steps !== undefined || this.token === 1 || names === undefined) return steps;
+    const mayHaveSteps = this.#step !== undefined || cancelReason !== undefined || names.has(this.#job.name);
+    return mayHaveSteps && this.#stopReason === undefined && phase === "running" ? this.#run() : undefined;
+  }
+
+  /** Aborts the signal, even if it is created later, and ends the steps. */
   abort(reason: EchoMQError): void {
-    this.#reason = reason;
+    const run = this.#attempt.steps;
+    this.#stopReason = reason;
+    if (run?.hasSteps === true) runInCleanContext(() => run.halt(reason));
+    this.#abortSignal(reason);
+  }
+
+  cancel(reason: EchoMQError): void {
+    this.#attempt.cancelReason = reason;
     runInCleanContext(() => {
-      this.#attempt.steps?.abort(reason);
-      this.#controller?.abort(reason);
+      if (this.#attempt.steps !== undefined) this.#attempt.steps.cancel(reasonOf(reason));
+      else if (this.#parts.workflowNames !== undefined) this.#run();
+      else this.#abortSignal(reason);
     });
   }
 
-  /** Sends the abort to a handler that runs elsewhere, without the cost of creating the signal here. */
+  /** Sends aborts to a handler that runs elsewhere, without the cost of creating the signal here. */
   forwardAbort(abort: (reason: EchoMQError) => void): void {
-    this.#attempt.context = { isWatched: true, abort };
+    this.#attempt.context = { isWatched: true, abort, cancel: abort };
     if (this.#reason !== undefined) abort(this.#reason);
   }
 
@@ -120,4 +183,45 @@ export class JobContext implements Context {
     this.#progress ??= (value) => this.#job.updateProgress(value);
     return this.#progress;
   }
+
+  #run(): StepRun {
+    const attempt = this.#attempt;
+    if (attempt.steps !== undefined) return attempt.steps;
+    const hooks = {
+      onCancel: (reason: EchoMQError) => this.#abortSignal(reason),
+      onAbandon: () => this.#callSuspendListeners(),
+    };
+    const start = () => this.#parts.stepsOf(attempt, hooks);
+    attempt.steps = attempt.inSpan?.(start) ?? start();
+    if (attempt.cancelReason !== undefined) attempt.steps.cancel(reasonOf(attempt.cancelReason));
+    return attempt.steps;
+  }
+
+  #abortSignal(reason: EchoMQError): void {
+    if (this.#reason !== undefined) return;
+    this.#reason = reason;
+    runInCleanContext(() => this.#controller?.abort(reason));
+  }
+
+  #onSuspend(listener: () => unknown): () => void {
+    // A wrapper, so that a function which is added twice is called twice.
+    const own = () => listener();
+    this.#suspendListeners ??= new Set();
+    this.#suspendListeners.add(own);
+    return () => void this.#suspendListeners?.delete(own);
+  }
+
+  #callSuspendListeners(): void {
+    const listeners = [...(this.#suspendListeners ?? [])].reverse();
+    this.#suspendListeners = undefined;
+    for (const listener of listeners) {
+      new Promise((resolve) => resolve(listener())).catch((error: unknown) =>
+        this.#parts.onListenerError(this.#job.id, error),
+      );
+    }
+  }
+}
+
+function reasonOf(cancellation: EchoMQError): string {
+  return String(cancellation.details["reason"]);
 }

@@ -3,6 +3,7 @@
 import type { Logger } from "../../../core/engine/ports.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import type { StepHost } from "../../steps/step-host.ts";
+import type { ChildAccess } from "./children.ts";
 import type { Context } from "./context.ts";
 import type { WorkerJob } from "./worker-job.ts";
 
@@ -13,6 +14,8 @@ export interface HostedWorker {
   readonly stopGraceMs: number;
   readonly writesJson: boolean;
   readonly isTraced: boolean;
+  /** Whether the engine can run steps. */
+  readonly allowsSteps: boolean;
   readonly logger: Logger;
   /** Awaits what a handler in this process returned, so that the handler can await `pause()` and `close()`. */
   readonly track: (result: unknown) => Promise<unknown>;
@@ -23,6 +26,8 @@ export interface HostedRun {
   readonly job: WorkerJob;
   readonly context: Context;
   readonly claimed: TurnJob;
+  /** Returns the worker's side of the job's children. */
+  readonly children: () => ChildAccess;
   /** Creates the worker's side of the job's steps. */
   readonly stepHost: () => StepHost;
   /** Whether the job was cancelled and its handler may go on to clean up. */

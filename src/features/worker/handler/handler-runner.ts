@@ -18,14 +18,15 @@ import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import type { BatchEnd, JobOverrides } from "../../job/stored-options.ts";
 import type { Telemetry, TracedRun } from "../../job/telemetry.ts";
 import { type StandardSchema, validated } from "../../payload/schema.ts";
-import { finalStepError } from "../../steps/step-errors.ts";
+import { CLEAN_UP_MS_DEFAULT } from "../../steps/job-ending.ts";
+import { finalStepError, findError } from "../../steps/step-errors.ts";
 import type { StepHost } from "../../steps/step-host.ts";
-import { StepRun } from "../../steps/step-run.ts";
+import { StepRun, type StepRunSource } from "../../steps/step-run.ts";
 import type { Attempt } from "../attempt.ts";
 import type { PrefetchSizer } from "../claim/prefetch-size.ts";
 import type { WorkerCommands } from "../worker-commands.ts";
 import type { WorkerSettings } from "../worker-options.ts";
-import type { Children } from "./children.ts";
+import type { ChildAccess } from "./children.ts";
 import { type ContextParts, JobContext } from "./context.ts";
 import type { HandlerCalls } from "./handler-calls.ts";
 import type { HandlerHost } from "./handler-host.ts";
@@ -36,6 +37,7 @@ import {
   retryDelayMs,
   settleCancelled,
   settleControlled,
+  settleDead,
   settleDelayed,
   settleFailed,
   settleGivenBack,
@@ -75,8 +77,12 @@ export interface HandlerRunnerOptions {
   readonly isStopped: () => boolean;
   /** Called when the handler starts. */
   readonly onActive: (job: WorkerJob) => void;
-  readonly childrenOf: (attempt: Attempt) => Children;
+  readonly childrenOf: (attempt: Attempt) => ChildAccess;
   readonly stepHostOf: (attempt: Attempt, overrides: JobOverrides) => StepHost;
+  /** Whether the engine can run steps. */
+  readonly allowsSteps: boolean;
+  /** A job that may have unread messages is about to end. */
+  readonly onUnread: (attempt: Attempt) => void;
   /** Whether every job in this callback's batch succeeded. */
   readonly isBatchDone: (attempt: Attempt) => Promise<boolean>;
   /** There is no handler for the job's name, and it is requeued. */
@@ -93,14 +99,18 @@ export interface HandlerRunnerOptions {
 export class HandlerRunner {
   readonly #parsed: OptionCache;
   readonly #options: HandlerRunnerOptions;
-  readonly #parts: ContextParts = {
-    childrenOf: (attempt) => this.#options.childrenOf(attempt),
-    stepsOf: (attempt) => this.#stepsOf(attempt),
-  };
+  readonly #parts: ContextParts;
   #abandoned = 0;
 
   constructor(options: HandlerRunnerOptions) {
     this.#options = options;
+    this.#parts = {
+      childrenOf: options.childrenOf,
+      stepsOf: (attempt, hooks) => this.#stepsOf(attempt, hooks),
+      workflowNames: options.allowsSteps && options.handlers.host === undefined ? new Set() : undefined,
+      onListenerError: (id, error) =>
+        options.settings.logger.error(`job ${id}: an onSuspend listener failed`, { error }),
+    };
     this.#parsed = new OptionCache((error) =>
       options.log.warn("options", `ignored an invalid option of a job: ${causeText(error)}`, { error }),
     );
@@ -177,8 +187,14 @@ export class HandlerRunner {
     if (attempt.stopReason !== undefined || attempt.cancelReason !== undefined) return;
     if (attempt.usesSteps) {
       attempt.cancelReason = reason;
-      this.extendTimeout(attempt, this.#options.settings.stopGraceMs);
-      attempt.context?.abort(reason);
+      if (attempt.phase !== "running" || attempt.context === undefined) return;
+      // The steps replace this timer, unless the handler is outside them or blocks its sandbox.
+      this.#cancelTimer(attempt);
+      attempt.timer = this.#options.ports.clock.after(this.#options.settings.stopGraceMs + this.#stepGraceMs, () => {
+        attempt.stop(reason);
+        this.#takeSlot(attempt);
+      });
+      attempt.context.cancel(reason);
       return;
     }
     if (attempt.phase === "running") this.#graceFor(attempt);
@@ -191,18 +207,17 @@ export class HandlerRunner {
    */
   extendTimeout(attempt: Attempt, stepsMs: number): void {
     if (attempt.phase !== "running" || attempt.stopReason !== undefined) return;
-    const { cancelReason, timeoutMs } = attempt;
-    const graceMs = Math.max(this.#options.settings.stopGraceMs, STOP_GRACE_MS_DEFAULT);
-    attempt.timer?.cancel();
-    attempt.timer = undefined;
+    const isEnding = attempt.cancelReason !== undefined || attempt.isDying;
+    const timeoutMs = attempt.timeoutMs || (isEnding ? CLEAN_UP_MS_DEFAULT : 0);
+    this.#cancelTimer(attempt);
     if (stepsMs === Number.POSITIVE_INFINITY) return;
-    if (cancelReason !== undefined) {
-      attempt.timer = this.#options.ports.clock.after(stepsMs + graceMs, () => {
-        attempt.stop(cancelReason);
-        this.#takeSlot(attempt);
-      });
-    } else if (stepsMs > 0) this.#limit(attempt, stepsMs + Math.min(graceMs, timeoutMs || stepsMs));
+    if (stepsMs > 0) this.#limit(attempt, stepsMs + Math.min(this.#stepGraceMs, timeoutMs || stepsMs));
     else if (timeoutMs > 0) this.#limit(attempt, timeoutMs);
+  }
+
+  /** How long a job's steps get to react after one of their own limits has passed. */
+  get #stepGraceMs(): number {
+    return Math.max(this.#options.settings.stopGraceMs, STOP_GRACE_MS_DEFAULT);
   }
 
   #stepHostOf(attempt: Attempt): StepHost {
@@ -210,7 +225,7 @@ export class HandlerRunner {
     return stepHostOf(attempt, this.#parsed.read(attempt.claimed.opts, settings).overrides);
   }
 
-  #stepsOf(attempt: Attempt): StepRun {
+  #stepsOf(attempt: Attempt, hooks: Pick<StepRunSource, "onCancel" | "onAbandon">): StepRun {
     const { queue, ports, settings, handlers } = this.#options;
     // Sandboxes run their own steps, so this is a batch. One suspended job would stop its handler for all the others.
     if (handlers.host !== undefined)
@@ -222,9 +237,11 @@ export class HandlerRunner {
       ports,
       host: this.#stepHostOf(attempt),
       beginStep: telemetry && ((step) => telemetry.beginStep?.({ ...step, queue, id })),
-      onExit: (error) => {
-        attempt.endSpan?.(error);
-        this.#threw(attempt, error);
+      ...hooks,
+      onExit: (ending) => {
+        if ("value" in ending) return this.#returned(attempt, ending.value);
+        attempt.endSpan?.(ending.error);
+        this.#threw(attempt, ending.error);
       },
     });
   }
@@ -303,7 +320,7 @@ export class HandlerRunner {
         telemetry === undefined
           ? handler.run(job, context)
           : this.#runTraced(telemetry, handler, { attempt, job, context, overrides });
-      if (isThenable(result) || attempt.steps !== undefined) ending = this.#options.track(result);
+      if (isThenable(result) || context.stepsIfAny() !== undefined) ending = this.#options.track(result);
     } catch (error) {
       this.#rejected(attempt, error);
       return;
@@ -337,9 +354,15 @@ export class HandlerRunner {
     };
     const onBegin = () => this.#noteStart(attempt, timeoutMs);
     const stepHost = () => this.#stepHostOf(attempt);
+    let ownChildren: ChildAccess | undefined;
+    const children = () => {
+      ownChildren ??= this.#options.childrenOf(attempt);
+      return ownChildren;
+    };
     const isCleaningUp = () => attempt.cancelReason !== undefined && attempt.stopReason === undefined;
     return {
-      run: (job, context) => host.run({ job, context, stepHost, isCleaningUp, claimed, onBegin, abortIfExpired }),
+      run: (job, context) =>
+        host.run({ job, context, children, stepHost, isCleaningUp, claimed, onBegin, abortIfExpired }),
     };
   }
 
@@ -349,8 +372,9 @@ export class HandlerRunner {
     ending.then(
       (value) => {
         this.#noteEnd(attempt);
-        if (attempt.steps === undefined) this.#returned(attempt, value);
-        else void attempt.steps.end({}).then((isOpen) => isOpen && this.#returned(attempt, value));
+        const run = attempt.context?.stepsIfAny?.();
+        if (run === undefined) this.#returned(attempt, value);
+        else run.end({ value });
       },
       (error) => {
         this.#noteEnd(attempt);
@@ -365,8 +389,9 @@ export class HandlerRunner {
   }
 
   #rejected(attempt: Attempt, error: unknown): void {
-    if (attempt.steps === undefined) this.#threw(attempt, error);
-    else void attempt.steps.end({ error }).then((isOpen) => isOpen && this.#threw(attempt, error));
+    const run = attempt.context?.stepsIfAny?.();
+    if (run === undefined) this.#threw(attempt, error);
+    else run.end({ error });
   }
 
   #runTraced(
@@ -398,6 +423,7 @@ export class HandlerRunner {
       const error = new EchoMQError("job_timeout", `The handler ran longer than its timeout of ${timeoutMs} ms`, {
         details: { timeoutMs },
       });
+      if (attempt.stepCalls > 0) attempt.hasWaitedForServer = true;
       this.#graceFor(attempt);
       attempt.stop(error);
     });
@@ -478,12 +504,13 @@ export class HandlerRunner {
       this.#options.onDropped(attempt);
       return;
     }
-    const { stopReason } = attempt;
-    // An interrupted clean-up continues in a later run.
-    const cancelReason =
-      attempt.cancelReason === undefined || isInterruption(thrown) ? stopReason : attempt.cancelReason;
-    if (cancelReason?.code === "cancelled") {
-      settleCancelled(attempt, cancelReason);
+    const { stopReason, deathText } = attempt;
+    // Any other error of a cancelled job with steps uses an attempt, so that its clean-up gets another chance.
+    const isCancel = attempt.cancelReason !== undefined && findError(thrown, ["cancelled"]) !== undefined;
+    const cancelReason = isCancel ? attempt.cancelReason : stopReason;
+    if (deathText !== undefined || cancelReason?.code === "cancelled") {
+      if (deathText !== undefined) settleDead(attempt, deathText, thrown);
+      else if (cancelReason !== undefined) settleCancelled(attempt, cancelReason);
       this.#end(attempt);
       return;
     }
@@ -541,6 +568,7 @@ export class HandlerRunner {
   }
 
   #end(attempt: Attempt): void {
+    if (attempt.mayHaveUnread) this.#options.onUnread(attempt);
     this.#clear(attempt);
     this.#options.onSettled(attempt);
   }
@@ -555,10 +583,4 @@ export class HandlerRunner {
     attempt.runMs = this.#options.ports.clock.now() - attempt.startedAt;
     this.#options.prefetchSizer.note(attempt.runMs);
   }
-}
-
-/** Whether a thrown value makes the job run again without using an attempt. */
-function isInterruption(thrown: unknown): boolean {
-  const { kind = "unrecoverable" } = controlOfThrown(thrown) ?? {};
-  return kind !== "unrecoverable" || isServerTrouble(thrown);
 }

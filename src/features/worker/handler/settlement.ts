@@ -35,9 +35,14 @@ export function settleReturned(attempt: Attempt, value: unknown, bytes: Bytes | 
 
 /** Marks a cancelled job as dead, with the cancellation reason. */
 export function settleCancelled(attempt: Attempt, reason: EchoMQError): void {
+  settleDead(attempt, errorBytes(reason.details?.reason ?? reason), reason);
+}
+
+/** Marks a job dead with this `lastError`. Listeners get `error`. */
+export function settleDead(attempt: Attempt, text: Bytes, error: unknown): void {
   attempt.op = "k";
-  attempt.values = [errorBytes(reason.details?.reason ?? reason)];
-  attempt.outcome = reason;
+  attempt.values = [text];
+  attempt.outcome = error;
 }
 
 /** Requeues a job at its position without using an attempt, unless it was cancelled. */
@@ -61,8 +66,7 @@ export function settleControlled(attempt: Attempt, error: unknown, control: Cont
   attempt.outcome = error;
   switch (control.kind) {
     case "unrecoverable":
-      attempt.op = "k";
-      attempt.values = [errorBytes(error)];
+      settleDead(attempt, errorBytes(error), error);
       return;
     case "delay":
       settleDelayed(attempt, control.ms);

@@ -2,6 +2,7 @@
  * Runs a handler in a span that excludes the acknowledgement. If tracing throws, the handler runs without a span.
  */
 
+import { captureContext } from "../../../core/engine/context-ports.ts";
 import { isThenable } from "../../../core/support/thenable.ts";
 import { type RunSpan, type TracedRunEnd, unlessThrown } from "../../job/telemetry.ts";
 import type { Attempt } from "../attempt.ts";
@@ -11,7 +12,7 @@ import { controlOfThrown } from "./settlement.ts";
 export function tracedRun(
   begin: () => RunSpan | undefined,
   handler: () => unknown,
-  attempt: Pick<Attempt, "endSpan">,
+  attempt: Pick<Attempt, "endSpan" | "inSpan">,
 ): unknown {
   const span = unlessThrown(begin);
   if (span === undefined) return handler();
@@ -29,6 +30,7 @@ export function tracedRun(
   let hasBegun = false;
   const begun = () => {
     hasBegun = true;
+    attempt.inSpan = captureContext();
     return handler();
   };
   try {

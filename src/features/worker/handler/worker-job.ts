@@ -12,12 +12,14 @@ import type { TurnJob } from "../../command/turn-call.ts";
 import { Job } from "../../job/job.ts";
 import type { RemoveOptions, RetryOutcome, RetryState } from "../../job/job-arguments.ts";
 import { type JobOverrides, type Occurrence, readOverrides } from "../../job/stored-options.ts";
+import type { StepRun } from "../../steps/step-run.ts";
 import type { WorkerCommands } from "../worker-commands.ts";
 import { safeToIgnore } from "./safe-to-ignore.ts";
 
 /** The part of an attempt that its job reads. */
 interface JobAttempt {
   readonly claimed: TurnJob;
+  readonly context?: { stepsIfAny?(): StepRun | undefined } | undefined;
 }
 
 /** The server calls of handler-calls.ts. A job must pass back the attempt that it was created with. */
@@ -133,11 +135,7 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
    * @throws EchoMQError `lease_lost` if the lease has ended.
    */
   override updateProgress(progress: unknown): Promise<"ok" | "gone"> {
-    return this.#calls.bestEffort(
-      this.#attempt,
-      () => this.#actions.updateProgress(this.id, progress, this.token),
-      "ok",
-    );
+    return this.#report(() => this.#actions.updateProgress(this.id, progress, this.token), "ok");
   }
 
   /**
@@ -146,7 +144,7 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
    * @throws EchoMQError `lease_lost` if the lease has ended.
    */
   override log(line: string): Promise<number | "gone"> {
-    return this.#calls.bestEffort(this.#attempt, () => this.#actions.log(this.id, line, this.#keepLogs, this.token), 0);
+    return this.#report(() => this.#actions.log(this.id, line, this.#keepLogs, this.token), 0);
   }
 
   /** The job's current state. Waits while the server is unreachable. */
@@ -185,6 +183,15 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
   toJSON(): Record<string, unknown> {
     const { jobId, createdAt, attempt, failures, crashes, interruptions, schedulerId, slotAt } = this;
     return { ...(this as object), jobId, createdAt, attempt, failures, crashes, interruptions, schedulerId, slotAt };
+  }
+
+  /** Sends a log line or progress, unless an earlier run of a workflow has passed this code. */
+  #report<Reply>(write: () => Promise<Reply>, fallback: Reply): Promise<Reply> {
+    const send = () => this.#calls.bestEffort(this.#attempt, write, fallback);
+    const run = this.#attempt.context?.stepsIfAny?.();
+    if (run === undefined) return send();
+    const sendIfNew = () => (run.isReplaying === true ? Promise.resolve(fallback) : run.during(send()));
+    return safeToIgnore(run.isReplaying === undefined ? run.opening.then(sendIfNew) : sendIfNew());
   }
 
   #retrying<Reply>(call: () => Promise<Reply>): Promise<Reply> {

@@ -150,12 +150,18 @@ export class LeaseKeeper extends PeriodicService {
     const { engine, keys } = this.#options;
     for (const attempt of attempts) {
       if (!this.#isAtWork(attempt) || attempt.stopReason !== undefined) continue;
-      const reply = listOf(await engine.command(["HMGET", keys.row(attempt.id), "attempts", "cancel", "steps"]));
-      const [token, reason, steps] = reply;
+      const reply = listOf(
+        await engine.command(["HMGET", keys.row(attempt.id), "attempts", "cancel", "steps", "state"]),
+      );
+      const [token, reason, steps, state] = reply;
       if (token === null && this.#isAtWork(attempt)) this.#options.onLost(attempt, "the job no longer exists");
       // Ignore flags for other claims and for finished attempts.
       if (String(token) !== String(attempt.claimed.token) || typeof reason !== "string") continue;
       if (!this.#isAtWork(attempt)) continue;
+      if (state === "dead") {
+        this.#options.onLost(attempt, "the job was cancelled by force");
+        continue;
+      }
       attempt.usesSteps ||= steps !== null && steps !== "messages";
       this.#options.onCancelled(attempt, cancelledError(textOf(reason)));
     }

@@ -9,10 +9,14 @@ import type { EngineLease } from "../../../core/support/engine-lease.ts";
 import { within } from "../../../core/support/with-deadline.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
+import type { Attempt } from "../attempt.ts";
 import type { WorkerParts } from "../worker-parts.ts";
 import type { WorkerReporter } from "../worker-reporter.ts";
 import type { WorkerState } from "../worker-state.ts";
 import { CloseDeadline } from "./close-deadline.ts";
+
+/** How long a closing worker waits for aborted steps to store their results. It is part of the time for the flush. */
+const STEPS_STORE_MS_MAX = 500;
 
 /**
  * Total time after the `close` deadline for final acknowledgements and stopping services. It is only used up if the
@@ -192,7 +196,7 @@ export class WorkerLifecycle {
     this.#parts.loop.pause();
     if (hasBegun) {
       await deadline.waitFor(this.#parts.loop.quiet());
-      this.#stopHandlers();
+      await this.#stopHandlers();
       await this.#flush({ deadlineAt: deadline.at, endAt: deadline.at + CLOSE_FLUSH_MS_MAX });
     }
     this.#parts.outage.stop();
@@ -238,11 +242,15 @@ export class WorkerLifecycle {
     return services.flatMap((service) => (service === undefined ? [] : [service.stop()]));
   }
 
-  /** Aborts running handlers and requeues their jobs. */
-  #stopHandlers(): void {
+  /** Aborts running handlers and requeues their jobs. Steps get a moment to store the results that they have. */
+  async #stopHandlers(): Promise<void> {
     const reason = new EchoMQError("closing", "The worker is closing and will requeue the job");
     for (const attempt of this.#parts.loop.held()) if (attempt.phase === "running") attempt.stop(reason);
-    this.#parts.loop.abandonRunning();
+    const { loop } = this.#parts;
+    const hasSteps = ({ phase, usesSteps }: Attempt): boolean => phase === "running" && usesSteps;
+    loop.abandonRunning(hasSteps);
+    if ([...loop.held()].some(hasSteps)) await within(this.#ports.clock, loop.handlersEnded(), STEPS_STORE_MS_MAX);
+    loop.abandonRunning();
   }
 
   /** Sends the last settlements and the TURN for any wake token received during shutdown. */

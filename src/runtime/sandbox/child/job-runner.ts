@@ -2,7 +2,8 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { isMainThread } from "node:worker_threads";
-import { runInCleanContext } from "../../../core/engine/context-ports.ts";
+import { captureContext, runInCleanContext } from "../../../core/engine/context-ports.ts";
+import type { Ending } from "../../../features/steps/running-step.ts";
 import type { JobContext } from "../../../features/worker/handler/context.ts";
 import type { HandlerTable } from "../../../features/worker/handler/handler-table.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
@@ -23,6 +24,7 @@ export class JobRunner {
   readonly #ports = nodePorts();
   readonly #calls = new WorkerCalls(this.#ports.clock, (call) => this.#sendCall(call));
   readonly #origin = new AsyncLocalStorage<number>();
+  readonly #workflowNames = new Set<string>();
   #latestRun = 0;
   #context: JobContext | undefined;
 
@@ -45,6 +47,7 @@ export class JobRunner {
   receive(message: ToSandbox): void {
     if (message.emq === "run") void runInCleanContext(() => this.#run(message));
     else if (message.emq === "abort") this.#context?.abort(unpackError(message.reason) as EchoMQError);
+    else if (message.emq === "cancel") this.#context?.cancel(unpackError(message.reason) as EchoMQError);
     else if (message.emq === "reply") this.#calls.onReply(message.call, message);
   }
 
@@ -52,21 +55,28 @@ export class JobRunner {
     this.#latestRun = run.run;
     this.#origin.enterWith(run.run);
     // Lets an unhandled rejection surface first, so that it fails this job and not the next.
-    const finish = (outcome: Outcome) => this.#ports.later(() => this.#finish(outcome));
+    const finish = (ending: Ending) =>
+      this.#ports.later(() => this.#finish("error" in ending ? { error: packError(ending.error) } : ending));
     const { job, context, attempt } = remoteJob(run, this.#calls.forward, {
       ports: this.#ports,
       beginStep: stepTracer(run),
-      onExit: (error) => finish({ error: packError(error) }),
+      onExit: finish,
+      workflowNames: run.allowsSteps ? this.#workflowNames : undefined,
     });
     this.#context = context;
-    let ending: { readonly value: unknown } | { readonly error: unknown };
+    const runHandler = () => {
+      if (run.trace !== undefined) attempt.inSpan = captureContext();
+      return this.#handlers.run(job, context);
+    };
+    let ending: Ending;
     try {
-      ending = { value: await withTrace(run.trace, () => this.#handlers.run(job, context)) };
+      ending = { value: await withTrace(run.trace, runHandler) };
     } catch (error) {
       ending = { error };
     }
-    if (attempt.steps !== undefined && !(await attempt.steps.end("error" in ending ? ending : {}))) return;
-    finish("error" in ending ? { error: packError(ending.error) } : ending);
+    const steps = context.stepsIfAny();
+    if (steps === undefined) finish(ending);
+    else steps.end(ending);
   }
 
   #finish(outcome: Outcome): void {

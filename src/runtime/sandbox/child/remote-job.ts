@@ -4,8 +4,8 @@ import { readOverrides } from "../../../features/job/stored-options.ts";
 import type { StepHost } from "../../../features/steps/step-host.ts";
 import { StepRun, type StepRunSource } from "../../../features/steps/step-run.ts";
 import { Attempt } from "../../../features/worker/attempt.ts";
-import type { Children } from "../../../features/worker/handler/children.ts";
-import { JobContext } from "../../../features/worker/handler/context.ts";
+import type { ChildAccess } from "../../../features/worker/handler/children.ts";
+import { type ContextParts, JobContext } from "../../../features/worker/handler/context.ts";
 import { WorkerJob } from "../../../features/worker/handler/worker-job.ts";
 import type { WorkerCommands } from "../../../features/worker/worker-commands.ts";
 import type { Call, Run } from "../messages.ts";
@@ -22,7 +22,7 @@ const calls = { bestEffort: once, retrying: once };
 export function remoteJob(
   { run, claimed, data }: Run,
   forward: Forward,
-  steps: Omit<StepRunSource, "id" | "host">,
+  steps: Pick<StepRunSource, "ports" | "beginStep" | "onExit"> & Pick<ContextParts, "workflowNames">,
 ): { job: WorkerJob; context: JobContext; attempt: Attempt } {
   // Each command takes the job's ID, then the arguments of the job method with the same name.
   const actions = new Proxy({} as WorkerCommands, {
@@ -35,14 +35,18 @@ export function remoteJob(
   const job = new WorkerJob({ actions, calls }, attempt, data, claimed.opts === "" ? {} : readOverrides(claimed.opts));
   const context = new JobContext(job, attempt, {
     childrenOf: () => remoteChildren(run, forward),
-    stepsOf: () => new StepRun({ ...steps, id: claimed.id, host: remoteStepHost(run, forward) }),
+    stepsOf: (_, hooks) => new StepRun({ ...steps, ...hooks, id: claimed.id, host: remoteStepHost(run, forward) }),
+    workflowNames: steps.workflowNames,
+    onListenerError: (id, error) => steps.ports.logger.error(`job ${id}: an onSuspend listener failed`, { error }),
   });
+  attempt.context = context;
+  attempt.phase = "running";
   return { job, context, attempt };
 }
 
-function remoteChildren(run: number, forward: Forward): Children {
+function remoteChildren(run: number, forward: Forward): ChildAccess {
   const remote =
-    (method: keyof Children) =>
+    (method: keyof ChildAccess) =>
     (...args: unknown[]) =>
       forward({ run, target: "children", method, args }) as Promise<never>;
   return {
@@ -51,7 +55,7 @@ function remoteChildren(run: number, forward: Forward): Children {
     pending: remote("pending"),
     add: remote("add"),
     wait: remote("wait"),
-    run: remote("run"),
+    resultsByKey: remote("resultsByKey"),
   };
 }
 
@@ -71,7 +75,9 @@ function remoteStepHost(run: number, forward: Forward): StepHost {
     decode: remote("decode"),
     backoffMs: (failures, error) => remote("backoffMs")(failures, packError(error)),
     addChild: remote("addChild"),
-    cancelChild: remote("cancelChild"),
+    cancelChildren: remote("cancelChildren"),
+    die: remote("die"),
+    noteUse: () => void remote("noteUse")().catch(() => {}),
     extendTimeout: (ms) => void remote("extendTimeout")(ms).catch(() => {}),
   };
 }

@@ -29,7 +29,25 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 /** How to turn each changed command into its released form. */
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
+  CANCEL: (args) => (args.length > 3 ? undefined : args),
+  SREWIND: (args) => (args.length > 3 ? undefined : args),
+  SSAVE: withoutNewChanges,
+  SSEND: (args) => args.slice(0, 4),
 };
+
+/** The position of the first change in the arguments of `SSAVE`. */
+const CHANGES_AT = 3;
+
+/** Drops the journal fields that only refine a replay. An undo must not be dropped. */
+function withoutNewChanges(args: readonly Bytes[]): Bytes[] | undefined {
+  const kept = args.slice(0, CHANGES_AT);
+  for (let at = CHANGES_AT; at < args.length; at += 2) {
+    const [field = "", value = ""] = args.slice(at, at + 2);
+    if (field === "clean_up" && value !== "failed") return undefined;
+    if (/^(?:[sm]:|(?:cancelled|escaped|epoch|retry|from|due|busy|worker)$)/.test(field)) kept.push(field, value);
+  }
+  return kept;
+}
 
 /** Returns the operation as the latest release accepts it, or `undefined` if it has no such form. */
 export function downgrade(operation: Operation): Operation | undefined {

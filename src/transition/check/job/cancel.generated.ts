@@ -8,8 +8,9 @@ import type { Server } from "../../server.ts";
 /** Validates the arguments and keys of `EMQ.CANCEL`. Returns the error, or an empty string. */
 export function checkCancel(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (keys.length !== 3) return "ERR EMQ.CANCEL takes 3 keys";
-  if (args.length < 2 || args.length > 3) return "ERR wrong number of arguments for 'EMQ.CANCEL' command";
+  if (args.length < 2 || args.length > 4) return "ERR wrong number of arguments for 'EMQ.CANCEL' command";
   if (args.length > 2 && args[2] !== "fail") return "ERR EMQ.CANCEL bad argument parents";
+  if (args.length > 3 && args[3] !== "force") return "ERR EMQ.CANCEL bad argument force";
   const base = keys[2];
   if (!s.base(base) || keys[0] !== `${base}job:${args[0]}` || keys[1] !== `${base}active`)
     return "ERR EMQ.CANCEL keys do not match the wire-4 layout";

@@ -28,12 +28,12 @@ import {
   setCount,
   writeField,
 } from "../../store/job.ts";
+import { hasStarted } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
 import { listNewestLeases } from "../../store/leases.ts";
 import { DISCARDED_ERROR } from "../flow/parent.ts";
 import { discard } from "../remove/erase.ts";
 import { requeue } from "../retry/requeue.ts";
-import { hasStarted } from "../steps/journal.ts";
 
 /** The most active jobs that one drain checks for reservations. */
 const DRAIN_SCANS_MAX = 1000;

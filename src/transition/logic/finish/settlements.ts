@@ -109,13 +109,13 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     return "";
   }
   if (op === "k") {
-    kill(s, change, id, holder, args[at + 2], retentionFor(s, settled));
-    return "";
+    const word = kill(s, change, id, holder, args[at + 2], retentionFor(s, settled));
+    return word === "dead" ? "" : word;
   }
   if (op === "f") {
     const policy = retentionFor(s, settled);
     const word = fail(s, change, id, holder, s.num(args[at + 2]), s.num(args[at + 3]), args[at + 4], policy);
-    if (word === "dead") return word;
+    if (word !== "scheduled") return word;
   } else {
     const ms = s.num(args[at + 2]);
     defer(s, change, id, holder, op === "a" ? ms : dueIn(s, ms));

@@ -54,7 +54,8 @@ import { typeCheckSchedule } from "../../store/schedule.ts";
 import { isOpen } from "../../store/settings.ts";
 import { changeState } from "../../store/state.ts";
 import { wakeIfClaimable } from "../../store/wake.ts";
-import { signalSteps } from "../steps/resume.ts";
+import { beginCleanUp, hasUndos } from "../steps/clean-up.ts";
+import { resumeNow, signalSteps } from "../steps/resume.ts";
 import {
   CONTINUE,
   callDeliverer,
@@ -152,7 +153,7 @@ export function readParent(
   if (how === "done" || isDone || isIgnored || isForgotten(s, known)) return;
   const word = policyFor(known, policy, how === "removed", error);
   if (word !== FAIL_PARENT && word !== CONTINUE) return;
-  if (word === FAIL_PARENT && !isFailed && notified.decided[`p:${parent}`] !== true) {
+  if (word === FAIL_PARENT && !isFailed && notified.decided[`p:${parent}`] !== true && !hasUndos(s, row)) {
     readKill(s, base, parent, fields, error, notified);
   }
   notified.decided[`p:${parent}`] = true;
@@ -201,6 +202,14 @@ function killParent(s: Server, base: Bytes, parent: Bytes, child: Bytes, error: 
   if (own !== false) signalFailed(s, base, readParentLinks(s, base, parent, own, false), error);
   releaseNames(s, base, names);
   return own !== false;
+}
+
+/** Resumes a parent that must die because of a child, so that its undos run first. @cold */
+function cleanUpParent(s: Server, base: Bytes, parent: Bytes, child: Bytes, error: Bytes, open: boolean): void {
+  const row = jobKey(base, parent);
+  resumeNow(s, base, parent, open);
+  writeField(s, row, "failed_child", child);
+  beginCleanUp(s, row, error);
 }
 
 /** The collected completions of one parent's children. */
@@ -273,7 +282,7 @@ export function childrenDone(
   if (news === 0) return 0;
   const left = countDown(s, row, counted);
   if (left === 0 && fields[STATE] === "awaiting_children") releaseParent(s, base, parent, fields, open);
-  if (fields[STEPS] !== false) signalSteps(s, base, parent, open);
+  if (fields[STEPS] !== false) signalSteps(s, base, parent, children, open);
   return news;
 }
 
@@ -326,7 +335,10 @@ export function childFailed(
     recordChildFailure(s, row, child, error);
     reindexChild(s, row, child);
     ensureOpenCount(s, row);
-    if (state === "awaiting_children" && killParent(s, base, parent, child, error)) return 2;
+    if (state !== "awaiting_children") {
+      if (fields[STEPS] !== false) signalSteps(s, base, parent, [child], open);
+    } else if (hasUndos(s, row)) cleanUpParent(s, base, parent, child, error, open);
+    else if (killParent(s, base, parent, child, error)) return 2;
     return 1;
   }
   clearChildFailure(s, row, child);
@@ -336,6 +348,6 @@ export function childFailed(
   const canWakeEarly = state === "active" || (isWaiting && fields[ATTEMPTS] !== "0");
   if (word === CONTINUE && canWakeEarly) writeField(s, row, "eager", "1");
   if (mayRun && isWaiting) releaseParent(s, base, parent, fields, open);
-  if (fields[STEPS] !== false) signalSteps(s, base, parent, open);
+  if (fields[STEPS] !== false) signalSteps(s, base, parent, [child], open);
   return 1;
 }

@@ -3,7 +3,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { readFields } from "../../store/job.ts";
-import { isSuspended } from "../steps/journal.ts";
+import { isSuspended } from "../../store/journal.ts";
 
 /** Positions in the fields that {@link isContinued} reads. */
 const STEPS = 0;

@@ -11,6 +11,7 @@ import type { Server } from "../../server.ts";
 import { countDeadlines, unlistDeadlines } from "../../store/deadlines.ts";
 import { emitRemoved } from "../../store/events.ts";
 import { deleteGathered, gatherRow, readFields } from "../../store/job.ts";
+import { isSuspended } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
 import { firstInState, unlistAllFromState } from "../../store/membership.ts";
 import { type Names, readNames, releaseNames } from "../../store/name-release.ts";
@@ -19,7 +20,6 @@ import { listScheduled } from "../../store/schedule.ts";
 import { lastToken, rememberTokens } from "../../store/tokens.ts";
 import { type Notice, noteRemoval, notifyRemoved } from "../flow/notify-parents.ts";
 import { startNotified } from "../flow/parent-links.ts";
-import { isSuspended } from "../steps/journal.ts";
 import { discard } from "./erase.ts";
 
 /** Positions in the fields of a drained job. */

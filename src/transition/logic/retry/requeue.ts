@@ -24,7 +24,8 @@ import {
   JOB_TOKEN,
   JOB_WAIT,
 } from "../../store/holder.ts";
-import { type Attribute, countOf, orEmpty } from "../../store/job.ts";
+import { type Attribute, countOf, orEmpty, readField } from "../../store/job.ts";
+import { hasStarted } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
 import { readLanes } from "../../store/lanes/lane.ts";
 import { keepsLane } from "../../store/lanes/lane-hold.ts";
@@ -34,6 +35,7 @@ import { leaveOutcome, notifyWaiters, waitedUntil } from "../../store/results.ts
 import { changeState } from "../../store/state.ts";
 import type { RetentionPolicy } from "../finish/retention.ts";
 import { noteEnd, notifyDead } from "../flow/notify-parents.ts";
+import { attemptsWith, beginCleanUp, DECLARED, deathError } from "../steps/clean-up.ts";
 import { deadKeepMs, readDeaths } from "./dead-letter.ts";
 
 /** Schedules an acknowledged job, which goes on blocking an ordered lane, and sets one field. @inline */
@@ -64,16 +66,31 @@ export function requeue(s: Server, change: Change, id: Bytes, holder: (Bytes | f
   ]);
 }
 
-/** Marks an acknowledged job dead. */
+/** Requeues a job that has failed for good, so that its undos run first. @cold */
+function requeueToCleanUp(s: Server, change: Change, id: Bytes, holder: (Bytes | false)[], error: Bytes): void {
+  const row = jobKey(change.base, id);
+  const isLaneOrdered = keepsLane(s, change.base, id, holder[JOB_LANE]);
+  changeState(s, change, fromLease(id, holder), toReadyAgain(isLaneOrdered), ["last_error", error]);
+  recordAttempt(s, row, holder[JOB_OWNER], error);
+  beginCleanUp(s, row, error);
+}
+
+/** Marks an acknowledged job dead, unless it must clean up first. Returns `dead` or `clean_up`. */
 export function kill(
   s: Server,
   change: Change,
   id: Bytes,
   holder: (Bytes | false)[],
-  error: Bytes,
+  cause: Bytes,
   policy: RetentionPolicy,
-): void {
+): Bytes {
   const base = change.base;
+  const cleanUp = readField(s, jobKey(base, id), "clean_up");
+  if (cleanUp === DECLARED) {
+    requeueToCleanUp(s, change, id, holder, cause);
+    return "clean_up";
+  }
+  const error = deathError(cleanUp, cause);
   const oldest = readDeaths(s, base, policy, 1);
   if (holder[JOB_LANE] !== false) readLanes(s, base, [holder[JOB_LANE]], 1);
   const names = readNames(s, base, id, holder[JOB_DEDUP], policy.deadCount === 0);
@@ -87,6 +104,7 @@ export function kill(
   notifyDead(s, base, notice, error);
   dropOldest(s, base, "dead", oldest);
   releaseNames(s, base, names);
+  return "dead";
 }
 
 /** Which failure the current attempt would be, counted from 1. */
@@ -97,8 +115,9 @@ export function failureNumber(s: Server, holder: (Bytes | false)[]): number {
 }
 
 /**
- * Fails an acknowledged attempt. The job is dead if it was cancelled or its failures (attempts minus crashes and
- * interruptions) reach `max`. Otherwise it is retried after `delay`. Returns `dead` or `scheduled`.
+ * Fails an acknowledged attempt. The job dies if its failures (attempts minus crashes and interruptions) reach `max`,
+ * or if it was cancelled and has no steps to clean up. Otherwise it is retried after `delay`. Returns `scheduled`, or
+ * the reply of {@link kill}.
  */
 export function fail(
   s: Server,
@@ -110,12 +129,14 @@ export function fail(
   error: Bytes,
   policy: RetentionPolicy,
 ): Bytes {
-  if (failureNumber(s, holder) >= max || holder[JOB_CANCEL] !== false) {
-    kill(s, change, id, holder, error, policy);
-    return "dead";
+  const row = jobKey(change.base, id);
+  const failures = failureNumber(s, holder);
+  const isSpent = failures >= max && failures >= attemptsWith(readField(s, row, "clean_up"), max);
+  if (isSpent || (holder[JOB_CANCEL] !== false && !hasStarted(readField(s, row, "steps")))) {
+    return kill(s, change, id, holder, error, policy);
   }
   if (hasListeners(s, change)) emitFailed(s, change.base, id, holder[JOB_DEDUP], orEmpty(holder[JOB_TOKEN]), error);
   scheduleAgain(s, change, id, holder, dueIn(s, delay), "last_error", error);
-  recordAttempt(s, jobKey(change.base, id), holder[JOB_OWNER], error);
+  recordAttempt(s, row, holder[JOB_OWNER], error);
   return "scheduled";
 }

@@ -12,10 +12,10 @@ import { typeCheckFinished, unlistFinished } from "../../store/finished.ts";
 import { CHILD_OPEN, markFailures } from "../../store/flows/child-index.ts";
 import { clearAllChildFailures, openChildCount } from "../../store/flows/children.ts";
 import { clearFields, hasField, writeField } from "../../store/job.ts";
+import { hasStarted } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
 import { deleteOutcome } from "../../store/results.ts";
 import { followJob, reclaimExclusivity } from "../deduplication/successor.ts";
-import { hasStarted } from "../steps/journal.ts";
 import {
   awaitChildren,
   FINISHED_ATTEMPTS,

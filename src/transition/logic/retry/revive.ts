@@ -30,6 +30,7 @@ import {
   writeOpenCount,
 } from "../../store/flows/children.ts";
 import { clearField, clearFields, readFields, writeField, writeFields } from "../../store/job.ts";
+import { hasStarted, noteRetry } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
 import { isExclusive } from "../../store/lanes/exclusive-job.ts";
 import { fromNoSet, leaveFinished } from "../../store/origin.ts";
@@ -37,7 +38,6 @@ import { readPlace } from "../../store/ready.ts";
 import { changeState } from "../../store/state.ts";
 import { restoreExclusive } from "../deduplication/exclusive-lane.ts";
 import { queueOf } from "../flow/parent-links.ts";
-import { hasStarted, noteRetry } from "../steps/journal.ts";
 
 /** Positions in the fields that {@link reopenChild} reads. */
 const PARENT_QUEUE = 0;
@@ -158,12 +158,13 @@ export function resetFinished(s: Server, base: Bytes, id: Bytes, fields: (Bytes 
   const lane = fields[FINISHED_LANE];
   if (lane !== false && isExclusive(fields[FINISHED_OPTS])) restoreExclusive(s, base, id, lane);
   leaveFinished(s, base, id, "dead");
-  clearFields(s, row, ["last_error", "stalled", "cancel", "owner", "finished_at", "suspended"]);
+  clearField(s, row, "suspended");
+  if (hasStarted(fields[FINISHED_STEPS]))
+    noteRetry(s, row, fields[FINISHED_STATE] === "completed" ? "completed" : "dead");
+  clearFields(s, row, ["last_error", "stalled", "cancel", "owner", "finished_at"]);
   if (attempts !== false) writeFields(s, row, ["deferred", attempts, "ready_at", s.now()]);
   if (attempts !== false && clearField(s, row, "started_at")) writeField(s, row, "retried_after", attempts);
   if (attempts === "0") clearField(s, row, "deferred");
-  if (hasStarted(fields[FINISHED_STEPS]))
-    noteRetry(s, row, fields[FINISHED_STATE] === "completed" ? "completed" : "dead");
   if (parent !== false) reopenChild(s, base, id, parent);
 }
 

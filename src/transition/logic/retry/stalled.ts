@@ -14,6 +14,7 @@ import { emitDead, emitJobEvent, findAudience, NO_AUDIENCE } from "../../store/e
 import { dropOldest } from "../../store/finished.ts";
 import { recordAttempt } from "../../store/history.ts";
 import { type Attribute, clearFields, countOf, readField, readFields, writeField } from "../../store/job.ts";
+import { hasStarted } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
 import { readLanes, releaseLane } from "../../store/lanes/lane.ts";
 import { keepsLane } from "../../store/lanes/lane-hold.ts";
@@ -26,7 +27,7 @@ import { changeState } from "../../store/state.ts";
 import type { RetentionPolicy } from "../finish/retention.ts";
 import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { startNotified } from "../flow/parent-links.ts";
-import { hasStarted } from "../steps/journal.ts";
+import { beginCleanUp, DECLARED, deathError } from "../steps/clean-up.ts";
 import { deadLetter, readDeaths } from "./dead-letter.ts";
 
 /** A sweep's results. */
@@ -66,17 +67,23 @@ const PARENT = 7;
 const DEFERRED = 8;
 const RESERVED = 9;
 const ATTEMPTS = 10;
-const KEEPS_LANE = 11;
+const CLEAN_UP = 11;
+const KEEPS_LANE = 12;
 
 /** Whether the expired claim was only reserved. */
 function isReserved(fields: (Bytes | false)[]): boolean {
   return fields[RESERVED] !== false && fields[RESERVED] === fields[ATTEMPTS];
 }
 
-/** Whether this stall fails the job, because it reached the limit or was cancelled. */
-function isFatal(s: Server, fields: (Bytes | false)[], maxStalled: number): boolean {
+/** Whether the job may not run again after this stall, because it reached the limit or was cancelled. */
+function isLast(s: Server, fields: (Bytes | false)[], maxStalled: number): boolean {
   if (maxStalled < 0 || fields[STATE] !== "active") return false;
   return (!isReserved(fields) && countOf(s, fields[STALLED]) + 1 >= maxStalled) || fields[CANCEL] !== false;
+}
+
+/** Whether this stall fails the job. One with undos cleans up first. */
+function isFatal(s: Server, fields: (Bytes | false)[], maxStalled: number): boolean {
+  return fields[CLEAN_UP] !== DECLARED && isLast(s, fields, maxStalled);
 }
 
 /** Counts the stalls that fail their jobs. */
@@ -123,6 +130,7 @@ function readStalled(s: Server, base: Bytes, ids: Bytes[]): (Bytes | false)[][] 
       "deferred",
       "reserved",
       "attempts",
+      "clean_up",
     ]);
     // A cancelled job with steps runs again, to finish its clean-up.
     if (fields[CANCEL] !== false && hasStarted(readField(s, jobKey(base, id), "steps"))) fields[CANCEL] = false;
@@ -177,7 +185,7 @@ function notifyOfDeaths(
 
 /** The error for a job failed by a stall. */
 function lastError(fields: (Bytes | false)[]): Bytes {
-  return fields[CANCEL] === false ? "stalled" : fields[CANCEL];
+  return deathError(fields[CLEAN_UP], fields[CANCEL] === false ? "stalled" : fields[CANCEL]);
 }
 
 /** Prepares parent notifications for failing jobs; `false` for the others. */
@@ -255,6 +263,7 @@ export function takeBack(
         expiredLeases.dead[expiredLeases.dead.length] = id;
       } else {
         recover(s, base, id, fields, stalled);
+        if (isLast(s, fields, maxStalled)) beginCleanUp(s, jobKey(base, id), "stalled");
         expiredLeases.recovered[expiredLeases.recovered.length] = id;
       }
     } else {

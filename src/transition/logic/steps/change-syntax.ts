@@ -9,14 +9,21 @@ import type { Server } from "../../server.ts";
 /** Maximum changes per call. */
 const CHANGES_MAX = 1000;
 
+/** Room for a step's name and a prefix. */
+const FIELD_BYTES_MAX = 300;
+
 function isChange(s: Server, field: Bytes, value: Bytes): boolean {
   const prefix = field.slice(0, 2);
   if (prefix === "s:") return s.name(field.slice(2));
-  if (field === "cancelled" || field === "escaped") return true;
+  if (prefix === "i:" || prefix === "w:") return field.length <= FIELD_BYTES_MAX;
+  if (field === "cancelled" || field === "escaped" || field === "cancel_seen" || field === "dying") return true;
   if (field === "epoch") return s.int(value, 0, NUMBER_MAX);
-  return (
-    value === "" && (prefix === "m:" || field === "retry" || field === "from" || field === "due" || field === "busy")
-  );
+  if (field === "clean_up")
+    return value === "declared" || value === "running" || value === "done" || value === "failed";
+  if (field === "cancel") return value !== "";
+  if (value !== "") return false;
+  const isMark = field === "retry" || field === "from" || field === "due" || field === "busy";
+  return isMark || prefix === "m:" || prefix === "c:" || field === "was_cancelled" || field === "unread";
 }
 
 /** The position after the last change. The pair `worker` and its ID may follow. */

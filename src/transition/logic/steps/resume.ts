@@ -1,17 +1,18 @@
 /**
  * Resumes a job that is suspended at a step.
- *
- * Everything that can end a wait increments the journal's `version`. A worker suspends a job only at the version that
- * it has seen, so no wake-up is lost.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { awaitingKey, jobKey, scheduleKey, stepsKey } from "../../store/keys.ts";
+import { unlistAwaiting } from "../../store/awaiting.ts";
+import { readChildEntry } from "../../store/flows/children.ts";
+import { readFields } from "../../store/job.ts";
+import { advanceVersion, isSuspended, noteChildEnd } from "../../store/journal.ts";
+import { jobKey } from "../../store/keys.ts";
 import { readPlace } from "../../store/ready.ts";
+import { unscheduleJob } from "../../store/schedule.ts";
 import { wakeIfClaimable } from "../../store/wake.ts";
 import { promoteJob } from "../claim/promote-due.ts";
-import { isSuspended } from "./journal.ts";
 
 /** Positions in the fields that `promoteJob` takes. */
 const STATE = 0;
@@ -21,36 +22,29 @@ const LANE = 1;
 const ATTEMPTS = 1;
 const STEPS = 2;
 
-/**
- * Makes a job ready that is scheduled or waits for children. With `open`, wakes a worker.
- *
- * @cold
- */
+/** Makes a job ready that is scheduled or waits for children. With `open`, wakes a worker. @cold */
 export function resumeNow(s: Server, base: Bytes, id: Bytes, open: boolean): void {
-  const fields = s.call("HMGET", jobKey(base, id), "state", "group", "priority", "owner");
+  const fields = readFields(s, jobKey(base, id), ["state", "group", "priority", "owner"]);
   readPlace(s, base, fields[LANE]);
-  s.call("ZREM", scheduleKey(base), id);
-  if (fields[STATE] === "awaiting_children") s.call("ZREM", awaitingKey(base), id);
+  unscheduleJob(s, base, id);
+  if (fields[STATE] === "awaiting_children") unlistAwaiting(s, base, id);
   promoteJob(s, base, id, fields);
   wakeIfClaimable(s, base, open);
 }
 
-/**
- * Makes a job ready if it is suspended at a step.
- *
- * @cold
- */
+/** Makes a job ready if it is suspended at a step. @cold */
 export function resumeSteps(s: Server, base: Bytes, id: Bytes, open: boolean): void {
-  const fields = s.call("HMGET", jobKey(base, id), "state", "attempts", "steps");
+  const fields = readFields(s, jobKey(base, id), ["state", "attempts", "steps"]);
   if (fields[STATE] === "scheduled" && isSuspended(fields[STEPS], fields[ATTEMPTS])) resumeNow(s, base, id, open);
 }
 
-/**
- * Records that a wait may have ended, and resumes the job.
- *
- * @cold
- */
-export function signalSteps(s: Server, base: Bytes, id: Bytes, open: boolean): void {
-  s.call("HINCRBY", stepsKey(jobKey(base, id)), "version", 1);
+/** Records that some children of a job with steps have just finished, and resumes the job. @cold */
+export function signalSteps(s: Server, base: Bytes, id: Bytes, children: Bytes[], open: boolean): void {
+  const row = jobKey(base, id);
+  for (const child of children) {
+    const entry = readChildEntry(s, row, child);
+    noteChildEnd(s, row, entry !== false && entry.indexOf("step:") >= 0 ? child : "");
+  }
+  advanceVersion(s, row);
   resumeSteps(s, base, id, open);
 }

@@ -6,7 +6,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server, TransitionReply } from "../../server.ts";
-import { jobKey, stepsKey } from "../../store/keys.ts";
+import { readFields } from "../../store/job.ts";
+import { isSmallJournal, readJournal } from "../../store/journal.ts";
+import { jobKey } from "../../store/keys.ts";
 import { CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim } from "../claim/claim-state.ts";
 
 /** Positions in the job's fields. */
@@ -22,12 +24,11 @@ export function appendJournal(s: Server, claim: Claim, reply: TransitionReply[],
   const jobs = claim.jobs;
   if (jobs.length !== CLAIMED_WIDTH || (jobs[CLAIMED_TOKEN] as number) === 1) return;
   const row = jobKey(claim.base, jobs[0] as Bytes);
-  const journal = stepsKey(row);
-  const fields = s.call("HMGET", row, "cancel", "steps");
+  const fields = readFields(s, row, ["cancel", "steps"]);
   // The job is already leased, so a damaged journal must not fail this call.
-  if (fields[STEPS] === false || s.holds(journal) !== "hash" || s.call("HLEN", journal) > fieldsMax) return;
+  if (fields[STEPS] === false || !isSmallJournal(s, row, fieldsMax)) return;
   const deadlines: TransitionReply[] = [];
   if (reply.length === DEADLINES) reply[DEADLINES] = deadlines;
-  const read: TransitionReply[] = [s.now(), fields[CANCEL], "active", s.call("HGETALL", journal)];
+  const read: TransitionReply[] = [s.now(), fields[CANCEL], "active", readJournal(s, row)];
   reply[JOURNAL] = read;
 }

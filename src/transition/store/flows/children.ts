@@ -10,7 +10,15 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { writePairs } from "../bulk.ts";
-import { childrenKey, dependenciesKey, failedKey, jobKey, processedKey, unsuccessfulKey } from "../keys.ts";
+import {
+  childrenKey,
+  childStatesKey,
+  dependenciesKey,
+  failedKey,
+  jobKey,
+  processedKey,
+  unsuccessfulKey,
+} from "../keys.ts";
 
 /** Maximum children per parent. */
 export const CHILDREN_MAX = 10000;
@@ -249,4 +257,10 @@ export function areAllChildless(s: Server, base: Bytes, ids: Bytes[]): boolean {
 
 export function typeCheckOpenCount(s: Server, row: Bytes): void {
   s.call("GET", dependenciesKey(row));
+}
+
+/** Deletes all that a job knows of its children. */
+export function forgetChildren(s: Server, row: Bytes): void {
+  s.call("DEL", childrenKey(row), processedKey(row), unsuccessfulKey(row), failedKey(row), childStatesKey(row));
+  writeOpenCount(s, row, 0);
 }

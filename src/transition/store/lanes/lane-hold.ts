@@ -11,10 +11,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
-import { resumesSteps } from "../../logic/steps/journal.ts";
 import type { Server } from "../../server.ts";
 import { removeMembers } from "../bulk.ts";
 import { readField, scoreOf, writeField } from "../job.ts";
+import { resumesSteps } from "../journal.ts";
 import { heldLanesKey, jobKey, laneHoldKey, laneKey } from "../keys.ts";
 import { isExclusive } from "./exclusive-job.ts";
 import { dropInheritedLimit } from "./inherited-limits.ts";

@@ -21,6 +21,7 @@ it.each<[string, (step: Step) => Promise<unknown>]>([
   const job = await started();
   await world.clock.advance("2m");
   await queue.send(job.id, "item", 7);
+  await world.drain();
   expect([await job.getState(), await states(job)]).toEqual(["scheduled", expect.arrayContaining(["loser cancelled"])]);
   expect((await queue.explain(job.id)).text).not.toContain("loser");
   expect(await result(job)).toBe(7);

@@ -1,7 +1,15 @@
 /** A queue with one workflow on virtual time. The doctor checks the queue when the test ends. */
 
 import { expect, onTestFinished } from "vitest";
-import type { Handler, JobOptions, QueueOptions, StepContext, StepInfo, WorkerOptions } from "../../../../src/index.ts";
+import type {
+  Duration,
+  Handler,
+  JobOptions,
+  QueueOptions,
+  StepContext,
+  StepInfo,
+  WorkerOptions,
+} from "../../../../src/index.ts";
 import { checkInvariants, createTestWorld, type WaitedState } from "../../../../src/integrations/testing/index.ts";
 
 type Workflow = Handler | Record<string, Handler>;
@@ -42,6 +50,28 @@ export function stepWorld(
   };
 }
 
+/**
+ * For handlers that are busy while time passes, for which a test world does not move its clock by itself. `started`
+ * lets 10 ms pass, and `finished` the given time first.
+ */
+export function timedWorld(time: Duration, ...setup: Parameters<typeof stepWorld>): ReturnType<typeof stepWorld> {
+  const base = stepWorld(...setup);
+  const finished: typeof base.finished = async (job, state) => {
+    await base.world.clock.advance(time);
+    return await base.finished(job, state);
+  };
+  return {
+    ...base,
+    finished,
+    result: async (job) => (await finished(job)).returnValue,
+    async started(options = {}) {
+      const job = await base.queue.add("flow", {}, options);
+      await base.world.clock.advance(10);
+      return job;
+    },
+  };
+}
+
 /** A step's function that always throws. */
 export function failing(message: string) {
   return () => {
@@ -52,4 +82,19 @@ export function failing(message: string) {
 /** A step's function that runs until it is aborted. */
 export function untilAborted({ signal }: StepContext) {
   return new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason as Error)));
+}
+
+/** Like `first.finally(next)`, for a `next` that calls a step. */
+export async function always(first: Promise<unknown>, next: () => Promise<unknown>): Promise<unknown> {
+  try {
+    return await first;
+  } finally {
+    await next();
+  }
+}
+
+/** Records effects by name. `effect` returns a step's function. */
+export function effectLog() {
+  const done: string[] = [];
+  return { done, effect: (name: string) => () => void done.push(name) };
 }

@@ -105,13 +105,13 @@ describe("step.run", () => {
     expect((await finished(await started(), "dead")).lastError).toContain(message);
   });
 
-  it("starts no step in a full journal, and keeps the result that filled it", async () => {
+  it("fails the step whose result does not fit in the journal, and starts no further one", async () => {
     const work = vi.fn(() => "x".repeat(2 ** 20 - 2));
     const { started, finished, states } = stepWorld(async (_, { step }) => {
       for (let at = 0; ; at++) await step.run(`s${at}`, work);
     });
     const dead = await finished(await started(), "dead");
-    expect(dead.lastError).toContain('"s16" was not started');
+    expect(dead.lastError).toContain('The result of step "s15" was not stored');
     expect([(await states(dead)).length, work.mock.calls.length]).toEqual([16, 16]);
   });
 
@@ -488,11 +488,13 @@ describe("cancellation", () => {
     expect([await job.getState(), await states(job)]).toEqual(["dead", ["work cancelled", "undo completed"]]);
   });
 
-  it("ends a handler that hangs outside its steps", async () => {
+  it("ends a clean-up that hangs outside its steps after a minute, if the job has no timeout", async () => {
     const { world, queue, started } = stepWorld((_, { step }) => step.wait("go").catch(() => new Promise(() => {})));
-    const job = await started();
+    const job = await started({ attempts: 1 });
     await queue.cancel(job.id);
-    await world.clock.advance("10s");
+    await world.clock.advance("59s");
+    expect(await job.getState()).toBe("active");
+    await world.clock.advance("7s");
     expect(await job.getState()).toBe("dead");
   });
 

@@ -1,0 +1,27 @@
+/**
+ * Retries a codec call for work that is already done, and that must not be lost because a key service was briefly down.
+ */
+
+import type { Clock } from "../../core/engine/ports.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
+
+/** The delay before each retry. */
+const DELAYS_MS = [50, 250, 1000, 3000];
+
+/** Calls `convert` until it succeeds, its error is permanent, or the retries are used up. */
+export async function withCodecRetries<Value>(clock: Clock, convert: () => Value | Promise<Value>): Promise<Value> {
+  for (const delayMs of DELAYS_MS) {
+    try {
+      return await convert();
+    } catch (error) {
+      if (!mayPass(error)) throw error;
+    }
+    await new Promise<void>((resolve) => clock.after(delayMs, resolve));
+  }
+  return await convert();
+}
+
+/** Whether an application's own codec or layer threw. The built-in ones fail the same way every time. */
+function mayPass(error: unknown): boolean {
+  return !isEchoMQError(error) || (error.code === "invalid_payload" && "codec" in error.details);
+}

@@ -1,0 +1,67 @@
+/**
+ * A job's cancellation as one run sees it.
+ *
+ * It is pending until the replay reaches the place where the job was. The steps there then throw it, and later ones are
+ * clean-up. A stored cancellation is pending again in each replay, until its first step is delivered.
+ */
+
+import { textOf } from "../../protocol/bytes.ts";
+import type { EchoMQError } from "../../protocol/errors.ts";
+import type { Journal } from "./journal.ts";
+import type { ReplayPosition } from "./replay-position.ts";
+import type { StepCall } from "./step-call.ts";
+import type { CancelPlace } from "./step-commands.ts";
+import { cancelledError } from "./step-errors.ts";
+
+/** How many unknown steps a replay skips in search of a stored one. A loop could otherwise go on for ever. */
+export const SKIPS_MAX = 100;
+
+/** The cancellation of one run. */
+export class Cancellation {
+  /** `undefined` while the job is not cancelled. */
+  reason: string | undefined;
+  /** When it happened. `undefined` until that has been read. */
+  place: CancelPlace | undefined;
+  /** The `order` of the first step that throws it. */
+  order: number | undefined;
+  /** How many steps were skipped on the way to its place. */
+  skipped = 0;
+  /** Whether the replay must look for its place. Otherwise the job is wherever the handler is now. */
+  #isSeeking = false;
+
+  get isPending(): boolean {
+    return this.reason !== undefined && this.order === undefined;
+  }
+
+  get error(): EchoMQError {
+    return cancelledError(this.reason ?? "the job is ending");
+  }
+
+  /** Notes a request to cancel. Only the first counts. */
+  note(reason: string, isReplaying: boolean): void {
+    if (this.reason !== undefined) return;
+    this.reason = reason;
+    this.#isSeeking = isReplaying;
+  }
+
+  /** Reads what an earlier run has stored. */
+  load({ fields, entries }: Journal): void {
+    const stored = fields.get("cancelled");
+    if (stored !== undefined) this.reason = textOf(stored);
+    this.#isSeeking = this.reason !== undefined && entries.size > 0 && !fields.has("w:moved");
+  }
+
+  /**
+   * Decides about a step that is not in the journal, while the cancellation is pending. A deploy may have added it
+   * before the place, which must still be reached, or may have removed the place, and then the step must not run.
+   *
+   * It runs if the place and a stored outcome both follow, because the handler may need its result. If only one of them
+   * does, it is skipped. Should the place never come, the next run is marked `w:moved` and throws at this step.
+   */
+  judgeNew({ request }: StepCall, position: ReplayPosition): "run" | "skip" | "throw" {
+    if (!this.#isSeeking || this.skipped >= SKIPS_MAX) return "throw";
+    const { hasOutcome, hasWait } = position.ahead;
+    if (hasOutcome && hasWait && (request.kind === "run" || request.kind === "call")) return "run";
+    return hasOutcome || hasWait ? "skip" : "throw";
+  }
+}

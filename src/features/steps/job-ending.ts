@@ -1,0 +1,147 @@
+/**
+ * Decides what becomes of a job with steps whose handler has ended, and cleans up before the job dies.
+ *
+ * The undos run in the same run if its handler has declared them all. Otherwise, and whenever the server finds that the
+ * job must die, a later run replays the handler to collect them.
+ */
+
+import { errorBytes, errorText } from "../../core/support/error-text.ts";
+import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { causeText } from "../../protocol/cause-text.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { controlOf, RequeueError } from "../retry/control-error.ts";
+import { type Change, publicName } from "./journal.ts";
+import { reopenCaught } from "./retry-changes.ts";
+import type { RunParts } from "./run-parts.ts";
+import type { Ending } from "./running-step.ts";
+import { finalStepError, findError, isInterruption, stepFailed } from "./step-errors.ts";
+
+/** How long a replay may take to declare the undos, if the job has no timeout. */
+export const CLEAN_UP_MS_DEFAULT = 60_000;
+
+/** How much longer it gets once it waits at a step, for its parallel branches. */
+const BRANCHES_MS = 1000;
+
+/** How many failures `lastError` names. */
+const FAILURES_LISTED = 3;
+
+/** Returns how the run ends, after its handler has ended with `ending`. */
+export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
+  const { state, ledger, tasks, opened } = run;
+  const { cancel } = state;
+  if (cancel.skipped > 0 && cancel.isPending) return await runAgain(run, [[ledger.mark("w:moved", "1")]]);
+  if ("value" in ending && cancel.reason === undefined) return ending;
+  const error = "error" in ending ? ending.error : cancel.error;
+  const final = finalStepError(error);
+  const escaped = final?.code === "step_failed" ? String(final.details["step"]) : undefined;
+  await run.enter("ending", escaped === undefined ? undefined : ledger.journal.entries.get(escaped)?.after);
+  if (escaped !== undefined) await tasks.save([ledger.mark("escaped", bytesOf(escaped))]);
+  else if (ledger.journal.fields.has("w:reopen") && cancel.reason === undefined && !state.position.ahead.hasOutcome) {
+    return await runAgain(run, reopenCaught(ledger.journal));
+  }
+  const isCancel = cancel.reason !== undefined && findError(error, ["cancelled"]) !== undefined;
+  if (!isCancel && !isFinal(error) && !opened.isLastAttempt) return { error };
+  if (cancel.reason === undefined) return hasUndos(run) ? await beginCleanUp(run, error, errorBytes(error)) : { error };
+  const ownError = isCancel || final !== undefined ? "" : `\nThe handler then threw ${errorText(error)}`;
+  const problem = problemAfterCancel(run, error, isCancel);
+  if (problem !== undefined) await tasks.save([ledger.mark("w:unclean", errorBytes(problem))]);
+  return await beginCleanUp(run, cancel.error, errorBytes(`${String(cancel.error.details["reason"])}${ownError}`));
+}
+
+/** Replays the handler of a dying job until it has declared its undos, runs them, and returns how the run ends. */
+export async function resumeCleanUp(run: RunParts, handlerEnding: () => Ending | undefined): Promise<Ending> {
+  const { state, ledger, opened, conditions, host } = run;
+  const { position, cancel } = state;
+  const text = ledger.journal.fields.get("dying") ?? "";
+  // The code after the last outcome may be what crashes the process, so a second try stops short of it.
+  const spare = Number(opened.hasCrashed && text === "stalled");
+  const isComplete = () => !position.lacksUndo && position.outcomesLeft <= spare;
+  const isOver = () => isComplete() || (handlerEnding() !== undefined && run.isQuiet());
+  const limitMs = opened.timeoutMs || CLEAN_UP_MS_DEFAULT;
+  host.extendTimeout(limitMs + BRANCHES_MS);
+  const isInTime = await conditions.until(() => isOver() || (run.isQuiet() && run.open.hasHeld), limitMs);
+  if (isInTime) await conditions.until(isOver, BRANCHES_MS);
+  const ending = handlerEnding() ?? (isInTime ? { value: undefined } : { error: tooSlow(limitMs) });
+  if (position.lacksUndo && "error" in ending) {
+    if (isInterruption(ending.error) || (!isFinal(ending.error) && !opened.isLastAttempt)) return ending;
+  }
+  const isSame = "error" in ending && headline(errorBytes(ending.error)) === headline(text);
+  const cause = isSame ? ending.error : new EchoMQError("job_failed", headline(text), { details: { id: run.id } });
+  return await finishCleanUp(run, cancel.reason === undefined ? cause : cancel.error, text);
+}
+
+async function beginCleanUp(run: RunParts, error: unknown, text: Bytes): Promise<Ending> {
+  if (hasUndos(run)) {
+    const marks: Change[] = [run.ledger.mark("dying", text), ["clean_up", "running"]];
+    if (run.state.position.lacksUndo) return await runAgain(run, [marks]);
+    await run.tasks.save(marks);
+  }
+  return await finishCleanUp(run, error, text);
+}
+
+async function finishCleanUp(run: RunParts, error: unknown, text: Bytes): Promise<Ending> {
+  const { ledger, tasks, host } = run;
+  const { entries, fields } = ledger.journal;
+  tasks.extendTimeout();
+  await run.enter("undoing");
+  const errors = await run.undos.runAll();
+  const problems = [
+    ...(fields.has("w:unclean") ? [textOf(fields.get("w:unclean") ?? "")] : []),
+    ...errors.map(causeText),
+  ];
+  for (const [name, entry] of entries) {
+    if (entry.abandoned === true) problems.push(`A child of step ${quote(publicName(name))} did not stop in time`);
+  }
+  if (problems.length === 0) {
+    await host.die({ text, cleanUp: hasUndos(run) || fields.has("dying") ? "done" : undefined });
+    return { error };
+  }
+  const more = problems.length > FAILURES_LISTED ? `; and ${problems.length - FAILURES_LISTED} more` : "";
+  const message = `Clean-up failed: ${problems.slice(0, FAILURES_LISTED).join("; ")}${more}`;
+  await tasks.save([ledger.mark("w:failed", "1")]);
+  await host.die({ text: errorBytes(`${message}\nThe job ended because of: ${textOf(text)}`), cleanUp: "failed" });
+  const details = { id: run.id, failures: problems.length };
+  return { error: new EchoMQError("clean_up_failed", message, { cause: errors[0] ?? error, details }) };
+}
+
+/** What went wrong in the `catch` and `finally` blocks of a cancelled job, if anything. */
+function problemAfterCancel(run: RunParts, error: unknown, isCancel: boolean): string | undefined {
+  const { order = Number.POSITIVE_INFINITY } = run.state.cancel;
+  const final = finalStepError(error);
+  if (run.state.cancel.isPending) {
+    const { hasOutcome, hasWait } = run.state.position.ahead;
+    const wasCutShort = !isCancel && (hasOutcome || hasWait) && !hasUndos(run);
+    return wasCutShort ? `The handler failed before it reached the cancellation: ${causeText(error)}` : undefined;
+  }
+  for (const [name, entry] of run.ledger.journal.entries) {
+    const isUnhandled = entry.state === "failed" && !run.reactedTo.has(entry.order ?? 0);
+    if (entry.after >= order && isUnhandled) return stepFailed(name, entry).message;
+  }
+  const failed = run.ledger.journal.entries.get(String(final?.details["step"]));
+  return final !== undefined && (failed?.after ?? order) >= order ? final.message : undefined;
+}
+
+/** Stores groups of changes, and requeues the job without using an attempt. */
+async function runAgain({ tasks }: RunParts, groups: readonly Change[][]): Promise<Ending> {
+  await Promise.all(groups.map((changes) => tasks.save(changes)));
+  return { error: new RequeueError() };
+}
+
+function hasUndos({ ledger }: RunParts): boolean {
+  return [...ledger.journal.entries.values()].some(({ undo }) => undo === true);
+}
+
+/** Whether another attempt could not help. */
+function isFinal(error: unknown): boolean {
+  return finalStepError(error) !== undefined || controlOf(error)?.kind === "unrecoverable";
+}
+
+function tooSlow(timeoutMs: number): EchoMQError {
+  const message = `The handler did not reach the steps that it must undo within ${timeoutMs} ms`;
+  return new EchoMQError("job_timeout", message, { details: { timeoutMs } });
+}
+
+function headline(text: Bytes): string {
+  return textOf(text).split("\n", 1)[0] ?? "";
+}

@@ -1,0 +1,252 @@
+/**
+ * The steps of a run that have no outcome yet. It starts, holds or cancels each one as its fate demands, and turns the
+ * waits that have ended into outcomes.
+ */
+
+import { MS_MAX } from "../../core/support/defaults.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
+import type { EchoMQError } from "../../protocol/errors.ts";
+import type { Change, StepEntry } from "./journal.ts";
+import { hasChildren, hasLost, type StepCall } from "./step-call.ts";
+import { deadlineMissed, lostRace, withFailure } from "./step-errors.ts";
+import { type Circumstances, type Fate, fateOf } from "./step-fate.ts";
+import type { StepLedger } from "./step-ledger.ts";
+import type { Deadline } from "./step-request.ts";
+import type { StepTasks } from "./step-tasks.ts";
+import type { EndedWait, WaitingSteps } from "./waiting-steps.ts";
+
+/** Dependencies of {@link OpenSteps}. */
+export interface OpenStepsSource {
+  readonly state: Circumstances;
+  readonly ledger: StepLedger;
+  readonly tasks: StepTasks;
+  readonly waiting: WaitingSteps;
+  /** The step returns `undefined`, and nothing is stored. */
+  readonly onPass: (call: StepCall) => void;
+}
+
+/** The open steps of one run. Each is idle, lost, waiting, releasing the job, or the subject of a task. */
+export class OpenSteps {
+  /** Waiting steps whose deadline starts at the next snapshot. */
+  readonly deadlines: Map<StepCall, Deadline | undefined> = new Map();
+  /** A restart, or a wait for a failed required child. It releases the job once no task is left. */
+  releasing: StepCall | undefined;
+  readonly #source: OpenStepsSource;
+  #idle: StepCall[] = [];
+  /** Sleeps and waits that have lost a `Promise.race`. They do nothing unless the handler awaits them again. */
+  readonly #lost = new Set<StepCall>();
+
+  constructor(source: OpenStepsSource) {
+    this.#source = source;
+  }
+
+  /** Whether the handler waits for a step that is held. */
+  get hasHeld(): boolean {
+    return this.#idle.some((call) => this.fateOf(call) === "hold" && !hasLost(call));
+  }
+
+  get isAllHeld(): boolean {
+    return this.#idle.every((call) => this.fateOf(call) === "hold");
+  }
+
+  fateOf(call: StepCall): Fate {
+    return fateOf(call, this.#source.state);
+  }
+
+  add(call: StepCall): void {
+    this.#idle.push(call);
+  }
+
+  addWaiting(call: StepCall, deadline: Deadline | undefined): void {
+    if (deadline !== undefined) this.deadlines.set(call, deadline);
+    this.#source.waiting.calls.add(call);
+  }
+
+  /** Takes back a step that had lost a `Promise.race`. Returns whether it had. */
+  revive(call: StepCall): boolean {
+    if (!this.#lost.delete(call)) return false;
+    this.add(call);
+    return true;
+  }
+
+  /** Applies each idle step's fate. With `all`, applies that of the others too. Returns whether anything changed. */
+  review(all: boolean): boolean {
+    let hasChanged = all && this.#recall();
+    for (const call of this.#idle.splice(0)) {
+      const fate = this.fateOf(call);
+      if (fate === "hold") this.#idle.push(call);
+      else if (fate === "go") this.#start(call);
+      else if (fate === "cancel") this.#cancel(call);
+      else this.#skip(call);
+      hasChanged ||= fate !== "hold";
+    }
+    return hasChanged;
+  }
+
+  /** Stops the waits outside shields, which nothing before the cancellation has ended. Returns whether there were any. */
+  stopWaits(): boolean {
+    const { waiting, tasks, state } = this.#source;
+    const calls = [...waiting.calls].filter((call) => !call.scope.isShielded && call.isStopping !== true);
+    for (const call of calls) {
+      waiting.calls.delete(call);
+      if (hasChildren(call)) tasks.spawn(tasks.stopChildren(call, state.cancel.reason ?? ""));
+      else this.#stopped(call);
+    }
+    return calls.length > 0;
+  }
+
+  /** Keeps the losers of `Promise.race` from taking messages and resuming the job. The stored mark is for readers. */
+  setLosersAside(): void {
+    const { waiting, tasks } = this.#source;
+    for (const call of waiting.calls) {
+      const lost = hasLost(call) || undefined;
+      if (lost !== call.entry.lost) tasks.spawn(tasks.record(call, { ...call.entry, lost }));
+      if (lost === undefined) continue;
+      waiting.calls.delete(call);
+      this.#lost.add(call);
+    }
+  }
+
+  /** Stores the deadlines that were waiting for the server's time. */
+  startDeadlines(deadlines: Iterable<[StepCall, Deadline | undefined]>, now: number): void {
+    const { tasks } = this.#source;
+    for (const [call, deadline] of deadlines) {
+      this.deadlines.delete(call);
+      const dueAt = deadline && ("atMs" in deadline ? deadline.atMs : Math.min(now + deadline.inMs, MS_MAX));
+      tasks.spawn(tasks.record(call, { ...call.entry, dueAt }));
+    }
+  }
+
+  /** Records the waits that have ended. A message is delivered before the next one is assigned. */
+  async end(waits: readonly EndedWait[]): Promise<void> {
+    const { tasks } = this.#source;
+    for (const wait of waits) {
+      const { call, entry, message } = wait;
+      if (call.isStopping === true) await this.#childrenEnded(wait);
+      else if (entry.state === "waiting") this.#goOn(call);
+      else if (entry.kind === "children") this.endChildren(call, entry);
+      else if (message === undefined) tasks.spawn(tasks.record(call, await tasks.readable(wait), ...childTime(entry)));
+      else await tasks.record(call, await tasks.readable(wait), [`m:${message.number}`, ""]);
+    }
+  }
+
+  /** Ends a wait for the children of `context.children`. */
+  endChildren(call: StepCall, entry: StepEntry): void {
+    const { tasks, onPass } = this.#source;
+    const isNamed = call.request.kind === "children" && call.request.add !== undefined;
+    if (isNamed || call.isStored) tasks.spawn(tasks.record(call, entry));
+    else onPass(call);
+  }
+
+  /** Takes back the steps that are in progress but may not go on. */
+  #recall(): boolean {
+    const { waiting, tasks, state } = this.#source;
+    tasks.abortRunning((call) => (this.fateOf(call) === "go" ? undefined : this.#reasonFor(call)));
+    const calls = [...waiting.calls, ...this.#lost].filter((call) => {
+      const fate = this.fateOf(call);
+      return fate === "cancel" ? call.isStopping !== true : fate === "hold" && state.phase !== "forward";
+    });
+    for (const call of calls) {
+      waiting.calls.delete(call);
+      this.#lost.delete(call);
+      this.deadlines.delete(call);
+      this.add(call);
+    }
+    return calls.length > 0;
+  }
+
+  #start(call: StepCall): void {
+    const { tasks, waiting, state } = this.#source;
+    const { request, entry } = call;
+    const mayAdd = !state.cancel.isPending || call.scope.isShielded || call.isSpared === true;
+    call.hasStarted = true;
+    switch (request.kind) {
+      case "run":
+      case "undo":
+        if (entry.dueAt === undefined) tasks.spawn(tasks.attempt(call, request));
+        else waiting.calls.add(call);
+        return;
+      case "call":
+      case "children":
+        if (mayAdd && entry.stopBy === undefined) tasks.spawn(tasks.addChildren(call, request));
+        else tasks.watchChildren(call, undefined);
+        return;
+      case "race":
+        tasks.spawn(tasks.record(call, { ...entry, state: "completed", winner: request.winner }));
+        return;
+      case "restart":
+        this.releasing ??= call;
+        return;
+      default:
+        if (request.kind === "wait") call.entry = { ...entry, for: request.names };
+        if (!call.isStored) this.deadlines.set(call, request.deadline);
+        waiting.calls.add(call);
+    }
+  }
+
+  #skip(call: StepCall): void {
+    const { state, onPass } = this.#source;
+    if (state.phase === "collecting") state.skipped += 1;
+    else state.cancel.skipped += 1;
+    onPass(call);
+  }
+
+  #cancel(call: StepCall): void {
+    const { tasks, ledger, state } = this.#source;
+    const reason = String(this.#reasonFor(call).details["reason"]);
+    const lostTo = call.scope.lostBranch?.lostRace;
+    if (hasChildren(call) && call.isStopped !== true) {
+      tasks.spawn(tasks.stopChildren(call, reason));
+      return;
+    }
+    const isByCancel = lostTo === undefined && state.cancel.reason !== undefined;
+    const marks =
+      isByCancel && !ledger.journal.fields.has("cancelled") ? [ledger.mark("cancelled", bytesOf(reason))] : [];
+    tasks.spawn(tasks.record(call, { ...call.entry, state: "cancelled", lost: undefined, lostTo }, ...marks));
+  }
+
+  #reasonFor({ scope }: StepCall): EchoMQError {
+    const race = scope.lostBranch?.lostRace;
+    return race === undefined ? this.#source.state.cancel.error : lostRace(race);
+  }
+
+  /** A function's backoff is over, a call has missed its deadline, or a required child has failed. */
+  #goOn(call: StepCall): void {
+    const { tasks } = this.#source;
+    if (call.entry.kind === "children") this.releasing = call;
+    else if (call.entry.kind === "call") {
+      call.isLate = true;
+      tasks.spawn(tasks.stopChildren(call, "its deadline has passed"));
+    } else {
+      call.entry = { ...call.entry, dueAt: undefined };
+      this.add(call);
+    }
+  }
+
+  /** The cancelled children of a step have ended, or the step has given up on them. */
+  async #childrenEnded(wait: EndedWait): Promise<void> {
+    const { tasks } = this.#source;
+    const { call, entry, at } = wait;
+    if (call.isLate === true) {
+      const failure = { startedAt: entry.startedAt, finishedAt: at, error: deadlineMissed() };
+      const childCompleted = entry.state === "completed" || undefined;
+      const failed = { ...withFailure(entry, failure), state: "failed", childCompleted } as const;
+      tasks.spawn(tasks.record(call, failed, ...childTime(entry)));
+    } else if (entry.state === "completed") {
+      tasks.spawn(tasks.record(call, await tasks.readable(wait), ...childTime(entry)));
+    } else {
+      call.entry = entry;
+      this.#stopped(call);
+    }
+  }
+
+  #stopped(call: StepCall): void {
+    call.isStopped = true;
+    this.add(call);
+  }
+}
+
+/** Deletes the time at which a call's child finished, once its outcome has a place in the order. */
+function childTime({ child }: StepEntry): Change[] {
+  return child === undefined ? [] : [[`c:${child.id}`, ""]];
+}

@@ -1,0 +1,101 @@
+/**
+ * How far a replay has come through the steps that were stored when its run began.
+ *
+ * New code may have removed some of them, so every answer has to stay useful if they are never called.
+ */
+
+import { endedByCancel, type Journal, needsUndo, type StepEntry } from "./journal.ts";
+import { isStale } from "./stale-steps.ts";
+
+/** What the replay has yet to reach. */
+export interface Ahead {
+  /** A step with an outcome. */
+  readonly hasOutcome: boolean;
+  /** A step at which the job was waiting, or was cancelled. */
+  readonly hasWait: boolean;
+}
+
+/** The position of one run. */
+export class ReplayPosition {
+  /** The stored steps that the handler has not called. */
+  readonly uncalled: Map<string, StepEntry>;
+  /** Whether the code that runs now has run before. */
+  isReplaying: boolean;
+  /** The highest `order` that the handler has received. */
+  lastOrder = 0;
+  /** How many stored outcomes the handler has not received. */
+  outcomesLeft = 0;
+  readonly #journal: Journal;
+  /** The number of uncalled steps by the outcome after which they were first called. */
+  readonly #followers = new Map<number, number>();
+  #storedOrders = 0;
+  #wasWaiting = false;
+  #latestOrder = 0;
+  /** The highest `after` among the called steps. An uncalled step from before that was removed from the code. */
+  #passed = 0;
+
+  constructor(journal: Journal) {
+    this.#journal = journal;
+    this.uncalled = new Map(journal.entries);
+    this.isReplaying = journal.entries.size > 0;
+    for (const { kind, order, after } of journal.entries.values()) {
+      this.#storedOrders = Math.max(this.#storedOrders, order ?? 0);
+      if (kind === "undo") continue;
+      this.#followers.set(after, (this.#followers.get(after) ?? 0) + 1);
+      if (order === undefined) this.#wasWaiting = true;
+      else this.outcomesLeft += 1;
+    }
+  }
+
+  get ahead(): Ahead {
+    let [hasOutcome, hasWait] = [false, false];
+    for (const entry of this.uncalled.values()) {
+      if (entry.kind === "undo" || entry.lost === true || isStale(this.#journal, entry)) continue;
+      if (entry.state === "waiting" || endedByCancel(entry)) hasWait ||= entry.after >= this.#passed;
+      else hasOutcome ||= (entry.order ?? 0) > this.#passed;
+    }
+    return { hasOutcome, hasWait };
+  }
+
+  /** Whether a step that may need its undo is still uncalled. */
+  get lacksUndo(): boolean {
+    for (const entry of this.uncalled.values()) {
+      if (needsUndo(entry) || (entry.undo === true && entry.state === "waiting")) return true;
+    }
+    return false;
+  }
+
+  /** Returns the stored step of a call, if there is one. */
+  take(name: string): StepEntry | undefined {
+    const entry = this.forget(name);
+    if (entry !== undefined && entry.kind !== "undo") this.#passed = Math.max(this.#passed, entry.after);
+    return entry;
+  }
+
+  /** Stops expecting a call of a stored step. */
+  forget(name: string): StepEntry | undefined {
+    const entry = this.uncalled.get(name);
+    if (entry === undefined) return undefined;
+    this.uncalled.delete(name);
+    if (entry.kind !== "undo") this.#followers.set(entry.after, (this.#followers.get(entry.after) ?? 1) - 1);
+    return entry;
+  }
+
+  /**
+   * Whether the outcome of this step would overtake the handler's reaction to the previous one. That reaction called a step the
+   * first time, and has not yet done so now, because it awaits something other than a step.
+   */
+  wouldOvertake({ after }: StepEntry): boolean {
+    const latest = this.#latestOrder;
+    return after < latest && (this.#followers.get(latest) ?? 0) > 0;
+  }
+
+  noteDelivered({ kind, order = 0 }: StepEntry): void {
+    const isStored = order <= this.#storedOrders;
+    this.#latestOrder = order;
+    this.lastOrder = Math.max(this.lastOrder, order);
+    if (kind === "undo" && isStored) return;
+    if (isStored) this.outcomesLeft -= 1;
+    this.isReplaying = isStored && (this.outcomesLeft > 0 || this.#wasWaiting);
+  }
+}

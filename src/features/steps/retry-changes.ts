@@ -1,0 +1,259 @@
+/**
+ * What a manual retry does to a journal (docs/protocol/steps.md).
+ *
+ * A step that is reopened runs again with the same key or child. One that is discarded runs again as a new step. A
+ * result is discarded only on request, or because its step was undone.
+ */
+
+import { textOf } from "../../protocol/bytes.ts";
+import {
+  type Change,
+  cancelOrderOf,
+  counterOf,
+  endedByCancel,
+  entryChange,
+  FROM_CLEAN_UP,
+  internalName,
+  type Journal,
+  needsUndo,
+  publicName,
+  type StepEntry,
+} from "./journal.ts";
+import { staleMark } from "./stale-steps.ts";
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** New entries by name; `undefined` discards a step. */
+type Updates = Map<string, StepEntry | undefined>;
+
+/** The fields that describe how the job died, or ask for its retry. */
+const MARKS = [
+  "retry",
+  "from",
+  "escaped",
+  "busy",
+  "due",
+  "dying",
+  "was_cancelled",
+  "w:failed",
+  "w:unclean",
+  "w:reopen",
+];
+const CANCEL_MARKS = ["cancelled", "w:moved"];
+
+/** Applies the retry that the server has marked. Returns the changes to store in groups that must each be atomic. */
+export function applyRetry(journal: Journal): Change[][] {
+  const { entries, fields } = journal;
+  const from = fields.get("from");
+  const target = from === undefined ? undefined : entries.get(textOf(from));
+  if (from === undefined && fields.get("retry") === "completed") {
+    return apply(
+      journal,
+      new Map([...entries.keys()].map((name) => [name, undefined])),
+      cleared(CANCEL_MARKS, ["w:stale"]),
+    );
+  }
+  // No retry goes on over a failed clean-up unless it names a step.
+  if (target === undefined && (from === FROM_CLEAN_UP || hasFailedCleanUp(journal))) return retryCleanUp(journal);
+  if (target !== undefined && target.after >= cancelOrderOf(journal)) {
+    const updates = discarded(journal, (entry) => entry === target);
+    return apply(journal, updates, [...cleared(), ...keptCancel(journal)]);
+  }
+  return retryForward(journal, target);
+}
+
+/** Reopens the failure that the handler caught last, after a replay has shown that the job gets no further. */
+export function reopenCaught(journal: Journal): Change[][] {
+  const failures = [...journal.entries].filter(([, entry]) => isFailure(entry));
+  const latest = failures.reduce((after, [, entry]) => Math.max(after, entry.after), 0);
+  const caught = failures.filter(([, { order = 0 }]) => order > latest);
+  const first = caught.reduce((order, [, entry]) => Math.min(order, entry.order ?? NEVER), NEVER);
+  const updates: Updates = new Map(caught.map(([name, entry]) => [name, reopened(entry)]));
+  return apply(journal, updates, [["w:reopen", ""]], { order: first, at: "failure" });
+}
+
+/** Whether a clean-up has begun and not succeeded. */
+export function hasFailedCleanUp(journal: Journal): boolean {
+  const { entries, fields } = journal;
+  if (fields.has("w:failed") || (escapedOf(journal)?.after ?? -1) >= cancelOrderOf(journal)) return true;
+  return fields.has("dying") && [...entries].some(([name, entry]) => needsUndo(entry) && !isUndone(journal, name));
+}
+
+/** Whether the handler ran further steps between a failure and its end. They may have rolled back earlier work. */
+export function mayHaveRolledBack(journal: Journal): boolean {
+  const steps = [...journal.entries.values()].filter(isOwnWork);
+  const latestSeen = steps.reduce((after, entry) => Math.max(after, entry.after), 0);
+  const escaped = escapedOf(journal);
+  const failures = escaped === undefined ? steps.filter(isFailure) : [escaped];
+  return failures.some(({ order = NEVER }) => order <= latestSeen);
+}
+
+function retryForward(journal: Journal, target: StepEntry | undefined): Change[][] {
+  const { entries } = journal;
+  const wasUndoneAtDeath = (name: string) => isUndone(journal, name) && undoOf(journal, name)?.lostTo === undefined;
+  const updates = discarded(journal, (entry, name) => entry === target || wasUndoneAtDeath(name));
+  const fatalFrom = firstFatalOrder(journal);
+  let first = NEVER;
+  for (const [name, entry] of entries) {
+    const { order = 0 } = entry;
+    if (updates.has(name) || entry.kind === "undo") continue;
+    if (endedByCancel(entry) || (isFailure(entry) && order >= fatalFrom)) {
+      first = Math.min(first, order);
+      updates.set(name, reopened(entry));
+    } else if (entry.stopBy !== undefined && entry.state === "waiting") updates.set(name, reopened(entry));
+  }
+  reopenLosers(journal, updates);
+  for (const [name, entry] of entries) {
+    if (entry.kind === "undo" && entry.state !== "completed") updates.set(name, undefined);
+  }
+  const isCaught = ([name, entry]: [string, StepEntry]) => isFailure(entry) && !updates.has(name);
+  const isOwnError = escapedOf(journal) === undefined && first === NEVER && target === undefined;
+  const marks: Change[] = isOwnError && [...entries].some(isCaught) ? [["w:reopen", "1"]] : [];
+  return apply(journal, updates, [...cleared(CANCEL_MARKS), ...marks], { order: first, at: "outcome" });
+}
+
+/** Reopens the undos and clean-up steps that failed. The job keeps its cancellation, and dies again. */
+function retryCleanUp(journal: Journal): Change[][] {
+  const cancelOrder = cancelOrderOf(journal);
+  const updates: Updates = new Map();
+  let first = NEVER;
+  for (const [name, entry] of journal.entries) {
+    const isCleanUpStep = isFailure(entry) && entry.after >= cancelOrder;
+    if (isCleanUpStep) first = Math.min(first, entry.order ?? NEVER);
+    if (isCleanUpStep || (entry.kind === "undo" && entry.state === "failed")) updates.set(name, reopened(entry));
+    else if (entry.abandoned === true) {
+      const open = { state: "waiting", order: undefined, lostTo: undefined } as const;
+      updates.set(name, { ...entry, ...open, abandoned: undefined, stopBy: undefined, dueAt: undefined });
+    }
+  }
+  // Steps of the handler's own need an ordinary run. Undos need only a replay that collects them.
+  const needsHandler = first < NEVER || journal.fields.has("w:unclean");
+  const dying: Change[] = needsHandler ? [] : [["dying", journal.fields.get("dying") ?? ""]];
+  return apply(journal, updates, [...cleared(), ...dying, ...keptCancel(journal)], { order: first, at: "outcome" });
+}
+
+/** Discards some steps, those that started after one of them had ended, and the undos of them all. */
+function discarded(journal: Journal, isStart: (entry: StepEntry, name: string) => boolean): Updates {
+  const steps = [...journal.entries].filter(([, { kind }]) => kind !== "undo");
+  const starts = new Set(steps.filter(([name, entry]) => isStart(entry, name)).map(([, entry]) => entry));
+  const first = [...starts].reduce((order, entry) => Math.min(order, entry.order ?? NEVER), NEVER);
+  const updates: Updates = new Map();
+  for (const [name, entry] of steps) if (starts.has(entry) || entry.after >= first) updates.set(name, undefined);
+  return updates;
+}
+
+/** A race that is discarded is open again, and a call that is reopened has a new deadline. Their losers run again. */
+function reopenLosers(journal: Journal, updates: Updates): void {
+  for (const [name, entry] of journal.entries) {
+    if (entry.lostTo === undefined || !updates.has(entry.lostTo) || updates.has(name)) continue;
+    if (entry.kind === "undo") updates.set(publicName(name), undefined);
+    else updates.set(name, isUndone(journal, name) ? undefined : reopened(entry));
+  }
+}
+
+/** The order from which failures ended the job. The handler caught the earlier ones and went on to other steps. */
+function firstFatalOrder(journal: Journal): number {
+  let latestSeen = 0;
+  for (const entry of journal.entries.values()) if (isOwnWork(entry)) latestSeen = Math.max(latestSeen, entry.after);
+  return Math.min(latestSeen + 1, escapedOf(journal)?.order ?? NEVER);
+}
+
+/** A function keeps its idempotency key, a timer its deadline, and a call its child. */
+function reopened(entry: StepEntry): StepEntry | undefined {
+  const ending = {
+    order: undefined,
+    finishedAt: undefined,
+    lostTo: undefined,
+    stopBy: undefined,
+    abandoned: undefined,
+  };
+  const open = { ...entry, ...ending, state: "waiting", result: undefined, childCompleted: undefined } as const;
+  if (entry.kind === "run" || entry.kind === "undo") return { ...open, failed: undefined, dueAt: undefined };
+  // Its `failures` tell the next run to retry the child.
+  if (entry.child !== undefined)
+    return { ...open, failed: undefined, dueAt: undefined, failures: entry.failures ?? [] };
+  return entry.dueAt === undefined
+    ? undefined
+    : { ...open, failed: undefined, failures: undefined, message: undefined };
+}
+
+/**
+ * Updates the journal, and returns the changes. The latest steps come first, and the marks last, so that an interrupted
+ * write is computed again from the steps that decide it.
+ */
+function apply(
+  journal: Journal,
+  updates: Updates,
+  marks: readonly Change[],
+  stale?: { readonly order: number; readonly at: "outcome" | "failure" },
+): Change[][] {
+  const { entries, fields } = journal;
+  const orderOf = (name: string): number => entries.get(name)?.order ?? Number.MAX_SAFE_INTEGER;
+  const groups = [...updates]
+    .sort(([a], [b]) => orderOf(b) - orderOf(a))
+    .map(([name, entry]): [string, StepEntry | undefined][] => {
+      const undo = internalName("undo", name);
+      return entry === undefined && entries.has(undo)
+        ? [
+            [name, entry],
+            [undo, undefined],
+          ]
+        : [[name, entry]];
+    });
+  for (const [name, entry] of groups.flat()) {
+    if (entry === undefined) entries.delete(name);
+    else entries.set(name, entry);
+  }
+  const hasStale = stale !== undefined && [...entries.values()].some(({ after }) => after >= stale.order);
+  const last = new Map(marks);
+  if (hasStale || fields.has("from") || [...updates.values()].includes(undefined)) {
+    fields.set("epoch", String(counterOf(journal, "epoch") + 1));
+    last.set("epoch", fields.get("epoch") ?? "");
+  }
+  if (hasStale) last.set(...staleMark(journal, stale.order, stale.at));
+  const changes = [...last].filter(([field, value]) => value !== "" || fields.has(field));
+  for (const [field, value] of changes) {
+    if (value === "") fields.delete(field);
+    else fields.set(field, value);
+  }
+  const writes = groups.map((group) => group.map(([name, entry]) => entryChange(name, entry)));
+  return [...writes.slice(0, -1), [...(writes.at(-1) ?? []), ...changes, ...cleanUpState(journal)]];
+}
+
+/** The job's `clean_up` field after a retry. */
+function cleanUpState({ entries, fields }: Journal): Change[] {
+  if (fields.has("dying")) return [["clean_up", "running"]];
+  return [...entries.values()].some(({ undo }) => undo === true) ? [["clean_up", "declared"]] : [];
+}
+
+function cleared(...others: readonly string[][]): Change[] {
+  return [...MARKS, ...others.flat()].map((field) => [field, ""]);
+}
+
+/** Cancels the job again, because the server has forgotten its cancellation. */
+function keptCancel({ fields }: Journal): Change[] {
+  const reason = fields.get("was_cancelled") ?? fields.get("cancelled");
+  return reason === undefined ? [] : [["cancel", reason]];
+}
+
+function escapedOf({ entries, fields }: Journal): StepEntry | undefined {
+  const entry = entries.get(textOf(fields.get("escaped") ?? ""));
+  return entry?.state === "failed" ? entry : undefined;
+}
+
+function undoOf({ entries }: Journal, name: string): StepEntry | undefined {
+  return entries.get(internalName("undo", name));
+}
+
+function isUndone(journal: Journal, name: string): boolean {
+  return undoOf(journal, name)?.state === "completed";
+}
+
+function isFailure({ state, kind }: StepEntry): boolean {
+  return state === "failed" && kind !== "undo";
+}
+
+/** Whether it is work that the handler asked for, and that has begun. */
+function isOwnWork({ kind, lostTo }: StepEntry): boolean {
+  return kind !== "undo" && kind !== "race" && lostTo === undefined;
+}

@@ -1,0 +1,33 @@
+/**
+ * The steps that followed a failure which a manual retry has reopened.
+ *
+ * Some reacted to the failure, like a refund, and must run again if they are needed again. Others only ran beside it,
+ * and must not. The replay tells them apart: it calls the second kind before the reopened step has a new outcome. Those
+ * that it has not called by then are stale, and are discarded.
+ */
+
+import { type Change, counterOf, type Journal, type StepEntry } from "./journal.ts";
+
+/**
+ * When stale steps are discarded: at the first new outcome, or only at a new failure. The second is for steps that may
+ * have been a fallback and the work after it, which a successful retry must not repeat.
+ */
+export type DropAt = "outcome" | "failure";
+
+/** The mark for the steps that were called after outcome `order`. The journal must already have its new epoch. */
+export function staleMark(journal: Journal, order: number, at: DropAt): Change {
+  return ["w:stale", `${order} ${counterOf(journal, "epoch")} ${at}`];
+}
+
+/** Whether this new state of a step discards the stale ones. */
+export function dropsStale({ fields }: Journal, { state }: StepEntry): boolean {
+  const mark = fields.get("w:stale");
+  if (mark === undefined || state === "waiting") return false;
+  return mark.endsWith("outcome") || state === "failed" || state === "cancelled";
+}
+
+/** Whether a step is stale unless the replay calls it in time. Races stay decided, and undos stay done. */
+export function isStale({ fields }: Journal, { after, epoch = 0, kind, lostTo }: StepEntry): boolean {
+  const [order, newEpoch] = (fields.get("w:stale") ?? "").split(" ").map(Number);
+  return after >= Number(order) && epoch < Number(newEpoch) && kind !== "race" && lostTo === undefined;
+}

@@ -1,0 +1,73 @@
+/**
+ * Decides whether a step that has no outcome may go on.
+ */
+
+import { type Cancellation, SKIPS_MAX } from "./cancellation.ts";
+import type { ReplayPosition } from "./replay-position.ts";
+import type { StepCall } from "./step-call.ts";
+
+/**
+ * - `go`: it starts, or keeps waiting.
+ * - `hold`: it does nothing for now.
+ * - `skip`: it returns `undefined` without running, so that the replay can reach the stored steps behind it.
+ * - `cancel`: it is stopped, and throws `cancelled`.
+ */
+export type Fate = "go" | "hold" | "skip" | "cancel";
+
+/**
+ * - `forward`: the handler runs.
+ * - `ending`: the handler has ended, and only clean-up that has begun goes on.
+ * - `collecting`: the job is dying, and the handler is replayed for its undos.
+ * - `undoing`: the undos run.
+ */
+export type Phase = "forward" | "ending" | "collecting" | "undoing";
+
+/** The state of a run that decides the fate of its steps. */
+export interface Circumstances {
+  phase: Phase;
+  /** While `ending`: reactions to failures with a higher `order` are clean-up in a parallel branch. */
+  cleanUpAfter: number;
+  /** How many steps were skipped while `collecting`. */
+  skipped: number;
+  readonly cancel: Cancellation;
+  readonly position: ReplayPosition;
+}
+
+/** Returns what is to become of a step now. */
+export function fateOf(call: StepCall, now: Circumstances): Fate {
+  const { phase, cancel } = now;
+  const { entry, scope } = call;
+  if (phase === "collecting") return isNew(call) && now.skipped < SKIPS_MAX && now.position.lacksUndo ? "skip" : "hold";
+  if (entry.kind === "undo") return "go";
+  if (phase === "undoing") return entry.child === undefined ? "hold" : "cancel";
+  if (scope.lostBranch !== undefined) return "cancel";
+  if (entry.kind === "restart") return fateOfRestart(call, now);
+  if (scope.isShielded || call.isSpared === true) return "go";
+  if (cancel.order !== undefined) return entry.after < cancel.order ? "cancel" : "go";
+  if (phase === "ending") return call.cause > now.cleanUpAfter && isWork(call) ? "go" : "hold";
+  return cancel.isPending ? fateBeforeCancel(call, now) : "go";
+}
+
+/** A restart would erase the cancellation and the undos, so not even a shield lets it pass. */
+function fateOfRestart({ scope }: StepCall, { phase, cancel }: Circumstances): Fate {
+  if (cancel.order !== undefined || (cancel.isPending && scope.isShielded)) return "cancel";
+  return cancel.isPending || phase === "ending" ? "hold" : "go";
+}
+
+/** No work starts, but a wait may still end with what happened before the cancellation. */
+function fateBeforeCancel(call: StepCall, { cancel, position }: Circumstances): Fate {
+  if (call.entry.kind === "race") return "go";
+  if (call.isStopped === true) return "hold";
+  const verdict = isNew(call) ? cancel.judgeNew(call, position) : "throw";
+  if (verdict === "skip") return verdict;
+  if (verdict === "run") call.isSpared = true;
+  return verdict === "run" || !isWork(call) || call.entry.child !== undefined ? "go" : "hold";
+}
+
+function isNew({ isStored, hasStarted, entry }: StepCall): boolean {
+  return !isStored && hasStarted !== true && entry.kind !== "undo" && entry.kind !== "restart";
+}
+
+function isWork({ entry }: StepCall): boolean {
+  return entry.kind === "run" || entry.kind === "call";
+}

@@ -1,0 +1,61 @@
+/**
+ * Implements `step.race`.
+ *
+ * Only the winner's name is stored. Every replay runs all branches again, which rebuilds the winner's value and
+ * declares the undos of the others.
+ */
+
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { invalidStep } from "./step-errors.ts";
+import { assertFunction } from "./step-request.ts";
+import type { StepRun } from "./step-run.ts";
+import { Scope } from "./step-scope.ts";
+
+/** Maximum branches per race. */
+const BRANCHES_MAX = 1000;
+
+/** A race's name, scope and branches. */
+export interface Race {
+  readonly name: string;
+  readonly scope: Scope;
+  readonly branches: ReadonlyMap<string, (scope: Scope) => unknown>;
+}
+
+/** @throws EchoMQError `invalid_option` unless `branches` is an object of functions. */
+export function assertBranches(branches: unknown): void {
+  const isObject = typeof branches === "object" && branches !== null && !Array.isArray(branches);
+  const values = isObject ? Object.values(branches) : [];
+  if (values.length === 0 || values.length > BRANCHES_MAX) {
+    const example = '{ late: (step) => step.sleep("deadline", "3d") }';
+    const message = `step.race takes a name and 1 to ${BRANCHES_MAX} branches, such as ${example}, not ${quote(branches)}`;
+    throw new EchoMQError("invalid_option", message);
+  }
+  for (const branch of values) assertFunction(branch, "Each branch of step.race must be a function");
+}
+
+/** Runs a race, and returns its winner once the losers have stopped and been undone. */
+export async function runRace(run: StepRun, { name, scope, branches }: Race): Promise<unknown> {
+  const wasCancelled = run.hasThrownCancel;
+  const runners = [...branches].map(([key, work]) => {
+    const own = new Scope(scope, true);
+    const result = own.run(() => work(own));
+    const noteEnd = (): string => key;
+    return { key, scope: own, result, ended: result.then(noteEnd, noteEnd) };
+  });
+  const { ledger, conditions, undos } = await run.parts;
+  const stored = ledger.journal.entries.get(name)?.winner;
+  const key = stored ?? (await Promise.race(runners.map(({ ended }) => ended)));
+  const winner = runners.find((runner) => runner.key === key);
+  if (winner === undefined) throw invalidStep(name, `was won by the branch ${quote(key)}, which it no longer has`);
+  // The job's cancellation has ended every branch, and a retry must find the race open.
+  if (stored === undefined && run.hasThrownCancel && !wasCancelled) return { winner: key, value: await winner.result };
+  const losers = runners.filter((runner) => runner !== winner).map((runner) => runner.scope);
+  run.lose(losers, name);
+  await winner.ended;
+  await run.call(name, { kind: "race", winner: key }, scope);
+  await conditions.until(() => losers.every(({ steps, shields }) => steps + shields === 0));
+  const [error] = await run.shield(scope, () => undos.run(undos.within(losers), name));
+  if (error !== undefined) throw error as Error;
+  return { winner: key, value: await winner.result };
+}

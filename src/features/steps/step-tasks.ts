@@ -1,0 +1,253 @@
+/**
+ * The work that a run has in progress for its steps: functions, children being added or cancelled, and journal writes.
+ *
+ * A task ends by queuing its step's outcome, or by handing the step back to the run's loop.
+ */
+
+import { captureContext } from "../../core/engine/context-ports.ts";
+import type { Ports } from "../../core/engine/ports.ts";
+import { type EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { type Change, publicName, type StepEntry } from "./journal.ts";
+import { RunningStep } from "./running-step.ts";
+import { judgeAttempt } from "./step-attempt.ts";
+import type { StepCall } from "./step-call.ts";
+import { isInterruption, storedError, withFailure } from "./step-errors.ts";
+import type { OpenedJournal, StepHost } from "./step-host.ts";
+import type { StepLedger } from "./step-ledger.ts";
+import { type CallRequest, type ChildrenRequest, type Deadline, type RunRequest, undoOf } from "./step-request.ts";
+import { type BeginStep, traceEnded, traceWork } from "./step-trace.ts";
+import { StepValues } from "./step-values.ts";
+import type { EndedWait, WaitingSteps } from "./waiting-steps.ts";
+
+/** How long a job waits for a child that it has cancelled. */
+const CHILD_STOP_MS_MAX = 3_600_000;
+
+/** What {@link StepTasks} needs from its run. */
+export interface TaskOwner {
+  readonly id: string;
+  readonly host: StepHost;
+  readonly ports: Ports;
+  readonly beginStep: BeginStep | undefined;
+  readonly opened: OpenedJournal;
+  readonly ledger: StepLedger;
+  readonly waiting: WaitingSteps;
+  /** Identifies the run to {@link RunningStep.enclosing}. */
+  readonly run: object;
+  /** Whether a step may still start. */
+  readonly mayStart: (call: StepCall) => boolean;
+  /** The step has not ended, and nothing is working on it. */
+  readonly onIdle: (call: StepCall) => void;
+  /** The step waits. A deadline starts at the next snapshot. */
+  readonly onWaiting: (call: StepCall, deadline: Deadline | undefined) => void;
+  readonly onOutcome: (call: StepCall) => void;
+  /** The step throws an error that is not stored. */
+  readonly onThrown: (call: StepCall, error: unknown) => void;
+  readonly onTaskEnd: () => void;
+  readonly onError: (error: unknown) => void;
+}
+
+/** The idempotency key of a step or an undo. */
+export function keyOf(id: string, { name, entry }: Pick<StepCall, "name" | "entry">): string {
+  return `${id}:${entry.kind === "undo" ? "undo:" : ""}${entry.epoch ?? 0}:${publicName(name)}`;
+}
+
+/** The tasks of one run. */
+export class StepTasks {
+  readonly values: StepValues;
+  count = 0;
+  /** Outcomes that have their place in the order, but are not stored yet. */
+  storing = 0;
+  /** Steps whose children are being added. Until then, it is unknown whether those have finished. */
+  adding = 0;
+  readonly #owner: TaskOwner;
+  readonly #running = new Map<StepCall, RunningStep>();
+  /** Spans start in the context of the run. One that the handler has open would never end after a suspension. */
+  readonly #beginStep: BeginStep | undefined;
+
+  constructor(owner: TaskOwner) {
+    const { beginStep } = owner;
+    const inRunContext = beginStep && captureContext();
+    this.#owner = owner;
+    this.#beginStep = inRunContext && ((step) => inRunContext(() => beginStep(step)));
+    this.values = new StepValues(owner.host, owner.ports.clock);
+  }
+
+  /** Whether a function has been aborted and is still running. */
+  get isAborting(): boolean {
+    return [...this.#running.values()].some(({ stopReason }) => stopReason !== undefined);
+  }
+
+  /** Counts `task` as work in progress. Its failure ends the run. */
+  spawn(task: Promise<unknown>): void {
+    this.count += 1;
+    void task.catch(this.#owner.onError).finally(() => {
+      this.count -= 1;
+      this.#owner.onTaskEnd();
+    });
+  }
+
+  /** Aborts each running function for which `reasonFor` returns a reason. */
+  abortRunning(reasonFor: (call: StepCall) => EchoMQError | undefined): void {
+    for (const [call, step] of this.#running) {
+      const reason = reasonFor(call);
+      if (reason !== undefined) step.stop(reason);
+    }
+  }
+
+  /** Runs a function once. */
+  async attempt(call: StepCall, request: RunRequest): Promise<void> {
+    const { id, host, ports, opened, waiting, run } = this.#owner;
+    if (needsUndoMark(call) && !(await this.#markUndo(call))) return;
+    const { entry } = call;
+    const name = publicName(call.name);
+    const attempt = (entry.failed ?? 0) + 1;
+    const limits = { timeoutMs: request.timeoutMs ?? opened.timeoutMs, stopGraceMs: opened.stopGraceMs };
+    const step = new RunningStep({ owner: run, name, key: keyOf(id, call), attempt, clock: ports.clock, ...limits });
+    const startedAt = waiting.now;
+    waiting.noteWork();
+    this.#running.set(call, step);
+    // Before the function starts, because it may block a sandbox.
+    this.extendTimeout();
+    this.#markStartedSoon(call);
+    const work = traceWork(this.#beginStep, { name, kind: request.kind, attempt }, request.work);
+    const ending = await call.inContext(() => step.run(work));
+    this.#running.delete(call);
+    this.extendTimeout();
+    // An attempt that failed because it was told to stop does not count.
+    if ("error" in ending && step.stopReason !== undefined && step.stopReason.code !== "job_timeout") {
+      // The entry keeps the step's key through a retry from one of its siblings.
+      if (!call.isStored && step.stopReason.code !== "lease_lost") await this.record(call, entry);
+      return this.#owner.onIdle(call);
+    }
+    const ended = { entry, request, ending, startedAt, finishedAt: waiting.now };
+    const policy = { host, values: this.values, attempts: opened.attempts, random: () => ports.random() };
+    const next = await judgeAttempt(ended, policy);
+    call.decoded = { value: next.value };
+    if (next.deadline === undefined) return await this.record(call, next.entry);
+    call.entry = next.entry;
+    this.#owner.onWaiting(call, next.deadline);
+  }
+
+  /** Adds the children of a step, unless an earlier run has, and makes it wait for them. */
+  async addChildren(call: StepCall, request: CallRequest | ChildrenRequest): Promise<void> {
+    this.adding += 1;
+    try {
+      if (request.kind === "call") return await this.#addChild(call, request);
+      await request.add?.();
+      this.watchChildren(call, undefined);
+    } catch (error) {
+      if (request.kind === "call") throw error;
+      this.#owner.onThrown(call, error);
+    } finally {
+      this.adding -= 1;
+    }
+  }
+
+  watchChildren(call: StepCall, deadline: Deadline | undefined): void {
+    this.#owner.waiting.isStale = true;
+    this.#owner.onWaiting(call, deadline);
+  }
+
+  /** Cancels a step's children, and makes it wait for them to end. */
+  async stopChildren(call: StepCall, reason: string): Promise<void> {
+    const { host, waiting } = this.#owner;
+    if (call.entry.stopBy === undefined && (await host.cancelChildren(call.entry.child, reason))) {
+      await this.record(call, { ...call.entry, stopBy: Math.ceil(waiting.now) + CHILD_STOP_MS_MAX });
+    }
+    call.isStopping = true;
+    this.watchChildren(call, undefined);
+  }
+
+  /** Returns the outcome of a wait, or a failure if its value cannot be read. That value is then dropped. */
+  async readable({ call, entry }: EndedWait): Promise<StepEntry> {
+    try {
+      call.decoded = { value: await this.values.decode(entry) };
+      return entry;
+    } catch (error) {
+      const childCompleted = entry.kind === "call" || undefined;
+      return this.#failed({ ...entry, result: undefined, childCompleted }, error);
+    }
+  }
+
+  /** Stores a step's new state, and queues it for delivery if that is an outcome. */
+  async record(call: StepCall, entry: StepEntry, ...others: Change[]): Promise<void> {
+    const { ledger, waiting } = this.#owner;
+    const outcomes = Number(entry.state !== "waiting");
+    this.storing += outcomes;
+    await this.save([...ledger.update(call, entry, waiting.now), ...others]);
+    this.storing -= outcomes;
+    this.extendTimeout();
+    if (entry.state === "waiting") return;
+    traceEnded(this.#beginStep, call.name, call.entry);
+    this.#owner.onOutcome(call);
+  }
+
+  save(changes: readonly Change[]): Promise<void> {
+    this.#owner.ledger.hasStarted = true;
+    return this.#owner.host.save(changes);
+  }
+
+  /** Records that a step has an undo, and that the job may therefore not die without a clean-up. */
+  declareUndo(call: StepCall): Promise<void> {
+    call.entry = { ...call.entry, undo: true };
+    const { ledger } = this.#owner;
+    const isDying = ledger.journal.fields.has("dying");
+    return this.save([ledger.rewrite(call), ["clean_up", isDying ? "running" : "declared"]]);
+  }
+
+  /** Restarts the job's timeout, extended by the time that the running functions have left. */
+  extendTimeout(): void {
+    let ms = 0;
+    for (const step of this.#running.values()) {
+      ms = Math.max(ms, step.remainingMs);
+      if (ms === Number.POSITIVE_INFINITY) break;
+    }
+    this.#owner.host.extendTimeout(ms);
+  }
+
+  async #addChild(call: StepCall, { job, deadline }: CallRequest): Promise<void> {
+    const { host, ledger } = this.#owner;
+    call.entry = { ...call.entry, shielded: call.scope.isShielded || undefined };
+    if (needsUndoMark(call) && !(await this.#markUndo(call))) return;
+    try {
+      const child = await host.addChild(call.name, call.entry, job);
+      ledger.hasStarted = true;
+      call.entry = { ...call.entry, failures: undefined, child };
+    } catch (error) {
+      if (isInterruption(error) || isEchoMQError(error, "lease_lost") || isEchoMQError(error, "job_timeout"))
+        throw error;
+      return await this.record(call, this.#failed(call.entry, error));
+    }
+    this.watchChildren(call, call.entry.dueAt === undefined ? deadline : undefined);
+  }
+
+  /** Declares an undo before its step starts. Returns whether the step may still start afterwards. */
+  async #markUndo(call: StepCall): Promise<boolean> {
+    await this.declareUndo(call);
+    if (this.#owner.mayStart(call)) return true;
+    this.#owner.onIdle(call);
+    return false;
+  }
+
+  /**
+   * Creates the journal while a job's first function is still running, so that `cancel` does not delete the job after a
+   * crash. A function that ends at once needs no such write.
+   */
+  #markStartedSoon(call: StepCall): void {
+    const { ledger, ports } = this.#owner;
+    if (ledger.hasStarted) return;
+    ports.later(() => {
+      if (!ledger.hasStarted && this.#running.has(call)) this.spawn(this.save([]));
+    });
+  }
+
+  #failed(entry: StepEntry, error: unknown): StepEntry {
+    const failure = { startedAt: entry.startedAt, finishedAt: this.#owner.waiting.now, error: storedError(error) };
+    return { ...withFailure(entry, failure), state: "failed" };
+  }
+}
+
+/** Whether a step declares an undo that its entry does not record. */
+export function needsUndoMark({ request, entry }: StepCall): boolean {
+  return entry.undo !== true && undoOf(request) !== undefined;
+}

@@ -1,0 +1,44 @@
+/**
+ * Keeps a job with undos from dying before they have run.
+ *
+ * Its field `clean_up` is `declared` from its first step with an undo. Whatever would make it dead then requeues it as
+ * `running` instead, and its worker ends the clean-up as `done` or `failed`.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { clearField, countOf, readField, writeField } from "../../store/job.ts";
+import { markJournal } from "../../store/journal.ts";
+
+export const DECLARED = "declared";
+export const CLEANING_UP = "running";
+
+/** A clean-up gets as many further attempts as its job had, but at least this many. */
+const CLEAN_UP_ATTEMPTS_MIN = 3;
+
+/** Whether a job has undos, and has not begun to run them. */
+export function hasUndos(s: Server, row: Bytes): boolean {
+  return readField(s, row, "clean_up") === DECLARED;
+}
+
+/** Marks a job that has just been requeued as dying of `error`. Its crashes so far no longer count. @cold */
+export function beginCleanUp(s: Server, row: Bytes, error: Bytes): void {
+  forgiveCrashes(s, row, readField(s, row, "stalled"), readField(s, row, "deferred"));
+  writeField(s, row, "clean_up", CLEANING_UP);
+  markJournal(s, row, "dying", error === "" ? "unknown error" : error);
+}
+
+/** Turns a job's crashes into interruptions, which leaves its number of failures unchanged. */
+export function forgiveCrashes(s: Server, row: Bytes, stalled: Bytes | false, deferred: Bytes | false): void {
+  if (clearField(s, row, "stalled")) writeField(s, row, "deferred", countOf(s, deferred) + countOf(s, stalled));
+}
+
+/** Returns the attempt limit of a job whose own limit is `max`. */
+export function attemptsWith(cleanUp: Bytes | false, max: number): number {
+  return cleanUp === CLEANING_UP && max > 0 ? max + Math.max(max, CLEAN_UP_ATTEMPTS_MIN) : max;
+}
+
+/** Returns the `last_error` of a job that dies of `error`. It says so if that cuts a clean-up short. */
+export function deathError(cleanUp: Bytes | false, error: Bytes): Bytes {
+  return cleanUp === CLEANING_UP ? `Clean-up failed: ${error}` : error;
+}

@@ -1,0 +1,187 @@
+/**
+ * The step journal of a job, and its mailbox (docs/protocol/steps.md).
+ *
+ * `job:<id>:steps` holds the steps and the buffered messages, and `job:<id>:sent` the keys of recent messages. They
+ * count only while the job hash has the field `steps`, so a reused ID never replays what an older client left behind.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import type { Argument, Server } from "../server.ts";
+import { writePairs } from "./bulk.ts";
+import { ensureOpenCount } from "./flows/children.ts";
+import { clearField, readField, wholeOr, writeField, writeFields } from "./job.ts";
+import { sentKey, stepsKey } from "./keys.ts";
+
+/** Values of the field `steps`. While the job is suspended, the value is its fencing token instead. */
+export const ONLY_MESSAGES = "messages";
+export const STARTED = "started";
+
+/** Maximum buffered messages per job, and their bytes. */
+export const MESSAGES_MAX = 1000;
+export const MESSAGE_BYTES_MAX = 16777216;
+
+/** How many of a job's latest message keys are remembered. */
+const MESSAGE_KEYS_MAX = 10000;
+
+/** Whether the job's handler has started a step. */
+export function hasStarted(steps: Bytes | false): boolean {
+  return steps !== false && steps !== ONLY_MESSAGES;
+}
+
+/** Whether a job that is scheduled or pending got there by suspending at a step. */
+export function isSuspended(steps: Bytes | false, attempts: Bytes | false): boolean {
+  return steps !== false && steps === attempts;
+}
+
+/** Whether a waiting job continues after a step. @cold */
+export function resumesSteps(s: Server, row: Bytes, attempts: Bytes | false): boolean {
+  return isSuspended(readField(s, row, "steps"), attempts);
+}
+
+/**
+ * Prepares a job's first use of the journal. Deletion looks for further keys only if a job has a child count, so the
+ * job gets one, and other jobs need no check.
+ *
+ * @cold
+ */
+export function createJournal(s: Server, row: Bytes): void {
+  s.call("DEL", stepsKey(row), sentKey(row));
+  ensureOpenCount(s, row);
+}
+
+/** Returns alternating fields and values. */
+export function readJournal(s: Server, row: Bytes): Bytes[] {
+  return s.call("HGETALL", stepsKey(row));
+}
+
+/** Whether the journal is a hash of at most `fieldsMax` fields. Never raises. */
+export function isSmallJournal(s: Server, row: Bytes, fieldsMax: number): boolean {
+  return s.holds(stepsKey(row)) === "hash" && s.call("HLEN", stepsKey(row)) <= fieldsMax;
+}
+
+/** @inline */
+export function readJournalFields(s: Server, row: Bytes, fields: Bytes[]): (Bytes | false)[] {
+  return s.call("HMGET", stepsKey(row), ...fields);
+}
+
+export function hasStep(s: Server, row: Bytes, name: Bytes): boolean {
+  return s.call("HEXISTS", stepsKey(row), `s:${name}`) === 1;
+}
+
+/** Writes alternating fields and values. */
+export function writeJournal(s: Server, row: Bytes, pairs: Bytes[]): void {
+  writePairs(s, stepsKey(row), pairs);
+}
+
+/** Sets a field, or deletes it if the value is empty. The deletion comes first, so it works at `maxmemory`. */
+export function markJournal(s: Server, row: Bytes, field: Bytes, value: Argument): void {
+  s.call("HDEL", stepsKey(row), field);
+  if (value !== "") s.call("HSET", stepsKey(row), field, value);
+}
+
+/** Deletes a field, and takes a message out of the mailbox's size. @cold */
+export function deleteFromJournal(s: Server, row: Bytes, field: Bytes): void {
+  const journal = stepsKey(row);
+  const message = field.slice(0, 2) === "m:" ? s.call("HGET", journal, field) : false;
+  s.call("HDEL", journal, field);
+  if (message === false) return;
+  s.call("HINCRBY", journal, "buffered", -1);
+  s.call("HINCRBY", journal, "buffered_bytes", 0 - message.length);
+}
+
+/** Returns the fields and values that outlast a restart: the mailbox, and the next epoch. */
+export function readLastingFields(s: Server, row: Bytes): Bytes[] {
+  const journal = stepsKey(row);
+  const kept: Bytes[] = ["epoch", s.text(wholeOr(s, s.call("HGET", journal, "epoch"), 0) + 1)];
+  for (const field of s.call("HKEYS", journal)) {
+    const isCounter = field === "sent" || field === "buffered" || field === "buffered_bytes" || field === "version";
+    const value = isCounter || field.slice(0, 2) === "m:" ? s.call("HGET", journal, field) : false;
+    if (value !== false) {
+      kept[kept.length] = field;
+      kept[kept.length] = value;
+    }
+  }
+  return kept;
+}
+
+/** Replaces the journal with the reply of {@link readLastingFields}. */
+export function resetJournal(s: Server, row: Bytes, kept: Bytes[]): void {
+  s.call("DEL", stepsKey(row));
+  writeJournal(s, row, kept);
+}
+
+/** Whether a message with this key is among the latest ones. */
+export function hasMessageKey(s: Server, row: Bytes, key: Bytes): boolean {
+  return s.call("ZSCORE", sentKey(row), key) !== false;
+}
+
+export function rememberMessageKey(s: Server, row: Bytes, key: Bytes, number: number): void {
+  s.call("ZADD", sentKey(row), number, key);
+  if (s.call("ZCARD", sentKey(row)) > MESSAGE_KEYS_MAX) s.call("ZREMRANGEBYRANK", sentKey(row), 0, 0);
+}
+
+/** Returns the field and value of each buffered message after number `seen`. `sent` is the latest number. */
+export function readMessagesAfter(s: Server, row: Bytes, seen: number, sent: number): Bytes[] {
+  const messages: Bytes[] = [];
+  for (let number = Math.max(seen, sent - MESSAGES_MAX); number < sent; number += 1) {
+    const field = `m:${s.text(number + 1)}`;
+    const message = s.call("HGET", stepsKey(row), field);
+    if (message !== false) {
+      messages[messages.length] = field;
+      messages[messages.length] = message;
+    }
+  }
+  return messages;
+}
+
+/** Records that a wait may have ended. A worker suspends a job only at the version that it has seen. */
+export function advanceVersion(s: Server, row: Bytes): void {
+  s.call("HINCRBY", stepsKey(row), "version", 1);
+}
+
+/** Records when a child finished: that of a call under its ID, and any child under the empty one. @cold */
+export function noteChildEnd(s: Server, row: Bytes, child: Bytes): void {
+  s.call("HSET", stepsKey(row), `c:${child}`, s.now());
+}
+
+/** Positions in the fields that {@link noteCancel} and {@link hasUnseenCancel} read. */
+const CANCEL_AT = 0;
+const SENT = 1;
+const THROWN = 0;
+const SEEN = 1;
+
+/** Gives a job's first cancellation its place among the timers and messages. @cold */
+export function noteCancel(s: Server, row: Bytes): void {
+  const fields = readJournalFields(s, row, ["cancel_at", "sent"]);
+  if (fields[CANCEL_AT] === false) {
+    markJournal(s, row, "cancel_at", `${s.text(s.now())} ${s.text(wholeOr(s, fields[SENT], 0))}`);
+  }
+}
+
+/** Whether the worker of a cancelled job has yet to react. The job must not be suspended until it has. @cold */
+export function hasUnseenCancel(s: Server, row: Bytes): boolean {
+  const fields = readJournalFields(s, row, ["cancelled", "cancel_seen"]);
+  return fields[THROWN] === false && fields[SEEN] === false;
+}
+
+/** Records that the job's pending sleeps now end at `due`, because an operator promoted or rescheduled it. @cold */
+export function moveSleeps(s: Server, row: Bytes, due: number): void {
+  markJournal(s, row, "due", due);
+}
+
+/**
+ * Records a manual retry from `state`, which the next run applies. Call it before the job's `cancel` field is deleted:
+ * a retry of the clean-up cancels the job again.
+ *
+ * @cold
+ */
+export function noteRetry(s: Server, row: Bytes, state: Bytes): void {
+  const reason = readField(s, row, "cancel");
+  const cleanUp = readField(s, row, "clean_up");
+  s.call("HDEL", stepsKey(row), "cancel_at", "cancel_seen");
+  s.call("HSET", stepsKey(row), "retry", state);
+  if (reason !== false) s.call("HSET", stepsKey(row), "was_cancelled", reason === "" ? "no reason was given" : reason);
+  writeFields(s, row, ["steps", STARTED, "suspended", "1"]);
+  if (cleanUp === "done" || state === "completed") clearField(s, row, "clean_up");
+  else if (cleanUp !== false) writeField(s, row, "clean_up", "declared");
+}

@@ -1,0 +1,157 @@
+/** What a replay repeats, what a suspension leaves behind, and steps beside other parts of a job. */
+
+import { describe, expect, it, vi } from "vitest";
+import { type Codec, type Handler, Limiter, type StepContext, snooze } from "../../../../src/index.ts";
+import { effectLog, stepWorld, timedWorld } from "./step-world.ts";
+
+it("a replay repeats no log line, rewinds no progress, and says that it is one", async () => {
+  const lines: number[] = [];
+  const { queue, started, finished } = stepWorld(async (job, { step }) => {
+    for (const part of [1, 2, 3]) {
+      await job.log(`part ${part}`);
+      await job.updateProgress(part);
+      if (!step.isReplaying) lines.push(part);
+      await step.sleep(`pause-${part}`, "1m");
+    }
+  });
+  const job = await started();
+  await finished(job);
+  expect([await queue.getLogs(job.id), lines]).toEqual([
+    ["part 1", "part 2", "part 3"],
+    [1, 2, 3],
+  ]);
+});
+
+it("onSuspend is called at each suspension, but not when the handler ends", async () => {
+  const { done, effect } = effectLog();
+  const { started, finished } = stepWorld(async (_, { step }) => {
+    step.onSuspend(effect("close"));
+    step.onSuspend(effect("removed"))();
+    for (const name of ["a", "b"]) await step.sleep(name, "1m");
+  });
+  await finished(await started());
+  expect(done).toEqual(["close", "close"]);
+});
+
+it("a suspension releases a limiter's permit", async () => {
+  const { world, queue, started, result } = stepWorld((job, context) =>
+    limiter.run(context, () => (job.name === "flow" ? context.step.wait("go") : "done")),
+  );
+  const limiter = new Limiter("api", { connection: world.connection, concurrency: 1 });
+  await started();
+  expect(await result(await queue.add("plain", {}))).toBe("done");
+  await limiter.close();
+});
+
+it("a message that only new code waits for resumes the job", async () => {
+  const version =
+    (names: string[]): Handler =>
+    async (_, { step }) =>
+      (await step.wait("review", { for: names })).name;
+  const { queue, worker, start, started, result } = stepWorld(version(["approve"]));
+  const job = await started();
+  await worker.close();
+  start(version(["approve", "reject"]));
+  await queue.send(job.id, "reject");
+  expect(await result(job)).toBe("reject");
+});
+
+describe("a function that returned is stored, although beside it", () => {
+  it.each<[string, Handler]>([
+    ["children.run suspends the job", (_, { children }) => children.run({ a: { queueName: "q", name: "child" } })],
+    ["the handler snoozes", (job) => (job.interruptions === 0 ? Promise.reject(snooze("1m")) : Promise.resolve())],
+  ])("%s", async (_, other) => {
+    const charge = vi.fn(() => new Promise((resolve) => world.clock.after(700, resolve)));
+    const flow: Handler = async (job, context) => {
+      const charged = context.step.run("charge", charge);
+      await new Promise((resolve) => world.clock.after(1, () => resolve(0)));
+      await Promise.all([charged, other(job, context)]);
+    };
+    const { world, queue, finished } = timedWorld("2m", { flow, child: () => {} });
+    await finished(await queue.add("flow", {}));
+    expect(charge).toHaveBeenCalledOnce();
+  });
+
+  it("the worker closes", async () => {
+    const charge = vi.fn(
+      ({ signal }: StepContext) => new Promise((resolve) => signal.addEventListener("abort", () => resolve(7))),
+    );
+    const { world, queue, worker, start, result } = stepWorld((_, { step }) => step.run("charge", charge));
+    const job = await queue.add("flow", {});
+    await world.clock.advance(1);
+    await Promise.all([worker.close({ timeout: 0 }), world.clock.advance("1s")]);
+    start();
+    expect([await result(job), charge.mock.calls.length]).toEqual([7, 1]);
+  });
+});
+
+it("children.run does not wait for the child of a call, and a sleep does not wait for children.run", async () => {
+  const { started, result } = timedWorld("63m", {
+    async flow(_, { step, children }) {
+      await Promise.race([
+        step.call("main", { queueName: "q", name: "quote", opts: { delay: "1d" } }),
+        step.sleep("limit", "1m"),
+      ]);
+      const { backup } = await children.run({ backup: { queueName: "q", name: "quote" } });
+      const slow = children.run({ slow: { queueName: "q", name: "quote", opts: { delay: "1d" } } }, { timeout: "1h" });
+      return [
+        backup,
+        await Promise.race([slow, step.sleep("again", "1m")]),
+        await slow.catch(({ code }) => code as string),
+      ];
+    },
+    quote: () => 30,
+  });
+  expect(await result(await started())).toEqual([30, null, "children_timeout"]);
+});
+
+describe("with a codec", () => {
+  const codecWith = (hooks: { encode?: (value: unknown) => unknown; decode?: (value: unknown) => unknown }): Codec => ({
+    name: "remote",
+    encode: async (value) => {
+      hooks.encode?.(value);
+      return JSON.stringify(value);
+    },
+    async decode(bytes) {
+      const value: unknown = JSON.parse(new TextDecoder().decode(bytes));
+      hooks.decode?.(value);
+      return value;
+    },
+  });
+  const failsFor = (bad: string, times: number) => {
+    let left = times;
+    return (value: unknown) => {
+      if (value === bad && left-- > 0) throw new Error("key service unavailable");
+    };
+  };
+
+  it.each(["encode", "decode"])(
+    "a passing failure to %s a result is retried without running the step again",
+    async (hook) => {
+      const codec = codecWith({ [hook]: failsFor("receipt", 2) });
+      const charge = vi.fn(() => "receipt");
+      const { started, result } = timedWorld("1s", (_, { step }) => step.run("charge", charge), {
+        worker: { codec },
+        queue: { codec },
+      });
+      expect([await result(await started()), charge.mock.calls.length]).toEqual(["receipt", 1]);
+    },
+  );
+
+  it("a result or a message that cannot be read fails its step, and blocks no later one", async () => {
+    const codec = codecWith({ decode: failsFor("bad", Number.POSITIVE_INFINITY) });
+    const codeOf = ({ code }: { code: string }) => code;
+    const { queue, started, result } = timedWorld(
+      "20s",
+      async (_, { step }) => [
+        await step.run("load", () => "bad").catch(codeOf),
+        await step.wait("first", { for: "item" }).catch(codeOf),
+        (await step.wait("second", { for: "item" })).data,
+      ],
+      { worker: { codec }, queue: { codec } },
+    );
+    const job = await started();
+    for (const data of ["bad", "good"]) await queue.send(job.id, "item", data);
+    expect(await result(job)).toEqual(["step_failed", "step_failed", "good"]);
+  });
+});

@@ -1,0 +1,309 @@
+/** Clean-up that a handler writes with `try`, `catch` and `finally`. */
+
+import { describe, expect, it, vi } from "vitest";
+import { type Context, type Handler, Limiter, type Step, UnrecoverableError } from "../../../../src/index.ts";
+import { always, effectLog, failing, stepWorld, timedWorld, untilAborted } from "./step-world.ts";
+
+/** An order that is charged, runs `work`, and is refunded if that throws. */
+function saga(work: (context: Context) => unknown, before?: (step: Step) => unknown) {
+  const { done, effect } = effectLog();
+  const refund = vi.fn<() => unknown>(effect("refund"));
+  const handlerOf =
+    (ownWork = work, ownBefore = before): Handler =>
+    async (_, context) => {
+      await ownBefore?.(context.step);
+      await context.step.run("charge", effect("charge"));
+      try {
+        await ownWork(context);
+        await context.step.run("ship", effect("ship"));
+      } catch (error) {
+        await context.step.run("refund", refund);
+        throw error;
+      }
+    };
+  return { done, refund, handlerOf };
+}
+
+const paid = ({ step }: Context) => step.wait("paid");
+const REFUNDED = ["charge", "refund"];
+
+describe("a cancellation is thrown where the job was", () => {
+  it.each<[string, (context: Context) => unknown]>([
+    [
+      "behind a look at the signal",
+      ({ step, signal }) => {
+        signal.throwIfAborted();
+        return step.wait("paid");
+      },
+    ],
+    ["in children.run", ({ children }) => children.run({ pack: { queueName: "c", name: "pack" } })],
+    [
+      "in children.wait",
+      ({ children }) => children.add({ pack: { queueName: "c", name: "pack" } }).then(() => children.wait()),
+    ],
+  ])("%s", async (_, work) => {
+    const { done, handlerOf } = saga(work);
+    const { world, queue, started, finished } = timedWorld("1s", handlerOf());
+    const job = await started();
+    expect(await queue.cancel(job.id)).toBe("marked");
+    await finished(job, "dead");
+    expect([done, await world.queue("c").count()]).toEqual([REFUNDED, 0]);
+  });
+
+  it("by step.restart", async () => {
+    const { done, handlerOf } = saga(async ({ step }) => {
+      await step.run("slow", () => new Promise((resolve) => world.clock.after(1000, resolve)));
+      await step.restart();
+    });
+    const { world, queue, finished } = timedWorld("2s", handlerOf());
+    const job = await queue.add("flow", {});
+    await world.clock.advance(10);
+    await queue.cancel(job.id);
+    await finished(job, "dead");
+    expect(done).toEqual(REFUNDED);
+  });
+
+  const audit = (step: Step) => step.run("audit", () => ({ id: 1 })).then(({ id }) => id);
+  it.each<[string, (context: Context) => unknown, ((step: Step) => unknown) | undefined]>([
+    ["added a step at the top", paid, audit],
+    ["added a sleep at the top", paid, (step) => step.sleep("new", "1d")],
+    ["added a step before the wait", ({ step }) => step.run("note", () => {}).then(() => step.wait("paid")), undefined],
+    ["renamed the wait", async ({ step }) => (await step.wait("paid-2")).data, undefined],
+    ["removed the wait", () => {}, undefined],
+  ])("after a deploy that %s", async (_, work, before) => {
+    const { done, handlerOf } = saga(paid);
+    const { queue, worker, start, started, finished } = stepWorld(handlerOf());
+    const job = await started();
+    await worker.close();
+    await queue.cancel(job.id);
+    start(handlerOf(work, before));
+    await finished(job, "dead");
+    expect(done).toEqual(REFUNDED);
+  });
+
+  it.each([
+    ["before", ["paid", "cancelled"]],
+    ["after", ["cancelled"]],
+  ])("with a message that was sent %s it", async (when, expected) => {
+    const seen: unknown[] = [];
+    const { queue, started, finished } = stepWorld(async (_, { step }) => {
+      try {
+        seen.push((await step.wait("paid")).name);
+        await step.sleep("cool-off", "1h");
+      } catch (error) {
+        seen.push((error as { code: string }).code);
+      }
+    });
+    const job = await started();
+    await queue.pause();
+    if (when === "before") await queue.send(job.id, "paid");
+    await queue.cancel(job.id);
+    if (when === "after") await queue.send(job.id, "paid");
+    await queue.resume();
+    await finished(job, "dead");
+    expect(seen).toEqual(expected);
+  });
+
+  it("in a first step that a shutdown interrupted", async () => {
+    const release = vi.fn();
+    const { world, queue, worker, start, finished } = stepWorld((_, { step }) =>
+      step.run("reserve", untilAborted).catch(() => step.run("release", release)),
+    );
+    const job = await queue.add("flow", {});
+    await world.clock.advance(1);
+    await Promise.all([worker.close({ timeout: 0 }), world.clock.advance("1s")]);
+    expect(await queue.cancel(job.id)).toBe("marked");
+    start();
+    await finished(job, "dead");
+    expect(release).toHaveBeenCalledOnce();
+  });
+
+  it("once its child has ended", async () => {
+    const { done, handlerOf } = saga(({ step }) => step.call("pay", { queueName: "c", name: "pay" }));
+    const { world, queue, finished } = timedWorld("3s", handlerOf());
+    world.worker("c", () => new Promise((resolve) => world.clock.after(2000, () => resolve(done.push("child")))));
+    const job = await queue.add("flow", {});
+    await world.clock.advance(10);
+    await queue.cancel(job.id);
+    await finished(job, "dead");
+    expect(done).toEqual(["charge", "child", "refund"]);
+  });
+});
+
+describe("clean-up is an ordinary run", () => {
+  it("that has the job's attempts", async () => {
+    const load = vi.fn().mockReturnValueOnce(1).mockImplementationOnce(failing("connection reset"));
+    const { done, handlerOf } = saga(paid, load);
+    const { queue, started, finished } = stepWorld(handlerOf());
+    const job = await started();
+    await queue.cancel(job.id, "withdrawn");
+    expect([(await finished(job, "dead")).lastError, done]).toEqual(["withdrawn", REFUNDED]);
+  });
+
+  it("that fails loudly if it is never reached", async () => {
+    const { handlerOf } = saga(paid, vi.fn(failing("connection reset")).mockReturnValueOnce(undefined as never));
+    const { queue, started, finished } = stepWorld(handlerOf());
+    const job = await started();
+    await queue.cancel(job.id);
+    const { cleanUp, lastError } = await finished(job, "dead");
+    expect([cleanUp, lastError]).toEqual(["failed", expect.stringContaining("connection reset")]);
+  });
+
+  it("that outlasts a stall of the server", async () => {
+    const { done, handlerOf } = saga(({ step }) => always(step.wait("paid"), () => step.run("release", () => {})));
+    const { world, queue, started, finished } = timedWorld("1m", handlerOf());
+    const job = await started();
+    const act = world.connection.act.bind(world.connection);
+    const stall = () => new Promise<void>((resolve) => world.clock.after(12_000, resolve));
+    vi.spyOn(world.connection, "act").mockImplementation((...call) =>
+      call[0] === "SSAVE" ? stall().then(() => act(...call)) : act(...call),
+    );
+    await queue.cancel(job.id);
+    await finished(job, "dead");
+    expect(done).toEqual(REFUNDED);
+  });
+
+  it.each(["inside", "around"])("that can use a limiter %s its step", async (where) => {
+    const refund = vi.fn();
+    const { world, queue, started, finished } = stepWorld(async (_, context) => {
+      const { step } = context;
+      await step
+        .wait("paid")
+        .catch(() =>
+          where === "inside"
+            ? step.run("refund", () => limiter.run(context, refund))
+            : limiter.run(context, () => step.run("refund", refund)),
+        );
+    });
+    const limiter = new Limiter("bank", { connection: world.connection, concurrency: 1 });
+    const job = await started();
+    await queue.cancel(job.id);
+    await finished(job, "dead");
+    await limiter.close();
+    expect(refund).toHaveBeenCalledOnce();
+  });
+
+  it.each(["a cancellation", "failures"])("whose parallel branches finish after %s", async (cause) => {
+    const { done, effect } = effectLog();
+    const { queue, started, finished } = stepWorld((_, { step }) => {
+      const book = async (what: string, failures: number) => {
+        try {
+          await (cause === "failures" ? step.run(what, failing("full"), { attempts: 1 }) : step.wait(what));
+        } catch (error) {
+          await step.run(`undo-${what}`, ({ attempt }) => (attempt > failures ? effect(what)() : failing("busy")()));
+          throw error;
+        }
+      };
+      return Promise.all([book("hotel", 0), book("flight", 1)]);
+    });
+    const job = await started();
+    if (cause !== "failures") await queue.cancel(job.id);
+    await finished(job, "dead");
+    expect(done).toEqual(["hotel", "flight"]);
+  });
+
+  it("that has room in a full journal", async () => {
+    const page = "x".repeat(1_000_000);
+    const { done, handlerOf } = saga(({ step }) =>
+      Promise.all([...Array(20).keys()].map((at) => step.run(`p${at}`, () => page))),
+    );
+    const { queue, started, finished } = stepWorld(handlerOf());
+    const job = await finished(await started(), "dead");
+    const stored = [await queue.getSteps(job.id)].flat().filter((step) => step !== "gone" && step.result === page);
+    expect([done, job.lastError, stored.length]).toEqual([REFUNDED, expect.stringContaining("step_limit"), 16]);
+  });
+});
+
+describe("a single retry", () => {
+  it.each([{ fromStep: "refund" }, { cleanUp: true }, {}])(
+    "of a failed refund keeps the cancellation: %j",
+    async (how) => {
+      const { done, refund, handlerOf } = saga(({ step }) => step.sleep("cool-off", "1m"));
+      refund.mockRejectedValueOnce(new UnrecoverableError("bank refused"));
+      const { queue, started, finished } = stepWorld(handlerOf());
+      const job = await started();
+      await queue.cancel(job.id, "withdrawn");
+      const { cleanUp, lastError } = await finished(job, "dead");
+      expect([cleanUp, lastError]).toEqual(["failed", expect.stringContaining("bank refused")]);
+      await queue.retry(job.id, how);
+      const again = await finished(job, "dead");
+      expect([done, again.deathReason, again.lastError]).toEqual([REFUNDED, "cancelled", "withdrawn"]);
+      expect(again.cleanUp).not.toBe("failed");
+    },
+  );
+
+  it("of a cancelled call keeps its child, and so the child's keys", async () => {
+    const charge = vi.fn().mockImplementationOnce(untilAborted);
+    const { world, queue, finished } = stepWorld((_, { step }) => step.call("pay", { queueName: "c", name: "pay" }));
+    world.worker("c", (_, { step }) => step.run("charge", charge));
+    const job = await queue.add("flow", {});
+    await world.clock.advance(10);
+    await queue.cancel(job.id);
+    await finished(job, "dead");
+    await queue.retry(job.id);
+    await finished(job);
+    const [first, second] = charge.mock.calls.map(([{ key }]) => key as string);
+    expect([charge.mock.calls.length, second]).toEqual([2, first]);
+  });
+
+  it.each(["its cause", "an error of its own"])(
+    "lets a catch block that threw %s run again, with a new key",
+    async (what) => {
+      const charge = vi.fn().mockRejectedValueOnce(new Error("bank is down"));
+      const keys: string[] = [];
+      const { queue, started, finished } = stepWorld(async (_, { step }) => {
+        try {
+          await step.run("charge", charge);
+          await step.run("ship", failing("out of stock"));
+        } catch (error) {
+          await step.run("refund", ({ key }) => keys.push(key));
+          throw what === "its cause" ? error : new Error("the order failed");
+        }
+      });
+      const job = await finished(await started({ attempts: 1 }), "dead");
+      await queue.retry(job.id);
+      await finished(job, "dead");
+      expect([charge.mock.calls.length, new Set(keys).size]).toEqual([2, 2]);
+    },
+  );
+
+  it("does not repeat a step that only ran beside the failure", async () => {
+    const { done, effect } = effectLog();
+    const ship = vi.fn().mockRejectedValueOnce(new Error("no"));
+    const { queue, started, finished } = stepWorld((_, { step }) =>
+      Promise.all([
+        always(step.run("ship", ship), () => step.sleep("notify", "1m")),
+        step.sleep("wait", "1s").then(() => step.run("mail", effect("mail"))),
+      ]),
+    );
+    const job = await finished(await started({ attempts: 1 }), "dead");
+    await queue.retry(job.id);
+    await finished(job);
+    expect(done).toEqual(["mail"]);
+  });
+
+  it("keeps a fallback if the replay gets further", async () => {
+    const { done, effect } = effectLog();
+    const card = vi.fn(failing("declined"));
+    const render = vi.fn().mockImplementationOnce(failing("bug"));
+    const { queue, started, finished } = stepWorld(async (_, { step }) => {
+      await step.run("card", card).catch(() => step.run("invoice", effect("invoice")));
+      render();
+      await step.run("ship", effect("ship"));
+    });
+    const job = await finished(await started({ attempts: 1 }), "dead");
+    await queue.retry(job.id);
+    await finished(job);
+    expect([done, card.mock.calls.length]).toEqual([["invoice", "ship"], 1]);
+  });
+});
+
+it.each([0, 1])("a job that ends with %i unread messages is reported that often", async (extra) => {
+  const warn = vi.fn();
+  const logger = { debug() {}, info() {}, warn, error() {} };
+  const { queue, finished } = stepWorld((_, { step }) => step.wait("item"), { worker: { logger } });
+  const job = await queue.add("flow", {}, { delay: "1s" });
+  for (let count = 0; count <= extra; count++) await queue.send(job.id, "item");
+  await finished(job);
+  expect(warn.mock.calls.filter(([line]) => /1 unread message/.test(line as string))).toHaveLength(extra);
+});
