@@ -3,6 +3,8 @@
 export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
   "only reports what happens": `*.logger *.telemetry *.onProgress *.onBatch *.onPoison *.warnAfter QueueEventsOptions.*
     JobOptions.keepLogs`,
+  "belongs to workflows, and test/workflows/generator.ts sets it":
+    "StepCallOptions.* CancelOptions.force RetryOptions.cleanUp",
   "only reads": `PageOptions.* LanePageOptions.* TopLanesOptions.* SchedulerPageOptions.* SearchOptions.* StatsOptions.* TailOptions.*
     FlowTreeOptions.* ListQueuesOptions.* ExportOptions.* *.dryRun`,
   "chooses the store or how to reach it, which is up to the target": `*.connection ConnectionOptions.*

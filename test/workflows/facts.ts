@@ -229,13 +229,22 @@ export class Facts {
       const execution = { ...event, run };
       this.#executions.set(event.execution, execution);
       (event.undoes === undefined ? step.executions : step.undos).push(execution);
-    } else if (!isSkipped(step, event)) {
+    } else if (!isSkipped(step, event) && !this.#isLeftBehind(run, event)) {
       const last = step.gots.at(-1);
       const got = { ...event, run, isNew: last === undefined || gist(step, last) !== gist(step, event) };
       step.gots.push(got);
       run.gots.push(got);
       if (got.isNew && step.node.kind === "wait") this.#messageIn(got, step)?.takers.push({ step, got });
     }
+  }
+
+  /** A job that dies of an error cancels the steps that its handler has left behind. */
+  #isLeftBehind({ job }: Run, got: Seen<"got">): boolean {
+    const since = this.all("round").findLast(({ n }) => n < got.n)!.n;
+    const hasFailed = job.runs.some(
+      ({ end }) => end !== undefined && end.n > since && !isValue(end) && errorIn(end) !== "cancelled",
+    );
+    return errorIn(got) === "cancelled" && hasFailed && job.runs.at(-1)!.end !== undefined;
   }
 
   /** Messages without readable data look alike, so the oldest is assumed. */
@@ -295,6 +304,23 @@ function isSkipped({ node }: Step, { outcome }: Seen<"got">): boolean {
 
 function mayHaveMarked({ reply }: Call): boolean {
   return reply === undefined || reply.reply === "marked" || reply.isRepeated;
+}
+
+/** Whether the job was a workflow before this event. One that only adds children is an ordinary job. */
+export function hadSteps(job: Job, event: { readonly n: number } | undefined): boolean {
+  const isOrdinary = job.steps.some(({ node }) => node.kind === "children");
+  const limit = isOrdinary ? (event?.n ?? 0) : Number.POSITIVE_INFINITY;
+  return job.allSteps.some(
+    ({ node, asks }) => ["run", "call", "sleep", "wait"].includes(node.kind) && asks[0]!.n < limit,
+  );
+}
+
+/** Whether a cancelled job's own code may have failed to clean up. */
+export function hasFailedByHand({ steps, sighting }: Job): boolean {
+  return (
+    sighting.deathReason === "cancelled" &&
+    steps.some(({ gots }) => (errorIn(gots.at(-1)) ?? "cancelled") !== "cancelled")
+  );
 }
 
 export function isValue(event: { readonly outcome: Outcome } | undefined): boolean {

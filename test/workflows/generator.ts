@@ -138,8 +138,9 @@ class Generator {
 
   #crowd(crowd: Crowd): Node {
     const count = CROWDS[crowd];
-    if (crowd === "lanes") return { kind: "children", name: this.#name("children"), count, body: [] };
-    const body = [{ kind: "sleep", name: this.#name("sleep"), ms: this.#draw.ms(1, 20) } as const];
+    // The children take some time, so that the lanes pile up.
+    const body = [{ kind: "run", name: this.#name("run"), ms: this.#draw.ms(2) } as const];
+    if (crowd === "lanes") return { kind: "children", name: this.#name("children"), count, body };
     const call: Node = { kind: "call", name: this.#name("call"), body, ...(this.#undoRate > 0 && { undo: {} }) };
     return { kind: "loop", name: this.#name("loop"), count, isParallel: true, body: [call] };
   }

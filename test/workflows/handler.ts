@@ -32,17 +32,8 @@ export interface Host {
   readonly takeBlip?: () => boolean;
 }
 
-type UndoContext = Api.StepContext & { readonly stepKey: string; readonly result: unknown };
-
-/** Steps as the specification describes them. Earlier releases lack some members. */
-interface Step extends Pick<Api.Step, "sleep" | "wait" | "restart"> {
-  run(name: string, work: (context: Api.StepContext) => unknown, options: object): Promise<unknown>;
-  call(name: string, job: Api.FlowJob, options?: object): Promise<unknown>;
-  race(name: string, branches: Record<string, (step: Step) => Promise<unknown>>): Promise<unknown>;
-  shield(body: (step: Step) => Promise<unknown>): Promise<unknown>;
-  onSuspend?(listener: () => void): void;
-  readonly isReplaying?: boolean;
-}
+/** Endless repeats without a pause would stop virtual time. Beyond this many, the job hangs instead, and is reported. */
+const REPEATS_MAX = 500;
 
 const ODD_VALUES = { empty: "", nothing: undefined, bigint: 1n };
 
@@ -71,12 +62,13 @@ class Run {
   async toEnd(): Promise<unknown> {
     const { report, worker, version, takeBlip } = this.#host;
     const { code, generation, origin, returns } = this.#job.data;
-    const [run, step] = [this.#run, this.#context.step as Step];
+    const [run, step] = [this.#run, this.#context.step];
     report({ type: "run", run, job: this.#job.id, worker, version, generation, origin });
+    if (this.#host.count(`runs of ${this.#job.id}`) > REPEATS_MAX) await new Promise(() => {});
     try {
       if (takeBlip?.()) throw errorOf("blip", "The database is away");
-      // Code without steps must stay a plain job.
-      if (code.length > 0) step.onSuspend?.(() => report({ type: "suspend", run }));
+      // Release 0.3.0 lacks it.
+      step.onSuspend?.(() => report({ type: "suspend", run }));
       const values = await this.#sequence(code, step);
       const value = returns === undefined ? values : ODD_VALUES[returns];
       report({ type: "end", run, outcome: valueOutcome(value) });
@@ -88,7 +80,7 @@ class Run {
     }
   }
 
-  async #sequence(code: Code, step: Step): Promise<unknown[]> {
+  async #sequence(code: Code, step: Api.Step): Promise<unknown[]> {
     const values: unknown[] = [];
     for (const node of code) {
       if (node.kind !== "run" || this.#has(node)) values.push((await this.#node(node, step)) ?? null);
@@ -100,7 +92,7 @@ class Run {
     return (script.only ?? this.#host.version) === this.#host.version;
   }
 
-  #node(node: Node, step: Step): Promise<unknown> {
+  #node(node: Node, step: Api.Step): Promise<unknown> {
     if (node.kind === "try") return this.#try(node, step);
     if (node.kind === "note") return this.#note(node.name, step);
     if (node.kind === "throw") return Promise.reject(errorOf("own", node.name));
@@ -122,7 +114,7 @@ class Run {
     );
   }
 
-  #start(node: Node, step: Step): Promise<unknown> {
+  #start(node: Node, step: Api.Step): Promise<unknown> {
     const { name } = node;
     switch (node.kind) {
       case "run": {
@@ -150,7 +142,7 @@ class Run {
         return Promise.race(node.branches.map((branch, at) => this.#contestant(branch, step, `b${at}`)));
       case "step.race": {
         const branches = node.branches.map(
-          (branch, at) => [`b${at}`, (own: Step) => this.#sequence(branch, own)] as const,
+          (branch, at) => [`b${at}`, (own: Api.Step) => this.#sequence(branch, own)] as const,
         );
         return step.race(name, Object.fromEntries(branches));
       }
@@ -166,7 +158,7 @@ class Run {
   }
 
   /** A single sleep or wait enters the race without an async function around it. */
-  #contestant(branch: Code, step: Step, winner: string): Promise<unknown> {
+  #contestant(branch: Code, step: Api.Step, winner: string): Promise<unknown> {
     const [first] = branch;
     if (branch.length === 1 && (first?.kind === "wait" || first?.kind === "sleep")) {
       return this.#node(first, step).then((value) => ({ winner, value: [value ?? null] }));
@@ -174,7 +166,7 @@ class Run {
     return this.#sequence(branch, step).then((value) => ({ winner, value }));
   }
 
-  async #try(node: NodeOf<"try">, step: Step): Promise<unknown> {
+  async #try(node: NodeOf<"try">, step: Api.Step): Promise<unknown> {
     let isInterrupted = false;
     const enter = (code: Code) =>
       this.#sequence(code, step).catch((error: unknown) => {
@@ -193,7 +185,7 @@ class Run {
     }
   }
 
-  async #note(name: string, { isReplaying }: Step): Promise<void> {
+  async #note(name: string, { isReplaying }: Api.Step): Promise<void> {
     this.#host.report({ type: "note", run: this.#run, step: name, isReplaying });
     const line = `${name} ${this.#job.data.generation}`;
     await this.#job.log(line);
@@ -216,23 +208,25 @@ class Run {
     return { attempts, backoff: unitMs, timeout: how === "hang" ? STEP_TIMEOUT_UNITS * unitMs : 0 };
   }
 
-  #undoOf({ name, undo }: NodeOf<"run" | "call">): object {
+  #undoOf({ name, undo }: NodeOf<"run" | "call">): { undo?: Api.Undo } {
     if (undo === undefined || !this.#has(undo)) return {};
-    return { undo: (context: UndoContext) => this.#execute(name, undo, context) };
+    return { undo: (context: Api.UndoContext) => this.#execute(name, undo, context) };
   }
 
-  #execute(step: string, script: Script, context: Api.StepContext | UndoContext, odd?: Odd): Promise<unknown> {
+  #execute(step: string, script: Script, context: Api.StepContext | Api.UndoContext, odd?: Odd): Promise<unknown> {
     const { limiter } = this.#host;
     const work = () => this.#work(step, script, context, odd);
     return script.usesLimiter && limiter !== undefined ? limiter.run(this.#context, work) : work();
   }
 
-  async #work(step: string, script: Script, context: Api.StepContext | UndoContext, odd?: Odd): Promise<unknown> {
+  async #work(step: string, script: Script, context: Api.StepContext | Api.UndoContext, odd?: Odd): Promise<unknown> {
     const { report, count, crash, api } = this.#host;
     const { key, signal } = context;
     const undoes = "stepKey" in context ? { key: context.stepKey, result: context.result ?? null } : undefined;
     const name = undoes === undefined ? step : `undo-${step}`;
-    const goesWrong = count(`${this.#job.id} ${name}`) <= (script.fails ?? 0);
+    const repeats = count(`${this.#job.id} ${name}`);
+    if (repeats > REPEATS_MAX) await new Promise(() => {});
+    const goesWrong = repeats <= (script.fails ?? 0);
     const execution = `${name}#${count(name)}`;
     report({ type: "begin", run: this.#run, step, execution, key, undoes });
     try {

@@ -58,9 +58,9 @@ export class Operator {
 
   cancel(job: string, force: boolean): Promise<void> {
     const queue = job === this.id ? this.#main : this.#children;
-    const cancel = queue.cancel.bind(queue) as (...args: unknown[]) => Promise<unknown>;
+
     return this.#call({ method: force ? "force" : "cancel", job }, () =>
-      cancel(job, "by hand", ...(force ? [{ force }] : [])),
+      queue.cancel(job, "by hand", force ? { force } : undefined),
     );
   }
 
@@ -80,7 +80,7 @@ export class Operator {
       if (by === "retryDead") return this.#main.retryDead();
       if (by === "retryJobs") return this.#main.retryJobs({ name: "workflow" });
       if (by === "retryDead of the parent") return this.#parents.retryDead();
-      return this.#main.retry(this.id, options as Api.RetryOptions);
+      return this.#main.retry(this.id, options);
     });
   }
 
@@ -99,8 +99,7 @@ export class Operator {
     return this.#patiently(async () => {
       const job = await queue.getJob(id);
       if (job === undefined) return { id, state: "absent" };
-      const { state, deathReason, returnValue } = job;
-      const { cleanUp } = job as { cleanUp?: string };
+      const { state, deathReason, returnValue, cleanUp } = job;
       const lastError = job.lastError?.replaceAll(/\n\s+at .*/g, "");
       const logs = await queue.getLogs(id);
       return {

@@ -104,6 +104,12 @@ class Interpreter {
     return this.#job.find(node.name, this.#generation);
   }
 
+  #isBeforeEnd(n: number): boolean {
+    return (
+      n > this.#facts.round.n && this.#facts.recent(this.#job.runs).every(({ end }) => end === undefined || end.n > n)
+    );
+  }
+
   #isSkipped(node: Node): boolean {
     return this.#got(node) === undefined && this.#find(node) !== undefined;
   }
@@ -157,8 +163,12 @@ class Interpreter {
   #cleanUp(code: Code, failure: Ending & Failure, position: Position): [Ending, Failure] {
     const stepCount = this.path.length;
     const ending = this.sequence(code, { since: failure.since, handling: position.handling ?? failure.code });
-    if (ending.is === "unfinished" && failure.code === "cancelled") {
-      this.objections.push(["cleanUpFinishes", `the clean-up after the cancellation stopped at ${ending.name}`]);
+    // After a failure, the job need not wait for a branch that sleeps or waits.
+    const isDue = (name: string) =>
+      failure.code === "cancelled" ||
+      (name.startsWith("run") && this.#job.sighting.state === "dead" && this.#isBeforeEnd(failure.since));
+    if (ending.is === "unfinished" && isDue(ending.name)) {
+      this.objections.push(["cleanUpFinishes", `the clean-up after ${failure.code} stopped at ${ending.name}`]);
     }
     return [ending, { ...failure, isRolledBack: failure.isRolledBack === true || this.path.length > stepCount }];
   }

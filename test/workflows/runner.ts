@@ -1,7 +1,7 @@
 /** Runs a program round by round, and returns its history. */
 
 import type { Target } from "../guarantees/target.ts";
-import { Facts, isValue, type Step } from "./facts.ts";
+import { Facts, type Step } from "./facts.ts";
 import type { History } from "./history.ts";
 import { Operator } from "./operator.ts";
 import type { Action, Program, Round } from "./program.ts";
@@ -132,9 +132,8 @@ class Runner {
       step.asks.at(-1)?.run === root.runs.at(-1) && step.gots.at(-1)?.run !== root.runs.at(-1);
     const names = new Set<string>();
     for (const step of root.steps.filter(isWaiting)) {
-      const { node, place, asks, gots } = step;
-      if (node.kind !== "wait" || node.timeout !== undefined || gots.some((got) => got.n > round.n && isValue(got)))
-        continue;
+      const { node, place, asks } = step;
+      if (node.kind !== "wait" || node.timeout !== undefined) continue;
       if (cancel !== undefined && asks[0]!.n < cancel.n && !place.isShielded && !place.isCleanUp) continue;
       const isNew = node.alsoFor !== undefined && this.#fleet.version === 2;
       const [name, since] = isNew ? [node.alsoFor, Math.max(round.n, deploy?.n ?? 0)] : [node.for[0]!, round.n];

@@ -104,8 +104,13 @@ export const shieldsHold: Rule = function* (facts) {
   for (const step of facts.steps) {
     const { node, place, job, gots, executions } = step;
     if (!place.isShielded || place.races.length > 0 || node.kind === "shield" || facts.isForced(job)) continue;
-    const isAborted = facts.recent(executions).some(({ finish }) => finish?.abort === "cancelled");
-    if (isAborted || facts.recent(gots).some((got) => got.isNew && isCancellation(got)))
+    // A shield that has thrown can leave steps behind.
+    const isOpen = ({ n }: { n: number }) =>
+      !place.isParallel ||
+      (!job.steps.some((other) => other.node.kind === "shield" && other.gots.some((got) => got.n < n)) &&
+        !job.runs.some(({ end }) => end !== undefined && end.n < n));
+    const isAborted = facts.recent(executions).some(({ finish }) => finish?.abort === "cancelled" && isOpen(finish));
+    if (isAborted || facts.recent(gots).some((got) => got.isNew && isCancellation(got) && isOpen(got)))
       yield `${nameOf(step)} was cancelled inside a shield`;
   }
 };

@@ -1,7 +1,7 @@
 /** Every job ends, and ends as the reference interpreter says. */
 
 import { isDeepStrictEqual } from "node:util";
-import { errorIn, type Facts, type Job } from "../facts.ts";
+import { errorIn, type Facts, hadSteps, type Job, type Step } from "../facts.ts";
 import { CRASH_LIMIT } from "../program.ts";
 import { inline } from "../program-text.ts";
 import { type Prediction, predict } from "../reference.ts";
@@ -79,8 +79,14 @@ function mismatches(facts: Facts, job: Job, { ending }: Prediction): Objection[]
     const isRight = state === "completed" && (hasOddResult || isDeepStrictEqual(result, ending.value));
     return isRight || isCancelled ? [] : mismatch(`returned ${inline(ending.value)}`);
   }
-  // A job is an ordinary one until its first step, and a cancelled one does not restart.
-  const hasStarted = job.steps.some(({ asks }) => asks.length > 0);
+  // A job is an ordinary one until it has stored a step, and a cancelled one does not restart.
+  const [cancel] = job.cancels;
+  const isStored = ({ gots, node, executions }: Step) =>
+    (node.kind !== "children" && gots.length > 0) || executions.some(({ run }) => "undo" in node || !facts.isLost(run));
+  const wasSuspended = job.runs.some(
+    ({ suspend }) => suspend !== undefined && suspend.n < (cancel ?? job.runs.at(-1)!).n,
+  );
+  const hasStarted = hadSteps(job, cancel) && (wasSuspended || job.steps.some(isStored));
   const hasHeard = job.steps.some(({ gots }) => errorIn(gots.at(-1)) === "cancelled");
   if (isCancelled && (!hasStarted || (hasHeard && ending.name.startsWith("restart")))) return [];
   return [

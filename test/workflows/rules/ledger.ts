@@ -9,6 +9,7 @@ import {
   type Execution,
   errorIn,
   type Facts,
+  hasFailedByHand,
   isPastDeadline,
   isValue,
   type Job,
@@ -52,7 +53,9 @@ export const undoneWorkIsNotUsed: Rule = function* (facts) {
     const stale = facts
       .recent(step.executions)
       .find(
-        ({ n, key, run }) => step.undos.some((undo) => undo.n < n && undo.undoes!.key === key) && !facts.isLost(run),
+        ({ n, key, run }) =>
+          step.undos.some((undo) => undo.n < n && undo.undoes!.key === key && isValue(undo.finish)) &&
+          !facts.isLost(run),
       );
     if (stale !== undefined) yield `${stale.execution} ran with a key that had been undone`;
   }
@@ -88,16 +91,14 @@ export const cleanUpIsReported: Rule = function* (facts) {
     const hasUndone = job.steps.some((step) => !mayBeUndoneEarly(step) && facts.recent(step.undos).length > 0);
     if (hasUndone && cleanUp === undefined) yield `${nameOf(job)} ran undos, but reports no clean-up`;
     if (cleanUp !== "failed") continue;
-    const hasFailedByHand =
-      job.steps.some(({ gots }) => errorIn(gots.at(-1)) !== undefined && errorIn(gots.at(-1)) !== "cancelled") &&
-      job.sighting.deathReason === "cancelled";
+
     const hasReason = job.steps.some(
       (step) => undoOf(step) !== undefined && !isUndone(step) && mayHaveFailed(facts, step),
     );
     const hasFailedChild = job.steps.some(({ children }) =>
       children.some(({ sighting }) => sighting.cleanUp === "failed"),
     );
-    if (!hasReason && !hasFailedByHand && !hasFailedChild && !facts.mayHaveCrashed(CRASH_LIMIT))
+    if (!hasReason && !hasFailedByHand(job) && !hasFailedChild && !facts.mayHaveCrashed(CRASH_LIMIT))
       yield `${nameOf(job)} reports a failed clean-up for no reason`;
     if (!/clean.?up|undo/i.test(lastError))
       yield `${nameOf(job)} has a failed clean-up, but its lastError is ${lastError}`;
@@ -141,7 +142,8 @@ export const undosRunLastAndInReverse: Rule = function* (facts) {
     const late = work.find(({ n, finish, run }) => (finish?.n ?? n) > first.undo.n && !facts.isLost(run));
     if (late !== undefined) yield `${late.execution} ran after ${first.undo.execution} had begun`;
     for (const { step, undo } of undone) {
-      const endedAt = step.gots.findLast(({ isNew }) => isNew)?.n ?? Number.POSITIVE_INFINITY;
+      const endedAt =
+        step.gots.find(({ n }) => n > Math.max(startOf(step), facts.round.n))?.n ?? Number.POSITIVE_INFINITY;
       const later = undone.find((other) => other.undo.n > undo.n && startOf(other.step) > endedAt);
       if (later !== undefined) yield `${undo.execution} ran before ${later.undo.execution}, whose step started later`;
     }

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { errorIn, type Facts, type Got, isPastDeadline, isValue, type Step } from "../facts.ts";
-import type { NodeOf } from "../program.ts";
+import { type NodeOf, nodesOf } from "../program.ts";
 import { inline } from "../program-text.ts";
 import { nameOf, type Rule } from "./rule.ts";
 
@@ -23,6 +23,14 @@ export const replaysAgree: Rule = function* (facts) {
   for (const step of facts.steps) {
     const changes = facts.recent(step.gots).filter(({ isNew }) => isNew);
     if (changes.length < 2 || step.node.kind === "stall") continue;
+    // A step that a deploy adds to a group can fail before the others.
+    const isGroup = step.node.kind === "Promise.all" || step.node.kind === "shield";
+    if (
+      isGroup &&
+      changes[0]!.run.version !== changes.at(-1)!.run.version &&
+      nodesOf([step.node]).some((node) => "only" in node)
+    )
+      continue;
     yield `${nameOf(step)} gave ${changes.map(({ outcome }) => inline(outcome)).join(", and then ")}`;
   }
 };
@@ -33,6 +41,7 @@ export const attemptsAreBounded: Rule = function* (facts) {
     const failures = facts
       .recent(step.executions)
       .filter(({ finish, run }) => errorIn(finish) && !finish?.abort && !facts.isLost(run));
+    if (step.executions.length > 100) yield `${nameOf(step)} ran ${step.executions.length} times`;
     const allowed = step.node.how === "give up" ? 1 : (step.node.attempts ?? 1);
     if (facts.isSteady && failures.length > allowed) yield `${nameOf(step)} failed ${failures.length} times`;
   }

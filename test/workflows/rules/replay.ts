@@ -1,5 +1,6 @@
 /** Replay is silent, and a suspended run gets to release what it holds. */
 
+import { hadSteps } from "../facts.ts";
 import { nameOf, type Rule } from "./rule.ts";
 
 export const replayIsSilent: Rule = function* (facts) {
@@ -7,6 +8,7 @@ export const replayIsSilent: Rule = function* (facts) {
   for (const step of facts.steps) {
     const { job, node, generation, notes } = step;
     if (notes.length === 0 || job.sighting.state === "absent" || facts.isForced(job)) continue;
+    if (!hadSteps(job, notes[1]) && notes.length > 1) continue;
     const line = `${node.name} ${generation}`;
     const counts = {
       "log lines": job.sighting.logs!.filter((each) => each === line).length,

@@ -1,6 +1,6 @@
 /** A retry reopens what failed, repeats no more than it must, and never goes forward over a rollback unasked. */
 
-import { errorIn, type Facts, isValue, type Step } from "../facts.ts";
+import { errorIn, type Facts, hasFailedByHand, isValue, type Step } from "../facts.ts";
 import { type Failure, predict } from "../reference.ts";
 import { wasKilled } from "./endings.ts";
 import { nameOf, type Rule } from "./rule.ts";
@@ -24,7 +24,7 @@ export const retriesRun: Rule = function* (facts) {
   if (before === undefined || root.sighting.state === "absent" || facts.isForced(root)) return;
   const { cleanUp, deathReason } = before.root.sighting;
   const hasRun = facts.recent(root.runs).length > 0;
-  if (round.retry!.by === "retry" && cleanUp === "failed" && hasRun)
+  if (round.retry!.by === "retry" && cleanUp === "failed" && !hasFailedByHand(before.root) && hasRun)
     yield "a plain retry ran a workflow whose clean-up had failed";
   if (
     hasRun ||
@@ -80,7 +80,14 @@ export const keysAndChildrenAreKept: Rule = function* (facts) {
       const old = effects[at - 1];
       if (old === undefined || old.key === key || n < facts.round.n) continue;
       const startedAt = step.node.kind === "call" ? old.n : effects.find((effect) => effect.key === old.key)!.n;
-      if (!wasDiscarded(facts, step, startedAt))
+      // Only a step with an undo records its start, so a retry that renews keys cannot know of an interrupted other one.
+      const isUnrecorded =
+        "run" in old &&
+        !("undo" in step.node) &&
+        old.n < facts.round.n &&
+        facts.isLost(old.run, old) &&
+        renewsKeys(facts);
+      if (!isUnrecorded && !wasDiscarded(facts, step, startedAt))
         yield `${nameOf(step)} changed its ${step.node.kind === "call" ? "child" : "key"} from ${old.key} to ${key}`;
     }
   }
@@ -113,7 +120,8 @@ export const cleanUpRetriesStayCancelled: Rule = function* (facts) {
     ),
   );
   const isCleanUpStep = from?.place.isCleanUp === true && !("only" in from.node) && from.asks[0]!.n > cancelledAt;
-  if (!isCleanUpStep && (round.retry!.by !== "cleanUp" || before.root.sighting.cleanUp !== "failed")) return;
+  const repeatsFailure = before.root.sighting.cleanUp === "failed" && round.retry!.by !== "fromStep";
+  if (!isCleanUpStep && !repeatsFailure) return;
   const { state, deathReason } = root.sighting;
   if (state === "completed" || (state === "dead" && wasCancelled && deathReason !== "cancelled")) {
     yield `retrying the clean-up made the workflow ${state} (${deathReason})`;
@@ -125,6 +133,13 @@ export const cleanUpRetriesStayCancelled: Rule = function* (facts) {
 
 function isBulk({ round }: Facts): boolean {
   return !["retry", "fromStep", "cleanUp"].includes(round.retry!.by);
+}
+
+function renewsKeys(facts: Facts): boolean {
+  return (
+    facts.all("round").some(({ fromStep }) => fromStep !== undefined) ||
+    facts.steps.some(({ undos }) => undos.length > 0)
+  );
 }
 
 function hasFailedUndo({ root }: Facts): boolean {
