@@ -8,14 +8,19 @@ import { isEchoMQError } from "../../protocol/errors.ts";
 /** The delay before each retry. */
 const DELAYS_MS = [50, 250, 1000, 3000];
 
-/** Calls `convert` until it succeeds, its error is permanent, or the retries are used up. */
-export async function withCodecRetries<Value>(clock: Clock, convert: () => Value | Promise<Value>): Promise<Value> {
+/** Calls `convert` until it succeeds, its error is permanent, or the retries are used up. `onDelay` is told of each wait. */
+export async function withCodecRetries<Value>(
+  clock: Clock,
+  convert: () => Value | Promise<Value>,
+  onDelay?: (ms: number) => void,
+): Promise<Value> {
   for (const delayMs of DELAYS_MS) {
     try {
       return await convert();
     } catch (error) {
       if (!mayPass(error)) throw error;
     }
+    onDelay?.(delayMs);
     await new Promise<void>((resolve) => clock.after(delayMs, resolve));
   }
   return await convert();

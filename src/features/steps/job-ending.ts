@@ -31,11 +31,12 @@ export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
   const { state, ledger, tasks, opened } = run;
   const { cancel } = state;
   if (cancel.skipped > 0 && cancel.isPending) return await runAgain(run, [[ledger.mark("w:moved", "1")]]);
+  // Not even a handler that has returned interrupts a shield, or the undos of a race's losers.
+  if ("error" in ending || cancel.reason !== undefined || state.root.shields > 0) await run.enter("ending");
   if ("value" in ending && cancel.reason === undefined) return ending;
   const error = "error" in ending ? ending.error : cancel.error;
   const final = finalStepError(error);
   const escaped = final?.code === "step_failed" ? String(final.details["step"]) : undefined;
-  await run.enter("ending", escaped === undefined ? undefined : ledger.journal.entries.get(escaped)?.after);
   if (escaped !== undefined) await tasks.save([ledger.mark("escaped", bytesOf(escaped))]);
   else if (ledger.journal.fields.has("w:reopen") && cancel.reason === undefined && !state.position.ahead.hasOutcome) {
     return await runAgain(run, reopenCaught(ledger.journal));
@@ -115,7 +116,7 @@ function problemAfterCancel(run: RunParts, error: unknown, isCancel: boolean): s
     return wasCutShort ? `The handler failed before it reached the cancellation: ${causeText(error)}` : undefined;
   }
   for (const [name, entry] of run.ledger.journal.entries) {
-    const isUnhandled = entry.state === "failed" && !run.reactedTo.has(entry.order ?? 0);
+    const isUnhandled = entry.state === "failed" && !run.causes.isHandled(entry.order ?? 0);
     if (entry.after >= order && isUnhandled) return stepFailed(name, entry).message;
   }
   const failed = run.ledger.journal.entries.get(String(final?.details["step"]));

@@ -78,6 +78,8 @@ export interface StepEntry {
   readonly winner?: string | undefined;
   /** It has started and has an undo. */
   readonly undo?: true | undefined;
+  /** The highest `order` when it started, if that is not `after`. Undos run in the reverse order of the starts. */
+  readonly startedAfter?: number | undefined;
   /** It is a call inside a shield, so a cancellation spares its child. */
   readonly shielded?: true | undefined;
   /** Its children were cancelled, and it waits for them to end until this time. */
@@ -149,6 +151,11 @@ export function cancelOrderOf({ entries, fields }: Pick<Journal, "entries" | "fi
 /** Whether a step may have an effect that its undo must reverse. A child that died has undone its own work. */
 export function needsUndo({ undo, kind, state, childCompleted }: StepEntry): boolean {
   return undo === true && (kind === "run" || state === "completed" || childCompleted === true);
+}
+
+/** Like {@link needsUndo}, but also for a call whose child has not been seen to end. */
+export function mayNeedUndo(entry: StepEntry): boolean {
+  return needsUndo(entry) || (entry.undo === true && entry.state === "waiting" && entry.child !== undefined);
 }
 
 /** The change that stores a step, or deletes it. */

@@ -169,7 +169,9 @@ export class OpenSteps {
       case "call":
       case "children":
         if (mayAdd && entry.stopBy === undefined) tasks.spawn(tasks.addChildren(call, request));
-        else tasks.watchChildren(call, undefined);
+        else if (request.kind === "call") tasks.watchChildren(call, undefined);
+        // The children may never have been added, so that none is left says nothing.
+        else tasks.spawn(tasks.stopChildren(call, state.cancel.reason ?? ""));
         return;
       case "race":
         tasks.spawn(tasks.record(call, { ...entry, state: "completed", winner: request.winner }));

@@ -4,7 +4,7 @@
  * New code may have removed some of them, so every answer has to stay useful if they are never called.
  */
 
-import { endedByCancel, type Journal, needsUndo, type StepEntry } from "./journal.ts";
+import { endedByCancel, type Journal, mayNeedUndo, type StepEntry } from "./journal.ts";
 import { isStale } from "./stale-steps.ts";
 
 /** What the replay has yet to reach. */
@@ -38,10 +38,11 @@ export class ReplayPosition {
     this.#journal = journal;
     this.uncalled = new Map(journal.entries);
     this.isReplaying = journal.entries.size > 0;
-    for (const { kind, order, after } of journal.entries.values()) {
+    for (const entry of journal.entries.values()) {
+      const { kind, order } = entry;
       this.#storedOrders = Math.max(this.#storedOrders, order ?? 0);
       if (kind === "undo") continue;
-      this.#followers.set(after, (this.#followers.get(after) ?? 0) + 1);
+      if (isCalledByHandler(journal, entry)) this.#follow(entry, 1);
       if (order === undefined) this.#wasWaiting = true;
       else this.outcomesLeft += 1;
     }
@@ -50,7 +51,7 @@ export class ReplayPosition {
   get ahead(): Ahead {
     let [hasOutcome, hasWait] = [false, false];
     for (const entry of this.uncalled.values()) {
-      if (entry.kind === "undo" || entry.lost === true || isStale(this.#journal, entry)) continue;
+      if (entry.lost === true || !isCalledByHandler(this.#journal, entry)) continue;
       if (entry.state === "waiting" || endedByCancel(entry)) hasWait ||= entry.after >= this.#passed;
       else hasOutcome ||= (entry.order ?? 0) > this.#passed;
     }
@@ -59,10 +60,7 @@ export class ReplayPosition {
 
   /** Whether a step that may need its undo is still uncalled. */
   get lacksUndo(): boolean {
-    for (const entry of this.uncalled.values()) {
-      if (needsUndo(entry) || (entry.undo === true && entry.state === "waiting")) return true;
-    }
-    return false;
+    return [...this.uncalled.values()].some(mayNeedUndo);
   }
 
   /** Returns the stored step of a call, if there is one. */
@@ -77,7 +75,7 @@ export class ReplayPosition {
     const entry = this.uncalled.get(name);
     if (entry === undefined) return undefined;
     this.uncalled.delete(name);
-    if (entry.kind !== "undo") this.#followers.set(entry.after, (this.#followers.get(entry.after) ?? 1) - 1);
+    if (isCalledByHandler(this.#journal, entry)) this.#follow(entry, -1);
     return entry;
   }
 
@@ -98,4 +96,13 @@ export class ReplayPosition {
     if (isStored) this.outcomesLeft -= 1;
     this.isReplaying = isStored && (this.outcomesLeft > 0 || this.#wasWaiting);
   }
+
+  #follow({ after }: StepEntry, by: 1 | -1): void {
+    this.#followers.set(after, (this.#followers.get(after) ?? 0) + by);
+  }
+}
+
+/** Whether the handler's own code calls a stored step again. The engine calls undos, and a race once it is decided. */
+function isCalledByHandler(journal: Journal, entry: StepEntry): boolean {
+  return entry.kind !== "undo" && entry.kind !== "race" && !isStale(journal, entry);
 }

@@ -15,7 +15,7 @@ import {
   FROM_CLEAN_UP,
   internalName,
   type Journal,
-  needsUndo,
+  mayNeedUndo,
   publicName,
   type StepEntry,
 } from "./journal.ts";
@@ -76,7 +76,7 @@ export function reopenCaught(journal: Journal): Change[][] {
 export function hasFailedCleanUp(journal: Journal): boolean {
   const { entries, fields } = journal;
   if (fields.has("w:failed") || (escapedOf(journal)?.after ?? -1) >= cancelOrderOf(journal)) return true;
-  return fields.has("dying") && [...entries].some(([name, entry]) => needsUndo(entry) && !isUndone(journal, name));
+  return fields.has("dying") && [...entries].some(([name, entry]) => mayNeedUndo(entry) && !isUndone(journal, name));
 }
 
 /** Whether the handler ran further steps between a failure and its end. They may have rolled back earlier work. */
@@ -93,6 +93,8 @@ function retryForward(journal: Journal, target: StepEntry | undefined): Change[]
   const wasUndoneAtDeath = (name: string) => isUndone(journal, name) && undoOf(journal, name)?.lostTo === undefined;
   const updates = discarded(journal, (entry, name) => entry === target || wasUndoneAtDeath(name));
   const fatalFrom = firstFatalOrder(journal);
+  // A forced cancellation cancels the children of calls, but stores nothing in their steps.
+  const mayBeCancelled = ({ stopBy }: StepEntry) => stopBy !== undefined || journal.fields.has("was_cancelled");
   let first = NEVER;
   for (const [name, entry] of entries) {
     const { order = 0 } = entry;
@@ -100,14 +102,15 @@ function retryForward(journal: Journal, target: StepEntry | undefined): Change[]
     if (endedByCancel(entry) || (isFailure(entry) && order >= fatalFrom)) {
       first = Math.min(first, order);
       updates.set(name, reopened(entry));
-    } else if (entry.stopBy !== undefined && entry.state === "waiting") updates.set(name, reopened(entry));
+    } else if (entry.state === "waiting" && entry.child !== undefined && mayBeCancelled(entry))
+      updates.set(name, reopened(entry));
   }
   reopenLosers(journal, updates);
   for (const [name, entry] of entries) {
     if (entry.kind === "undo" && entry.state !== "completed") updates.set(name, undefined);
   }
   const isCaught = ([name, entry]: [string, StepEntry]) => isFailure(entry) && !updates.has(name);
-  const isOwnError = escapedOf(journal) === undefined && first === NEVER && target === undefined;
+  const isOwnError = escapedOf(journal) === undefined && target === undefined && !journal.fields.has("was_cancelled");
   const marks: Change[] = isOwnError && [...entries].some(isCaught) ? [["w:reopen", "1"]] : [];
   return apply(journal, updates, [...cleared(CANCEL_MARKS), ...marks], { order: first, at: "outcome" });
 }

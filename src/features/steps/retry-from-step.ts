@@ -7,7 +7,7 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { retryJob, retryWithoutChildren } from "../flow/flow-retry.ts";
 import { type JobPlace, readFields } from "../flow/job-place.ts";
 import type { RetryOutcome, RetryRequest } from "../job/job-arguments.ts";
-import { FROM_CLEAN_UP, needsUndo } from "./journal.ts";
+import { FROM_CLEAN_UP, mayNeedUndo } from "./journal.ts";
 import { StepCommands } from "./step-commands.ts";
 import { invalidStep } from "./step-errors.ts";
 
@@ -44,7 +44,7 @@ async function assertFitsCleanUp(engine: Engine, job: JobPlace, wantsCleanUp: bo
   if (wantsCleanUp || !hasFailed) return;
   // Without undos, the step that failed is the clean-up step, and a plain retry repeats that.
   const read = await new StepCommands(engine, job).read();
-  if (read === "gone" || ![...read.journal.entries.values()].some(needsUndo)) return;
+  if (read === "gone" || ![...read.journal.entries.values()].some(mayNeedUndo)) return;
   const message = `The clean-up of job ${job.id} failed. Retry with { cleanUp: true } to repeat it, or with fromStep to run the job again.`;
   throw new EchoMQError("clean_up_failed", message, { details: { id: job.id } });
 }

@@ -3,6 +3,7 @@
  */
 
 import type { Conditions } from "./conditions.ts";
+import type { FailureCauses } from "./failure-causes.ts";
 import type { OpenSteps } from "./open-steps.ts";
 import type { Circumstances } from "./step-fate.ts";
 import type { OpenedJournal, StepHost } from "./step-host.ts";
@@ -22,10 +23,9 @@ export interface RunParts {
   readonly open: OpenSteps;
   readonly undos: Undos;
   readonly conditions: Conditions;
-  /** The `order` of each failure to which the handler reacted with a further step. */
-  readonly reactedTo: Set<number>;
+  readonly causes: FailureCauses;
   /** Whether every step has ended or is held. */
   isQuiet(): boolean;
   /** Changes the phase, and resolves when the steps that it lets go on have ended. */
-  enter(phase: "ending" | "undoing", cleanUpAfter?: number): Promise<void>;
+  enter(phase: "ending" | "undoing"): Promise<void>;
 }

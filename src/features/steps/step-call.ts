@@ -50,7 +50,7 @@ export function hasChildren({ entry }: StepCall): boolean {
 /** Steps with a stored outcome, by the order of those outcomes. */
 export class OutcomeQueue {
   /** Latest first. */
-  readonly #calls: StepCall[] = [];
+  #calls: StepCall[] = [];
 
   add(call: StepCall): void {
     const order = orderOf(call);
@@ -66,6 +66,10 @@ export class OutcomeQueue {
   /** The step with the earliest outcome. */
   get first(): StepCall | undefined {
     return this.#calls.at(-1);
+  }
+
+  keepOnly(isKept: (call: StepCall) => boolean): void {
+    this.#calls = this.#calls.filter(isKept);
   }
 
   /** Removes and returns the first step. */

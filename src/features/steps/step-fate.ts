@@ -5,6 +5,7 @@
 import { type Cancellation, SKIPS_MAX } from "./cancellation.ts";
 import type { ReplayPosition } from "./replay-position.ts";
 import type { StepCall } from "./step-call.ts";
+import type { Scope } from "./step-scope.ts";
 
 /**
  * - `go`: it starts, or keeps waiting.
@@ -25,8 +26,9 @@ export type Phase = "forward" | "ending" | "collecting" | "undoing";
 /** The state of a run that decides the fate of its steps. */
 export interface Circumstances {
   phase: Phase;
-  /** While `ending`: reactions to failures with a higher `order` are clean-up in a parallel branch. */
-  cleanUpAfter: number;
+  /** The failures that led to the handler's end, and 0. Reactions to any other are clean-up in a parallel branch. */
+  endCauses: ReadonlySet<number>;
+  readonly root: Scope;
   /** How many steps were skipped while `collecting`. */
   skipped: number;
   readonly cancel: Cancellation;
@@ -44,14 +46,16 @@ export function fateOf(call: StepCall, now: Circumstances): Fate {
   if (entry.kind === "restart") return fateOfRestart(call, now);
   if (scope.isShielded || call.isSpared === true) return "go";
   if (cancel.order !== undefined) return entry.after < cancel.order ? "cancel" : "go";
-  if (phase === "ending") return call.cause > now.cleanUpAfter && isWork(call) ? "go" : "hold";
+  if (phase === "ending")
+    return entry.kind === "race" || (isWork(call) && !now.endCauses.has(call.cause)) ? "go" : "hold";
   return cancel.isPending ? fateBeforeCancel(call, now) : "go";
 }
 
-/** A restart would erase the cancellation and the undos, so not even a shield lets it pass. */
-function fateOfRestart({ scope }: StepCall, { phase, cancel }: Circumstances): Fate {
+/** A restart would erase the cancellation and the undos, so not even a shield lets it pass. It waits for other shields. */
+function fateOfRestart({ scope }: StepCall, { phase, cancel, root }: Circumstances): Fate {
   if (cancel.order !== undefined || (cancel.isPending && scope.isShielded)) return "cancel";
-  return cancel.isPending || phase === "ending" ? "hold" : "go";
+  const isShieldOpen = root.shields > 0 && !scope.isShielded;
+  return cancel.isPending || phase === "ending" || isShieldOpen ? "hold" : "go";
 }
 
 /** No work starts, but a wait may still end with what happened before the cancellation. */

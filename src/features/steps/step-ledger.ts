@@ -22,6 +22,8 @@ export class StepLedger {
   /** Whether the journal exists on the server. */
   hasStarted: boolean;
   readonly #position: ReplayPosition;
+  /** While a caught failure may yet be reopened: the names of the stored steps. */
+  readonly #mayReopen: ReadonlySet<string> | undefined;
   #count: number;
   #bytes: number;
   #lastOrder = 0;
@@ -31,6 +33,7 @@ export class StepLedger {
     this.journal = journal;
     this.hasStarted = journal.fields.has("writes");
     this.#position = position;
+    this.#mayReopen = journal.fields.has("w:reopen") ? new Set(journal.entries.keys()) : undefined;
     this.#count = journal.entries.size;
     this.#bytes = journal.bytes;
     for (const { order = 0 } of journal.entries.values()) this.#lastOrder = Math.max(this.#lastOrder, order);
@@ -80,8 +83,8 @@ export class StepLedger {
     const entry = this.#fitted(call.name, next, now);
     call.entry = entry.state === "waiting" ? entry : { ...entry, order: ++this.#lastOrder, finishedAt: now };
     const changes = [this.rewrite(call), ...this.#dropStale(call.entry)];
-    // The replay has got further than the run that died.
-    if (this.journal.fields.has("w:reopen")) changes.push(this.mark("w:reopen", ""));
+    // A new step shows that the replay has got further than the run that died.
+    if (this.#mayReopen?.has(call.name) === false) changes.push(this.mark("w:reopen", ""));
     return changes;
   }
 

@@ -53,9 +53,11 @@ export async function runRace(run: StepRun, { name, scope, branches }: Race): Pr
   const losers = runners.filter((runner) => runner !== winner).map((runner) => runner.scope);
   run.lose(losers, name);
   await winner.ended;
-  await run.call(name, { kind: "race", winner: key }, scope);
-  await conditions.until(() => losers.every(({ steps, shields }) => steps + shields === 0));
-  const [error] = await run.shield(scope, () => undos.run(undos.within(losers), name));
+  const [error] = await run.shield(scope, async () => {
+    await run.call(name, { kind: "race", winner: key }, scope);
+    await conditions.until(() => losers.every(({ steps, shields }) => steps + shields === 0));
+    return await undos.run(undos.within(losers), name);
+  });
   if (error !== undefined) throw error as Error;
   return { winner: key, value: await winner.result };
 }

@@ -14,6 +14,7 @@ import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { ParkedError } from "../retry/control-error.ts";
 import { Cancellation } from "./cancellation.ts";
 import { Conditions } from "./conditions.ts";
+import { FailureCauses } from "./failure-causes.ts";
 import { endJob, resumeCleanUp } from "./job-ending.ts";
 import { counterOf, endedByCancel, internalName, publicName, type StepEntry } from "./journal.ts";
 import { OpenSteps } from "./open-steps.ts";
@@ -76,8 +77,7 @@ export class StepRun {
   readonly #waiting: WaitingSteps;
   readonly #cancel = new Cancellation();
   #parts: RunParts | undefined;
-  /** The `order` of the failure that led to the latest outcome, or 0. */
-  #cause = 0;
+  readonly #causes = new FailureCauses();
   #hasLosers = false;
   /** Calls of the handler, other than steps, that keep the job from being suspended. */
   #sideCalls = 0;
@@ -151,7 +151,7 @@ export class StepRun {
       },
       () => this.#parts?.open.revive(call) === true && this.#noteActivity(),
     );
-    const origin = { scope, cause: this.#cause, inContext: captureContext() };
+    const origin = { scope, cause: this.#causes.current, inContext: captureContext() };
     const call: StepCall = { name, request, entry, isStored: false, outcome, ...origin, ...settle };
     this.#called.push(call);
     scope.count("steps", 1);
@@ -258,6 +258,8 @@ export class StepRun {
     if (cancel !== undefined) this.#cancel.note(cancel, true);
     this.#cancel.load(journal);
     this.#parts = parts;
+    this.#waiting.journalFields = journal.fields;
+    if (opened.timeoutMs > 0) this.#catchUpLeftMs = Math.min(CATCH_UP_MS_MAX, opened.timeoutMs / 2);
     if (now !== undefined) {
       const version = counterOf(journal, "version");
       this.#waiting.update({ now, version, messages: journal.messages, children: new Map(), ownChildren: undefined });
@@ -279,7 +281,14 @@ export class StepRun {
     const { journal } = opened;
     const waiting = this.#waiting;
     const position = new ReplayPosition(journal);
-    const state: Circumstances = { phase: "forward", cleanUpAfter: NEVER, skipped: 0, cancel: this.#cancel, position };
+    const state: Circumstances = {
+      phase: "forward",
+      endCauses: new Set(),
+      root: this.root,
+      skipped: 0,
+      cancel: this.#cancel,
+      position,
+    };
     const ledger = new StepLedger(journal, position);
     const tasks = new StepTasks({
       ...this.#source,
@@ -302,13 +311,13 @@ export class StepRun {
     const conditions = new Conditions(ports.clock, () => this.#noteChange());
     const isQuiet = () =>
       this.#outcomes.first === undefined && tasks.count + waiting.calls.size === 0 && open.isAllHeld;
-    const enter: RunParts["enter"] = async (phase, cleanUpAfter = NEVER) => {
+    const enter: RunParts["enter"] = async (phase) => {
       // A replay that stopped short of its last outcome must not deliver it after all.
-      if (state.phase === "collecting") while (this.#outcomes.take() !== undefined);
-      Object.assign(state, { phase, cleanUpAfter });
+      if (state.phase === "collecting") this.#outcomes.keepOnly(({ entry }) => entry.kind === "undo");
+      Object.assign(state, { phase, endCauses: this.#causes.chain() });
       await conditions.until(() => isQuiet() && (phase === "undoing" || this.root.shields === 0));
     };
-    return { id, host, opened, state, ledger, tasks, open, undos, conditions, reactedTo: new Set(), isQuiet, enter };
+    return { id, host, opened, state, ledger, tasks, open, undos, conditions, causes: this.#causes, isQuiet, enter };
   }
 
   /** Does the most urgent thing, or waits until there is one. */
@@ -335,7 +344,7 @@ export class StepRun {
     await this.#rest(parts);
   }
 
-  #admit({ ledger, open, undos, tasks, reactedTo }: RunParts): void {
+  #admit({ ledger, open, undos, tasks }: RunParts): void {
     let hasHitLimit = false;
     for (const call of this.#called.splice(0)) {
       try {
@@ -347,7 +356,7 @@ export class StepRun {
       }
       const { state, failed, child } = call.entry;
       undos.declare(call);
-      if (call.entry.kind !== "undo") reactedTo.add(call.cause);
+      this.#causes.noteCalled(call);
       // A deploy has given an undo to a step that had started without one.
       const hasRun = state === "completed" || failed !== undefined || child !== undefined;
       if (hasRun && needsUndoMark(call)) tasks.spawn(tasks.declareUndo(call));
@@ -377,7 +386,7 @@ export class StepRun {
     if (this.#stop !== undefined) return;
     call.decoded = undefined;
     state.position.noteDelivered(entry);
-    this.#cause = entry.state === "failed" ? order : call.cause;
+    this.#causes.noteDelivered(call);
     if (endedByCancel(entry)) ledger.allowCleanUp();
     if (entry.state === "cancelled") {
       if (lostTo === undefined && this.#cancel.reason !== undefined) {

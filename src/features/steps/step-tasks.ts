@@ -69,7 +69,12 @@ export class StepTasks {
     const inRunContext = beginStep && captureContext();
     this.#owner = owner;
     this.#beginStep = inRunContext && ((step) => inRunContext(() => beginStep(step)));
-    this.values = new StepValues(owner.host, owner.ports.clock);
+    this.values = new StepValues({
+      host: owner.host,
+      clock: owner.ports.clock,
+      timeoutMs: owner.opened.timeoutMs,
+      allow: (ms) => this.extendTimeout(ms),
+    });
   }
 
   /** Whether a function has been aborted and is still running. */
@@ -195,9 +200,9 @@ export class StepTasks {
     return this.save([ledger.rewrite(call), ["clean_up", isDying ? "running" : "declared"]]);
   }
 
-  /** Restarts the job's timeout, extended by the time that the running functions have left. */
-  extendTimeout(): void {
-    let ms = 0;
+  /** Restarts the job's timeout, extended by the time that the running functions have left, or by `leastMs`. */
+  extendTimeout(leastMs = 0): void {
+    let ms = leastMs;
     for (const step of this.#running.values()) {
       ms = Math.max(ms, step.remainingMs);
       if (ms === Number.POSITIVE_INFINITY) break;
@@ -223,6 +228,8 @@ export class StepTasks {
 
   /** Declares an undo before its step starts. Returns whether the step may still start afterwards. */
   async #markUndo(call: StepCall): Promise<boolean> {
+    const lastOrder = this.#owner.ledger.nextOrder - 1;
+    if (lastOrder !== call.entry.after) call.entry = { ...call.entry, startedAfter: lastOrder };
     await this.declareUndo(call);
     if (this.#owner.mayStart(call)) return true;
     this.#owner.onIdle(call);

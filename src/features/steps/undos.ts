@@ -2,7 +2,7 @@
  * The undos that a run's handler has declared. Each runs as a step of its own, so it is retried and stored like one.
  */
 
-import { internalName, type Journal, needsUndo } from "./journal.ts";
+import { internalName, type Journal, mayNeedUndo, needsUndo, type StepEntry } from "./journal.ts";
 import type { StepContext } from "./step.ts";
 import type { StepCall } from "./step-call.ts";
 import { invalidStep } from "./step-errors.ts";
@@ -47,7 +47,7 @@ export class Undos {
   async run(calls: Iterable<StepCall>, lostTo?: string): Promise<unknown[]> {
     const due = [...calls].filter(({ entry }) => needsUndo(entry));
     const errors: unknown[] = [];
-    for (const call of due.sort(({ entry: a }, { entry: b }) => b.after - a.after || b.index - a.index)) {
+    for (const call of due.sort(({ entry: a }, { entry: b }) => startOf(b) - startOf(a) || b.index - a.index)) {
       const started = this.#started.get(call) ?? call.inContext(() => this.#start(call, lostTo));
       this.#started.set(call, started);
       await started.catch((error: unknown) => errors.push(error));
@@ -60,8 +60,7 @@ export class Undos {
     const errors = await this.run(this.#declared.values());
     const { entries } = this.#source.journal;
     for (const [name, entry] of entries) {
-      const mayNeedUndo = needsUndo(entry) || (entry.undo === true && entry.state === "waiting" && "child" in entry);
-      if (!mayNeedUndo || this.#declared.has(name)) continue;
+      if (!mayNeedUndo(entry) || this.#declared.has(name)) continue;
       if (entries.get(internalName("undo", name))?.state === "completed") continue;
       errors.push(invalidStep(name, "was not undone, because the handler no longer declares its undo"));
     }
@@ -83,4 +82,8 @@ export class Undos {
       lostTo,
     );
   }
+}
+
+function startOf({ startedAfter, after }: StepEntry): number {
+  return startedAfter ?? after;
 }

@@ -8,7 +8,7 @@
 import type { Clock } from "../../core/engine/ports.ts";
 import { PARKED_AT } from "../../protocol/score.ts";
 import { endedCall } from "./child-outcome.ts";
-import type { Message, StepEntry } from "./journal.ts";
+import type { Journal, Message, StepEntry } from "./journal.ts";
 import { hasChildren, type StepCall } from "./step-call.ts";
 import type { CancelPlace, PollRequest, Signals, Suspension } from "./step-commands.ts";
 
@@ -45,6 +45,8 @@ export class WaitingSteps {
   seen = 0;
   /** Whether the snapshot is out of date, and no new one has been requested. */
   isStale = true;
+  /** The journal when the run began. It has the times at which children finished while the job was suspended. */
+  journalFields: Journal["fields"] = new Map();
   readonly #clock: Clock;
   #messages: Message[] = [];
   #children: Signals["children"] = new Map();
@@ -127,11 +129,17 @@ export class WaitingSteps {
       if (isRacing && (isStoring || isEarly || ended.length > 0)) break;
       ended.push(wait);
       this.calls.delete(call);
-      this.#lagMs = Math.max(0, Math.min(this.#lagMs, this.now - at));
+      // A time of 0 is unknown.
+      this.#lagMs = at === 0 ? 0 : Math.max(0, Math.min(this.#lagMs, this.now - at));
       if (message !== undefined) this.#messages = this.#messages.filter((other) => other !== message);
       if (isRacing || message !== undefined) break;
     }
     return ended;
+  }
+
+  #storedTime({ child }: StepEntry): number | undefined {
+    const at = child && this.journalFields.get(`c:${child.id}`);
+    return at === undefined ? undefined : Number(at);
   }
 
   #endOf(call: StepCall, cancel: CancelPlace | undefined): EndedWait | undefined {
@@ -147,7 +155,7 @@ export class WaitingSteps {
     const { entry, request } = call;
     const dueAt = dueAtOf(call);
     const outcome = this.#children.get(entry.child?.id ?? "");
-    const childAt = outcome?.at ?? Math.min(dueAt, cancel?.at ?? 0);
+    const childAt = outcome?.at ?? this.#storedTime(entry) ?? Math.min(dueAt, cancel?.at ?? 0);
     if (outcome !== undefined && childAt <= dueAt) {
       return { call, at: childAt, entry: endedCall(entry, outcome, this.#serverAt) };
     }

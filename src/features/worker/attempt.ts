@@ -83,6 +83,7 @@ export class Attempt {
   isDying = false;
   /** Whether the job may have messages that no wait has taken. */
   mayHaveUnread = false;
+  announcedMessages = 0;
   /** How many calls of its steps are waiting for the server. */
   stepCalls = 0;
   /** Calls a function in the async context of the handler's span. */
@@ -119,6 +120,7 @@ export class Attempt {
   noteMessage(): void {
     this.journal = undefined;
     this.mayHaveUnread = true;
+    this.announcedMessages += 1;
     this.steps?.notify();
   }
 

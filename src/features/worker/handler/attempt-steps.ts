@@ -275,10 +275,10 @@ export class AttemptSteps implements StepHost {
   async #write(changes: Change[]): Promise<void> {
     const write = { number: ++this.#writeCount, changes };
     const attempt = this.#attempt;
-    // A message that is announced from now on may have arrived after this write.
-    attempt.mayHaveUnread = false;
+    const announced = attempt.announcedMessages;
     const { unread } = await this.#call(() => this.#commands.save(attempt.claimed.token, this.#source.worker, write));
-    attempt.mayHaveUnread ||= unread > 0;
+    // A message that was announced meanwhile may have arrived after this write.
+    attempt.mayHaveUnread = unread > 0 || attempt.announcedMessages > announced;
   }
 
   /** Makes an idempotent call, and passes on a cancellation that its reply reports. */

@@ -138,6 +138,15 @@ describe("with a codec", () => {
     },
   );
 
+  it("a call that stalls is tried again after the job's timeout, without running the step again", async () => {
+    const plain = codecWith({});
+    const encode = vi.fn(plain.encode).mockImplementationOnce(() => new Promise(() => {}));
+    const charge = vi.fn(() => "receipt");
+    const options = { worker: { codec: { ...plain, encode } }, queue: { codec: plain } };
+    const { started, result } = timedWorld("5s", (_, { step }) => step.run("charge", charge), options);
+    expect([await result(await started({ timeout: "3s" })), charge.mock.calls.length]).toEqual(["receipt", 1]);
+  });
+
   it("a result or a message that cannot be read fails its step, and blocks no later one", async () => {
     const codec = codecWith({ decode: failsFor("bad", Number.POSITIVE_INFINITY) });
     const codeOf = ({ code }: { code: string }) => code;

@@ -75,6 +75,46 @@ describe("step.race", () => {
     expect((await finished(await started(), "dead")).cleanUp).toBe("failed");
   });
 
+  it("gives a buffered message to a branch while another runs a function", async () => {
+    const { queue, result } = timedWorld("3s", {
+      async flow(_, { step }) {
+        await step.call("first", { queueName: "q", name: "child" });
+        return (await step.race("decision", { work: (own) => own.run("work", untilAborted), item: (own) => item(own) }))
+          .winner;
+      },
+      child: () => {},
+    });
+    const job = await queue.add("flow", {}, { delay: "1s" });
+    await queue.send(job.id, "item");
+    expect(await result(job)).toBe("item");
+  });
+
+  it("continues after a retry of a failure in a nested race", async () => {
+    const pay = vi.fn(() => "paid").mockImplementationOnce(failing("declined"));
+    const { queue, started, finished, result } = stepWorld((_, { step }) =>
+      step.race("outer", {
+        inner: (own) => own.race("inner", { pay: () => own.run("pay", pay), late }),
+        work: (own) => own.run("work", untilAborted),
+      }),
+    );
+    const job = await finished(await started({ attempts: 1 }), "dead");
+    await queue.retry(job.id);
+    expect(await result(job)).toMatchObject({ value: { value: "paid" } });
+  });
+
+  it("finishes a loser's undo although the handler has returned", async () => {
+    const undo = vi.fn().mockRejectedValueOnce(new Error("busy"));
+    const { started, finished } = stepWorld(async (_, { step }) => {
+      void step.race("decision", {
+        pay: (own) => own.run("pay", () => {}, { undo, backoff: "1h" }).then(() => item(own)),
+        late,
+      });
+      await step.sleep("rest", "2m");
+    });
+    await finished(await started());
+    expect(undo).toHaveBeenCalledTimes(2);
+  });
+
   it("is open again after a cancellation and a retry", async () => {
     const { queue, started, finished, result } = stepWorld((_, { step }) =>
       step.race("decision", { late, item: (own) => item(own) }),

@@ -50,10 +50,14 @@ describe("a cancellation is thrown where the job was", () => {
     expect([done, await world.queue("c").count()]).toEqual([REFUNDED, 0]);
   });
 
-  it("by step.restart", async () => {
-    const { done, handlerOf } = saga(async ({ step }) => {
-      await step.run("slow", () => new Promise((resolve) => world.clock.after(1000, resolve)));
-      await step.restart();
+  it.each<[string, (context: Context) => unknown]>([
+    ["step.restart", ({ step }) => step.restart()],
+    ["a children.run that has added nothing yet", ({ children }) => children.run({ a: { queueName: "q", name: "a" } })],
+  ])("by %s", async (_, next) => {
+    const { done, handlerOf } = saga(async (context) => {
+      await context.step.run("slow", () => new Promise((resolve) => world.clock.after(1000, resolve)));
+      await next(context);
+      done.push("went on");
     });
     const { world, queue, finished } = timedWorld("2s", handlerOf());
     const job = await queue.add("flow", {});
@@ -200,6 +204,19 @@ describe("clean-up is an ordinary run", () => {
     if (cause !== "failures") await queue.cancel(job.id);
     await finished(job, "dead");
     expect(done).toEqual(["hotel", "flight"]);
+  });
+
+  it("that goes on when a later step of another branch fails", async () => {
+    const { done, effect } = effectLog();
+    const refund = ({ attempt }: { attempt: number }) => (attempt > 1 ? effect("refund")() : failing("busy")());
+    const { started, finished } = stepWorld((_, { step }) =>
+      Promise.all([
+        step.run("a", failing("no"), { attempts: 1 }).catch(() => step.run("refund", refund, { backoff: "1m" })),
+        step.sleep("b", "1s").then(() => step.run("c", failing("no"), { attempts: 1 })),
+      ]),
+    );
+    await finished(await started(), "dead");
+    expect(done).toEqual(["refund"]);
   });
 
   it("that has room in a full journal", async () => {

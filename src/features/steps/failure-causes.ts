@@ -1,0 +1,39 @@
+/**
+ * Traces which failure each step of a handler reacts to.
+ *
+ * Outcomes are delivered one at a time, so a step that is called right after one follows from it. That tells the
+ * `catch` block of one parallel branch from the ordinary work of another.
+ */
+
+import type { StepCall } from "./step-call.ts";
+
+/** The causes in one run. A failure is identified by its `order`, and 0 means none. */
+export class FailureCauses {
+  /** The failure that led to the latest outcome, or is that outcome. */
+  current = 0;
+  /** Each delivered failure, with the one that its own step reacted to. */
+  readonly #parents = new Map<number, number>();
+  readonly #handled = new Set<number>();
+
+  noteCalled({ entry, cause }: StepCall): void {
+    if (entry.kind !== "undo" && entry.kind !== "race") this.#handled.add(cause);
+  }
+
+  noteDelivered({ entry, cause }: StepCall): void {
+    const { state, order = 0 } = entry;
+    if (state === "failed") this.#parents.set(order, cause);
+    this.current = state === "failed" ? order : cause;
+  }
+
+  /** Whether the handler called a further step because of a failure. */
+  isHandled(order: number): boolean {
+    return this.#handled.has(order);
+  }
+
+  /** The current failure, those that led to it, and 0. */
+  chain(): Set<number> {
+    const chain = new Set([0]);
+    for (let order = this.current; !chain.has(order); order = this.#parents.get(order) ?? 0) chain.add(order);
+    return chain;
+  }
+}
