@@ -334,8 +334,9 @@ export class StepRun {
     if (next !== undefined)
       return await (this.#mustCatchUp(parts, next) ? this.#letCatchUp() : this.#deliver(parts, next));
     const isCancelDue = this.#cancel.isPending && state.phase === "forward";
-    if (open.review(this.#hasLosers || this.#cancel.reason !== undefined || state.phase !== "forward")) return;
+    // Before the review, which would start the functions again that a restart has aborted.
     if (open.releasing !== undefined) return await this.#release(parts, open.releasing);
+    if (open.review(this.#hasLosers || this.#cancel.reason !== undefined || state.phase !== "forward")) return;
     if (open.deadlines.size > 0) return await this.#poll(parts);
     open.setLosersAside();
     const work = this.#waiting.calls.size > 0 && parts.tasks.adding === 0 && this.#endWaits(parts, isCancelDue);

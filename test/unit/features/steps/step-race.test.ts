@@ -78,7 +78,7 @@ describe("step.race", () => {
   it("gives a buffered message to a branch while another runs a function", async () => {
     const { queue, result } = timedWorld("3s", {
       async flow(_, { step }) {
-        await step.call("first", { queueName: "q", name: "child" });
+        await step.call("before", { queueName: "q", name: "child" });
         return (await step.race("decision", { work: (own) => own.run("work", untilAborted), item: (own) => item(own) }))
           .winner;
       },

@@ -169,6 +169,17 @@ it("a restart discards the undos so far", async () => {
   expect(done).toEqual(["refund 2"]);
 });
 
+it("a restart aborts a running function once", async () => {
+  const work = vi.fn(untilAborted);
+  const { queue, finished } = stepWorld(async (job, { step }) => {
+    if (job.data === 2) return;
+    await Promise.race([step.run("slow", work), step.run("quick", () => {})]);
+    await step.restart(2);
+  });
+  await finished(await queue.add("flow", 1));
+  expect(work).toHaveBeenCalledOnce();
+});
+
 describe("new code", () => {
   async function cancelledAfterDeploy(next: (step: Step, charge: () => Promise<unknown>) => Promise<unknown>) {
     const { done, effect } = effectLog();
