@@ -39,6 +39,12 @@ const FAMILIES: readonly Family[] = [
     "Jobs that failed permanently, across all workers.",
     ({ counts }) => [[counts["failed"] ?? 0]],
   ],
+  ["echomq_queue_cancelled_jobs_total", "Dead jobs that were cancelled.", ({ counts }) => [[counts["cancelled"] ?? 0]]],
+  [
+    "echomq_queue_failed_clean_ups_total",
+    "Dead jobs whose clean-up failed.",
+    ({ counts }) => [[counts["failed_clean_ups"] ?? 0]],
+  ],
   ["echomq_lane_pending_jobs", "Pending jobs of one of the busiest lanes.", perLane(({ depth }) => depth)],
   ["echomq_lane_active_jobs", "Active jobs of the lane.", perLane(({ active }) => active)],
   [

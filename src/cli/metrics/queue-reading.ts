@@ -7,7 +7,7 @@ import { numberReply } from "../../features/command/command-reply.ts";
 import { Jobs } from "../../features/command/job-commands.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
 import { readServerNow } from "../../features/command/server-clock.ts";
-import { COUNT_WORDS } from "../../features/command/state-names.ts";
+import { ALL_COUNT_WORDS } from "../../features/command/state-names.ts";
 import type { LaneStatus } from "../../features/lane/lane-status.ts";
 import { countRunnable } from "../../features/lane/runnable-count.ts";
 import { readTopLanes } from "../../features/lane/top-lanes.ts";
@@ -43,7 +43,7 @@ export interface QueueReading {
 export async function readQueue(engine: Engine, queue: string, laneCount: number): Promise<QueueReading> {
   const jobs = new Jobs(engine);
   const [counts, runnable, oldestMs, isPaused, workers, lanes] = await Promise.all([
-    jobs.getCounts(queue, COUNT_WORDS),
+    jobs.getCounts(queue, ALL_COUNT_WORDS),
     countRunnable(engine, queue),
     new QueueQueries(engine, jobs, queue).oldestPendingAge(),
     jobs.isPaused(queue),

@@ -27,7 +27,7 @@ const COUNTS: ServerCommandSpec = {
   summary: "count jobs by state",
   description:
     "Count a queue's jobs by state and show whether it is paused. The completed and failed counters are " +
-    "cumulative. The pending count excludes jobs in lanes.",
+    "cumulative; failed includes cancelled jobs and failed clean-ups, which are shown if there are any. The pending count excludes jobs in lanes.",
   example: "counts mail --oldest --minutes 10",
   memory: "blind",
   isReadonly: true,
@@ -77,6 +77,9 @@ interface CountsReport {
   readonly queue: string;
   readonly isPaused: boolean;
   readonly counts: Readonly<Record<string, number>>;
+  /** Subsets of the jobs that have ever died. */
+  readonly cancelledTotal: number;
+  readonly failedCleanUpTotal: number;
   /** `null` if no job is waiting; omitted unless requested. */
   readonly oldestPendingAgeMs?: number | null;
   /** Oldest first, ending with the current minute. */
@@ -94,13 +97,15 @@ async function readCounts(core: QueueCore, { oldest = false, minutes }: CountsOp
     queue: core.name,
     isPaused,
     counts,
+    cancelledTotal: counts.cancelled,
+    failedCleanUpTotal: counts.failed_clean_ups,
     ...(oldest ? { oldestPendingAgeMs: age ?? null } : {}),
     ...(ended === undefined ? {} : { minutes: ended }),
   };
 }
 
 function countsText(
-  { queue, isPaused, counts, oldestPendingAgeMs, minutes }: CountsReport,
+  { queue, isPaused, counts, cancelledTotal, failedCleanUpTotal, oldestPendingAgeMs, minutes }: CountsReport,
   words: readonly string[],
   out: Output,
 ): string {
@@ -108,6 +113,8 @@ function countsText(
   const width = Math.max(...rows.map(([, value]) => value.length));
   const labelWidth = Math.max(...words.map(({ length }) => length));
   const lines = rows.map(([label, value]) => `  ${label.padEnd(labelWidth)}  ${value.padStart(width)}`);
+  const causes = causeTexts(cancelledTotal, failedCleanUpTotal);
+  if (causes.length > 0) lines.push(`  of all jobs that have died: ${causes.join(", ")}`);
   if (oldestPendingAgeMs !== undefined) {
     lines.push(`  oldest     ${oldestPendingAgeMs === null ? "none" : `waiting ${spanText(oldestPendingAgeMs)}`}`);
   }
@@ -116,6 +123,16 @@ function countsText(
   return `${title}\n${lines.join("\n")}\n`;
 }
 
-function minuteLine({ atMs, completed, failed }: MinuteCount): string {
-  return `  ${new Date(atMs).toISOString().slice(0, 16)}Z  ${completed} completed  ${failed} failed`;
+function minuteLine({ atMs, completed, failed, cancelled, failedCleanUps }: MinuteCount): string {
+  const causes = causeTexts(cancelled, failedCleanUps);
+  const line = `  ${new Date(atMs).toISOString().slice(0, 16)}Z  ${completed} completed  ${failed} failed`;
+  return causes.length === 0 ? line : `${line} (${causes.join(", ")})`;
+}
+
+function causeTexts(cancelled: number, failedCleanUps: number): string[] {
+  const texts = [
+    cancelled > 0 && `${cancelled} cancelled`,
+    failedCleanUps > 0 && `${failedCleanUps} with a failed clean-up`,
+  ];
+  return texts.filter((text) => text !== false);
 }

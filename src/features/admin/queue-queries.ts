@@ -42,7 +42,12 @@ export interface MinuteCount {
   /** The beginning of the minute, in server ms. */
   readonly atMs: number;
   readonly completed: number;
+  /** Jobs that died. */
   readonly failed: number;
+  /** Those of them that were cancelled. */
+  readonly cancelled: number;
+  /** Those of them whose clean-up failed. */
+  readonly failedCleanUps: number;
 }
 
 const MINUTE_MS = 60_000;
@@ -93,8 +98,10 @@ export class QueueQueries {
     assertKnownOptions(options, { owner: "throughput", example: "throughput({ minutes: 60 })", known: ["minutes"] });
     const { minutes = THROUGHPUT_MINUTES_DEFAULT } = options;
     assertWhole(minutes, "minutes", { min: 1, max: THROUGHPUT_MINUTES_MAX });
-    const [nowMs, completed, failed] = await Promise.all([
+    const [nowMs, cancelled, failedCleanUps, completed, failed] = await Promise.all([
       readServerNow(this.#engine),
+      this.#jobs.getMinutes(this.#queue, "cancelled"),
+      this.#jobs.getMinutes(this.#queue, "failed_clean_ups"),
       this.#jobs.getMinutes(this.#queue, "completed"),
       this.#jobs.getMinutes(this.#queue, "failed"),
     ]);
@@ -105,6 +112,8 @@ export class QueueQueries {
         atMs: minute * MINUTE_MS,
         completed: completed.get(minute) ?? 0,
         failed: failed.get(minute) ?? 0,
+        cancelled: cancelled.get(minute) ?? 0,
+        failedCleanUps: failedCleanUps.get(minute) ?? 0,
       };
     });
   }

@@ -10,6 +10,7 @@ import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { decimal } from "./command-arguments.ts";
 import { actOrRejection } from "./command-call.ts";
 import { bytesReply, listOf, numberReply, pairsOf } from "./command-reply.ts";
+import { readDeathCounts } from "./death-counts.ts";
 import { refreshLaneIndex } from "./lane-index.ts";
 import { laneNamePages } from "./lane-names.ts";
 import { QueueKeys } from "./queue-keys.ts";
@@ -18,6 +19,8 @@ import {
   type CountName,
   type CountWord,
   countWordOf,
+  DEATH_WORDS,
+  type DeathWord,
   LISTED,
   type ListedState,
 } from "./state-names.ts";
@@ -62,23 +65,27 @@ export class ReadCommands {
 
   /**
    * Returns the named counts. `pending` excludes `lanes`, which is atomic below 1000 lanes and otherwise read from
-   * the lane index. `completed` and `failed` are cumulative.
+   * the lane index. `completed`, `failed` and its subsets `cancelled` and `failed_clean_ups` are cumulative.
    *
    * @throws EchoMQError `unknown_state`, with a suggested name.
    */
   async getCounts<W extends CountName>(queue: string, words: readonly W[]): Promise<Record<W, number>> {
     const keys = this.keysOf(queue);
     const requested = new Set(words.map(countWordOf));
-    const counts: Partial<Record<CountWord, number>> = {};
+    const counts: Partial<Record<CountWord | DeathWord, number>> = {};
     if (requested.size > 0) {
       // `pending` is always declared, so its size is read whether or not it was asked for.
       const sets = SET_WORDS.filter((word) => word === "pending" || requested.has(word));
       const counters = COUNTER_WORDS.filter((word) => requested.has(word));
       const setKeys = sets.map((word) => keys[word]);
-      const reply = listOf(await this.engine.act("COUNTS", [keys.base, ...setKeys], counters));
+      const [deaths, reply] = await Promise.all([
+        DEATH_WORDS.some((word) => requested.has(word)) ? readDeathCounts(this.engine, keys) : undefined,
+        this.engine.act("COUNTS", [keys.base, ...setKeys], counters),
+      ]);
       for (const [at, word] of [...sets, ...counters].entries()) {
-        if (requested.has(word)) counts[word] = numberReply(reply[at]);
+        if (requested.has(word)) counts[word] = numberReply(listOf(reply)[at]);
       }
+      Object.assign(counts, deaths);
       if (counts.lanes === -1)
         counts.lanes = (await refreshLaneIndex(this.engine, keys)) ?? (await this.#sumLanes(keys));
     }
@@ -165,8 +172,11 @@ export class ReadCommands {
     return { count: count === null ? 0 : numberReply(count), dataPoints: numberReply(points) };
   }
 
-  /** Returns completed or failed counts for the last four hours, keyed by Unix minute. */
-  async getMinutes(queue: string, which: "completed" | "failed"): Promise<Map<number, number>> {
+  /** Returns one counter's amounts for the last four hours, keyed by Unix minute. */
+  async getMinutes(
+    queue: string,
+    which: "completed" | "failed" | "cancelled" | "failed_clean_ups",
+  ): Promise<Map<number, number>> {
     const key = `${this.keysOf(queue).base}metrics:${which}:minutes`;
     const fields = pairsOf(await this.engine.command(["HGETALL", key]));
     return new Map([...fields].map(([minute, count]) => [Number(minute), Number(count)]));

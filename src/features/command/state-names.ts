@@ -21,11 +21,21 @@ export const COUNT_WORDS = [
 /** One of {@link COUNT_WORDS}. */
 export type CountWord = (typeof COUNT_WORDS)[number];
 
+/** The counters of subsets of `failed`: jobs that died of a cancellation, and jobs whose clean-up failed. */
+export const DEATH_WORDS = ["cancelled", "failed_clean_ups"] as const;
+
+/** One of {@link DEATH_WORDS}. */
+export type DeathWord = (typeof DEATH_WORDS)[number];
+
+/** Every count, in the order in which the command line shows them. */
+export const ALL_COUNT_WORDS = [...COUNT_WORDS, ...DEATH_WORDS] as const;
+
 /** A name that counts accept. `schedule` and `awaiting` are the released spellings of the last two. */
-export type CountName = CountWord | "scheduled" | "awaiting_children";
+export type CountName = CountWord | "cancelled" | "failed_clean_ups" | "scheduled" | "awaiting_children";
 
 /** The names that messages suggest. */
-const COUNT_NAMES = "pending, lanes, active, scheduled, awaiting_children, dead, completed, failed";
+const COUNT_NAMES =
+  "pending, lanes, active, scheduled, awaiting_children, dead, completed, failed, cancelled, failed_clean_ups";
 
 /** Suggested replacements for unsupported names. */
 const COUNT_NAME_FOR: Readonly<Record<string, CountName>> = {
@@ -67,9 +77,9 @@ const LISTED_WORD_FOR: Readonly<Record<string, ListedState>> = {
 };
 
 /** Returns the protocol's name for a count. Throws `unknown_state`, with a suggestion, for an invalid one. */
-export function countWordOf(word: unknown): CountWord {
+export function countWordOf(word: unknown): CountWord | DeathWord {
   if (word === "scheduled" || word === "awaiting_children") return LISTED[word];
-  if ((COUNT_WORDS as readonly unknown[]).includes(word)) return word as CountWord;
+  if ((ALL_COUNT_WORDS as readonly unknown[]).includes(word)) return word as CountWord | DeathWord;
   const better = betterWord(word, COUNT_NAME_FOR);
   const advice = better === undefined ? `use ${COUNT_NAMES}` : `use ${better}`;
   throw new EchoMQError("unknown_state", `There is no count ${quote(word)}: ${advice}`, {

@@ -53,7 +53,13 @@ export interface QueueEventMap {
   /** A job's TTL passed before it started; `dead` follows. */
   expired: [event: JobEvent];
   /** A job is dead because it has no attempts left or must not be retried. `error` is truncated to 1 KiB. */
-  dead: [event: JobEvent & { readonly error: string }];
+  dead: [
+    event: JobEvent & {
+      readonly error: string;
+      /** How its clean-up ended, if it had one. */
+      readonly cleanUp?: "done" | "failed";
+    },
+  ];
   /** A job's lease expired, for the `stalled`th time. It is requeued, or `dead` follows. */
   stalled: [event: JobEvent & { readonly stalled: number }];
   /** A job was cancelled: removed if waiting, or asked to stop if active. */
@@ -172,7 +178,7 @@ const READERS: Readonly<Record<Exclude<QueueEventName, "drained" | "skipped">, (
   failed: ({ attempts, error = "" }) => ({ attempts: numberOf(attempts), error }),
   scheduled: ({ dueAt }) => ({ dueAt: numberOf(dueAt) }),
   expired: () => ({}),
-  dead: ({ error = "" }) => ({ error }),
+  dead: ({ error = "", cleanUp }) => (cleanUp === "done" || cleanUp === "failed" ? { error, cleanUp } : { error }),
   stalled: ({ stalled }) => ({ stalled: numberOf(stalled) }),
   cancelled: ({ state = "", reason = "" }) => ({ state, reason }),
   removed: ({ state = "" }) => ({ state }),

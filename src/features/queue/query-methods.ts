@@ -6,7 +6,7 @@ import type { MinuteCount, PageOptions } from "../admin/queue-queries.ts";
 import { readWorkers, type WorkerInfo } from "../admin/worker-registry.ts";
 import type { IdPage } from "../command/id-page.ts";
 import type { QueueNamesOptions } from "../command/queue-names.ts";
-import { COUNT_WORDS, type CountName, type ListedState } from "../command/state-names.ts";
+import { ALL_COUNT_WORDS, type CountName, type ListedState } from "../command/state-names.ts";
 import { readJobPage, readJobs } from "../job/job-page.ts";
 import { type LanePage, type LanePageOptions, readLanePage } from "../lane/lane-page.ts";
 import type { LaneStatus } from "../lane/lane-status.ts";
@@ -77,15 +77,17 @@ export abstract class QueryMethods<Payloads extends PayloadMap<Payloads>> extend
 
   /**
    * Returns the named counts, by default all of `pending lanes active scheduled awaiting_children dead completed
-   * failed`. `pending` excludes jobs in `lanes`.
+   * failed`. `pending` excludes jobs in `lanes`. `cancelled` and `failed_clean_ups` are subsets of `failed`, so the
+   * default result has them as properties that are not enumerable.
    *
    * @throws EchoMQError `unknown_state` with a suggested name.
    */
   async getJobCounts<Word extends CountName = CountName>(...words: readonly Word[]): Promise<Record<Word, number>> {
     const context = this[CONTEXT].requireOpen();
     if (words.length > 0) return await context.jobs.getCounts(context.queue, words);
-    const counts = await context.jobs.getCounts(context.queue, COUNT_WORDS);
-    return withAliases(counts, { scheduled: counts.schedule, awaiting_children: counts.awaiting });
+    const { cancelled, failed_clean_ups, ...counts } = await context.jobs.getCounts(context.queue, ALL_COUNT_WORDS);
+    const spellings = { scheduled: counts.schedule, awaiting_children: counts.awaiting };
+    return withAliases(counts, { ...spellings, cancelled, failed_clean_ups });
   }
 
   /** Returns the number of pending and scheduled jobs, including those in lanes. */

@@ -2,6 +2,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { listOf, numberReply } from "../command/command-reply.ts";
+import { readDeathCounts } from "../command/death-counts.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { LISTED, LISTED_STATES, type ListedState } from "../command/state-names.ts";
@@ -14,6 +15,10 @@ export interface QueueOverview {
   readonly completedTotal: number;
   /** Jobs that have ever died. */
   readonly deadTotal: number;
+  /** Those of them that were cancelled. */
+  readonly cancelledTotal: number;
+  /** Those of them whose clean-up failed. */
+  readonly failedCleanUpTotal: number;
   readonly isPaused: boolean;
 }
 
@@ -21,7 +26,8 @@ export interface QueueOverview {
 export async function readOverview(engine: Engine, jobs: Jobs, queue: string): Promise<QueueOverview> {
   const keys = new QueueKeys(queue);
   const sets = LISTED_STATES.map((state) => keys.base + LISTED[state]);
-  const [reply, paused] = await Promise.all([
+  const [deaths, reply, paused] = await Promise.all([
+    readDeathCounts(engine, keys),
     engine.act("COUNTS", [keys.base, ...sets], ["lanes", "completed", "failed"]),
     engine.command(["HGET", keys.meta, "paused"]),
   ]);
@@ -29,5 +35,6 @@ export async function readOverview(engine: Engine, jobs: Jobs, queue: string): P
   const counts = Object.fromEntries(LISTED_STATES.map((state, at) => [state, numbers[at]])) as QueueOverview["counts"];
   const [inLanes = 0, completedTotal = 0, deadTotal = 0] = numbers.slice(sets.length);
   counts.pending += inLanes >= 0 ? inLanes : (await jobs.getCounts(queue, ["lanes"])).lanes;
-  return { counts, completedTotal, deadTotal, isPaused: paused !== null };
+  const { cancelled: cancelledTotal, failed_clean_ups: failedCleanUpTotal } = deaths;
+  return { counts, completedTotal, deadTotal, cancelledTotal, failedCleanUpTotal, isPaused: paused !== null };
 }

@@ -44,7 +44,7 @@ export class Sampler {
   readonly samples = new Map<string, QueueSample>();
   /** The error of each queue that could not be read. */
   readonly errors = new Map<string, string>();
-  /** Jobs per second across all queues. */
+  /** Jobs per second across all queues. `dead` leaves out cancelled jobs. */
   live: { atMs: number; completed: number; dead: number }[] = [];
   queueCount = 0;
   readonly #engine: Engine;
@@ -91,7 +91,8 @@ export class Sampler {
     const minutes = isUnchanged ? known.minutes : await queue.throughput({ minutes: HISTORY_MINUTES });
     const before = this.samples.get(name) ?? overview;
     this.#finished.completed += Math.max(0, overview.completedTotal - before.completedTotal);
-    this.#finished.dead += Math.max(0, overview.deadTotal - before.deadTotal);
+    const cancelled = overview.cancelledTotal - before.cancelledTotal;
+    this.#finished.dead += Math.max(0, overview.deadTotal - before.deadTotal - cancelled);
     const sample = {
       ...overview,
       name,

@@ -9,7 +9,7 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Counter, Gauge, Histogram, Registry } from "prom-client";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
-import { COUNT_WORDS, type CountWord } from "../../features/command/state-names.ts";
+import { ALL_COUNT_WORDS, type CountName, type CountWord, type DeathWord } from "../../features/command/state-names.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { nodePorts } from "../platform/node-ports.ts";
@@ -21,7 +21,9 @@ import { QUEUE_STATES } from "./queue-states.ts";
 /** The subset of `Queue` that each scrape reads. */
 export interface MeasuredQueue {
   readonly name: string;
-  getJobCounts(...words: readonly CountWord[]): Promise<Readonly<Record<CountWord, number>>>;
+  getJobCounts(
+    ...words: readonly CountName[]
+  ): Promise<Readonly<Record<CountWord, number> & { cancelled?: number; failed_clean_ups?: number }>>;
   oldestPendingAge(): Promise<number | undefined>;
   isPaused(): Promise<boolean>;
   workers(): Promise<readonly unknown[]>;
@@ -220,6 +222,8 @@ const QUEUE_NAMES = [
   // Appending _total to the two gauge names would repeat their family names in OpenMetrics.
   "echomq_queue_completed_jobs_total",
   "echomq_queue_died_jobs_total",
+  "echomq_queue_cancelled_jobs_total",
+  "echomq_queue_failed_clean_ups_total",
 ] as const;
 
 /** A queue's state in one scrape; `undefined` on timeout. */
@@ -227,7 +231,7 @@ interface QueueReading {
   readonly queue: string;
   readonly found:
     | {
-        readonly counts: Readonly<Record<CountWord, number>>;
+        readonly counts: Awaited<ReturnType<MeasuredQueue["getJobCounts"]>>;
         readonly oldestMs: number | undefined;
         readonly isPaused: boolean;
         readonly workerCount: number;
@@ -269,7 +273,8 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
       },
     });
   };
-  const [up, jobs, oldest, paused, workers, completed, died, completedTotal, diedTotal] = QUEUE_NAMES;
+  const [up, jobs, oldest, paused, workers, completed, died, completedTotal, diedTotal, cancelled, failedCleanUps] =
+    QUEUE_NAMES;
   gauge(up, "1 if the queue was scraped successfully, otherwise 0.", (made, { queue, found }) =>
     made.set({ queue }, found === undefined ? 0 : 1),
   );
@@ -289,7 +294,7 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
   single(workers, "Number of live workers.", ({ workerCount }) => workerCount);
   single(completed, "Jobs completed by all workers.", ({ counts }) => counts.completed);
   single(died, "Jobs that failed permanently, across all workers.", ({ counts }) => counts.failed);
-  const total = (name: string, help: string, word: CountWord): void => {
+  const total = (name: string, help: string, word: CountWord | DeathWord): void => {
     const made: Counter = new client.Counter({
       name,
       help,
@@ -299,12 +304,14 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
       collect: async () => {
         const readings = await read();
         made.reset();
-        for (const { queue, found } of readings) if (found !== undefined) made.inc({ queue }, found.counts[word]);
+        for (const { queue, found } of readings) if (found !== undefined) made.inc({ queue }, found.counts[word] ?? 0);
       },
     });
   };
   total(completedTotal, "Jobs completed by all workers.", "completed");
   total(diedTotal, "Jobs that failed permanently, across all workers.", "failed");
+  total(cancelled, "Dead jobs that were cancelled.", "cancelled");
+  total(failedCleanUps, "Dead jobs whose clean-up failed.", "failed_clean_ups");
 }
 
 /** Resolves to `undefined` for a closed queue, which is not an outage. */
@@ -316,7 +323,7 @@ async function readQueue(queue: MeasuredQueue, timeoutMs: number): Promise<Queue
   const timer = nodePorts().clock.after(timeoutMs, giveUp);
   const found = (async () => {
     const [counts, oldestMs, isPaused, workers] = await Promise.all([
-      queue.getJobCounts(...COUNT_WORDS),
+      queue.getJobCounts(...ALL_COUNT_WORDS),
       queue.oldestPendingAge(),
       queue.isPaused(),
       queue.workers(),

@@ -7,7 +7,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import type { Server } from "../server.ts";
-import { wholeOr } from "./job.ts";
+import { readFields, wholeOr } from "./job.ts";
 import { metricsKey, metricsMinutesKey, metricsPointsKey } from "./keys.ts";
 
 /**
@@ -35,8 +35,17 @@ function dropOld(s: Server, minutes: Bytes, minute: number): void {
 export function tally(s: Server, base: Bytes, which: Bytes, count: number): void {
   const minutes = metricsMinutesKey(base, which);
   const minute = Math.floor(s.now() / MINUTE_MS);
-  s.increment(metricsKey(base, which), "count", count);
+  // The totals of the subsets share a key with `failed`, because older clients reject keys that they do not know.
+  if (which === "completed" || which === "failed") s.increment(metricsKey(base, which), "count", count);
+  else s.increment(metricsKey(base, "failed"), which, count);
   if (s.increment(minutes, minute, count) === count) dropOld(s, minutes, minute);
+}
+
+/** Counts a job that is about to die in the subsets of `failed` to which it belongs. @cold */
+export function tallyDeathCauses(s: Server, base: Bytes, row: Bytes): void {
+  const fields = readFields(s, row, ["cancel", "clean_up"]);
+  if (fields[0] !== false) tally(s, base, "cancelled", 1);
+  if (fields[1] !== false && fields[1] !== "done") tally(s, base, "failed_clean_ups", 1);
 }
 
 /** Positions in the fields that {@link sampleMinutes} reads. */

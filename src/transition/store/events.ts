@@ -124,7 +124,9 @@ export function emitFailed(s: Server, base: Bytes, id: Bytes, dedup: Bytes | fal
 
 /** Reports that a job failed permanently. */
 export function emitDead(s: Server, base: Bytes, id: Bytes, dedup: Bytes | false, error: Bytes): void {
-  emitJobEvent(s, base, "dead", id, dedup, ["error", error]);
+  const field = readField(s, jobKey(base, id), "clean_up");
+  const cleanUp = field === false ? "" : field === "done" ? field : "failed";
+  emitJobEvent(s, base, "dead", id, dedup, ["error", error, "cleanUp", cleanUp]);
 }
 
 /** Reports that a job in `state` is removed. */

@@ -9,7 +9,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import type { Argument, Server } from "../server.ts";
 import { listAwaiting, typeCheckAwaiting } from "./awaiting.ts";
 import { type Change, hasListeners, noteClaimable, noteDue } from "./change.ts";
-import { tally } from "./counters.ts";
+import { tally, tallyDeathCauses } from "./counters.ts";
 import {
   AWAITING_CHILDREN,
   COMPLETED,
@@ -105,6 +105,7 @@ function deleteDead(s: Server, base: Bytes, id: Bytes): void {
 function enterFinished(s: Server, base: Bytes, id: Bytes, to: Destination, fields: Argument[]): void {
   const row = jobKey(base, id);
   const isDead = to.targetKind === DEAD;
+  if (isDead) tallyDeathCauses(s, base, row);
   if (to.keepMs !== NOT_KEPT) {
     if (isDead)
       s.call("HSET", row, "state", "dead", "last_error", orEmpty(to.outcome), "finished_at", s.now(), ...fields);

@@ -69,4 +69,6 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
 export const NEW_DATA: readonly { readonly key: RegExp; readonly field: RegExp }[] = [
   // When a child finished, which orders it among its parent's timers.
   { key: /^job:\w+:steps$/, field: /^c:/ },
+  { key: /^metrics:failed$/, field: /^(?:cancelled|failed_clean_ups)$/ },
+  { key: /^metrics:(?:cancelled|failed_clean_ups):minutes$/, field: /^\d+$/ },
 ];

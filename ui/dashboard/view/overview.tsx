@@ -19,6 +19,11 @@ export const CONCERNS = {
     label: "No workers",
     text: (queue: Summary) => `${waiting(queue)}, and no worker is running`,
   },
+  "clean-up": {
+    tone: "bad",
+    label: "Clean-up failed",
+    text: ({ failedCleanUps }: Summary) => `${plural(failedCleanUps, "clean-up")} failed in the last hour`,
+  },
   failing: {
     tone: "warn",
     label: "Failing",
@@ -183,11 +188,12 @@ export function Overview({ overview }: { overview: Reading<Data> }) {
               <Chart
                 title="Jobs per minute"
                 bars
-                points={sinceFirst(data.history, ({ completed, dead }) => completed + dead > 0)}
+                points={sinceFirst(data.history, ({ completed, dead, cancelled }) => completed + dead + cancelled > 0)}
                 format={compact}
                 series={[
                   ["Completed", "good", (point) => point.completed],
                   ["Dead", "bad", (point) => point.dead],
+                  ["Cancelled", "awaiting_children", (point) => point.cancelled],
                 ]}
               />
               <Chart

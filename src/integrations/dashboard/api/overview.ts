@@ -17,7 +17,7 @@ const FAILING_JOBS = 10;
 const FAILING_SHARE = 0.02;
 
 /** Most urgent first. */
-const CONCERNS = ["no-workers", "failing", "backlog", "paused", "none"] as const;
+const CONCERNS = ["no-workers", "clean-up", "failing", "backlog", "paused", "none"] as const;
 
 /** It reads only the sampler, which viewers already share. */
 export const overview = {
@@ -64,12 +64,16 @@ export const overview = {
 /** A queue's counts and its most urgent concern. */
 export function summaryOf({ name, counts, isPaused, workers, minutes }: QueueSample, now: number) {
   const recent = minutes.filter(({ atMs }) => atMs > now - RECENT_MINUTES * MINUTE_MS);
-  const recentDead = recent.reduce((sum, { failed }) => sum + failed, 0);
+  const recentDead = recent.reduce((sum, { failed, cancelled }) => sum + failed - cancelled, 0);
+  const failedCleanUps = minutes
+    .filter(({ atMs }) => atMs > now - HISTORY_MINUTES * MINUTE_MS)
+    .reduce((sum, minute) => sum + minute.failedCleanUps, 0);
   const recentCompleted = recent.reduce((sum, { completed }) => sum + completed, 0);
   const workerCount = countServing(workers);
   const failingFrom = Math.min(FAILING_JOBS, (recentDead + recentCompleted) * FAILING_SHARE);
   const applies = {
     "no-workers": !isPaused && counts.pending > 0 && workerCount === 0,
+    "clean-up": failedCleanUps > 0 && counts.dead > 0,
     failing: recentDead > 0 && recentDead >= failingFrom && counts.dead > 0,
     backlog: !isPaused && counts.pending > Math.max(100, recentCompleted + recentDead),
     paused: isPaused,
@@ -81,6 +85,8 @@ export function summaryOf({ name, counts, isPaused, workers, minutes }: QueueSam
     isPaused,
     workerCount,
     recentDead,
+    /** In the last hour. */
+    failedCleanUps,
     concern: CONCERNS.find((concern) => applies[concern]) ?? "none",
   };
 }
@@ -123,13 +129,15 @@ function historyOf(samples: readonly QueueSample[], now: number) {
     atMs: firstAt + at * MINUTE_MS,
     completed: 0,
     dead: 0,
+    cancelled: 0,
   }));
   for (const { minutes } of samples) {
-    for (const { atMs, completed, failed } of minutes) {
+    for (const { atMs, completed, failed, cancelled } of minutes) {
       const point = points[(atMs - firstAt) / MINUTE_MS];
       if (point === undefined) continue;
       point.completed += completed;
-      point.dead += failed;
+      point.dead += failed - cancelled;
+      point.cancelled += cancelled;
     }
   }
   return points;
