@@ -149,8 +149,10 @@ export type { Timing } from "./features/stats/histogram.ts";
 export type { JobStats } from "./features/stats/job-counters.ts";
 export type { QueueOverview } from "./features/stats/queue-overview.ts";
 export type { QueueStats, StatsOptions } from "./features/stats/queue-stats.ts";
+export type { CurrentStep } from "./features/steps/current-steps.ts";
 export type { StepError, StepFailure, StepKind, StepState } from "./features/steps/journal.ts";
 export type { StepInfo } from "./features/steps/read-steps.ts";
+export type { RetrySkip, RetrySkipReason } from "./features/steps/retry-skips.ts";
 export type { SendArguments, SendOptions } from "./features/steps/send-message.ts";
 export type {
   RaceBranches,

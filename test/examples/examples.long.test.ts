@@ -30,6 +30,15 @@ const OUTPUT: Readonly<Record<string, readonly string[]>> = {
     "approval: sent, then duplicate",
     "shipped a lamp, approved by ada",
   ],
+  "order-refund.mjs": [
+    "reserved a lamp",
+    "charged 4900 cents",
+    "released the lamp",
+    "the order is cancelled, clean-up failed",
+    "the bulk retry skipped it: clean_up_failed",
+    "refunded 4900 cents",
+    "the order is cancelled, clean-up done",
+  ],
   "encrypted-payloads.mjs": [
     "stored: unreadable by others",
     "with one key, paid to DE",

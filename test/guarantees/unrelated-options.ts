@@ -1,7 +1,7 @@
 /** The public options that programs do not set, by reason. `Type.*` and `*.option` match several. */
 
 export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
-  "only reports what happens": `*.logger *.telemetry *.onProgress *.onBatch *.onPoison *.warnAfter QueueEventsOptions.*
+  "only reports what happens": `*.logger *.telemetry *.onProgress *.onSkip *.onBatch *.onPoison *.warnAfter QueueEventsOptions.*
     JobOptions.keepLogs`,
   "belongs to workflows, and test/workflows/generator.ts sets it":
     "StepCallOptions.* CancelOptions.force RetryOptions.cleanUp",

@@ -18,6 +18,31 @@ const WORKFLOW_EFFECTS: Partial<Record<keyof typeof CHANGES, string>> = {
   remove: "Their clean-up steps do not run.",
 };
 
+/** Why a retry skips a job. */
+const SKIPS = {
+  cancelled: "The workflow was cancelled.",
+  clean_up_failed: "The workflow's clean-up failed.",
+  rolled_back: "The workflow may have rolled back its work.",
+};
+
+type Skipped = Partial<Record<keyof typeof SKIPS, number>>;
+
+function SkipNotice({ skipped }: { skipped: Skipped }) {
+  const rows = Object.entries(skipped).filter(([, count]) => count > 0);
+  return (
+    <Notice tone="warn" title={`Skipped ${plural(countOf(skipped), "job")}`}>
+      {rows.map(([reason, count]) => (
+        <p key={reason}>
+          {plural(count, "job")}: {SKIPS[reason as keyof typeof SKIPS]}
+        </p>
+      ))}
+      <p>This includes the parents and children of such workflows. Check each job, and retry it from its own page.</p>
+    </Notice>
+  );
+}
+
+const countOf = (skipped: Skipped) => Object.values(skipped).reduce((sum, count) => sum + count, 0);
+
 /** Without `selected`, the action applies to every match. */
 type Props = Omit<Input<"bulk">, "limit" | "cursor" | "ids" | "suspended"> & {
   selected?: readonly { id: string; isSuspended?: true }[];
@@ -34,6 +59,7 @@ function useBulk({ change, selected, ...filter }: Props, includesSuspended: bool
   const total = target.matches - (includesSuspended ? 0 : target.suspended);
   const [done, setDone] = useState<number>();
   const [error, setError] = useState<Error>();
+  const [skipped, setSkipped] = useState<Skipped>();
   const isOpen = useRef(true);
   async function count() {
     let { matches, suspended, until } = target;
@@ -48,6 +74,7 @@ function useBulk({ change, selected, ...filter }: Props, includesSuspended: bool
   }
   async function run() {
     let changed = 0;
+    const skips: Skipped = {};
     let cursor: string | undefined;
     setDone(0);
     do {
@@ -62,9 +89,12 @@ function useBulk({ change, selected, ...filter }: Props, includesSuspended: bool
       });
       cursor = page.cursor;
       changed += page.count;
+      for (const reason of Object.keys(SKIPS) as (keyof Skipped)[])
+        skips[reason] = (skips[reason] ?? 0) + (page.skipped?.[reason] ?? 0);
       setDone(changed);
     } while (cursor !== undefined && changed < total && isOpen.current);
-    if (isOpen.current) closeDialog();
+    if (countOf(skips) > 0) setSkipped(skips);
+    else if (isOpen.current) closeDialog();
     report(`${CHANGES[change].past} ${changed < total ? `${number(changed)} of ` : ""}${plural(total, "job")}.`);
   }
   useEffect(() => {
@@ -73,33 +103,43 @@ function useBulk({ change, selected, ...filter }: Props, includesSuspended: bool
       isOpen.current = false;
     };
   }, []);
-  return { ...target, total, done, error, start: () => void run().catch(setError) };
+  return { ...target, total, done, skipped, error, start: () => void run().catch(setError) };
+}
+
+/** The filter that selects the jobs. */
+function Scope(props: Props) {
+  return (
+    <div class="card">
+      <ExplainState
+        of={{
+          Queue: props.queue,
+          State: STATES[props.state],
+          ID: props.id,
+          Name: props.name,
+          Lane: props.lane,
+          Error: props.cause ?? props.error,
+          Payload: props.payload,
+          Step: props.step,
+          "Waits for": props.waitsFor,
+          "Clean-up": props.cleanUp,
+          From: props.since && dateTime(props.since),
+          Until: props.until && dateTime(props.until),
+          Only: props.retrying && "Jobs waiting for a retry",
+        }}
+      />
+    </div>
+  );
 }
 
 export function BulkDialog(props: Props) {
   const [includesSuspended, setIncludesSuspended] = useState(false);
-  const { total, suspended, isCounted, done, error, start } = useBulk(props, includesSuspended);
+  const { total, suspended, isCounted, done, skipped, error, start } = useBulk(props, includesSuspended);
   const { verb, effect } = CHANGES[props.change];
   const label = `${verb} ${plural(total, "job")}`;
   return (
     <Modal title={isCounted ? `${label}?` : `Counting jobs: ${number(total)} so far`}>
       <p class="muted">{effect}</p>
-      <div class="card">
-        <ExplainState
-          of={{
-            Queue: props.queue,
-            State: STATES[props.state],
-            ID: props.id,
-            Name: props.name,
-            Lane: props.lane,
-            Error: props.cause ?? props.error,
-            Payload: props.payload,
-            From: props.since && dateTime(props.since),
-            Until: props.until && dateTime(props.until),
-            Only: props.retrying && "Jobs waiting for a retry",
-          }}
-        />
-      </div>
+      <Scope {...props} />
       {suspended > 0 && (
         <Notice
           tone="warn"
@@ -122,6 +162,7 @@ export function BulkDialog(props: Props) {
           <progress max={total} value={done} />
         </label>
       )}
+      {skipped && <SkipNotice skipped={skipped} />}
       {error && (
         <div role="alert">
           <Notice tone="bad" title={error.message} />
@@ -129,7 +170,7 @@ export function BulkDialog(props: Props) {
       )}
       <div class="row end">
         <button type="button" onClick={closeDialog}>
-          {done === undefined || error ? "Close" : "Stop"}
+          {done === undefined || error || skipped ? "Close" : "Stop"}
         </button>
         <button
           type="button"

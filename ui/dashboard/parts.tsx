@@ -71,18 +71,24 @@ export function JobLink({
   queue,
   id,
   name,
-  isSuspended,
+  activity,
+  cleanUp,
 }: {
   queue: string;
   id: string;
   name: string;
-  isSuspended?: true;
+  activity?: string;
+  cleanUp?: string;
 }) {
   return (
     <a href={href("job", { queue, id })} data-row>
       <strong class="clip">{name || "(unnamed)"}</strong>
       <code class="muted">{id}</code>
-      {isSuspended && <small class="clip toned scheduled">Suspended workflow</small>}
+      {activity && (
+        <small class={`activity toned ${cleanUp === "failed" ? "bad" : "scheduled"}`} title={activity}>
+          {activity}
+        </small>
+      )}
     </a>
   );
 }

@@ -1,4 +1,4 @@
-/** The demo's workflow. Its orders wait for a review, sleep, retry a step, call another job or fail. */
+/** The demo's workflow. Its orders wait for a review, sleep, retry a step, call another job or are refunded. */
 
 import { type Engine, type Handler, Queue, UnrecoverableError, Worker } from "../../index.ts";
 
@@ -18,13 +18,19 @@ export async function startOrderWorkflow(connection: Engine): Promise<void> {
   const work = (ms: number) => new Promise<void>((resolve) => clock.after(ms, resolve));
   const fulfil: Handler = async (job, { step }) => {
     const { order, fate } = job.data as Order;
-    await step.run("reserve-stock", () => work(1200).then(() => ({ warehouse: "Rotterdam", items: 1 + (order % 4) })));
-    const payment = await step.run("charge-card", async ({ attempt }) => {
-      await work(2500);
-      if (fate === "declined") throw new UnrecoverableError(`Card declined for order ${order}`);
-      if (fate === "flaky" && attempt < 3) throw new Error("The payment provider returned 503 Service Unavailable");
-      return { payment: `pay_${order}`, cents: (order * 731) % 20_000, currency: "EUR" };
+    await step.run("reserve-stock", () => work(1200).then(() => ({ warehouse: "Rotterdam", items: 1 + (order % 4) })), {
+      undo: () => work(800),
     });
+    const payment = await step.run(
+      "charge-card",
+      async ({ attempt }) => {
+        await work(2500);
+        if (fate === "declined") throw new UnrecoverableError(`Card declined for order ${order}`);
+        if (fate === "flaky" && attempt < 3) throw new Error("The payment provider returned 503 Service Unavailable");
+        return { payment: `pay_${order}`, cents: (order * 731) % 20_000, currency: "EUR" };
+      },
+      { undo: () => work(2000) },
+    );
     await step.sleep("cool-off", "2m");
     const reply = await step.wait("review", { for: ["approve", "reject"], timeout: "30m" });
     if (reply?.name !== "approve") return await step.run("refund", () => work(2000).then(() => payment));

@@ -21,14 +21,16 @@ export function cancelCommand(context: CommandContext): Command {
     .argument("<queue>", "queue name")
     .argument("<id>", "job ID or custom jobId")
     .option("--reason <text>", "cancellation reason passed to the handler", "cancelled by echomq cancel")
-    .action(async (queue: string, id: string, options: ServerOptions & { reason: string }) => {
+    .option("--force", "make a running job or a workflow dead at once, without its clean-up")
+    .action(async (queue: string, id: string, options: ServerOptions & { reason: string; force?: boolean }) => {
       await reportOutcome(
         { context, spec: CANCEL, options, queue },
         {
           id,
-          change: (core) => core.cancel(id, options.reason),
+          change: (core) => core.cancel(id, options.reason, { force: options.force }),
           meanings: {
             marked: { isGood: true, text: "has started; its handler was asked to stop" },
+            dead: { isGood: true, text: "was stopped without its clean-up" },
             removed: { isGood: true, text: "was removed before it started" },
             gone: GONE,
           },

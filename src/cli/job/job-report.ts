@@ -17,6 +17,11 @@ export interface JobReport {
   readonly id: string;
   readonly name: string;
   readonly state: string;
+  /** Present if it has started a step. */
+  readonly isWorkflow?: true;
+  /** Its step, what it waits for, or its clean-up, in words. */
+  readonly activity?: string;
+  readonly cleanUp?: StoredJob["cleanUp"];
   /** When its ID was generated, ISO 8601. */
   readonly createdAt: string;
   /** Claims so far. */
@@ -63,6 +68,9 @@ const READ_FIELDS: ReadonlySet<string> = new Set(
 
 const HISTORY_FIELD = /^(?:started_at|worker|retried_after|(?:history|log)(?:_next|:\d+))$/;
 
+/** Job hash fields for which the page shows `activity`. */
+const WORKFLOW_FIELD = /^(?:steps|suspended|held|limiter|clean_up|cancel_\w+)$/;
+
 /** Builds a job's report. `row` supplies the hash fields that `StoredJob` does not expose. */
 export function jobReport(job: StoredJob, state: string, row?: ReadonlyMap<string, Bytes>): JobReport {
   const { id, name, attempts, priority, lane, stalled, deferred, owner, options, lastError, progress } = job;
@@ -71,6 +79,7 @@ export function jobReport(job: StoredJob, state: string, row?: ReadonlyMap<strin
     id,
     name,
     state,
+    ...(job.cleanUp === undefined ? {} : { cleanUp: job.cleanUp }),
     createdAt: job.createdAt.toISOString(),
     attempts,
     priority,
@@ -119,10 +128,11 @@ export function jobPage(report: JobReport, out: Output, options: { readonly isFu
   const { lane, owner, lastError, progress } = report;
   const rows: (readonly [label: string, value: string | number | undefined])[] = [
     ["state", report.state],
+    [report.isWorkflow ? "workflow" : "waiting", report.activity],
     ["created", report.createdAt],
-    ["attempts", report.attempts],
+    [report.isWorkflow ? "runs" : "attempts", report.attempts],
     ["stalled", report.stalled === 0 ? undefined : report.stalled],
-    ["deferred", report.deferred === 0 ? undefined : report.deferred],
+    ["deferred", report.deferred === 0 || report.isWorkflow ? undefined : report.deferred],
     ["priority", report.priority === 0 ? undefined : report.priority],
     ["lane", lane],
     ["parent", parentText(report)],
@@ -135,7 +145,7 @@ export function jobPage(report: JobReport, out: Output, options: { readonly isFu
     ["result", report.result === undefined ? undefined : (report.resultText ?? JSON.stringify(report.result))],
     ["progress", progress === undefined ? undefined : JSON.stringify(progress)],
     ...(report.history ?? []).map((run) => [`run ${run.attempt}`, runText(run)] as const),
-    ...Object.entries(report.fields ?? {}),
+    ...Object.entries(report.fields ?? {}).filter(([field]) => !(report.isWorkflow && WORKFLOW_FIELD.test(field))),
     ["data", dataText(report)],
   ];
   const lines = rows.flatMap(([label, value]) => {
@@ -181,6 +191,7 @@ export function jobLine(report: JobReport, out: Output, options: { readonly isFu
   const parts = [report.id, report.createdAt, `attempts ${report.attempts}`, report.name];
   if (report.priority !== 0) parts.push(`priority ${report.priority}`);
   if (report.lane !== undefined) parts.push(`lane ${report.lane}`);
+  if (report.activity !== undefined) parts.push(report.activity);
   parts.push(report.lastError === undefined ? dataText(report) : `error: ${report.lastError}`);
   const line = printable(parts.join("  "));
   return options.isFull ? line : cut(line, out.columns);

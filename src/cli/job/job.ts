@@ -13,7 +13,9 @@ import {
   writeJson,
 } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { printable } from "../terminal/printable.ts";
+import { paint } from "../host.ts";
+import { printable, shellWord } from "../terminal/printable.ts";
+import { withActivity } from "./job-activity.ts";
 import { type JobReport, jobPage, jobReport } from "./job-report.ts";
 import { GONE } from "./outcome.ts";
 
@@ -35,17 +37,20 @@ export function jobCommand(context: CommandContext): Command {
     .action(async (queue: string, id: string, options: ServerOptions & { full?: boolean }) => {
       assertIdOrJobId(id);
       const { host } = context;
-      const report = await withQueue({ context, spec: JOB, options, queue }, async (core) => {
+      const report = await withQueue({ context, spec: JOB, options, queue }, async (core, engine) => {
         // Also read the raw hash, for fields that the library does not expose.
         const job = await core.getJob(id);
         if (job === undefined) return undefined;
         const [row, state] = await Promise.all([core.jobs.getRow(queue, job.id), core.getState(job.id)]);
-        return jobReport(job, state, row);
+        return (await withActivity(engine, queue, [jobReport(job, state, row)]))[0];
       });
       const found: JobReport | { id: string; state: "absent" } = report ?? { id, state: "absent" };
       if (options.json === true) writeJson(host, { queue, ...found });
       else if (report === undefined) host.error.write(`${printable(id)} ${GONE.text}\n`);
       else host.out.write(jobPage(report, host.out, { isFull: options.full === true }));
+      if (options.json !== true && report?.isWorkflow) {
+        host.out.write(`${paint(host.out, "faint", `all steps: echomq steps ${shellWord(queue)} ${report.id}`)}\n`);
+      }
       context.setExitCode(report === undefined ? EXIT.failed : EXIT.ok);
     });
 }

@@ -24,6 +24,7 @@ import {
 } from "../connection/server-command.ts";
 import { type Host, paint } from "../host.ts";
 import { jobCount, shellWord } from "../terminal/printable.ts";
+import { withActivity } from "./job-activity.ts";
 import { isOfAge, readAgedJobs } from "./job-age.ts";
 import { type JobReport, jobLine, jobReport } from "./job-report.ts";
 
@@ -159,13 +160,14 @@ async function readPage({ queue, state, options }: PageCall, core: QueueCore, en
   const behind =
     page.cursor === undefined ? [] : (await core.listIds(state, { ...place, cursor: page.cursor, limit: 1 })).ids;
   const next = behind.length === 0 ? null : (page.cursor ?? null);
+  const reports = page.jobs.map((job) => jobReport(job, state));
   const inLanes = state === "pending" && lane === undefined ? (await core.getJobCounts("lanes")).lanes : 0;
   return {
     queue,
     state,
     total,
     ...(inLanes > 0 && { inLanes }),
-    jobs: page.jobs.map((job) => jobReport(job, state)),
+    jobs: await withActivity(engine, queue, reports),
     next,
   };
 }

@@ -4,6 +4,7 @@
 
 import { type Command, Option } from "commander";
 import type { RetryFlowOptions } from "../../features/job/job-arguments.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
@@ -19,12 +20,13 @@ import { paint } from "../host.ts";
 import { jobCount } from "../terminal/printable.ts";
 import { inSlices } from "../terminal/sliced-work.ts";
 import { GONE, reportOutcome } from "./outcome.ts";
+import { SkipReport } from "./skip-report.ts";
 
 const RETRY: ServerCommandSpec = {
   name: "retry",
   summary: "retry dead jobs",
   description:
-    "Requeue one dead job, or all of them, and reset their retry counts. A parent waits for its required children, which are retried too.",
+    "Requeue one dead job, or all of them, and reset their retry counts. A parent waits for its required children, which are retried too. --all skips cancelled workflows, failed clean-ups and workflows that may have rolled back.",
   example: "retry mail --all",
   memory: "blind",
   isReadonly: false,
@@ -34,6 +36,7 @@ interface RetryOptions extends ServerOptions {
   readonly all?: boolean;
   readonly flow?: boolean;
   readonly fromStep?: string;
+  readonly cleanUp?: boolean;
   readonly skipFailedChildren?: boolean;
 }
 
@@ -57,6 +60,9 @@ export function retryCommand(context: CommandContext): Command {
         "flow",
       ]),
     )
+    .addOption(
+      new Option("--clean-up", "repeat only what failed in the job's clean-up").conflicts(["all", "flow", "fromStep"]),
+    )
     .option(
       "--skip-failed-children",
       "run a parent without required children that are gone, or dead if it is the only job retried",
@@ -70,13 +76,22 @@ export function retryCommand(context: CommandContext): Command {
       if (id === undefined) throw new CliError("usage", "specify the ID of a dead job, or --all");
       if (options.all === true) throw new CliError("usage", "specify an ID or --all, not both");
       if (options.flow === true) return await retryFlow(call, id, how);
-      const meanings = { ...MEANINGS, not_completed: MEANINGS.not_dead };
+      const { fromStep, cleanUp = false } = options;
+      const ok = cleanUp ? { isGood: true, text: "was requeued to repeat its clean-up" } : MEANINGS.ok;
+      const meanings = { ...MEANINGS, ok, not_completed: MEANINGS.not_dead };
       await reportOutcome(call, {
         id,
-        change: (core) => core.retry(id, { ...how, fromStep: options.fromStep }),
+        change: (core) => core.retry(id, { ...how, fromStep, cleanUp }).catch(withFlagNames),
         meanings,
       });
     });
+}
+
+/** The library's advice names its options. */
+function withFlagNames(error: unknown): never {
+  if (!isEchoMQError(error, "clean_up_failed")) throw error;
+  const advice = "repeat it with --clean-up, or run the job again with --from-step";
+  throw new CliError("failed", `the job's clean-up failed: ${advice}`, { cause: error });
 }
 
 async function retryFlow(call: QueueCall, id: string, how: RetryFlowOptions): Promise<void> {
@@ -91,12 +106,15 @@ async function retryFlow(call: QueueCall, id: string, how: RetryFlowOptions): Pr
 async function retryAll(call: QueueCall, how: RetryFlowOptions): Promise<void> {
   const { context, options, queue } = call;
   const { host } = context;
+  const skips = new SkipReport();
+  const { onSkip } = skips;
   const { done, isInterrupted } = await withQueue(call, async (core) => {
     const { dead } = await core.getJobCounts("dead");
-    return await inSlices(call, { total: dead, work: (onProgress) => core.retryDead({ ...how, onProgress }) });
+    return await inSlices(call, { total: dead, work: (onProgress) => core.retryDead({ ...how, onProgress, onSkip }) });
   });
-  if (options.json === true) writeJson(host, { queue, retried: done, isInterrupted });
+  if (options.json === true) writeJson(host, { queue, retried: done, ...skips.json(), isInterrupted });
   else if (isInterrupted) host.out.write(`interrupted: ${jobCount(done, "dead")} requeued\n`);
   else host.out.write(`${paint(host.out, "good", "ok")}  ${jobCount(done, "dead")} requeued\n`);
+  if (options.json !== true) host.out.write(skips.text(queue));
   context.setExitCode(isInterrupted ? EXIT.interrupted : EXIT.ok);
 }

@@ -4,7 +4,8 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import type { Engine } from "../../core/engine/engine.ts";
 import { readServerNow } from "../../features/command/server-clock.ts";
 import { LISTED_STATES, type ListedState } from "../../features/command/state-names.ts";
-import type { JobFilter } from "../../features/search/job-filter.ts";
+import { activityText } from "../../features/search/activity-text.ts";
+import { CLEAN_UP_STATES, type JobFilter } from "../../features/search/job-filter.ts";
 import type { JobSummary } from "../../features/search/job-summary.ts";
 import { SEARCH_BUDGET_MAX, type SearchOptions } from "../../features/search/search-jobs.ts";
 import { durationOption } from "../argument/duration-option.ts";
@@ -25,6 +26,7 @@ import { type RemovalOptions, runRemoval, SUSPENDED_OPTION } from "../queue/remo
 import { DRY_RUN_OPTION, YES_OPTION } from "../terminal/confirm.ts";
 import { cut, jobCount, printable, shellWord } from "../terminal/printable.ts";
 import { inSlices } from "../terminal/sliced-work.ts";
+import { SkipReport } from "./skip-report.ts";
 
 const SEARCH: ServerCommandSpec = {
   name: "search",
@@ -62,6 +64,11 @@ export function searchCommand(context: CommandContext): Command {
     .option("--error <text>", "text in the last error, ignoring case", once(givenText("the text to find")))
     .option("--payload <text>", "text in the stored payload, ignoring case", once(givenText("the text to find")))
     .option("--retrying", "only jobs waiting for a retry")
+    .option("--step <name>", "only workflows at this step", once(String))
+    .option("--waits-for <name>", "only jobs waiting for this message or limiter", once(String))
+    .addOption(
+      new Option("--clean-up <state>", "only workflows whose clean-up is in this state").choices(CLEAN_UP_STATES),
+    )
     .option("--older-than <duration>", "minimum age, such as 30m or 7d", durationOption("--older-than"))
     .option("--newer-than <duration>", "maximum age", durationOption("--newer-than"))
     .option(
@@ -102,10 +109,10 @@ function once(parse: (text: string) => string): (text: string, earlier: string |
 }
 
 async function filterOf(flags: Flags, engine: Engine): Promise<JobFilter> {
-  const { state, id, name, lane, error, payload, retrying, newerThan, olderThan } = flags;
+  const { state, id, name, lane, error, payload, retrying, step, waitsFor, cleanUp, newerThan, olderThan } = flags;
   const now = await readServerNow(engine);
   const [since, until] = [newerThan, olderThan].map((age) => (age === undefined ? undefined : now - age));
-  return { state, id, name, lane, error, payload, retrying, since, until };
+  return { state, id, name, lane, error, payload, retrying, step, waitsFor, cleanUp, since, until };
 }
 
 async function listMatches(call: SearchCall): Promise<void> {
@@ -125,8 +132,10 @@ async function listMatches(call: SearchCall): Promise<void> {
   host.out.write(`${jobCount(jobs.length, "matching")}${more}\n`);
 }
 
-function summaryLine({ id, state, name, lane, error, createdAt, finishedAt }: JobSummary): string {
-  const parts = [id, state, new Date(finishedAt ?? createdAt).toJSON(), name, lane && `lane ${lane}`, error];
+function summaryLine(job: JobSummary): string {
+  const { id, state, name, lane, error, createdAt, finishedAt } = job;
+  const time = new Date(finishedAt ?? createdAt).toJSON();
+  const parts = [id, state, time, name, lane && `lane ${lane}`, activityText(job, true), error];
   return printable(parts.filter(Boolean).join("  "));
 }
 
@@ -135,18 +144,21 @@ async function requeueMatches(call: SearchCall): Promise<void> {
   const { limit, suspended, dryRun = false } = options;
   const [method, word] =
     options.retry === true ? (["retryJobs", "retried"] as const) : (["promoteJobs", "promoted"] as const);
+  const skips = new SkipReport();
+  const reporting = options.retry === true ? { onSkip: skips.onSkip } : {};
   const { done, isInterrupted } = await withQueue({ ...call, spec: dryRun ? SEARCH : CHANGE }, async (core, engine) => {
     const filter = await filterOf(options, engine);
-    const total = await core[method](filter, { limit, suspended, dryRun: true });
+    const total = await core[method](filter, { limit, suspended, dryRun: true, ...(dryRun && reporting) });
     if (dryRun) return { done: total, isInterrupted: false };
     return await inSlices(call, {
       total,
-      work: (onProgress) => core[method](filter, { limit, suspended, onProgress }),
+      work: (onProgress) => core[method](filter, { limit, suspended, onProgress, ...reporting }),
     });
   });
   const text = `${isInterrupted ? "interrupted: " : ""}${jobCount(done, "matching")} ${dryRun ? "would be " : ""}${word}`;
-  if (options.json === true) writeJson(context.host, { queue, [dryRun ? "found" : word]: done, isInterrupted });
-  else context.host.out.write(`${text}\n`);
+  if (options.json === true)
+    writeJson(context.host, { queue, [dryRun ? "found" : word]: done, ...skips.json(), isInterrupted });
+  else context.host.out.write(`${text}\n${skips.text(queue)}`);
   context.setExitCode(isInterrupted ? EXIT.interrupted : EXIT.ok);
 }
 

@@ -25,8 +25,9 @@ export function stepReport({ result: stored, decodeError: _, ...step }: StepInfo
 export function stepLines(steps: readonly StepReport[], { isFull }: { readonly isFull: boolean }): string[] {
   const longest = steps.reduce((most, { name }) => Math.max(most, printable(name).length), 0);
   const width = Math.min(longest, NAME_COLUMNS_MAX);
+  const kindWidth = steps.reduce((most, { kind }) => Math.max(most, kind.length), "sleep".length);
   return steps.flatMap((step) => {
-    const head = [printable(step.name).padEnd(width), step.kind.padEnd(5), step.state.padEnd(9)];
+    const head = [printable(step.name).padEnd(width), step.kind.padEnd(kindWidth), step.state.padEnd(9)];
     const failures = (isFull ? step.failures : []).map(
       ({ finishedAt, error }) => `  failed at ${timeText(finishedAt)}  ${error.name}: ${error.message}`,
     );
@@ -37,11 +38,13 @@ export function stepLines(steps: readonly StepReport[], { isFull }: { readonly i
 function detailsOf(step: StepReport): string[] {
   const { kind, state, dueAt, attempts, child, message } = step;
   const error = state === "failed" || state === "waiting" ? step.failures.at(-1)?.error : undefined;
+  const isFunction = kind === "run" || kind === "undo";
   const details = [
+    step.winner !== undefined && `won by ${quote(step.winner)}`,
     child && `job ${child.id} of ${child.queueName}`,
     state === "waiting" && step.for && `for ${step.for.map((name) => quote(name)).join(" or ")}`,
-    dueAt !== undefined && `${kind === "run" ? "retries at" : "until"} ${timeText(dueAt)}`,
-    (attempts > 1 || (error && kind === "run")) && `attempts ${attempts}`,
+    dueAt !== undefined && `${isFunction ? "retries at" : "until"} ${timeText(dueAt)}`,
+    (attempts > 1 || (error && isFunction)) && `attempts ${attempts}`,
     error && `${error.name}: ${error.message}`,
     message !== undefined && `received ${quote(message)}`,
     resultOf(step),

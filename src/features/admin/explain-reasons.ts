@@ -14,7 +14,7 @@ import type { WorkerInfo } from "./worker-registry.ts";
  * - `awaiting_children`: it has `open` unfinished children (up to 20 are listed); `inMs` is the time to its deadline.
  * - `dead`: it needs a manual retry. `cause` is `crashed` if it stalled too often, `cancelled` if it was cancelled
  *   while running, or `expired` if its time to live ended before it started. `failedChild` is the required child
- *   whose error it died with.
+ *   whose error it died with. `cleanUp` is how its clean-up ended, if it had one.
  * - `active`: a worker claimed it. A negative `leaseLeftMs` means that the next sweep will recover it.
  *   `isCancelled` means that cancellation was requested.
  * - `paused`: the queue is paused. Only active jobs continue.
@@ -53,6 +53,7 @@ export type Reason =
       readonly cause: "failed" | "crashed" | "cancelled" | "expired";
       readonly error: string;
       readonly failedChild?: string;
+      readonly cleanUp?: "done" | "failed";
     }
   | {
       readonly kind: "active";
@@ -63,9 +64,13 @@ export type Reason =
     }
   | { readonly kind: "delayed"; readonly dueAt: number; readonly inMs: number; readonly lastError: string | undefined }
   | {
-      /** It is suspended at these steps, of which at most 20 are listed. */
+      /** It is a workflow. If it is suspended, `waiting` lists up to 20 of the steps that it waits at. */
       readonly kind: "steps";
       readonly completed: number;
+      /** The step that it has reached, if it is not suspended. */
+      readonly at?: string;
+      /** Present while its undos run. */
+      readonly cleanUp?: "running";
       readonly waiting: readonly Pick<StepInfo, "name" | "kind" | "dueAt" | "for" | "child">[];
     }
   | { readonly kind: "limiter"; readonly name: string }
@@ -210,7 +215,10 @@ export function hindrancesOf(info: ExplainState, workers: readonly WorkerInfo[])
  */
 function silenceOf(info: ExplainState, workers: readonly WorkerInfo[]): Reason[] {
   const living = workers.filter((worker) => !isSilent(worker, info, SILENT_HEARTBEATS));
-  const heartbeats = info.active < slotsOf(living) ? FREE_SILENT_HEARTBEATS : SILENT_HEARTBEATS;
+  const heartbeats =
+    info.active < slotsOf(living.filter(({ isPausedLocally }) => !isPausedLocally))
+      ? FREE_SILENT_HEARTBEATS
+      : SILENT_HEARTBEATS;
   if (living.some((worker) => !isSilent(worker, info, heartbeats))) return [];
   const last = workers[0];
   return [{ kind: "no-worker", silentMs: last === undefined ? undefined : Math.max(0, info.now - last.lastSeenAt) }];

@@ -66,7 +66,7 @@ export function wordsOf(reason: Reason): string {
     case "unknown-name":
       return unknownWords(reason);
     case "workers-paused":
-      return `All known workers are paused (${reason.workers}): resume one by its id.`;
+      return `All known workers are paused (${reason.workers}): resume one.`;
     case "busy":
       return `All workers are busy: ${countOf(reason.active, "job")} active, total concurrency ${reason.concurrency}.`;
     case "pool-full":
@@ -86,7 +86,12 @@ function firstLine(error: string): string {
   return error.replace(/\.?(?:\n.*|$)/s, "");
 }
 
-function deathWords({ cause, error, failedChild }: Extract<Reason, { kind: "dead" }>): string {
+function deathWords({ cause, error, failedChild, cleanUp }: Extract<Reason, { kind: "dead" }>): string {
+  if (cleanUp === "failed") {
+    const problem = firstLine(error).replace(/^Clean-up failed: /, "");
+    const why = problem === firstLine(error) ? "some of its work was not undone" : problem;
+    return `It is dead, and its clean-up failed: ${why}. Retry the clean-up to repeat what failed.`;
+  }
   if (failedChild !== undefined) {
     return `It is dead because of its required child ${failedChild}: ${firstLine(error)}. Retrying it retries its dead children first.`;
   }
@@ -96,7 +101,7 @@ function deathWords({ cause, error, failedChild }: Extract<Reason, { kind: "dead
     cancelled: "it was cancelled while it ran",
     expired: "its time to live expired before it started",
   }[cause];
-  return `It is dead: ${why}. Retry it manually to run it again.`;
+  return `It is dead: ${why}. ${cleanUp === "done" ? "Its work was undone. " : ""}Retry it manually to run it again.`;
 }
 
 function activeWords({ worker, token, leaseLeftMs, isCancelled }: Extract<Reason, { kind: "active" }>): string {
@@ -107,7 +112,7 @@ function activeWords({ worker, token, leaseLeftMs, isCancelled }: Extract<Reason
   return `${held}, but the lease expired ${-leaseLeftMs} ms ago: a running worker will recover it.${cancelNote}`;
 }
 
-function stepWords({ completed, waiting }: Extract<Reason, { kind: "steps" }>): string {
+function stepWords({ completed, waiting, at, cleanUp }: Extract<Reason, { kind: "steps" }>): string {
   const sentences = waiting.map(({ name, kind, dueAt, child, for: names = [] }) => {
     const action = {
       run: "waits to retry",
@@ -121,7 +126,9 @@ function stepWords({ completed, waiting }: Extract<Reason, { kind: "steps" }>): 
     }[kind];
     return `Step ${quote(name)} ${action}${dueAt === undefined ? "" : ` until ${isoOf(dueAt)}`}.`;
   });
-  return [`It has completed ${completed === 1 ? "1 step" : `${completed} steps`}.`, ...sentences].join(" ");
+  const reached = at === undefined ? "" : `, and has reached step ${quote(at)}`;
+  const progress = `It has completed ${completed === 1 ? "1 step" : `${completed} steps`}${reached}.`;
+  return [...(cleanUp === "running" ? ["It is cleaning up before it dies."] : []), progress, ...sentences].join(" ");
 }
 
 function delayWords({ dueAt, inMs, lastError }: Extract<Reason, { kind: "delayed" }>): string {

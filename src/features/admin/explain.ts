@@ -14,6 +14,8 @@ import { bytesReply, listOf } from "../command/command-reply.ts";
 import { type ParentName, readParents } from "../flow/flow-parents.ts";
 import { readHolders } from "../flow/held-lanes.ts";
 import { type JobPlace, readFields } from "../flow/job-place.ts";
+import { cleanUpOf, isCrashError } from "../job/clean-up-state.ts";
+import { currentSteps } from "../steps/current-steps.ts";
 import { listSteps } from "../steps/read-steps.ts";
 import { StepCommands } from "../steps/step-commands.ts";
 import { withoutSuspended } from "../steps/suspended-jobs.ts";
@@ -52,7 +54,8 @@ export async function explainJob({ engine, keys }: ExplainSource, id: string): P
   const own: Reason[] = isParked
     ? [{ kind: "follows", id: bytesReply(leader) }, ...pauseOf(info), ...hindrancesOf(info, workers)]
     : reasonsOf(info, workers, holds);
-  const reasons = await withFlowReasons(engine, { id, queueName: keys.queue }, info, own);
+  const job = { id, queueName: keys.queue };
+  const reasons = await withWorkflowState(engine, job, info, await withFlowReasons(engine, job, info, own));
   const text = [...reasons.map(wordsOf), ...parentWords(parents)].join(" ");
   const listed = parents.slice(0, LISTED_NAMES_MAX);
   const explanation = { id, state: info.state, askedAt: info.now, reasons, parents: listed, text };
@@ -95,13 +98,43 @@ async function withFlowReasons(
   return [{ kind: "lane-held", lane, id }, ...reasons.filter(({ kind }) => kind !== "next")];
 }
 
+/** Adds how far a workflow and its clean-up are. */
+async function withWorkflowState(
+  engine: Engine,
+  job: JobPlace,
+  info: ExplainState,
+  reasons: Reason[],
+): Promise<Reason[]> {
+  if (info.state === "absent" || info.state === "completed") return reasons;
+  const [steps, field] = await readFields(engine, job, "steps", "clean_up");
+  if (steps === undefined || steps === "messages") return reasons;
+  const cleanUp = cleanUpOf(info.state, field);
+  const needsSteps = info.state !== "dead" && !reasons.some(({ kind }) => kind === "steps");
+  return [...reasons, ...(needsSteps ? await progressReasons(engine, job) : [])].map((reason) => {
+    if (reason.kind === "steps" && cleanUp === "running") return { ...reason, cleanUp };
+    if (reason.kind !== "dead" || cleanUp === undefined || cleanUp === "running") return reason;
+    // A clean-up starts with a new crash count.
+    const cause = reason.cause === "failed" && isCrashError(reason.error) ? "crashed" : reason.cause;
+    return { ...reason, cause, cleanUp };
+  });
+}
+
+/** Describes the steps of a workflow that waits for something else, or is running. */
+async function progressReasons(engine: Engine, job: JobPlace): Promise<Reason[]> {
+  const read = await new StepCommands(engine, job).read();
+  if (read === "gone") return [];
+  const completed = listSteps(read.journal).filter(({ state }) => state === "completed").length;
+  const [step] = currentSteps(read.journal, false);
+  return step === undefined ? [] : [{ kind: "steps", completed, at: step.name, waiting: [] }];
+}
+
 /** Returns the limiters that steps wait for, and then the steps. */
 async function stepsReasons(engine: Engine, job: JobPlace): Promise<Reason[]> {
   const read = await new StepCommands(engine, job).read();
   if (read === "gone") return [{ kind: "steps", completed: 0, waiting: [] }];
   const steps = listSteps(read.journal);
   const waiting = steps.filter(({ state }) => state === "waiting").slice(0, LISTED_NAMES_MAX);
-  const limiters = new Set(waiting.flatMap(({ name }) => read.journal.entries.get(name)?.limiter ?? []));
+  const limiters = new Set(currentSteps(read.journal, false).flatMap(({ limiter }) => limiter ?? []));
   return [
     ...[...limiters].map((name) => ({ kind: "limiter", name }) as const),
     {

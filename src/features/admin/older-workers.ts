@@ -1,53 +1,70 @@
-/** Warns about workers of releases that ignore lane defaults, back-off and slot fairness. */
+/** Warns about workers of releases that ignore a feature which the queue uses. */
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 import { readWorkers, type WorkerInfo } from "./worker-registry.ts";
 
-/** How often a worker that runs the jobs of lanes looks for older ones. */
+/** How often a worker that uses such a feature looks for older ones. */
 const CHECK_EVERY_MS = 60_000;
 
 /** Worker IDs named in one warning. */
 const LISTED_MAX = 5;
 
-/** Whether a worker is older than 0.3. Those of 0.1.0 and the Python workers of 0.2.0 report no version. */
-function isOlderWorker({ version }: WorkerInfo): boolean {
-  return version === undefined || /^0\.[0-2]\./.test(version);
-}
-
 /** Logs a warning if the queue has tenancy settings and a registered worker of an older release. */
 export async function warnOfOlderWorkers(engine: Engine, keys: QueueKeys, logger: Logger): Promise<void> {
   if ((await engine.command(["HEXISTS", keys.meta, "tenancy"])) !== 1) return;
-  const older = (await readWorkers({ engine, keys })).filter(isOlderWorker);
+  await warnOfWorkersBefore({ engine, keys, logger }, 3, "ignore its lane defaults, backlog caps and fairness");
+}
+
+interface WatchedQueue {
+  readonly engine: Engine;
+  readonly keys: QueueKeys;
+  readonly logger: Logger;
+}
+
+async function warnOfWorkersBefore({ engine, keys, logger }: WatchedQueue, minor: number, harm: string): Promise<void> {
+  // Workers of 0.1.0 and the Python workers of 0.2.0 report no version.
+  const isOlder = ({ version = "0.1." }: WorkerInfo) => Number(/^0\.(\d+)\./.exec(version)?.[1]) < minor;
+  const older = (await readWorkers({ engine, keys })).filter(isOlder);
   if (older.length === 0) return;
   logger.warn(
-    `Queue ${keys.queue} has ${older.length} worker(s) older than EchoMQ 0.3, which ignore its lane defaults, ` +
-      "backlog caps and fairness. Upgrade them.",
+    `Queue ${keys.queue} has ${older.length} worker(s) older than EchoMQ 0.${minor}, which ${harm}. Upgrade them.`,
     { queue: keys.queue, workers: older.slice(0, LISTED_MAX).map(({ id }) => id) },
   );
 }
 
-/** Lets a running worker notice an older one that starts later. */
+/** Lets a running worker notice older ones. Each check runs in the background, at most once a minute. */
 export class OlderWorkerWatch {
-  readonly #engine: Engine;
-  readonly #keys: QueueKeys;
-  readonly #logger: Logger;
-  #checkedAt: number;
+  readonly #queue: WatchedQueue;
+  readonly #checkedAt: { lanes: number; undos: number };
 
   constructor(engine: Engine, keys: QueueKeys, logger: Logger) {
-    this.#engine = engine;
-    this.#keys = keys;
-    this.#logger = logger;
-    this.#checkedAt = engine.ports.clock.now();
+    this.#queue = { engine, keys, logger };
+    // Setting the lane defaults has made the first check of lanes.
+    this.#checkedAt = { lanes: engine.ports.clock.now(), undos: Number.NEGATIVE_INFINITY };
   }
 
-  /** Checks in the background, at most once a minute. */
-  check(): void {
-    const now = this.#engine.ports.clock.now();
-    if (Math.abs(now - this.#checkedAt) < CHECK_EVERY_MS) return;
-    this.#checkedAt = now;
-    // The worker reports an outage through its own calls, and the next check tries again.
-    warnOfOlderWorkers(this.#engine, this.#keys, this.#logger).catch(() => undefined);
+  /** A job of a lane is starting. */
+  noteLane(): void {
+    const { engine, keys, logger } = this.#queue;
+    if (this.#isDue("lanes")) inBackground(warnOfOlderWorkers(engine, keys, logger));
   }
+
+  /** A job has declared an undo. */
+  noteUndo(): void {
+    if (this.#isDue("undos")) inBackground(warnOfWorkersBefore(this.#queue, 4, "let its jobs die without their undos"));
+  }
+
+  #isDue(feature: "lanes" | "undos"): boolean {
+    const now = this.#queue.engine.ports.clock.now();
+    if (Math.abs(now - this.#checkedAt[feature]) < CHECK_EVERY_MS) return false;
+    this.#checkedAt[feature] = now;
+    return true;
+  }
+}
+
+/** The worker reports an outage through its own calls, and the next check tries again. */
+function inBackground(check: Promise<void>): void {
+  check.catch(() => undefined);
 }

@@ -25,9 +25,8 @@ import { QUEUES_KEY } from "../command/queue-names.ts";
 import { readServerNow } from "../command/server-clock.ts";
 import { listedWordFor } from "../command/state-names.ts";
 import { deliverSignals, flushSignals } from "../flow/flow-delivery.ts";
-import { BulkRetry } from "../flow/flow-retry.ts";
 import { discardJobs, FAIL_PARENTS } from "../flow/job-actions.ts";
-import { type RetryFlowOptions, skipsFailedChildren } from "../job/job-arguments.ts";
+import { BulkRetry, type BulkRetryOptions } from "../steps/bulk-retry.ts";
 import { withoutSuspended } from "../steps/suspended-jobs.ts";
 import { hiddenJobPages } from "./hidden-jobs.ts";
 import { laneKey, listKey } from "./list-key.ts";
@@ -71,7 +70,7 @@ export interface ObliterateOptions extends SliceOptions {
 }
 
 /** Options for retrying all dead jobs. */
-export interface RetryDeadOptions extends SliceOptions, RetryFlowOptions {}
+export interface RetryDeadOptions extends SliceOptions, BulkRetryOptions {}
 
 /** Selects the jobs to clean. */
 export interface CleanOptions extends SliceOptions {
@@ -214,12 +213,11 @@ export class Operator {
   async retryDead(options: RetryDeadOptions = {}): Promise<number> {
     assertKnownOptions(options, {
       owner: "retryDead",
-      known: ["onProgress", "skipFailedChildren"],
+      known: ["onProgress", "onSkip", "skipFailedChildren"],
       foreign: { filter: "use retryJobs(filter)", limit: "use retryJobs({}, { limit })" },
     });
     const onProgress = progressHook(options);
-    const { skipFailedChildren } = options;
-    const retry = new BulkRetry(this.#engine, this.#queue, skipsFailedChildren({ skipFailedChildren }));
+    const retry = new BulkRetry(this.#engine, this.#queue, options);
     const key = this.#keys.dead;
     // Stop at the initial count, so that jobs that keep dying cannot cause an infinite loop.
     let left = (await this.#jobs.getCounts(this.#queue, ["dead"])).dead;

@@ -30,8 +30,10 @@ export interface WorkerInfo {
   readonly concurrency: number;
   /** The job names that it handles; `undefined` for all. */
   readonly names: readonly string[] | undefined;
-  /** Whether the worker was paused with `queue.pauseWorker`. */
+  /** Whether the worker was paused, with `queue.pauseWorker` or its own `pause()`. */
   readonly isPaused: boolean;
+  /** Present if its own `pause()` paused it. `queue.resumeWorker` does not undo that. */
+  readonly isPausedLocally?: true;
   /** Handlers running at the last report. Workers of version 0.1.0 omit this and the next two fields. */
   readonly active?: number | undefined;
   /** When the worker started, in ms by its own clock. */
@@ -72,7 +74,8 @@ function workerOf(id: string, text: string): WorkerInfo | undefined {
     beatMs,
     concurrency,
     names: known,
-    isPaused: paused === true,
+    isPaused: paused === true || fields["isPausedLocally"] === true,
+    ...(fields["isPausedLocally"] === true && { isPausedLocally: true as const }),
     active: typeof active === "number" ? active : undefined,
     startedAt: typeof startedAt === "number" ? startedAt : undefined,
     version: typeof version === "string" ? version : undefined,

@@ -105,6 +105,7 @@ export interface Presence {
     readonly startedAt: number;
     readonly version: string;
     readonly isPoolFull?: true;
+    readonly isPausedLocally?: true;
   };
 }
 

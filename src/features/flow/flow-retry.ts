@@ -68,56 +68,21 @@ export async function retryFlow(engine: Engine, job: JobPlace, skipFailedChildre
   return await retryWithDescendants(engine, [...family.values()], skipFailedChildren ? "gone" : "none");
 }
 
-/** Retries the given dead jobs of one queue, skipping parents that lack a required child. Returns the count. */
-export async function retryDeadJobs(engine: Engine, queue: string, ids: readonly string[]): Promise<number> {
-  const retry = new BulkRetry(engine, queue, false);
-  return (await retry.add(ids)) + (await retry.finish());
+/** Retries up to {@link JOBS_PER_CALL} dead jobs, except cancelled workflows and jobs with unfinished children. */
+export function retryLeaves(
+  engine: Engine,
+  queue: string,
+  ids: readonly string[],
+): Promise<(StepOutcome | undefined)[]> {
+  return sendRetries(engine, queue, { mode: "bulk", ids });
 }
 
-/** Retries many dead jobs of one queue. Parents come last, when their selected children are no longer dead. */
-export class BulkRetry {
-  readonly #engine: Engine;
-  readonly #queue: string;
-  readonly #skipping: Skipping;
-  readonly #parents = new Set<string>();
-
-  constructor(engine: Engine, queue: string, skipFailedChildren: boolean) {
-    this.#engine = engine;
-    this.#queue = queue;
-    this.#skipping = skipFailedChildren ? "gone" : "none";
-  }
-
-  /** The number of parents that wait for {@link BulkRetry.finish}. */
-  get deferredCount(): number {
-    return this.#parents.size;
-  }
-
-  /** Retries the jobs that have no unfinished children, and returns their number. */
-  async add(ids: readonly string[]): Promise<number> {
-    let retried = 0;
-    for (let at = 0; at < ids.length; at += JOBS_PER_CALL) {
-      const batch = ids.slice(at, at + JOBS_PER_CALL);
-      const outcomes = await sendRetries(this.#engine, this.#queue, { mode: "bulk", ids: batch });
-      for (const [index, id] of batch.entries()) if (outcomes[index] === "has_children") this.#parents.add(id);
-      retried += outcomes.filter((outcome) => outcome === "ok").length;
-    }
-    return retried;
-  }
-
-  /** Retries the parents and returns their number. `onProgress` gets the count so far. */
-  async finish(onProgress?: (retried: number) => void): Promise<number> {
-    let count = 0;
-    for (const id of this.#parents) {
-      const { retried } = await retryWithDescendants(this.#engine, [{ id, queueName: this.#queue }], this.#skipping);
-      for (const job of retried) if (job.queueName === this.#queue && this.#parents.delete(job.id)) count += 1;
-      onProgress?.(count);
-    }
-    return count;
-  }
-}
-
-/** The first job decides between `gone` and `not_dead` if nothing is retried. */
-async function retryWithDescendants(engine: Engine, jobs: readonly JobPlace[], skipping: Skipping): Promise<FlowRetry> {
+/** Retries jobs after their dead required descendants. The first job decides between `gone` and `not_dead`. */
+export async function retryWithDescendants(
+  engine: Engine,
+  jobs: readonly JobPlace[],
+  skipping: Skipping,
+): Promise<FlowRetry> {
   const plan = new RetryPlan(engine, skipping);
   const states: (string | undefined)[] = [];
   for (const job of jobs) states.push(await plan.add(job));

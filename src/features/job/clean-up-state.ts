@@ -11,3 +11,8 @@ export function cleanUpOf(state: string | undefined, field: string | undefined):
   if (state === "dead") return field === "done" ? "done" : "failed";
   return field === "declared" || state === "completed" ? undefined : "running";
 }
+
+/** Whether a `lastError` says that the job reached the crash limit, before or during its clean-up. */
+export function isCrashError(error: string | undefined): boolean {
+  return /^(?:Clean-up failed: (?:.*\nThe job ended because of: )?)?stalled$/s.test(error ?? "");
+}

@@ -15,7 +15,7 @@ import type { PriorityOptions } from "../command/queue-order.ts";
 import { aliasText, dedupText } from "../deduplication/dedup-name.ts";
 import { decodePayload, encodePayload } from "../payload/json-codec.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
-import { type CleanUpState, cleanUpOf } from "./clean-up-state.ts";
+import { type CleanUpState, cleanUpOf, isCrashError } from "./clean-up-state.ts";
 import type { RemoveOptions, RetryOptions, RetryOutcome, RetryState } from "./job-arguments.ts";
 import type { JobError } from "./job-error.ts";
 import { type JobAttempt, lastRun, readHistory, readLastError } from "./job-history.ts";
@@ -482,9 +482,6 @@ function date(row: ReadonlyMap<string, Bytes>, field: string): Date | undefined 
   return row.has(field) ? new Date(count(row, field)) : undefined;
 }
 
-/** The `last_error` of a job that stalled too often. */
-const STALLED = "stalled";
-
 /** The `last_error` of a job that did not start in time. */
 const EXPIRED = "expired";
 
@@ -494,9 +491,8 @@ function deathReason(row: ReadonlyMap<string, Bytes>): StoredJob["deathReason"] 
   // A parent carries the error of the child that ended it.
   if ((row.get("failed_child") ?? "") !== "") return "failed";
   const error = row.get("last_error");
-  if (error === STALLED && row.has("stalled")) return "crashed";
-  // A clean-up starts with a new crash count, and its own failure comes first in the error.
-  if (row.has("clean_up") && (error === STALLED || error?.endsWith(`: ${STALLED}`) === true)) return "crashed";
+  // A clean-up starts with a new crash count.
+  if (isCrashError(error) && (row.has("stalled") || row.has("clean_up"))) return "crashed";
   // A handler can throw the same text, but then one claim was not an interruption.
   return error === EXPIRED && count(row, "attempts") <= count(row, "deferred") ? "expired" : "failed";
 }

@@ -51,7 +51,10 @@ export abstract class AdminMethods<Payloads extends PayloadMap<Payloads>> extend
     return await context.jobs.pauseWorker(context.queue, id, false);
   }
 
-  /** Requeues the dead jobs that match a filter and returns the count. */
+  /**
+   * Requeues the dead jobs that match a filter and returns the count. It skips cancelled workflows, failed clean-ups
+   * and workflows that may have rolled back by hand, as well as their parents and children; see `onSkip`.
+   */
   async retryJobs(filter: JobFilter, options: RetryJobsOptions = {}): Promise<number> {
     const context = this[CONTEXT].requireOpen();
     return await applyToJobs(context, "retryJobs", filter, options);
@@ -59,7 +62,7 @@ export abstract class AdminMethods<Payloads extends PayloadMap<Payloads>> extend
 
   /**
    * Requeues dead jobs in batches of 100, resets their retry counts and returns the number requeued. Stops at the
-   * number that were dead when it started.
+   * number that were dead when it started. Skips the same jobs as {@link retryJobs}.
    */
   async retryDead(options: RetryDeadOptions = {}): Promise<number> {
     const context = this[CONTEXT].requireOpen();

@@ -12,9 +12,8 @@ import { badOption } from "../admin/list-key.ts";
 import { findId } from "../command/id-lookup.ts";
 import { CLEANED_STATES, type CleanedState } from "../command/operator-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { BulkRetry } from "../flow/flow-retry.ts";
 import { discardJobs, promoteJob } from "../flow/job-actions.ts";
-import { type RetryFlowOptions, skipsFailedChildren } from "../job/job-arguments.ts";
+import { BulkRetry, type BulkRetryOptions } from "../steps/bulk-retry.ts";
 import { withoutSuspended } from "../steps/suspended-jobs.ts";
 import { checkFilter, type JobFilter } from "./job-filter.ts";
 import { JobScan, type ScanSource } from "./job-scan.ts";
@@ -31,7 +30,7 @@ export interface BulkOptions extends SliceOptions {
 }
 
 /** Options of `retryJobs`. */
-export interface RetryJobsOptions extends BulkOptions, RetryFlowOptions {}
+export interface RetryJobsOptions extends BulkOptions, BulkRetryOptions {}
 
 interface Action {
   readonly states: readonly CleanedState[];
@@ -64,20 +63,16 @@ export async function applyToJobs(
   options: RetryJobsOptions,
 ): Promise<number> {
   const states = statesOf(name, filter);
-  const own = name === "retryJobs" ? ["skipFailedChildren"] : [];
+  const own = name === "retryJobs" ? ["skipFailedChildren", "onSkip"] : [];
   assertKnownOptions(options, { owner: name, known: ["limit", "suspended", "dryRun", "onProgress", ...own] });
-  const {
-    limit = Number.MAX_SAFE_INTEGER,
-    dryRun = false,
-    suspended = filter.id !== undefined,
-    skipFailedChildren,
-  } = options;
+  const { limit = Number.MAX_SAFE_INTEGER, dryRun = false, suspended = filter.id !== undefined } = options;
   assertBoolean(suspended, "suspended");
-  const retry = new BulkRetry(source.engine, source.queue, skipsFailedChildren({ skipFailedChildren }));
+  const retry = new BulkRetry(source.engine, source.queue, options);
   assertWhole(limit, "limit", { min: 1, max: Number.MAX_SAFE_INTEGER });
   assertBoolean(dryRun, "dryRun");
   const report = progressHook(options);
-  const apply: Action["apply"] = dryRun ? async (_, ids) => ids.length : ACTIONS[name].apply;
+  const count: Action["apply"] = async (_, ids) => (name === "retryJobs" ? await retry.preview(ids) : ids.length);
+  const apply = dryRun ? count : ACTIONS[name].apply;
   let done = 0;
   for (const state of states) {
     const most = Math.min(limit, done + (await sizeOf(source, state)));

@@ -4,7 +4,8 @@ import { assertBoolean, assertKnownOptions, assertLane } from "../../core/suppor
 import { looksLikeSeconds } from "../../core/support/unix-seconds.ts";
 import { badOption } from "../admin/list-key.ts";
 import { assertListedState, LISTED_STATES, type ListedState } from "../command/state-names.ts";
-import type { Candidate } from "./job-summary.ts";
+import type { CleanUpState } from "../job/clean-up-state.ts";
+import type { Candidate, JobSummary } from "./job-summary.ts";
 
 /** Selects the jobs that meet every given condition. */
 export interface JobFilter {
@@ -22,13 +23,23 @@ export interface JobFilter {
   readonly payload?: string | undefined;
   /** Whether the job is pending or scheduled after a failed attempt. */
   readonly retrying?: boolean | undefined;
+  /** The exact name of a step that a workflow is at: one of the summary's `steps`. */
+  readonly step?: string | undefined;
+  /** The exact name of a message or a `Limiter` that the job waits for. */
+  readonly waitsFor?: string | undefined;
+  /** How far a workflow's clean-up is. */
+  readonly cleanUp?: CleanUpState | undefined;
   /** The earliest finish time of a finished job, or creation time of any other. Inclusive. */
   readonly since?: Date | number | undefined;
   /** The latest such time. Inclusive. */
   readonly until?: Date | number | undefined;
 }
 
-const TEXTS = ["id", "name", "lane", "error", "payload"] as const;
+const TEXTS = ["id", "name", "lane", "error", "payload", "step", "waitsFor"] as const;
+
+/** The values of the condition `cleanUp`. */
+export const CLEAN_UP_STATES = ["running", "done", "failed"] as const;
+
 const TIMES = ["since", "until"] as const;
 
 /** Validates a filter and returns the states to scan, in order. */
@@ -36,7 +47,7 @@ export function checkFilter(filter: JobFilter): ListedState[] {
   if (filter === undefined) throw badOption("filter", filter, "must be an object; {} matches every job");
   assertKnownOptions(filter, {
     owner: "a job filter",
-    known: ["state", "retrying", ...TEXTS, ...TIMES],
+    known: ["state", "retrying", "cleanUp", ...TEXTS, ...TIMES],
     foreign: { data: "use payload", jobId: "use id", limit: "pass it in the second argument" },
   });
   for (const name of TEXTS) {
@@ -46,6 +57,8 @@ export function checkFilter(filter: JobFilter): ListedState[] {
   for (const name of TIMES) assertTime(name, filter[name]);
   if (filter.lane !== undefined) assertLane(filter.lane);
   if (filter.retrying !== undefined) assertBoolean(filter.retrying, "retrying");
+  if (filter.cleanUp !== undefined && !CLEAN_UP_STATES.includes(filter.cleanUp))
+    throw badOption("cleanUp", filter.cleanUp, "must be running, done or failed");
   const { state = LISTED_STATES } = filter;
   const states = [...new Set([state].flat())];
   for (const each of states) assertListedState(each);
@@ -63,10 +76,18 @@ export function containsText(text: string | undefined, part: string): boolean {
   return text?.toLowerCase().includes(part.toLowerCase()) === true;
 }
 
-/** Tests every condition except `state`, `id` and `payload`. */
+/** Tests every condition except `state`, `id`, `payload` and those of {@link matchesSteps}. */
 export function matches({ job, lastError }: Candidate, filter: JobFilter): boolean {
   const time = job.finishedAt ?? job.createdAt;
   const { name = job.name, lane = job.lane, retrying = job.isRetrying, since = time, until = time, error } = filter;
   if (name !== job.name || lane !== job.lane || retrying !== job.isRetrying) return false;
+  if (filter.cleanUp !== undefined && filter.cleanUp !== job.cleanUp) return false;
   return Number(since) <= time && time <= Number(until) && (error === undefined || containsText(lastError, error));
+}
+
+/** Tests `step` and `waitsFor`. */
+export function matchesSteps({ steps = [], limiter, state }: JobSummary, { step, waitsFor }: JobFilter): boolean {
+  if (step !== undefined && !steps.some(({ name }) => name === step)) return false;
+  if (waitsFor === undefined || limiter === waitsFor) return true;
+  return state !== "dead" && steps.some((each) => each.limiter === waitsFor || each.for?.includes(waitsFor));
 }

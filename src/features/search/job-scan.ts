@@ -13,10 +13,11 @@ import { cursorAfter, readScoredPage } from "../command/id-page.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import type { ListedState } from "../command/state-names.ts";
 import type { PageSource } from "../job/job-page.ts";
-import { checkFilter, containsText, type JobFilter, matches } from "./job-filter.ts";
+import { checkFilter, containsText, type JobFilter, matches, matchesSteps } from "./job-filter.ts";
 import { type JobSummary, readCandidate } from "./job-summary.ts";
 import type { LaneWalk } from "./lane-walk.ts";
 import { formatCursor, type Position, parseCursor } from "./search-cursor.ts";
+import { withCurrentSteps } from "./workflow-steps.ts";
 
 /** The queue to scan. */
 export interface ScanSource extends PageSource {
@@ -33,8 +34,8 @@ interface ScanOrder {
 const STEP_JOBS = 100;
 const STEP_PAYLOADS = 10;
 
-/** Payload bytes that cost as much of the budget as one job. */
-const BYTES_PER_UNIT = 16_384;
+/** Bytes of payloads or stored steps that cost as much of the budget as one job. */
+export const BYTES_PER_UNIT = 16_384;
 
 /** One pass over the jobs that match a filter. */
 export class JobScan {
@@ -109,7 +110,11 @@ export class JobScan {
       if (found === undefined || !states.includes(found.job.state) || !matches(found, this.#filter)) return [];
       return payload === undefined || containsText(await this.#payloadText(id), payload) ? [found.job] : [];
     };
-    return (await Promise.all(ids.map(select))).flat();
+    const found = (await Promise.all(ids.map(select))).flat();
+    if (this.#filter.step === undefined && this.#filter.waitsFor === undefined) return found;
+    const { jobs, bytes } = await withCurrentSteps(this.#source, found, Number.POSITIVE_INFINITY);
+    this.scanned += Math.floor(bytes / BYTES_PER_UNIT);
+    return jobs.filter((job) => matchesSteps(job, this.#filter));
   }
 
   async #payloadText(id: string): Promise<string | undefined> {

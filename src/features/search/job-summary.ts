@@ -9,7 +9,9 @@ import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 import { LISTED_STATES, type ListedState } from "../command/state-names.ts";
 import { aliasText } from "../deduplication/dedup-name.ts";
+import { type CleanUpState, cleanUpOf } from "../job/clean-up-state.ts";
 import { lastRun } from "../job/job-history.ts";
+import type { CurrentStep } from "../steps/current-steps.ts";
 
 /** A job without its data. Times are server milliseconds. */
 export interface JobSummary {
@@ -23,6 +25,19 @@ export interface JobSummary {
   readonly isRetrying: boolean;
   /** Present if it is scheduled because it sleeps or waits at a step. */
   readonly isSuspended?: true;
+  /** Present if it has started a step. */
+  readonly isWorkflow?: true;
+  /** Present if it was cancelled. It may still be running or cleaning up. */
+  readonly isCancelled?: true;
+  /** How far a workflow's clean-up is, if it has begun. */
+  readonly cleanUp?: CleanUpState;
+  /**
+   * Up to 20 steps that a workflow waits at, or else the step that ended last. Absent for a completed job, and once a
+   * page has read 4 MiB of stored steps.
+   */
+  readonly steps?: readonly CurrentStep[];
+  /** The `Limiter` that has rescheduled it outside a step. */
+  readonly limiter?: string;
   readonly jobId: string | undefined;
   readonly lane: string | undefined;
   /** The worker that runs it or ran it last. */
@@ -45,9 +60,10 @@ export interface Candidate {
   readonly lastError: string | undefined;
 }
 
-const FIELDS = "state name attempts priority alias group owner worker last_error started_at finished_at steps".split(
-  " ",
-);
+const FIELDS = [
+  ..."state name attempts priority alias group owner worker last_error started_at finished_at".split(" "),
+  ..."steps cancel clean_up limiter".split(" "),
+];
 
 const HEADLINE_MAX = 500;
 
@@ -65,7 +81,6 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
   const text = (field: string) => (row.has(field) ? textOf(row.get(field) ?? "") : undefined);
   const lastError = text("last_error");
   const errorCode = lastError === undefined ? undefined : CODE_LINE.exec(lastError)?.[1];
-  const isSuspended = state === "scheduled" && row.has("steps") && row.get("steps") === row.get("attempts");
   const job: JobSummary = {
     id,
     name: text("name") ?? NAME_DEFAULT,
@@ -73,7 +88,7 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
     attempts: Number(row.get("attempts") ?? 0),
     priority: Number(row.get("priority") ?? 0),
     isRetrying: lastError !== undefined && (state === "pending" || state === "scheduled"),
-    ...(isSuspended ? { isSuspended } : {}),
+    ...workflowFields(row, state),
     jobId: aliasText(row.get("alias") ?? ""),
     lane: text("group"),
     error: lastError?.slice(0, HEADLINE_MAX).split("\n", 1)[0],
@@ -83,6 +98,21 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
     ...lastRun(row),
   };
   return { job, lastError };
+}
+
+/** Each is absent unless it applies. */
+function workflowFields(row: ReadonlyMap<string, Bytes>, state: ListedState): Partial<JobSummary> {
+  const steps = row.get("steps");
+  const cleanUp = cleanUpOf(state, row.get("clean_up"));
+  const ofLastRun = `${row.get("attempts")} `;
+  const note = row.get("limiter");
+  return {
+    ...(state === "scheduled" && steps !== undefined && steps === row.get("attempts") && { isSuspended: true }),
+    ...(steps !== undefined && steps !== "messages" && { isWorkflow: true }),
+    ...(row.has("cancel") && { isCancelled: true }),
+    ...(cleanUp !== undefined && { cleanUp }),
+    ...(state === "scheduled" && note?.startsWith(ofLastRun) && { limiter: textOf(note.slice(ofLastRun.length)) }),
+  };
 }
 
 /** Adds the due time to a scheduled job. */

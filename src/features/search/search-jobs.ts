@@ -8,6 +8,7 @@ import type { JobFilter } from "./job-filter.ts";
 import { JobScan, type ScanSource } from "./job-scan.ts";
 import { type JobSummary, withDueTime } from "./job-summary.ts";
 import { walkLanesLazily } from "./lane-walk.ts";
+import { withCurrentSteps } from "./workflow-steps.ts";
 
 const BUDGET_DEFAULT = 2000;
 
@@ -20,7 +21,7 @@ export interface SearchOptions {
   readonly cursor?: string | undefined;
   /** The most jobs to return, 1 to 1000; default 100. */
   readonly limit?: number | undefined;
-  /** Jobs to examine, 1 to 100,000; default 2000. An empty lane and 16 KiB of payload each count as one job. */
+  /** Jobs to examine, 1 to 100,000; default 2000. An empty lane counts as one, as do 16 KiB of payload or steps. */
   readonly budget?: number | undefined;
   /** Which end of each state or lane to start from. Default `first`. */
   readonly from?: "first" | "last" | undefined;
@@ -48,6 +49,7 @@ export async function searchJobs(source: ScanSource, filter: JobFilter, options:
     found.push(...(await scan.step(limit - found.length, budget - scan.scanned)));
   }
   const keys = new QueueKeys(source.queue);
-  const jobs = await Promise.all(found.map((job) => withDueTime(source.engine, keys, job)));
+  const timed = await Promise.all(found.map((job) => withDueTime(source.engine, keys, job)));
+  const { jobs } = await withCurrentSteps(source, timed);
   return { jobs, cursor: scan.cursor, scanned: scan.scanned };
 }

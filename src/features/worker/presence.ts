@@ -1,7 +1,7 @@
 /**
  * Keeps a worker in the queue's worker list.
  *
- * Updates piggyback on a TURN, at most once per heartbeat. A worker that stops claiming unregisters once.
+ * Updates piggyback on a TURN, at most once per heartbeat. A worker that closes unregisters once.
  */
 
 import type { Clock } from "../../core/engine/ports.ts";
@@ -56,16 +56,22 @@ export class Presence {
    * Appends an update to a TURN if one is due, and returns whether it did.
    *
    * @param concurrency 0 unregisters the worker.
-   * @param isPoolFull whether only its pool keeps the worker from taking another job.
+   * @param obstacle what keeps the worker from taking another job, if it is its own `pause()` or only its pool.
    */
-  appendTo(args: Bytes[], concurrency: number, active: number, isPoolFull = false): boolean {
+  appendTo(args: Bytes[], concurrency: number, active: number, obstacle?: "pause" | "pool"): boolean {
     const leaves = concurrency === 0;
     if (leaves ? !this.#isListed : !this.isDue(1)) return false;
     const { clock, pollMs, names } = this.#options;
     const heartbeatMs = Math.max(this.#options.heartbeatMs, Math.ceil(pollMs() / 2));
     this.#listedHeartbeatMs = heartbeatMs;
     this.#startedAt ??= clock.now();
-    const details = { active, startedAt: this.#startedAt, version: PACKAGE_VERSION, ...(isPoolFull && { isPoolFull }) };
+    const details = {
+      active,
+      startedAt: this.#startedAt,
+      version: PACKAGE_VERSION,
+      ...(obstacle === "pool" && { isPoolFull: true as const }),
+      ...(obstacle === "pause" && { isPausedLocally: true as const }),
+    };
     args.push(...presenceArguments({ beatMs: heartbeatMs, concurrency, names: names(), details }));
     this.#updatedAt = clock.now();
     this.#isListed = !leaves;

@@ -44,7 +44,7 @@ import { HandlerRunner } from "./handler/handler-runner.ts";
 import type { HandlerTable } from "./handler/handler-table.ts";
 import { warnOfUnread } from "./handler/unread-messages.ts";
 import { LeaseKeeper } from "./lease/lease-keeper.ts";
-import { type PoisonHook, PoisonReporter } from "./lease/poison-reporter.ts";
+import { diesOfCrashes, type PoisonHook, PoisonReporter } from "./lease/poison-reporter.ts";
 import { StalledJobSweeper } from "./lease/stalled-job-sweeper.ts";
 import { SharedModeRepairer } from "./shared-mode/shared-mode-repairer.ts";
 import { WorkerCommands } from "./worker-commands.ts";
@@ -93,6 +93,7 @@ export class WorkerParts {
   readonly adder: ChildAdder;
   readonly longRuns: LongRunWatch<Attempt>;
   readonly poison: PoisonReporter | undefined;
+  readonly #olderWorkers: OlderWorkerWatch;
   readonly #options: WorkerPartsOptions;
   readonly #engine: Engine;
   readonly #ports: Ports;
@@ -111,6 +112,7 @@ export class WorkerParts {
     this.tracker = new HandlerTracker(engine.ports, options.workerId);
     this.#attachHost();
     const keys = new QueueKeys(name);
+    this.#olderWorkers = new OlderWorkerWatch(engine, keys, settings.logger);
     const prefetchSizer = new PrefetchSizer(settings.prefetchMax);
     this.stats = new StatsRecorder(engine, keys.base, settings.logger);
     this.longRuns = this.#createLongRunWatch();
@@ -152,9 +154,9 @@ export class WorkerParts {
       outage: this.outage,
       wake: this.wake,
       pace: this.pace,
-      onStart: this.#createStarter(keys),
+      onStart: this.#createStarter(),
       sweepInstead: () => this.sweeper.sweepIfDue(),
-      onAcknowledged: (attempt, verdict) => this.#reporter.acknowledged(attempt, verdict, this.stats),
+      onAcknowledged: (attempt, verdict) => this.#acknowledged(attempt, verdict),
       onSuperseded: (attempt) => this.#loseLease(attempt, "the job was claimed again"),
       onIdle: () => this.#reporter.events.emit("drained"),
     });
@@ -173,11 +175,15 @@ export class WorkerParts {
     new NamedQueues(this.#engine).note(this.#options.queue);
   }
 
-  #createStarter(keys: QueueKeys): (attempt: Attempt) => void {
-    const olderWorkers = new OlderWorkerWatch(this.#engine, keys, this.#settings.logger);
+  #acknowledged(attempt: Attempt, verdict: string | undefined): void {
+    this.#reporter.acknowledged(attempt, verdict, this.stats);
+    if (diesOfCrashes(attempt)) this.poison?.report([attempt.id]);
+  }
+
+  #createStarter(): (attempt: Attempt) => void {
     return (attempt) => {
       this.longRuns.noteStart();
-      if (attempt.claimed.lane !== "") olderWorkers.check();
+      if (attempt.claimed.lane !== "") this.#olderWorkers.noteLane();
       // Protocol 3 clients retry cancelled jobs.
       const isRetried = this.repairer !== undefined && attempt.claimed.token > 1;
       if (isRetried || this.leases.mayHaveMissedCancel(attempt)) void this.#startUnlessCancelled(attempt);
@@ -273,12 +279,18 @@ export class WorkerParts {
       childrenOf: (attempt) => new AttemptChildren(family, attempt),
       stepHostOf: (attempt, overrides) => {
         const onOpen = () => this.loop.expectSteps();
-        return new AttemptSteps({ ...family, settings: this.#settings, schemas, runner, onOpen }, attempt, overrides);
+        const onUndo = () => this.#olderWorkers.noteUndo();
+        const source = { ...family, settings: this.#settings, schemas, runner, onOpen, onUndo };
+        return new AttemptSteps(source, attempt, overrides);
       },
       allowsSteps: !isSharedMode(this.#engine),
       onUnread: (attempt) => warnOfUnread(this.#engine, this.#options.queue, attempt, this.#reporter.log),
       isBatchDone: ({ id }) => isBatchDone(this.#engine, this.#options.queue, id),
-      onSettled: (attempt) => this.loop.settle(attempt),
+      onSettled: (attempt) => {
+        if (diesOfCrashes(attempt) && this.poison !== undefined)
+          attempt.retention ??= new RetentionPolicy({ completed: undefined, dead: this.#keepStalled() });
+        this.loop.settle(attempt);
+      },
       onDropped: (attempt) => this.loop.drop(attempt),
     });
     return runner;
@@ -357,6 +369,7 @@ export class WorkerParts {
   #createPoisonReporter(hook: PoisonHook, jobs: Jobs, actions: WorkerCommands): PoisonReporter {
     const { codec, resultBytesMax, logger } = this.#settings;
     return new PoisonReporter({
+      crashLimit: this.#settings.crashLimit,
       hook,
       jobs,
       queue: this.#options.queue,
@@ -437,7 +450,7 @@ export class WorkerParts {
     });
   }
 
-  /** Retention for swept jobs, extended so that `onPoison` can read them. */
+  /** Retention for jobs at the crash limit, extended so that `onPoison` can read them. */
   #keepStalled(): Keep {
     const { keepDead, onPoison } = this.#settings;
     return keepDead.count === 0 && onPoison !== undefined ? { count: KEEP_ALL, ms: POISON_KEPT_MS } : keepDead;

@@ -1,5 +1,6 @@
 /** Redacts error messages and log lines. They often quote payload values, and have no fields to select. */
 
+import { activityText } from "../../features/search/activity-text.ts";
 import type { JobError, JobSummary } from "../../index.ts";
 import type { DashboardOptions } from "./options.ts";
 
@@ -8,6 +9,9 @@ const CLASS_NAME = /^\w*(?:Error|Exception)(?:: |$)/;
 const ERROR_CODE = /^(?:[A-Z_]+|\d{1,3})$/;
 const STACK_FRAME =
   /^at (?:[\w$.<>#[\] ]+ \()?(?:node:[\w/]+|\S+\.[cm]?[jt]sx?):\d+:\d+\)?$|^at [\w<>]+ \(\S+\.py:\d+\)$/;
+
+/** A row of a list. `activity` says what a workflow is doing. */
+export type ShownJob = JobSummary & { readonly activity: string | undefined };
 
 /** Applies the `redactText` option. */
 export class TextRedactor {
@@ -34,9 +38,9 @@ export class TextRedactor {
   }
 
   /** A redacted message shows the error's code, which is all that tells its causes apart. */
-  summary({ errorCode = "", ...job }: JobSummary): JobSummary {
+  summary({ errorCode = "", ...job }: JobSummary): ShownJob {
     const code = this.isActive && ERROR_CODE.test(errorCode) ? ` (code ${errorCode})` : "";
-    return { ...job, error: job.error && this.errorText(job.error) + code };
+    return { ...job, error: job.error && this.errorText(job.error) + code, activity: activityText(job, false) };
   }
 
   error(error: JobError): JobError {

@@ -41,11 +41,15 @@ export function tally(s: Server, base: Bytes, which: Bytes, count: number): void
   if (s.increment(minutes, minute, count) === count) dropOld(s, minutes, minute);
 }
 
+/** Positions in the fields that {@link tallyDeathCauses} reads. */
+const CANCEL = 0;
+const CLEAN_UP = 1;
+
 /** Counts a job that is about to die in the subsets of `failed` to which it belongs. @cold */
 export function tallyDeathCauses(s: Server, base: Bytes, row: Bytes): void {
   const fields = readFields(s, row, ["cancel", "clean_up"]);
-  if (fields[0] !== false) tally(s, base, "cancelled", 1);
-  if (fields[1] !== false && fields[1] !== "done") tally(s, base, "failed_clean_ups", 1);
+  if (fields[CANCEL] !== false) tally(s, base, "cancelled", 1);
+  if (fields[CLEAN_UP] !== false && fields[CLEAN_UP] !== "done") tally(s, base, "failed_clean_ups", 1);
 }
 
 /** Positions in the fields that {@link sampleMinutes} reads. */

@@ -316,7 +316,7 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       const { id } = await queue.add("order", {});
       await eventually(() => count("scheduled")).toBe(1);
       await open("jobs", { state: "scheduled" });
-      await see("Suspended workflow");
+      for (const text of ['step "nap" sleeps', "Workflows by step"]) await see(text);
       await press("Remove all");
       for (const text of ["This skips 1 suspended workflow", "Remove 0 jobs?"]) await see(text);
       await open("job", { id });
@@ -330,6 +330,30 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       await submit("Retry from step");
       await see(", 2 ]");
       expect(await page.locator("body img, body script").count()).toBe(0);
+      if (kind === "embedded") await expectAccessible(page);
+    });
+
+    it("forces a workflow to stop, skips it in a bulk retry, and repeats its clean-up", async () => {
+      const { page, open, see, press, submit, queue, connection, own, count } = await setup();
+      const workflow: Handler = async (_, { step }) => {
+        await step.run("charge", () => 1, { undo() {} });
+        await step.wait("review");
+      };
+      own(new Worker(NAME, workflow, { connection })).on("failed", () => {});
+      const { id } = await queue.add("order", {});
+      await eventually(() => count("scheduled")).toBe(1);
+      await open("job", { id });
+      await press("Force cancel");
+      await submit("Force cancel");
+      await see("Clean-up failed");
+      await open("jobs", { state: "dead", cleanUp: "failed" });
+      await press("Retry all matching");
+      await press("Retry 1 job");
+      await see("Skipped 1 job");
+      await press("Close");
+      await open("job", { id });
+      await press("Retry clean-up");
+      for (const text of ["Cleaned up", "Undo charge"]) await see(text);
       if (kind === "embedded") await expectAccessible(page);
     });
 

@@ -109,9 +109,9 @@ describe("a queue", () => {
       },
     ]);
     await worker.pause();
-    await until(async () => (await queue.workers()).length === 0);
+    await until(async () => (await queue.workers())[0]?.isPaused === true);
     worker.resume();
-    await until(async () => (await queue.workers()).length === 1);
+    await until(async () => (await queue.workers())[0]?.isPaused === false);
     await worker.close();
     expect(await queue.workers()).toEqual([]);
   });

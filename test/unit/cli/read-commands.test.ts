@@ -20,6 +20,8 @@ describe("counts", () => {
     expect(json).toEqual({
       queue: "mail",
       isPaused: true,
+      cancelledTotal: 0,
+      failedCleanUpTotal: 0,
       counts: { pending: 0, lanes: 0, active: 0, schedule: 1, awaiting: 0, dead: 1, completed: 0, failed: 1 },
     });
   });

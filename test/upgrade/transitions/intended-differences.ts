@@ -61,6 +61,12 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
       ({ name, changed }) =>
         name.startsWith("job:") && changed.every((field) => field === "ready_at" || field === "wait_until"),
     ),
+  "A job that returns to its lane does not reset the lane's age": ({ outcomes, stored }) =>
+    outcomes.length === 0 &&
+    stored.every(
+      ({ name, changed, released, current }) =>
+        name === "gindex:ages" && changed.every((lane) => Number(current[lane]) < Number(released[lane])),
+    ),
   "A retry does not go forward over a workflow's clean-up": (difference) =>
     ["REPROCESS", "REVIVE", "FEDIT", "SREWIND"].includes(difference.command) && workflows(difference).length > 0,
 };

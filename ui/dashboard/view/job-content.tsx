@@ -25,7 +25,7 @@ function highlighted(json: string) {
 }
 
 /** With `step`, shows that step's result. */
-export function Content({ state, ...input }: Input<"content"> & { state: string }) {
+export function Content({ state, isWorkflow, ...input }: Input<"content"> & { state: string; isWorkflow?: boolean }) {
   const { queue, id, field } = input;
   const [force, setForce] = useState(false);
   const isPolled = field === "progress" && !force;
@@ -58,7 +58,17 @@ export function Content({ state, ...input }: Input<"content"> & { state: string 
         </a>
       )}
       {isEditable && (
-        <Action opens={<EditJobForm queue={queue} id={id} text={preview.text} retry={state === "dead"} />}>
+        <Action
+          opens={
+            <EditJobForm
+              queue={queue}
+              id={id}
+              text={preview.text}
+              retry={state === "dead"}
+              hasResults={isWorkflow && state !== "completed"}
+            />
+          }
+        >
           {state === "dead" ? "Edit and retry" : "Edit"}
         </Action>
       )}

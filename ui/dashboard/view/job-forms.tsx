@@ -1,6 +1,6 @@
 /** The forms that add a job and edit its payload. */
 
-import { perform } from "../api.ts";
+import { perform, useRead } from "../api.ts";
 import { Field, FormDialog } from "../dialog.tsx";
 import { go, href, type Params } from "../route.ts";
 
@@ -42,15 +42,58 @@ export function AddJobForm({ queue }: { queue: string }) {
   );
 }
 
-export function EditJobForm({ text, ...job }: { queue: string; id: string; text: string; retry: boolean }) {
+const KEEP = "{keep}";
+
+/** Asks what becomes of a workflow's stored results. Step names cannot have braces, so `KEEP` is not one. */
+function ResultsField({ retry, ...job }: { queue: string; id: string; retry: boolean }) {
+  const rows = useRead("steps", { ...job, offset: 0 }, 0).data?.rows ?? [];
+  const steps = retry ? rows.filter(({ kind }) => kind !== "undo" && kind !== "children" && kind !== "restart") : [];
+  return (
+    <>
+      <label class="field full">
+        Stored step results
+        <select name="results" required>
+          <option value="">Choose…</option>
+          {steps.map(({ name }) => (
+            <option key={name} value={name}>
+              Rerun from {name}
+            </option>
+          ))}
+          <option value={KEEP}>Keep them, although they came from the old payload</option>
+        </select>
+      </label>
+      {retry && (
+        <p class="full muted">
+          The chosen step and those that started after it ended run again, so their side effects are repeated. Earlier
+          and parallel steps keep their results.
+        </p>
+      )}
+    </>
+  );
+}
+
+export function EditJobForm({
+  text,
+  hasResults,
+  ...job
+}: {
+  queue: string;
+  id: string;
+  text: string;
+  retry: boolean;
+  hasResults?: boolean;
+}) {
+  const run = ({ payload = "", results }: Params) =>
+    perform("editJob", { ...job, payload, ...(results === KEEP ? { keepResults: true } : { fromStep: results }) });
   return (
     <FormDialog
       title="Edit the payload"
       submit={job.retry ? "Save and retry" : "Save"}
       done="The payload was saved."
-      run={({ payload = "" }) => perform("editJob", { ...job, payload })}
+      run={run}
     >
       <PayloadField text={text} />
+      {hasResults && <ResultsField {...job} />}
     </FormDialog>
   );
 }

@@ -13,8 +13,18 @@ const TEXT_FIELDS = {
   name: "Name is",
   lane: "Lane is",
   id: "ID is",
+  step: "Step is",
+  waitsFor: "Waits for",
 };
-const LABELS = { ...TEXT_FIELDS, cause: "Cause is", since: "From", until: "Until", retrying: "Retrying" };
+const LABELS = {
+  ...TEXT_FIELDS,
+  cause: "Cause is",
+  since: "From",
+  until: "Until",
+  retrying: "Retrying",
+  cleanUp: "Clean-up",
+};
+const CLEAN_UPS = ["running", "done", "failed"] as const;
 
 export function filterOf({
   id,
@@ -26,6 +36,9 @@ export function filterOf({
   since,
   until,
   retrying,
+  step,
+  waitsFor,
+  cleanUp,
 }: Params): Omit<Input<"jobs">, "queue"> {
   return {
     id,
@@ -37,12 +50,16 @@ export function filterOf({
     since: since ? Number(since) : undefined,
     until: until ? Number(until) : undefined,
     retrying: retrying ? true : undefined,
+    step,
+    waitsFor,
+    cleanUp: CLEAN_UPS.find((one) => one === cleanUp),
   };
 }
 
 function onSubmit(event: Event): void {
-  const { field = "", text, since, until, retrying } = submitted(event);
+  const { field = "", text, since, until, retrying, cleanUp } = submitted(event);
   const changes: Params = retrying ? { retrying } : {};
+  if (cleanUp) Object.assign(changes, { cleanUp, state: cleanUp === "running" ? "all" : "dead" });
   // A pasted job ID needs neither a field nor a state.
   if (text && (field === "id" || isJobId(text.trim()))) Object.assign(changes, { id: text.trim(), state: "all" });
   else if (text) changes[field] = text;
@@ -80,6 +97,15 @@ export function JobSearch({ params }: { params: Params }) {
         <div class="fields">
           <Field label="From" name="since" type="datetime-local" />
           <Field label="Until" name="until" type="datetime-local" />
+          <label class="field">
+            Clean-up
+            <select name="cleanUp">
+              <option value="">Any</option>
+              {CLEAN_UPS.map((one) => (
+                <option key={one}>{one}</option>
+              ))}
+            </select>
+          </label>
           <label class="row">
             <input type="checkbox" name="retrying" value="only" />
             Only jobs waiting for a retry

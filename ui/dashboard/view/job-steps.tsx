@@ -21,16 +21,7 @@ interface Place {
 type StepProps = Place & { step: Step; state: string };
 
 const FILTERS: Record<Filter, string> = { all: "All", waiting: "Waiting", failures: "With failures" };
-const WAITS = {
-  run: "Retrying",
-  sleep: "Sleeping",
-  wait: "Waiting",
-  call: "Waiting",
-  undo: "Retrying",
-  children: "Waiting",
-  race: "Waiting",
-  restart: "Waiting",
-};
+const WAITS: Partial<Record<Step["kind"], string>> = { run: "Retrying", undo: "Retrying", sleep: "Sleeping" };
 const ENDS = {
   completed: ["Completed", "good"],
   timed_out: ["Timed out", "warn"],
@@ -43,14 +34,34 @@ const isFinished = (state: string) => state === "dead" || state === "completed";
 const isPartial = ({ counts, rows }: Page) => counts.all > rows.length;
 
 function statusOf({ step, state }: StepProps): readonly [label: string, tone: string] {
+  if (step.state === "completed" && step.kind === "undo") return ["Undone", "good"];
   if (step.state !== "waiting") return ENDS[step.state];
   // The handler ended without it, as after a race that it lost.
-  return isFinished(state) ? ["Unfinished", ""] : [WAITS[step.kind], "warn"];
+  if (isFinished(state)) return ["Unfinished", ""];
+  // A step with an undo is stored when it starts.
+  if (isFunction(step) && step.dueAt === undefined) return ["Started", "active"];
+  return [WAITS[step.kind] ?? "Waiting", "warn"];
+}
+
+const isFunction = ({ kind }: Step) => kind === "run" || kind === "undo";
+
+/** Whether the handler named it, so that a retry can start from it. */
+const isNamed = ({ kind }: Step) => kind !== "undo" && kind !== "children" && kind !== "restart";
+
+function titleOf({ name, kind }: Step): string {
+  if (kind === "children") return "Wait for children";
+  return kind === "undo" ? `Undo ${name}` : kind === "restart" ? "Restart" : name;
 }
 
 /** What the step waits for, or what ended it. */
-function Subject({ step: { kind, dueAt, child, message, for: names = [] }, state }: StepProps) {
+function Subject({ step: { kind, dueAt, child, message, winner, for: names = [] }, state }: StepProps) {
   const due = dueAt !== undefined && !isFinished(state) && <Time at={dueAt} />;
+  if (winner !== undefined)
+    return (
+      <p class="muted">
+        Won by <code>{winner}</code>.
+      </p>
+    );
   if (message !== undefined)
     return (
       <p class="muted">
@@ -75,7 +86,7 @@ function Subject({ step: { kind, dueAt, child, message, for: names = [] }, state
     );
   return due ? (
     <p class="muted">
-      {kind === "run" ? "Next attempt" : "Ends"} {due}.
+      {kind === "run" || kind === "undo" ? "Next attempt" : "Ends"} {due}.
     </p>
   ) : null;
 }
@@ -123,12 +134,12 @@ function Result({ queue, id, step: { name, excerpt, resultBytes = 0, finishedAt 
 function StepAction({ queue, id, step, state }: StepProps) {
   const target = { queue, id, step: step.name };
   if (state === "dead" || state === "completed")
-    return (
+    return isNamed(step) ? (
       <Action class="small" opens={<RetryFromStepForm {...target} state={state} />}>
         Retry from here
       </Action>
-    );
-  if (step.state !== "waiting" || step.kind === "call") return null;
+    ) : null;
+  if (step.state !== "waiting") return null;
   if (step.kind === "wait")
     return (
       <Action class="small primary" opens={<SendForm queue={queue} id={id} names={step.for ?? []} />}>
@@ -136,7 +147,7 @@ function StepAction({ queue, id, step, state }: StepProps) {
       </Action>
     );
   const label = step.kind === "sleep" ? "End sleep" : "End backoff";
-  return state === "scheduled" ? (
+  return state === "scheduled" && (step.kind === "sleep" || isFunction(step)) ? (
     <Action class="small" opens={<EndSleepForm {...target} label={label} />}>
       {label}
     </Action>
@@ -145,7 +156,7 @@ function StepAction({ queue, id, step, state }: StepProps) {
 
 function StepMoment(props: StepProps) {
   const { step } = props;
-  const { name, kind, attempts, startedAt, finishedAt } = step;
+  const { kind, attempts, startedAt, finishedAt } = step;
   const [label, tone] = statusOf(props);
   const details = [
     kind,
@@ -156,7 +167,7 @@ function StepMoment(props: StepProps) {
     <li class={`moment ${tone}`}>
       <div class="row">
         <div class="row grow">
-          <strong>{name}</strong>
+          <strong>{titleOf(step)}</strong>
           <Badge>{label}</Badge>
           <small>
             {details.map((detail) => detail && `${detail} · `)}
@@ -167,7 +178,7 @@ function StepMoment(props: StepProps) {
       </div>
       <Failures {...step} />
       <Subject {...props} />
-      {step.resultBytes !== undefined && <Result {...props} />}
+      {step.resultBytes !== undefined && isNamed(step) && <Result {...props} />}
     </li>
   );
 }
@@ -226,7 +237,7 @@ function StepList({ page, only, ...place }: Place & { page: Page; only: Filter }
       ) : (
         <ol class="timeline">
           {rows.map((step) => (
-            <StepMoment key={step.name} {...place} step={step} state={state} />
+            <StepMoment key={`${step.kind} ${step.name}`} {...place} step={step} state={state} />
           ))}
           {isRunning && (
             <li class="moment active">

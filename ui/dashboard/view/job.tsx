@@ -1,7 +1,7 @@
 /** One job: why it is in its state, its data and its history. */
 
 import { useState } from "preact/hooks";
-import { Card, ExplainState, Heading, Notice } from "../../component/surfaces.tsx";
+import { Badge, Card, ExplainState, Heading, Notice } from "../../component/surfaces.tsx";
 import { type Input, type Output, perform, useRead } from "../api.ts";
 import { Action, FormDialog } from "../dialog.tsx";
 import { dateTime, optionalDuration } from "../format.ts";
@@ -33,14 +33,25 @@ const REMEDIES: [kinds: RegExp, view: string, label: string][] = [
   [/^dead$/, "failures", "View all failures"],
 ];
 
-const isSuspended = ({ reasons }: Job) => reasons.some(({ kind }) => kind === "steps");
+/** A workflow that waits for a retry or a limiter outside its steps has a delay instead. */
+const isSuspended = ({ state, reasons }: Job) =>
+  state === "scheduled" &&
+  reasons.some(({ kind }) => kind === "steps") &&
+  !reasons.some(({ kind }) => kind === "delayed");
 
-function Actions({ job, ...place }: Place & { job: Job }) {
-  const { state, hasChildren, hasParents, isWorkflow, diedOfChild } = job;
-  // A plain retry of a workflow also retries the jobs that its failed steps called.
-  const isParent = hasChildren && (!isWorkflow || diedOfChild);
-  const isInFlow = isParent || hasParents;
-  const canCancel = state === "active" || (isWorkflow && state !== "dead" && state !== "completed");
+const CLEAN_UPS = {
+  running: ["Cleaning up", "warn"],
+  done: ["Cleaned up", "good"],
+  failed: ["Clean-up failed", "bad"],
+} as const;
+
+function headlineOf(job: Job): string {
+  if (job.cleanUp === "failed") return "This workflow may have left work behind";
+  if (job.cleanUp === "running") return "This workflow is cleaning up";
+  return isSuspended(job) ? "This workflow is suspended" : (HEADLINES[job.state] ?? "Why this job is not running");
+}
+
+function CancelActions({ isWorkflow, ...place }: Place & { isWorkflow: boolean }) {
   const run = (change: Input<"changeJob">["change"]) => () => perform("changeJob", { ...place, change });
   const cancel = (
     <FormDialog danger title="Cancel 1 job?" submit="Cancel job" done="Cancellation was requested." run={run("cancel")}>
@@ -49,6 +60,40 @@ function Actions({ job, ...place }: Place & { job: Job }) {
         : "Its handler is asked to stop, and the job is not retried."}
     </FormDialog>
   );
+  const force = (
+    <FormDialog
+      danger
+      title="Force 1 job to stop?"
+      submit="Force cancel"
+      done="The job was stopped."
+      run={run("forceCancel")}
+    >
+      It is dead at once, and none of its code runs: no undo, and no catch or finally block. Its steps stay stored, so
+      you can run its undos later with Retry clean-up.
+    </FormDialog>
+  );
+  return (
+    <>
+      {isWorkflow && (
+        <Action class="danger" opens={force}>
+          Force cancel
+        </Action>
+      )}
+      <Action class="danger" opens={cancel}>
+        Cancel job
+      </Action>
+    </>
+  );
+}
+
+function Actions({ job, ...place }: Place & { job: Job }) {
+  const { state, hasChildren, hasParents, isWorkflow, diedOfChild } = job;
+  // A plain retry of a workflow also retries the jobs that its failed steps called.
+  const isParent = hasChildren && (!isWorkflow || diedOfChild);
+  const isInFlow = isParent || hasParents;
+  const canCancel = state === "active" || (isWorkflow && state !== "dead" && state !== "completed");
+  const canRetry = state === "dead" && job.cleanUp !== "failed";
+  const run = (change: Input<"changeJob">["change"]) => () => perform("changeJob", { ...place, change });
   const remove = (
     <FormDialog danger title="Remove 1 job?" submit="Remove job" done="The job was removed." run={run("remove")}>
       It is deleted permanently, with its payload and logs.
@@ -79,18 +124,19 @@ function Actions({ job, ...place }: Place & { job: Job }) {
           Remove
         </Action>
       )}
-      {canCancel && (
-        <Action class="danger" opens={cancel}>
-          Cancel job
+      {canCancel && <CancelActions {...place} isWorkflow={isWorkflow} />}
+      {job.cleanUp === "failed" && (
+        <Action class="primary" run={run("retryCleanUp")} done="The clean-up was requeued.">
+          Retry clean-up
         </Action>
       )}
-      {state === "dead" && isParent && <Action opens={retryAlone}>Retry alone</Action>}
-      {state === "dead" && (
+      {canRetry && isParent && <Action opens={retryAlone}>Retry alone</Action>}
+      {canRetry && (
         <Action class={isInFlow ? "" : "primary"} run={run("retry")} done="The job was requeued.">
           Retry
         </Action>
       )}
-      {state === "dead" && isInFlow && (
+      {canRetry && isInFlow && (
         <Action class="primary" run={run("retryFlow")} done="The flow's dead jobs were requeued.">
           Retry flow
         </Action>
@@ -107,14 +153,13 @@ function Actions({ job, ...place }: Place & { job: Job }) {
 
 function Explanation({ queue, job }: { queue: string; job: Job }) {
   const { state, reasons, failedChild } = job;
-  const headline = isSuspended(job) ? "This workflow is suspended" : HEADLINES[state];
   const links = REMEDIES.filter(([kinds]) => reasons.some(({ kind }) => kinds.test(kind))).map(([, view, label]) => (
     <a key={view} class="button" href={href(view, { queue })}>
       {label}
     </a>
   ));
   return (
-    <Notice tone={state} title={headline ?? "Why this job is not running"} tools={links}>
+    <Notice tone={state} title={headlineOf(job)} tools={links}>
       {reasons.map(({ kind, text, blockers }) => (
         <p key={kind} class="row">
           {text}
@@ -196,6 +241,8 @@ export function JobPage(place: Place) {
           <>
             <Heading title={job.details?.name || id} tools={job.details && <Actions {...place} job={job} />}>
               <StateBadge state={job.state} />
+              {job.isCancelled && <Badge tone="awaiting_children">Cancelled</Badge>}
+              {job.cleanUp && <Badge tone={CLEAN_UPS[job.cleanUp][1]}>{CLEAN_UPS[job.cleanUp][0]}</Badge>}
             </Heading>
             {job.state !== "completed" && <Explanation queue={queue} job={job} />}
             {job.state === "absent" && <RetentionHint queue={queue} />}
@@ -204,7 +251,7 @@ export function JobPage(place: Place) {
               <div class="split">
                 <div class="stack">
                   {job.hasJournal && <Steps {...place} pollMs={pollMs} onPollMs={setPollMs} />}
-                  <Content {...place} field="payload" state={job.state} />
+                  <Content {...place} field="payload" state={job.state} isWorkflow={job.isWorkflow} />
                   {job.state === "completed" && (
                     <Content {...place} key={job.details.attempts} field="result" state={job.state} />
                   )}

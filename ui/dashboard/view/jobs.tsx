@@ -12,6 +12,7 @@ import { JobLink, Loaded, Pager, Stat, StateBadge, Time } from "../parts.tsx";
 import { hrefWith, useView } from "../route.ts";
 import { filterOf, JobSearch } from "./job-search.tsx";
 import { NotKeptNotice } from "./retention.tsx";
+import { StepCounts } from "./step-counts.tsx";
 
 type Job = Output<"jobs">["jobs"][number];
 type Filter = Input<"jobs">;
@@ -145,7 +146,8 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
   ) : (
     <Empty title={state ? "No jobs in this state" : "No jobs"}>{state && MEANINGS[state]}</Empty>
   );
-  return (
+  const hasWorkflows = state !== "dead" && state !== "completed" && jobs.some((job) => job.isWorkflow);
+  const list = (
     <Card title={state ? STATES[state] : "All states"} tools={tools}>
       <Loaded of={reading} label={scanned > 0 ? `Searched ${number(scanned)} jobs…` : undefined}>
         {(page) => (
@@ -161,6 +163,12 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
         )}
       </Loaded>
     </Card>
+  );
+  return (
+    <>
+      {hasWorkflows && !isFiltered && <StepCounts queue={filter.queue} />}
+      {list}
+    </>
   );
 }
 

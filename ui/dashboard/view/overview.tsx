@@ -49,6 +49,11 @@ export function ConcernBadge({ name, concern, counts }: Pick<Summary, "name" | "
   return <Badge tone={CONCERNS[concern].tone}>{CONCERNS[concern].label}</Badge>;
 }
 
+function concernLink({ name: queue, concern }: Summary): string {
+  if (concern === "clean-up") return href("jobs", { queue, state: "dead", cleanUp: "failed" });
+  return href(concern === "failing" ? "failures" : "jobs", { queue });
+}
+
 /** A second click returns to the order by name. */
 function SortLink({ state }: { state: State }) {
   const isCurrent = useView().params["sort"] === state;
@@ -131,7 +136,7 @@ function Attention({ alerts, alertCount, errors }: Data) {
           </Notice>
         ))}
         {alerts.map((queue) => (
-          <a key={queue.name} href={href(queue.concern === "failing" ? "failures" : "jobs", { queue: queue.name })}>
+          <a key={queue.name} href={concernLink(queue)}>
             <Notice tone={CONCERNS[queue.concern].tone} title={queue.name}>
               {CONCERNS[queue.concern].text(queue)}
             </Notice>
@@ -193,7 +198,7 @@ export function Overview({ overview }: { overview: Reading<Data> }) {
                 series={[
                   ["Completed", "good", (point) => point.completed],
                   ["Dead", "bad", (point) => point.dead],
-                  ["Cancelled", "awaiting_children", (point) => point.cancelled],
+                  ["Cancelled", "pending", (point) => point.cancelled],
                 ]}
               />
               <Chart

@@ -54,13 +54,16 @@ export function Workers({ queue }: { queue?: string }) {
               ["Last seen", (row) => <Time at={row.askedAt} />],
               !viewer.value.isReadOnly && [
                 "Actions",
-                (row) => (
-                  <PauseAction
-                    subject="worker"
-                    isPaused={row.isPaused}
-                    run={(change) => perform("changeWorker", { queue: row.queue, id: row.id, change })}
-                  />
-                ),
+                (row) =>
+                  row.isPausedLocally ? (
+                    "Paused by its own code"
+                  ) : (
+                    <PauseAction
+                      subject="worker"
+                      isPaused={row.isPaused}
+                      run={(change) => perform("changeWorker", { queue: row.queue, id: row.id, change })}
+                    />
+                  ),
                 "number",
               ],
             ]}

@@ -14,7 +14,7 @@ import type { RequestTimes } from "./request-times.ts";
 import type { TurnChannel } from "./turn-channel.ts";
 import type { WakeKeeper } from "./wake-keeper.ts";
 
-/** Heartbeat intervals between a busy worker's presence updates: half the presence timeout. */
+/** Heartbeat intervals between a busy or paused worker's presence updates: half the presence timeout. */
 const BUSY_HEARTBEATS = 5;
 
 /** Dependencies of {@link IdlePoller}. */
@@ -45,10 +45,10 @@ export class IdlePoller {
   /** Polls if a slot is free and the polling interval has passed. Returns the ms until the next check. */
   onHeartbeat(heartbeatMs: number): number {
     const { state, channel, budget, presence, wake } = this.#options;
-    if (state.isPausedLocally || channel.isBusy) return heartbeatMs;
+    if (state.isLeaving || channel.isBusy) return heartbeatMs;
     // A worker that was paused remotely learns from a reply that it has been resumed.
-    if (state.isPausedRemotely) wake.requestTurn();
-    else if (budget.hasFreeSlot) return this.#pollIfDue(heartbeatMs);
+    if (state.isPausedRemotely && !state.isPausedLocally) wake.requestTurn();
+    else if (budget.hasFreeSlot && !state.isPausedLocally) return this.#pollIfDue(heartbeatMs);
     else if (presence.isDue(BUSY_HEARTBEATS)) wake.requestTurn();
     return heartbeatMs;
   }

@@ -20,6 +20,8 @@ const NEXT_STATE: Readonly<Record<State, Partial<Record<LoopEvent, State>>>> = {
 export class LoopState {
   readonly #remotePause: RemotePause;
   #state: State = "new";
+  /** Whether the worker is closing, and so leaves the worker list. */
+  isLeaving = false;
 
   constructor(remotePause: RemotePause) {
     this.#remotePause = remotePause;

@@ -165,8 +165,9 @@ export class TurnChannel {
 
   #appendPresence(args: Bytes[], { lacksPoolSlot }: ClaimRequest): boolean {
     const { presence, state, budget, held } = this.#options;
-    const concurrency = state.isPausedLocally ? 0 : budget.concurrency;
-    return presence.appendTo(args, concurrency, held.running, lacksPoolSlot && budget.isPoolFull);
+    const concurrency = state.isLeaving ? 0 : budget.concurrency;
+    const obstacle = state.isPausedLocally ? "pause" : lacksPoolSlot && budget.isPoolFull ? "pool" : undefined;
+    return presence.appendTo(args, concurrency, held.running, obstacle);
   }
 
   /** The letters are those of `spec/job/turn.json`. */

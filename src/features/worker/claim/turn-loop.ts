@@ -209,7 +209,18 @@ export class TurnLoop {
     this.#local.ackDelay.cancel();
     this.#options.wake.disarm();
     this.#buffer.requeueAll();
-    // This TURN removes the worker from the worker list.
+    this.#updateListing();
+  }
+
+  /** Like {@link pause}, and removes the worker from the worker list. */
+  leave(): void {
+    this.#state.isLeaving = true;
+    if (this.#state.isPausedLocally) this.#updateListing();
+    else this.pause();
+  }
+
+  #updateListing(): void {
+    this.#presence.forget();
     if (this.#presence.isListed) this.#options.wake.requestTurn();
     this.wakeUp();
   }

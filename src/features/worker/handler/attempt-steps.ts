@@ -79,6 +79,8 @@ export interface StepsSource {
   readonly runner: Pick<HandlerRunner, "cancel" | "park" | "extendTimeout">;
   /** Called when a handler starts to use steps. */
   readonly onOpen: () => void;
+  /** Called when a job declares an undo. */
+  readonly onUndo: () => void;
 }
 
 /** Implements {@link StepHost} for one attempt. */
@@ -139,6 +141,7 @@ export class AttemptSteps implements StepHost {
   }
 
   save(changes: readonly Change[]): Promise<void> {
+    if (changes.some(([field, value]) => field === "clean_up" && value === "declared")) this.#source.onUndo();
     return this.#writer.save(changes);
   }
 

@@ -1,5 +1,5 @@
 /**
- * Calls `onPoison` for jobs that this worker's sweep found at the crash limit.
+ * Calls `onPoison` for jobs that this worker's sweep found at the crash limit, or whose clean-up it ran afterwards.
  *
  * Calls are sequential and never block the worker. Each gets 30 seconds, and at most 1000 jobs wait. Jobs missed
  * through overflow, shutdown or a lost reply are still in `dead`, with `deathReason` `crashed`.
@@ -8,7 +8,9 @@
 import type { Clock, Logger } from "../../../core/engine/ports.ts";
 import { within } from "../../../core/support/with-deadline.ts";
 import type { Jobs } from "../../command/job-commands.ts";
+import { isCrashError } from "../../job/clean-up-state.ts";
 import { type JobReader, type StoredJob, storedJob } from "../../job/job.ts";
+import type { Attempt } from "../attempt.ts";
 
 /** How long a hook call is awaited. It is not aborted afterwards. */
 export const POISON_HOOK_MS_MAX = 30_000;
@@ -28,6 +30,12 @@ export interface PoisonReporterOptions {
   readonly logger: Logger;
   /** The log prefix: `worker of queue "mail"`. */
   readonly subject: string;
+  readonly crashLimit: number;
+}
+
+/** Whether an attempt ends the clean-up of a job that had reached the crash limit. */
+export function diesOfCrashes({ deathText }: Attempt): boolean {
+  return deathText !== undefined && isCrashError(deathText);
 }
 
 /** Calls a worker's `onPoison` hook. */
@@ -47,7 +55,7 @@ export class PoisonReporter {
     });
   }
 
-  /** Queues the jobs that a sweep marked dead, for any reason. */
+  /** Queues jobs that have just died. Those with another reason are skipped later. */
   report(ids: readonly string[]): void {
     if (this.#isStopped) {
       if (ids.length > 0) this.#warnSkipped(ids.length);
@@ -91,7 +99,9 @@ export class PoisonReporter {
     const job = await storedJob(reader, id, row);
     // A cancelled job dies at its first stall but is not poison.
     if (job.deathReason !== "crashed") return;
-    const ending = Promise.resolve(hook(job, { crashes: job.crashes }));
+    // A clean-up starts with a new crash count.
+    const crashes = job.cleanUp === undefined ? job.crashes : Math.max(job.crashes, this.#options.crashLimit);
+    const ending = Promise.resolve(hook(job, { crashes }));
     const isOver = await within(clock, Promise.race([ending, this.#abandoned]), POISON_HOOK_MS_MAX);
     if (this.#isStopped) ending.catch((error: unknown) => this.#failed(id, error));
     else if (isOver) await ending;

@@ -193,7 +193,7 @@ export class WorkerLifecycle {
     const hasBegun = this.#state === "running" || this.#state === "paused";
     const { clock } = this.#ports;
     this.#state = "closing";
-    this.#parts.loop.pause();
+    this.#parts.loop.leave();
     if (hasBegun) {
       await deadline.waitFor(this.#parts.loop.quiet());
       await this.#stopHandlers();

@@ -2,8 +2,8 @@
 
 import * as v from "valibot";
 import { LISTED_STATES, type ListedState } from "../../../features/command/state-names.ts";
-import type { JobSummary } from "../../../index.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
+import type { ShownJob } from "../text-redactor.ts";
 import { endpoint, OPTIONAL_TEXT, type Services } from "./endpoint.ts";
 import { samplesOf } from "./overview.ts";
 
@@ -19,7 +19,7 @@ const PLACE = v.pipe(
   v.tuple([v.picklist(LISTED_STATES), v.string(), v.nullish(v.string())]),
 );
 
-export type QueuedJob = JobSummary & { readonly queue: string };
+export type QueuedJob = ShownJob & { readonly queue: string };
 
 interface Scan<Row> {
   readonly states: readonly [ListedState, ...ListedState[]];

@@ -8,7 +8,7 @@ import { flow } from "./flow-graph.ts";
 import { flows } from "./flow-list.ts";
 import { addJob, changeJob, editJob } from "./job-actions.ts";
 import { content, job } from "./job-details.ts";
-import { bulk, count, jobs } from "./job-lists.ts";
+import { bulk, count, jobs, stepCounts } from "./job-lists.ts";
 import { lanes, setLane, setLimits } from "./limits.ts";
 import { overview } from "./overview.ts";
 import { changeQueue, doctor, keepCompleted, queue, repair, stats } from "./queues.ts";
@@ -33,6 +33,7 @@ export const READS = {
   content: { ...content, isFresh: true },
   progress: content,
   steps,
+  stepCounts,
   failures,
   flows,
   flow,

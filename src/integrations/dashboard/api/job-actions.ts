@@ -1,10 +1,15 @@
 /** Adds and changes single jobs. */
 
 import * as v from "valibot";
+import type { Engine } from "../../../core/engine/engine.ts";
 import { borrowed } from "../../../core/support/engine-lease.ts";
+import { type JobPlace, readFields } from "../../../features/flow/job-place.ts";
+import { cleanUpOf } from "../../../features/job/clean-up-state.ts";
 import type { JobOptions } from "../../../features/job/job-options.ts";
 import { bytes } from "../../../features/payload/payload-codec.ts";
 import { QueueCore } from "../../../features/queue/queue.ts";
+import { listSteps } from "../../../features/steps/read-steps.ts";
+import { StepCommands } from "../../../features/steps/step-commands.ts";
 import { arrayOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { encodeText } from "../payload-text.ts";
@@ -42,30 +47,71 @@ export const addJob = queueEndpoint(
   },
 );
 
-/** Replaces a payload and optionally retries the dead job. */
+/**
+ * Replaces a payload and optionally retries the dead job. A workflow's stored results came from the old payload, so the
+ * request must either rerun it `fromStep` or say `keepResults`.
+ */
 export const editJob = queueEndpoint(
-  { id: TEXT, payload: v.string(), retry: v.boolean() },
-  async (queue, { id, payload, retry }, services) => {
+  {
+    id: TEXT,
+    payload: v.string(),
+    retry: v.boolean(),
+    fromStep: OPTIONAL_TEXT,
+    keepResults: v.exactOptional(v.boolean()),
+  },
+  async (queue, { id, payload, retry, fromStep, keepResults = false }, services) => {
     assertUnredacted(services, "Editing");
     const stored = await encodeText(payload, codecOf(services, queue.name));
     const state = await queue.getState(id);
     if (state === "active") assertApplied("locked");
     if (retry && state !== "dead") assertApplied("not_dead");
+    const job = { id, queueName: queue.name };
+    // Running a completed job again discards all its results.
+    if (state !== "completed") await assertStepsChosen(services.engine, job, { retry, fromStep, keepResults });
     assertApplied(await queue.jobs.updateData(queue.name, id, arrayOf(stored)));
-    if (retry) assertApplied(await queue.retry(id));
+    if (retry) assertApplied(await queue.retry(id, { fromStep }));
   },
 );
+
+/** @throws EchoMQError `state` before the payload changes, if the edit or the retry could not go ahead. */
+async function assertStepsChosen(
+  engine: Engine,
+  job: JobPlace,
+  { retry, fromStep, keepResults }: { retry: boolean; fromStep: string | undefined; keepResults: boolean },
+): Promise<void> {
+  const [read, [cleanUp]] = await Promise.all([
+    new StepCommands(engine, job).read(),
+    readFields(engine, job, "clean_up"),
+  ]);
+  if (read === "gone") return;
+  const steps = listSteps(read.journal).filter(({ kind }) => kind !== "undo");
+  if (retry && fromStep !== undefined)
+    return assertApplied(steps.some(({ name }) => name === fromStep) ? "ok" : "no_step");
+  if (retry && cleanUpOf(read.state, cleanUp) === "failed") assertApplied("clean_up_failed");
+  if (!keepResults && steps.some(({ state, child }) => state === "completed" || child)) assertApplied("has_results");
+}
+
+const CHANGES = [
+  "retry",
+  "retryFlow",
+  "retryAlone",
+  "retryCleanUp",
+  "rerun",
+  "promote",
+  "cancel",
+  "forceCancel",
+  "remove",
+] as const;
 
 /**
  * Moves a job to another state. `rerun` retries a completed job, and `retryAlone` a parent without its failed children.
  */
-export const changeJob = queueEndpoint(
-  { id: TEXT, change: v.picklist(["retry", "retryFlow", "retryAlone", "rerun", "promote", "cancel", "remove"]) },
-  async (queue, { id, change }) => {
-    if (change === "rerun") assertApplied(await queue.retry(id, "completed"));
-    else if (change === "retryFlow") assertApplied((await queue.retryFlow(id)).outcome);
-    else if (change === "retryAlone") assertApplied(await queue.retry(id, { skipFailedChildren: true }));
-    else if (change === "cancel") assertApplied(await queue.cancel(id, "Cancelled from the dashboard"));
-    else assertApplied(await queue[change](id));
-  },
-);
+export const changeJob = queueEndpoint({ id: TEXT, change: v.picklist(CHANGES) }, async (queue, { id, change }) => {
+  if (change === "rerun") assertApplied(await queue.retry(id, "completed"));
+  else if (change === "retryFlow") assertApplied((await queue.retryFlow(id)).outcome);
+  else if (change === "retryAlone") assertApplied(await queue.retry(id, { skipFailedChildren: true }));
+  else if (change === "retryCleanUp") assertApplied(await queue.retry(id, { cleanUp: true }));
+  else if (change === "cancel" || change === "forceCancel")
+    assertApplied(await queue.cancel(id, "Cancelled from the dashboard", { force: change === "forceCancel" }));
+  else assertApplied(await queue[change](id));
+});

@@ -80,12 +80,12 @@ function locate(queue: string, { id, field, step }: InputOf<typeof FIELD>): [key
 /** A job's details, history, logs and the reasons for its state. */
 export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, services) => {
   const { engine, redactor, directory } = services;
-  const [head, explanation, entries, childCount, [journal]] = await Promise.all([
+  const [head, explanation, entries, childCount, [journal, cancel]] = await Promise.all([
     readHead(engine, queue, id),
     queue.explain(id),
     queue.getLogEntries(id),
     countChildren(engine, queue, id),
-    readFields(engine, { id, queueName: queue.name }, "steps"),
+    readFields(engine, { id, queueName: queue.name }, "steps", "cancel"),
   ]);
   const logs = entries === "gone" ? [] : entries;
   const isDeadParent = explanation.state === "dead" && childCount > 0;
@@ -105,6 +105,8 @@ export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, services) =
     hasJournal: journal !== undefined,
     /** Whether it has stored a step, so that a cancellation lets it clean up. */
     isWorkflow: journal !== undefined && journal !== "messages",
+    cleanUp: head?.cleanUp,
+    isCancelled: cancel !== undefined,
     hasChildren: childCount !== 0,
     hasParents,
     isInFlow: hasParents || childCount !== 0,

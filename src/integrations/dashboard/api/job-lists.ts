@@ -7,9 +7,12 @@ import * as v from "valibot";
 import { CLEANED_STATES, type CleanedState } from "../../../features/command/operator-commands.ts";
 import { readServerNow } from "../../../features/command/server-clock.ts";
 import { LISTED_STATES } from "../../../features/command/state-names.ts";
-import { retryDeadJobs } from "../../../features/flow/flow-retry.ts";
 import { discardJobs } from "../../../features/flow/job-actions.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
+import { CLEAN_UP_STATES } from "../../../features/search/job-filter.ts";
+import { countByStep } from "../../../features/search/step-counts.ts";
+import { BulkRetry } from "../../../features/steps/bulk-retry.ts";
+import type { RetrySkip, RetrySkipReason } from "../../../features/steps/retry-skips.ts";
 import { withoutSuspended } from "../../../features/steps/suspended-jobs.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { hasCause } from "../failure-cause.ts";
@@ -29,6 +32,10 @@ const BATCH_JOBS = 200;
 /** Jobs per server call. Removing the last job of a lane searches the whole ring. */
 const CALL_JOBS = 20;
 
+/** The search budget of the counts by step, and how many of them are shown. */
+const STEP_COUNT_BUDGET = 2000;
+const STEP_COUNTS_MAX = 20;
+
 const FILTER = {
   state: v.exactOptional(v.picklist(LISTED_STATES)),
   id: OPTIONAL_TEXT,
@@ -38,6 +45,9 @@ const FILTER = {
   payload: OPTIONAL_TEXT,
   cause: OPTIONAL_TEXT,
   retrying: v.exactOptional(v.boolean()),
+  step: OPTIONAL_TEXT,
+  waitsFor: OPTIONAL_TEXT,
+  cleanUp: v.exactOptional(v.picklist(CLEAN_UP_STATES)),
   since: v.exactOptional(WHOLE),
   until: v.exactOptional(WHOLE),
   cursor: OPTIONAL_TEXT,
@@ -62,6 +72,12 @@ export const jobs = queueEndpoint(FILTER, (queue, input, services) =>
   search(queue, { ...input, limit: input.cause === undefined ? PAGE_JOBS : BATCH_JOBS }, services),
 );
 
+/** How many unfinished workflows are at each step. */
+export const stepCounts = queueEndpoint({}, async (queue, _, { engine }) => {
+  const { counts, isPartial } = await countByStep(engine, queue, STEP_COUNT_BUDGET);
+  return { rows: counts.slice(0, STEP_COUNTS_MAX), isPartial: isPartial || counts.length > STEP_COUNTS_MAX };
+});
+
 /**
  * Counts matches for a confirmation, and how many of them are suspended at a step. Passing `until` on to the action
  * protects jobs that arrive afterwards.
@@ -81,7 +97,7 @@ export const count = {
 
 /**
  * Changes the given jobs, or the next batch of matches. Never changes more than `limit`, and skips jobs that are
- * suspended at a step unless `suspended` is set.
+ * suspended at a step unless `suspended` is set. `skipped` counts by reason the jobs that a retry has left alone.
  */
 export const bulk = queueEndpoint(
   {
@@ -97,21 +113,28 @@ export const bulk = queueEndpoint(
     const found = ids ?? page?.jobs.map(({ id }) => id) ?? [];
     const skips = filter.state === "scheduled" && !suspended;
     const chosen = (skips ? await withoutSuspended(services.engine, queue.name, found) : found).slice(0, limit);
+    const skipped: Partial<Record<RetrySkipReason, number>> = {};
+    const onSkip = ({ reason }: RetrySkip): void => {
+      skipped[reason] = (skipped[reason] ?? 0) + 1;
+    };
+    const target = { queue, engine: services.engine, onSkip };
     let changed = 0;
-    while (chosen.length > 0)
-      changed += await apply({ queue, engine: services.engine }, change, filter.state, chosen.splice(0, CALL_JOBS));
-    return { count: changed, cursor: page?.cursor };
+    while (chosen.length > 0) changed += await apply(target, change, filter.state, chosen.splice(0, CALL_JOBS));
+    return { count: changed, ...(Object.keys(skipped).length > 0 && { skipped }), cursor: page?.cursor };
   },
 );
 
 /** The server checks each job's state, so one that has moved since it was listed is left alone. */
 async function apply(
-  { queue, engine }: { queue: QueueCore; engine: Services["engine"] },
+  { queue, engine, onSkip }: { queue: QueueCore; engine: Services["engine"]; onSkip: (skip: RetrySkip) => void },
   change: string,
   state: CleanedState,
   ids: string[],
 ): Promise<number> {
   if (change === "remove") return await discardJobs(engine, queue.name, state, ids);
-  if (change === "retry") return await retryDeadJobs(engine, queue.name, ids);
+  if (change === "retry") {
+    const retry = new BulkRetry(engine, queue.name, { onSkip });
+    return (await retry.add(ids)) + (await retry.finish());
+  }
   return (await Promise.all(ids.map((id) => queue.promote(id)))).filter((outcome) => outcome === "ok").length;
 }

@@ -87,9 +87,10 @@ export const sendMessage = queueEndpoint(
 /** Ends the job's sleeps and backoffs. Naming one of them keeps an outdated page from ending a later sleep. */
 export const endSleep = queueEndpoint({ id: TEXT, step: TEXT }, async (queue, { id, step }, services) => {
   const { journal } = await readJournal(services, queue.name, id);
-  const { kind, state } = listSteps(journal).find(({ name }) => name === step) ?? {};
-  if (state !== "waiting") assertApplied("not_waiting");
-  if (kind !== "sleep" && kind !== "run") throw new EchoMQError("state", "Only a sleep or a backoff can be ended.");
+  const { kind } = listSteps(journal).find(({ name, state }) => name === step && state === "waiting") ?? {};
+  if (kind === undefined) assertApplied("not_waiting");
+  if (kind !== "sleep" && kind !== "run" && kind !== "undo")
+    throw new EchoMQError("state", "Only a sleep or a backoff can be ended.");
   assertApplied(await queue.promote(id));
 });
 

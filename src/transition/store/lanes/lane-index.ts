@@ -25,7 +25,7 @@ import {
 } from "../keys.ts";
 import { countThrottled } from "../limits/cooldowns.ts";
 import { hasSetting } from "../settings.ts";
-import { headOfLane, laneDepth } from "./lane-jobs.ts";
+import { firstInLane, headOfLane, laneDepth } from "./lane-jobs.ts";
 import { countPausedLanes } from "./lane-settings.ts";
 
 /** An index that is no longer needed or read expires after an hour, and writers stop paying for it. */
@@ -109,14 +109,37 @@ export function storedReadyTime(s: Server, base: Bytes, id: Bytes): number {
   return latest;
 }
 
-/** Records since when a lane's next job has been ready, in an existing `gindex:ages`. @cold */
+/** How many jobs {@link backlogReadyTime} examines at most. */
+const AGE_SAMPLE = 10;
+
+/** Returns the earliest ready time among a lane's first jobs, up to the first that has never been delayed. @cold */
+function backlogReadyTime(s: Server, base: Bytes, lane: Bytes, headReadyAt: number): number {
+  let earliest = headReadyAt;
+  for (const id of firstInLane(s, base, lane, AGE_SAMPLE)) {
+    if (!s.branded(id)) return earliest;
+    const stored = storedReadyTime(s, base, id);
+    earliest = Math.min(earliest, Math.max(timeOfId(s, id), stored));
+    if (stored === 0) return earliest;
+  }
+  return earliest;
+}
+
+/**
+ * Records since when a lane's next job has been ready, in an existing `gindex:ages`. A job that has returned from a
+ * delay or a step does not hide the backlog behind it.
+ *
+ * @cold
+ */
 export function indexAge(s: Server, base: Bytes, lane: Bytes): void {
   const head = headOfLane(s, base, lane);
   if (head.length === 0 || !s.branded(head[0])) {
     s.call("ZREM", laneAgesKey(base), lane);
     return;
   }
-  s.call("ZADD", laneAgesKey(base), Math.max(timeOfId(s, head[0]), storedReadyTime(s, base, head[0])), lane);
+  const stored = storedReadyTime(s, base, head[0]);
+  const readyAt = Math.max(timeOfId(s, head[0]), stored);
+  const hasReturned = stored > 0 && stored <= s.now();
+  s.call("ZADD", laneAgesKey(base), hasReturned ? backlogReadyTime(s, base, lane, readyAt) : readyAt, lane);
 }
 
 /** Whether the queue has a lane index. Never raises, so it may follow a write. */

@@ -40,6 +40,7 @@ describe("completion bash", () => {
       "--all",
       "--flow",
       "--from-step",
+      "--clean-up",
       "--skip-failed-children",
       "--help",
     ]);

@@ -66,6 +66,8 @@ it("promote ends a sleep, and send delivers each message once", async () => {
   expect(await runJson(send)).toMatchObject({ code: 0, json: { outcome: "duplicate" } });
   expect(await run(["send", "mail", "order", "go", "{by}"])).toMatchObject({ code: 2 });
   await run(["send", "mail", id, "go"]);
+  // A message resumes the job, which then goes back to sleep.
+  await until(async () => (await queue.getState(id)) === "scheduled");
   await run(["promote", "mail", "order"]);
   expect(await queue.result(id)).toEqual([{ name: "go", data: { by: "ada" } }, { name: "go" }]);
   expect(await runJson(["send", "mail", id, "go"])).toMatchObject({ code: 1, json: { outcome: "finished" } });
@@ -109,4 +111,50 @@ it("drain says that suspended jobs stay, and --suspended is rejected where it ha
   ]) {
     expect(await run([...args, "--suspended"])).toMatchObject({ code: 2, err: expect.stringContaining("--suspended") });
   }
+});
+
+it("job, jobs, search and steps say what a workflow is doing", async () => {
+  const { run, id } = await workflow("review", async (_, { step }) => {
+    await step.run("charge", () => 1);
+    await step.wait("review", { for: "ok\u001b", timeout: LATER });
+  });
+  const activity = /step "review" waits for message "ok\\+u001b" until 2200-01-01/;
+  const { out } = await run(["job", "mail", id, "--full"]);
+  expect(out).toMatch(activity);
+  expect(out).toContain(`echomq steps mail ${id}`);
+  expect(out).not.toMatch(/^ +(?:suspended|deferred|steps) /m);
+  expect((await run(["jobs", "mail", "scheduled", "--full"])).out).toMatch(activity);
+  expect((await run(["search", "mail", "--step", "review"])).out).toMatch(activity);
+  expect((await run(["search", "mail", "--waits-for", "other"])).out).toBe("0 matching jobs\n");
+  expect((await run(["steps", "mail"])).out).toBe("1  flow  review  (wait)\n");
+});
+
+it("shows a failed clean-up after cancel --force, skips it in bulk, and repeats it", async () => {
+  const undo = vi.fn();
+  const { run, runJson, queue, id } = await workflow("review", async (_, { step }) => {
+    await step.run("charge", () => 1, { undo });
+    await step.wait("review");
+  });
+  expect((await runJson(["cancel", "mail", id, "--force"])).json).toMatchObject({ outcome: "dead" });
+  for (const args of [
+    ["job", "mail", id],
+    ["dead", "mail", "--full"],
+    ["steps", "mail", id],
+  ])
+    expect((await run(args)).out).toContain("clean-up failed");
+  expect((await run(["counts", "mail"])).out).toContain("1 cancelled, 1 with a failed clean-up");
+  for (const args of [
+    ["retry", "mail", "--all"],
+    ["search", "mail", "--retry"],
+  ]) {
+    expect((await run(args)).out).toMatch(
+      /skipped one job, because .*clean-up failed.*\n {2}echomq retry mail \w+ --clean-up/,
+    );
+    expect((await runJson(args)).json).toMatchObject({ retried: 0, skipped: { clean_up_failed: { count: 1 } } });
+  }
+  expect(JSON.stringify(await run(["retry", "mail", id]))).toContain("repeat it with --clean-up");
+  expect(undo).not.toHaveBeenCalled();
+  expect(await run(["retry", "mail", id, "--clean-up"])).toMatchObject({ code: 0 });
+  await until(async () => (await queue.getJob(id))?.cleanUp === "done" && (await queue.getState(id)) === "dead");
+  expect((await run(["steps", "mail", id])).out).toMatch(/charge +undo +completed/);
 });

@@ -66,7 +66,8 @@ describe("an idle worker", () => {
     const { world } = setup();
     world.worker(() => world.pause(3_600_000), { concurrency: 2 });
     await world.add();
-    await world.advance(5000);
+    // By now, the worker has reported how long the job waited.
+    await world.advance(15_000);
     const before = world.engine.acts.length;
     await world.advance(300 * HEARTBEAT_MS);
     const acts = world.engine.acts.slice(before).filter(({ command }) => command !== "EXTENDM");
@@ -292,7 +293,10 @@ describe("a worker that is not idle", () => {
     const sweeps = world.engine.sent("SWEEP").length;
     await world.add();
     await world.advance(20_000);
-    expect(world.engine.sent("TURN").length).toBe(turns);
+    // They only keep the worker in the worker list, and ask for no job.
+    const later = world.engine.sent("TURN").slice(turns);
+    expect(later.length).toBeLessThanOrEqual(4);
+    expect(new Set(later.map(({ args }) => args[2]))).toEqual(new Set(["0"]));
     expect(world.engine.sent("SWEEP").length - sweeps).toBeGreaterThanOrEqual(9);
     await world.closeAll();
   });

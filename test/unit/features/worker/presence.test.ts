@@ -67,17 +67,17 @@ describe("a worker's registration", () => {
     await world.closeAll();
   });
 
-  test("ends on pause and close, and restarts on resume", async () => {
+  test("shows a pause until the worker resumes, and ends on close", async () => {
     const { world, workers } = setup();
     const worker = world.worker(async () => {});
     await world.advance(100);
     expect(await workers()).toHaveLength(1);
     await worker.pause();
     await world.advance(100);
-    expect(await workers()).toEqual([]);
+    expect(await workers()).toMatchObject([{ isPaused: true, isPausedLocally: true }]);
     worker.resume();
     await world.advance(100);
-    expect(await workers()).toHaveLength(1);
+    expect(await workers()).toMatchObject([{ isPaused: false }]);
     await world.closeAll();
     expect(await workers()).toEqual([]);
     expect(await world.engine.store.command(["EXISTS", `emq:{${QUEUE}}:workers`])).toBe(0);

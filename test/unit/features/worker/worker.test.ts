@@ -743,8 +743,8 @@ describe("close", () => {
     expect(reasons).toEqual(["closing"]);
     expect(await world.counts()).toMatchObject({ pending: 1, active: 0 });
     expect(world.releases).toBe(1);
-    // The handler's own timer.
-    expect(world.ports.clock.timerCount).toBe(1);
+    // The handler's own timer, and the store's for the expiry of the job's wait statistic.
+    expect(world.ports.clock.timerCount).toBe(2);
     await world.closeAll();
   });
 

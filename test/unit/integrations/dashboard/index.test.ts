@@ -378,6 +378,10 @@ it.each([
   [1, 3, "failing"],
   [10, 100_000, "failing"],
 ])("a queue with %i dead and %i completed jobs has the concern %s", (failed, completed, concern) => {
-  const sample = { counts: { pending: 0, dead: failed }, workers: [], minutes: [{ atMs: 0, failed, completed }] };
+  const sample = {
+    counts: { pending: 0, dead: failed },
+    workers: [],
+    minutes: [{ atMs: 0, failed, completed, cancelled: 0, failedCleanUps: 0 }],
+  };
   expect(summaryOf(sample as never, 0).concern).toBe(concern);
 });

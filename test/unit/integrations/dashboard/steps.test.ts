@@ -44,9 +44,10 @@ const order: Handler = async (_, { step }) => {
 };
 
 it("lists attempts, results, waits and buffered messages, and reads a long result only on request", async () => {
-  const { get, started, queue } = setup(order);
+  const { get, started, queue, world } = setup(order);
   const { id } = await started();
   await queue.send(id, "early");
+  await world.drain();
   const page = await get("steps", { id });
   expect(page).toMatchObject({ counts: { all: 4, waiting: 2, failures: 1 }, messages: [{ name: "early" }] });
   expect(page.rows).toMatchObject([
@@ -144,4 +145,42 @@ it.each(["remove", "promote"])("marks suspended workflows, and a bulk %s skips t
   expect(await post("bulk", { state, change, limit: 1, ids: [workflow.id] })).toEqual({ count: 0 });
   expect(await workflow.getState()).toBe(state);
   expect(await post("bulk", { state, change, limit: 1, suspended: true })).toEqual({ count: 1 });
+});
+
+it("edits a workflow only after a choice about its stored results", async () => {
+  const { post, queue, finished } = setup(async (job, { step }) => {
+    const to = await step.run("render", () => (job.data as { to: string }).to);
+    return await step.run("send", to === "wrong" ? failing("rejected") : () => to);
+  });
+  const job = await queue.add("mail", { to: "wrong" });
+  await finished(job, "dead");
+  const edit = { id: job.id, retry: true, payload: '{"to":"right"}' };
+  expect(JSON.stringify(await post("editJob", edit))).toContain("Choose a step to rerun from");
+  expect(JSON.stringify(await post("editJob", { ...edit, fromStep: "other" }))).toContain("no step of that name");
+  expect((await queue.getJob(job.id))?.data).toEqual({ to: "wrong" });
+  await post("editJob", { ...edit, keepResults: true });
+  expect((await finished(job, "dead")).data).toEqual({ to: "right" });
+  await post("editJob", { ...edit, fromStep: "render" });
+  expect((await finished(job)).returnValue).toBe("right");
+});
+
+it("counts workflows by step, forces a cancellation, reports the skip and repeats the clean-up", async () => {
+  const { get, post, started, finished } = setup(async (_, { step }) => {
+    await step.run("charge", () => 1, { undo() {} });
+    await step.wait("review");
+  });
+  const [{ id }] = [await started(), await started()];
+  expect((await get("stepCounts", {})).rows).toEqual([{ name: "flow", step: "review", kind: "wait", count: 2 }]);
+  await post("changeJob", { id, change: "forceCancel" });
+  expect((await get("jobs", { cleanUp: "failed" })).jobs).toMatchObject([
+    { id, activity: expect.stringContaining("clean-up failed, cancelled") },
+  ]);
+  expect(await get("queue", {})).toMatchObject({ concern: "clean-up", recentDead: 0 });
+  expect(await post("bulk", { change: "retry", state: "dead", limit: 9 })).toMatchObject({
+    count: 0,
+    skipped: { clean_up_failed: 1 },
+  });
+  await post("changeJob", { id, change: "retryCleanUp" });
+  expect((await finished({ id }, "dead")).cleanUp).toBe("done");
+  expect(await get("job", { id })).toMatchObject({ cleanUp: "done", isCancelled: true });
 });

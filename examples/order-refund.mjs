@@ -1,0 +1,62 @@
+/**
+ * An order that is cancelled and refunded.
+ *
+ * Each step declares how to undo its work. The customer cancels while the order waits for packing, so the undos run,
+ * latest first. The refund fails at first, and an operator repeats it.
+ *
+ *   node examples/order-refund.mjs
+ */
+
+import { setTimeout } from "node:timers/promises";
+import { Queue, Worker } from "echomq";
+
+const charges = new Map();
+let isBankUp = false;
+
+function charge(key, cents) {
+  charges.set(key, cents);
+  console.log(`charged ${cents} cents`);
+}
+
+// An undo also runs for a step that was interrupted, so the charge may not exist.
+function refund(chargeKey) {
+  if (!isBankUp) throw new Error("the bank is down");
+  if (!charges.has(chargeKey)) return;
+  console.log(`refunded ${charges.get(chargeKey)} cents`);
+  charges.delete(chargeKey);
+}
+
+async function fulfil({ data }, { step }) {
+  await step.run("reserve", () => console.log(`reserved a ${data.item}`), {
+    undo: () => console.log(`released the ${data.item}`),
+  });
+  await step.run("charge", ({ key }) => charge(key, data.cents), {
+    undo: ({ stepKey }) => refund(stepKey),
+    attempts: 2,
+    backoff: "10ms",
+  });
+  await step.wait("packed");
+  await step.run("ship", () => console.log(`shipped the ${data.item}`));
+}
+
+const orders = new Queue("orders");
+const worker = new Worker("orders", fulfil);
+const { id } = await orders.add("order", { item: "lamp", cents: 4900 });
+while ((await orders.getState(id)) !== "scheduled") await setTimeout(10);
+
+/** Waits until the order is dead after `action`, and prints how its clean-up went. */
+async function report(action) {
+  await Promise.all([new Promise((resolve) => worker.once("failed", resolve)), action()]);
+  const { deathReason, cleanUp } = await orders.getJob(id);
+  console.log(`the order is ${deathReason}, clean-up ${cleanUp}`);
+}
+
+await report(() => orders.cancel(id, "the customer changed their mind"));
+
+// A bulk retry never ships a cancelled order.
+await orders.retryJobs({}, { onSkip: ({ reason }) => console.log(`the bulk retry skipped it: ${reason}`) });
+
+isBankUp = true;
+await report(() => orders.retry(id, { cleanUp: true }));
+
+await Promise.all([worker.close(), orders.close()]);

@@ -1,0 +1,44 @@
+/** Says in a few words what a workflow is doing, for the lists of the command line and the dashboard. */
+
+import { quote } from "../../protocol/quote.ts";
+import type { CurrentStep } from "../steps/current-steps.ts";
+import type { JobSummary } from "./job-summary.ts";
+
+/** Returns `undefined` for a job about which its state says everything. With `hasTime`, it includes a due time. */
+export function activityText(job: JobSummary, hasTime: boolean): string | undefined {
+  const { state, cleanUp, limiter, steps: [step, ...others] = [] } = job;
+  if (state === "completed") return undefined;
+  if (state === "dead") return deathText(job);
+  const more = others.length > 0 ? ` and ${others.length} more` : "";
+  const until = hasTime && job.isSuspended && step?.dueAt !== undefined ? ` until ${timeText(step.dueAt)}` : "";
+  const parts = [
+    cleanUp === "running" ? "cleaning up" : job.isCancelled && job.isWorkflow && "cancelled",
+    limiter !== undefined && `waits for limiter ${quote(limiter)}`,
+    step === undefined ? job.isSuspended && "suspended" : `${stepText(step, job)}${until}${more}`,
+  ];
+  return parts.filter(Boolean).join(", ") || undefined;
+}
+
+function stepText({ name, kind, state, for: names = [], limiter }: CurrentStep, job: JobSummary): string {
+  const step = kind === "undo" ? `the undo of ${quote(name)}` : `step ${quote(name)}`;
+  if (state !== "waiting") return `after ${step}`;
+  if (kind === "children") return "waits for its children";
+  if (job.isSuspended !== true) return `at ${step}`;
+  if (limiter !== undefined) return `${step} waits for limiter ${quote(limiter)}`;
+  if (kind === "wait") return `${step} waits for message ${names.map((each) => quote(each)).join(" or ")}`;
+  if (kind === "call") return `${step} waits for its child`;
+  return kind === "sleep" ? `${step} sleeps` : `${step} waits to retry`;
+}
+
+function deathText({ isWorkflow, isCancelled, cleanUp, steps: [step] = [] }: JobSummary): string | undefined {
+  if (isWorkflow !== true) return undefined;
+  const place = step === undefined ? "" : ` ${step.state === "completed" ? "after" : "at"} step ${quote(step.name)}`;
+  const ending = `${isCancelled ? "cancelled" : "failed"}${place}`;
+  if (cleanUp === undefined) return ending;
+  return cleanUp === "done" ? `${ending}, cleaned up` : `clean-up failed, ${ending}`;
+}
+
+/** A sleep may end after the last valid date. */
+function timeText(at: number): string {
+  return new Date(at).toJSON() ?? `${at} ms`;
+}

@@ -1,0 +1,126 @@
+/** What operators learn about workflows from events, counts, searches, `explain` and warnings. */
+
+import { expect, it, vi } from "vitest";
+import { activityText } from "../../../../src/features/search/activity-text.ts";
+import { type Handler, type JobFilter, Limiter, QueueEvents } from "../../../../src/index.ts";
+import { failing, stepWorld } from "./step-world.ts";
+
+const order =
+  (undo: () => unknown): Handler =>
+  async (_, { step }) => {
+    await step.run("charge", () => 1, { undo });
+    await step.wait("review", { for: ["yes", "no"] });
+    await step.sleep("nap", "1h");
+  };
+
+it.each([
+  ["done", () => {}, false, "Its work was undone."],
+  ["failed", failing("bank down"), false, "its clean-up failed: "],
+  ["failed", () => {}, true, "its clean-up failed: "],
+] as const)("reports a clean-up that is %s (%#)", async (cleanUp, undo, force, words) => {
+  const { world, queue, started, finished } = stepWorld(order(undo));
+  const events = new QueueEvents("q", { connection: world.connection });
+  const onDead = vi.fn();
+  events.on("dead", onDead);
+  await events.waitUntilReady();
+  const { id } = await started();
+  await queue.cancel(id, "left", { force });
+  await finished({ id }, "dead");
+  await world.drain();
+  await events.close();
+  expect(onDead.mock.calls).toMatchObject([[{ id, cleanUp }]]);
+  const failedCleanUpTotal = Number(cleanUp === "failed");
+  expect(await queue.getOverview()).toMatchObject({ deadTotal: 1, cancelledTotal: 1, failedCleanUpTotal });
+  const { reasons, text } = await queue.explain(id);
+  expect(reasons).toMatchObject([{ kind: "dead", cause: "cancelled", cleanUp }]);
+  expect(text).toContain(words);
+  expect((await queue.searchJobs({ cleanUp })).jobs).toMatchObject([{ id, cleanUp, isCancelled: true }]);
+  expect((await queue.searchJobs({ cleanUp: "running" })).jobs).toEqual([]);
+});
+
+it("lists and filters workflows by what they are doing", async () => {
+  const { world, queue, started } = stepWorld(order(failing("bank down")), { worker: { attempts: 2, backoff: "1h" } });
+  const [waiting, sleeping, undoing] = [await started(), await started(), await started()];
+  await queue.send(sleeping.id, "yes");
+  await queue.cancel(undoing.id);
+  await world.drain();
+  const { jobs } = await queue.searchJobs({});
+  expect(Object.fromEntries(jobs.map((job) => [job.id, activityText(job, false)]))).toEqual({
+    [waiting.id]: 'step "review" waits for message "yes" or "no"',
+    [sleeping.id]: 'step "nap" sleeps',
+    [undoing.id]: 'cleaning up, the undo of "charge" waits to retry',
+  });
+  const found = async (filter: JobFilter) => (await queue.searchJobs(filter)).jobs.map(({ id }) => id);
+  expect(await found({ step: "nap" })).toEqual([sleeping.id]);
+  expect(await found({ waitsFor: "no" })).toEqual([waiting.id]);
+  expect(await found({ cleanUp: "running" })).toEqual([undoing.id]);
+  expect((await queue.explain(undoing.id)).text).toContain("It is cleaning up");
+  await expect(found({ cleanUp: "bad" as never })).rejects.toMatchObject({ code: "invalid_option" });
+  expect(await queue.promoteJobs({ step: "nap" }, { suspended: true })).toBe(1);
+});
+
+it("explains the steps of a workflow that a pause or a limiter holds", async () => {
+  const { world, queue, started } = stepWorld(async (_, context) => {
+    await context.step.run("charge", () => 1);
+    await context.step.wait("go");
+    await limiter.run(context, () => 1);
+    await limiter.run(context, () => 2);
+  });
+  const limiter = new Limiter("api", { connection: world.connection, rate: { max: 1, duration: "1h" }, maxWait: 0 });
+  const { id } = await started();
+  await queue.pause();
+  await queue.send(id, "go");
+  expect((await queue.explain(id)).text).toContain('It has completed 1 step, and has reached step "go".');
+  await queue.resume();
+  await world.drain();
+  expect((await queue.explain(id)).reasons.map(({ kind }) => kind)).toEqual(["limiter", "delayed", "steps"]);
+  expect((await queue.searchJobs({ waitsFor: "api" })).jobs).toMatchObject([{ id, limiter: "api" }]);
+  await limiter.close();
+});
+
+it("explains that the only worker has paused itself, until it closes", async () => {
+  const { world, queue, worker } = stepWorld(() => {});
+  await world.drain();
+  await worker.pause();
+  const { id } = await queue.add("mail", {});
+  for (let second = 0; second < 40; second++) {
+    await world.clock.advance("1s");
+    expect((await queue.explain(id)).reasons).toEqual([{ kind: "workers-paused", workers: 1 }]);
+  }
+  await worker.close();
+  expect(await queue.workers()).toEqual([]);
+});
+
+it.each([
+  ["0.3.0", 1],
+  ["0.4.0", 0],
+  ["0.10.1", 0],
+])("warns about a worker of %s beside undos %d times", async (version, count) => {
+  const { world, started } = stepWorld(order(() => {}));
+  const entry = { askedAt: world.clock.now(), beatMs: 1000, concurrency: 1, names: null, version };
+  await world.connection.command(["HSET", "emq:{q}:workers", "other", JSON.stringify(entry)]);
+  await started();
+  await started();
+  expect(world.logger.lines.filter((line) => JSON.stringify(line).includes("older than EchoMQ 0.4"))).toHaveLength(
+    count,
+  );
+});
+
+it.each([
+  ["done", () => {}, false],
+  ["done", () => {}, true],
+  ["failed", failing("bank down"), false],
+])("calls onPoison once after a clean-up that is %s (%#)", async (cleanUp, undo, removeOnFail) => {
+  const onPoison = vi.fn();
+  const options = { crashLimit: 1, onPoison, removeOnFail };
+  const { world, queue, worker, start, started } = stepWorld(order(undo), { worker: options });
+  const { id } = await started();
+  await worker.close();
+  await queue.send(id, "yes");
+  // A worker that claims the job and crashes.
+  await queue.jobs.claim("q", 1000);
+  start();
+  await world.clock.advance("10m");
+  await world.drain();
+  expect(onPoison.mock.calls).toMatchObject([[{ id, deathReason: "crashed", cleanUp }, { crashes: 1 }]]);
+});
