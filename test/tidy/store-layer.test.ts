@@ -5,27 +5,10 @@ import { readText, trackedFiles } from "./repository.ts";
 
 const ROOT = "src/transition/";
 
-/** Files that do not use the store yet. Never add one; a test fails when an entry is no longer needed. */
-const UNCONVERTED = [
-  "job/cancel.ts",
-  "logic/steps/journal.ts",
-  "logic/steps/resume.ts",
-  "logic/steps/resumed-journal.ts",
-  "steps/spark.ts",
-  "steps/spoll.ts",
-  "steps/sread.ts",
-  "steps/sreset.ts",
-  "steps/sresume.ts",
-  "steps/srewind.ts",
-  "steps/ssave.ts",
-  "steps/ssend.ts",
-];
-
 const files = trackedFiles()
   .filter((path) => path.startsWith(ROOT) && path.endsWith(".ts"))
   .map((path) => path.slice(ROOT.length));
-const converted = files.filter((file) => !UNCONVERTED.includes(file));
-const outsideStore = converted.filter((file) => !file.startsWith("store/"));
+const outsideStore = files.filter((file) => !file.startsWith("store/"));
 
 /** The primitives of `Server` that access data. */
 const SERVER_CALL = /.*\b(?:s|server)\.(?:call|holds|increment)\b.*/g;
@@ -70,9 +53,5 @@ it("the only key that a transition asks for is a job's, which identifies the job
 });
 
 it("only job.ts, which creates jobs, and state.ts write a job's state", () => {
-  expect(filesMatching(converted, STATE_WRITE)).toEqual(["store/job.ts", "store/state.ts"]);
-});
-
-it("every file that is listed as unconverted still calls the server", () => {
-  expect(filesMatching(UNCONVERTED, SERVER_CALL)).toEqual(UNCONVERTED);
+  expect(filesMatching(files, STATE_WRITE)).toEqual(["store/job.ts", "store/state.ts"]);
 });
