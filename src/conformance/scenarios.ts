@@ -100,6 +100,7 @@ import { showScenarios } from "./repeat/show.ts";
 import { skipScenarios } from "./repeat/skip.ts";
 import { unrepeatScenarios } from "./repeat/unrepeat.ts";
 import { bytesScenarios } from "./rule/bytes.ts";
+import { cleanUpScenarios } from "./rule/clean-up.ts";
 import { dedupScenarios } from "./rule/dedup.ts";
 import { discardScenarios } from "./rule/discards.ts";
 import { eventScenarios } from "./rule/events.ts";
@@ -219,6 +220,7 @@ const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[
     fpageScenarios,
     discardScenarios,
     laneHoldScenarios,
+    cleanUpScenarios,
   ],
   steps: [
     sreadScenarios,

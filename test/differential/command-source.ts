@@ -464,6 +464,12 @@ export class CommandSource {
         ["m:1", ""],
         ["cancelled", "r"],
         ["epoch", "2"],
+        ["clean_up", this.#one(["declared", "declared", "running"])],
+        this.#one([
+          ["cancel_seen", "1"],
+          ["unread", ""],
+          ["w:moved", "1"],
+        ]),
       ]);
     const due = () => (this.#chance(0.5) ? this.#instant() : "9007199254740991");
     const worker = () => (this.#chance(0.5) ? ["worker", this.#one(WORKERS)] : []);
@@ -473,6 +479,9 @@ export class CommandSource {
       [1, fenced("SRESET", () => this.#some(1, () => this.#text()))],
       [1, fenced("SRESUME", () => ["2"])],
       [3, () => this.#act("SSEND", [this.#id(), this.#one(["go", "g"]), this.#text(), this.#one(["", "k"])])],
+      [1, () => this.#act("SSEND", [this.#id(), "g", this.#text(), "", "any"])],
+      [1, () => this.#act("CANCEL", [this.#chance(0.5) ? this.#claimed() : this.#id(), this.#text(), "fail", "force"])],
+      [0.5, () => this.#act("SREWIND", [this.#id(), "dead", "", "clean_up"])],
       [1, () => this.#act("SPOLL", [this.#id(), this.#one(["0", "1"]), ...this.#someIds()])],
       [1, () => this.#act("SREWIND", [this.#id(), this.#one(["dead", "completed"]), this.#one(["", "a", "b"])])],
       [1, () => this.#act("DRAIN", ["5", "0", "fail", this.#one(["0", "2"])], { more: ["schedule"] })],

@@ -16,6 +16,20 @@ it("a step returns the type of its function or child", async () => {
   expectTypeOf(await step.call<string>("b", { queueName: "q", name: "n" })).toEqualTypeOf<string>();
 });
 
+it("an undo gets its step's result, if there is one", async () => {
+  await step.run("a", () => Promise.resolve({ id: 1 }), {
+    undo: ({ result }) => expectTypeOf(result).toEqualTypeOf<{ id: number } | undefined>(),
+  });
+  expectTypeOf(await step.shield((own) => own.run("b", () => 1))).toEqualTypeOf<number>();
+  expectTypeOf(await queue.cancel("id")).toEqualTypeOf<"marked" | "removed" | "gone">();
+});
+
+it("the winner of a race narrows its value", async () => {
+  const { winner, value } = await step.race("r", { a: (own) => own.run("a", () => 1), b: () => "text" });
+  if (winner === "a") expectTypeOf(value).toEqualTypeOf<number>();
+  else expectTypeOf(value).toEqualTypeOf<string>();
+});
+
 it("a wait can time out only if it has a timeout", async () => {
   const reply = await step.wait<Messages>("a", { for: ["approve", "reject"] });
   if (reply.name === "approve") expectTypeOf(reply.data).toEqualTypeOf<{ by: string }>();

@@ -297,7 +297,9 @@ function gist({ node }: Step, { outcome }: { readonly outcome: Outcome }): strin
   return winnerIn({ outcome }) ?? "done";
 }
 
-/** A job that is about to die may skip a step that a deploy added. In any other, the reference interpreter misses it. */
+/**
+ * A job that is about to die may skip a step that a deploy added. In any other, the reference interpreter misses it.
+ */
 function isSkipped({ node }: Step, { outcome }: Seen<"got">): boolean {
   return "only" in node && "value" in outcome && outcome.value === null;
 }

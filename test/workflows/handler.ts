@@ -32,7 +32,9 @@ export interface Host {
   readonly takeBlip?: () => boolean;
 }
 
-/** Endless repeats without a pause would stop virtual time. Beyond this many, the job hangs instead, and is reported. */
+/**
+ * Endless repeats without a pause would stop virtual time. Beyond this many, the job hangs instead, and is reported.
+ */
 const REPEATS_MAX = 500;
 
 const ODD_VALUES = { empty: "", nothing: undefined, bigint: 1n };

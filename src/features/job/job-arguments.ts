@@ -37,7 +37,9 @@ export interface RetryOptions {
 
 /** Options of `cancel`. */
 export interface CancelOptions {
-  /** Makes a running job or a workflow dead at once. None of its code runs, so it does not clean up. Default `false`. */
+  /**
+   * Makes a running job or a workflow dead at once. None of its code runs, so it does not clean up. Default `false`.
+   */
   readonly force?: boolean | undefined;
 }
 

@@ -8,7 +8,10 @@ import { isEchoMQError } from "../../protocol/errors.ts";
 /** The delay before each retry. */
 const DELAYS_MS = [50, 250, 1000, 3000];
 
-/** Calls `convert` until it succeeds, its error is permanent, or the retries are used up. `onDelay` is told of each wait. */
+/**
+ * Calls `convert` until it succeeds, its error is permanent, or the retries are used up. `onDelay` is told of each
+ * wait.
+ */
 export async function withCodecRetries<Value>(
   clock: Clock,
   convert: () => Value | Promise<Value>,

@@ -56,7 +56,7 @@ export async function resumeCleanUp(run: RunParts, handlerEnding: () => Ending |
   const { position, cancel } = state;
   const text = ledger.journal.fields.get("dying") ?? "";
   // The code after the last outcome may be what crashes the process, so a second try stops short of it.
-  const spare = Number(opened.hasCrashed && text === "stalled");
+  const spare = Number(opened.mayHaveCrashed && (text === "stalled" || text.includes("sandbox_crashed")));
   const isComplete = () => !position.lacksUndo && position.outcomesLeft <= spare;
   const isOver = () => isComplete() || (handlerEnding() !== undefined && run.isQuiet());
   const limitMs = opened.timeoutMs || CLEAN_UP_MS_DEFAULT;

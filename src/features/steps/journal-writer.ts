@@ -4,8 +4,8 @@
 
 import type { Change } from "./journal.ts";
 
-/** A write takes no further group once it has this many changes or bytes. */
-const CHANGES_PER_WRITE = 500;
+/** A write takes no further group once it has this many changes or bytes. Two full groups must fit in one `SSAVE`. */
+const CHANGES_PER_WRITE = 499;
 const BYTES_PER_WRITE = 2 ** 20;
 
 interface Group {
@@ -29,8 +29,13 @@ export class JournalWriter {
     this.#defer = defer;
   }
 
-  /** Stores a few changes atomically. */
-  save(changes: readonly Change[]): Promise<void> {
+  /** Stores changes, atomically unless they are more than one write takes. The first ones are then stored last. */
+  async save(changes: readonly Change[]): Promise<void> {
+    if (changes.length <= CHANGES_PER_WRITE) return await this.#saveGroup(changes);
+    await Promise.all([this.save(changes.slice(CHANGES_PER_WRITE)), this.save(changes.slice(0, CHANGES_PER_WRITE))]);
+  }
+
+  #saveGroup(changes: readonly Change[]): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#groups.push({ changes, resolve, reject });
       if (this.#isWriting) return;

@@ -140,6 +140,13 @@ export function endedByCancel({ state, lostTo }: StepEntry): boolean {
   return state === "cancelled" && lostTo === undefined;
 }
 
+/** The highest `order` that a journal mentions. A retry can reopen the step that had it. */
+export function lastOrderOf({ entries }: Journal): number {
+  let last = 0;
+  for (const { order = 0, after } of entries.values()) last = Math.max(last, order, after);
+  return last;
+}
+
 /** The `order` at which the handler received the job's cancellation; `Infinity` if it has not. */
 export function cancelOrderOf({ entries, fields }: Pick<Journal, "entries" | "fields">): number {
   let first = Number.POSITIVE_INFINITY;

@@ -83,7 +83,9 @@ export class OpenSteps {
     return hasChanged;
   }
 
-  /** Stops the waits outside shields, which nothing before the cancellation has ended. Returns whether there were any. */
+  /**
+   * Stops the waits outside shields, which nothing before the cancellation has ended. Returns whether there were any.
+   */
   stopWaits(): boolean {
     const { waiting, tasks, state } = this.#source;
     const calls = [...waiting.calls].filter((call) => !call.scope.isShielded && call.isStopping !== true);

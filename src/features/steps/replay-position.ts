@@ -80,8 +80,8 @@ export class ReplayPosition {
   }
 
   /**
-   * Whether the outcome of this step would overtake the handler's reaction to the previous one. That reaction called a step the
-   * first time, and has not yet done so now, because it awaits something other than a step.
+   * Whether the outcome of this step would overtake the handler's reaction to the previous one. That reaction called a
+   * step the first time, and has not yet done so now, because it awaits something other than a step.
    */
   wouldOvertake({ after }: StepEntry): boolean {
     const latest = this.#latestOrder;

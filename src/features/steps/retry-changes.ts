@@ -20,6 +20,7 @@ import {
   type StepEntry,
 } from "./journal.ts";
 import { staleMark } from "./stale-steps.ts";
+import { BASE_EPOCH, newKey, raisedEpoch } from "./step-epochs.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -50,7 +51,7 @@ export function applyRetry(journal: Journal): Change[][] {
     return apply(
       journal,
       new Map([...entries.keys()].map((name) => [name, undefined])),
-      cleared(CANCEL_MARKS, ["w:stale"]),
+      cleared(CANCEL_MARKS, ["w:stale", BASE_EPOCH]),
     );
   }
   // No retry goes on over a failed clean-up unless it names a step.
@@ -208,18 +209,22 @@ function apply(
     else entries.set(name, entry);
   }
   const hasStale = stale !== undefined && [...entries.values()].some(({ after }) => after >= stale.order);
-  const last = new Map(marks);
-  if (hasStale || fields.has("from") || [...updates.values()].includes(undefined)) {
-    fields.set("epoch", String(counterOf(journal, "epoch") + 1));
-    last.set("epoch", fields.get("epoch") ?? "");
-  }
+  const epoch = counterOf(journal, "epoch") + 1;
+  const needsEpoch = hasStale || [...updates.values()].includes(undefined);
+  const last = new Map([...(needsEpoch ? raisedEpoch(journal) : []), ...marks]);
   if (hasStale) last.set(...staleMark(journal, stale.order, stale.at));
   const changes = [...last].filter(([field, value]) => value !== "" || fields.has(field));
-  for (const [field, value] of changes) {
+  const keys = groups.map((group) =>
+    group.flatMap(([name, entry]) => (entry === undefined ? [newKey(name, epoch)] : [])),
+  );
+  for (const [field, value] of [...changes, ...keys.flat()]) {
     if (value === "") fields.delete(field);
     else fields.set(field, value);
   }
-  const writes = groups.map((group) => group.map(([name, entry]) => entryChange(name, entry)));
+  const writes = groups.map((group, at) => [
+    ...group.map(([name, entry]) => entryChange(name, entry)),
+    ...(keys[at] ?? []),
+  ]);
   return [...writes.slice(0, -1), [...(writes.at(-1) ?? []), ...changes, ...cleanUpState(journal)]];
 }
 

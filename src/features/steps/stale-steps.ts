@@ -6,7 +6,7 @@
  * that it has not called by then are stale, and are discarded.
  */
 
-import { type Change, counterOf, type Journal, type StepEntry } from "./journal.ts";
+import { type Change, type Journal, lastOrderOf, type StepEntry } from "./journal.ts";
 
 /**
  * When stale steps are discarded: at the first new outcome, or only at a new failure. The second is for steps that may
@@ -14,9 +14,9 @@ import { type Change, counterOf, type Journal, type StepEntry } from "./journal.
  */
 export type DropAt = "outcome" | "failure";
 
-/** The mark for the steps that were called after outcome `order`. The journal must already have its new epoch. */
+/** The mark for the steps that were called after outcome `order`. */
 export function staleMark(journal: Journal, order: number, at: DropAt): Change {
-  return ["w:stale", `${order} ${counterOf(journal, "epoch")} ${at}`];
+  return ["w:stale", `${order} ${lastOrderOf(journal)} ${at}`];
 }
 
 /** Whether this new state of a step discards the stale ones. */
@@ -27,7 +27,7 @@ export function dropsStale({ fields }: Journal, { state }: StepEntry): boolean {
 }
 
 /** Whether a step is stale unless the replay calls it in time. Races stay decided, and undos stay done. */
-export function isStale({ fields }: Journal, { after, epoch = 0, kind, lostTo }: StepEntry): boolean {
-  const [order, newEpoch] = (fields.get("w:stale") ?? "").split(" ").map(Number);
-  return after >= Number(order) && epoch < Number(newEpoch) && kind !== "race" && lostTo === undefined;
+export function isStale({ fields }: Journal, { after, order = after, kind, lostTo }: StepEntry): boolean {
+  const [first, last] = (fields.get("w:stale") ?? "").split(" ").map(Number);
+  return after >= Number(first) && order <= Number(last) && kind !== "race" && lostTo === undefined;
 }

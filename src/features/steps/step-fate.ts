@@ -51,7 +51,9 @@ export function fateOf(call: StepCall, now: Circumstances): Fate {
   return cancel.isPending ? fateBeforeCancel(call, now) : "go";
 }
 
-/** A restart would erase the cancellation and the undos, so not even a shield lets it pass. It waits for other shields. */
+/**
+ * A restart would erase the cancellation and the undos, so not even a shield lets it pass. It waits for other shields.
+ */
 function fateOfRestart({ scope }: StepCall, { phase, cancel, root }: Circumstances): Fate {
   if (cancel.order !== undefined || (cancel.isPending && scope.isShielded)) return "cancel";
   const isShieldOpen = root.shields > 0 && !scope.isShielded;

@@ -16,8 +16,10 @@ export interface OpenedJournal {
   readonly cancel: string | undefined;
   /** Whether an ordinary error of the handler makes the job dead. */
   readonly isLastAttempt: boolean;
-  /** Whether a run has crashed since the journal was last written. */
-  readonly hasCrashed: boolean;
+  /**
+   * Whether a run of the clean-up may have ended its process: it has crashed, or has failed, as a dying sandbox does.
+   */
+  readonly mayHaveCrashed: boolean;
   /** The job's settings, which are the defaults of its steps. */
   readonly attempts: number;
   readonly timeoutMs: number;

@@ -5,10 +5,11 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import { type Change, counterOf, entryChange, type Journal, type StepEntry } from "./journal.ts";
+import { type Change, counterOf, entryChange, type Journal, lastOrderOf, type StepEntry } from "./journal.ts";
 import type { ReplayPosition } from "./replay-position.ts";
 import { dropsStale, isStale } from "./stale-steps.ts";
 import type { StepCall } from "./step-call.ts";
+import { epochFor, newKey } from "./step-epochs.ts";
 import { invalidStep, resultTooLarge, withFailure } from "./step-errors.ts";
 
 /** The limits of a journal, and the higher ones that leave room for clean-up. Undos have no limit of their own. */
@@ -26,7 +27,7 @@ export class StepLedger {
   readonly #mayReopen: ReadonlySet<string> | undefined;
   #count: number;
   #bytes: number;
-  #lastOrder = 0;
+  #lastOrder: number;
   #isCleaningUp = false;
 
   constructor(journal: Journal, position: ReplayPosition) {
@@ -36,7 +37,7 @@ export class StepLedger {
     this.#mayReopen = journal.fields.has("w:reopen") ? new Set(journal.entries.keys()) : undefined;
     this.#count = journal.entries.size;
     this.#bytes = journal.bytes;
-    for (const { order = 0 } of journal.entries.values()) this.#lastOrder = Math.max(this.#lastOrder, order);
+    this.#lastOrder = lastOrderOf(journal);
   }
 
   /** The `order` that the next outcome will get. */
@@ -75,7 +76,7 @@ export class StepLedger {
       throw new EchoMQError("step_limit", message, { details: { step: name, steps: this.#count, bytes: this.#bytes } });
     }
     this.#count += 1;
-    call.entry = { ...entry, epoch: counterOf(this.journal, "epoch") || undefined, startedAt: now };
+    call.entry = { ...entry, epoch: epochFor(this.journal, name) || undefined, startedAt: now };
   }
 
   /** Updates a step, and returns the changes to store. An outcome gets the next position in the order. */
@@ -128,9 +129,9 @@ export class StepLedger {
       this.journal.entries.delete(name);
       this.#count -= 1;
       this.#bytes -= sizeOf(entryChange(name, entry));
-      changes.push(entryChange(name, undefined));
+      changes.push(entryChange(name, undefined), this.mark(...newKey(name, counterOf(this.journal, "epoch"))));
     }
-    return [...changes, this.mark("w:stale", "")];
+    return [this.mark("w:stale", ""), ...changes];
   }
 }
 

@@ -22,6 +22,7 @@ import { ReplayPosition } from "./replay-position.ts";
 import type { RunParts } from "./run-parts.ts";
 import { type Ending, RunningStep } from "./running-step.ts";
 import { OutcomeQueue, type StepCall } from "./step-call.ts";
+import { StepDriver } from "./step-driver.ts";
 import { invalidStep, isInterruption, lostRace, stepFailed } from "./step-errors.ts";
 import type { Circumstances } from "./step-fate.ts";
 import type { OpenedJournal, StepHost } from "./step-host.ts";
@@ -33,15 +34,6 @@ import { needsUndoMark, StepTasks } from "./step-tasks.ts";
 import type { BeginStep } from "./step-trace.ts";
 import { Undos } from "./undos.ts";
 import { WaitingSteps } from "./waiting-steps.ts";
-
-/** How long a run waits for a handler that an earlier run found busy outside its steps, before it suspends anyway. */
-const LINGER_MS_MAX = 60_000;
-
-/** How long, in all, a replay holds outcomes back for a handler that is busy outside its steps. */
-const CATCH_UP_MS_MAX = 5000;
-
-/** How long a cancelled job stays active after the server has declined to suspend it. */
-const DECLINED_MS = 100;
 
 /** How many steps of a lost branch throw. Later ones never settle, which ends a loop that swallows errors. */
 const THROWS_MAX = 100;
@@ -82,8 +74,7 @@ export class StepRun {
   /** Calls of the handler, other than steps, that keep the job from being suspended. */
   #sideCalls = 0;
   #mustYield = true;
-  #lingerUntil: number | undefined;
-  #catchUpLeftMs = CATCH_UP_MS_MAX;
+  #driver: StepDriver | undefined;
   #handlerEnding: Ending | undefined;
   /** Why the loop must end. */
   #stop: Ending | undefined;
@@ -236,7 +227,9 @@ export class StepRun {
   async #runLoop(opening: Promise<RunParts>): Promise<void> {
     try {
       const parts = await opening;
-      while (this.#stop === undefined) await this.#advance(parts);
+      const driver = this.#createDriver(parts);
+      this.#driver = driver;
+      while (this.#stop === undefined) await this.#advance(parts, driver);
     } catch (error) {
       this.halt(error);
     }
@@ -259,7 +252,6 @@ export class StepRun {
     this.#cancel.load(journal);
     this.#parts = parts;
     this.#waiting.journalFields = journal.fields;
-    if (opened.timeoutMs > 0) this.#catchUpLeftMs = Math.min(CATCH_UP_MS_MAX, opened.timeoutMs / 2);
     if (now !== undefined) {
       const version = counterOf(journal, "version");
       this.#waiting.update({ now, version, messages: journal.messages, children: new Map(), ownChildren: undefined });
@@ -320,29 +312,35 @@ export class StepRun {
     return { id, host, opened, state, ledger, tasks, open, undos, conditions, causes: this.#causes, isQuiet, enter };
   }
 
+  #createDriver(parts: RunParts): StepDriver {
+    return new StepDriver(parts, {
+      waiting: this.#waiting,
+      clock: this.#source.ports.clock,
+      countCalls: () => this.#names.size,
+      hasSideCalls: () => this.#sideCalls > 0,
+      idle: (ms) => this.#idle(ms),
+      onCancel: this.#source.onCancel,
+      onThrown: (call, error) => this.#reject(call, error),
+      onReleased: (calls) => {
+        this.#finish({ error: new ParkedError() });
+        this.#suspendedAt = calls;
+        if (this.#mustYield) this.#noteActivity();
+      },
+    });
+  }
+
   /** Does the most urgent thing, or waits until there is one. */
-  async #advance(parts: RunParts): Promise<void> {
-    const { state, open, conditions } = parts;
+  async #advance(parts: RunParts, driver: StepDriver): Promise<void> {
     if (this.#mustYield) {
       await new Promise<void>((resolve) => this.#source.ports.later(resolve));
       this.#mustYield = false;
       return;
     }
     if (this.#called.length > 0) return this.#admit(parts);
-    if (conditions.check()) return this.#noteChange();
+    if (parts.conditions.check()) return this.#noteChange();
     const next = this.#outcomes.first;
-    if (next !== undefined)
-      return await (this.#mustCatchUp(parts, next) ? this.#letCatchUp() : this.#deliver(parts, next));
-    const isCancelDue = this.#cancel.isPending && state.phase === "forward";
-    // Before the review, which would start the functions again that a restart has aborted.
-    if (open.releasing !== undefined) return await this.#release(parts, open.releasing);
-    if (open.review(this.#hasLosers || this.#cancel.reason !== undefined || state.phase !== "forward")) return;
-    if (open.deadlines.size > 0) return await this.#poll(parts);
-    open.setLosersAside();
-    const work = this.#waiting.calls.size > 0 && parts.tasks.adding === 0 && this.#endWaits(parts, isCancelDue);
-    if (work !== false) return await work;
-    if (isCancelDue && this.#throwCancel(parts)) return;
-    await this.#rest(parts);
+    if (next === undefined) return await driver.advance(this.#hasLosers);
+    await (driver.mustCatchUp(next) ? driver.letCatchUp() : this.#deliver(parts, next));
   }
 
   #admit({ ledger, open, undos, tasks }: RunParts): void {
@@ -365,17 +363,6 @@ export class StepRun {
       else this.#outcomes.add(call);
     }
     if (hasHitLimit) ledger.allowCleanUp();
-  }
-
-  #mustCatchUp({ state }: RunParts, { entry }: StepCall): boolean {
-    return this.#catchUpLeftMs > 0 && state.position.wouldOvertake(entry);
-  }
-
-  async #letCatchUp(): Promise<void> {
-    const { clock } = this.#source.ports;
-    const startedAt = clock.now();
-    await this.#idle(this.#catchUpLeftMs);
-    this.#catchUpLeftMs -= Math.max(1, clock.now() - startedAt);
   }
 
   async #deliver({ state, ledger, tasks, undos }: RunParts, call: StepCall): Promise<void> {
@@ -425,121 +412,12 @@ export class StepRun {
     this.#noteChange();
   }
 
-  /** Takes a new snapshot, and starts the deadlines that were waiting for the server's time. */
-  async #poll({ host, open, state }: RunParts): Promise<void> {
-    const deadlines = [...open.deadlines];
-    const wasCancelled = this.#cancel.reason !== undefined;
-    this.#waiting.isStale = false;
-    const signals = await host.poll(this.#waiting.pollRequest);
-    this.#waiting.update(signals);
-    if (signals.cancel !== undefined) this.#cancel.note(signals.cancel, state.position.isReplaying);
-    // A cancellation without a stored time precedes everything.
-    if (wasCancelled || signals.cancel !== undefined) this.#cancel.place ??= signals.cancelPlace ?? { at: 0, sent: 0 };
-    open.startDeadlines(deadlines, signals.now);
-  }
-
-  /** Ends the waits that are over, or does what is needed to find out. Returns false if there is nothing to do. */
-  #endWaits(parts: RunParts, isCancelDue: boolean): Promise<void> | false {
-    const { tasks, open } = parts;
-    const waiting = this.#waiting;
-    const hasTasks = tasks.count + this.#sideCalls > 0;
-    const calls = [...waiting.calls];
-    const [first] = calls;
-    if (calls.some((call) => this.#mustCatchUp(parts, call))) return this.#letCatchUp();
-    if (first !== undefined && !hasTasks && !isCancelDue && calls.every(waitsOnlyForChildren)) {
-      waiting.calls.delete(first);
-      return this.#release(parts, first);
-    }
-    for (const call of calls) {
-      const { request, entry, isStopping } = call;
-      const deadline = request.kind === "children" && entry.dueAt === undefined ? request.deadline : undefined;
-      if (deadline !== undefined && isStopping !== true) open.deadlines.set(call, deadline);
-    }
-    if (waiting.isStale || open.deadlines.size > 0 || (isCancelDue && this.#cancel.place === undefined)) {
-      return this.#poll(parts);
-    }
-    const cancel = isCancelDue ? this.#cancel.place : undefined;
-    const ended = waiting.takeEnded({ isStoring: tasks.storing > 0, hasTasks, cancel });
-    return ended.length > 0 && open.end(ended);
-  }
-
-  /** Moves a pending cancellation on. It is thrown once no shield is open and all work has stopped. */
-  #throwCancel({ tasks, open, ledger, state }: RunParts): boolean {
-    if (tasks.count === 0 && open.stopWaits()) return true;
-    if (this.root.shields > 0) return false;
-    const isStill = tasks.count + this.#waiting.calls.size === 0;
-    if (isStill && open.hasHeld) {
-      this.#cancel.order = ledger.nextOrder;
-      return true;
-    }
-    // A handler that is busy outside its steps, or a function that uses the handler's signal, can only be aborted.
-    if (tasks.isAborting || (isStill && !state.position.isReplaying)) this.#source.onCancel(this.#cancel.error);
-    return false;
-  }
-
-  /** Waits for the next change: as a suspended job if nothing is running. */
-  async #rest(parts: RunParts): Promise<void> {
-    if (this.#waiting.calls.size === 0 || parts.tasks.adding > 0) return await this.#idle(NEVER);
-    const { pollInMs } = this.#waiting;
-    if (pollInMs === 0 || this.#waiting.isStale) return await this.#poll(parts);
-    if (parts.tasks.count + this.#sideCalls > 0 || this.#mustLinger(parts)) return await this.#idle(pollInMs);
-    const accepted = this.#acceptCancel(parts);
-    if (accepted !== undefined) return await accepted;
-    const calls = this.#names.size;
-    if (await parts.host.suspend(this.#waiting.suspension)) {
-      this.#finish({ error: new ParkedError() });
-      this.#suspendedAt = calls;
-      if (this.#mustYield) this.#noteActivity();
-      return;
-    }
-    if (this.#cancel.isPending) await this.#idle(DECLINED_MS);
-    this.#waiting.isStale = true;
-  }
-
-  /** Lets the server release a job whose cancellation has to wait. Returns the write, if one is needed. */
-  #acceptCancel({ ledger, tasks }: RunParts): Promise<void> | undefined {
-    const { fields } = ledger.journal;
-    if (this.#cancel.reason === undefined || fields.has("cancelled") || fields.has("cancel_seen")) return undefined;
-    return tasks.save([ledger.mark("cancel_seen", "1")]);
-  }
-
-  /** Restarts the job, or lets it wait for its children on the server. */
-  async #release(parts: RunParts, call: StepCall): Promise<void> {
-    const { tasks, open, host } = parts;
-    const { request } = call;
-    if (request.kind === "restart") tasks.abortRunning(() => new EchoMQError("cancelled", "The job is restarting"));
-    if (tasks.count > 0) return await this.#idle(NEVER);
-    open.releasing = undefined;
-    if (open.fateOf(call) !== "go") return open.add(call);
-    if (request.kind === "restart") {
-      if (await host.restart(request.data)) return this.#finish({ error: new ParkedError() });
-      await this.#poll(parts);
-      return open.add(call);
-    }
-    await this.#acceptCancel(parts);
-    try {
-      if (request.kind === "children") await request.park();
-      open.endChildren(call, { ...call.entry, state: "completed" });
-    } catch (error) {
-      this.#reject(call, error);
-      if (error instanceof ParkedError) this.halt(error);
-    }
-  }
-
-  /** Whether an earlier run found that the handler goes on by itself from here. */
-  #mustLinger({ ledger, state }: RunParts): boolean {
-    if (state.phase === "undoing" || this.#names.size > counterOf(ledger.journal, "busy")) return false;
-    const now = this.#source.ports.clock.now();
-    this.#lingerUntil ??= now + LINGER_MS_MAX;
-    return now < this.#lingerUntil;
-  }
-
   /**
    * The handler went on. If its job is suspended, it was not waiting for its steps after all, as when it awaits a wait
    * later than it starts it, and nothing else would resume the job in time.
    */
   #noteActivity(): void {
-    this.#lingerUntil = undefined;
+    this.#driver?.noteActivity();
     this.#noteChange();
     if (this.#suspendedAt !== undefined) this.#source.host.resume(this.#suspendedAt).catch(() => {});
     this.#suspendedAt = undefined;
@@ -575,9 +453,4 @@ export class StepRun {
       };
     });
   }
-}
-
-/** Whether the server can wait for this step's children without the journal. */
-function waitsOnlyForChildren({ entry, isStopping }: StepCall): boolean {
-  return entry.kind === "children" && entry.dueAt === undefined && isStopping !== true;
 }

@@ -36,7 +36,9 @@ const BUFFERED_BYTES = 2;
 const VERSION = 3;
 const AWAITS = 4;
 
-/** Keys: row, base. Arguments: id, name, data, key, optionally `any`. Returns `sent`, `duplicate`, `finished` or `gone`. */
+/**
+ * Keys: row, base. Arguments: id, name, data, key, optionally `any`. Returns `sent`, `duplicate`, `finished` or `gone`.
+ */
 export function ssend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSsend(s, keys, args);
   if (rejection !== "") return s.error(rejection);

@@ -24,6 +24,18 @@ export default {
   },
   double: (job) => job.data * 2,
   undo: (job, { step }) => step.wait("never").catch(({ code }) => step.run("undo", () => pause().then(() => code))),
+  async declared(job, { step }) {
+    const undo = ({ result }) => job.log("undo " + result);
+    let decide;
+    const decided = new Promise((resolve) => (decide = resolve));
+    const a = (step) => step.run("a", () => "a", { undo }).then(decide).then(() => step.wait("never"));
+    await step.race("race", { a, b: (step) => step.run("b", () => decided.then(() => {})) });
+    await step.run("charge", () => 7, { undo: ({ result }) => job.log("refund " + result) });
+    if (job.data === "crashes") process.exit(1);
+    const later = (async () => await step.wait("address"))();
+    await step.wait("paid");
+    await later;
+  },
   blocks: (job, { step }) => step.run("spin", () => { for (;;); }, { timeout: 20 }),
 };`;
 
@@ -39,6 +51,33 @@ it.each(MODES)("a %s runs, suspends, cancels and times out steps", async (sandbo
   expect(await queue.getSteps(undo.id)).toMatchObject([{ state: "cancelled" }, { result: "cancelled" }]);
 
   expect(await fail("blocks")).toMatchObject({ code: "job_timeout" });
+});
+
+it.each(MODES)(
+  "a %s runs undos after a cancellation, which no promise of a step turns into a crash",
+  async (sandbox) => {
+    const { queue, failure } = sandboxed(writeModule(HANDLERS), { sandbox, backoff: 1 });
+    const job = await queue.add("declared", {});
+    await until(async () =>
+      [await queue.getSteps(job.id)].flat().some((step) => step !== "gone" && step.name === "paid"),
+    );
+    const [error] = await Promise.all([failure(), queue.cancel(job.id)]);
+    expect([error, await queue.getJob(job.id)]).toMatchObject([
+      { code: "cancelled" },
+      { cleanUp: "done", failures: 1 },
+    ]);
+    expect(await queue.getLogs(job.id)).toEqual(["undo a", "refund 7"]);
+  },
+);
+
+it("a job whose sandbox keeps dying is undone in another", async () => {
+  const { queue } = sandboxed(writeModule(HANDLERS), { sandbox: "process", backoff: 1 });
+  const job = await queue.add("declared", "crashes", { attempts: 1 });
+  await until(async () => (await job.getState()) === "dead");
+  expect([(await queue.getJob(job.id))?.cleanUp, await queue.getLogs(job.id)]).toEqual([
+    "done",
+    ["undo a", "refund 7"],
+  ]);
 });
 
 const TRACED = `

@@ -41,6 +41,11 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
   "Draining spares a workflow that is cleaning up": (difference) =>
     ["DRAIN", "GDRAIN", "CLEAN"].includes(difference.command) &&
     workflows(difference).some(({ before }) => "cancel" in before),
+  "The commands of workflows have new arguments": ({ command, args }) =>
+    (command === "CANCEL" && args[3] === "force") ||
+    (command === "SSEND" && args[4] === "any") ||
+    (command === "SREWIND" && args[3] === "clean_up") ||
+    (command === "SSAVE" && args.some((arg) => ["clean_up", "cancel_seen", "unread", "w:moved"].includes(arg))),
   "A cancelled workflow that fails has its usual attempts": (difference) =>
     ["RETRY", "NACK", "TURN"].includes(difference.command) &&
     workflows(difference).some(({ before }) => "cancel" in before),

@@ -156,7 +156,10 @@ function failureOf(facts: Facts): Failure | undefined {
   return ending.is === "error" ? ending : undefined;
 }
 
-/** Whether a retry since then may have discarded the step: it was undone, or followed `fromStep`, an undone step or a failure. */
+/**
+ * Whether a retry since then may have discarded the step: it was undone, or followed `fromStep`, an undone step or a
+ * failure.
+ */
 function wasDiscarded(facts: Facts, step: Step, startedAt: number): boolean {
   const { before, round } = facts;
   if (before === undefined || round.n < startedAt) return false;

@@ -126,7 +126,7 @@ export class AttemptSteps implements StepHost {
       stopGraceMs: settings.stopGraceMs,
       isLastAttempt:
         attempt.failureNumber >= attempts + (attempt.isDying ? Math.max(attempts, CLEAN_UP_ATTEMPTS_MIN) : 0),
-      hasCrashed: attempt.claimed.stalled > 0,
+      mayHaveCrashed: attempt.claimed.stalled > 0 || attempt.failureNumber > attempts + 1,
     };
   }
 

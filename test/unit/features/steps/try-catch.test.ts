@@ -299,6 +299,30 @@ describe("a single retry", () => {
     expect(done).toEqual(["mail"]);
   });
 
+  it("keeps the key of a step that the journal does not know, which a crash may have interrupted", async () => {
+    const charge = vi.fn().mockRejectedValueOnce(new Error("no"));
+    const { queue, started, finished, result } = stepWorld(async (_, { step }) => {
+      await always(step.run("charge", charge), () => step.run("release", () => {}));
+      return await step.run("ship", ({ key }) => key);
+    });
+    const job = await finished(await started({ attempts: 1 }), "dead");
+    await queue.retry(job.id);
+    expect(await result(job)).toBe(`${job.id}:0:ship`);
+  });
+
+  it("discards more stale steps than one write takes", async () => {
+    const [charge, mail] = [vi.fn().mockRejectedValueOnce(new Error("no")), vi.fn()];
+    const { queue, started, finished } = stepWorld((_, { step }) =>
+      always(step.run("charge", charge), () =>
+        Promise.all([...Array(600).keys()].map((at) => step.run(`mail-${at}`, mail))),
+      ),
+    );
+    const job = await finished(await started({ attempts: 1 }), "dead");
+    await queue.retry(job.id);
+    await finished(job);
+    expect(mail).toHaveBeenCalledTimes(1200);
+  });
+
   it("keeps a fallback if the replay gets further", async () => {
     const { done, effect } = effectLog();
     const card = vi.fn(failing("declined"));

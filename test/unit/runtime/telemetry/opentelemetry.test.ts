@@ -320,8 +320,11 @@ it("each step is a span under its run, and a replayed step is not", async () => 
   const worker = new Worker(
     "steps",
     async (_, { step }) => {
-      await step.run("charge", () => trace.getTracer("app").startSpan("inner").end());
-      await step.sleep("rest", 20);
+      // A suspension leaves this span open, so no step may have it as its parent.
+      await trace.getTracer("app").startActiveSpan("checkout", async () => {
+        await step.run("charge", () => trace.getTracer("app").startSpan("inner").end());
+        await step.sleep("rest", 20);
+      });
     },
     options,
   );

@@ -1,0 +1,73 @@
+/** Scenarios for jobs that clean up before they die. */
+
+import { same } from "../expectation.ts";
+import type { ScenarioDraft } from "../scenario.ts";
+import { journalOf, NEVER, suspended, withStep } from "../step-world.ts";
+import type { Trial } from "../trial.ts";
+
+/** Returns an active job with token 1 that has started a step with an undo. */
+async function withUndo(t: Trial): Promise<string> {
+  const id = await withStep(t);
+  await t.act("SSAVE", [id, "1", "2", "clean_up", "declared"]);
+  return id;
+}
+
+export const cleanUpScenarios: readonly ScenarioDraft[] = [
+  {
+    name: "undo_before_death",
+    contract: "A job with undos is requeued instead of dying. If it then dies all the same, its error says so.",
+    async run(t) {
+      const id = await withUndo(t);
+      same(await t.act("RETRY", [id, "1", "0", "1", "boom"]), "scheduled", "its last failure");
+      same([await t.members("pending"), await t.field(id, "clean_up")], [[id], "running"], "the job");
+      same(await journalOf(t, id, "dying"), ["boom"], "its journal");
+      await t.act("CLAIM", ["30000"]);
+      same(await t.act("RETRY", [id, "2", "0", "0", "again"]), "dead", "a final failure of the clean-up");
+      same(await t.field(id, "last_error"), "Clean-up failed: again", "its error");
+    },
+  },
+  {
+    name: "cancel_place",
+    contract: "A cancellation is ordered among messages, and keeps a job active until its worker has seen it.",
+    async run(t) {
+      const id = await withStep(t);
+      await t.act("SSEND", [id, "go", "", ""]);
+      await t.act("CANCEL", [id, "stop"]);
+      await t.act("SSEND", [id, "go", "", ""]);
+      await t.act("CANCEL", [id, "again"]);
+      const [place] = (await journalOf(t, id, "cancel_at")) as string[];
+      same(place?.split(" ")[1], "1", "the last message before it");
+      same(await t.act("SPARK", [id, "1", "2", NEVER, "0", ""]), 0, "a suspension");
+      const reply = (await t.act("SSAVE", [id, "1", "2", "cancel_seen", "1", "unread", ""])) as unknown[];
+      same(reply.slice(1), ["again", 2], "the reason and the unread messages");
+      same(await t.act("SPARK", [id, "1", "2", NEVER, "0", ""]), 1, "a suspension that has seen it");
+    },
+  },
+  {
+    name: "cancel_force",
+    contract: "A forced cancellation fails a job at once, and a retry can repeat only its clean-up.",
+    async run(t) {
+      const id = await withUndo(t);
+      await t.act("SPARK", [id, "1", "0", NEVER, "0", ""]);
+      same(await t.act("CANCEL", [id, "stuck", "fail", "force"]), 3, "the reply");
+      same(
+        [await t.members("dead"), await t.members("schedule"), await t.members("pending")],
+        [[id], [], []],
+        "the sets",
+      );
+      same(await t.act("SREWIND", [id, "dead", "", "clean_up"]), "ok", "the mark");
+      await t.act("REPROCESS", [id]);
+      const fields = await journalOf(t, id, "s:a", "from", "was_cancelled", "dying", "cancel_at");
+      same(fields, ["done", "{}", "stuck", "stuck", null], "its journal");
+    },
+  },
+  {
+    name: "ssend_any",
+    contract: "With `any`, a message resumes a job that waits for other names.",
+    async run(t) {
+      const id = await suspended(t);
+      same(await t.act("SSEND", [id, "other", "", "", "any"]), "sent", "the reply");
+      same(await t.members("pending"), [id], "the queue");
+    },
+  },
+];
