@@ -645,6 +645,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "dead_ms", kind: "integer", min: 0, max: 9007199254740991 },
       { name: "result_ms", kind: "integer", min: 0, max: 9007199254740991 },
       { name: "lane", kind: "word", words: ["hold"] },
+      { name: "rerun", kind: "word", words: ["rerun"] },
     ],
     uses: [
       "meta",
@@ -2524,7 +2525,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "group", kind: "name" },
       { name: "budget", kind: "integer", min: 1, max: 1000 },
     ],
-    optional: [{ name: "parents", kind: "word", words: ["fail"] }],
+    optional: [{ name: "parents", kind: "word", words: ["fail", "spare"] }],
     uses: [
       "meta",
       "gexempt",
@@ -3211,7 +3212,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "lanes", kind: "integer", min: 0, max: 1 },
     ],
     optional: [
-      { name: "parents", kind: "word", words: ["fail"] },
+      { name: "parents", kind: "word", words: ["fail", "spare"] },
       { name: "offset", kind: "integer", min: 0, max: 9007199254740991 },
     ],
     uses: [

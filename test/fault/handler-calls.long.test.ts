@@ -36,3 +36,23 @@ it("a handler outlasts a server that rejects writes for longer than the command 
   await world.untilCompleted(1);
   expect([...world.runs.values()]).toEqual([1]);
 }, 60_000);
+
+it("a full server is drained by workflows that wait for a message and call more children than it admits at once", async () => {
+  const server = await startServer({ tcp: true });
+  onTestFinished(() => server.stop());
+  const handler: Handler = async (job, { step }) => {
+    if (job.name === "child") return;
+    await step.wait("paid");
+    const child = { queueName: "mail", name: "child", data: {} };
+    await Promise.all(Array.from({ length: 12 }, (_, at) => step.call(`ship-${at}`, child)));
+  };
+  const { queue } = await openWorld(server, { handler, worker: { attempts: 1 } });
+  const { id } = await queue.add("order", {});
+  await expect.poll(() => queue.getState(id), PATIENCE).toBe("scheduled");
+  await server.command("CONFIG", "SET", "maxmemory", "1");
+  await expect(queue.send(id, "other")).rejects.toMatchObject({ code: "out_of_memory" });
+  expect(await queue.send(id, "paid")).toBe("sent");
+  await expect.poll(() => queue.getState(id), PATIENCE).toMatch(/completed|absent|dead/);
+  expect((await queue.getJob(id))?.lastError).toBeUndefined();
+  await expect(queue.add("order", {})).rejects.toMatchObject({ code: "out_of_memory" });
+}, 60_000);

@@ -89,7 +89,7 @@ class Queue:
         # The `valkey` package may repeat the call, which must not deliver the message twice.
         own_key = uuid.uuid4().hex if self._connection.may_resend else ""
         try:
-            outcome = self._connection.call("steps/ssend", target, name, payload, key or own_key, job=target).decode()
+            outcome = self._deliver(target, name, payload, key or own_key)
         except ResponseError as error:
             if "EMQFULL" not in str(error):
                 raise
@@ -99,6 +99,17 @@ class Queue:
 
     def close(self) -> None:
         self._connection.close()
+
+    def _deliver(self, target: str, name: str, payload: bytes | str, key: str) -> str:
+        """Passes `any`, which resumes a suspended job whatever it waited for: new code may wait for other names."""
+        try:
+            reply = self._connection.call("steps/ssend", target, name, payload, key, "any", job=target)
+        except ResponseError as error:
+            # The module of release 0.3 does not take that argument.
+            if "wrong number of arguments" not in str(error):
+                raise
+            reply = self._connection.call("steps/ssend", target, name, payload, key, job=target)
+        return cast(bytes, reply).decode()
 
     def _find(self, job_id: str | int) -> str | None:
         """Returns the ID for an ID or a custom `jobId`, or `None` if no job has that `jobId`."""

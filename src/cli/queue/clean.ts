@@ -52,8 +52,8 @@ export function cleanCommand(context: CommandContext): Command {
     .option(...YES_OPTION)
     .action(async (queue: string, named: CleanedState | undefined, options: CleanCommandOptions) => {
       const state = chosenState(named, options.state, CLEANED_STATES);
-      if (options.suspended === true && state !== "scheduled")
-        throw new CliError("usage", "--suspended applies only to the state scheduled");
+      if (options.suspended === true && (state === "dead" || state === "completed"))
+        throw new CliError("usage", "--suspended applies only to unfinished jobs");
       await runRemoval({ context, spec: CLEAN, options, queue }, removalOf({ queue, state, options }));
     });
 }

@@ -3,8 +3,11 @@
  */
 
 import type { Command } from "commander";
+import { laneKey } from "../../features/admin/list-key.ts";
+import { QueueKeys } from "../../features/command/queue-keys.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
-import { countSuspended } from "../../features/steps/suspended-jobs.ts";
+import { countWorkflows } from "../../features/steps/suspended-jobs.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type QueueCall, type ServerCommandSpec, serverCommand } from "../connection/server-command.ts";
@@ -35,15 +38,13 @@ export function drainCommand(context: CommandContext): Command {
     .argument("<queue>", "queue name")
     .option("--lanes", "include jobs in lanes")
     .option("--schedule", "include delayed jobs and jobs waiting to retry")
-    .option(SUSPENDED_OPTION[0], `with --schedule, ${SUSPENDED_OPTION[1]}`)
+    .option(...SUSPENDED_OPTION)
     .option("--lane <name>", "only jobs waiting in this lane")
     .option(...DRY_RUN_OPTION)
     .option(...YES_OPTION)
     .action(async (queue: string, options: DrainCommandOptions) => {
       const call = { context, spec: DRAIN, options, queue };
       const { lane } = options;
-      if (options.suspended === true && options.schedule !== true)
-        throw new CliError("usage", "--suspended requires --schedule");
       if (lane === undefined) return await runRemoval(call, queueRemoval(call, options));
       if (options.lanes === true || options.schedule === true) {
         throw new CliError("usage", "--lane cannot be used with --lanes or --schedule");
@@ -59,12 +60,16 @@ function queueRemoval({ queue }: QueueCall, options: DrainCommandOptions): Remov
     wish: { lanes, schedule },
     preview: async (core, engine) => {
       const counts = await core.getJobCounts("pending", "lanes", "schedule");
-      const kept = schedule && !suspended ? Math.min(counts.schedule, await countSuspended(engine, queue)) : 0;
+      const keys = new QueueKeys(queue);
+      const keptOf = async (set: "pending" | "schedule") =>
+        suspended ? 0 : Math.min(counts[set], await countWorkflows(engine, queue, keys[set]));
+      const keptPending = await keptOf("pending");
+      const kept = schedule ? await keptOf("schedule") : 0;
       const parts = [
-        { count: counts.pending, kind: "pending", goes: true },
+        { count: counts.pending - keptPending, kind: "pending", goes: true },
         { count: counts.lanes, kind: "in lanes", goes: lanes },
         { count: counts.schedule - kept, kind: "scheduled", goes: schedule },
-        { count: kept, kind: "suspended", goes: false },
+        { count: keptPending + kept, kind: "suspended", goes: false },
       ];
       const going = parts.filter(({ goes }) => goes);
       const stays = parts.filter(({ count, goes }) => !goes && count > 0);
@@ -87,15 +92,17 @@ function partText({ count, kind }: { readonly count: number; readonly kind: stri
 }
 
 function laneRemoval({ queue }: QueueCall, options: DrainCommandOptions & { readonly lane: string }): Removal {
-  const { lane } = options;
+  const { lane, suspended = false } = options;
   return {
     options,
     wish: { lane },
-    preview: async (core: QueueCore): Promise<RemovalPreview> => {
-      const total = await core.lane(lane).depth();
+    preview: async (core: QueueCore, engine): Promise<RemovalPreview> => {
+      const depth = await core.lane(lane).depth();
+      const kept = suspended ? 0 : await countWorkflows(engine, queue, laneKey(new QueueKeys(queue), bytesOf(lane)));
+      const total = Math.max(0, depth - kept);
       return { total, text: `${jobCount(total, "pending")} in lane ${printable(lane)} of ${printable(queue)}` };
     },
-    remove: async (core, _found, onProgress) => await core.lane(lane).drain({ onProgress }),
+    remove: async (core, _found, onProgress) => await core.lane(lane).drain({ suspended, onProgress }),
     successText: (removed) => `removed ${jobCount(removed)}`,
   };
 }

@@ -11,7 +11,7 @@ import { assertCanConfirm, isConfirmed } from "../terminal/confirm.ts";
 import { inSlices } from "../terminal/sliced-work.ts";
 
 /** The option that lets a bulk action on scheduled jobs include workflows in progress. */
-export const SUSPENDED_OPTION = ["--suspended", "include scheduled jobs that sleep or wait at a step"] as const;
+export const SUSPENDED_OPTION = ["--suspended", "include workflows in progress, which have started a step"] as const;
 
 /** Options shared by removal commands. */
 export interface RemovalOptions extends ServerOptions {

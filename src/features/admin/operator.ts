@@ -25,9 +25,10 @@ import { QUEUES_KEY } from "../command/queue-names.ts";
 import { readServerNow } from "../command/server-clock.ts";
 import { listedWordFor } from "../command/state-names.ts";
 import { deliverSignals, flushSignals } from "../flow/flow-delivery.ts";
-import { discardJobs, FAIL_PARENTS } from "../flow/job-actions.ts";
+import { discardJobs, FAIL_PARENTS, removalWord } from "../flow/job-actions.ts";
 import { BulkRetry, type BulkRetryOptions } from "../steps/bulk-retry.ts";
-import { withoutSuspended } from "../steps/suspended-jobs.ts";
+import { withoutWorkflows } from "../steps/suspended-jobs.ts";
+import { drainAroundWorkflows, drainLane } from "./drain-waiting.ts";
 import { hiddenJobPages } from "./hidden-jobs.ts";
 import { laneKey, listKey } from "./list-key.ts";
 import { recallPrefetched } from "./prefetch-recall.ts";
@@ -57,7 +58,7 @@ export interface DrainOptions extends SliceOptions {
   readonly lanes?: boolean;
   /** Also removes delayed jobs and scheduled retries. Default false. */
   readonly scheduled?: boolean;
-  /** With `scheduled`, also removes jobs that sleep or wait at a step. Default false. */
+  /** Also removes workflows in progress, which have started a step. Their undos do not run. Default false. */
   readonly suspended?: boolean;
   /** @deprecated Use `scheduled`. */
   readonly schedule?: boolean;
@@ -84,7 +85,7 @@ export interface CleanOptions extends SliceOptions {
   readonly limit?: number;
   /** Selects this lane's pending jobs. If omitted, `pending` means jobs without a lane. */
   readonly lane?: string;
-  /** For `scheduled`, also selects jobs that sleep or wait at a step. Default false. */
+  /** Also selects unfinished jobs that have started a step. Their undos do not run. Default false. */
   readonly suspended?: boolean;
   /** Counts matching jobs, including locked ones, without removing them. Default false. */
   readonly dryRun?: boolean;
@@ -116,7 +117,8 @@ export class Operator {
     assertBoolean(released, "schedule");
     assertBoolean(scheduled, "scheduled");
     assertBoolean(suspended, "suspended");
-    const keepsSuspended = scheduled && !suspended;
+    const spares = !suspended;
+    const keepsSuspended = scheduled && spares;
     const schedule = scheduled && !keepsSuspended;
     // A scheduled job can block its lane. Removing it first would let a worker take the jobs behind it.
     let drained = keepsSuspended ? await this.#drainBusyLanes(lanes, onProgress) : 0;
@@ -126,16 +128,20 @@ export class Operator {
     // One call is needed even if nothing waits, to mark the jobs that workers have prefetched.
     const most = drained + Math.max(1, counts.pending + (schedule ? counts.schedule : 0) + (lanes ? counts.lanes : 0));
     const keys = [this.#keys.pending, this.#keys.base, ...(schedule ? [this.#keys.schedule] : [])];
-    const args = [String(OPERATOR_BUDGET_DEFAULT), lanes ? "1" : "0", FAIL_PARENTS];
+    const args = [String(OPERATOR_BUDGET_DEFAULT), lanes ? "1" : "0", removalWord(spares)];
     while (drained < most) {
       const removed = numberReply(await this.#engine.act("DRAIN", keys, args));
       drained += removed;
       onProgress(drained);
       if (removed < OPERATOR_BUDGET_DEFAULT) break;
     }
-    if (lanes)
-      drained += await this.#drainLanes(laneNameSnapshot(this.#engine, this.#keys), most - drained, from(drained));
-    else drained += await this.#drainHidden(scheduled, from(drained));
+    if (spares) {
+      const rest = { engine: this.#engine, queue: this.#queue, most: Math.min(counts.pending, most - drained) };
+      drained += await drainAroundWorkflows({ ...rest, onProgress: from(drained) }, this.#keys.pending);
+    }
+    const names = laneNameSnapshot(this.#engine, this.#keys);
+    if (lanes) drained += await this.#drainLanes(names, { spares, most: most - drained }, from(drained));
+    else drained += await this.#drainHidden({ spares, delayed: scheduled }, from(drained));
     if (drained > 0) await flushSignals(this.#engine, this.#queue);
     return drained;
   }
@@ -184,10 +190,10 @@ export class Operator {
     let [scanned, removed] = [0, 0];
     const cleanPage = async (ids: readonly string[]): Promise<void> => {
       const aged = await this.#olderIn(state, ids, bornBefore);
-      const keepsSuspended = state === "scheduled" && !suspended;
-      const free = keepsSuspended ? await withoutSuspended(this.#engine, this.#queue, aged) : aged;
+      const free = suspended ? aged : await withoutWorkflows(this.#engine, this.#queue, state, aged);
       const old = free.slice(0, limit - removed);
-      if (old.length > 0) removed += dryRun ? old.length : await discardJobs(this.#engine, this.#queue, state, old);
+      if (old.length > 0)
+        removed += dryRun ? old.length : await discardJobs(this.#engine, this.#queue, state, old, !suspended);
       onProgress(removed);
     };
     const isDone = (): boolean => removed >= limit;
@@ -239,13 +245,13 @@ export class Operator {
 
   // Draining.
 
-  /** Drains the schedule, except for jobs that are suspended at a step. Those that stay shift the next page. */
+  /** Drains the schedule, except for jobs that have started a step. Those that stay shift the next page. */
   async #drainUnsuspended(onProgress: (done: number) => void): Promise<number> {
     const { pending, base, schedule } = this.#keys;
     const size = (await this.#jobs.getCounts(this.#queue, ["schedule"])).schedule;
     let drained = 0;
     for (let scanned = 0; scanned < size; scanned += OPERATOR_BUDGET_DEFAULT) {
-      const args = [String(OPERATOR_BUDGET_DEFAULT), "0", FAIL_PARENTS, String(scanned - drained)];
+      const args = [String(OPERATOR_BUDGET_DEFAULT), "0", removalWord(true), String(scanned - drained)];
       drained += numberReply(await this.#engine.act("DRAIN", [pending, base, schedule], args));
       onProgress(drained);
     }
@@ -256,37 +262,39 @@ export class Operator {
   async #drainBusyLanes(lanes: boolean, onProgress: (done: number) => void): Promise<number> {
     const busy = `${this.#keys.base}gactive`;
     if ((await this.#engine.command(["EXISTS", busy])) === 0) return 0;
-    if (!lanes) return await this.#drainHidden(true, onProgress);
-    return await this.#drainLanes(namePages(this.#engine, busy, "hash"), Number.POSITIVE_INFINITY, onProgress);
+    if (!lanes) return await this.#drainHidden({ spares: true, delayed: true }, onProgress);
+    const how = { spares: true, most: Number.POSITIVE_INFINITY };
+    return await this.#drainLanes(namePages(this.#engine, busy, "hash"), how, onProgress);
   }
 
   /** Drains the jobs in lanes that EchoMQ chose, and with `delayed` the delayed jobs in ordered lanes. */
-  async #drainHidden(delayed: boolean, onProgress: (done: number) => void): Promise<number> {
+  async #drainHidden(
+    { spares, delayed }: { readonly spares: boolean; readonly delayed: boolean },
+    onProgress: (done: number) => void,
+  ): Promise<number> {
     let drained = 0;
     for await (const ids of hiddenJobPages(this.#engine, this.#keys, { implicit: true, delayed })) {
-      drained += await discardJobs(this.#engine, this.#queue, "pending", ids);
+      drained += await discardJobs(this.#engine, this.#queue, "pending", ids, spares);
       onProgress(drained);
     }
     return drained;
   }
 
   /** Drains lanes one by one, such as those that `DRAIN` misses because too many empty lanes precede them. */
-  async #drainLanes(pages: AsyncIterable<Bytes[]>, most: number, onProgress: (done: number) => void): Promise<number> {
+  async #drainLanes(
+    pages: AsyncIterable<Bytes[]>,
+    { spares, most }: { readonly spares: boolean; readonly most: number },
+    onProgress: (done: number) => void,
+  ): Promise<number> {
     let drained = 0;
     if (most <= 0) return drained;
-    const { base } = this.#keys;
+    const how = { engine: this.#engine, queue: this.#queue, spares };
     for await (const names of pages) {
       const sizes = await Promise.all(names.map((name) => this.#engine.command(["ZCARD", laneKey(this.#keys, name)])));
       for (const [at, name] of names.entries()) {
-        let left = numberReply(sizes[at]);
-        while (left > 0 && drained < most) {
-          const keys = [laneKey(this.#keys, name), `${base}ring`, base];
-          const args = [name, String(OPERATOR_BUDGET_DEFAULT), FAIL_PARENTS];
-          const removed = numberReply(await this.#engine.act("GDRAIN", keys, args));
-          drained += removed;
-          onProgress(drained);
-          left = removed < OPERATOR_BUDGET_DEFAULT ? 0 : left - removed;
-        }
+        const before = drained;
+        const size = drained < most ? numberReply(sizes[at]) : 0;
+        drained += await drainLane({ ...how, most: size, onProgress: (done) => onProgress(before + done) }, name);
       }
     }
     return drained;

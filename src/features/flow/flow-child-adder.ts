@@ -18,6 +18,7 @@ import { NamedQueues } from "../command/queue-names.ts";
 import { generateIds, type IdGeneratorSource, openIdGenerator } from "../id/id-source.ts";
 import type { Telemetry } from "../job/telemetry.ts";
 import { BatchingFlows } from "./batching-flows.ts";
+import { CallFlows } from "./call-flows.ts";
 import { flushFinished } from "./finished-children.ts";
 import { byKey, type Child, placeOf, readChildStates, rereadChildren } from "./flow-children.ts";
 import { type Flows, type KnownChild, POLICY_WORDS } from "./flow-commands.ts";
@@ -54,6 +55,8 @@ export interface ChildAddition {
   readonly known: ReadonlyMap<string, Child>;
   /** Records new children in the parent, under its fencing token. */
   readonly expect: (children: readonly KnownChild[]) => Promise<void>;
+  /** Whether a full server must accept a child that has no children of its own. */
+  readonly ignoresMaxmemory?: boolean;
 }
 
 /** A child to store, with the ID recorded in its parent. */
@@ -135,7 +138,8 @@ export class ChildAdder {
     const onSubstitute = (substituteId: string) =>
       addition.expect([{ ...knownOf(addition, key, plan.root, progress.ids), substituteId }]);
     const anchor = { id: addition.id, queue: addition.queue, onSubstitute };
-    const dependencies = { engine, jobs: this.#jobs, flows: this.#flows, telemetry, onAdded };
+    const flows = addition.ignoresMaxmemory === true && plan.items.length === 1 ? new CallFlows(engine) : this.#flows;
+    const dependencies = { engine, jobs: this.#jobs, flows, telemetry, onAdded };
     await new FlowWriter({ ...dependencies, ...progress, anchor, retryUntil: 0 }).write(plan);
   }
 

@@ -112,7 +112,7 @@ async function removeBatch(
   const tried = new Set<string | undefined>();
   for (const state of isRoot ? [] : CLEANED_STATES) {
     const ids = members.filter((member) => member.state === state).map(({ id }) => id);
-    const count = ids.length === 0 ? 0 : await discardJobs(engine, queue, state, ids);
+    const count = ids.length === 0 ? 0 : await discardJobs(engine, queue, state, ids, false);
     if (count > 0) (count === ids.length ? cleaned : tried).add(state);
   }
   return await readEach(members, async (member) => {

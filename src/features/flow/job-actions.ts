@@ -18,6 +18,11 @@ import type { JobPlace } from "./job-place.ts";
 /** The argument that makes a removal fail the parents that require the job. */
 export const FAIL_PARENTS = "fail";
 
+/** The last argument of a bulk removal. Both fail parents, and `spare` keeps the jobs that have started a step. */
+export function removalWord(sparesWorkflows: boolean): string {
+  return sparesWorkflows ? "spare" : FAIL_PARENTS;
+}
+
 /** The argument that keeps a job waiting for its turn. */
 const KEEP_TURN = "keep";
 
@@ -44,21 +49,12 @@ export async function discardJobs(
   queue: string,
   state: CleanedState,
   ids: readonly string[],
+  sparesWorkflows: boolean,
 ): Promise<number> {
   const { pending, schedule, dead, base } = new QueueKeys(queue);
-  const args = [state, ...ids.map((id) => assertValidId(id)), FAIL_PARENTS];
+  const args = [state, ...ids.map((id) => assertValidId(id)), removalWord(sparesWorkflows)];
   const removed = numberReply(await engine.act("CLEAN", [pending, schedule, dead, base], args));
   if (removed > 0 && state !== "dead" && state !== "completed") await flushSignals(engine, queue);
-  return removed;
-}
-
-/** Removes one batch of a lane's waiting jobs, fails the parents that require them, and returns the count. */
-export async function drainLane(engine: Engine, queue: string, lane: string, budget: number): Promise<number> {
-  const { base } = new QueueKeys(queue);
-  const group = bytesOf(lane);
-  const keys = [`${base}g:${group}:pending`, `${base}ring`, base];
-  const removed = numberReply(await engine.act("GDRAIN", keys, [group, String(budget), FAIL_PARENTS]));
-  if (removed > 0) await flushSignals(engine, queue);
   return removed;
 }
 

@@ -8,6 +8,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { unlessNodeDown } from "../../core/engine/node-status.ts";
+import { isServerFull } from "../../core/support/server-trouble.ts";
 import { NODE_MAX, SEQUENCES, type SuffixRange } from "../../protocol/id-generator.ts";
 import { numberReply } from "../command/command-reply.ts";
 import { readServerNow } from "../command/server-clock.ts";
@@ -36,11 +37,17 @@ export interface IdBlock extends SuffixRange {
 /**
  * Reserves between half of `size` and `size` suffixes. Throws the engine's errors.
  *
- * While the counter's cluster primary is down, the queues of the others must go on. The block is then chosen at random,
- * and collision handling covers the small chance that another producer uses it too.
+ * While the counter's cluster primary is down, the queues of the others must go on, and on a full server workflows must
+ * still add their children. The block is then chosen at random, and collision handling covers the small chance that
+ * another producer uses it too.
  */
 export async function reserveBlock(engine: Engine, size: number): Promise<IdBlock> {
-  const reserved = await unlessNodeDown(engine, ID_COUNTERS_KEY, () => reserveFromCounter(engine, size));
+  const reserved = await unlessNodeDown(engine, ID_COUNTERS_KEY, () => reserveFromCounter(engine, size)).catch(
+    (error: unknown) => {
+      if (isServerFull(error)) return undefined;
+      throw error;
+    },
+  );
   if (reserved !== undefined) return reserved;
   const end = size * (1 + Math.floor(engine.ports.random() * (RING / size)));
   return { ...rangeBefore(end, size), ...(await compareClocks(engine)) };

@@ -12,10 +12,11 @@ import { assertOwnWire, isSharedMode } from "../../core/engine/shared-mode.ts";
 import { warnIfShared } from "../../core/engine/shared-mode-warnings.ts";
 import { assertBoolean, assertKnownOptions } from "../../core/support/option-check.ts";
 import type { Rate } from "../../core/support/rate.ts";
-import { progressHook, type SliceOptions } from "../../core/support/slice-options.ts";
+import { progressHook } from "../../core/support/slice-options.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
+import { drainLane } from "../admin/drain-waiting.ts";
+import type { DrainOptions } from "../admin/operator.ts";
 import type { LaneCounts, Lanes } from "../command/lane-commands.ts";
-import { OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
-import { drainLane } from "../flow/job-actions.ts";
 import { NAME_LANE } from "../rate-limit/limits.ts";
 import { type LaneStatus, readLaneStatuses } from "./lane-status.ts";
 
@@ -119,22 +120,16 @@ export class Lane {
 
   /**
    * Deletes waiting jobs, 100 at a time, and returns the count. Other jobs and settings remain. It deletes no more jobs
-   * than were waiting at the start.
+   * than were waiting at the start, and spares those that have started a step unless `suspended` is set.
    */
-  async drain(options: SliceOptions = {}): Promise<number> {
+  async drain(options: Pick<DrainOptions, "suspended" | "onProgress"> = {}): Promise<number> {
     const { engine, lanes, queue } = this.#open();
-    assertKnownOptions(options, { owner: "drain", known: ["onProgress"] });
+    assertKnownOptions(options, { owner: "drain", known: ["suspended", "onProgress"] });
     const onProgress = progressHook(options);
-    let left = await lanes.depth(queue, this.name);
-    let drained = 0;
-    while (left > 0) {
-      const budget = Math.min(left, OPERATOR_BUDGET_DEFAULT);
-      const gone = await drainLane(engine, queue, this.name, budget);
-      drained += gone;
-      onProgress(drained);
-      left = gone < budget ? 0 : left - gone;
-    }
-    return drained;
+    const { suspended = false } = options;
+    assertBoolean(suspended, "suspended");
+    const most = await lanes.depth(queue, this.name);
+    return await drainLane({ engine, queue, spares: !suspended, most, onProgress }, bytesOf(this.name));
   }
 
   /** Returns the number of waiting jobs in the lane. */

@@ -14,7 +14,7 @@ import { CLEANED_STATES, type CleanedState } from "../command/operator-commands.
 import { QueueKeys } from "../command/queue-keys.ts";
 import { discardJobs, promoteJob } from "../flow/job-actions.ts";
 import { BulkRetry, type BulkRetryOptions } from "../steps/bulk-retry.ts";
-import { withoutSuspended } from "../steps/suspended-jobs.ts";
+import { withoutSuspended, withoutWorkflows } from "../steps/suspended-jobs.ts";
 import { checkFilter, type JobFilter } from "./job-filter.ts";
 import { JobScan, type ScanSource } from "./job-scan.ts";
 import { walkAllLanes } from "./lane-walk.ts";
@@ -23,7 +23,10 @@ import { walkAllLanes } from "./lane-walk.ts";
 export interface BulkOptions extends SliceOptions {
   /** The most jobs to change; default all. */
   readonly limit?: number | undefined;
-  /** Includes scheduled jobs that sleep or wait at a step; default false, unless the filter has an `id`. */
+  /**
+   * Also removes unfinished jobs that have started a step, or promotes those that sleep or wait at one; default false,
+   * unless the filter has an `id`.
+   */
   readonly suspended?: boolean | undefined;
   /** Counts the matches and changes nothing; default false. */
   readonly dryRun?: boolean | undefined;
@@ -35,14 +38,19 @@ export interface RetryJobsOptions extends BulkOptions, BulkRetryOptions {}
 interface Action {
   readonly states: readonly CleanedState[];
   /** Returns the number of jobs changed. */
-  apply(source: ScanSource, ids: string[], state: CleanedState, retry: BulkRetry): Promise<number>;
+  apply(
+    source: ScanSource,
+    ids: string[],
+    state: CleanedState,
+    how: { retry: BulkRetry; suspended: boolean },
+  ): Promise<number>;
 }
 
 const ACTIONS = {
-  retryJobs: { states: ["dead"], apply: (_source, ids, _state, retry) => retry.add(ids) },
+  retryJobs: { states: ["dead"], apply: (_source, ids, _state, { retry }) => retry.add(ids) },
   removeJobs: {
     states: CLEANED_STATES,
-    apply: ({ engine, queue }, ids, state) => discardJobs(engine, queue, state, ids),
+    apply: ({ engine, queue }, ids, state, { suspended }) => discardJobs(engine, queue, state, ids, !suspended),
   },
   promoteJobs: {
     states: ["scheduled"],
@@ -83,9 +91,8 @@ export async function applyToJobs(
       const found = (await scan.step(most - done - retry.deferredCount))
         .map(({ id }) => id)
         .filter((id) => !changed.has(id));
-      const ids =
-        state === "scheduled" && !suspended ? await withoutSuspended(source.engine, source.queue, found) : found;
-      if (ids.length > 0) done += await apply(source, ids, state, retry);
+      const ids = suspended ? found : await withoutSpared(source, name, state, found);
+      if (ids.length > 0) done += await apply(source, ids, state, { retry, suspended });
       for (const id of ids) changed.add(id);
       report(done);
     }
@@ -93,11 +100,21 @@ export async function applyToJobs(
   if (name === "promoteJobs") {
     for await (const ids of delayedInLanes(source, filter)) {
       if (done >= limit) break;
-      done += await apply(source, ids.slice(0, limit - done), "pending", retry);
+      done += await apply(source, ids.slice(0, limit - done), "pending", { retry, suspended });
       report(done);
     }
   }
   return done + (await retry.finish((parents) => report(done + parents)));
+}
+
+/** Promoting a workflow that waits for a retry does no harm, but it would cut a sleep short. */
+function withoutSpared(
+  { engine, queue }: ScanSource,
+  name: ActionName,
+  state: CleanedState,
+  ids: string[],
+): Promise<string[]> {
+  return name === "promoteJobs" ? withoutSuspended(engine, queue, ids) : withoutWorkflows(engine, queue, state, ids);
 }
 
 /** Yields the matching jobs that spend their delay in an ordered lane, where their state is `pending`. */

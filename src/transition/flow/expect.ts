@@ -32,7 +32,7 @@ import {
   writeOpenCount,
 } from "../store/flows/children.ts";
 import { hasOtherOwner, isCurrent } from "../store/holder.ts";
-import { readFields, writeField } from "../store/job.ts";
+import { allowAtMaxmemory, readFields, writeField } from "../store/job.ts";
 
 /** Registers the child at `at`. Returns 0 if finished, 1 if unfinished, or 2 if unfinished and new. */
 function expectOne(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number): number {
@@ -68,6 +68,15 @@ function openOnes(s: Server, row: Bytes, args: Bytes[]): Bytes[] {
   return open;
 }
 
+/** A full server lets a job's `step.call` register a child while it has fewer unfinished children than this. */
+const CALLS_AT_MAXMEMORY = 10;
+
+/** Lets a call that registers the one child of a `step.call` pass a full server, within that bound. */
+function allowStepCall(s: Server, row: Bytes, args: Bytes[], stop: number, left: number): void {
+  if (args[1] === "" || stop !== 7 || args[4] !== "id" || args[6].slice(0, 5) !== "step:") return;
+  if (left < CALLS_AT_MAXMEMORY || readChildEntry(s, row, args[2]) !== false) allowAtMaxmemory(s, row);
+}
+
 /** Positions in the fields that {@link expect} reads. */
 const ATTEMPTS = 0;
 const STATE = 1;
@@ -93,6 +102,7 @@ export function expect(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (listed + (stop - 2) / 5 > CHILDREN_MAX) return s.error("EMQFULL children of a job");
   const left = openChildCount(s, row);
   typeCheckOutcomes(s, row);
+  allowStepCall(s, row, args, stop, left);
   const open: Bytes[] = [];
   const added: Bytes[] = [];
   for (let at = 2; at < stop; at += 5) {

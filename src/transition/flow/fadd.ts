@@ -1,13 +1,20 @@
 /**
  * `FADD`: runs several `CHILD` and `HOLD` calls in one queue.
+ *
+ * The step `call` is a `CHILD` that a full server accepts. It must be the only step.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFadd } from "../check/flow/fadd.generated.ts";
 import { stepValues } from "../logic/flow/flow-steps.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { allowAtMaxmemory } from "../store/job.ts";
+import { jobKey } from "../store/keys.ts";
 import { addChild } from "./child.ts";
 import { addParentJob } from "./hold.ts";
+
+/** The position of the job's ID in the arguments of `CHILD`. */
+const CHILD_ID = 4;
 
 /** Keys: pending, base. Arguments: steps. Returns the reply of each step, or its error as a string. */
 export function fadd(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -18,8 +25,9 @@ export function fadd(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   let at = 0;
   while (at < args.length) {
     const values = stepValues(s, args, at);
+    if (args[at] === "call") allowAtMaxmemory(s, jobKey(base, values[CHILD_ID]));
     replies[replies.length] =
-      args[at] === "child" ? addChild(s, base, values, true) : addParentJob(s, base, values, true);
+      args[at] === "hold" ? addParentJob(s, base, values, true) : addChild(s, base, values, true);
     at += 2 + values.length;
   }
   return replies;

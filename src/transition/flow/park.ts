@@ -33,8 +33,8 @@ function limitWait(s: Server, change: Change, id: Bytes, timeout: number): void 
 }
 
 /**
- * Keys: active, row, base. Arguments: id, token, timeout_ms, optionally dead_n, dead_ms, result_ms and `hold`. Returns
- * 1 parked, 0 nothing to wait for, or `dead`.
+ * Keys: active, row, base. Arguments: id, token, timeout_ms, optionally dead_n, dead_ms, result_ms, `hold` and
+ * `rerun`. Returns 1 parked, 0 nothing to wait for, or `dead`.
  */
 export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkPark(s, keys, args);
@@ -55,6 +55,7 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     return isDead ? "dead" : 1;
   }
   const left = openChildCount(s, row);
+  if (args.length > 7 && readField(s, row, "eager") !== false) return 0;
   // The flag applies to one wait, even if all children have finished.
   if (clearField(s, row, "eager") || left === 0) {
     // An earlier timeout does not carry over to the next wait.

@@ -7,6 +7,7 @@ import { checkGdrain } from "../check/lane/gdrain.generated.ts";
 import { type Notice, noteRemoval, notifyRemoved } from "../logic/flow/notify-parents.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { startNotified } from "../logic/flow/parent-links.ts";
+import { aheadOfWorkflows } from "../logic/remove/drain.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { typeCheckDeadlines, unlistDeadlines } from "../store/deadlines.ts";
 import { emitRemoved, findAudience } from "../store/events.ts";
@@ -29,15 +30,22 @@ const WAIT = 3;
 const ATTEMPTS = 4;
 const PARENT = 5;
 
+/** Returns the jobs that the call removes. */
+function chooseJobs(s: Server, base: Bytes, args: Bytes[]): Bytes[] {
+  const first = firstInLane(s, base, args[0], s.num(args[1]));
+  return args.length > 2 && args[2] === "spare" ? aheadOfWorkflows(s, base, first) : first;
+}
+
 /**
- * Keys: lane, ring, base. Arguments: group, budget, optionally `fail`. Returns the number removed, up to the budget.
+ * Keys: lane, ring, base. Arguments: group, budget, optionally `fail` or `spare`. Returns the number removed, up to
+ * the budget.
  */
 export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGdrain(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const base = keys[2];
   const lane = args[0];
-  const ids = firstInLane(s, base, lane, s.num(args[1]));
+  const ids = chooseJobs(s, base, args);
   const stop = ids.length;
   if (stop === 0) return 0;
   typeCheckRing(s, base);

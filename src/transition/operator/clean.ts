@@ -13,6 +13,7 @@ import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, endChange, hasListeners, noteClaimable } from "../store/change.ts";
 import { emitRemoved } from "../store/events.ts";
 import { hasLockKey, readFields } from "../store/job.ts";
+import { hasStarted } from "../store/journal.ts";
 import { jobKey } from "../store/keys.ts";
 import { scoreInState } from "../store/membership.ts";
 
@@ -21,8 +22,9 @@ const STATE = 0;
 const LANE = 1;
 const DEDUP = 2;
 const LOCK = 3;
+const STEPS = 4;
 
-/** Keys: pending, schedule, dead, base. Arguments: state, ids, optionally `fail`. Returns how many were removed. */
+/** Keys: pending, schedule, dead, base. Arguments: state, ids, optionally `fail` or `spare`. Returns the count. */
 export function clean(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkClean(s, keys, args);
   if (rejection !== "") return s.error(rejection);
@@ -30,14 +32,17 @@ export function clean(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const state = args[0];
   const change = beginChange(s, base);
   const isWatched = hasListeners(s, change);
-  const fails = args.length > 1 && args[args.length - 1] === "fail";
+  const last = args[args.length - 1];
+  const fails = last === "fail" || last === "spare";
+  const spares = last === "spare" && state !== "dead" && state !== "completed";
   const stop = fails ? args.length - 1 : args.length;
   let removed = 0;
   for (let i = 1; i < stop; i += 1) {
     const id = args[i];
     const row = jobKey(base, id);
-    const fields = readFields(s, row, ["state", "group", "dedup", "lock"]);
-    if (fields[STATE] === state && fields[LOCK] === false && !hasLockKey(s, row)) {
+    const fields = readFields(s, row, ["state", "group", "dedup", "lock", "steps"]);
+    const isSpared = spares && hasStarted(fields[STEPS]);
+    if (fields[STATE] === state && !isSpared && fields[LOCK] === false && !hasLockKey(s, row)) {
       if (scoreInState(s, base, state, fields[LANE], id) !== false) {
         if (isWatched) emitRemoved(s, base, id, fields[DEDUP], state);
         discard(s, base, id, fields[LANE], fields[DEDUP], fails ? DISCARDED_ERROR : "");

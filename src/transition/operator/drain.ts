@@ -33,6 +33,7 @@ function drainRing(s: Server, base: Bytes, budget: number, how: Drain): number {
     else laneChanged(s, base, lane);
     drained += removed;
     if (!hasLaneJobs(s, base, lane)) dropFirstOnRing(s, base);
+    else if (how.spares) return drained;
   }
   return drained;
 }
@@ -57,8 +58,8 @@ function drainNamed(s: Server, base: Bytes, settings: LaneSettings, budget: numb
 }
 
 /**
- * Keys: pending, base, optionally schedule. Arguments: budget, lanes, optionally `fail` and offset. Returns the number
- * removed.
+ * Keys: pending, base, optionally schedule. Arguments: budget, lanes, optionally `fail` or `spare`, and offset. Returns
+ * the number removed.
  */
 export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkDrain(s, keys, args);
@@ -66,7 +67,8 @@ export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const base = keys[1];
   const budget = s.num(args[0]);
   const change = beginChange(s, base);
-  const how: Drain = { audience: findAudience(s, base), failure: args.length > 2 ? DISCARDED_ERROR : "" };
+  const spares = args.length > 2 && args[2] === "spare";
+  const how: Drain = { audience: findAudience(s, base), failure: args.length > 2 ? DISCARDED_ERROR : "", spares };
   if (args.length > 3) {
     const removed = keys.length > 2 ? drainScheduled(s, base, s.num(args[3]), budget, how) : 0;
     noteClaimable(change);
@@ -87,7 +89,7 @@ export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
       drained += drainNamed(s, base, "rest", budget - drained, how);
     }
   }
-  if (!hasPendingJobs(s, base)) markDrained(s, base);
+  if (!hasPendingJobs(s, base) || (spares && drained < budget)) markDrained(s, base, spares);
   noteClaimable(change);
   endChange(s, change);
   return drained;

@@ -2,6 +2,9 @@
  * `SSEND`: buffers a message for an unfinished job, and resumes the job if it waits for that name.
  *
  * With `any`, it resumes a suspended job whatever that waited for, because new code may wait for other names.
+ *
+ * A full server accepts the message that a suspended job waits for, since only finished jobs free memory. That is one
+ * message for each suspension.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -9,7 +12,7 @@ import { checkSsend } from "../check/steps/ssend.generated.ts";
 import { resumeSteps } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { notifyWorkers } from "../store/events.ts";
-import { readFields, wholeOr, writeField } from "../store/job.ts";
+import { allowAtMaxmemory, readFields, wholeOr, writeField } from "../store/job.ts";
 import {
   createJournal,
   hasMessageKey,
@@ -64,6 +67,7 @@ export function ssend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const resumes = isAwaited || (args.length > 4 && state === "scheduled" && hasStarted(fields[STEPS]));
   if (resumes) readPlace(s, base, fields[LANE]);
   if (state === "active") notifyWorkers(s, base, "m", args[0]);
+  if (isAwaited && state === "scheduled") allowAtMaxmemory(s, row);
   if (isFirst) {
     // This write comes first, so that a full server rejects the message.
     writeField(s, row, "steps", ONLY_MESSAGES);

@@ -300,3 +300,12 @@ export function unlinkJobs(s: Server, base: Bytes, ids: Bytes[]): void {
   for (const id of ids) gatherRow(toDelete, jobKey(base, id));
   deleteKeys(s, "UNLINK", toDelete);
 }
+
+/**
+ * Lets the rest of a call write at `maxmemory`, by deleting a field that no job has. It must be the call's first write.
+ *
+ * @cold
+ */
+export function allowAtMaxmemory(s: Server, row: Bytes): void {
+  s.call("HDEL", row, "maxmemory");
+}

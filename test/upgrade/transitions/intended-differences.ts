@@ -38,14 +38,15 @@ function workflows({ stored }: Difference): KeyDifference[] {
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   "A cancellation has a place in a workflow's journal": (difference) =>
     difference.command === "CANCEL" && workflows(difference).length > 0,
-  "Draining spares a workflow that is cleaning up": (difference) =>
-    ["DRAIN", "GDRAIN", "CLEAN"].includes(difference.command) &&
-    workflows(difference).some(({ before }) => "cancel" in before),
   "The commands of workflows have new arguments": ({ command, args }) =>
     (command === "CANCEL" && args[3] === "force") ||
     (command === "SSEND" && args[4] === "any") ||
     (command === "SREWIND" && args[3] === "clean_up") ||
     (command === "SSAVE" && args.some((arg) => ["clean_up", "cancel_seen", "unread", "w:moved"].includes(arg))),
+  "A full server accepts an awaited message and the child of a step.call": ({ command, args, outcomes, stored }) =>
+    (command === "SSEND" || (command === "EXPECT" && args[6]?.startsWith("step:") === true)) &&
+    outcomes.join() === "atMaxmemory" &&
+    stored.length === 0,
   "A cancelled workflow that fails has its usual attempts": (difference) =>
     ["RETRY", "NACK", "TURN"].includes(difference.command) &&
     workflows(difference).some(({ before }) => "cancel" in before),

@@ -173,6 +173,7 @@ impl<'a> Server<'a> {
     }
 
     pub fn hdel(&self, args: &[Arg<'a>]) -> Fallible<i64> {
+        self.allow_at_maxmemory();
         let open = self.open(key_of(args), HASH)?;
         if open.is_empty() {
             return Ok(0);

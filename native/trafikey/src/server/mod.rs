@@ -34,7 +34,7 @@ pub struct Server<'a> {
     pub(crate) ctx: *mut raw::RedisModuleCtx,
     pub(crate) arena: &'a Bump,
     /// Whether the operation is rejected at `maxmemory`.
-    grows: bool,
+    grows: Cell<bool>,
     /// Whether the write checks have passed and writing has started.
     is_writing: Cell<bool>,
     /// Whether the protocol version is already stored in the keyspace.
@@ -51,7 +51,7 @@ impl<'a> Server<'a> {
         Server {
             ctx,
             arena,
-            grows,
+            grows: Cell::new(grows),
             is_writing: Cell::new(false),
             is_marked: Cell::new(false),
             instant: Cell::new(0),
@@ -178,12 +178,17 @@ impl<'a> Server<'a> {
         fence::own().starts_with(b"echomq:3.")
     }
 
+    /// Lets the operation write at `maxmemory`, as a script may once it has called a deletion.
+    pub(crate) fn allow_at_maxmemory(&self) {
+        self.grows.set(false);
+    }
+
     /// Runs the write checks and stores the protocol version before an operation's first write.
     pub(crate) fn begin_writing(&self) -> Fallible<()> {
         if self.is_writing.get() {
             return Ok(());
         }
-        guard::pass(self, self.grows, self.anchor)?;
+        guard::pass(self, self.grows.get(), self.anchor)?;
         self.is_writing.set(true);
         fence::claim(self)
     }

@@ -63,6 +63,9 @@ const JOURNAL_AGE_MS_MAX = 50;
 /** The server gives a clean-up as many further attempts as its job had, but at least this many. */
 const CLEAN_UP_ATTEMPTS_MIN = 3;
 
+/** The most children that one run adds to a full server. The server also limits a job's unfinished ones. */
+const CALLS_AT_MAXMEMORY = 10;
+
 /** Dependencies of {@link AttemptSteps}. */
 export interface StepsSource {
   readonly engine: Engine;
@@ -96,6 +99,7 @@ export class AttemptSteps implements StepHost {
   );
   #writeCount = 0;
   #childCount = 0;
+  #refusedCalls = 0;
 
   constructor(source: StepsSource, attempt: Attempt, overrides: JobOverrides) {
     this.#source = source;
@@ -211,10 +215,15 @@ export class AttemptSteps implements StepHost {
       await expectChildren(this.#source, this.#attempt, links);
       for (const link of links) await note(link, link.substituteId);
     };
-    const add = () => {
+    const store = (ignoresMaxmemory: boolean) => {
       const known = new Map(child === undefined ? [] : [[key, openChild(child)]]);
-      return adder.add({ id, queue, lane: claimed.lane, children: { [key]: job }, known, expect });
+      return adder.add({ id, queue, lane: claimed.lane, children: { [key]: job }, known, expect, ignoresMaxmemory });
     };
+    const add = () =>
+      store(false).catch((error: unknown) => {
+        if (!isServerFull(error) || ++this.#refusedCalls > CALLS_AT_MAXMEMORY) throw error;
+        return store(true);
+      });
     await calls.retrying(this.#attempt, add, isServerFull);
     if (child === undefined) throw new EchoMQError("internal", "A child was added without being recorded");
     return child;

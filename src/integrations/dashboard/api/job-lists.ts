@@ -13,7 +13,7 @@ import { CLEAN_UP_STATES } from "../../../features/search/job-filter.ts";
 import { countByStep } from "../../../features/search/step-counts.ts";
 import { BulkRetry } from "../../../features/steps/bulk-retry.ts";
 import type { RetrySkip, RetrySkipReason } from "../../../features/steps/retry-skips.ts";
-import { withoutSuspended } from "../../../features/steps/suspended-jobs.ts";
+import { withoutSuspended, withoutWorkflows } from "../../../features/steps/suspended-jobs.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { hasCause } from "../failure-cause.ts";
 import {
@@ -96,8 +96,8 @@ export const count = {
 };
 
 /**
- * Changes the given jobs, or the next batch of matches. Never changes more than `limit`, and skips jobs that are
- * suspended at a step unless `suspended` is set. `skipped` counts by reason the jobs that a retry has left alone.
+ * Changes the given jobs, or the next batch of matches. Never changes more than `limit`, and skips workflows
+ * in progress unless `suspended` is set. `skipped` counts by reason the jobs that a retry has left alone.
  */
 export const bulk = queueEndpoint(
   {
@@ -111,13 +111,16 @@ export const bulk = queueEndpoint(
   async (queue, { change, limit, ids, suspended, ...filter }, services) => {
     const page = ids === undefined ? await search(queue, { ...filter, limit: BATCH_JOBS }, services) : undefined;
     const found = ids ?? page?.jobs.map(({ id }) => id) ?? [];
-    const skips = filter.state === "scheduled" && !suspended;
-    const chosen = (skips ? await withoutSuspended(services.engine, queue.name, found) : found).slice(0, limit);
+    const withoutSpared = () =>
+      change === "promote"
+        ? withoutSuspended(services.engine, queue.name, found)
+        : withoutWorkflows(services.engine, queue.name, filter.state, found);
+    const chosen = (suspended ? found : await withoutSpared()).slice(0, limit);
     const skipped: Partial<Record<RetrySkipReason, number>> = {};
     const onSkip = ({ reason }: RetrySkip): void => {
       skipped[reason] = (skipped[reason] ?? 0) + 1;
     };
-    const target = { queue, engine: services.engine, onSkip };
+    const target = { queue, engine: services.engine, onSkip, spares: !suspended };
     let changed = 0;
     while (chosen.length > 0) changed += await apply(target, change, filter.state, chosen.splice(0, CALL_JOBS));
     return { count: changed, ...(Object.keys(skipped).length > 0 && { skipped }), cursor: page?.cursor };
@@ -126,12 +129,17 @@ export const bulk = queueEndpoint(
 
 /** The server checks each job's state, so one that has moved since it was listed is left alone. */
 async function apply(
-  { queue, engine, onSkip }: { queue: QueueCore; engine: Services["engine"]; onSkip: (skip: RetrySkip) => void },
+  {
+    queue,
+    engine,
+    onSkip,
+    spares,
+  }: { queue: QueueCore; engine: Services["engine"]; onSkip: (skip: RetrySkip) => void; spares: boolean },
   change: string,
   state: CleanedState,
   ids: string[],
 ): Promise<number> {
-  if (change === "remove") return await discardJobs(engine, queue.name, state, ids);
+  if (change === "remove") return await discardJobs(engine, queue.name, state, ids, spares);
   if (change === "retry") {
     const retry = new BulkRetry(engine, queue.name, { onSkip });
     return (await retry.add(ids)) + (await retry.finish());

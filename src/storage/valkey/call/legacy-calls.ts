@@ -30,10 +30,20 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
   CANCEL: (args) => (args.length > 3 ? undefined : args),
+  CLEAN: (args) => withoutSparing(args, args.length - 1),
+  DRAIN: (args) => withoutSparing(args, 2),
+  FADD: (args) => (args[0] === "call" ? args.with(0, "child") : args),
+  GDRAIN: (args) => withoutSparing(args, 2),
+  PARK: (args) => args.slice(0, 7),
   SREWIND: (args) => (args.length > 3 ? undefined : args),
   SSAVE: withoutNewChanges,
   SSEND: (args) => args.slice(0, 4),
 };
+
+/** The released commands keep only the workflows that are suspended in the schedule. */
+function withoutSparing(args: readonly Bytes[], at: number): readonly Bytes[] {
+  return args[at] === "spare" ? args.with(at, "fail") : args;
+}
 
 /** The position of the first change in the arguments of `SSAVE`. */
 const CHANGES_AT = 3;

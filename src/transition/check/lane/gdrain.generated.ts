@@ -11,7 +11,7 @@ export function checkGdrain(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (args.length < 2 || args.length > 3) return "ERR wrong number of arguments for 'EMQ.GDRAIN' command";
   if (!s.name(args[0])) return "ERR EMQ.GDRAIN bad argument group";
   if (!s.int(args[1], 1, 1000)) return "ERR EMQ.GDRAIN bad argument budget";
-  if (args.length > 2 && args[2] !== "fail") return "ERR EMQ.GDRAIN bad argument parents";
+  if (args.length > 2 && args[2] !== "fail" && args[2] !== "spare") return "ERR EMQ.GDRAIN bad argument parents";
   const base = keys[2];
   if (!s.base(base) || keys[0] !== `${base}g:${args[0]}:pending` || keys[1] !== `${base}ring`)
     return "ERR EMQ.GDRAIN keys do not match the wire-4 layout";

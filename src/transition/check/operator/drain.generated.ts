@@ -11,7 +11,7 @@ export function checkDrain(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (args.length < 2 || args.length > 4) return "ERR wrong number of arguments for 'EMQ.DRAIN' command";
   if (!s.int(args[0], 0, 1000)) return "ERR EMQ.DRAIN bad argument budget";
   if (!s.int(args[1], 0, 1)) return "ERR EMQ.DRAIN bad argument lanes";
-  if (args.length > 2 && args[2] !== "fail") return "ERR EMQ.DRAIN bad argument parents";
+  if (args.length > 2 && args[2] !== "fail" && args[2] !== "spare") return "ERR EMQ.DRAIN bad argument parents";
   if (args.length > 3 && !s.int(args[3], 0, 9007199254740991)) return "ERR EMQ.DRAIN bad argument offset";
   const base = keys[1];
   if (!s.base(base) || keys[0] !== `${base}pending`) return "ERR EMQ.DRAIN keys do not match the wire-4 layout";

@@ -93,11 +93,14 @@ export function unclaim(s: Server, change: Change, id: Bytes, holder: (Bytes | f
   return "";
 }
 
-/** Marks reserved jobs as drained. Only their workers know whether they have started, so none is deleted here. */
-export function markDrained(s: Server, base: Bytes): void {
+/**
+ * Marks reserved jobs as drained, except with `spares` those that have started a step. Only their workers know whether
+ * their handlers have started, so none is deleted here.
+ */
+export function markDrained(s: Server, base: Bytes, spares: boolean): void {
   for (const id of listNewestLeases(s, base, DRAIN_SCANS_MAX)) {
     const row = jobKey(base, id);
     const token = isReadableJob(s, row) ? readField(s, row, "reserved") : false;
-    if (token !== false) replaceField(s, row, "drained", token);
+    if (token !== false && !(spares && hasStarted(readField(s, row, "steps")))) replaceField(s, row, "drained", token);
   }
 }

@@ -36,7 +36,7 @@ function isFramed(s: Server, args: Bytes[], at: number): boolean {
 }
 
 function badAddStep(s: Server, name: Bytes, values: Bytes[]): Bytes {
-  if (name === "child") return values.length < 6 ? "step" : badChild(s, values, 6);
+  if (name === "child" || name === "call") return values.length < 6 ? "step" : badChild(s, values, 6);
   if (name !== "hold" || values.length < 4) return "step";
   return s.int(values[0], 1, OPEN_MAX) ? badHold(s, values, 4) : "n";
 }
@@ -47,6 +47,7 @@ export function badAddSteps(s: Server, args: Bytes[], from: number): Bytes {
   while (at < args.length) {
     const bad = isFramed(s, args, at) ? badAddStep(s, args[at], stepValues(s, args, at)) : "step";
     if (bad !== "") return bad;
+    if (args[at] === "call" && args.length - from !== 2 + s.num(args[at + 1])) return "step";
     at += 2 + s.num(args[at + 1]);
   }
   return "";

@@ -10,8 +10,8 @@ import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { countDeadlines, unlistDeadlines } from "../../store/deadlines.ts";
 import { emitRemoved } from "../../store/events.ts";
-import { deleteGathered, gatherRow, readFields } from "../../store/job.ts";
-import { isSuspended } from "../../store/journal.ts";
+import { deleteGathered, gatherRow, readField, readFields } from "../../store/job.ts";
+import { hasStarted, isSuspended } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
 import { firstInState, unlistAllFromState } from "../../store/membership.ts";
 import { type Names, readNames, releaseNames } from "../../store/name-release.ts";
@@ -37,12 +37,25 @@ export interface Drain {
   readonly audience: number;
   /** The error for parents that require a drained job; empty to release them. */
   readonly failure: Bytes;
+  /** Whether to keep the jobs that have started a step. */
+  readonly spares: boolean;
+}
+
+/** Returns the jobs ahead of the first one that has started a step. Stopping there keeps a call bounded. */
+export function aheadOfWorkflows(s: Server, base: Bytes, ids: Bytes[]): Bytes[] {
+  const ahead: Bytes[] = [];
+  for (const id of ids) {
+    if (hasStarted(readField(s, jobKey(base, id), "steps"))) return ahead;
+    ahead[ahead.length] = id;
+  }
+  return ahead;
 }
 
 /** Removes up to `most` jobs from a lane, or from `pending` for `false`, and returns the count. */
 export function drainWaiting(s: Server, base: Bytes, lane: Bytes | false, most: number, drain: Drain): number {
   if (most <= 0) return 0;
-  const ids = firstInState(s, base, "pending", lane, most);
+  const first = firstInState(s, base, "pending", lane, most);
+  const ids = drain.spares ? aheadOfWorkflows(s, base, first) : first;
   const toDelete: Bytes[] = [];
   const allNames: Names[] = [];
   const waited: Bytes[] = [];
@@ -82,7 +95,8 @@ export function drainScheduled(s: Server, base: Bytes, from: number, most: numbe
   let removed = 0;
   for (const id of listScheduled(s, base, first, Math.min(first + most - 1, NUMBER_MAX))) {
     const fields = readFields(s, jobKey(base, id), ["dedup", "group", "steps", "attempts"]);
-    if (from < 0 || !isSuspended(fields[STEPS], fields[ATTEMPTS])) {
+    const isKept = drain.spares ? hasStarted(fields[STEPS]) : from >= 0 && isSuspended(fields[STEPS], fields[ATTEMPTS]);
+    if (!isKept) {
       if (drain.audience > 0) emitRemoved(s, base, id, fields[DEDUP], "scheduled");
       discard(s, base, id, fields[LANE], fields[DEDUP], drain.failure);
       removed += 1;

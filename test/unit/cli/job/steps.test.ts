@@ -105,7 +105,6 @@ it("drain says that suspended jobs stay, and --suspended is rejected where it ha
   const { run } = await workflow("go", (_, { step }) => step.wait("go"));
   expect((await run(["drain", "mail", "--schedule", "--yes"])).out).toBe("nothing to remove; 1 suspended stay\n");
   for (const args of [
-    ["drain", "mail"],
     ["clean", "mail", "dead"],
     ["search", "mail"],
   ]) {

@@ -1,0 +1,69 @@
+/**
+ * Drains one set of pending jobs: a lane, or the jobs without one.
+ *
+ * `DRAIN` and `GDRAIN` stop at the first workflow that they must spare. The jobs behind it are removed by ID.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { isValidId } from "../../protocol/id.ts";
+import { numberReply } from "../command/command-reply.ts";
+import { readIdPage } from "../command/id-page.ts";
+import { OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { flushSignals } from "../flow/flow-delivery.ts";
+import { discardJobs, removalWord } from "../flow/job-actions.ts";
+import { withoutWorkflows } from "../steps/suspended-jobs.ts";
+import { laneKey } from "./list-key.ts";
+
+/** How to drain a set. */
+export interface WaitingDrain {
+  readonly engine: Engine;
+  readonly queue: string;
+  /** Whether to keep the jobs that have started a step. */
+  readonly spares: boolean;
+  /** The most jobs to examine, so that producers cannot prolong the drain. */
+  readonly most: number;
+  readonly onProgress: (done: number) => void;
+}
+
+/** Removes a lane's waiting jobs, fails the parents that require them, and returns the count. */
+export async function drainLane(drain: WaitingDrain, lane: Bytes): Promise<number> {
+  const { engine, queue, spares, most, onProgress } = drain;
+  const queueKeys = new QueueKeys(queue);
+  const key = laneKey(queueKeys, lane);
+  const keys = [key, `${queueKeys.base}ring`, queueKeys.base];
+  let drained = 0;
+  while (drained < most) {
+    const budget = Math.min(most - drained, OPERATOR_BUDGET_DEFAULT);
+    const removed = numberReply(await engine.act("GDRAIN", keys, [lane, String(budget), removalWord(spares)]));
+    if (removed > 0) await flushSignals(engine, queue);
+    drained += removed;
+    onProgress(drained);
+    if (removed < budget) break;
+  }
+  if (!spares) return drained;
+  const rest = { ...drain, most: most - drained, onProgress: (done: number) => onProgress(drained + done) };
+  return drained + (await drainAroundWorkflows(rest, key));
+}
+
+/** Removes the jobs in the set `key` that have not started a step, and returns the count. */
+export async function drainAroundWorkflows(drain: Omit<WaitingDrain, "spares">, key: Bytes): Promise<number> {
+  const { engine, queue, most, onProgress } = drain;
+  let [scanned, drained] = [0, 0];
+  let cursor: string | undefined;
+  while (scanned < most) {
+    const limit = Math.min(most - scanned, OPERATOR_BUDGET_DEFAULT);
+    const page = await readIdPage(engine, { key, cursor, limit, rank: scanned - drained, ascending: true });
+    const valid = page.ids.filter((id) => isValidId(id));
+    const ids = await withoutWorkflows(engine, queue, "pending", valid);
+    if (ids.length > 0) {
+      drained += await discardJobs(engine, queue, "pending", ids, true);
+      onProgress(drained);
+    }
+    scanned += limit;
+    cursor = page.cursor;
+    if (cursor === undefined) break;
+  }
+  return drained;
+}
