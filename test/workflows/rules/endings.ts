@@ -47,7 +47,12 @@ export function* objectionsOfReference(facts: Facts): Iterable<Objection> {
 export function wasKilled(facts: Facts, job: Job): boolean {
   const { state, deathReason } = job.sighting;
   if (state !== "dead") return false;
-  if (facts.isForced(job) || facts.round.retry?.by === "cleanUp") return true;
+  // A retry through its parent only repeats a child's failed clean-up.
+  const repeatsCleanUp =
+    job.origin === undefined
+      ? facts.round.retry?.by === "cleanUp"
+      : facts.before?.jobs.get(job.id)?.sighting.cleanUp === "failed";
+  if (facts.isForced(job) || repeatsCleanUp) return true;
   if (
     deathReason !== "failed" &&
     facts.mayHaveCrashed(CRASH_LIMIT) &&

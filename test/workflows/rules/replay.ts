@@ -10,9 +10,11 @@ export const replayIsSilent: Rule = function* (facts) {
     if (notes.length === 0 || job.sighting.state === "absent" || facts.isForced(job)) continue;
     if (!hadSteps(job, notes[1]) && notes.length > 1) continue;
     const line = `${node.name} ${generation}`;
+    // Until the first step has read the journal, `isReplaying` is a guess.
+    const isKnown = notes.every(({ run, n }) => run.gots.some((got) => got.n < n && got.step.startsWith("run")));
     const counts = {
       "log lines": job.sighting.logs!.filter((each) => each === line).length,
-      "live passes": notes.filter(({ isReplaying }) => !isReplaying).length,
+      ...(isKnown && { "live passes": notes.filter(({ isReplaying }) => !isReplaying).length }),
     };
     const progress = facts.all("progress").filter((event) => event.job === job.id && event.line === line).length;
     // The code after the last stored step is no replay, so each attempt of the job may repeat it.
