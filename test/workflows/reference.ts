@@ -104,12 +104,6 @@ class Interpreter {
     return this.#job.find(node.name, this.#generation);
   }
 
-  #isBeforeEnd(n: number): boolean {
-    return (
-      n > this.#facts.round.n && this.#facts.recent(this.#job.runs).every(({ end }) => end === undefined || end.n > n)
-    );
-  }
-
   #isSkipped(node: Node): boolean {
     return this.#got(node) === undefined && this.#find(node) !== undefined;
   }
@@ -163,10 +157,13 @@ class Interpreter {
   #cleanUp(code: Code, failure: Ending & Failure, position: Position): [Ending, Failure] {
     const stepCount = this.path.length;
     const ending = this.sequence(code, { since: failure.since, handling: position.handling ?? failure.code });
-    // After a failure, the job need not wait for a branch that sleeps or waits.
-    const isDue = (name: string) =>
-      failure.code === "cancelled" ||
-      (name.startsWith("run") && this.#job.sighting.state === "dead" && this.#isBeforeEnd(failure.since));
+    // After a step's failure, the job waits only for the functions that have begun.
+    const hasBegun = (name: string) =>
+      this.#facts
+        .recent(this.#job.find(name, this.#generation)?.executions ?? [])
+        .some(({ run }) => !this.#facts.isLost(run));
+    const isFatal = failure.code === "step_failed" && this.#job.sighting.deathReason === "failed";
+    const isDue = (name: string) => failure.code === "cancelled" || (isFatal && hasBegun(name));
     if (ending.is === "unfinished" && isDue(ending.name)) {
       this.objections.push(["cleanUpFinishes", `the clean-up after ${failure.code} stopped at ${ending.name}`]);
     }

@@ -68,7 +68,10 @@ export function wasKilled(facts: Facts, job: Job): boolean {
   )
     return true;
   const required = job.steps.filter(({ node }) => node.kind === "children").flatMap(({ children }) => children);
-  return deathReason === "failed" && required.some(({ sighting }) => sighting.state !== "completed");
+  const isFatal = ({ sighting }: Job) =>
+    sighting.state !== "completed" &&
+    (deathReason === "failed" || (sighting.deathReason ?? "cancelled") !== "cancelled");
+  return required.some(isFatal);
 }
 
 function mismatches(facts: Facts, job: Job, { ending }: Prediction): Objection[] {
