@@ -1,7 +1,10 @@
 /** Sorts a history by job, run and step. The rules judge its last round, and `n` orders its events. */
 
 import type { Event, History, Outcome, Sighting } from "./history.ts";
-import { blocksOf, type Code, type Message, type Node, type Program, unrolled } from "./program.ts";
+import { blocksOf, type Code, type Message, type Node, nodesOf, type Program, unrolled } from "./program.ts";
+
+/** The server's clock counts whole milliseconds. */
+export const ROUNDING_MS = 2;
 
 export type Seen<Type extends Event["type"]> = Event & { readonly type: Type; readonly n: number };
 
@@ -298,10 +301,19 @@ function gist({ node }: Step, { outcome }: { readonly outcome: Outcome }): strin
 }
 
 /**
- * A job that is about to die may skip a step that a deploy added. In any other, the reference interpreter misses it.
+ * A job that is about to die may skip the steps that only new code reaches. If any other job skips one, the reference
+ * interpreter misses it.
  */
-function isSkipped({ node }: Step, { outcome }: Seen<"got">): boolean {
-  return "only" in node && "value" in outcome && outcome.value === null;
+function isSkipped({ node, job, asks, gots, executions, children }: Step, { outcome, at }: Seen<"got">): boolean {
+  if (!("value" in outcome) || outcome.value !== null) return false;
+  if ("only" in node) return true;
+  if (asks[0]!.run.version === 1 || gots.length + executions.length + children.length > 0) return false;
+  return nodesOf(job.code).some((each) => "only" in each && each.only === 1) && !isDue(node, at - asks[0]!.at);
+}
+
+function isDue(node: Node, elapsedMs: number): boolean {
+  const ms = node.kind === "sleep" ? node.ms : node.kind === "wait" ? node.timeout : undefined;
+  return ms !== undefined && elapsedMs >= ms - ROUNDING_MS;
 }
 
 function mayHaveMarked({ reply }: Call): boolean {

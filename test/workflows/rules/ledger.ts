@@ -199,7 +199,8 @@ function undoOf({ node }: Step): Script | undefined {
 /** When the step's latest effect began. */
 function startOf({ executions, children, asks }: Step): number {
   if (executions.length === 0) return children.length > 1 ? Number.NEGATIVE_INFINITY : asks[0]!.n;
-  return executions.find(({ key }) => key === executions.at(-1)!.key)!.n;
+  const first = executions.find(({ key }) => key === executions.at(-1)!.key)!;
+  return asks.findLast(({ n }) => n < first.n)!.n;
 }
 
 function hasEffectToUndo(facts: Facts, step: Step): boolean {

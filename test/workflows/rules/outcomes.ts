@@ -1,13 +1,10 @@
 /** Each step's outcome follows from what happened outside, arrives whole, and is the same on every replay. */
 
 import { isDeepStrictEqual } from "node:util";
-import { errorIn, type Facts, type Got, isPastDeadline, isValue, type Step } from "../facts.ts";
+import { errorIn, type Facts, type Got, isPastDeadline, isValue, ROUNDING_MS, type Step } from "../facts.ts";
 import { type NodeOf, nodesOf } from "../program.ts";
 import { inline } from "../program-text.ts";
 import { nameOf, type Rule } from "./rule.ts";
-
-/** The server's clock counts whole milliseconds. */
-const ROUNDING_MS = 2;
 
 export const outcomesHaveACause: Rule = function* (facts) {
   for (const step of facts.steps) {
