@@ -392,6 +392,28 @@ describe("a rollback", () => {
     expect(await old.work()).toEqual(["crashed", "waits"]);
   });
 
+  it("gives a new ID to a job whose ID names one of BullMQ's own keys", async () => {
+    const [moved, old] = [open("echomq"), open("redis")];
+    const ids = ["wait", "completed", "delayed", "id", "events", "marker", "stalled"];
+    for (const jobId of ids) await moved.add(jobId, { jobId });
+    await moved.add("later", { delay: HOUR });
+    expect(await back()).toMatchObject({ queues: [{ renumbered: ids.length }], problems: [] });
+    expect([await old.work(), await old.queue.getDelayedCount()]).toEqual([ids, 1]);
+  });
+
+  it("reports the queues of other prefixes, unless the prefix was chosen", async () => {
+    const moved = open("echomq");
+    const options = { connection: connectionTo(server()), prefix: "app" };
+    await moved.app.own(new bullmq.Queue("other", options, createBackend())).add("left", {});
+    await moved.add("moves");
+    await expect(cli("--rollback")).rejects.toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("app:other: setting prefix: its jobs stay on EchoMQ"),
+    });
+    await expect(cli("--rollback", "--prefix", "bull")).resolves.toBeDefined();
+    expect(await open("redis").work()).toEqual(["moves"]);
+  });
+
   it("moves a job that keepLastIfActive holds back", async () => {
     const [moved, old] = [open("echomq"), open("redis")];
     const deduplication = { id: "key", keepLastIfActive: true };

@@ -29,6 +29,7 @@ import type { Problem } from "./problems.ts";
 import { migrationReport, type Report, rollbackReport, sum } from "./report.ts";
 import { countBackendJobs } from "./rollback/backend-jobs.ts";
 import { findBackendQueues } from "./rollback/backend-queue.ts";
+import { reportOtherPrefixes } from "./rollback/other-prefixes.ts";
 import { previewRollback, rollBack } from "./rollback/rollback.ts";
 import type { Selection } from "./selection.ts";
 import { countJobs } from "./source-jobs.ts";
@@ -156,7 +157,11 @@ async function runRollback(call: MigrateCall): Promise<void> {
     const queues = await findBackendQueues(session, call.from, call.selection);
     const total = sum(await Promise.all(queues.map(({ store }) => countBackendJobs(store))));
     const run = call.options.dryRun === true ? previewRollback : rollBack;
-    await runWithProgress(call, total, async (observer) => rollbackReport(await run(queues, observer)));
+    const isUnspecified = call.options.prefix === undefined && call.selection.names.length === 0;
+    await runWithProgress(call, total, async (observer) => {
+      if (isUnspecified) await reportOtherPrefixes(session, queues, observer.onProblem);
+      return rollbackReport(await run(queues, observer));
+    });
   });
 }
 

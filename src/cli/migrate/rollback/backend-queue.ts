@@ -40,7 +40,8 @@ export interface BackendQueue extends QueuePair {
   readonly marker: Marker | undefined;
 }
 
-export async function findBackendQueues(session: Session, from: Engine, selection: Selection): Promise<BackendQueue[]> {
+/** Returns every queue of the backend, as `prefix:queue`. */
+export async function backendQueueNames(session: Session): Promise<Set<string>> {
   const existing = new Set<string>();
   for await (const keys of keyPagesEverywhere(session.engine, "emq:{*}:meta")) {
     const checks = keys.map(async (key) => {
@@ -51,7 +52,11 @@ export async function findBackendQueues(session: Session, from: Engine, selectio
     });
     await Promise.all(checks);
   }
-  const queues = selectQueues(existing, selection, "--url").map(async (name) => {
+  return existing;
+}
+
+export async function findBackendQueues(session: Session, from: Engine, selection: Selection): Promise<BackendQueue[]> {
+  const queues = selectQueues(await backendQueueNames(session), selection, "--url").map(async (name) => {
     const source = new WritableQueue(from, name);
     const store = new QueueStore(session, source.target);
     return { source, store, marker: await readMarker(store) };

@@ -4,7 +4,7 @@ import type { JobJson } from "bullmq";
 import { whole } from "../../../integrations/bullmq/queue-store.ts";
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { orSkip } from "../problems.ts";
-import { DELAY_SCALE, storedOptionsOf } from "../source-jobs.ts";
+import { DELAY_SCALE, STATES, storedOptionsOf } from "../source-jobs.ts";
 import { PAGE } from "../source-queue.ts";
 import type { BackendJob } from "./backend-jobs.ts";
 import type { BackendQueue, WritableQueue } from "./backend-queue.ts";
@@ -13,6 +13,12 @@ import { isSameJob } from "./outdated.ts";
 
 /** The low 32 bits of a prioritized job's score order the jobs of one priority. */
 const PRIORITY_SCALE = 2 ** 32;
+
+/** Keys that a queue has beside its jobs. A job with such an ID would take the place of one. */
+const QUEUE_KEYS: ReadonlySet<string> = new Set([
+  ...STATES.map(({ key }) => key),
+  ..."id meta events marker pc priority limiter repeat stalled stalled-check".split(" "),
+]);
 
 function hashOf({ json, state, at }: BackendJob, id: Bytes): Bytes[] {
   const { jobId: _taken, ...renumbered } = json.opts;
@@ -46,16 +52,21 @@ export async function hasCopy(source: WritableQueue, id: Bytes, json: JobJson): 
   return timestamp === String(json.timestamp) && textOf(data ?? "") === json.data;
 }
 
-/** A job keeps its ID unless another job of BullMQ's has it. */
+/** A job keeps its ID unless another job or key of BullMQ's has it. */
 async function choosePlacement(queue: BackendQueue, { json }: BackendJob): Promise<Placement> {
   const { source } = queue;
   const id = bytesOf(json.id);
+  if (QUEUE_KEYS.has(id)) return await newPlacement(source);
   if (!(await source.hasAny(id))) return { id, isCopy: true };
   const own = (await orSkip(source.hash(id), { queue: source.name, kind: "job", id: json.id })) ?? {};
   const { name = "", data = "{}", rjk: repeatJobKey } = own;
   const identity = { timestamp: Number(own["timestamp"]), name, data, repeatJobKey, isFinished: "finishedOn" in own };
   // It would have been deleted if it were outdated.
   if (isSameJob(queue, identity, json)) return { id, isCopy: false };
+  return await newPlacement(source);
+}
+
+async function newPlacement(source: WritableQueue): Promise<Placement> {
   return { id: String(await source.command("INCR", "id")), isCopy: true };
 }
 
