@@ -16,8 +16,32 @@ import { within } from "../../core/support/with-deadline.ts";
 const QUIET_MS = 1000;
 
 /** A `node:net` or `node:http2` server lacks the optional methods. */
-export type DrainedServer = Pick<Server, "close" | "prependListener" | "off"> &
+export type DrainedServer = Pick<Server, "close" | "prependListener" | "listenerCount" | "off"> &
   Partial<Pick<Server, "closeIdleConnections" | "closeAllConnections">>;
+
+const isConnection = (name: unknown): boolean => typeof name === "string" && name.toLowerCase() === "connection";
+
+/** Replaces the value of `Connection` in an argument of `writeHead`: an object, a flat list or a list of pairs. */
+function withClose(headers: unknown): unknown {
+  if (typeof headers !== "object" || headers === null) return headers;
+  if (!Array.isArray(headers)) return Object.fromEntries(withClose(Object.entries(headers)) as [string, unknown][]);
+  if (Array.isArray(headers[0])) return headers.map(withClose);
+  return headers.map((item: unknown, at) => (at % 2 === 1 && isConnection(headers[at - 1]) ? "close" : item));
+}
+
+/**
+ * Makes an HTTP/1 response the last on its connection, even if the handler sets `Connection: keep-alive`, as a proxy
+ * does when it copies upstream headers. Node.js also calls `writeHead` for implicit headers.
+ */
+function closeAfter(response: ServerResponse): void {
+  if (response.req.httpVersionMajor > 1) return;
+  response.shouldKeepAlive = false;
+  const writeHead = response.writeHead.bind(response) as (...args: unknown[]) => ServerResponse;
+  response.writeHead = (...args: unknown[]) => {
+    if (response.hasHeader("connection")) response.setHeader("Connection", "close");
+    return writeHead(...args.map(withClose));
+  };
+}
 
 /** Tracks a server's connections from construction, because Node.js does not list the responses in progress. */
 export class ServerDrain {
@@ -39,7 +63,9 @@ export class ServerDrain {
       if (this.#isDraining) session.close();
     },
     request: ({ socket }: { socket: Socket }, response: ServerResponse) => {
-      if (this.#isDraining) response.shouldKeepAlive = false;
+      // A `checkContinue` listener may pass its response on as a `request`.
+      if (this.#responses.get(socket) === response) return;
+      if (this.#isDraining) closeAfter(response);
       this.#responses.set(socket, response);
       response.once("close", () => this.#ended(socket, response));
     },
@@ -49,6 +75,8 @@ export class ServerDrain {
     this.#server = server;
     this.#clock = clock;
     for (const [event, listener] of Object.entries(this.#listeners)) server.prependListener(event, listener);
+    // Node.js emits this instead of `request` if it has a listener, so ours must not be the only one.
+    if (server.listenerCount("checkContinue") > 0) server.prependListener("checkContinue", this.#listeners.request);
   }
 
   /** Resolves when every connection has ended. Requests that outlast `timeoutMs` lose their connection. */
@@ -56,7 +84,7 @@ export class ServerDrain {
     const deadlineAt = this.#clock.now() + timeoutMs;
     this.#isDraining = true;
     this.#lastResponseAt = this.#clock.now();
-    for (const response of this.#responses.values()) response.shouldKeepAlive = false;
+    for (const response of this.#responses.values()) closeAfter(response);
     for (const session of this.#sessions) session.close();
     const closed = this.#stopListening();
     for (let leftMs = timeoutMs; leftMs > 0; leftMs = deadlineAt - this.#clock.now()) {
@@ -70,6 +98,7 @@ export class ServerDrain {
   /** Removes the listeners from the server. */
   detach(): void {
     for (const [event, listener] of Object.entries(this.#listeners)) this.#server.off(event, listener);
+    this.#server.off("checkContinue", this.#listeners.request);
   }
 
   #track(socket: Socket): void {

@@ -50,6 +50,36 @@ it("answers the request in progress and ends its connection", async () => {
   await closed;
 });
 
+it.each<[string, (response: ServerResponse) => unknown]>([
+  ["setHeader", (response) => response.setHeader("connection", "keep-alive")],
+  ["writeHead", (response) => response.writeHead(200, { Connection: "keep-alive" })],
+  ["a header list", (response) => response.writeHead(200, ["Connection", "keep-alive"])],
+  ["header pairs", (response) => response.writeHead(200, [["Connection", "keep-alive"]])],
+])("ends a connection that the handler keeps alive with %s", async (_, keepAlive) => {
+  const { drain, open } = await setup();
+  const { socket, request } = await open();
+  const response = await request();
+  const closed = drain.close(25_000);
+  keepAlive(response);
+  response.end();
+  expect(String(await once(socket, "data")).match(/^connection: .*/gim)).toEqual(["Connection: close"]);
+  await closed;
+});
+
+it("ends the connection of a request that a checkContinue listener answers", async () => {
+  const server = createServer().on("checkContinue", () => {});
+  const drain = new ServerDrain(server, new VirtualClock());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const socket = connect((server.address() as AddressInfo).port, "127.0.0.1");
+  socket.write("POST / HTTP/1.1\r\nHost: test\r\nExpect: 100-continue\r\n\r\n");
+  const [, response] = (await once(server, "checkContinue")) as [unknown, ServerResponse];
+  const closed = drain.close(25_000);
+  response.writeContinue();
+  response.end();
+  expect(connectionHeaders((await socket.toArray()).join(""))).toEqual(["close"]);
+  await closed;
+});
+
 it("answers a request that was on its way over an idle connection", async () => {
   const { drain, open } = await setup();
   const { exchange, ended } = await open();
