@@ -287,9 +287,10 @@ it.each([
   ["0.31 on PostgreSQL", KIT_0, POSTGRES, PUSH_POSTGRES],
   ["0.31 on SQLite", KIT_0, SQLITE, PUSH_SQLITE],
   ["1.0 with an existing schema", KIT_1, POSTGRES, { ...PUSH_POSTGRES, schema: "drizzle-*.mjs" }],
+  ["1.0 with default settings, which fails", KIT_1, POSTGRES, PUSH_POSTGRES],
   ["1.0 with schemaFilter", KIT_1, POSTGRES, { ...PUSH_POSTGRES, schemaFilter: ["public"] }],
   ["1.0 on SQLite", KIT_1, SQLITE, PUSH_SQLITE],
-])("a waiting job survives drizzle-kit push %s", async (_, { cwd, program }, store, settings) => {
+])("a waiting job survives drizzle-kit push %s", async (title, { cwd, program }, store, settings) => {
   const execute = async (text: string) => await (store === SQLITE ? sqlite.exec(text) : pool.query(text));
   await execute("DROP TABLE IF EXISTS users");
   const { outbox, relayed } = setUp(store);
@@ -297,8 +298,23 @@ it.each([
   const config = join(folder, "drizzle.config.js");
   writeFileSync(config, `module.exports = ${JSON.stringify({ schema: "drizzle-tables.mjs", ...settings })};`);
   const env = { ...process.env, DO_NOT_TRACK: "1" };
-  await run(process.execPath, [program, "push", "--force", "--config", config], { cwd, env, timeout: 120_000 });
-  await execute("SELECT * FROM users");
+  const isUnprepared = title.endsWith("fails");
+  // The answers of a user who agrees to everything.
+  const answers = [
+    { type: "create", kind: "table", entity: ["public", "users"] },
+    { type: "confirm_data_loss", kind: "table", entity: [POSTGRES.databaseSchema, "echomq_outbox"] },
+    { type: "confirm_data_loss", kind: "schema", entity: [POSTGRES.databaseSchema] },
+  ];
+  const hints = isUnprepared ? ["--hints", JSON.stringify(answers)] : [];
+  const args = [program, "push", "--force", "--config", config, ...hints];
+  const push = run(process.execPath, args, { cwd, env, timeout: 120_000 });
+  if (isUnprepared) {
+    const { stdout, stderr } = (await push.catch((error: unknown) => error)) as { stdout: string; stderr: string };
+    expect(stdout + stderr).toContain("other objects depend on it");
+  } else {
+    await push;
+    await execute("SELECT * FROM users");
+  }
   expect(await relayed()).toEqual([1]);
 });
 

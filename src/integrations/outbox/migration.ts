@@ -38,6 +38,15 @@ CREATE OR REPLACE FUNCTION ${prefix}echomq_outbox_oldest(integer) RETURNS TABLE 
     WHERE num_nulls(error) <> 0 ORDER BY id LIMIT $1 $$;
 `;
 
+/**
+ * Depends on both tables, so that `DROP TABLE` fails without `CASCADE`. drizzle-kit 1.0 drops every table that it does
+ * not know, in any schema, but neither sees functions nor cascades.
+ */
+const dropGuard = (prefix: string) => `CREATE OR REPLACE FUNCTION
+  ${prefix}echomq_outbox_drop_guard(${prefix}echomq_outbox, ${prefix}echomq_outbox_batch)
+  RETURNS void LANGUAGE sql AS '';
+`;
+
 /** A transaction that ran `NOTIFY` holds a server-wide lock while it commits, so such commits cannot share a flush. */
 const trigger = (
   prefix: string,
@@ -89,7 +98,9 @@ export function outboxMigration(
   const prefix = schemaPrefix(options.databaseSchema);
   if (dialect === "postgres" || dialect === "postgresql") {
     const schema = prefix === "" ? "" : `CREATE SCHEMA IF NOT EXISTS "${options.databaseSchema}";\n`;
-    return LOCK + schema + tables(prefix) + (notify ? trigger : noTrigger)(prefix);
+    // In the application's schema, the guard would break tools that reset it table by table.
+    const guard = prefix === "" || options.databaseSchema === "public" ? "" : dropGuard(prefix);
+    return LOCK + schema + tables(prefix) + guard + (notify ? trigger : noTrigger)(prefix);
   }
   if (dialect !== "sqlite")
     throw new EchoMQError("invalid_option", `The dialect must be "postgres" or "sqlite", not ${quote(dialect)}`);
