@@ -4,6 +4,7 @@
  */
 
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
 import { baseKey } from "../../protocol/key.ts";
 import type { ConnectionStatus, Engine } from "./engine.ts";
 
@@ -20,6 +21,12 @@ export function queueStatus(engine: Engine, queue: string): ConnectionStatus {
 /** Whether the cluster primary that holds `key` is down while others are up. Never true for a single server. */
 export function isNodeDown(engine: Engine, key: Bytes): boolean {
   return engine.state === "ready" && statusOf(engine, key).state === "down";
+}
+
+/** Whether a call got no answer from one cluster primary, while others may still be up. */
+export function isNodeFailure(engine: Engine, error: unknown): boolean {
+  const isUnanswered = isEchoMQError(error, "timeout") || isEchoMQError(error, "disconnected");
+  return isUnanswered && engine.isCluster === true && engine.state === "ready";
 }
 
 /**

@@ -7,7 +7,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { unlessNodeDown } from "../../core/engine/node-status.ts";
+import { isNodeFailure, unlessNodeDown } from "../../core/engine/node-status.ts";
 import { isServerFull } from "../../core/support/server-trouble.ts";
 import { NODE_MAX, SEQUENCES, type SuffixRange } from "../../protocol/id-generator.ts";
 import { numberReply } from "../command/command-reply.ts";
@@ -35,6 +35,22 @@ export interface IdBlock extends SuffixRange {
 }
 
 /**
+ * Runs work on the counters. Resolves to `undefined` if their cluster primary is down, or has just failed or fallen
+ * silent: a call notices that before the connection does.
+ */
+export async function unlessCountersAway<Result>(
+  engine: Engine,
+  work: () => Promise<Result>,
+): Promise<Result | undefined> {
+  try {
+    return await unlessNodeDown(engine, ID_COUNTERS_KEY, work);
+  } catch (error) {
+    if (isNodeFailure(engine, error)) return undefined;
+    throw error;
+  }
+}
+
+/**
  * Reserves between half of `size` and `size` suffixes. Throws the engine's errors.
  *
  * While the counter's cluster primary is down, the queues of the others must go on, and on a full server workflows must
@@ -42,12 +58,10 @@ export interface IdBlock extends SuffixRange {
  * another producer uses it too.
  */
 export async function reserveBlock(engine: Engine, size: number): Promise<IdBlock> {
-  const reserved = await unlessNodeDown(engine, ID_COUNTERS_KEY, () => reserveFromCounter(engine, size)).catch(
-    (error: unknown) => {
-      if (isServerFull(error)) return undefined;
-      throw error;
-    },
-  );
+  const reserved = await unlessCountersAway(engine, () => reserveFromCounter(engine, size)).catch((error: unknown) => {
+    if (isServerFull(error)) return undefined;
+    throw error;
+  });
   if (reserved !== undefined) return reserved;
   const end = size * (1 + Math.floor(engine.ports.random() * (RING / size)));
   return { ...rangeBefore(end, size), ...(await compareClocks(engine)) };

@@ -7,13 +7,12 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { unlessNodeDown } from "../../core/engine/node-status.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { idFromParts } from "../../protocol/id.ts";
 import { encodableMs, NODE_MAX, SEQUENCES } from "../../protocol/id-generator.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { ID_COUNTERS_KEY } from "../id/id-block.ts";
+import { ID_COUNTERS_KEY, unlessCountersAway } from "../id/id-block.ts";
 import { type DueRepeat, Repeats, wholeOf } from "./repeat-commands.ts";
 import type { StoredScheduler } from "./stored-schedulers.ts";
 
@@ -62,8 +61,7 @@ export class OccurrenceIds {
     mode: "create" | "replace",
   ): Promise<number | undefined> {
     // A scheduler must not wait for the counter's cluster primary, which its queue does not depend on.
-    const count =
-      (await unlessNodeDown(this.#engine, ID_COUNTERS_KEY, () => this.#nextCount())) ?? this.#randomSuffix();
+    const count = (await unlessCountersAway(this.#engine, () => this.#nextCount())) ?? this.#randomSuffix();
     return await new Repeats(this.#engine).storeSuffix(
       this.#queue,
       textOf(name),

@@ -66,6 +66,10 @@ export class DeferredEngine implements Engine {
     return this.#engine?.state ?? (this.#failure === undefined ? "connecting" : "down");
   }
 
+  get isCluster(): boolean | undefined {
+    return this.#engine?.isCluster;
+  }
+
   get outdatedServer(): OutdatedRelease | undefined {
     return this.#engine?.outdatedServer;
   }

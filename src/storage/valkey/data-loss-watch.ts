@@ -14,8 +14,7 @@ import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
 
-/** The commands that can store or remove a scheduler or a limit. */
-export const SETTING_COMMANDS: ReadonlySet<Verb> = new Set<Verb>([
+const SETTING_COMMANDS: ReadonlySet<Verb> = new Set<Verb>([
   "REPEAT",
   "UNREPEAT",
   "LIMITS",
@@ -26,6 +25,17 @@ export const SETTING_COMMANDS: ReadonlySet<Verb> = new Set<Verb>([
   "GCAP",
   "OBLITERATE",
 ]);
+
+/** Whether a command can store or remove a scheduler or a limit. The BullMQ backend uses the step `series`. */
+export function changesSettings(command: Verb, args: readonly Bytes[]): boolean {
+  return SETTING_COMMANDS.has(command) || ((command === "PUT" || command === "EDIT") && args.includes("series"));
+}
+
+/** Whether a plain command changes a queue's limits, as those of the BullMQ backend do. `name` is in lower case. */
+export function writesLimits(name: string, args: readonly Bytes[]): boolean {
+  if ((name !== "hset" && name !== "hdel") || args[0]?.endsWith("}:meta") !== true) return false;
+  return args.includes("concurrency") || args.includes("max");
+}
 
 /** Further queues are not watched. */
 const QUEUES_MAX = 1000;
@@ -63,7 +73,7 @@ export class DataLossWatch {
     this.#engine.ports.logger.warn(message, { code: CODE });
   }
 
-  /** Call this with the first key and the reply of each of the {@link SETTING_COMMANDS}. */
+  /** Call this with the first key and the reply of each command that can change a scheduler or a limit. */
   noteChange(key: Bytes, reply: Promise<unknown>): void {
     // The caller of the command handles its failure.
     reply.then(() => this.#refresh(key.slice(0, key.indexOf("}:") + 2))).catch(() => {});
@@ -109,7 +119,7 @@ export class DataLossWatch {
     const engine = this.#engine;
     try {
       const [schedulers, laneLimits, queueLimits] = await Promise.all([
-        engine.command(["EXISTS", `${base}repeat`, `${base}cron`]),
+        engine.command(["EXISTS", `${base}repeat`, `${base}cron`, `${base}series`]),
         engine.command(["EXISTS", `${base}glimit`, `${base}rate`]),
         engine.command(["HMGET", `${base}meta`, "concurrency", "max", "tenancy"]),
       ]);

@@ -31,7 +31,7 @@ import { ClusterMap } from "./cluster/cluster-map.ts";
 import { ClusterSite } from "./cluster/cluster-site.ts";
 import { behindNat, borrowNodes, type NodeSource } from "./cluster/node-source.ts";
 import { parseConnection, type ValkeyConnectionOptions } from "./connection.ts";
-import { DataLossWatch, SETTING_COMMANDS } from "./data-loss-watch.ts";
+import { changesSettings, DataLossWatch, writesLimits } from "./data-loss-watch.ts";
 import { isConfirmedChannel } from "./durability/confirmed-commands.ts";
 import { ConfirmedMessages } from "./durability/confirmed-messages.ts";
 import { DurableWrites } from "./durability/durable-writes.ts";
@@ -106,7 +106,7 @@ export class ValkeyEngine implements Engine {
   readonly #durableWrites: DurableWrites | undefined;
   readonly #dataLoss: DataLossWatch;
   readonly #site: Site;
-  readonly #isCluster: boolean;
+  readonly isCluster: boolean;
   readonly #board: StatusBoard;
   readonly #status: ConnectionStatus;
   /** The permanent failure, if any. */
@@ -126,12 +126,12 @@ export class ValkeyEngine implements Engine {
     this.wireVersion = options.wireVersion ?? WIRE_VERSION;
     this.#isReadonly = options.isReadonly ?? false;
     const { name, route, open } = placeOf(connection, ports);
-    this.#isCluster = route !== undefined;
+    this.isCluster = route !== undefined;
     this.#native = new NativeForm({
       mode: options.native ?? "auto",
       wireVersion: this.wireVersion,
       logger: ports.logger,
-      isCluster: this.#isCluster,
+      isCluster: this.isCluster,
     });
     this.#durableWrites = durability === undefined ? undefined : new DurableWrites(durability, ports);
     this.claimTimeoutMs = durability?.claims ? durability.timeoutMs : undefined;
@@ -188,7 +188,7 @@ export class ValkeyEngine implements Engine {
   }
 
   nodeStatus(key?: Bytes): ConnectionStatus {
-    if (!this.#isCluster) return this.#status;
+    if (!this.isCluster) return this.#status;
     return this.#board.of(key === undefined ? "every" : keySlot(key));
   }
 
@@ -200,15 +200,15 @@ export class ValkeyEngine implements Engine {
       const end = { onDone: resolve, onFailed: reject };
       this.#dispatcher.start(content, this.#durableWrites?.guard(end, { command, key: keys[0] }) ?? end, isLast);
     });
-    if (SETTING_COMMANDS.has(command)) this.#dataLoss.noteChange(keys[0] ?? "", reply);
+    if (changesSettings(command, args)) this.#dataLoss.noteChange(keys[0] ?? "", reply);
     return reply;
   }
 
   command(parts: readonly Bytes[]): Promise<Reply> {
-    return new Promise((resolve, reject) => {
+    const head = commandHead(parts[0] ?? "");
+    const args = parts.slice(1);
+    const reply = new Promise<Reply>((resolve, reject) => {
       if (this.#rejection !== undefined) return reject(this.#rejection);
-      const head = commandHead(parts[0] ?? "");
-      const args = parts.slice(1);
       // A blocking stream read would also stall the shared socket.
       if (FOREIGN_COMMANDS.has(head.name) || (STREAM_READS.has(head.name) && streamReadOf(args).blocks)) {
         const text = `${head.name.toUpperCase()} cannot be run on the shared connection; use a client of your own.`;
@@ -218,6 +218,8 @@ export class ValkeyEngine implements Engine {
       const guarded = this.#durableWrites?.guard(end, { command: head.name.toUpperCase(), key: args[0] });
       this.#dispatcher.start({ head, args }, guarded ?? end);
     });
+    if (writesLimits(head.name, args)) this.#dataLoss.noteChange(args[0] ?? "", reply);
+    return reply;
   }
 
   async primaries(): Promise<readonly RunCommand[]> {

@@ -1,7 +1,9 @@
 /** The warnings after a server has come back without its data. */
 
+import * as bullmq from "bullmq";
 import { expect, it } from "vitest";
 import { Queue } from "../../../src/index.ts";
+import { createBackend } from "../../../src/integrations/bullmq/index.ts";
 import type { TestServer } from "../../server/start-server.ts";
 import { until } from "../../support/until.ts";
 import { closing, ownServer } from "../connection/everyday-use.ts";
@@ -24,7 +26,7 @@ async function setup(server: TestServer) {
     await engine.command(["PING"]);
     return warnings().map(({ message }) => message.split(". ")[0]);
   };
-  return { queue, survive };
+  return { engine, queue, survive };
 }
 
 const EMPTY = "The server has lost its data, including any jobs, schedulers and limits";
@@ -37,7 +39,8 @@ it("warns in a process that has stored nothing", async () => {
 
 it("names what is gone even if another client has set the version key first, and only once", async () => {
   const server = await ownServer();
-  const { queue, survive } = await setup(server);
+  const { engine, queue, survive } = await setup(server);
+  const bull = closing(new bullmq.Queue("mail", { connection: {} }, createBackend({ connection: engine })));
   const cut = () => server.command("CLIENT", "KILL", "TYPE", "normal");
   const rate = { max: 1, duration: "1h" } as const;
   const changes: readonly (readonly [string, () => Promise<unknown>])[] = [
@@ -51,6 +54,9 @@ it("names what is gone even if another client has set the version key first, and
     ["limits", () => queue.lane("a").ordered(true)],
     ["limits", () => queue.lane("a").rate(rate)],
     ["limits", () => queue.lane("a").maxWaiting(1)],
+    ["schedulers", () => bull.upsertJobScheduler("report", { pattern: "0 6 * * *" })],
+    ["limits", () => bull.setGlobalConcurrency(1)],
+    ["limits", () => bull.setGlobalRateLimit(1, 1000)],
   ];
   const expected: string[] = [];
   for (const [what, change] of changes) {
