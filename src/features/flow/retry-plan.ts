@@ -55,11 +55,15 @@ export class RetryPlan {
   }
 
   async #read({ id, queueName }: JobPlace): Promise<Snapshot> {
-    const [[state, attempts, failedChild], openCount] = await Promise.all([
-      readFields(this.#engine, { id, queueName }, "state", "attempts", "failed_child"),
+    const [[state, attempts, failedChild, cleanUp, cancel, steps], openCount] = await Promise.all([
+      readFields(this.#engine, { id, queueName }, "state", "attempts", "failed_child", "clean_up", "cancel", "steps"),
       openChildren(this.#engine, queueName, id),
     ]);
-    return { id, queueName, state, hasRun: attempts !== "0", diedWaiting: failedChild !== undefined, openCount };
+    const job = { id, queueName, state, hasRun: attempts !== "0" };
+    // A workflow that has cleaned up must redo its own steps first. It retries its children when it reaches them.
+    const hasCleanedUp = cleanUp !== undefined || (cancel !== undefined && steps !== undefined && steps !== "messages");
+    if (state === "dead" && hasCleanedUp) return { ...job, diedWaiting: false, openCount: 0 };
+    return { ...job, diedWaiting: failedChild !== undefined, openCount };
   }
 
   /** Plans a job and returns its height. */

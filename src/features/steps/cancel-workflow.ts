@@ -1,5 +1,5 @@
 /**
- * Cancels a job together with the children of its `step.call` steps.
+ * Cancels a job, and the children of one that has steps.
  *
  * The job's next run cancels them too, but a running child can hold the lane that this run needs.
  */
@@ -22,7 +22,7 @@ export async function cancelWorkflow(
   force = false,
 ): Promise<CancelOutcome> {
   const outcome = await cancelJob(engine, job, reason, force);
-  if (outcome === "marked" || outcome === "dead") await cancelCalls(engine, job, reason, force).catch(() => {});
+  if (outcome === "marked" || outcome === "dead") await cancelChildren(engine, job, reason, force).catch(() => {});
   return outcome;
 }
 
@@ -38,18 +38,20 @@ export async function cancelChild(engine: Engine, parent: JobPlace, child: Child
   return false;
 }
 
-async function cancelCalls(engine: Engine, job: JobPlace, reason: string, force: boolean): Promise<void> {
+async function cancelChildren(engine: Engine, job: JobPlace, reason: string, force: boolean): Promise<void> {
   const [steps] = await readFields(engine, job, "steps");
-  if (steps === undefined) return;
-  const calls = (await readChildrenIn(engine, job, "open")).filter(isStepChild);
-  const read = calls.length === 0 ? "gone" : await new StepCommands(engine, job).read();
+  if (steps === undefined || steps === "messages") return;
+  const children = await readChildrenIn(engine, job, "open");
+  const read = children.length === 0 ? "gone" : await new StepCommands(engine, job).read();
   if (read === "gone") return;
   const { entries, fields } = read.journal;
-  // Once the job is cleaning up, its calls must finish. So must those in a shield.
+  // Once the job is cleaning up, its children must finish. So must those in a shield.
   if (!force && fields.has("cancelled")) return;
-  const spared = new Set([...entries.values()].map(({ shielded, child }) => shielded && !force && child?.id));
+  const shielded = [...entries.values()].filter((entry) => entry.shielded === true && entry.state === "waiting");
+  const isSpared = (child: Child): boolean =>
+    shielded.some((entry) => (isStepChild(child) ? entry.child?.id === child.id : entry.kind === "children"));
   await readEach(
-    calls.filter(({ id }) => !spared.has(id)),
+    children.filter((child) => force || !isSpared(child)),
     (child) => cancelChild(engine, job, child, reason),
   );
 }

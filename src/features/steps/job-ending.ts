@@ -56,7 +56,9 @@ export async function resumeCleanUp(run: RunParts, handlerEnding: () => Ending |
   const { position, cancel } = state;
   const text = ledger.journal.fields.get("dying") ?? "";
   // The code after the last outcome may be what crashes the process, so a second try stops short of it.
-  const spare = Number(opened.mayHaveCrashed && (text === "stalled" || text.includes("sandbox_crashed")));
+  const spare = Number(
+    text === "stalled" ? opened.hasCrashed : opened.hasCleanUpFailed && text.includes("sandbox_crashed"),
+  );
   const isComplete = () => !position.lacksUndo && position.outcomesLeft <= spare;
   const isOver = () => isComplete() || (handlerEnding() !== undefined && run.isQuiet());
   const limitMs = opened.timeoutMs || CLEAN_UP_MS_DEFAULT;
@@ -69,7 +71,12 @@ export async function resumeCleanUp(run: RunParts, handlerEnding: () => Ending |
   }
   const isSame = "error" in ending && headline(errorBytes(ending.error)) === headline(text);
   const cause = isSame ? ending.error : new EchoMQError("job_failed", headline(text), { details: { id: run.id } });
-  return await finishCleanUp(run, cancel.reason === undefined ? cause : cancel.error, text);
+  return await finishCleanUp(
+    run,
+    cancel.reason === undefined ? cause : cancel.error,
+    text,
+    "error" in ending ? ending.error : undefined,
+  );
 }
 
 async function beginCleanUp(run: RunParts, error: unknown, text: Bytes): Promise<Ending> {
@@ -81,12 +88,13 @@ async function beginCleanUp(run: RunParts, error: unknown, text: Bytes): Promise
   return await finishCleanUp(run, error, text);
 }
 
-async function finishCleanUp(run: RunParts, error: unknown, text: Bytes): Promise<Ending> {
+async function finishCleanUp(run: RunParts, error: unknown, text: Bytes, replayError?: unknown): Promise<Ending> {
   const { ledger, tasks, host } = run;
   const { entries, fields } = ledger.journal;
   tasks.extendTimeout();
   await run.enter("undoing");
-  const errors = await run.undos.runAll();
+  await run.stopOwnChildren();
+  const errors = await run.undos.runAll(replayError);
   const problems = [
     ...(fields.has("w:unclean") ? [textOf(fields.get("w:unclean") ?? "")] : []),
     ...errors.map(causeText),

@@ -80,7 +80,11 @@ export interface StepEntry {
   readonly undo?: true | undefined;
   /** The highest `order` when it started, if that is not `after`. Undos run in the reverse order of the starts. */
   readonly startedAfter?: number | undefined;
-  /** It is a call inside a shield, so a cancellation spares its child. */
+  /** How often an undo's worker has crashed. */
+  readonly crashes?: number | undefined;
+  /** The innermost branch of a race that it is in. */
+  readonly branch?: string | undefined;
+  /** It is inside a shield, so a cancellation spares its children. */
   readonly shielded?: true | undefined;
   /** Its children were cancelled, and it waits for them to end until this time. */
   readonly stopBy?: number | undefined;

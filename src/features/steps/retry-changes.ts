@@ -153,6 +153,14 @@ function reopenLosers(journal: Journal, updates: Updates): void {
     if (entry.kind === "undo") updates.set(publicName(name), undefined);
     else updates.set(name, isUndone(journal, name) ? undefined : reopened(entry));
   }
+  // In its own branch, what followed an undone step depends on it.
+  const undone = [...journal.entries].filter(
+    ([name]) => updates.has(name) && undoOf(journal, name)?.lostTo !== undefined,
+  );
+  for (const [name, { kind, branch, after }] of journal.entries) {
+    const follows = undone.some(([, first]) => first.branch === branch && after >= (first.order ?? NEVER));
+    if (kind !== "undo" && branch !== undefined && follows) updates.set(name, undefined);
+  }
 }
 
 /** The order from which failures ended the job. The handler caught the earlier ones and went on to other steps. */
@@ -172,7 +180,8 @@ function reopened(entry: StepEntry): StepEntry | undefined {
     abandoned: undefined,
   };
   const open = { ...entry, ...ending, state: "waiting", result: undefined, childCompleted: undefined } as const;
-  if (entry.kind === "run" || entry.kind === "undo") return { ...open, failed: undefined, dueAt: undefined };
+  if (entry.kind === "run" || entry.kind === "undo")
+    return { ...open, failed: undefined, crashes: undefined, dueAt: undefined };
   // Its `failures` tell the next run to retry the child.
   if (entry.child !== undefined)
     return { ...open, failed: undefined, dueAt: undefined, failures: entry.failures ?? [] };
@@ -210,7 +219,8 @@ function apply(
   }
   const hasStale = stale !== undefined && [...entries.values()].some(({ after }) => after >= stale.order);
   const epoch = counterOf(journal, "epoch") + 1;
-  const needsEpoch = hasStale || [...updates.values()].includes(undefined);
+  const needsEpoch =
+    hasStale || fields.has("dying") || fields.has("was_cancelled") || [...updates.values()].includes(undefined);
   const last = new Map([...(needsEpoch ? raisedEpoch(journal) : []), ...marks]);
   if (hasStale) last.set(...staleMark(journal, stale.order, stale.at));
   const changes = [...last].filter(([field, value]) => value !== "" || fields.has(field));

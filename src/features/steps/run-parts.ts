@@ -24,6 +24,8 @@ export interface RunParts {
   readonly undos: Undos;
   readonly conditions: Conditions;
   readonly causes: FailureCauses;
+  /** Cancels the unfinished children of `context.children`, and resolves when they have ended. */
+  stopOwnChildren(): Promise<void>;
   /** Whether every step has ended or is held. */
   isQuiet(): boolean;
   /** Changes the phase, and resolves when the steps that it lets go on have ended. */

@@ -33,6 +33,9 @@ const current = createContextSlot<RunningStep>();
 export class RunningStep {
   /** The first reason for aborting it. */
   stopReason: EchoMQError | undefined;
+  /** Resolves when the function itself has ended, which can be after it was abandoned. */
+  ended: Promise<void> = Promise.resolve();
+  hasEnded = false;
   readonly #options: RunningStepOptions;
   #controller: InstanceType<typeof AbortController> | undefined;
   /** The client time by which it will have ended or been abandoned. */
@@ -86,9 +89,13 @@ export class RunningStep {
     };
     return new Promise((resolve) => {
       this.#resolve = resolve;
-      new Promise((settle) => settle(current.run(this, () => work(context)))).then(
-        (value) => this.#end({ value }),
-        (error: unknown) => this.#end({ error }),
+      const end = (ending: Ending): void => {
+        this.hasEnded = true;
+        this.#end(ending);
+      };
+      this.ended = new Promise((settle) => settle(current.run(this, () => work(context)))).then(
+        (value) => end({ value }),
+        (error: unknown) => end({ error }),
       );
     });
   }

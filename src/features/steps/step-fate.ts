@@ -4,7 +4,7 @@
 
 import { type Cancellation, SKIPS_MAX } from "./cancellation.ts";
 import type { ReplayPosition } from "./replay-position.ts";
-import type { StepCall } from "./step-call.ts";
+import { hasChildren, type StepCall } from "./step-call.ts";
 import type { Scope } from "./step-scope.ts";
 
 /**
@@ -41,7 +41,7 @@ export function fateOf(call: StepCall, now: Circumstances): Fate {
   const { entry, scope } = call;
   if (phase === "collecting") return isNew(call) && now.skipped < SKIPS_MAX && now.position.lacksUndo ? "skip" : "hold";
   if (entry.kind === "undo") return "go";
-  if (phase === "undoing") return entry.child === undefined ? "hold" : "cancel";
+  if (phase === "undoing") return hasChildren(call) ? "cancel" : "hold";
   if (scope.lostBranch !== undefined) return "cancel";
   if (entry.kind === "restart") return fateOfRestart(call, now);
   if (scope.isShielded || call.isSpared === true) return "go";

@@ -16,10 +16,10 @@ export interface OpenedJournal {
   readonly cancel: string | undefined;
   /** Whether an ordinary error of the handler makes the job dead. */
   readonly isLastAttempt: boolean;
-  /**
-   * Whether a run of the clean-up may have ended its process: it has crashed, or has failed, as a dying sandbox does.
-   */
-  readonly mayHaveCrashed: boolean;
+  /** Whether a run has crashed since the journal was last written. */
+  readonly hasCrashed: boolean;
+  /** Whether a run of the clean-up has failed, as it does if its sandbox dies. */
+  readonly hasCleanUpFailed: boolean;
   /** The job's settings, which are the defaults of its steps. */
   readonly attempts: number;
   readonly timeoutMs: number;
@@ -58,6 +58,7 @@ export interface StepHost {
    * whether any has yet to end.
    */
   cancelChildren(child: StepChild | undefined, reason: string): Promise<boolean>;
+  hasFailedCleanUp(child: StepChild): Promise<boolean>;
   /** Makes the error with which the run ends next the job's death. */
   die(death: Death): Promise<void>;
   /** Records that the handler has called a step. */

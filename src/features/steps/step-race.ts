@@ -38,7 +38,7 @@ export function assertBranches(branches: unknown): void {
 export async function runRace(run: StepRun, { name, scope, branches }: Race): Promise<unknown> {
   const wasCancelled = run.hasThrownCancel;
   const runners = [...branches].map(([key, work]) => {
-    const own = new Scope(scope, true);
+    const own = new Scope(scope, `{${name}}${key}`);
     const result = own.run(() => work(own));
     const noteEnd = (): string => key;
     return { key, scope: own, result, ended: result.then(noteEnd, noteEnd) };

@@ -133,6 +133,7 @@ export class StepRun {
       after,
       startedAt: 0,
       lostTo,
+      branch: scope.branch,
     };
     this.#names.add(name);
     let settle!: Pick<StepCall, "resolve" | "reject">;
@@ -299,7 +300,7 @@ export class StepRun {
     const open: OpenSteps = new OpenSteps({ state, ledger, tasks, waiting, onPass: (call) => this.#resolve(call) });
     const call = (name: string, request: StepRequest, lostTo: string | undefined) =>
       this.shield(this.root, (scope) => this.call(name, request, scope, lostTo));
-    const undos = new Undos({ id, journal, values: tasks.values, call });
+    const undos = new Undos({ id, host, journal, tasks, call });
     const conditions = new Conditions(ports.clock, () => this.#noteChange());
     const isQuiet = () =>
       this.#outcomes.first === undefined && tasks.count + waiting.calls.size === 0 && open.isAllHeld;
@@ -309,7 +310,26 @@ export class StepRun {
       Object.assign(state, { phase, endCauses: this.#causes.chain() });
       await conditions.until(() => isQuiet() && (phase === "undoing" || this.root.shields === 0));
     };
-    return { id, host, opened, state, ledger, tasks, open, undos, conditions, causes: this.#causes, isQuiet, enter };
+    const stopOwnChildren = async (): Promise<void> => {
+      if (!(await host.cancelChildren(undefined, this.#cancel.reason ?? "the job is ending"))) return;
+      const request = { kind: "children", deadline: undefined, add: undefined, park: () => Promise.resolve() } as const;
+      await this.callInternal("clean-up", request, this.root).catch(() => {});
+    };
+    return {
+      stopOwnChildren,
+      id,
+      host,
+      opened,
+      state,
+      ledger,
+      tasks,
+      open,
+      undos,
+      conditions,
+      causes: this.#causes,
+      isQuiet,
+      enter,
+    };
   }
 
   #createDriver(parts: RunParts): StepDriver {

@@ -20,12 +20,12 @@ export class Scope {
   steps = 0;
   shields = 0;
   readonly parent: Scope | undefined;
-  /** Whether it is, or is inside, a branch of a race. */
-  readonly isRacing: boolean;
+  /** Identifies the innermost branch of a race that it is, or is inside. */
+  readonly branch: string | undefined;
 
-  constructor(parent?: Scope, isBranch = false) {
+  constructor(parent?: Scope, branch?: string) {
     this.parent = parent;
-    this.isRacing = isBranch || parent?.isRacing === true;
+    this.branch = branch ?? parent?.branch;
   }
 
   get isShielded(): boolean {

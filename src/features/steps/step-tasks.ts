@@ -6,6 +6,7 @@
 
 import { captureContext } from "../../core/engine/context-ports.ts";
 import type { Ports } from "../../core/engine/ports.ts";
+import { within } from "../../core/support/with-deadline.ts";
 import { type EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { type Change, publicName, type StepEntry } from "./journal.ts";
 import { RunningStep } from "./running-step.ts";
@@ -21,6 +22,12 @@ import type { EndedWait, WaitingSteps } from "./waiting-steps.ts";
 
 /** How long a job waits for a child that it has cancelled. */
 const CHILD_STOP_MS_MAX = 3_600_000;
+
+/** How long an undo waits for a function that has ignored its signal and its grace period. */
+const ABANDONED_MS_MAX = 60_000;
+
+/** An undo fails after this many crashes, so that the others can run. */
+const UNDO_CRASHES_MAX = 3;
 
 /** What {@link StepTasks} needs from its run. */
 export interface TaskOwner {
@@ -61,6 +68,9 @@ export class StepTasks {
   adding = 0;
   readonly #owner: TaskOwner;
   readonly #running = new Map<StepCall, RunningStep>();
+  /** The abandoned attempts of the steps with an undo. */
+  readonly #abandoned = new Map<StepCall, RunningStep[]>();
+  #hasCountedCrash = false;
   /** Spans start in the context of the run. One that the handler has open would never end after a suspension. */
   readonly #beginStep: BeginStep | undefined;
 
@@ -91,6 +101,22 @@ export class StepTasks {
     });
   }
 
+  /** Like {@link StepTasks.spawn}, for a task whose result is needed. It stays pending if the task fails. */
+  during<Result>(task: Promise<Result>): Promise<Result> {
+    return new Promise((resolve) => this.spawn(task.then(resolve)));
+  }
+
+  /**
+   * Waits for a step's abandoned attempts, whose effect could otherwise follow its undo. Returns whether they ended.
+   */
+  async outlast(call: StepCall): Promise<boolean> {
+    const running = (this.#abandoned.get(call) ?? []).filter(({ hasEnded }) => !hasEnded);
+    if (running.length === 0) return true;
+    this.extendTimeout(ABANDONED_MS_MAX);
+    const ended = Promise.all(running.map((step) => step.ended));
+    return await this.during(within(this.#owner.ports.clock, ended, ABANDONED_MS_MAX));
+  }
+
   /** Aborts each running function for which `reasonFor` returns a reason. */
   abortRunning(reasonFor: (call: StepCall) => EchoMQError | undefined): void {
     for (const [call, step] of this.#running) {
@@ -103,6 +129,7 @@ export class StepTasks {
   async attempt(call: StepCall, request: RunRequest): Promise<void> {
     const { id, host, ports, opened, waiting, run } = this.#owner;
     if (needsUndoMark(call) && !(await this.#markUndo(call))) return;
+    if (request.kind === "undo" && !(await this.#countCrash(call))) return;
     const { entry } = call;
     const name = publicName(call.name);
     const attempt = (entry.failed ?? 0) + 1;
@@ -117,6 +144,7 @@ export class StepTasks {
     const work = traceWork(this.#beginStep, { name, kind: request.kind, attempt }, request.work);
     const ending = await call.inContext(() => step.run(work));
     this.#running.delete(call);
+    if (!step.hasEnded && entry.undo === true) this.#abandoned.set(call, [...(this.#abandoned.get(call) ?? []), step]);
     this.extendTimeout();
     // An attempt that failed because it was told to stop does not count.
     if ("error" in ending && step.stopReason !== undefined && step.stopReason.code !== "job_timeout") {
@@ -138,6 +166,8 @@ export class StepTasks {
     this.adding += 1;
     try {
       if (request.kind === "call") return await this.#addChild(call, request);
+      // A cancellation must find the shield in the journal, to spare these children.
+      if (call.scope.isShielded && !call.isStored) await this.record(call, { ...call.entry, shielded: true });
       await request.add?.();
       this.watchChildren(call, undefined);
     } catch (error) {
@@ -224,6 +254,17 @@ export class StepTasks {
       return await this.record(call, this.#failed(call.entry, error));
     }
     this.watchChildren(call, call.entry.dueAt === undefined ? deadline : undefined);
+  }
+
+  /** Charges the previous run's crash to the first undo that this one starts. Returns whether it may run again. */
+  async #countCrash(call: StepCall): Promise<boolean> {
+    if (this.#hasCountedCrash || !this.#owner.opened.hasCrashed) return true;
+    this.#hasCountedCrash = true;
+    const crashes = (call.entry.crashes ?? 0) + 1;
+    const mayRun = crashes < UNDO_CRASHES_MAX;
+    const error = new Error(`Its worker crashed ${crashes} times`);
+    await this.record(call, mayRun ? { ...call.entry, crashes } : this.#failed(call.entry, error));
+    return mayRun;
   }
 
   /** Declares an undo before its step starts. Returns whether the step may still start afterwards. */

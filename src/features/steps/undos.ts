@@ -2,20 +2,25 @@
  * The undos that a run's handler has declared. Each runs as a step of its own, so it is retried and stored like one.
  */
 
+import { causeText } from "../../protocol/cause-text.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { UnrecoverableError } from "../retry/control-error.ts";
 import { internalName, type Journal, mayNeedUndo, needsUndo, type StepEntry } from "./journal.ts";
 import type { StepContext } from "./step.ts";
 import type { StepCall } from "./step-call.ts";
 import { invalidStep } from "./step-errors.ts";
+import type { StepHost } from "./step-host.ts";
 import { type RunRequest, undoOf } from "./step-request.ts";
 import type { Scope } from "./step-scope.ts";
-import { keyOf } from "./step-tasks.ts";
-import type { StepValues } from "./step-values.ts";
+import { keyOf, type StepTasks } from "./step-tasks.ts";
 
 /** Dependencies of {@link Undos}. */
 export interface UndosSource {
   readonly id: string;
   readonly journal: Journal;
-  readonly values: StepValues;
+  readonly host: StepHost;
+  readonly tasks: StepTasks;
   /** Calls a step. `lostTo` is stored with it. */
   readonly call: (name: string, request: RunRequest, lostTo: string | undefined) => Promise<unknown>;
 }
@@ -23,6 +28,7 @@ export interface UndosSource {
 /** The undos of one run. */
 export class Undos {
   readonly #source: UndosSource;
+  /** The steps that have an undo, and the calls, whose children may have their own. */
   readonly #declared = new Map<string, StepCall>();
   readonly #started = new Map<StepCall, Promise<unknown>>();
 
@@ -31,10 +37,10 @@ export class Undos {
   }
 
   declare(call: StepCall): void {
-    if (undoOf(call.request) !== undefined) this.#declared.set(call.name, call);
+    if (undoOf(call.request) !== undefined || call.request.kind === "call") this.#declared.set(call.name, call);
   }
 
-  /** The steps with an undo in some scopes. */
+  /** The steps that may have something to undo in some scopes. */
   within(scopes: readonly Scope[]): StepCall[] {
     return [...this.#declared.values()].filter((call) => scopes.some((scope) => call.scope.isWithin(scope)));
   }
@@ -45,8 +51,9 @@ export class Undos {
    * @param lostTo the race or call that they are undone for, unless the job is dying.
    */
   async run(calls: Iterable<StepCall>, lostTo?: string): Promise<unknown[]> {
-    const due = [...calls].filter(({ entry }) => needsUndo(entry));
-    const errors: unknown[] = [];
+    const all = [...calls];
+    const due = all.filter(({ entry, request }) => needsUndo(entry) && undoOf(request) !== undefined);
+    const errors: unknown[] = await this.#childErrors(all, lostTo);
     for (const call of due.sort(({ entry: a }, { entry: b }) => startOf(b) - startOf(a) || b.index - a.index)) {
       const started = this.#started.get(call) ?? call.inContext(() => this.#start(call, lostTo));
       this.#started.set(call, started);
@@ -56,31 +63,47 @@ export class Undos {
   }
 
   /** Undoes every step. An undo that the journal needs and the handler has not declared counts as an error. */
-  async runAll(): Promise<unknown[]> {
+  async runAll(replayError: unknown): Promise<unknown[]> {
     const errors = await this.run(this.#declared.values());
     const { entries } = this.#source.journal;
     for (const [name, entry] of entries) {
-      if (!mayNeedUndo(entry) || this.#declared.has(name)) continue;
+      const request = this.#declared.get(name)?.request;
+      if (!mayNeedUndo(entry) || (request !== undefined && undoOf(request) !== undefined)) continue;
       if (entries.get(internalName("undo", name))?.state === "completed") continue;
-      errors.push(invalidStep(name, "was not undone, because the handler no longer declares its undo"));
+      const why = replayError === undefined ? "" : ` (its replay threw: ${causeText(replayError)})`;
+      errors.push(invalidStep(name, `was not undone, because the handler no longer declares its undo${why}`));
     }
     return errors;
   }
 
-  #start(call: StepCall, lostTo: string | undefined): Promise<unknown> {
-    const { id, values } = this.#source;
+  /** A child that died has undone its own work, unless its clean-up failed. */
+  async #childErrors(calls: readonly StepCall[], lostTo: string | undefined): Promise<unknown[]> {
+    const { host, tasks } = this.#source;
+    const errors: unknown[] = [];
+    for (const { name, entry } of calls) {
+      const { child, state, abandoned } = entry;
+      if (child === undefined || child.substituteId !== undefined || state === "completed") continue;
+      const isUnclean = abandoned === true ? lostTo !== undefined : await tasks.during(host.hasFailedCleanUp(child));
+      const message = `The child ${child.id} of step ${quote(name)} has not undone its work`;
+      if (isUnclean)
+        errors.push(new EchoMQError("step_failed", message, { details: { step: name, childId: child.id } }));
+    }
+    return errors;
+  }
+
+  async #start(call: StepCall, lostTo: string | undefined): Promise<unknown> {
+    const { id, tasks } = this.#source;
     const { request } = call;
+    const hasEnded = await tasks.outlast(call);
     const work = async (context: StepContext): Promise<void> => {
       const { key, attempt, signal } = context;
-      const result = await values.decode(call.entry);
+      const result = await tasks.values.decode(call.entry);
       await undoOf(request)?.({ result, stepKey: keyOf(id, call), key, attempt, signal });
+      if (!hasEnded) throw new UnrecoverableError("The step ignored its signal and may still have its effect");
     };
     const retries = request.kind === "run" ? request : {};
-    return this.#source.call(
-      internalName("undo", call.name),
-      { ...retries, kind: "undo", work, undo: undefined },
-      lostTo,
-    );
+    const undo = { ...retries, kind: "undo", work, undo: undefined } as const;
+    return await this.#source.call(internalName("undo", call.name), undo, lostTo);
   }
 }
 

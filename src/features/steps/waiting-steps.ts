@@ -124,7 +124,7 @@ export class WaitingSteps {
     const ended: EndedWait[] = [];
     for (const wait of all.sort(byTime)) {
       const { call, at, message } = wait;
-      const isRacing = call.scope.isRacing || call.outcome.hasRival;
+      const isRacing = call.scope.branch !== undefined || call.outcome.hasRival;
       const isEarly = hasTasks && at > this.now - this.#lagMs;
       if (isRacing && (isStoring || isEarly || ended.length > 0)) break;
       ended.push(wait);

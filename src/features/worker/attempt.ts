@@ -81,6 +81,8 @@ export class Attempt {
   deathText: Bytes | undefined;
   /** Whether the job is cleaning up before it dies. */
   isDying = false;
+  /** A manual retry has left the dead children of `context.children` for the handler to retry when it adds them. */
+  retriesOwnChildren = false;
   /** Whether the job may have messages that no wait has taken. */
   mayHaveUnread = false;
   announcedMessages = 0;

@@ -12,6 +12,7 @@ import { within } from "../../../core/support/with-deadline.ts";
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
+import { DEAD_KEEP_DEFAULT, RetentionPolicy } from "../../command/retention-policy.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import { markIfHolding } from "../../flow/awaited-jobs.ts";
 import type { ChildAdder } from "../../flow/flow-child-adder.ts";
@@ -19,7 +20,8 @@ import { type Child, placeOf } from "../../flow/flow-children.ts";
 import { type Flows, type KnownChild, POLICY_WORDS } from "../../flow/flow-commands.ts";
 import type { FlowJob } from "../../flow/flow-literal.ts";
 import { retryJob } from "../../flow/flow-retry.ts";
-import { readEach } from "../../flow/job-place.ts";
+import { readEach, readFields } from "../../flow/job-place.ts";
+import { cleanUpOf } from "../../job/clean-up-state.ts";
 import { assertValidUpdate } from "../../job/job-schema.ts";
 import type { JobOverrides } from "../../job/stored-options.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
@@ -46,8 +48,10 @@ import {
   type Suspension,
   storedJournalOf,
 } from "../../steps/step-commands.ts";
+import { BASE_EPOCH } from "../../steps/step-epochs.ts";
 import { cancelledError } from "../../steps/step-errors.ts";
 import type { Death, OpenedJournal, StepHost } from "../../steps/step-host.ts";
+import { removeSuperseded, supersededChildren } from "../../steps/superseded-children.ts";
 import type { Attempt } from "../attempt.ts";
 import { inSharedTick } from "../claim/shared-tick.ts";
 import type { WorkerSettings } from "../worker-options.ts";
@@ -130,7 +134,8 @@ export class AttemptSteps implements StepHost {
       stopGraceMs: settings.stopGraceMs,
       isLastAttempt:
         attempt.failureNumber >= attempts + (attempt.isDying ? Math.max(attempts, CLEAN_UP_ATTEMPTS_MIN) : 0),
-      mayHaveCrashed: attempt.claimed.stalled > 0 || attempt.failureNumber > attempts + 1,
+      hasCrashed: attempt.claimed.stalled > 0,
+      hasCleanUpFailed: attempt.failureNumber > attempts + 1,
     };
   }
 
@@ -141,7 +146,19 @@ export class AttemptSteps implements StepHost {
 
   async die({ text, cleanUp }: Death): Promise<void> {
     if (cleanUp !== undefined) await this.save([["clean_up", cleanUp]]);
+    const { keepCompleted, keepDead } = this.#source.settings;
+    // A job whose clean-up has failed is the only record of what is left to undo.
+    if (cleanUp === "failed" && (this.#overrides.keepDead ?? keepDead).count === 0) {
+      const resultMs = this.#overrides.keepResultMs;
+      this.#attempt.retention = new RetentionPolicy({ completed: keepCompleted, dead: DEAD_KEEP_DEFAULT, resultMs });
+    }
     this.#attempt.deathText = text;
+  }
+
+  async hasFailedCleanUp(child: StepChild): Promise<boolean> {
+    const { engine, calls } = this.#source;
+    const [state, field] = await calls.retrying(this.#attempt, () => readFields(engine, child, "state", "clean_up"));
+    return cleanUpOf(state, field) === "failed";
   }
 
   save(changes: readonly Change[]): Promise<void> {
@@ -271,7 +288,14 @@ export class AttemptSteps implements StepHost {
     const { journal } = stored;
     this.#writeCount = counterOf(journal, "writes");
     this.#attempt.mayHaveUnread ||= journal.messages.length > 0;
-    await Promise.all(applyOperatorChanges(journal).map((changes) => this.save(changes)));
+    const before = journal.fields.has("retry") ? new Map(journal.entries) : undefined;
+    const groups = applyOperatorChanges(journal);
+    if (before !== undefined) {
+      const { engine, calls } = this.#source;
+      await calls.retrying(this.#attempt, () => removeSuperseded(engine, supersededChildren(before, journal.entries)));
+    }
+    await Promise.all(groups.map((changes) => this.save(changes)));
+    this.#attempt.retriesOwnChildren = journal.fields.has(BASE_EPOCH);
     const { cancelReason } = this.#attempt;
     return { ...stored, cancel: stored.cancel ?? (cancelReason && String(cancelReason.details["reason"])) };
   }

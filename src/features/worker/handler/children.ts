@@ -27,6 +27,8 @@ import { byKey, type Child, childResult, openChildren, placeOf } from "../../flo
 import type { Flows, KnownChild } from "../../flow/flow-commands.ts";
 import { LINKS_PER_CALL } from "../../flow/flow-commands.ts";
 import type { ChildPolicy, FlowJob } from "../../flow/flow-literal.ts";
+import { retryJob } from "../../flow/flow-retry.ts";
+import { readEach } from "../../flow/job-place.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import { ParkedError } from "../../retry/control-error.ts";
 import { isStepChild } from "../../steps/journal.ts";
@@ -172,12 +174,16 @@ export class AttemptChildren implements ChildAccess {
   }
 
   async #add(children: Readonly<Record<string, FlowJob>>): Promise<void> {
-    const { adder, queue } = this.#source;
+    const { adder, engine, queue } = this.#source;
     // The adder rejects anything but an object.
     const keys = Object.keys(children ?? {});
     const known = byKey((await this.#reader.beforeAdding(keys)).filter((child) => !isStepChild(child)));
     const { id, lane } = this.#attempt.claimed;
     await adder.add({ id, queue, lane, children, known, expect: (links) => this.#expect(links) });
+    if (this.#attempt.retriesOwnChildren) {
+      const open = [...known.values()].filter(({ state, key = "" }) => state === "open" && keys.includes(key));
+      await readEach(open, (child) => retryJob(engine, placeOf(child), { state: "dead", skipFailedChildren: false }));
+    }
     for (const key of keys) this.#added.add(key);
   }
 
@@ -270,6 +276,7 @@ export class AttemptChildren implements ChildAccess {
         await flushFinished(engine, this.#jobs, [{ id, queueName }]);
         if ((await read()).some((open) => open.id === child.id)) return true;
       }
+      if (state === "dead" && child.key !== undefined && this.#attempt.retriesOwnChildren) return true;
       if (OVER.has(state)) continue;
       // A child that resumed early may wait for its remaining children. It stores keyed ones itself.
       const isMeant = ({ key }: Child) => state === "awaiting_children" || key === undefined;

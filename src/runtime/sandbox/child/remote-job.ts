@@ -76,6 +76,7 @@ function remoteStepHost(run: number, forward: Forward): StepHost {
     backoffMs: (failures, error) => remote("backoffMs")(failures, packError(error)),
     addChild: remote("addChild"),
     cancelChildren: remote("cancelChildren"),
+    hasFailedCleanUp: remote("hasFailedCleanUp"),
     die: remote("die"),
     noteUse: () => void remote("noteUse")().catch(() => {}),
     extendTimeout: (ms) => void remote("extendTimeout")(ms).catch(() => {}),
