@@ -70,7 +70,7 @@ export function reopenCaught(journal: Journal): Change[][] {
   const caught = failures.filter(([, { order = 0 }]) => order > latest);
   const first = caught.reduce((order, [, entry]) => Math.min(order, entry.order ?? NEVER), NEVER);
   const updates: Updates = new Map(caught.map(([name, entry]) => [name, reopened(entry)]));
-  return apply(journal, updates, [["w:reopen", ""]], { order: first, at: "failure" });
+  return apply(journal, updates, [["w:reopen", ""]], first);
 }
 
 /** Whether a clean-up has begun and not succeeded. */
@@ -113,7 +113,7 @@ function retryForward(journal: Journal, target: StepEntry | undefined): Change[]
   const isCaught = ([name, entry]: [string, StepEntry]) => isFailure(entry) && !updates.has(name);
   const isOwnError = escapedOf(journal) === undefined && target === undefined && !journal.fields.has("was_cancelled");
   const marks: Change[] = isOwnError && [...entries].some(isCaught) ? [["w:reopen", "1"]] : [];
-  return apply(journal, updates, [...cleared(CANCEL_MARKS), ...marks], { order: first, at: "outcome" });
+  return apply(journal, updates, [...cleared(CANCEL_MARKS), ...marks], first);
 }
 
 /** Reopens the undos and clean-up steps that failed. The job keeps its cancellation, and dies again. */
@@ -133,7 +133,7 @@ function retryCleanUp(journal: Journal): Change[][] {
   // Steps of the handler's own need an ordinary run. Undos need only a replay that collects them.
   const needsHandler = first < NEVER || journal.fields.has("w:unclean");
   const dying: Change[] = needsHandler ? [] : [["dying", journal.fields.get("dying") ?? ""]];
-  return apply(journal, updates, [...cleared(), ...dying, ...keptCancel(journal)], { order: first, at: "outcome" });
+  return apply(journal, updates, [...cleared(), ...dying, ...keptCancel(journal)], first);
 }
 
 /** Discards some steps, those that started after one of them had ended, and the undos of them all. */
@@ -192,14 +192,9 @@ function reopened(entry: StepEntry): StepEntry | undefined {
 
 /**
  * Updates the journal, and returns the changes. The latest steps come first, and the marks last, so that an interrupted
- * write is computed again from the steps that decide it.
+ * write is computed again from the steps that decide it. The steps that followed outcome `staleAfter` become stale.
  */
-function apply(
-  journal: Journal,
-  updates: Updates,
-  marks: readonly Change[],
-  stale?: { readonly order: number; readonly at: "outcome" | "failure" },
-): Change[][] {
+function apply(journal: Journal, updates: Updates, marks: readonly Change[], staleAfter = NEVER): Change[][] {
   const { entries, fields } = journal;
   const orderOf = (name: string): number => entries.get(name)?.order ?? Number.MAX_SAFE_INTEGER;
   const groups = [...updates]
@@ -217,12 +212,12 @@ function apply(
     if (entry === undefined) entries.delete(name);
     else entries.set(name, entry);
   }
-  const hasStale = stale !== undefined && [...entries.values()].some(({ after }) => after >= stale.order);
+  const hasStale = [...entries.values()].some(({ after }) => after >= staleAfter);
   const epoch = counterOf(journal, "epoch") + 1;
   const needsEpoch =
     hasStale || fields.has("dying") || fields.has("was_cancelled") || [...updates.values()].includes(undefined);
   const last = new Map([...(needsEpoch ? raisedEpoch(journal) : []), ...marks]);
-  if (hasStale) last.set(...staleMark(journal, stale.order, stale.at));
+  if (hasStale) last.set(...staleMark(journal, staleAfter));
   const changes = [...last].filter(([field, value]) => value !== "" || fields.has(field));
   const keys = groups.map((group) =>
     group.flatMap(([name, entry]) => (entry === undefined ? [newKey(name, epoch)] : [])),

@@ -8,22 +8,14 @@
 
 import { type Change, type Journal, lastOrderOf, type StepEntry } from "./journal.ts";
 
-/**
- * When stale steps are discarded: at the first new outcome, or only at a new failure. The second is for steps that may
- * have been a fallback and the work after it, which a successful retry must not repeat.
- */
-export type DropAt = "outcome" | "failure";
-
 /** The mark for the steps that were called after outcome `order`. */
-export function staleMark(journal: Journal, order: number, at: DropAt): Change {
-  return ["w:stale", `${order} ${lastOrderOf(journal)} ${at}`];
+export function staleMark(journal: Journal, order: number): Change {
+  return ["w:stale", `${order} ${lastOrderOf(journal)}`];
 }
 
 /** Whether this new state of a step discards the stale ones. */
 export function dropsStale({ fields }: Journal, { state }: StepEntry): boolean {
-  const mark = fields.get("w:stale");
-  if (mark === undefined || state === "waiting") return false;
-  return mark.endsWith("outcome") || state === "failed" || state === "cancelled";
+  return fields.has("w:stale") && state !== "waiting";
 }
 
 /** Whether a step is stale unless the replay calls it in time. Races stay decided, and undos stay done. */

@@ -5,7 +5,15 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import { type Change, counterOf, entryChange, type Journal, lastOrderOf, type StepEntry } from "./journal.ts";
+import {
+  type Change,
+  counterOf,
+  entryChange,
+  type Journal,
+  lastOrderOf,
+  type StepEntry,
+  type StepState,
+} from "./journal.ts";
 import type { ReplayPosition } from "./replay-position.ts";
 import { dropsStale, isStale } from "./stale-steps.ts";
 import type { StepCall } from "./step-call.ts";
@@ -23,8 +31,8 @@ export class StepLedger {
   /** Whether the journal exists on the server. */
   hasStarted: boolean;
   readonly #position: ReplayPosition;
-  /** While a caught failure may yet be reopened: the names of the stored steps. */
-  readonly #mayReopen: ReadonlySet<string> | undefined;
+  /** While a caught failure may yet be reopened: the state in which each step was stored. */
+  readonly #mayReopen: ReadonlyMap<string, StepState> | undefined;
   #count: number;
   #bytes: number;
   #lastOrder: number;
@@ -34,7 +42,9 @@ export class StepLedger {
     this.journal = journal;
     this.hasStarted = journal.fields.has("writes");
     this.#position = position;
-    this.#mayReopen = journal.fields.has("w:reopen") ? new Set(journal.entries.keys()) : undefined;
+    this.#mayReopen = journal.fields.has("w:reopen")
+      ? new Map([...journal.entries].map(([name, { state }]) => [name, state]))
+      : undefined;
     this.#count = journal.entries.size;
     this.#bytes = journal.bytes;
     this.#lastOrder = lastOrderOf(journal);
@@ -82,10 +92,13 @@ export class StepLedger {
   /** Updates a step, and returns the changes to store. An outcome gets the next position in the order. */
   update(call: StepCall, next: StepEntry, now: number): Change[] {
     const entry = this.#fitted(call.name, next, now);
+    // A new step, or the success of a reopened one, shows that this run has got further than the one that died.
+    const isFurther =
+      this.#mayReopen?.has(call.name) === false ||
+      (entry.state === "completed" && this.#mayReopen?.get(call.name) === "waiting");
     call.entry = entry.state === "waiting" ? entry : { ...entry, order: ++this.#lastOrder, finishedAt: now };
     const changes = [this.rewrite(call), ...this.#dropStale(call.entry)];
-    // A new step shows that the replay has got further than the run that died.
-    if (this.#mayReopen?.has(call.name) === false) changes.push(this.mark("w:reopen", ""));
+    if (isFurther) changes.push(this.mark("w:reopen", ""));
     return changes;
   }
 

@@ -27,6 +27,6 @@ export async function removeSuperseded(engine: Engine, children: readonly StepCh
     const [state, alias, cleanUp = "done"] = await readFields(engine, child, "state", "alias", "clean_up");
     const isInTheWay = state === "dead" ? cleanUp === "done" : state === "completed" && alias !== undefined;
     if (!isInTheWay || (await hasWaitingParent(engine, child))) return;
-    await discardJobs(engine, child.queueName, state === "dead" ? state : "completed", [child.id]);
+    await discardJobs(engine, child.queueName, state === "dead" ? state : "completed", [child.id], false);
   });
 }
