@@ -213,10 +213,26 @@ export class Flows {
     timeoutMs: number,
     retention?: RetentionPolicy,
   ): Promise<Parked> {
+    return await this.parkWith(queue, id, { token, timeoutMs, retention, hasHandlerEnded: false });
+  }
+
+  /** Like {@link Flows.park}. If the handler has ended, a reason not to wait is left for its next run. @internal */
+  async parkWith(
+    queue: string,
+    id: string,
+    wait: {
+      readonly token: number;
+      readonly timeoutMs: number;
+      readonly retention: RetentionPolicy | undefined;
+      readonly hasHandlerEnded: boolean;
+    },
+  ): Promise<Parked> {
+    const { token, timeoutMs, retention, hasHandlerEnded } = wait;
     const keys = new QueueKeys(queue);
     const args = [assertValidId(id), decimal(token, "token"), decimal(timeoutMs, "timeoutMs")];
     // The first two values only apply to completed jobs.
     if (retention !== undefined) args.push(...retention.args.slice(2), ...this.parkFlags);
+    if (hasHandlerEnded) args.push("rerun");
     const call = { command: "PARK", keys: [keys.active, keys.row(id), keys.base], args } as const;
     const reply = await actOrRejection(this.#engine, call, PARK_REJECTIONS);
     if (reply === 1) return "parked";

@@ -16,7 +16,7 @@ export interface ParentName {
 }
 
 /** A parent, and the ID under which it knows the child. */
-interface LinkedParent extends ParentName {
+export interface LinkedParent extends ParentName {
   readonly childId: string;
 }
 
@@ -63,7 +63,8 @@ async function isStillWaiting(engine: Engine, parent: LinkedParent): Promise<boo
   return isUnfinished(state) && outcomes.every((found) => numberReply(found) === 0);
 }
 
-async function readLinks(engine: Engine, job: JobPlace): Promise<LinkedParent[]> {
+/** Reads a job's links to its parents. */
+export async function readLinks(engine: Engine, job: JobPlace): Promise<LinkedParent[]> {
   const [[first, queue, knownAs], further] = await Promise.all([
     readFields(engine, job, "parent", "parent_queue", "parent_as"),
     engine.command(["HGETALL", `${new QueueKeys(job.queueName).row(job.id)}:parents`]),

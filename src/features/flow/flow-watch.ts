@@ -1,5 +1,6 @@
 /**
- * A worker's slow patrol of waiting parents: it repairs lane holds, and warns of parents that wait in vain.
+ * A worker's slow patrol of waiting parents: it repairs lane holds, fails what is left of an abandoned add, and warns
+ * of other parents that wait in vain.
  *
  * A round runs only when a sweep has found waiting parents. It examines one page, and the more it reads, the longer it
  * pauses.
@@ -14,7 +15,7 @@ import { isEchoMQError } from "../../protocol/errors.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { heldLanesKey, repairHolds } from "./held-lanes.ts";
-import { describeStranded, findStranded } from "./stranded-children.ts";
+import { describeStranded, findStranded, isAbandoned, resolveStranded } from "./stranded-children.ts";
 
 /** The rest after a round, for each started {@link JOBS_PER_REST} jobs that it examined, and its maximum. */
 export const WATCH_REST_MS = 10_000;
@@ -87,7 +88,9 @@ export class FlowWatch extends PeriodicService {
   async #examineParent(id: string, isSuspect: boolean): Promise<number> {
     const { engine, queue: queueName } = this.#options;
     const { stranded, childCount } = await findStranded(engine, { id, queueName }, CHILDREN_PER_PARENT);
-    if (stranded.length > 0 && isSuspect) {
+    if (stranded.length > 0 && isSuspect && (await isAbandoned(engine, { id, queueName }))) {
+      await resolveStranded(engine, { id, queueName }, stranded);
+    } else if (stranded.length > 0 && isSuspect) {
       const message = `job ${id} ${describeStranded(stranded)}. Run echomq doctor --repair on this queue.`;
       this.#log.warn("stranded", message, { id });
     } else if (stranded.length > 0) this.#suspects = [...this.#suspects, id];

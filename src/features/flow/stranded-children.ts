@@ -7,6 +7,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -14,7 +15,7 @@ import { readFirstChildren } from "./child-pages.ts";
 import { type Child, openChildren, placeOf, rereadChildren } from "./flow-children.ts";
 import { Flows } from "./flow-commands.ts";
 import { flushSignals } from "./flow-delivery.ts";
-import { waitsFor } from "./flow-parents.ts";
+import { readParents, waitsFor } from "./flow-parents.ts";
 import { editFlow } from "./flow-steps.ts";
 import { type JobPlace, readEach, readFields } from "./job-place.ts";
 import { outboxEntry } from "./outbox-entry.ts";
@@ -62,6 +63,22 @@ export async function findStranded(
     return (await suspicionOf(engine, parent, now)).filter((again) => again.reason === reason);
   });
   return { stranded: stranded.flat(), childCount };
+}
+
+/**
+ * Whether nobody can store a waiting job's missing children any more, because the job that was adding them is gone. A
+ * dead one does not count, since its retry stores them.
+ */
+export async function isAbandoned(engine: Engine, job: JobPlace): Promise<boolean> {
+  let place = job;
+  for (let depth = 0; depth < FLOW_JOBS_MAX; depth++) {
+    const [state, attempts] = await readFields(engine, place, "state", "attempts");
+    if (state === undefined) return depth > 0;
+    const [parent, other] = await readParents(engine, place.queueName, place.id);
+    if (attempts !== "0" || parent === undefined || other !== undefined) return false;
+    place = parent;
+  }
+  return false;
 }
 
 /** Describes stranded children for an operator. */

@@ -61,6 +61,14 @@ export type CodecOption = Codec | readonly Codec[];
 
 const NAME = /^[a-z0-9][a-z0-9._-]{0,31}$/;
 
+/** Stands in for a result that could not be stored, and is followed by the reason. */
+export const DROPPED_RESULT: Bytes = headerOf("echomq.dropped");
+
+/** Whether stored bytes stand for no value: they are empty, or a job ID, which a child without a result reports. */
+export function meansNothing(stored: Bytes): boolean {
+  return /^(?:JOB[0-9A-Za-z]{11})?$/.test(stored);
+}
+
 /** The default codec, which stores data as JSON. */
 export const json: Codec = {
   name: "json",
@@ -117,11 +125,17 @@ export class PayloadCodec {
     return this.#writer.name === json.name ? {} : undefined;
   }
 
-  /** Encodes a handler's result like a payload, except that the `bytes` codec falls back to JSON for other values. */
+  /**
+   * Encodes a result or a message like a payload, except that the `bytes` codec falls back to JSON for other values.
+   * The encoding is never one that {@link meansNothing}.
+   */
   encodeResult(result: unknown, bytesMax: number): Bytes | Promise<Bytes> {
     if (this.isPlain) return encodePayload(result, bytesMax, true);
     const isForeign = this.#writer.name === bytes.name && !(result instanceof Uint8Array);
-    return this.#encodeBy(isForeign ? { ...json, layers: layersOf(this.#writer) } : this.#writer, result, bytesMax);
+    const codec = isForeign ? { ...json, layers: layersOf(this.#writer) } : this.#writer;
+    const distinct = (encoded: Bytes) => (meansNothing(encoded) ? headerOf(codec.name) + encoded : encoded);
+    const encoded = this.#encodeBy(codec, result, bytesMax);
+    return typeof encoded === "string" ? distinct(encoded) : encoded.then(distinct);
   }
 
   /**
@@ -147,6 +161,7 @@ export class PayloadCodec {
 
   /** Decodes a result. An empty one is not JSON and means none: `COMPLETE` needs it before its retention arguments. */
   decodeResult(result: Bytes, bytesMax: number): unknown {
+    if (result.startsWith(DROPPED_RESULT)) return undefined;
     return result === "" && this.#plain !== bytes ? undefined : this.decode(result, bytesMax);
   }
 

@@ -32,7 +32,7 @@ import { encodePayload } from "../payload/json-codec.ts";
 import { cancelWorkflow } from "../steps/cancel-workflow.ts";
 import { readSteps, type StepInfo } from "../steps/read-steps.ts";
 import { retryFromStep } from "../steps/retry-from-step.ts";
-import { type SendArguments, sendMessage } from "../steps/send-message.ts";
+import type { SendArguments } from "../steps/send-message.ts";
 import type { SendOutcome } from "../steps/step-commands.ts";
 import { AddingMethods } from "./adding-methods.ts";
 import { CONTEXT, type QueueContext } from "./queue-context.ts";
@@ -88,7 +88,7 @@ export abstract class JobMethods<Payloads extends PayloadMap<Payloads>> extends 
   ): Promise<SendOutcome> {
     const context = this[CONTEXT].requireOpen();
     const encode = (data: unknown) => context.codec.encodeResult(data, context.payloadBytesMax);
-    return await sendMessage({ engine: context.engine, job: await context.placeOf(id), encode }, message);
+    return await context.messages.send({ engine: context.engine, locate: () => context.placeOf(id), encode }, message);
   }
 
   /**

@@ -20,6 +20,7 @@ import { PayloadCodec } from "../payload/payload-codec.ts";
 import type { LimitsPlace } from "../rate-limit/limits.ts";
 import { JobSchedulers } from "../scheduler/scheduler-registry.ts";
 import type { ScanSource } from "../search/job-scan.ts";
+import { MessageSender } from "../steps/send-message.ts";
 import type { QueueOptions } from "./queue-options.ts";
 import { QueueReporter } from "./queue-reporter.ts";
 
@@ -53,6 +54,7 @@ export class QueueContext implements ScanSource, LimitsPlace {
   readonly adder: JobAdder;
   readonly results: JobResults;
   readonly schedulers: JobSchedulers;
+  readonly messages: MessageSender = new MessageSender();
   #isClosed = false;
 
   constructor({ engine, queue, actions, options }: ContextParts) {

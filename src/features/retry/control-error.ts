@@ -177,7 +177,7 @@ export class GiveBackError extends RequeueError {
 }
 
 /**
- * Exits a handler whose job is already waiting for children. It is a control error only so that tracing does not record
+ * Exits a handler whose job must wait for its children. It is a control error only so that tracing does not record
  * a failure.
  */
 export class ParkedError extends ControlError {

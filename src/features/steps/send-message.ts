@@ -27,28 +27,69 @@ export type SendArguments<Messages> = {
 /** Where a message goes, and how its data is encoded. */
 export interface MessageTarget {
   readonly engine: Engine;
-  readonly job: JobPlace;
+  /** Finds the job. */
+  readonly locate: () => JobPlace | Promise<JobPlace>;
   readonly encode: (data: unknown) => Bytes | Promise<Bytes>;
 }
 
 const SEND_TABLE = { owner: "send", known: ["key"], foreign: { id: "use key", idempotencyKey: "use key" } };
 
-/** Validates and sends a message. */
-export async function sendMessage(
-  { engine, job, encode }: MessageTarget,
-  [name, value, options = {}]: SendArguments<Record<string, unknown>>,
+/** Sends messages, and keeps those for one job in call order, however long their lookup and encoding take. */
+export class MessageSender {
+  /** Resolves when every message so far has its place in the line of its job. */
+  #located: Promise<unknown> = Promise.resolve();
+  /** By job ID: resolves when its latest message has been handed to the engine, or has failed. */
+  readonly #lines = new Map<string, Promise<unknown>>();
+
+  /** Validates and sends a message. */
+  async send(
+    { engine, locate, encode }: MessageTarget,
+    [name, value, options = {}]: SendArguments<Record<string, unknown>>,
+  ): Promise<SendOutcome> {
+    assertName(name, "message name", { mayBeEmpty: false });
+    assertKnownOptions(options, SEND_TABLE);
+    if (options.key !== undefined) assertName(options.key, "message key", { mayBeEmpty: false });
+    const encoding = Promise.resolve(value === undefined ? "" : encode(value));
+    // Its failure is reported when the message has its turn.
+    encoding.catch(() => {});
+    const lookup = Promise.allSettled([new Promise<JobPlace>((resolve) => resolve(locate())), this.#located]);
+    const joined = lookup.then(([found]) => {
+      if (found.status === "rejected") throw found.reason;
+      const job = found.value;
+      const handedOver = this.#inTurn(job.id, async () => {
+        const message = { name, data: await encoding, key: options.key ?? "" };
+        return { reply: deliver(engine, job, message) };
+      });
+      return { handedOver };
+    });
+    this.#located = joined.catch(() => {});
+    const { handedOver } = await joined;
+    return await (await handedOver).reply;
+  }
+
+  #inTurn<Result>(id: string, action: () => Promise<Result>): Promise<Result> {
+    const result = (this.#lines.get(id) ?? Promise.resolve()).then(action);
+    const leave = (): void => {
+      if (this.#lines.get(id) === last) this.#lines.delete(id);
+    };
+    const last: Promise<void> = result.then(leave, leave);
+    this.#lines.set(id, last);
+    return result;
+  }
+}
+
+async function deliver(
+  engine: Engine,
+  job: JobPlace,
+  message: Parameters<StepCommands["send"]>[0],
 ): Promise<SendOutcome> {
-  assertName(name, "message name", { mayBeEmpty: false });
-  assertKnownOptions(options, SEND_TABLE);
-  if (options.key !== undefined) assertName(options.key, "message key", { mayBeEmpty: false });
-  const data = value === undefined ? "" : await encode(value);
   try {
-    const outcome = new StepCommands(engine, job).send({ name, data, key: options.key ?? "" });
+    const outcome = new StepCommands(engine, job).send(message);
     claimAfterAdd(engine, new QueueKeys(job.queueName).wake);
     return await outcome;
   } catch (cause) {
     if (!isEchoMQError(cause, "full")) throw cause;
-    const message = `The message was not sent: job ${job.id} can buffer 1000 messages or 16 MiB. Send it again when the job has received some.`;
-    throw new EchoMQError("full", message, { cause, details: { id: job.id } });
+    const text = `The message was not sent: job ${job.id} can buffer 1000 messages or 16 MiB. Send it again when the job has received some.`;
+    throw new EchoMQError("full", text, { cause, details: { id: job.id } });
   }
 }

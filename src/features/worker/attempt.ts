@@ -59,6 +59,8 @@ export class Attempt {
   isLost = false;
   /** The job is being suspended, so its lease is expected to end. */
   isParking = false;
+  /** Makes the job wait for its children. Set while its handler unwinds from `children.wait`. */
+  suspend: (() => Promise<void>) | undefined;
   /** A server problem delayed one of the handler's calls, so a timeout does not count against the job. */
   hasWaitedForServer = false;
   /** The first reason for aborting the handler. */

@@ -250,12 +250,14 @@ export class WorkerParts {
       codecOf: (queue) => this.#settings.queues.get(queue)?.codec ?? codec,
       resultBytesMax,
       retention: new RetentionPolicy({ completed: this.#settings.keepCompleted, dead: this.#settings.keepDead }),
+      onWaiting: (attempt, suspend) => runner.suspendAfterHandler(attempt, suspend),
       onParked: (attempt, outcome) => {
         runner.park(attempt);
         if (outcome === "dead") this.#reporter.endedByChild(attempt);
       },
     };
     const runner: HandlerRunner = new HandlerRunner({
+      engine: this.#engine,
       queue: this.#options.queue,
       workerId: this.#options.workerId,
       handlers,

@@ -13,7 +13,7 @@ import { quote } from "../../protocol/quote.ts";
 import type { StatsRecorder } from "../stats/stats-recorder.ts";
 import type { Attempt } from "./attempt.ts";
 import { judgeSettlement } from "./claim/verdict.ts";
-import type { UnknownJob } from "./handler/handler-runner.ts";
+import type { UnknownJob } from "./handler/runner-options.ts";
 import { LostLeaseLog } from "./lease/lost-lease-log.ts";
 import { WORKER_EVENT_NAMES, type WorkerEvents } from "./worker-events.ts";
 

@@ -40,6 +40,9 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     difference.command === "CANCEL" && workflows(difference).length > 0,
   "The commands of workflows have new arguments": ({ command, args }) =>
     (command === "CANCEL" && args[3] === "force") ||
+    (["DRAIN", "GDRAIN", "CLEAN"].includes(command) && args.includes("spare")) ||
+    (command === "FADD" && args[0] === "call") ||
+    (command === "PARK" && args[7] === "rerun") ||
     (command === "SSEND" && args[4] === "any") ||
     (command === "SREWIND" && args[3] === "clean_up") ||
     (command === "SSAVE" && args.some((arg) => ["clean_up", "cancel_seen", "unread", "w:moved"].includes(arg))),

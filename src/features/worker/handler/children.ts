@@ -126,8 +126,16 @@ export interface ChildrenSource {
   readonly resultBytesMax: number;
   /** The default retention. */
   readonly retention: RetentionPolicy;
+  /** The handler is about to be thrown out of a wait. `suspend` must be called when it has ended. */
+  readonly onWaiting: (attempt: Attempt, suspend: () => Promise<void>) => void;
   /** The job was suspended or failed by a child, so the attempt needs no settlement. */
   readonly onParked: (attempt: Attempt, outcome: "parked" | "dead") => void;
+}
+
+/** A wait to store. A `timeoutMs` of 0 means no limit. */
+interface Wait {
+  readonly timeoutMs: number;
+  readonly hasHandlerEnded: boolean;
 }
 
 /** Retry delay for suspending a job during an outage. The lease bounds the retries. */
@@ -192,12 +200,40 @@ export class AttemptChildren implements ChildAccess {
     await this.#retrying(() => this.#assertInTime());
     // Only a rerun can find unstored children.
     if (this.#attempt.claimed.token > 1 && (await this.#retrying(() => this.#lacksOne()))) return;
-    const reply = await this.#retrying(() => this.#park(timeoutMs));
-    if (reply === "open") return;
+    // A job with steps gets here only if a child has failed it, and its steps clean up in a later run.
+    if (!this.#attempt.usesSteps && (await this.#retrying(() => this.#mustLeave()))) {
+      let suspending: Promise<unknown> | undefined;
+      this.#source.onWaiting(this.#attempt, async () => {
+        suspending ??= this.#suspend({ timeoutMs, hasHandlerEnded: true });
+        await suspending;
+      });
+      throw new ParkedError();
+    }
+    if (await this.#suspend({ timeoutMs, hasHandlerEnded: false })) throw new ParkedError();
+  }
+
+  /** Whether `PARK` would release the job now. */
+  async #mustLeave(): Promise<boolean> {
+    const { engine, queue } = this.#source;
+    const { id, isLost, phase } = this.#attempt;
+    if (isLost || phase !== "running") throw leaseLost();
+    const row = new QueueKeys(queue).row(id);
+    const [open, eager, failed] = await Promise.all([
+      openChildren(engine, queue, id),
+      engine.command(["HGET", row, "eager"]),
+      engine.command(["EXISTS", `${row}:failed`]),
+    ]);
+    return failed === 1 || (open > 0 && eager === null);
+  }
+
+  /** Releases the job, and returns false if there is nothing to wait for. */
+  async #suspend(wait: Wait): Promise<boolean> {
+    const reply = await this.#retrying(() => this.#park(wait));
+    if (reply === "open") return false;
     this.#source.onParked(this.#attempt, reply);
     const { engine, queue } = this.#source;
     if (reply === "parked") await markIfHolding(engine, { id: this.#attempt.id, queueName: queue }).catch(() => {});
-    throw new ParkedError();
+    return true;
   }
 
   async resultsByKey(keys: readonly string[]): Promise<Record<string, unknown>> {
@@ -296,24 +332,24 @@ export class AttemptChildren implements ChildAccess {
    * Suspends the job. A rejection after a lost reply means that the first try succeeded, because only this worker can
    * settle the claim.
    */
-  async #park(timeoutMs: number): Promise<"parked" | "dead" | "open"> {
+  async #park(wait: Wait): Promise<"parked" | "dead" | "open"> {
     const attempt = this.#attempt;
     if (attempt.isLost || attempt.phase !== "running") throw leaseLost();
     attempt.isParking = true;
     try {
-      return await this.#withRetriesOnPark(timeoutMs);
+      return await this.#withRetriesOnPark(wait);
     } finally {
       attempt.isParking = false;
     }
   }
 
-  async #withRetriesOnPark(timeoutMs: number): Promise<"parked" | "dead" | "open"> {
+  async #withRetriesOnPark({ timeoutMs, hasHandlerEnded }: Wait): Promise<"parked" | "dead" | "open"> {
     const { engine, flows, queue } = this.#source;
     const { id, claimed, phase, retention = this.#source.retention } = this.#attempt;
     let mayBeParked = false;
     while (this.#attempt.phase === phase) {
       try {
-        const reply = await flows.park(queue, id, claimed.token, timeoutMs, retention);
+        const reply = await flows.parkWith(queue, id, { token: claimed.token, timeoutMs, retention, hasHandlerEnded });
         if (reply === "parked" || reply === "dead" || reply === "open") return reply;
         if (mayBeParked) return "parked";
         throw leaseLost();

@@ -7,11 +7,9 @@
  */
 
 import { runInCleanContext } from "../../../core/engine/context-ports.ts";
-import type { Ports } from "../../../core/engine/ports.ts";
 import { BACKOFF_MS_DEFAULT, NAME_DEFAULT, STOP_GRACE_MS_DEFAULT } from "../../../core/support/defaults.ts";
 import { isServerTrouble, rerunDelayMs } from "../../../core/support/server-trouble.ts";
 import { isThenable } from "../../../core/support/thenable.ts";
-import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
@@ -23,15 +21,13 @@ import { finalStepError, findError } from "../../steps/step-errors.ts";
 import type { StepHost } from "../../steps/step-host.ts";
 import { StepRun, type StepRunSource } from "../../steps/step-run.ts";
 import type { Attempt } from "../attempt.ts";
-import type { PrefetchSizer } from "../claim/prefetch-size.ts";
-import type { WorkerCommands } from "../worker-commands.ts";
-import type { WorkerSettings } from "../worker-options.ts";
 import type { ChildAccess } from "./children.ts";
 import { type ContextParts, JobContext } from "./context.ts";
-import type { HandlerCalls } from "./handler-calls.ts";
 import type { HandlerHost } from "./handler-host.ts";
 import { type HandlerTable, unknownDelayMs } from "./handler-table.ts";
 import { OptionCache } from "./option-cache.ts";
+import { encodeResult } from "./result-encoder.ts";
+import type { HandlerRunnerOptions } from "./runner-options.ts";
 import {
   controlOfThrown,
   retryDelayMs,
@@ -44,6 +40,7 @@ import {
   settleReturned,
 } from "./settlement.ts";
 import { tracedRun } from "./traced-run.ts";
+import { withinTimeout } from "./within-timeout.ts";
 import { WorkerJob } from "./worker-job.ts";
 
 /** Timeout for a backoff function, after which the default delay of one second applies. */
@@ -53,47 +50,6 @@ export const BACKOFF_RESULT_MS_MAX = 5000;
 const BATCH_REREAD_MS = 1000;
 
 const UNRECOVERABLE = { kind: "unrecoverable" } as const;
-
-/** A job without a handler. */
-export interface UnknownJob {
-  readonly id: string;
-  readonly name: string;
-}
-
-/** Dependencies of {@link HandlerRunner}. */
-export interface HandlerRunnerOptions {
-  readonly queue: string;
-  readonly workerId: string;
-  readonly handlers: HandlerTable;
-  readonly actions: WorkerCommands;
-  readonly calls: HandlerCalls;
-  readonly log: ThrottledLog;
-  readonly settings: WorkerSettings;
-  readonly ports: Ports;
-  readonly prefetchSizer: PrefetchSizer;
-  /** Awaits what a handler returned. */
-  readonly track: (result: unknown) => Promise<unknown>;
-  /** Whether the worker is paused or closing. */
-  readonly isStopped: () => boolean;
-  /** Called when the handler starts. */
-  readonly onActive: (job: WorkerJob) => void;
-  readonly childrenOf: (attempt: Attempt) => ChildAccess;
-  readonly stepHostOf: (attempt: Attempt, overrides: JobOverrides) => StepHost;
-  /** Whether the engine can run steps. */
-  readonly allowsSteps: boolean;
-  /** A job that may have unread messages is about to end. */
-  readonly onUnread: (attempt: Attempt) => void;
-  /** Whether every job in this callback's batch succeeded. */
-  readonly isBatchDone: (attempt: Attempt) => Promise<boolean>;
-  /** There is no handler for the job's name, and it is requeued. */
-  readonly onUnknown: (job: UnknownJob) => void;
-  /** The handler outlasted its grace period and lost its slot. The fencing token rejects its writes. */
-  readonly onStuck: (attempt: Attempt, reason: EchoMQError) => void;
-  /** Called once the attempt's settlement is recorded. */
-  readonly onSettled: (attempt: Attempt) => void;
-  /** The lease has ended, so the attempt needs no settlement. */
-  readonly onDropped: (attempt: Attempt) => void;
-}
 
 /** Runs the handlers of one worker. */
 export class HandlerRunner {
@@ -175,7 +131,7 @@ export class HandlerRunner {
     }
     if (codec.isPlain || !isThenable(data)) this.#decoded(attempt, data, overrides);
     else {
-      data.then(
+      withinTimeout(this.#options.ports.clock, data, this.#timeoutOf(attempt, overrides), "Decoding the data").then(
         (value) => this.#decoded(attempt, value, overrides),
         (error: unknown) => this.#undecoded(attempt, error, overrides),
       );
@@ -253,6 +209,34 @@ export class HandlerRunner {
     this.#options.onDropped(attempt);
   }
 
+  /** Calls `suspend` once the handler has ended, or after the grace period, so that `finally` blocks keep their slot. */
+  suspendAfterHandler(attempt: Attempt, suspend: () => Promise<void>): void {
+    if (attempt.phase !== "running" || attempt.suspend !== undefined) return;
+    attempt.suspend = suspend;
+    if (attempt.stopReason !== undefined) return;
+    const { ports, settings } = this.#options;
+    this.#cancelTimer(attempt);
+    attempt.timer = ports.clock.after(settings.stopGraceMs, () => this.#suspendIfAsked(attempt));
+  }
+
+  /** Returns whether the job waits for its children, in which case its handler's outcome is ignored. */
+  #suspendIfAsked(attempt: Attempt): boolean {
+    const { suspend } = attempt;
+    if (suspend === undefined || attempt.isLost || attempt.stopReason?.code === "cancelled") return false;
+    this.#cancelTimer(attempt);
+    const rerun = (): void => {
+      if (attempt.phase !== "running") return;
+      if (attempt.isLost) return this.park(attempt);
+      settleGivenBack(attempt);
+      this.#end(attempt);
+    };
+    suspend().then(rerun, (error: unknown) => {
+      attempt.suspend = undefined;
+      this.#threw(attempt, error);
+    });
+    return true;
+  }
+
   /** Delays a job for another worker, without using an attempt. */
   #delayUnknown(attempt: Attempt): void {
     const { claimed } = attempt;
@@ -280,7 +264,13 @@ export class HandlerRunner {
   async #validateAndRun(attempt: Attempt, schema: StandardSchema, overrides: JobOverrides): Promise<void> {
     let data: unknown;
     try {
-      data = await validated(schema, attempt.job?.data);
+      const validating = validated(schema, attempt.job?.data);
+      data = await withinTimeout(
+        this.#options.ports.clock,
+        Promise.resolve(validating),
+        this.#timeoutOf(attempt, overrides),
+        "The schema",
+      );
     } catch (error) {
       // The same data would fail again. A validator that throws may succeed next time.
       this.#threw(attempt, error, isEchoMQError(error, "invalid_payload"));
@@ -305,8 +295,7 @@ export class HandlerRunner {
     }
     const context = new JobContext(job, attempt, this.#parts);
     attempt.context = context;
-    const { timeoutMs: ofAll, timeoutsMs: ofNames } = this.#options.settings;
-    const timeoutMs = overrides.timeoutMs ?? ofNames?.get(job.name) ?? ofAll;
+    const timeoutMs = this.#timeoutOf(attempt, overrides);
     attempt.timeoutMs = timeoutMs;
     const { handlers } = this.#options;
     const handler = handlers.host === undefined ? handlers : this.#hosted(handlers.host, attempt, timeoutMs);
@@ -327,6 +316,11 @@ export class HandlerRunner {
     }
     if (ending === undefined) this.#returned(attempt, result);
     else this.#follow(attempt, ending);
+  }
+
+  #timeoutOf({ claimed }: Attempt, overrides: JobOverrides): number {
+    const { timeoutMs: ofAll, timeoutsMs: ofNames } = this.#options.settings;
+    return overrides.timeoutMs ?? ofNames?.get(claimed.name || NAME_DEFAULT) ?? ofAll;
   }
 
   #hasExpired({ expiry }: Attempt): boolean {
@@ -450,6 +444,10 @@ export class HandlerRunner {
 
   #returned(attempt: Attempt, value: unknown): void {
     if (attempt.phase !== "running") return;
+    if (attempt.suspend !== undefined) {
+      this.#threw(attempt, attempt.stopReason);
+      return;
+    }
     // A handler that heard of its lost lease may have returned early. Any other has done the work.
     const mayBeUnfinished = attempt.isLost && attempt.context?.isWatched === true;
     if (mayBeUnfinished || attempt.stopReason?.code === "job_timeout") {
@@ -464,29 +462,13 @@ export class HandlerRunner {
       this.#settleReturned(attempt, value, undefined);
       return;
     }
-    let bytes: Bytes | Promise<Bytes>;
-    try {
-      const { codec, resultBytesMax } = this.#options.settings;
-      bytes = codec.encodeResult(value, resultBytesMax);
-    } catch (error) {
-      this.#dropResult(attempt, value, error);
-      return;
-    }
+    const bytes = encodeResult(this.#options, attempt, value);
     if (typeof bytes === "string") this.#settleReturned(attempt, value, bytes);
     else {
-      bytes.then(
-        (encoded) => this.#settleReturned(attempt, value, encoded),
-        (error: unknown) => this.#dropResult(attempt, value, error),
-      );
+      // The encoding has a timeout of its own, which does not make the job run again.
+      if (attempt.stopReason === undefined) this.#cancelTimer(attempt);
+      void bytes.then((encoded) => this.#settleReturned(attempt, value, encoded));
     }
-  }
-
-  /** The work is done, so a result that cannot be stored must not make the job run again. */
-  #dropResult(attempt: Attempt, value: unknown, error: unknown): void {
-    const advice = "Return plain data within sizeLimit, or nothing.";
-    const message = `job ${attempt.id} completes without a result, because its return value cannot be stored.`;
-    this.#options.log.warn("dropped-result", `${message} ${advice}`, { error });
-    this.#settleReturned(attempt, value, undefined);
   }
 
   #settleReturned(attempt: Attempt, value: unknown, bytes: Bytes | undefined): void {
@@ -498,7 +480,7 @@ export class HandlerRunner {
 
   #threw(attempt: Attempt, thrown: unknown, isInvalid = false): void {
     // Shutdown or the grace period has already ended the attempt.
-    if (attempt.phase !== "running") return;
+    if (attempt.phase !== "running" || this.#suspendIfAsked(attempt)) return;
     if (attempt.isLost) {
       this.#clear(attempt);
       this.#options.onDropped(attempt);

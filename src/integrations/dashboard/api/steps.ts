@@ -4,7 +4,7 @@ import * as v from "valibot";
 import type { PayloadCodec } from "../../../features/payload/payload-codec.ts";
 import type { StepError } from "../../../features/steps/journal.ts";
 import { listSteps, type StepInfo } from "../../../features/steps/read-steps.ts";
-import { sendMessage as send } from "../../../features/steps/send-message.ts";
+import { MessageSender } from "../../../features/steps/send-message.ts";
 import { StepCommands } from "../../../features/steps/step-commands.ts";
 import type { JobError } from "../../../index.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -78,7 +78,10 @@ export const sendMessage = queueEndpoint(
   { id: TEXT, name: TEXT, payload: v.exactOptional(v.string()), key: OPTIONAL_TEXT },
   async ({ name: queueName }, { id, name, payload, key }, services) => {
     const encode = () => encodeText(payload ?? "", codecOf(services, queueName), "encodeResult");
-    const outcome = await send({ engine: services.engine, job: { id, queueName }, encode }, [name, payload, { key }]);
+    const outcome = await new MessageSender().send(
+      { engine: services.engine, locate: () => ({ id, queueName }), encode },
+      [name, payload, { key }],
+    );
     if (outcome === "duplicate") throw new EchoMQError("state", "This message was already sent.");
     assertApplied(outcome);
   },

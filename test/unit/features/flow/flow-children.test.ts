@@ -130,8 +130,9 @@ describe("children.run", () => {
       return { error: new EchoMQError("disconnected", "away", { details: { sent: false } }), when: "before" };
     };
     const events: unknown[] = [];
-    world.worker("p", async (_, { children }) => {
-      await children.run(parts).catch((error: unknown) => events.push((error as EchoMQError).code));
+    world.worker("p", async (_, { children, signal }) => {
+      signal.addEventListener("abort", () => events.push((signal.reason as EchoMQError).code));
+      await children.run(parts);
     });
     const job = await world.queue("p").add("whole", {});
     await world.settle();

@@ -86,6 +86,24 @@ it("a worker warns of a stranded parent unasked, and not of one that waits by de
   ]);
 });
 
+it("a worker fails a half-stored nested child once the job that added it is gone, but not while that can be retried", async () => {
+  const { world, send, loseChild, logger } = setup();
+  world.worker("top", async (_, { children }) => {
+    await children.add({ a: { name: "a", queueName: "p", children: [{ name: "b", queueName: "c" }] } });
+    throw new Error("interrupted");
+  });
+  const { id } = await world.queue("top").add("top", {}, { attempts: 1 });
+  await world.advance(100);
+  await loseChild();
+  world.worker("p", async () => {}, { logger });
+  await world.advance(6 * WATCH_REST_MS);
+  expect(await send("ZCARD", "emq:{p}:awaiting")).toBe(1);
+  await world.queue("top").clean({ state: "dead" });
+  expect(await world.queue("top").getState(id)).toBe("absent");
+  await world.advance(6 * WATCH_REST_MS);
+  expect([await send("ZCARD", "emq:{p}:awaiting"), await send("ZCARD", "emq:{p}:dead")]).toEqual([0, 1]);
+});
+
 it("a running parent whose job was claimed again gets lease_lost from every children call", async () => {
   const { world, send } = setup();
   const codes: unknown[] = [];

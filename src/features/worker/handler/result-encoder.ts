@@ -1,0 +1,78 @@
+/**
+ * Encodes what a handler returned.
+ *
+ * The work is done, so a result that cannot be stored must not make the job run again. The job completes without it.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { errorBytes } from "../../../core/support/error-text.ts";
+import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { rereadChildren } from "../../flow/flow-children.ts";
+import { readLinks } from "../../flow/flow-parents.ts";
+import { withCodecRetries } from "../../payload/codec-retries.ts";
+import { DROPPED_RESULT } from "../../payload/payload-codec.ts";
+import { isStepChild } from "../../steps/journal.ts";
+import type { Attempt } from "../attempt.ts";
+import type { WorkerSettings } from "../worker-options.ts";
+import type { HandlerCalls } from "./handler-calls.ts";
+import { withinTimeout } from "./within-timeout.ts";
+
+/** Dependencies of {@link encodeResult}. */
+export interface ResultSource {
+  readonly engine: Engine;
+  readonly queue: string;
+  readonly settings: WorkerSettings;
+  readonly calls: HandlerCalls;
+  readonly log: ThrottledLog;
+}
+
+/** Returns the bytes to store, if any. Never throws or rejects. */
+export function encodeResult(
+  source: ResultSource,
+  attempt: Attempt,
+  value: unknown,
+): Bytes | Promise<Bytes | undefined> {
+  const { codec, resultBytesMax } = source.settings;
+  let first: Bytes | Promise<Bytes>;
+  try {
+    first = codec.encodeResult(value, resultBytesMax);
+  } catch (error) {
+    first = Promise.resolve().then(() => {
+      throw error;
+    });
+  }
+  return typeof first === "string" ? first : finishEncoding(source, attempt, value, first);
+}
+
+async function finishEncoding(
+  source: ResultSource,
+  attempt: Attempt,
+  value: unknown,
+  first: Promise<Bytes>,
+): Promise<Bytes | undefined> {
+  const { engine, settings, log } = source;
+  const { clock } = engine.ports;
+  let tries = 0;
+  const encoding = withCodecRetries(clock, () =>
+    tries++ === 0 ? first : settings.codec.encodeResult(value, settings.resultBytesMax),
+  );
+  try {
+    return await withinTimeout(clock, encoding, attempt.timeoutMs, "Encoding the result");
+  } catch (error) {
+    const advice = "Return plain data within sizeLimit, or nothing.";
+    const message = `job ${attempt.id} completes without a result, because its return value cannot be stored.`;
+    log.warn("dropped-result", `${message} ${advice}`, { error });
+    // If in doubt, it is reported: a workflow must not go on without the result.
+    const isAwaited = await source.calls.retrying(attempt, () => isCalledByStep(source, attempt)).catch(() => true);
+    return isAwaited ? DROPPED_RESULT + errorBytes(error) : undefined;
+  }
+}
+
+/** Only the child of a `step.call` reports the loss, because other clients cannot read that report. */
+async function isCalledByStep({ engine, queue }: ResultSource, { id }: Attempt): Promise<boolean> {
+  for (const parent of await readLinks(engine, { id, queueName: queue })) {
+    if ((await rereadChildren(engine, parent, [parent.childId])).some(isStepChild)) return true;
+  }
+  return false;
+}
