@@ -42,6 +42,11 @@ it("only the store sends commands to a key of the caller's choice", () => {
   expect(importedFrom("bulk")).toEqual(["areDistinct"]);
 });
 
+it("the store imports from logic/ only what the claim path generates", () => {
+  const store = files.filter((file) => file.startsWith("store/") && !file.includes(".generated."));
+  expect(matchesIn(store, /from "[./]+\/logic\/(?!claim\/features\.generated\.ts).*/g)).toEqual([]);
+});
+
 it("only keys.ts spells out a key", () => {
   // The generated argument checks compare the declared keys with the layout, and access nothing.
   const unchecked = files.filter((file) => !file.startsWith("check/"));

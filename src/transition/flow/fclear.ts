@@ -9,10 +9,10 @@ import { checkFclear } from "../check/flow/fclear.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   keepUndeliverable,
-  removeFromOutbox,
+  removeFlowSignal,
   trimUndeliverable,
   typeCheckUndeliverable,
-} from "../store/flows/outbox.ts";
+} from "../store/flows/signal-list.ts";
 
 /** Keys: outbox, base. Arguments: mode, signals. Returns how many were removed. */
 export function fclear(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -24,7 +24,7 @@ export function fclear(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   let removed = 0;
   if (isBad) typeCheckUndeliverable(s, base);
   for (let i = 1; i < stop; i += 1) {
-    if (removeFromOutbox(s, base, args[i])) {
+    if (removeFlowSignal(s, base, args[i])) {
       removed += 1;
       if (isBad) keepUndeliverable(s, base, args[i]);
     }

@@ -4,7 +4,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkMaintain } from "../check/job/maintain.generated.ts";
 import { DEAD_KEPT } from "../logic/options/job-policy.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { readOutboxEntry, typeCheckOutbox } from "../store/flows/outbox.ts";
+import { readFlowSignal, typeCheckSignalList } from "../store/flows/signal-list.ts";
 import { sweepQueue } from "./sweep.ts";
 
 const DEFAULT_STALL_LIMIT = "3";
@@ -22,14 +22,14 @@ export function maintain(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   if (rejection !== "") return s.error(rejection);
   const base = keys[0];
   // Type-check before the first write.
-  typeCheckOutbox(s, base);
+  typeCheckSignalList(s, base);
 
   const sweepArgs: Bytes[] = [args.length > 0 ? args[0] : DEFAULT_STALL_LIMIT, SWEPT_MAX, s.text(DEAD_KEPT)];
   sweepQueue(s, base, sweepArgs, TIMED_MAX);
   const signals: Bytes[] = [];
   let size = 0;
   for (let i = 0; i < SIGNALS_RETURNED_MAX; i += 1) {
-    const signal = readOutboxEntry(s, base, i);
+    const signal = readFlowSignal(s, base, i);
     if (signal === false) return signals;
     size += signal.length;
     if (i > 0 && size > SIGNAL_BYTES_MAX) return signals;

@@ -80,8 +80,8 @@ export function sweepQueue(s: Server, base: Bytes, args: Bytes[], timedMax: numb
   const scanned = expiredLeases.recovered.length + expiredLeases.dead.length + expiredLeases.dropped;
   const gone = dropExpired(s, base, expired, limit - scanned - entries.ids.length);
   const found = findSignals(s, base);
-  const hasOutbox = found >= 2 ? 1 : 0;
-  const hasWakeSignal = found - hasOutbox * 2;
+  const hasFlowSignals = found >= 2 ? 1 : 0;
+  const hasWakeSignal = found - hasFlowSignals * 2;
   const scans = entries.ids.length;
   const reply: TransitionReply[] = [
     expiredLeases.recovered,
@@ -91,7 +91,7 @@ export function sweepQueue(s: Server, base: Bytes, args: Bytes[], timedMax: numb
     hasWakeSignal,
     overdue,
     scans,
-    hasOutbox,
+    hasFlowSignals,
     repeats,
   ];
   if (args.length > 5) reply[9] = nextDeadlineIn(s, base, s.num(args[5]), args.length > 6);

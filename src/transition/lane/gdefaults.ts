@@ -5,13 +5,13 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGdefaults } from "../check/lane/gdefaults.generated.ts";
-import { burstOf } from "../logic/rate-limit/rate.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { countInheritedLimits } from "../store/lanes/inherited-limits.ts";
 import { markTenancy } from "../store/lanes/lane-defaults.ts";
 import { hasLaneIndex, renewIndex } from "../store/lanes/lane-index.ts";
 import { typeCheckLaneCaps } from "../store/lanes/lane-settings.ts";
 import { countCooldowns } from "../store/limits/cooldowns.ts";
+import { burstOf } from "../store/limits/rate-arithmetic.ts";
 import { clearSetting, readSetting, writeSettings } from "../store/settings.ts";
 
 /** Positions in the arguments. */

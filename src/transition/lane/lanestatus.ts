@@ -8,7 +8,6 @@ import { checkLanestatus } from "../check/lane/lanestatus.generated.ts";
 import { capOf, readDefaultCap } from "../logic/enqueue/backlog.ts";
 import { type LaneCounts, readLaneCounts } from "../logic/lane/lane-counts.ts";
 import { readEffectiveRate } from "../logic/lane/lane-rate.ts";
-import type { Rate } from "../logic/rate-limit/rate.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readField } from "../store/job.ts";
 import { jobKey } from "../store/keys.ts";
@@ -20,6 +19,7 @@ import { storedReadyTime } from "../store/lanes/lane-index.ts";
 import { headOfLane } from "../store/lanes/lane-jobs.ts";
 import { hasLaneCap, hasOwnOrder, storedLaneLimit } from "../store/lanes/lane-settings.ts";
 import { isBackingOff, rateLimitedUntil } from "../store/limits/cooldowns.ts";
+import type { Rate } from "../store/limits/rate-arithmetic.ts";
 
 /** The flags of the settings that a lane has itself. */
 const OWN_LIMIT = 1;

@@ -9,7 +9,6 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX, numberIn } from "../bound.ts";
 import { checkAcquire } from "../check/limiter/acquire.generated.ts";
 import { chargeWindows, readWindows, windowsAllow, windowsWaitMs } from "../logic/limiter/windows.ts";
-import { RATE_MS_MAX, type Rate } from "../logic/rate-limit/rate.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   AVERAGE_HOLD_MS,
@@ -36,6 +35,7 @@ import {
   readEstimates,
   unlistDeferred,
 } from "../store/limits/permits.ts";
+import { RATE_MS_MAX, type Rate } from "../store/limits/rate-arithmetic.ts";
 
 /** Positions in the arguments. */
 const PERMIT = 0;

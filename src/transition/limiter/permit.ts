@@ -3,7 +3,6 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { numberIn } from "../bound.ts";
 import { checkPermit } from "../check/limiter/permit.generated.ts";
-import { RATE_MS_MAX } from "../logic/rate-limit/rate.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   hasCallers,
@@ -17,6 +16,7 @@ import {
   releasePermit,
   writeAverageHold,
 } from "../store/limits/permits.ts";
+import { RATE_MS_MAX } from "../store/limits/rate-arithmetic.ts";
 
 /** The average moves by this fraction of a difference, and one slow call counts as at most this many averages. */
 const SMOOTHING = 4;

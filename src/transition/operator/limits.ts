@@ -7,11 +7,11 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLimits } from "../check/operator/limits.generated.ts";
-import { burstOf, changesCounting } from "../logic/rate-limit/rate.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, endChange, noteClaimable } from "../store/change.ts";
 import { typeCheckLeases } from "../store/leases.ts";
 import { clearCooldown, typeCheckCooldowns } from "../store/limits/cooldowns.ts";
+import { burstOf, changesCounting } from "../store/limits/rate-arithmetic.ts";
 import { clearWindowCount, forgetSpent, typeCheckRates } from "../store/limits/rates.ts";
 import { clearSetting, clearSettings, readSettings, writeSettings } from "../store/settings.ts";
 

@@ -1,4 +1,4 @@
-/** The keys that a command declares, for another command that runs it. */
+/** Builds the key list that a command expects, so that another command can call its transition. */
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { activeKey, pendingKey, scheduleKey, wakeKey } from "./keys.ts";

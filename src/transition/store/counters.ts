@@ -45,7 +45,7 @@ export function tally(s: Server, base: Bytes, which: Bytes, count: number): void
 const CANCEL = 0;
 const CLEAN_UP = 1;
 
-/** Counts a job that is about to die in the subsets of `failed` to which it belongs. @cold */
+/** Before a job becomes dead, counts it in each subset of `failed` to which it belongs. @cold */
 export function tallyDeathCauses(s: Server, base: Bytes, row: Bytes): void {
   const fields = readFields(s, row, ["cancel", "clean_up"]);
   if (fields[CANCEL] !== false) tally(s, base, "cancelled", 1);

@@ -103,7 +103,7 @@ export function dropOldest(s: Server, base: Bytes, set: Bytes, leavers: Leavers)
   deleteKeys(s, "DEL", leavers.aliases);
 }
 
-/** Due `expiry` entries in order, and which belong to finished jobs. */
+/** The due entries of `expiry` in order, and what to delete for each. */
 export interface Expired {
   readonly ids: Bytes[];
   /** By `over:<id>`: whether the job has finished. */
@@ -141,8 +141,8 @@ export function findExpired(s: Server, base: Bytes, limit: number): Expired {
 }
 
 /**
- * Deletes up to `limit` findings of {@link findExpired} and returns the count. For an unfinished or missing job, only
- * the entry is dropped.
+ * Deletes up to `limit` of the jobs that {@link findExpired} found, and returns how many. For an unfinished or missing
+ * job, only the entry is dropped.
  */
 export function dropExpired(s: Server, base: Bytes, expired: Expired, limit: number): number {
   const ids: Bytes[] = [];

@@ -24,7 +24,7 @@ const HISTORY_NEXT = 3;
 
 /**
  * Records that the current attempt failed with `error`, or stalled if that is `false`. Jobs without `started_at` have
- * no history. The write grows, so it must not be the first of an operation.
+ * no history. The write needs memory, so at `maxmemory` it must not be a command's first.
  *
  * @cold
  */

@@ -1,6 +1,6 @@
 /**
  * Validates an acknowledgement and releases the lease. `holder` is the job's fields as {@link readHolder} returns them,
- * which show who holds its lease.
+ * which include the worker that has its lease.
  *
  * The fencing token must be current, and the job active, or stalled and not yet reclaimed. An empty `owner`
  * distinguishes a stalled job from a deliberately requeued one, whose token is spent. Check order: existence, token,
@@ -34,8 +34,10 @@ export const JOB_RESERVED = 11;
 export const JOB_STARTED_AT = 12;
 
 /**
- * Reads the fields that an acknowledgement needs. An expired reservation was counted as an interruption;
- * it is returned as a stall, so that a late acknowledgement reverts both kinds of expiry in the same way.
+ * Reads the fields that an acknowledgement needs.
+ *
+ * If a lease expired before its handler was known to have started, it counted as an interruption. The result shows it
+ * as a stall, so that a late acknowledgement reverts both kinds of expiry in the same way.
  */
 export function readHolder(s: Server, row: Bytes): (Bytes | false)[] {
   const holder = readFields(s, row, [

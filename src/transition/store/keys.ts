@@ -75,7 +75,7 @@ export function resultKey(job: Bytes): Bytes {
   return `${job}:result`;
 }
 
-/** A job's journal of steps. */
+/** A job's step journal. */
 export function stepsKey(job: Bytes): Bytes {
   return `${job}:steps`;
 }
@@ -301,11 +301,11 @@ export function seriesRecordsKey(base: Bytes): Bytes {
 // Flows across queues.
 
 /** Outcomes to deliver to parents in other queues. */
-export function outboxKey(base: Bytes): Bytes {
+export function signalListKey(base: Bytes): Bytes {
   return `${base}flow:outbox`;
 }
 
-/** Malformed outbox entries. */
+/** Flow signals that could not be delivered. */
 export function badSignalsKey(base: Bytes): Bytes {
   return `${base}flow:outbox:bad`;
 }

@@ -1,4 +1,4 @@
-/** The `active` set: the leased jobs, by the time at which their lease ends.  */
+/** The `active` set: the leased jobs, by the time at which their lease ends. */
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { Argument, Server } from "../server.ts";

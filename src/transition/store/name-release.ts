@@ -109,14 +109,14 @@ export function releaseNames(s: Server, base: Bytes, names: Names | false): void
   if (names.next !== "") startNext(s, base, names);
 }
 
-/** Positions in a stray successor's fields. */
+/** Positions in the fields of a successor that may have lost its predecessor. */
 const STRAY_STATE = 0;
 const STRAY_FOLLOWS = 1;
 const STRAY_FOLLOW_AT = 2;
 const STRAY_DEDUP = 3;
 const STRAY_ALIAS = 4;
 
-/** Positions in its leader's fields. */
+/** Positions in its predecessor's fields. */
 const LEADER_STATE = 0;
 const LEADER_NEXT = 1;
 

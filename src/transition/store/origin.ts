@@ -112,7 +112,10 @@ export function leaveFinished(s: Server, base: Bytes, id: Bytes, state: Bytes): 
   cancelExpiry(s, base, id);
 }
 
-/** Takes a job out of the set of whichever state `holder` shows, and deletes the fields of that state. */
+/**
+ * Takes a job out of the set of its current state, and deletes the fields of that state. `holder` is the result of
+ * `readHolder`. Follow it with a `changeState` from {@link fromNoSet}.
+ */
 export function leaveAnyState(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
   const row = jobKey(base, id);
   const state = holder[JOB_STATE];

@@ -60,7 +60,7 @@ export function waitingKey(base: Bytes, lane: Bytes | false): Bytes {
 }
 
 /**
- * Places jobs at a side other than `BY_ID`. The first jobs of a servable lane bring it onto the ring.
+ * Places jobs at a side other than `BY_ID`. A lane that was empty joins the ring, unless it is blocked.
  *
  * @cold
  */
@@ -82,7 +82,7 @@ export function placeAll(
   if (lane !== false && wasLaneEmpty && isServable(s, base, lane)) joinRing(s, base, lane);
 }
 
-/** Places one job, or moves it if it already waits in that set.  */
+/** Places one job, or moves it if it already waits in that set. */
 export function placeOne(s: Server, base: Bytes, id: Bytes, lane: Bytes | false, priority: number, side: number): void {
   if (side !== BY_ID) placeAll(s, base, [id], lane, priority, side);
   else if (lane === false) s.call("ZADD", pendingKey(base), priority, id);
@@ -129,7 +129,7 @@ function placeDue(s: Server, base: Bytes, id: Bytes, lane: Bytes | false, priori
   if (lane !== false) arriveInLane(s, base, id, lane, awaitedBy);
 }
 
-/** Returns a claimed job to its place: by ID, or to the front from which it was taken.  */
+/** Returns a claimed job to its place: by ID, or to the front from which it was taken. */
 export function placeReturned(s: Server, base: Bytes, id: Bytes, lane: Bytes | false, priority: Bytes | false): void {
   const isById = orderOf(s, base, lane) === "" && !hasField(s, jobKey(base, id), "lifo");
   placeOne(s, base, id, lane, scoreOf(s, priority), isById ? BY_ID : FRONT);
@@ -195,7 +195,10 @@ export function placeAtLaneFront(s: Server, base: Bytes, id: Bytes, lane: Bytes)
   enterLane(s, base, lane, id, BEGUN_SCORE);
 }
 
-/** Removes a job from its waiting set. Returns 1 if it was there. */
+/**
+ * Removes a job from its waiting set. Returns 1 if it was there. It leaves the fields `owner` and `held` of a job that
+ * has run before, so use `leaveAnyState` (origin.ts) to move a pending job to another state.
+ */
 export function stopWaiting(s: Server, base: Bytes, id: Bytes, lane: Bytes | false): number {
   if (lane === false) return s.call("ZREM", pendingKey(base), id);
   return leaveLane(s, base, lane, id);

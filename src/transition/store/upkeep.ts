@@ -3,7 +3,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import type { Server } from "../server.ts";
-import { awaitingKey, heldLanesKey, implicitLanesKey, outboxKey, queueKey, restKey, wakeKey } from "./keys.ts";
+import { awaitingKey, heldLanesKey, implicitLanesKey, queueKey, restKey, signalListKey, wakeKey } from "./keys.ts";
 import { findDueJobs } from "./schedule.ts";
 
 /** Whether a scheduled job or the end of a cooldown is due. */
@@ -24,9 +24,9 @@ export function findUpkeep(s: Server, base: Bytes): number {
   return found < 3 ? Math.min(WAITING_PARENTS, found) : Math.min(WAITING_PARENTS, found - 3) + IMPLICIT_LANES;
 }
 
-/** Returns 1 if a wake-up signal is pending, plus 2 if the outbox has signals for other queues. */
+/** Returns 1 if a wake-up signal is pending, plus 2 if flow signals wait for delivery. */
 export function findSignals(s: Server, base: Bytes): number {
-  const outbox = outboxKey(base);
+  const outbox = signalListKey(base);
   return s.call("EXISTS", wakeKey(base), outbox, outbox);
 }
 

@@ -1,7 +1,7 @@
 /**
  * The worker registry, stored in the `workers` hash.
  *
- * A worker registers with a `w` run in `TURN` at most once per heartbeat. Timestamps use the server clock. An entry is
+ * A worker registers through `TURN`, at most once per heartbeat. Timestamps use the server clock. An entry is
  * deleted when its worker leaves or misses ten of its heartbeats. Workers beyond the first 1000 run but are not listed.
  * The `pruned` field limits full reads of the hash to one per ten seconds.
  *

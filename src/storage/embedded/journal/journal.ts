@@ -234,7 +234,7 @@ export class Journal {
     return this.#fault;
   }
 
-  /** Except with `always`, written records are acknowledged. */
+  /** Resolves the calls whose records are written. With `fsync: "always"`, they resolve after the sync instead. */
   #onWritten(): void {
     if (this.#start.fsync === "no") this.#buffer.dropUntil(this.#buffer.passed);
     else {

@@ -3,7 +3,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Rate } from "../rate-limit/rate.ts";
+import type { Rate } from "../../store/limits/rate-arithmetic.ts";
 import type { Features } from "./features.generated.ts";
 
 /** Maximum IDs examined, and so claimed, per call. */

@@ -7,7 +7,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, PRIORITY_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { RATE_MAX } from "../rate-limit/rate.ts";
+import { RATE_MAX } from "../../store/limits/rate-arithmetic.ts";
 
 /** Maximum rows per call. */
 const ROWS_MAX = 1000;

@@ -13,8 +13,8 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { notifyWorkers } from "../../store/events.ts";
-import { isOutboxEmpty, postCompletion, postFailure } from "../../store/flows/outbox.ts";
 import { readExtraParents } from "../../store/flows/parents.ts";
+import { isSignalListEmpty, postCompletion, postFailure } from "../../store/flows/signal-list.ts";
 import { readFields } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 
@@ -116,7 +116,7 @@ export function startNotified(): Notified {
 export function callDeliverer(s: Server, base: Bytes, notified: Notified): void {
   if (notified.outbox) return;
   notified.outbox = true;
-  if (isOutboxEmpty(s, base)) notifyWorkers(s, base, "f", "");
+  if (isSignalListEmpty(s, base)) notifyWorkers(s, base, "f", "");
 }
 
 /**

@@ -12,8 +12,8 @@ import { EXEMPT_RATE, exemptionsOf, hasFlag, type LaneDefaults } from "../../sto
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
 import { leaveRing } from "../../store/lanes/ring.ts";
 import { startCooldown, storedBackoff, writeBackoff } from "../../store/limits/cooldowns.ts";
+import { type Rate, rateOf } from "../../store/limits/rate-arithmetic.ts";
 import { readDefaultRateUsage, readLaneRate } from "../../store/limits/rates.ts";
-import { type Rate, rateOf } from "../rate-limit/rate.ts";
 
 /** The position of the field that names the duration and algorithm by which the usage was counted. */
 const COUNTING = 3;

@@ -18,12 +18,12 @@ import { isLaneHeld } from "../../store/lanes/lane-hold.ts";
 import { hasLaneIndex, indexLane } from "../../store/lanes/lane-index.ts";
 import { countLaneKeys, LANE_KEY_COUNT, storedLaneLimit, storedLaneWeight } from "../../store/lanes/lane-settings.ts";
 import { RING_MAX } from "../../store/lanes/ring.ts";
+import type { Rate } from "../../store/limits/rate-arithmetic.ts";
 import { readLaneRate, saveUsage } from "../../store/limits/rates.ts";
 import { waitingKey } from "../../store/ready.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { CLAIMED_WIDTH, type Claim, LANE_HELD, RUNNING } from "../claim/claim-state.ts";
 import { spend } from "../rate-limit/claim-limits.ts";
-import type { Rate } from "../rate-limit/rate.ts";
 import { readDefaultRate } from "./lane-rate.ts";
 
 /** What a lane of a full ring takes from a call's budget: one call serves about 25 lanes, or drops 50 blocked ones. */

@@ -2,7 +2,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { RATE_MAX, RATE_MS_MAX } from "../rate-limit/rate.ts";
+import { RATE_MAX, RATE_MS_MAX } from "../../store/limits/rate-arithmetic.ts";
 
 /** Arguments per rate limit: max, duration, way and burst. */
 export const RATE_WIDTH = 4;

@@ -8,7 +8,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { keepLimiterUsage, type Limiter, readLimiterUsage, writeLimiterUsage } from "../../store/limits/permits.ts";
-import { burstOf, freeAt, type Rate, rateOf } from "../rate-limit/rate.ts";
+import { burstOf, freeAt, type Rate, rateOf } from "../../store/limits/rate-arithmetic.ts";
 import { RATE_WIDTH } from "./rate-syntax.ts";
 
 /** Reads the usage of the validated rate limits in `args`, from position `from` on. */

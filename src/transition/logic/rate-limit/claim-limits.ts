@@ -5,6 +5,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { jobKey } from "../../store/keys.ts";
+import { priceOf, type Rate } from "../../store/limits/rate-arithmetic.ts";
 import { coolDown, countRateFields, readQueueRate, readQueueRateUsage, saveUsage } from "../../store/limits/rates.ts";
 import { type Claim, effectsOf, JOB_BLOCKED } from "../claim/claim-state.ts";
 import {
@@ -16,7 +17,6 @@ import {
   WAITING_COST,
 } from "../claim/features.generated.ts";
 import { isContinued } from "./continued-job.ts";
-import { priceOf, type Rate } from "./rate.ts";
 
 /** Positions in `Features.rates`, whose first three fields hold the queue's usage. */
 const ANY_USAGE = 0;

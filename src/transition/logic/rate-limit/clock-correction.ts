@@ -16,10 +16,10 @@ import {
   rateLimitedUntil,
   throttledLanes,
 } from "../../store/limits/cooldowns.ts";
+import type { Rate } from "../../store/limits/rate-arithmetic.ts";
 import { readQueueRate, readQueueRateUsage, typeOfRates } from "../../store/limits/rates.ts";
 import { hasSetting, readSettings } from "../../store/settings.ts";
 import { readEffectiveRate } from "../lane/lane-rate.ts";
-import type { Rate } from "./rate.ts";
 
 /** Lanes examined per sweep. */
 const PAGE = 100;

@@ -29,12 +29,12 @@ import {
 import { jobKey } from "../../store/keys.ts";
 import { BEGUN_SCORE, enterLane, leaveLane, readLanes, rescoreInLane } from "../../store/lanes/lane.ts";
 import { scoreInLane } from "../../store/lanes/lane-jobs.ts";
+import { RATE_MAX } from "../../store/limits/rate-arithmetic.ts";
 import { listInState, scoreInState, unlistFromState } from "../../store/membership.ts";
 import { readStray, releaseNames } from "../../store/name-release.ts";
 import { fromNoSet } from "../../store/origin.ts";
 import { isScoreOf } from "../../store/position.ts";
 import { changeState } from "../../store/state.ts";
-import { RATE_MAX } from "../rate-limit/rate.ts";
 import { erase } from "../remove/erase.ts";
 
 /** Repair outcomes. */

@@ -15,7 +15,7 @@ import { clearLaneLimit, hasLaneLimit, LANE_SETTINGS_MAX, storedLaneLimit, write
 
 /** Copies the default limit to a lane. `hasWritten`: this call has already written something. @cold */
 export function inheritLimit(s: Server, base: Bytes, lane: Bytes, limit: number, hasWritten: boolean): void {
-  // A full server accepts the copies only after a write that needs no memory.
+  // A server at `maxmemory` accepts the copies only after a deletion.
   if (!hasWritten) s.call("HDEL", inheritedLimitsKey(base), lane);
   s.call("HSET", inheritedLimitsKey(base), lane, limit);
   writeLaneLimit(s, base, lane, limit);

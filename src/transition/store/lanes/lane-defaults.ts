@@ -36,11 +36,11 @@ export interface LaneDefaults {
   rateBurst: Bytes | false;
   sharesSlots: boolean;
   readonly hasExemptions: boolean;
-  /** Whether a suspended job holds any lane. */
+  /** Whether a suspended job blocks any lane. */
   readonly hasHolds: boolean;
 }
 
-/** Reads the defaults, given the fields and values of `meta`, and whether a lane may be exempt or held. @cold */
+/** Reads the defaults, given the fields and values of `meta`, and whether a lane may be exempt or blocked. @cold */
 export function laneDefaultsIn(s: Server, base: Bytes, meta: Bytes[], mayHaveExceptions: boolean): LaneDefaults {
   // `EXISTS` counts a repeated key each time.
   const found = mayHaveExceptions ? s.call("EXISTS", exemptLanesKey(base), heldLanesKey(base), heldLanesKey(base)) : 0;
@@ -145,7 +145,7 @@ export function inheritsOrder(s: Server, base: Bytes, lane: Bytes): boolean {
   return limit === false || limit === "1" || storedInheritedLimit(s, base, lane) === limit;
 }
 
-/** Sets the field of `meta` that tells adds and claims to read the settings of this file and of backlog.ts. @cold */
+/** Sets the field of `meta` that makes adds and claims read the lane defaults and the backlog caps. @cold */
 export function markTenancy(s: Server, base: Bytes): void {
   const names: Bytes[] = [
     "lane_concurrency",

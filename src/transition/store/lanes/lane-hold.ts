@@ -1,12 +1,14 @@
 /**
  * Keeps an ordered lane closed while a started job is suspended.
  *
- * `g:<lane>:hold` lists the suspended jobs (score 0) and the ready jobs that may pass them (1 + priority), and `gheld`
- * lists the held lanes. A hold is not counted in `gactive`, so the lane's limit of 1 lets passing jobs run one at a
- * time. A claim takes a held lane off the ring, and whatever makes a job claimable there puts it back.
+ * The names here follow the stored keys, in which "hold" means that such a job blocks its lane. `g:<lane>:hold` lists
+ * the blocking jobs (score 0) and the ready jobs that may pass them (1 + priority), and `gheld` the blocked lanes.
+ *
+ * A blocking job is not counted in `gactive`, so the lane's limit of 1 lets passing jobs run one at a time. A claim
+ * takes a blocked lane off the ring, and whatever makes a job claimable there puts it back.
  *
  * To suspend a job, end its lease and call `holdLane`. Call `resumeHolder` when it becomes pending again, or `endHold`
- * when it finishes without running. Older scripts do neither, so holders are verified before they block anything.
+ * when it finishes without running. Older scripts do neither, so an entry is verified before it blocks anything.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -30,7 +32,7 @@ const STALE_MAX = 1000;
 const ID_BYTES = 14;
 
 /**
- * Puts a lane that a claim found held back on the ring.
+ * Returns a lane to the ring, from which a claim took it because it was blocked.
  *
  * @cold
  */
@@ -41,7 +43,7 @@ export function reopenLane(s: Server, base: Bytes, lane: Bytes): void {
   joinRing(s, base, lane);
 }
 
-/** Returns the first holder of a lane, or an empty list. */
+/** Returns the first job that blocks a lane, or an empty list. */
 function firstHolder(s: Server, key: Bytes): Bytes[] {
   return s.call("ZRANGEBYSCORE", key, 0, 0, "LIMIT", 0, 1);
 }
@@ -55,7 +57,7 @@ function canHold(s: Server, base: Bytes, id: Bytes): boolean {
   );
 }
 
-/** Deletes what is left of a hold without holders. */
+/** Deletes a lane's remaining entries once no job blocks it. */
 function clearHold(s: Server, base: Bytes, lane: Bytes): void {
   const key = laneHoldKey(base, lane);
   s.call("ZREM", heldLanesKey(base), lane);
@@ -63,7 +65,7 @@ function clearHold(s: Server, base: Bytes, lane: Bytes): void {
 }
 
 /**
- * Whether a suspended job holds the lane. Drops stale holders.
+ * Whether a suspended job blocks the lane. Drops the entries of jobs that are no longer suspended.
  *
  * @cold
  */
@@ -89,7 +91,7 @@ export function keepsLane(s: Server, base: Bytes, id: Bytes, lane: Bytes | false
   return storedLaneLimit(s, base, lane) === "1" && isExclusive(readField(s, jobKey(base, id), "opts"));
 }
 
-/** Makes a suspended job hold its lane, if the lane is ordered or the job is exclusive. */
+/** Makes a suspended job block its lane, if the lane is ordered or the job is exclusive. */
 export function holdLane(s: Server, base: Bytes, id: Bytes, lane: Bytes): void {
   if (!keepsLane(s, base, id, lane)) return;
   s.call("ZADD", laneHoldKey(base, lane), 0, id);
@@ -97,7 +99,7 @@ export function holdLane(s: Server, base: Bytes, id: Bytes, lane: Bytes): void {
 }
 
 /**
- * Ends a job's hold on its lane, and returns whether it had one.
+ * Stops a job from blocking its lane, and returns whether it did block it.
  *
  * @cold
  */
@@ -117,7 +119,7 @@ function moveToFront(s: Server, base: Bytes, id: Bytes, lane: Bytes): void {
 }
 
 /**
- * Places a resumed job first in the lane that it held. Returns false, and places nothing, if it held none.
+ * Places a resumed job first in the lane that it blocked. Returns false, and places nothing, if it blocked none.
  *
  * @cold
  */
@@ -128,8 +130,8 @@ export function resumeHolder(s: Server, base: Bytes, id: Bytes, lane: Bytes): bo
 }
 
 /**
- * Lets a ready job pass the holders of its lane. `awaitedBy` is the ID of the job that waits for it, followed by that
- * job's queue name if it differs.
+ * Lets a ready job pass the jobs that block its lane. `awaitedBy` is the ID of the job that waits for it, followed by
+ * that job's queue name if it differs.
  *
  * @cold
  */
@@ -150,7 +152,7 @@ function canStart(s: Server, base: Bytes, id: Bytes, lane: Bytes): boolean {
 }
 
 /**
- * Puts a job that may run first in a held lane, and returns whether there is one.
+ * Moves a job that may pass to the front of a blocked lane, and returns whether there is one.
  *
  * @cold
  */
@@ -177,7 +179,7 @@ export function isLaneHeld(s: Server, base: Bytes, lane: Bytes): boolean {
   return verifyHold(s, base, lane) && !advancePassing(s, base, lane);
 }
 
-/** Whether a suspended job holds a lane and no job may pass it. Writes nothing. */
+/** Whether a suspended job blocks a lane and no job may pass it. Writes nothing. */
 export function isBlockedByHolder(s: Server, base: Bytes, lane: Bytes): boolean {
   const key = laneHoldKey(base, lane);
   const first = firstHolder(s, key);
@@ -194,7 +196,7 @@ export function isListedAsHeld(s: Server, base: Bytes, lane: Bytes): boolean {
   return s.call("ZSCORE", heldLanesKey(base), lane) !== false;
 }
 
-/** Whether a lane lists any holder or passing job, without verifying them. */
+/** Whether a lane lists any blocking or passing job, without verifying them. */
 export function hasHoldEntries(s: Server, base: Bytes, lane: Bytes): boolean {
   return s.call("ZCARD", laneHoldKey(base, lane)) > 0;
 }

@@ -189,7 +189,7 @@ export function appendToRing(s: Server, base: Bytes, lane: Bytes): void {
 /** Moves the first lane to the tail without serving it. Works at `maxmemory`. */
 export function skipFirstOnRing(s: Server, base: Bytes): void {
   const ring = ringKey(base);
-  // The trim changes nothing, but a full server accepts the move only after a write that cannot grow.
+  // The trim changes nothing, but a server at `maxmemory` accepts the move only after a deletion.
   s.call("LTRIM", ring, 0, -1);
   s.call("LMOVE", ring, ring, "LEFT", "RIGHT");
 }

@@ -1,12 +1,12 @@
 /**
  * A named limiter: its permits, the callers that wait in place, the jobs that it has rescheduled, and its usage.
  *
- * Each write extends its key's expiry as far as it matters, so an idle limiter stores nothing.
+ * Each key expires when its last entry is no longer needed, so an idle limiter stores nothing.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Rate } from "../../logic/rate-limit/rate.ts";
 import type { Server } from "../../server.ts";
+import type { Rate } from "./rate-arithmetic.ts";
 
 /** The keys of one limiter. */
 export interface Limiter {
@@ -21,7 +21,7 @@ export function limiterOf(keys: Bytes[]): Limiter {
   return { permits: keys[0], waiting: keys[1], deferred: keys[2], usage: keys[3] };
 }
 
-/** How long after its time a deferred job is still expected back, in ms. */
+/** How long after its due time a rescheduled job is still expected to return, in ms. */
 export const RETURN_GRACE_MS = 10000;
 /** Maximum expired members that one call removes from a set. */
 const TRIM_MAX = 1000;

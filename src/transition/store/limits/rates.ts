@@ -9,10 +9,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn, numberIn } from "../../bound.ts";
-import { allowance, FIXED_WINDOW, freeAt, RATE_MAX, type Rate, rateOf } from "../../logic/rate-limit/rate.ts";
 import type { Server } from "../../server.ts";
 import { laneUsageKey, ratesKey, rateWindowKey } from "../keys.ts";
 import { startCooldown } from "./cooldowns.ts";
+import { allowance, FIXED_WINDOW, freeAt, RATE_MAX, type Rate, rateOf } from "./rate-arithmetic.ts";
 
 /** Positions in the fields that {@link readLaneRate} reads, after the usage. */
 const LANE_MAX = 3;
@@ -66,7 +66,7 @@ function saveDefaultUsage(s: Server, base: Bytes, rate: Rate): void {
   s.call("PEXPIREAT", key, rate.at + lasts);
 }
 
-/** Stores what a call has spent. */
+/** Stores the capacity that a call's claims have used. */
 export function saveUsage(s: Server, base: Bytes, rate: Rate): void {
   const subject = rate.subject;
   rate.level += rate.burst > 0 ? rate.spent * rate.duration : rate.spent;
@@ -85,7 +85,7 @@ export function saveUsage(s: Server, base: Bytes, rate: Rate): void {
 export function coolDown(s: Server, base: Bytes, rate: Rate): void {
   const until = freeAt(s, rate, Math.max(1, rate.lacks));
   startCooldown(s, base, rate.subject, until);
-  // A bucket refills only from a time that has passed.
+  // A token bucket refills only from a time that has passed.
   if (rate.isRewound) saveUsage(s, base, rate);
   // Protocol 3 clients see an exhausted counter that expires when claims resume.
   if (rate.subject === "") s.call("SET", rateWindowKey(base), Math.max(rate.max, rate.level), "PXAT", until);

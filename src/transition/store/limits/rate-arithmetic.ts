@@ -1,5 +1,5 @@
 /**
- * The arithmetic of rate limits: `max` claims per `duration` ms. store/limits/rates.ts stores them.
+ * The arithmetic of rate limits: `max` claims per `duration` ms. rates.ts stores them.
  *
  * `burst` selects the algorithm and the meaning of the usage values:
  *
@@ -152,8 +152,8 @@ export function priceOf(s: Server, rate: Rate, cost: Bytes): number {
 }
 
 /**
- * Derives the stored burst from max, duration, way and burst, starting at `from`: empty for a fixed window, `0` for a
- * sliding window, or the token bucket size.
+ * Derives the stored burst from the arguments max, duration, algorithm and burst, starting at `from`: empty for a fixed
+ * window, `0` for a sliding window, or the token bucket size.
  */
 export function burstOf(args: Bytes[], from: number): Bytes {
   if (args[from + 2] === "window") return "";
