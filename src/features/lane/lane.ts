@@ -12,12 +12,11 @@ import { assertOwnWire, isSharedMode } from "../../core/engine/shared-mode.ts";
 import { warnIfShared } from "../../core/engine/shared-mode-warnings.ts";
 import { assertBoolean, assertKnownOptions } from "../../core/support/option-check.ts";
 import type { Rate } from "../../core/support/rate.ts";
-import { progressHook } from "../../core/support/slice-options.ts";
+import { progressHook, type SliceOptions } from "../../core/support/slice-options.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
-import { drainLane } from "../admin/drain-waiting.ts";
-import type { DrainOptions } from "../admin/operator.ts";
 import type { LaneCounts, Lanes } from "../command/lane-commands.ts";
 import { NAME_LANE } from "../rate-limit/limits.ts";
+import { drainLane } from "./drain-waiting.ts";
 import { type LaneStatus, readLaneStatuses } from "./lane-status.ts";
 
 /** Dependencies of a {@link Lane}. */
@@ -122,7 +121,7 @@ export class Lane {
    * Deletes waiting jobs, 100 at a time, and returns the count. Other jobs and settings remain. It deletes no more jobs
    * than were waiting at the start, and spares those that have started a step unless `suspended` is set.
    */
-  async drain(options: Pick<DrainOptions, "suspended" | "onProgress"> = {}): Promise<number> {
+  async drain(options: SliceOptions & { readonly suspended?: boolean } = {}): Promise<number> {
     const { engine, lanes, queue } = this.#open();
     assertKnownOptions(options, { owner: "drain", known: ["suspended", "onProgress"] });
     const onProgress = progressHook(options);

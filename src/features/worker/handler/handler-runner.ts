@@ -209,7 +209,7 @@ export class HandlerRunner {
     this.#options.onDropped(attempt);
   }
 
-  /** Calls `suspend` once the handler has ended, or after the grace period, so that `finally` blocks keep their slot. */
+  /** Calls `suspend` when the handler or its grace period has ended, so that `finally` blocks keep their slot. */
   suspendAfterHandler(attempt: Attempt, suspend: () => Promise<void>): void {
     if (attempt.phase !== "running" || attempt.suspend !== undefined) return;
     attempt.suspend = suspend;

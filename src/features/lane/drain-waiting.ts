@@ -13,8 +13,6 @@ import { OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { flushSignals } from "../flow/flow-delivery.ts";
 import { discardJobs, removalWord } from "../flow/job-actions.ts";
-import { withoutWorkflows } from "../steps/suspended-jobs.ts";
-import { laneKey } from "./list-key.ts";
 
 /** How to drain a set. */
 export interface WaitingDrain {
@@ -31,7 +29,7 @@ export interface WaitingDrain {
 export async function drainLane(drain: WaitingDrain, lane: Bytes): Promise<number> {
   const { engine, queue, spares, most, onProgress } = drain;
   const queueKeys = new QueueKeys(queue);
-  const key = laneKey(queueKeys, lane);
+  const key = `${queueKeys.base}g:${lane}:pending`;
   const keys = [key, `${queueKeys.base}ring`, queueKeys.base];
   let drained = 0;
   while (drained < most) {
@@ -55,8 +53,7 @@ export async function drainAroundWorkflows(drain: Omit<WaitingDrain, "spares">, 
   while (scanned < most) {
     const limit = Math.min(most - scanned, OPERATOR_BUDGET_DEFAULT);
     const page = await readIdPage(engine, { key, cursor, limit, rank: scanned - drained, ascending: true });
-    const valid = page.ids.filter((id) => isValidId(id));
-    const ids = await withoutWorkflows(engine, queue, "pending", valid);
+    const ids = page.ids.filter((id) => isValidId(id));
     if (ids.length > 0) {
       drained += await discardJobs(engine, queue, "pending", ids, true);
       onProgress(drained);
