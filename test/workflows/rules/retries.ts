@@ -80,7 +80,7 @@ export const keysAndChildrenAreKept: Rule = function* (facts) {
       const old = effects[at - 1];
       if (old === undefined || old.key === key || n < facts.round.n) continue;
       const startedAt = step.node.kind === "call" ? old.n : effects.find((effect) => effect.key === old.key)!.n;
-      // Only a step with an undo records its start, so a retry that renews keys cannot know of an interrupted other one.
+      // Only a step with an undo records its start, so a retry that renews keys misses other interrupted steps.
       const isUnrecorded =
         "run" in old &&
         !("undo" in step.node) &&
