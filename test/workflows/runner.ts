@@ -134,7 +134,13 @@ class Runner {
     for (const step of root.steps.filter(isWaiting)) {
       const { node, place, asks } = step;
       if (node.kind !== "wait" || node.timeout !== undefined) continue;
-      if (cancel !== undefined && asks[0]!.n < cancel.n && !place.isShielded && !place.isCleanUp) continue;
+      if (
+        cancel !== undefined &&
+        facts.recent(asks).some(({ n }) => n < cancel.n) &&
+        !place.isShielded &&
+        !place.isCleanUp
+      )
+        continue;
       const isNew = node.alsoFor !== undefined && this.#fleet.version === 2;
       const [name, since] = isNew ? [node.alsoFor, Math.max(round.n, deploy?.n ?? 0)] : [node.for[0]!, round.n];
       const unread = facts.messages.filter(

@@ -59,12 +59,11 @@ export const undoneWorkIsNotUsed: Rule = function* (facts) {
       );
     if (stale !== undefined) yield `${stale.execution} ran with a key that had been undone`;
   }
-  // With `fromStep`, the operator decides what still counts.
-  if (facts.all("round").some(({ fromStep }) => fromStep !== undefined)) return;
+
   for (const job of facts.jobs.values()) {
     if (job.sighting.state !== "completed" || facts.recent(job.runs).length === 0) continue;
     for (const step of predict(facts, job).path) {
-      if (undosOfLastEffect(step).length > 0) yield `${nameOf(job)} completed, although ${step.node.name} was undone`;
+      if (isUndone(step)) yield `${nameOf(job)} completed, although ${step.node.name} was undone`;
     }
   }
 };

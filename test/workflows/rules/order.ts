@@ -17,7 +17,12 @@ export const theFirstBranchWins: Rule = function* (facts) {
     for (const branch of node.branches.filter(({ length }) => length === 1)) {
       const loser = job.find(branch[0]!.name, generation);
       if (loser === undefined || loser === last || wonAt === undefined) continue;
-      if (dueAt(facts, loser, got) + facts.slackMs < wonAt) yield `${nameOf(loser)} ended first, but lost ${node.name}`;
+      // A cancellation ends the branches that wait, but a running function can still return.
+      const cancelledAt =
+        job.cancels[0]?.at ??
+        (job.sighting.deathReason === "cancelled" || step.place.races.length > 0 ? abortedAt(last!) : wonAt);
+      if (dueAt(facts, loser, got) + facts.slackMs < Math.min(wonAt, cancelledAt))
+        yield `${nameOf(loser)} ended first, but lost ${node.name}`;
     }
   }
 };
@@ -60,6 +65,11 @@ function decisions(facts: Facts): [Step, Got][] {
       ? []
       : [[step, got]];
   });
+}
+
+/** The earliest time at which the step's function can have been cancelled. */
+function abortedAt({ executions }: Step): number {
+  return executions.find(({ finish }) => finish?.abort === "cancelled")?.at ?? Number.POSITIVE_INFINITY;
 }
 
 function isEmpty({ outcome }: Got): boolean {

@@ -20,11 +20,12 @@ export const replaysAgree: Rule = function* (facts) {
   for (const step of facts.steps) {
     const changes = facts.recent(step.gots).filter(({ isNew }) => isNew);
     if (changes.length < 2 || step.node.kind === "stall") continue;
-    // A step that a deploy adds to a group can fail before the others.
+    // In a job that dies, a step that a deploy adds to a group can be skipped, or fail before the others.
     const isGroup = step.node.kind === "Promise.all" || step.node.kind === "shield";
     if (
       isGroup &&
-      changes[0]!.run.version !== changes.at(-1)!.run.version &&
+      changes.at(-1)!.run.version === 2 &&
+      step.job.sighting.state === "dead" &&
       nodesOf([step.node]).some((node) => "only" in node)
     )
       continue;

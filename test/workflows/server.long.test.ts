@@ -1,0 +1,41 @@
+/** Generated workflows keep the rules on Valkey, by Lua and with the native module, and in sandboxes. */
+
+import { describe, it, onTestFinished } from "vitest";
+import { realTimeTarget, SILENT, type Target } from "../guarantees/target.ts";
+import { nativeModule, whyNoNative } from "../server/native-module.ts";
+import { type ServerOptions, startServer } from "../server/start-server.ts";
+import { withReason } from "../support/skip-reason.ts";
+import { currentBuild } from "../upgrade/release.ts";
+import { checkAll } from "./checker.ts";
+import { crowdedPrograms, randomPrograms } from "./current-build.ts";
+
+async function serverTarget(options: ServerOptions, native: "off" | "require"): Promise<Target> {
+  const server = await startServer(options);
+  onTestFinished(() => server.stop());
+  const build = currentBuild();
+  const lease = build.api.connect({ url: server.url, native }, { logger: SILENT });
+  onTestFinished(() => lease.release());
+  await lease.engine.ready();
+  return realTimeTarget(build, lease.engine);
+}
+
+function checkServer(target: Target): Promise<void> {
+  return checkAll([...randomPrograms(target, 24), ...crowdedPrograms(target)], target);
+}
+
+it("random workflows keep the rules with Lua scripts", async () => checkServer(await serverTarget({}, "off")));
+
+describe.skipIf(whyNoNative())(withReason("with the native module", whyNoNative()), () => {
+  it("random workflows keep the rules", async () => {
+    await checkServer(await serverTarget({ args: ["--loadmodule", nativeModule()] }, "require"));
+  });
+});
+
+it("random workflows keep the rules in sandboxes", async () => {
+  const target = { ...(await serverTarget({}, "off")), parallel: 4 };
+  const programs = randomPrograms(target, 12, { sandbox: "thread" });
+  await checkAll(
+    programs.map((program, at) => (at % 3 === 0 ? { ...program, sandbox: "process" } : program)),
+    target,
+  );
+});
