@@ -26,7 +26,7 @@ function(a,b,c)c=a.."g:"..c..":away"if redis.call("TYPE",c).ok~="zset"then retur
 function(a,b,c,d)local e=a.."g:"..c..":hold"if S("ZCARD",e)==0 then return end if#d==14 and not (
 function(a,b)a=a.."job:"..b local c=S("HGET",a,"state")b=c=="awaiting_children"if not b then b=c=="scheduled"if b then local d=S("HGET",a,"attempts")local e=S("HGET",a,"steps")b=e and e==d end end return b end)(a,d)then return end local f=S("HGET",a.."job:"..b,"priority")if S("ZADD",e,1+(not f and 0 or tonumber(f)),b)==1 then s[12](a,c)end end)(a,b,c,d)end end end else
 f=function(a,b,c)if not (
-function(a,b,c)local d=a.."g:"..c..":hold"if S("ZSCORE",d,b)~="0"then return false end S("ZREM",d,b)if#S("ZRANGEBYSCORE",d,0,0,"LIMIT",0,1)==0 then b=a.."g:"..c..":hold"S("ZREM",a.."gheld",c);s[13](b,S("ZRANGE",b,0,-1))end;s[12](a,c)return true end)(a,b,c)then return false end S("HSET",a.."job:"..b,"held","1");s[6](a,c,b,-1)return true end end end else if k<=6 then
+function(a,b,c)local d=a.."g:"..c..":hold"if S("ZSCORE",d,b)~="0"then return false end S("ZREM",d,b,"!"..b)if#S("ZRANGEBYSCORE",d,0,0,"LIMIT",0,1)==0 then b=a.."g:"..c..":hold"S("ZREM",a.."gheld",c);s[13](b,S("ZRANGE",b,0,-1))end;s[12](a,c)return true end)(a,b,c)then return false end S("HSET",a.."job:"..b,"held","1");s[6](a,c,b,-1)return true end end end else if k<=6 then
 f=function(a,b,c,d)local e=a.."g:"..b..":pending"local f=S("ZADD",e,d,c)if s[7](a)then s[8](a,b)end if f==1 and S("ZCARD",e)==1 and s[9](a,b)then s[10](a,b)end end else if k<=7 then
 f=function(a)return redis.call("TYPE",a.."gindex:depths").ok=="zset"and redis.call("TYPE",a.."gindex:names").ok=="zset"end else
 f=function(a,b)local c=S("ZCARD",a.."g:"..b..":pending")if c==0 then (

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "64c4c9c37e739533";
+export const REVISION: string = "9ad7fea798ecfc92";

@@ -8,23 +8,24 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSpark } from "../check/steps/spark.generated.ts";
 import { defer } from "../logic/retry/requeue.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange, nestedChange, noteDue, noteFreeSlot } from "../store/change.ts";
+import { beginChange, type Change, endChange, nestedChange, noteDue, noteFreeSlot } from "../store/change.ts";
 import { toSchedule } from "../store/destination.ts";
 import { findAudience, NO_AUDIENCE } from "../store/events.ts";
 import { JOB_CANCEL, JOB_DEFERRED, JOB_LANE, judge, readHolder } from "../store/holder.ts";
 import { countOf, readField, wholeOr, writeField } from "../store/job.ts";
 import { hasStarted, hasUnseenCancel, markJournal, readJournalFields } from "../store/journal.ts";
-import { holdLane } from "../store/lanes/lane-hold.ts";
+import { addBarrier, blocksStartedJob, holdLane } from "../store/lanes/lane-hold.ts";
 import { PARKED_AT } from "../store/name-release.ts";
 import { fromLease } from "../store/origin.ts";
 import { readPlace } from "../store/ready.ts";
 import { changeState } from "../store/state.ts";
 
-/** Schedules a job that waits for children. It holds its ordered lane in a way that lets them pass. @cold */
-function deferHolder(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], group: Bytes, due: number): void {
+/** Schedules a job as a holder of its ordered lane, which leaves the lane's slot free for jobs that may pass. @cold */
+function deferHolder(s: Server, change: Change, id: Bytes, holder: (Bytes | false)[], group: Bytes, due: number): void {
+  const base = change.base;
   const deferred = countOf(s, holder[JOB_DEFERRED]) + 1;
   readPlace(s, base, group);
-  changeState(s, nestedChange(base, NO_AUDIENCE), fromLease(id, holder), toSchedule(due), ["deferred", deferred]);
+  changeState(s, change, fromLease(id, holder), toSchedule(due), ["deferred", deferred]);
   holdLane(s, base, id, group);
 }
 
@@ -44,8 +45,11 @@ export function spark(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const change = beginChange(s, base);
   const group = holder[JOB_LANE];
   const due = s.num(args[3]);
-  if (group !== false && args[4] === "1") deferHolder(s, base, id, holder, group, due);
-  else defer(s, nestedChange(base, findAudience(s, base)), id, holder, due);
+  if (group !== false && args[4] === "1") deferHolder(s, nestedChange(base, NO_AUDIENCE), id, holder, group, due);
+  else if (group !== false && blocksStartedJob(s, base, id, group)) {
+    deferHolder(s, nestedChange(base, findAudience(s, base)), id, holder, group, due);
+    addBarrier(s, base, id, group, args[1]);
+  } else defer(s, nestedChange(base, findAudience(s, base)), id, holder, due);
   writeField(s, row, "steps", args[1]);
   markJournal(s, row, "awaits", args[5]);
   noteFreeSlot(change, group);

@@ -59,6 +59,9 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     stored.some(
       ({ name, changed }) => /^job:\w+:steps$/.test(name) && changed.includes("version") && changed.includes("c:"),
     ),
+  "A suspended job leaves its lane's slot to another started job": ({ command, args, stored }) =>
+    command === "SPARK" &&
+    stored.some(({ name, changed }) => /^g:.*:hold$/s.test(name) && changed.includes(`!${args[0]}`)),
   "The BullMQ backend records when a job becomes ready": ({ command, outcomes, stored }) =>
     ["PUT", "EDIT", "CYCLE"].includes(command) &&
     outcomes.length === 0 &&

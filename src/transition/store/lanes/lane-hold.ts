@@ -7,6 +7,9 @@
  * A blocking job is not counted in `gactive`, so the lane's limit of 1 lets passing jobs run one at a time. A claim
  * takes a blocked lane off the ring, and whatever makes a job claimable there puts it back.
  *
+ * A holder that waits for no children also has a barrier there: `!<id>`, scored with minus its fencing token. While it
+ * lasts, only jobs that have already started may run.
+ *
  * To suspend a job, end its lease and call `holdLane`. Call `resumeHolder` when it becomes pending again, or `endHold`
  * when it finishes without running. Older scripts do neither, so an entry is verified before it blocks anything.
  */
@@ -98,6 +101,33 @@ export function holdLane(s: Server, base: Bytes, id: Bytes, lane: Bytes): void {
   s.call("ZADD", heldLanesKey(base), s.now(), lane);
 }
 
+/** Whether a lane has a started job that is ready to go on. */
+function hasResumedJob(s: Server, base: Bytes, lane: Bytes): boolean {
+  return s.call("ZCOUNT", laneKey(base, lane), BEGUN_SCORE, BEGUN_SCORE) > 0;
+}
+
+/** Whether an active job would keep its lane from another started job, such as the parent that let it pass. @cold */
+export function blocksStartedJob(s: Server, base: Bytes, id: Bytes, lane: Bytes): boolean {
+  return (hasHoldEntries(s, base, lane) || hasResumedJob(s, base, lane)) && keepsLane(s, base, id, lane);
+}
+
+/** Keeps new jobs from passing a holder until the suspension with this fencing token ends. @cold */
+export function addBarrier(s: Server, base: Bytes, id: Bytes, lane: Bytes, token: Bytes): void {
+  s.call("ZADD", laneHoldKey(base, lane), `-${token}`, `!${id}`);
+}
+
+/** Whether a holder keeps new jobs from passing. Older scripts leave barriers behind, so each is verified. @cold */
+function hasBarrier(s: Server, base: Bytes, lane: Bytes): boolean {
+  const key = laneHoldKey(base, lane);
+  for (const barrier of s.call("ZRANGEBYSCORE", key, "-inf", -1, "LIMIT", 0, STALE_MAX)) {
+    const id = barrier.slice(1);
+    const token = readField(s, jobKey(base, id), "attempts");
+    const isCurrent = token !== false && s.call("ZSCORE", key, barrier) === `-${token}`;
+    if (isCurrent && s.call("ZSCORE", key, id) === "0" && canHold(s, base, id)) return true;
+  }
+  return false;
+}
+
 /**
  * Stops a job from blocking its lane, and returns whether it did block it.
  *
@@ -106,7 +136,7 @@ export function holdLane(s: Server, base: Bytes, id: Bytes, lane: Bytes): void {
 export function endHold(s: Server, base: Bytes, id: Bytes, lane: Bytes): boolean {
   const key = laneHoldKey(base, lane);
   if (s.call("ZSCORE", key, id) !== "0") return false;
-  s.call("ZREM", key, id);
+  s.call("ZREM", key, id, `!${id}`);
   if (firstHolder(s, key).length === 0) clearHold(s, base, lane);
   reopenLane(s, base, lane);
   return true;
@@ -161,6 +191,7 @@ function advancePassing(s: Server, base: Bytes, lane: Bytes): boolean {
   const key = laneHoldKey(base, lane);
   const started = call("ZRANGEBYSCORE", laneKey(base, lane), BEGUN_SCORE, BEGUN_SCORE, "LIMIT", 0, 1);
   if (started.length > 0) return canStart(s, base, started[0], lane);
+  if (hasBarrier(s, base, lane)) return false;
   for (let i = 0; i < STALE_MAX; i += 1) {
     const next = call("ZRANGEBYSCORE", key, 1, "+inf", "LIMIT", 0, 1);
     if (next.length === 0) return false;
@@ -184,7 +215,8 @@ export function isBlockedByHolder(s: Server, base: Bytes, lane: Bytes): boolean 
   const key = laneHoldKey(base, lane);
   const first = firstHolder(s, key);
   if (first.length === 0 || !canHold(s, base, first[0])) return false;
-  return s.call("ZCOUNT", key, 1, "+inf") + s.call("ZCOUNT", laneKey(base, lane), BEGUN_SCORE, BEGUN_SCORE) === 0;
+  if (hasResumedJob(s, base, lane)) return false;
+  return s.call("ZCOUNT", key, 1, "+inf") === 0 || hasBarrier(s, base, lane);
 }
 
 export function typeCheckHeldLanes(s: Server, base: Bytes): void {
