@@ -103,7 +103,9 @@ export const replayHasALiveSignal: Rule = function* (facts) {
 export const shieldsHold: Rule = function* (facts) {
   for (const step of facts.steps) {
     const { node, place, job, gots, executions } = step;
-    if (!place.isShielded || place.races.length > 0 || node.kind === "shield" || facts.isForced(job)) continue;
+    if (!place.isShielded || place.races.length > 0 || node.kind === "shield") continue;
+    // `force` ends shields too, and a later retry of the clean-up replays that.
+    if (facts.calls.some((call) => call.method === "force" && call.job === job.id)) continue;
     // A shield that has thrown can leave steps behind.
     const isOpen = ({ n }: { n: number }) =>
       !place.isParallel ||
