@@ -39,7 +39,7 @@ export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
   const escaped = final?.code === "step_failed" ? String(final.details["step"]) : undefined;
   if (escaped !== undefined) await tasks.save([ledger.mark("escaped", bytesOf(escaped))]);
   else if (ledger.journal.fields.has("w:reopen") && cancel.reason === undefined && !state.position.ahead.hasOutcome) {
-    return await runAgain(run, reopenCaught(ledger.journal));
+    return await runAgain(run, reopenCaught(ledger.journal, Math.max(...state.endCauses)));
   }
   const isCancel = cancel.reason !== undefined && findError(error, ["cancelled"]) !== undefined;
   if (!isCancel && !isFinal(error) && !opened.isLastAttempt) return { error };
@@ -67,7 +67,8 @@ export async function resumeCleanUp(run: RunParts, handlerEnding: () => Ending |
   if (isInTime) await conditions.until(isOver, BRANCHES_MS);
   const ending = handlerEnding() ?? (isInTime ? { value: undefined } : { error: tooSlow(limitMs) });
   if (position.lacksUndo && "error" in ending) {
-    if (isInterruption(ending.error) || (!isFinal(ending.error) && !opened.isLastAttempt)) return ending;
+    const mayPass = !isFinal(ending.error) && findError(ending.error, ["cancelled"]) === undefined;
+    if (isInterruption(ending.error) || (mayPass && !opened.isLastAttempt)) return ending;
   }
   const isSame = "error" in ending && headline(errorBytes(ending.error)) === headline(text);
   const cause = isSame ? ending.error : new EchoMQError("job_failed", headline(text), { details: { id: run.id } });

@@ -63,11 +63,15 @@ export function applyRetry(journal: Journal): Change[][] {
   return retryForward(journal, target);
 }
 
-/** Reopens the failure that the handler caught last, after a replay has shown that the job gets no further. */
-export function reopenCaught(journal: Journal): Change[][] {
+/**
+ * Reopens a failure that the handler caught, and those beside it, after a replay has shown that the job gets no
+ * further. `cause` is the `order` of the failure that led to the handler's end, or 0 for the latest.
+ */
+export function reopenCaught(journal: Journal, cause: number): Change[][] {
   const failures = [...journal.entries].filter(([, entry]) => isFailure(entry));
   const latest = failures.reduce((after, [, entry]) => Math.max(after, entry.after), 0);
-  const caught = failures.filter(([, { order = 0 }]) => order > latest);
+  const calledAfter = failures.find(([, { order }]) => order === cause)?.[1].after ?? latest;
+  const caught = failures.filter(([, { order = 0 }]) => order > calledAfter);
   const first = caught.reduce((order, [, entry]) => Math.min(order, entry.order ?? NEVER), NEVER);
   const updates: Updates = new Map(caught.map(([name, entry]) => [name, reopened(entry)]));
   return apply(journal, updates, [["w:reopen", ""]], first);
@@ -124,7 +128,9 @@ function retryCleanUp(journal: Journal): Change[][] {
   for (const [name, entry] of journal.entries) {
     const isCleanUpStep = isFailure(entry) && entry.after >= cancelOrder;
     if (isCleanUpStep) first = Math.min(first, entry.order ?? NEVER);
-    if (isCleanUpStep || (entry.kind === "undo" && entry.state === "failed")) updates.set(name, reopened(entry));
+    // A step that has been undone must not run again with the same key.
+    if (isCleanUpStep && isUndone(journal, name)) updates.set(name, undefined);
+    else if (isCleanUpStep || (entry.kind === "undo" && entry.state === "failed")) updates.set(name, reopened(entry));
     else if (entry.abandoned === true) {
       const open = { state: "waiting", order: undefined, lostTo: undefined } as const;
       updates.set(name, { ...entry, ...open, abandoned: undefined, stopBy: undefined, dueAt: undefined });

@@ -135,9 +135,12 @@ export class StepLedger {
 
   #dropStale(outcome: StepEntry): Change[] {
     if (!dropsStale(this.journal, outcome)) return [];
+    const { uncalled } = this.#position;
+    const stale = new Set([...uncalled].flatMap(([name, entry]) => (isStale(this.journal, entry) ? name : [])));
     const changes: Change[] = [];
-    for (const [name, entry] of this.#position.uncalled) {
-      if (!isStale(this.journal, entry)) continue;
+    for (const [name, entry] of uncalled) {
+      // An undo goes with its step.
+      if (!stale.has(entry.kind === "undo" ? publicName(name) : name)) continue;
       this.#position.forget(name);
       this.journal.entries.delete(name);
       this.#count -= 1;
