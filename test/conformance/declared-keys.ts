@@ -64,7 +64,8 @@ const ROW_FIELDS: ReadonlySet<string> = new Set(["group", "dedup", "alias", "nex
 const REPEAT_FIELDS: ReadonlySet<string> = new Set(["group", "dedup", "last"]);
 
 /** The counters, the event streams and the parts of the lane index, which are named in the keys of all queues alike. */
-const COMMON_NAMES = ["completed", "failed", "events", "changes", "depths", "names", "ages", "places"];
+const COUNT_NAMES = ["completed", "failed", "cancelled", "failed_clean_ups"];
+const COMMON_NAMES = [...COUNT_NAMES, "events", "changes", "depths", "names", "ages", "places"];
 
 /** The values available to one transition that may become part of a key. */
 class Watch {

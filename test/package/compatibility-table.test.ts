@@ -4,18 +4,19 @@ import { expect, it } from "vitest";
 import { CONDA_SERVERS, OLDEST_PATCHES } from "../server/conda-server.ts";
 import { readJson, readText, trackedFiles } from "../tidy/repository.ts";
 
-/** The manifest that pins the packages of each test file. */
-const MANIFESTS: Readonly<Record<string, string>> = {
-  "test/package/toolchains.long.test.ts": "test/package/toolchains/package.json",
-  "test/outbox/recipes.long.test.ts": "test/outbox/libraries/package.json",
+/** The manifests that pin the packages of each test file. */
+const MANIFESTS: Readonly<Record<string, readonly string[]>> = {
+  "test/package/toolchains.long.test.ts": ["test/package/toolchains/package.json"],
+  "test/outbox/recipes.long.test.ts": ["test/outbox/libraries/package.json", "test/outbox/libraries/next/package.json"],
 };
 
-/** The npm package of each tool whose name differs from it. */
-const PACKAGES: Readonly<Record<string, string>> = {
-  Drizzle: "drizzle-orm",
-  "Next.js": "next",
-  "postgres.js": "postgres",
-  "OpenTelemetry ioredis instrumentation": "@opentelemetry/instrumentation-ioredis",
+/** The npm packages of each tool whose name differs from them. */
+const PACKAGES: Readonly<Record<string, readonly string[]>> = {
+  Drizzle: ["drizzle-orm"],
+  Prisma: ["prisma", "@prisma/orm-postgres"],
+  "Next.js": ["next"],
+  "postgres.js": ["postgres"],
+  "OpenTelemetry ioredis instrumentation": ["@opentelemetry/instrumentation-ioredis"],
 };
 
 /** The test of each row, by the first pattern that matches `section: row`. */
@@ -52,11 +53,13 @@ it("every row has a test file", () => {
 /** The exact versions of a tool that a test file installs. */
 function installedVersions(name: string, file: string): string[] {
   const text = readText(file);
-  const manifest = MANIFESTS[file];
-  if (manifest !== undefined) {
+  const manifests = MANIFESTS[file];
+  if (manifests !== undefined) {
     expect(text).toMatch(new RegExp(`"${name}(?:",| on )`));
-    const { dependencies } = readJson(manifest) as { dependencies: Record<string, string> };
-    return [dependencies[PACKAGES[name] ?? name.toLowerCase()] ?? []].flat();
+    return manifests.flatMap((manifest) => {
+      const { dependencies } = readJson(manifest) as { dependencies: Record<string, string> };
+      return (PACKAGES[name] ?? [name.toLowerCase()]).flatMap((known) => dependencies[known] ?? []);
+    });
   }
   if (name === "Node.js") return [...(text.match(/(?<=")\d+\.\d+\.\d+(?=")/g) ?? [])];
   const outermost = text.includes("condaServer(") ? Object.values(CONDA_SERVERS) : [];

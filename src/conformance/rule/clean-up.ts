@@ -63,11 +63,13 @@ export const cleanUpScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "ssend_any",
-    contract: "With `any`, a message resumes a job that waits for other names.",
+    contract: "With `any`, a message makes a job that waits for other names due within a second.",
     async run(t) {
       const id = await suspended(t);
       same(await t.act("SSEND", [id, "other", "", "", "any"]), "sent", "the reply");
-      same(await t.members("pending"), [id], "the queue");
+      const message = await journalOf(t, id, "m:1");
+      const delay = ((await t.score("schedule", id)) ?? 0) - Number.parseInt(String(message), 10);
+      same(delay >= 1000 && delay < 2000, true, "whether it is due a second after the message");
     },
   },
 ];

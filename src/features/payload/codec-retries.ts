@@ -15,13 +15,13 @@ const DELAYS_MS = [50, 250, 1000, 3000];
 export async function withCodecRetries<Value>(
   clock: Clock,
   convert: () => Value | Promise<Value>,
-  onDelay?: (ms: number) => void,
+  { onDelay, isRetried = mayPass }: { onDelay?: (ms: number) => void; isRetried?: (error: unknown) => boolean } = {},
 ): Promise<Value> {
   for (const delayMs of DELAYS_MS) {
     try {
       return await convert();
     } catch (error) {
-      if (!mayPass(error)) throw error;
+      if (!isRetried(error)) throw error;
     }
     onDelay?.(delayMs);
     await new Promise<void>((resolve) => clock.after(delayMs, resolve));
@@ -31,5 +31,10 @@ export async function withCodecRetries<Value>(
 
 /** Whether an application's own codec or layer threw. The built-in ones fail the same way every time. */
 function mayPass(error: unknown): boolean {
-  return !isEchoMQError(error) || (error.code === "invalid_payload" && "codec" in error.details);
+  return !isEchoMQError(error) || isCodecError(error);
+}
+
+/** Whether an error wraps what an application's own codec threw. */
+export function isCodecError(error: unknown): boolean {
+  return isEchoMQError(error, "invalid_payload") && "codec" in error.details;
 }

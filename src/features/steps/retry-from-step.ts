@@ -42,9 +42,10 @@ async function assertFitsCleanUp(engine: Engine, job: JobPlace, wantsCleanUp: bo
     throw new EchoMQError("invalid_option", `Job ${job.id} has no failed clean-up. Retry it without cleanUp.`);
   }
   if (wantsCleanUp || !hasFailed) return;
-  // Without undos, the step that failed is the clean-up step, and a plain retry repeats that.
   const read = await new StepCommands(engine, job).read();
-  if (read === "gone" || ![...read.journal.entries.values()].some(mayNeedUndo)) return;
+  if (read === "gone") return;
+  // Without undos, the step that failed is the clean-up step, and a plain retry repeats that.
+  if (read.journal.fields.has("w:unclean") && ![...read.journal.entries.values()].some(mayNeedUndo)) return;
   const message = `The clean-up of job ${job.id} failed. Retry with { cleanUp: true } to repeat it, or with fromStep to run the job again.`;
   throw new EchoMQError("clean_up_failed", message, { details: { id: job.id } });
 }

@@ -11,6 +11,7 @@ import {
   entryChange,
   type Journal,
   lastOrderOf,
+  publicName,
   type StepEntry,
   type StepState,
 } from "./journal.ts";

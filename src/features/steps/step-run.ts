@@ -35,6 +35,14 @@ import type { BeginStep } from "./step-trace.ts";
 import { Undos } from "./undos.ts";
 import { WaitingSteps } from "./waiting-steps.ts";
 
+/** The wait for every child of a job that is ending. */
+const ALL_CHILDREN: StepRequest & { kind: "children" } = {
+  kind: "children",
+  deadline: undefined,
+  add: undefined,
+  park: () => Promise.resolve(),
+};
+
 /** How many steps of a lost branch throw. Later ones never settle, which ends a loop that swallows errors. */
 const THROWS_MAX = 100;
 
@@ -312,8 +320,7 @@ export class StepRun {
     };
     const stopOwnChildren = async (): Promise<void> => {
       if (!(await host.cancelChildren(undefined, this.#cancel.reason ?? "the job is ending"))) return;
-      const request = { kind: "children", deadline: undefined, add: undefined, park: () => Promise.resolve() } as const;
-      await this.callInternal("clean-up", request, this.root).catch(() => {});
+      await this.callInternal("clean-up", ALL_CHILDREN, this.root).catch(() => {});
     };
     return {
       stopOwnChildren,
@@ -400,6 +407,10 @@ export class StepRun {
       if (lostTo === undefined && this.#cancel.reason !== undefined) {
         this.#cancel.order ??= order;
         this.#source.onCancel(this.#cancel.error);
+      }
+      // The job is ending for another reason, which its handler must not take for a cancellation.
+      if (lostTo === undefined && this.#cancel.reason === undefined && call.request !== ALL_CHILDREN) {
+        return this.#noteChange();
       }
       return this.#reject(call, lostTo === undefined ? this.#cancel.error : lostRace(lostTo));
     }

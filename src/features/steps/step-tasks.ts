@@ -8,6 +8,7 @@ import { captureContext } from "../../core/engine/context-ports.ts";
 import type { Ports } from "../../core/engine/ports.ts";
 import { within } from "../../core/support/with-deadline.ts";
 import { type EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { isCodecError, withCodecRetries } from "../payload/codec-retries.ts";
 import { type Change, publicName, type StepEntry } from "./journal.ts";
 import { RunningStep } from "./running-step.ts";
 import { judgeAttempt } from "./step-attempt.ts";
@@ -241,16 +242,19 @@ export class StepTasks {
   }
 
   async #addChild(call: StepCall, { job, deadline }: CallRequest): Promise<void> {
-    const { host, ledger } = this.#owner;
+    const { host, ledger, ports } = this.#owner;
     call.entry = { ...call.entry, shielded: call.scope.isShielded || undefined };
     if (needsUndoMark(call) && !(await this.#markUndo(call))) return;
     try {
-      const child = await host.addChild(call.name, call.entry, job);
+      const add = () => host.addChild(call.name, call.entry, job);
+      const child = await withCodecRetries(ports.clock, add, { isRetried: isCodecError });
       ledger.hasStarted = true;
       call.entry = { ...call.entry, failures: undefined, child };
     } catch (error) {
       if (isInterruption(error) || isEchoMQError(error, "lease_lost") || isEchoMQError(error, "job_timeout"))
         throw error;
+      // An earlier run may have added the child, so the step cannot count as having done nothing.
+      if (call.entry.child !== undefined && isCodecError(error)) throw error;
       return await this.record(call, this.#failed(call.entry, error));
     }
     this.watchChildren(call, call.entry.dueAt === undefined ? deadline : undefined);

@@ -58,6 +58,6 @@ export class StepValues {
       const message = `The codec did not reply within the job's timeout of ${timeoutMs} ms`;
       throw new EchoMQError("job_timeout", message, { details: { timeoutMs } });
     };
-    return withCodecRetries(clock, bounded, allow);
+    return withCodecRetries(clock, bounded, { onDelay: allow });
   }
 }

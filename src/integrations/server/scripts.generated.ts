@@ -108,7 +108,7 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["dcfb62b466bf0dcc8e2a6ab0572678b86f3eb87d", "SRESUME"],
   ["082a4f1c84ef7cf15483c33802bdf417b8938cbb", "SREWIND"],
   ["fe9c35eeedf2edda9c7adbaf8ed2fcb191c9120e", "SSAVE"],
-  ["3b02366f4b5aace1c9b2a8be0daa9b8bf860511f", "SSEND"],
+  ["9361f3a423300028198815cb829c4426c08ac1d2", "SSEND"],
   ["2e0de6cb78137a2eb98b314450865caa1e5dad0c", "SAPPEND"],
   ["28d934cf570f0c2e2bae3f6eff01f7caf26a30a2", "SLEAVE"],
 ]);

@@ -1,7 +1,7 @@
 /**
  * `SSEND`: buffers a message for an unfinished job, and resumes the job if it waits for that name.
  *
- * With `any`, it resumes a suspended job whatever that waited for, because new code may wait for other names.
+ * With `any`, a job that waits for something else resumes within a second, because new code may wait for other names.
  *
  * A full server accepts the message that a suspended job waits for, since only finished jobs free memory. That is one
  * message for each suspension.
@@ -9,14 +9,13 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSsend } from "../check/steps/ssend.generated.ts";
-import { resumeSteps } from "../logic/steps/resume.ts";
+import { resumeSoon, resumeSteps } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { notifyWorkers } from "../store/events.ts";
 import { allowAtMaxmemory, readFields, wholeOr, writeField } from "../store/job.ts";
 import {
   createJournal,
   hasMessageKey,
-  hasStarted,
   MESSAGE_BYTES_MAX,
   MESSAGES_MAX,
   ONLY_MESSAGES,
@@ -64,8 +63,7 @@ export function ssend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const open = isOpen(s, base);
   const awaits = journal[AWAITS];
   const isAwaited = awaits !== false && `\0${awaits}\0`.indexOf(`\0${args[1]}\0`) >= 0;
-  const resumes = isAwaited || (args.length > 4 && state === "scheduled" && hasStarted(fields[STEPS]));
-  if (resumes) readPlace(s, base, fields[LANE]);
+  if (isAwaited) readPlace(s, base, fields[LANE]);
   if (state === "active") notifyWorkers(s, base, "m", args[0]);
   if (isAwaited && state === "scheduled") allowAtMaxmemory(s, row);
   if (isFirst) {
@@ -88,6 +86,7 @@ export function ssend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     s.text(version),
   ]);
   if (key !== "") rememberMessageKey(s, row, key, number);
-  if (resumes) resumeSteps(s, base, args[0], open);
+  if (isAwaited) resumeSteps(s, base, args[0], open);
+  else if (args.length > 4 && state === "scheduled") resumeSoon(s, base, args[0]);
   return "sent";
 }

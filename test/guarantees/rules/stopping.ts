@@ -27,7 +27,9 @@ export function* workersSurviveTrouble(facts: Facts): Iterable<string> {
 export function* cancellationIsImmediate(facts: Facts): Iterable<string> {
   for (const { id = "", result, begin, end } of facts.callsTo("cancel")) {
     for (const run of facts.runsOf(id)) {
-      const lateMs = run.stop.at - end.at;
+      // A replay first returns its stored results, so that the cancellation is thrown where the job was.
+      const replayed = run.token > 1 ? facts.eventsOf("step value").filter((event) => event.run === run.run) : [];
+      const lateMs = run.stop.at - Math.max(end.at, ...replayed.map(({ at }) => at));
       // The cancellation itself resumes a job with steps, which replays up to its pending step.
       const isResumed =
         facts.jobs.get(run.label)?.workflow !== undefined && run.token > 1 && run.start.order > begin.order;

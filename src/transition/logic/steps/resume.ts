@@ -10,8 +10,8 @@ import { readFields } from "../../store/job.ts";
 import { advanceVersion, isSuspended, noteChildEnd } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
 import { readPlace } from "../../store/ready.ts";
-import { unscheduleJob } from "../../store/schedule.ts";
-import { wakeIfClaimable } from "../../store/wake.ts";
+import { readDueTime, scheduleJob, unscheduleJob } from "../../store/schedule.ts";
+import { wakeIfClaimable, wakeIfFirstDue } from "../../store/wake.ts";
 import { promoteJob } from "../claim/promote-due.ts";
 
 /** Positions in the fields that `promoteJob` takes. */
@@ -21,6 +21,8 @@ const LANE = 1;
 /** Positions in the fields that show a suspension. */
 const ATTEMPTS = 1;
 const STEPS = 2;
+
+const SOON_MS = 1000;
 
 /** Makes a job ready that is scheduled or waits for children. With `open`, wakes a worker. @cold */
 export function resumeNow(s: Server, base: Bytes, id: Bytes, open: boolean): void {
@@ -36,6 +38,16 @@ export function resumeNow(s: Server, base: Bytes, id: Bytes, open: boolean): voi
 export function resumeSteps(s: Server, base: Bytes, id: Bytes, open: boolean): void {
   const fields = readFields(s, jobKey(base, id), ["state", "attempts", "steps"]);
   if (fields[STATE] === "scheduled" && isSuspended(fields[STEPS], fields[ATTEMPTS])) resumeNow(s, base, id, open);
+}
+
+/** Makes a job that is suspended at a step due within a second. Until then it can be promoted as before. @cold */
+export function resumeSoon(s: Server, base: Bytes, id: Bytes): void {
+  const fields = readFields(s, jobKey(base, id), ["state", "attempts", "steps"]);
+  const due = readDueTime(s, base, id);
+  const soon = s.now() + SOON_MS;
+  if (due === false || !isSuspended(fields[STEPS], fields[ATTEMPTS]) || s.num(due) <= soon) return;
+  scheduleJob(s, base, id, soon);
+  wakeIfFirstDue(s, base, id);
 }
 
 /** Records that some children of a job with steps have just finished, and resumes the job. @cold */

@@ -98,6 +98,19 @@ describe("outside steps", () => {
     expect(await result(await started())).toBe("done");
   });
 
+  it("a passing failure to encode a call's data is retried", async () => {
+    let failures = 2;
+    const options = {
+      codec: slowCodec((value) => value === "order" && failures-- > 0 && Promise.reject(new Error("down"))),
+    };
+    const { started, result } = timedWorld(
+      "5s",
+      { flow: (_, { step }) => step.call("pay", { queueName: "q", name: "pay", data: "order" }), pay: () => "paid" },
+      { worker: options, queue: options },
+    );
+    expect(await result(await started())).toBe("paid");
+  });
+
   it("a stalled encode ends at the timeout, and the job does not run again", async () => {
     const options = { codec: slowCodec((value) => value === "done" && never()) };
     const { started, finished } = timedWorld("2s", () => "done", { worker: options, queue: options });

@@ -207,6 +207,23 @@ describe("new code", () => {
     expect([job.cleanUp, job.lastError]).toEqual(["failed", expect.stringContaining("no longer declares")]);
   });
 
+  it("runs the other undos of a cancelled job if it has dropped one", async () => {
+    const { done, effect } = effectLog();
+    const version =
+      (release?: () => unknown): Handler =>
+      async (_, { step }) => {
+        await step.run("reserve", () => {}, { undo: release });
+        await step.run("charge", () => {}, { undo: effect("refund") });
+        await step.wait("paid");
+      };
+    const { queue, worker, start, started, finished } = timedWorld("5s", version(effect("release")));
+    const job = await started();
+    await worker.close();
+    await queue.cancel(job.id);
+    start(version());
+    expect([(await finished(job, "dead")).cleanUp, done]).toEqual(["failed", ["refund"]]);
+  });
+
   it("undoes a step that had ended before it got its undo", async () => {
     const refund = vi.fn();
     const version =
@@ -355,4 +372,31 @@ describe("a forced cancellation", () => {
     await queue.retry(job.id, { cleanUp: true });
     expect([await finished(job, "dead"), done]).toMatchObject([{ cleanUp: "done", deathReason: "cancelled" }, UNDONE]);
   });
+});
+
+it("a plain retry refuses a parent whose child failed its clean-up", async () => {
+  const { world, queue, started, finished } = timedWorld("5s", (_, { step }) =>
+    step.call("pay", { queueName: "c", name: "pay" }, { undo: () => {} }),
+  );
+  world.worker("c", async (_, { step }) => {
+    await step.run("charge", () => 1, { undo: failing("no refund"), attempts: 1 });
+    throw new UnrecoverableError("declined");
+  });
+  const job = await finished(await started(), "dead");
+  expect(job.cleanUp).toBe("failed");
+  await expect(queue.retry(job.id)).rejects.toMatchObject({ code: "clean_up_failed" });
+});
+
+it("a handler whose child fails the job sees no cancellation", async () => {
+  const codes: unknown[] = [];
+  const { done, handler } = order(({ children }) =>
+    children.run({ a: { queueName: "c", name: "a" } }).catch((error: { code?: string }) => {
+      codes.push(error.code);
+      throw error;
+    }),
+  );
+  const { world, started, finished } = timedWorld("5s", handler);
+  world.worker("c", failing("out of stock"), { attempts: 1 });
+  await finished(await started(), "dead");
+  expect([done, codes.includes("cancelled")]).toEqual([UNDONE, false]);
 });
