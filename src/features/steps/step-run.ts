@@ -15,7 +15,7 @@ import { ParkedError } from "../retry/control-error.ts";
 import { Cancellation } from "./cancellation.ts";
 import { Conditions } from "./conditions.ts";
 import { FailureCauses } from "./failure-causes.ts";
-import { endJob, resumeCleanUp } from "./job-ending.ts";
+import { CLEAN_UP_MS_DEFAULT, endJob, resumeCleanUp } from "./job-ending.ts";
 import { counterOf, endedByCancel, internalName, publicName, type StepEntry } from "./journal.ts";
 import { OpenSteps } from "./open-steps.ts";
 import { ReplayPosition } from "./replay-position.ts";
@@ -45,6 +45,9 @@ const ALL_CHILDREN: StepRequest & { kind: "children" } = {
 
 /** How many steps of a lost branch throw. Later ones never settle, which ends a loop that swallows errors. */
 const THROWS_MAX = 100;
+
+/** How long a handler that has failed waits for a parallel branch's call other than a step. */
+const SIDE_CALL_MS_MAX = 5000;
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -316,7 +319,16 @@ export class StepRun {
       // A replay that stopped short of its last outcome must not deliver it after all.
       if (state.phase === "collecting") this.#outcomes.keepOnly(({ entry }) => entry.kind === "undo");
       Object.assign(state, { phase, endCauses: this.#causes.chain() });
-      await conditions.until(() => isQuiet() && (phase === "undoing" || this.root.shields === 0));
+      const isSettled = () => isQuiet() && (phase === "undoing" || this.root.shields === 0);
+      const limitMs = this.#cancel.reason === undefined ? SIDE_CALL_MS_MAX : CLEAN_UP_MS_DEFAULT;
+      await conditions.until(isSettled);
+      if (phase === "undoing") return;
+      // A parallel `catch` block may await `job.log` or a `Limiter` before its next step.
+      while (this.#sideCalls > 0) {
+        const isInTime = await conditions.until(() => this.#sideCalls === 0, limitMs);
+        await conditions.until(isSettled);
+        if (!isInTime) return;
+      }
     };
     const stopOwnChildren = async (): Promise<void> => {
       if (!(await host.cancelChildren(undefined, this.#cancel.reason ?? "the job is ending"))) return;

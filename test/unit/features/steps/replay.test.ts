@@ -164,3 +164,15 @@ describe("with a codec", () => {
     expect(await result(job)).toEqual(["step_failed", "step_failed", "good"]);
   });
 });
+
+it("a replay does not repeat a log line between the last step and children.run", async () => {
+  const { world, queue, started, finished } = timedWorld("5s", async (job, { step, children }) => {
+    await step.run("load", () => 1);
+    await job.log("loaded");
+    await children.run({ a: { queueName: "c", name: "a" } });
+  });
+  const job = await started();
+  world.worker("c", () => 1);
+  await finished(job);
+  expect(await queue.getLogs(job.id)).toEqual(["loaded"]);
+});

@@ -1,7 +1,14 @@
 /** Declared clean-up: `undo`, `step.shield` and a forced cancellation. */
 
 import { describe, expect, it, vi } from "vitest";
-import { type Context, type Handler, type Step, type UndoContext, UnrecoverableError } from "../../../../src/index.ts";
+import {
+  type Context,
+  type Handler,
+  Limiter,
+  type Step,
+  type UndoContext,
+  UnrecoverableError,
+} from "../../../../src/index.ts";
 import { effectLog, failing, stepWorld, timedWorld, untilAborted } from "./step-world.ts";
 
 /** An order that is reserved and charged, and then runs `rest`. */
@@ -399,4 +406,23 @@ it("a handler whose child fails the job sees no cancellation", async () => {
   world.worker("c", failing("out of stock"), { attempts: 1 });
   await finished(await started(), "dead");
   expect([done, codes.includes("cancelled")]).toEqual([UNDONE, false]);
+});
+
+it("a parallel catch block that waits for a limiter still runs its step after a cancellation", async () => {
+  const { done, effect } = effectLog();
+  const { world, queue, started, finished } = timedWorld("5s", (_, context) =>
+    Promise.all([
+      context.step.wait("paid"),
+      context.step.wait("shipped").catch(async (error) => {
+        for (const call of [1, 2]) await limiter.run(context, () => call);
+        await context.step.run("refund", effect("refund"));
+        throw error;
+      }),
+    ]),
+  );
+  const limiter = new Limiter("api", { connection: world.connection, rate: { max: 1, duration: "500ms" } });
+  const job = await started();
+  await queue.cancel(job.id);
+  await finished(job, "dead");
+  expect(done).toEqual(["refund"]);
 });
