@@ -11,7 +11,7 @@ import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { controlOf, RequeueError } from "../retry/control-error.ts";
-import { type Change, publicName } from "./journal.ts";
+import { type Change, counterOf, publicName } from "./journal.ts";
 import { reopenCaught } from "./retry-changes.ts";
 import type { RunParts } from "./run-parts.ts";
 import type { Ending } from "./running-step.ts";
@@ -37,10 +37,9 @@ export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
   const error = "error" in ending ? ending.error : cancel.error;
   const final = finalStepError(error);
   const escaped = final?.code === "step_failed" ? String(final.details["step"]) : undefined;
+  const stuckAt = cancel.reason === undefined ? failureToReopen(run, escaped) : undefined;
+  if (stuckAt !== undefined) return await runAgain(run, reopenCaught(ledger.journal, stuckAt));
   if (escaped !== undefined) await tasks.save([ledger.mark("escaped", bytesOf(escaped))]);
-  else if (ledger.journal.fields.has("w:reopen") && cancel.reason === undefined && !state.position.ahead.hasOutcome) {
-    return await runAgain(run, reopenCaught(ledger.journal, Math.max(...state.endCauses)));
-  }
   const isCancel = cancel.reason !== undefined && findError(error, ["cancelled"]) !== undefined;
   if (!isCancel && !isFinal(error) && !opened.isLastAttempt) return { error };
   if (cancel.reason === undefined) return hasUndos(run) ? await beginCleanUp(run, error, errorBytes(error)) : { error };
@@ -78,6 +77,20 @@ export async function resumeCleanUp(run: RunParts, handlerEnding: () => Ending |
     text,
     "error" in ending ? ending.error : undefined,
   );
+}
+
+/**
+ * The `order` of the caught failure to reopen, if a retried job has got no further: its handler has thrown an error of
+ * its own again, or a failure from before the retry that a parallel branch was still handling then.
+ */
+function failureToReopen({ ledger: { journal }, state }: RunParts, escaped: string | undefined): number | undefined {
+  if (escaped === undefined) {
+    return journal.fields.has("w:reopen") && !state.position.ahead.hasOutcome
+      ? Math.max(...state.endCauses)
+      : undefined;
+  }
+  const order = journal.entries.get(escaped)?.order;
+  return order !== undefined && order <= counterOf(journal, "w:caught") ? order : undefined;
 }
 
 async function beginCleanUp(run: RunParts, error: unknown, text: Bytes): Promise<Ending> {

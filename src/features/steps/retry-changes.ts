@@ -39,6 +39,7 @@ const MARKS = [
   "w:failed",
   "w:unclean",
   "w:reopen",
+  "w:caught",
 ];
 const CANCEL_MARKS = ["cancelled", "w:moved"];
 
@@ -74,7 +75,22 @@ export function reopenCaught(journal: Journal, cause: number): Change[][] {
   const caught = failures.filter(([, { order = 0 }]) => order > calledAfter);
   const first = caught.reduce((order, [, entry]) => Math.min(order, entry.order ?? NEVER), NEVER);
   const updates: Updates = new Map(caught.map(([name, entry]) => [name, reopened(entry)]));
-  return apply(journal, updates, [["w:reopen", ""]], first);
+  const left = journal.fields.has("w:caught") ? lastCaughtOrder(journal, updates) : "";
+  return apply(
+    journal,
+    updates,
+    [
+      ["w:reopen", ""],
+      ["w:caught", left],
+    ],
+    first,
+  );
+}
+
+/** The `order` of the latest failure that `updates` leave in place, or empty text if there is none. */
+function lastCaughtOrder({ entries }: Journal, updates: Updates): string {
+  const left = [...entries].filter(([name, entry]) => isFailure(entry) && !updates.has(name));
+  return String(left.reduce((last, [, { order = 0 }]) => Math.max(last, order), 0) || "");
 }
 
 /** Whether a clean-up has begun and not succeeded. */
@@ -114,9 +130,13 @@ function retryForward(journal: Journal, target: StepEntry | undefined): Change[]
   for (const [name, entry] of entries) {
     if (entry.kind === "undo" && entry.state !== "completed") updates.set(name, undefined);
   }
-  const isCaught = ([name, entry]: [string, StepEntry]) => isFailure(entry) && !updates.has(name);
-  const isOwnError = escapedOf(journal) === undefined && target === undefined && !journal.fields.has("was_cancelled");
-  const marks: Change[] = isOwnError && [...entries].some(isCaught) ? [["w:reopen", "1"]] : [];
+  const caught = lastCaughtOrder(journal, updates);
+  const marks: Change[] = [];
+  if (caught !== "" && target === undefined && !journal.fields.has("was_cancelled")) {
+    if (escapedOf(journal) === undefined) marks.push(["w:reopen", "1"]);
+    // No bulk retry gets here after a possible rollback, so only a single retry reopens a second failure.
+    else if (mayHaveRolledBack(journal)) marks.push(["w:caught", caught]);
+  }
   return apply(journal, updates, [...cleared(CANCEL_MARKS), ...marks], first);
 }
 

@@ -49,6 +49,9 @@ const THROWS_MAX = 100;
 /** How long a handler that has failed waits for a parallel branch's call other than a step. */
 const SIDE_CALL_MS_MAX = 5000;
 
+/** How often one outcome waits for log lines, so that a loop that logs cannot hold it back for ever. */
+const REPORT_WAITS_MAX = 100;
+
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** Dependencies of {@link StepRun}. */
@@ -84,6 +87,9 @@ export class StepRun {
   #hasLosers = false;
   /** Calls of the handler, other than steps, that keep the job from being suspended. */
   #sideCalls = 0;
+  /** Log lines and progress being written outside steps, and how often the next outcome has waited for them. */
+  #reports = 0;
+  #reportWaits = 0;
   #mustYield = true;
   #driver: StepDriver | undefined;
   #handlerEnding: Ending | undefined;
@@ -199,6 +205,20 @@ export class StepRun {
     } finally {
       this.#sideCalls -= 1;
       this.#noteChange();
+    }
+  }
+
+  /**
+   * Like {@link StepRun.during}, for a log line or progress. A replay skips those, so the next outcome waits for them.
+   * Otherwise it could overtake a branch that wins the replay.
+   */
+  async report<Result>(call: Promise<Result>): Promise<Result> {
+    const count = Number(RunningStep.enclosing(this) === undefined);
+    this.#reports += count;
+    try {
+      return await this.during(call);
+    } finally {
+      this.#reports -= count;
     }
   }
 
@@ -379,6 +399,7 @@ export class StepRun {
     if (parts.conditions.check()) return this.#noteChange();
     const next = this.#outcomes.first;
     if (next === undefined) return await driver.advance(this.#hasLosers);
+    if (this.#reports > 0 && this.#reportWaits++ < REPORT_WAITS_MAX) return await this.#idle(NEVER);
     await (driver.mustCatchUp(next) ? driver.letCatchUp() : this.#deliver(parts, next));
   }
 
@@ -406,6 +427,7 @@ export class StepRun {
 
   async #deliver({ state, ledger, tasks, undos }: RunParts, call: StepCall): Promise<void> {
     this.#outcomes.take();
+    this.#reportWaits = 0;
     const { name, entry } = call;
     const { message, lostTo, order = 0 } = entry;
     const isValue = entry.state === "completed";

@@ -426,3 +426,23 @@ it("a parallel catch block that waits for a limiter still runs its step after a 
   await finished(job, "dead");
   expect(done).toEqual(["refund"]);
 });
+
+it("one retry reopens the failures of two parallel branches that each cleaned up by hand", async () => {
+  let isDown = true;
+  const { queue, started, finished } = timedWorld("10s", (_, { step }) =>
+    Promise.all(
+      [1, 2].map((seconds) =>
+        step
+          .run(`book-${seconds}`, () => (isDown ? failing("down")() : seconds), { attempts: 1 })
+          .catch(async (error) => {
+            await step.sleep(`release-${seconds}`, (3 - seconds) * 1000);
+            throw error;
+          }),
+      ),
+    ),
+  );
+  const job = await finished(await started(), "dead");
+  isDown = false;
+  await queue.retry(job.id);
+  expect((await finished(job)).returnValue).toEqual([1, 2]);
+});
