@@ -75,13 +75,12 @@ export function reopenCaught(journal: Journal, cause: number): Change[][] {
   const caught = failures.filter(([, { order = 0 }]) => order > calledAfter);
   const first = caught.reduce((order, [, entry]) => Math.min(order, entry.order ?? NEVER), NEVER);
   const updates: Updates = new Map(caught.map(([name, entry]) => [name, reopened(entry)]));
-  const left = journal.fields.has("w:caught") ? lastCaughtOrder(journal, updates) : "";
   return apply(
     journal,
     updates,
     [
       ["w:reopen", ""],
-      ["w:caught", left],
+      ["w:caught", lastCaughtOrder(journal, updates)],
     ],
     first,
   );
