@@ -151,6 +151,12 @@ export class StepRun {
       startedAt: 0,
       lostTo,
       branch: scope.branch,
+      // Later copies set these. V8 copies an object much faster if no property is added to the copy.
+      epoch: undefined,
+      limiter: undefined,
+      result: undefined,
+      order: undefined,
+      finishedAt: undefined,
     };
     this.#names.add(name);
     let settle!: Pick<StepCall, "resolve" | "reject">;
@@ -160,8 +166,10 @@ export class StepRun {
       },
       () => this.#parts?.open.revive(call) === true && this.#noteActivity(),
     );
-    const origin = { scope, cause: this.#causes.current, inContext: captureContext() };
-    const call: StepCall = { name, request, entry, isStored: false, outcome, ...origin, ...settle };
+    const { resolve, reject } = settle;
+    const cause = this.#causes.current;
+    const inContext = captureContext();
+    const call: StepCall = { name, request, entry, isStored: false, outcome, scope, cause, inContext, resolve, reject };
     this.#called.push(call);
     scope.count("steps", 1);
     this.#noteActivity();
@@ -497,14 +505,11 @@ export class StepRun {
   #finish(ending: Ending): void {
     this.#stop ??= ending;
     const error = "error" in ending ? ending.error : undefined;
-    const isStop = isEchoMQError(error) && error.code !== "step_failed";
-    const unwanted = new EchoMQError("cancelled", "The handler ended without waiting for this step");
-    const reason = isStop
-      ? error
-      : error === undefined
-        ? unwanted
-        : new EchoMQError("closing", "The job is being requeued");
-    this.#parts?.tasks.abortRunning(() => reason);
+    this.#parts?.tasks.abortRunning(() => {
+      if (isEchoMQError(error) && error.code !== "step_failed") return error;
+      if (error === undefined) return new EchoMQError("cancelled", "The handler ended without waiting for this step");
+      return new EchoMQError("closing", "The job is being requeued");
+    });
     this.#wake?.();
   }
 

@@ -134,8 +134,15 @@ export class StepTasks {
     const { entry } = call;
     const name = publicName(call.name);
     const attempt = (entry.failed ?? 0) + 1;
-    const limits = { timeoutMs: request.timeoutMs ?? opened.timeoutMs, stopGraceMs: opened.stopGraceMs };
-    const step = new RunningStep({ owner: run, name, key: keyOf(id, call), attempt, clock: ports.clock, ...limits });
+    const step = new RunningStep({
+      owner: run,
+      name,
+      key: keyOf(id, call),
+      attempt,
+      clock: ports.clock,
+      timeoutMs: request.timeoutMs ?? opened.timeoutMs,
+      stopGraceMs: opened.stopGraceMs,
+    });
     const startedAt = waiting.now;
     waiting.noteWork();
     this.#running.set(call, step);
