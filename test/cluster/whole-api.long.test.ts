@@ -9,6 +9,7 @@ import { Cluster as IoValkeyCluster } from "iovalkey";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Jobs } from "../../src/features/command/job-commands.ts";
 import type { AddedJob, Job, StoredJob } from "../../src/features/job/job.ts";
+import { CONTEXT } from "../../src/features/queue/queue-context.ts";
 import { Queue, snooze, UnrecoverableError, Worker, type WorkerJob } from "../../src/index.ts";
 import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { RecordingLogger } from "../../src/integrations/testing/test-ports.ts";
@@ -26,7 +27,8 @@ import { until } from "../support/until.ts";
 const NAMES = Array.from({ length: 20 }, (_, at) => `queue-${at}`);
 
 /** The constructor and protected members, which users cannot call. */
-const HIDDEN: ReadonlySet<PropertyKey> = new Set([
+const HIDDEN: ReadonlySet<PropertyKey> = new Set<PropertyKey>([
+  CONTEXT,
   "constructor",
   "keepLogs",
   "keysOf",
