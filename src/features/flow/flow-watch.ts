@@ -88,8 +88,10 @@ export class FlowWatch extends PeriodicService {
   async #examineParent(id: string, isSuspect: boolean): Promise<number> {
     const { engine, queue: queueName } = this.#options;
     const { stranded, childCount } = await findStranded(engine, { id, queueName }, CHILDREN_PER_PARENT);
-    if (stranded.length > 0 && isSuspect && (await isAbandoned(engine, { id, queueName }))) {
-      await resolveStranded(engine, { id, queueName }, stranded);
+    // Failing an optional child would let the job run without it.
+    const required = stranded.filter(({ child }) => child.policy === "fail-parent");
+    if (required.length > 0 && isSuspect && (await isAbandoned(engine, { id, queueName }))) {
+      await resolveStranded(engine, { id, queueName }, required);
     } else if (stranded.length > 0 && isSuspect) {
       const message = `job ${id} ${describeStranded(stranded)}. Run echomq doctor --repair on this queue.`;
       this.#log.warn("stranded", message, { id });
