@@ -9,8 +9,8 @@ import { isEchoMQError } from "../../protocol/errors.ts";
 const DELAYS_MS = [50, 250, 1000, 3000];
 
 /**
- * Calls `convert` until it succeeds, its error is permanent, or the retries are used up. `onDelay` is told of each
- * wait.
+ * Calls `convert` until it succeeds, its error is permanent, or the retries are used up. `onDelay` is called before
+ * each wait.
  */
 export async function withCodecRetries<Value>(
   clock: Clock,

@@ -13,7 +13,7 @@ import type { StepCall } from "./step-call.ts";
 import type { CancelPlace } from "./step-commands.ts";
 import { cancelledError } from "./step-errors.ts";
 
-/** How many unknown steps a replay skips in search of a stored one. A loop could otherwise go on for ever. */
+/** How many unknown steps a replay skips in search of a stored one. A loop could otherwise go on forever. */
 export const SKIPS_MAX = 100;
 
 /** The cancellation of one run. */

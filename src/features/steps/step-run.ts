@@ -49,7 +49,7 @@ const THROWS_MAX = 100;
 /** How long a handler that has failed waits for a parallel branch's call other than a step. */
 const SIDE_CALL_MS_MAX = 5000;
 
-/** How often one outcome waits for log lines, so that a loop that logs cannot hold it back for ever. */
+/** How often one outcome waits for log lines, so that a loop that logs cannot hold it back forever. */
 const REPORT_WAITS_MAX = 100;
 
 const NEVER = Number.POSITIVE_INFINITY;

@@ -61,7 +61,7 @@ async function provenUntil({ source, marker }: BackendQueue, { onProgress }: Obs
   return digest.end() === marker.digest ? digest.newestAt : undefined;
 }
 
-/** Whether a parent or a scheduler from EchoMQ would wait for ever for a job that has finished already. */
+/** Whether a parent or a scheduler from EchoMQ would wait forever for a job that has finished already. */
 async function mustRunAgain(queue: BackendQueue, job: SourceJob): Promise<boolean> {
   const { id, repeatJobKey } = job.json;
   if (repeatJobKey === undefined) return isInFlow(job);

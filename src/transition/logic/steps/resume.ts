@@ -22,6 +22,7 @@ const LANE = 1;
 const ATTEMPTS = 1;
 const STEPS = 2;
 
+/** How long after a message that nothing waits for a suspended job resumes. */
 const SOON_MS = 1000;
 
 /** Makes a job ready that is scheduled or waits for children. With `open`, wakes a worker. @cold */
