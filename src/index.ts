@@ -286,14 +286,14 @@ export { EchoMQError, isEchoMQError } from "./protocol/errors.ts";
 export { createIdGenerator, type IdGenerator } from "./protocol/id-generator.ts";
 export type { StateAnswer as JobState } from "./protocol/registry.generated.ts";
 export { connect } from "./runtime/connection/connect.ts";
-export type { DurabilityOptions } from "./runtime/connection/durability-option.ts";
 export type {
   ConnectionInput,
   ConnectionOptions,
   ConnectOptions,
   Durable,
   EngineOptions,
-} from "./runtime/connection/engine-registry.ts";
+} from "./runtime/connection/connection-input.ts";
+export type { DurabilityOptions } from "./runtime/connection/durability-option.ts";
 export type { FileConnectionOptions } from "./runtime/connection/file-connection.ts";
 export {
   type Closable,

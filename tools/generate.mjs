@@ -14,7 +14,14 @@ import { loadList } from "./claim/read-list.mjs";
 import { checkFile } from "./spec/check.mjs";
 import { formatted } from "./spec/format.mjs";
 import { commandsPage, errorsPage, keysPage, recordPage } from "./spec/pages.mjs";
-import { commandTable, errorTable, registryTable, replyTable, transitionTable } from "./spec/tables.mjs";
+import {
+  commandTable,
+  derivedKeysTable,
+  errorTable,
+  registryTable,
+  replyTable,
+  transitionTable,
+} from "./spec/tables.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 
@@ -59,6 +66,7 @@ export type JobField = ${fields.map(({ name }) => `"${name}"`).join(" | ")};
 export async function generated(spec = readSpec()) {
   const files = new Map();
   files.set("src/protocol/verbs.generated.ts", commandTable(spec.commands));
+  files.set("src/protocol/derived-keys.generated.ts", derivedKeysTable(spec.commands));
   files.set("src/protocol/error-codes.generated.ts", errorTable(spec.errors));
   files.set("src/protocol/registry.generated.ts", registryTable(spec));
   files.set("src/protocol/version.generated.ts", versionModule());

@@ -1,6 +1,6 @@
 /** The `connection` option that every public class and function accepts. */
 
-import type { ConnectionInput } from "../runtime/connection/engine-registry.ts";
+import type { ConnectionInput } from "../runtime/connection/connection-input.ts";
 
 /** The connection option shared by {@link Queue} and {@link Worker}. */
 export interface Connected {

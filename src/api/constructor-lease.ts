@@ -2,7 +2,7 @@
 
 import type { EngineLease } from "../core/support/engine-lease.ts";
 import { connect } from "../runtime/connection/connect.ts";
-import type { ConnectOptions } from "../runtime/connection/engine-registry.ts";
+import type { ConnectOptions } from "../runtime/connection/connection-input.ts";
 import type { Connected } from "./connected.ts";
 
 /**

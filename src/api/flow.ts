@@ -7,7 +7,7 @@ import {
   FlowProducerCore,
   type FlowProducerOptions as FlowProducerCoreOptions,
 } from "../features/queue/flow-producer.ts";
-import type { Durable } from "../runtime/connection/engine-registry.ts";
+import type { Durable } from "../runtime/connection/connection-input.ts";
 import { publishFlow } from "../runtime/telemetry/node-diagnostics.ts";
 import type { Connected } from "./connected.ts";
 import { constructorLease } from "./constructor-lease.ts";

@@ -6,7 +6,7 @@ import type { JobOptions } from "../features/job/job-options.ts";
 import { QueueCore } from "../features/queue/queue.ts";
 import type { PayloadMap, QueueOptions as QueueCoreOptions } from "../features/queue/queue-options.ts";
 import type { AddedJobOf, BulkItem, NameWithOptionalData } from "../features/queue/queue-types.ts";
-import type { Durable } from "../runtime/connection/engine-registry.ts";
+import type { Durable } from "../runtime/connection/connection-input.ts";
 import { publishAdded, publishDrain, publishQueueAction } from "../runtime/telemetry/node-diagnostics.ts";
 import type { Connected } from "./connected.ts";
 import { constructorLease } from "./constructor-lease.ts";

@@ -12,7 +12,7 @@ import {
   importChunks,
 } from "../features/admin/transfer/import-queues.ts";
 import { connect } from "../runtime/connection/connect.ts";
-import type { ConnectionInput } from "../runtime/connection/engine-registry.ts";
+import type { ConnectionInput } from "../runtime/connection/connection-input.ts";
 import type { Connected } from "./connected.ts";
 
 /**

@@ -47,6 +47,13 @@ describe("a bundle for browsers", () => {
     expect([...new Set(packages)]).toEqual(["croner"]);
   });
 
+  it("leaves out the code that only Node.js can use", { timeout: 180_000 }, async () => {
+    const modules = (await chunks).flatMap((chunk) => Object.entries(chunk.modules));
+    const included = modules.filter(([, { renderedLength }]) => renderedLength > 0).map(([name]) => name);
+    const forNode = /dist\/(?:storage\/(?:valkey|embedded\/journal)|runtime\/sandbox|transition\/job\/(?:put|cycle)\.)/;
+    expect(included.filter((name) => forNode.test(name))).toEqual([]);
+  });
+
   it("reports its size", { timeout: 180_000 }, async () => {
     const all = await chunks;
     const bytes = all.reduce((sum, { code }) => sum + code.length, 0);

@@ -15,7 +15,7 @@ import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { RecordingLogger } from "../../src/integrations/testing/test-ports.ts";
 import { bytesOf } from "../../src/protocol/bytes.ts";
 import { slot } from "../../src/protocol/slot.ts";
-import type { ConnectionInput } from "../../src/runtime/connection/engine-registry.ts";
+import type { ConnectionInput } from "../../src/runtime/connection/connection-input.ts";
 import type { LibraryClient } from "../../src/storage/valkey/client-types.ts";
 import { newIds, operate, produce, read, work } from "../integration/connection/whole-api.ts";
 import { openEngine, recordingPorts } from "../integration/valkey/setup-engine.ts";

@@ -3,7 +3,7 @@
 import type { Redis as IoRedis, Cluster as IoRedisCluster } from "ioredis";
 import type { Redis as IoValkey, Cluster as IoValkeyCluster } from "iovalkey";
 import { expectTypeOf, test } from "vitest";
-import type { ConnectionInput } from "../../src/runtime/connection/engine-registry.ts";
+import type { ConnectionInput } from "../../src/runtime/connection/connection-input.ts";
 
 test("a standalone or cluster client of iovalkey or ioredis is a connection", () => {
   expectTypeOf<IoValkey>().toExtend<ConnectionInput>();

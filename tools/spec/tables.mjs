@@ -67,6 +67,25 @@ ${rows}
 `;
 }
 
+/** `src/protocol/derived-keys.generated.ts` */
+export function derivedKeysTable(commands) {
+  const rows = commands.map((command) => {
+    const fixed = commandRow(command).uses.filter((type) => !type.includes("<"));
+    return `  ${command.verb}: ${JSON.stringify(fixed)},`;
+  });
+  return `${HEADER}
+import type { Verb } from "./verbs.generated.ts";
+
+/**
+ * The keys with fixed names that each command may derive from its base key. This is all that the embedded engine needs
+ * of \`VERBS\`, which is too large for a browser bundle.
+ */
+export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
+${rows.join("\n")}
+};
+`;
+}
+
 function commandRow(command) {
   const fixed = command.args.map(argumentRow);
   const row = {

@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { normalizeConnection } from "../../runtime/connection/connection-forms.ts";
-import type { ConnectionOptions } from "../../runtime/connection/engine-registry.ts";
+import type { ConnectionOptions } from "../../runtime/connection/connection-input.ts";
 import { CliError } from "../cli-error.ts";
 import { readPemFile } from "../input/pem-file.ts";
 

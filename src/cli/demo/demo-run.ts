@@ -8,7 +8,7 @@
 import { type Context, Queue, RequeueError, UnrecoverableError, Worker, type WorkerJob } from "../../index.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
-import type { ConnectionOptions } from "../../runtime/connection/engine-registry.ts";
+import type { ConnectionOptions } from "../../runtime/connection/connection-input.ts";
 import { CliError } from "../cli-error.ts";
 import { firstReply } from "../connection/connect-timeout.ts";
 import type { Host } from "../host.ts";

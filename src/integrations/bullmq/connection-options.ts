@@ -2,7 +2,7 @@
 
 import { EchoMQError } from "../../protocol/errors.ts";
 import { normalizeConnection } from "../../runtime/connection/connection-forms.ts";
-import type { ConnectionInput } from "../../runtime/connection/engine-registry.ts";
+import type { ConnectionInput } from "../../runtime/connection/connection-input.ts";
 import { isFileConnection } from "../../runtime/connection/file-connection.ts";
 
 type Options = Readonly<Record<string, unknown>>;

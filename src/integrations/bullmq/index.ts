@@ -2,7 +2,7 @@
 
 import type { BackendFactory } from "bullmq";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
-import type { ConnectionInput } from "../../runtime/connection/engine-registry.ts";
+import type { ConnectionInput } from "../../runtime/connection/connection-input.ts";
 import { connectWithRealClock } from "../../runtime/connection/real-clock.ts";
 import { assembleBackend } from "./backend/echomq-backend.ts";
 import { warnOfOtherCopies, warnOfSelect } from "./bypass-warnings.ts";

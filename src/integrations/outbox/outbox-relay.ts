@@ -3,7 +3,7 @@
 import type { Connected } from "../../api/connected.ts";
 import { constructorLease } from "../../api/constructor-lease.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import type { Durable } from "../../runtime/connection/engine-registry.ts";
+import type { Durable } from "../../runtime/connection/connection-input.ts";
 import { RelayCore, type RelayOptions } from "./relay.ts";
 
 /** Options of {@link OutboxRelay}. */

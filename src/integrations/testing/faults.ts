@@ -11,7 +11,8 @@ import { releasedNames, renamedOption } from "../../core/support/renamed.ts";
 import { ERROR_CODES, type ErrorCode } from "../../protocol/error-codes.generated.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import { VERBS, type Verb } from "../../protocol/verbs.generated.ts";
+import type { Verb } from "../../protocol/verbs.generated.ts";
+import { TRANSITIONS } from "../../transition/transitions.generated.ts";
 
 /** How long a call waits during an outage, in ms. Matches the default `commandTimeoutMs`. */
 const OUTAGE_WAIT_MS_MAX = 5000;
@@ -160,7 +161,7 @@ export class Faults {
     const { times = 1, code = codeDefault } = options;
     const [command, optionName] = renamedOption(options, "command");
     assertWhole(times, "times", { min: 1, max: 1000 });
-    if (command !== undefined) assertOneOf(command, optionName, VERBS);
+    if (command !== undefined) assertOneOf(command, optionName, TRANSITIONS);
     assertOneOf(code, "code", ERROR_CODES);
     if (this.#armed.length === ARMED_MAX)
       throw new Error(`${ARMED_MAX} faults are already pending, which is the limit`);

@@ -8,7 +8,8 @@ import { processWide } from "../../protocol/package-copies.ts";
 import { truePath } from "../platform/canonical-path.ts";
 import { nodePorts } from "../platform/node-ports.ts";
 import { publishConnectionState } from "../telemetry/node-diagnostics.ts";
-import { type ConnectionInput, type ConnectOptions, EngineRegistry } from "./engine-registry.ts";
+import type { ConnectionInput, ConnectOptions } from "./connection-input.ts";
+import { EngineRegistry } from "./engine-registry.ts";
 import { warnOfUnprocessedAtExit } from "./unprocessed-warning.ts";
 
 /** The process-wide registry of one engine per distinct connection. Only {@link connect} uses it. */

@@ -1,138 +1,43 @@
 /**
- * Keeps one reference-counted engine per distinct connection, so that queues and workers share sockets and stores.
- *
- * The last release closes an engine. In-memory stores live until the process exits, so a reopened queue keeps its jobs.
+ * Finds the engine for a connection. In-memory stores live until the process exits, so a reopened queue keeps its jobs.
  */
 
-import type { Engine } from "../../core/engine/engine.ts";
-import type { Logger, Ports } from "../../core/engine/ports.ts";
+import type { Logger } from "../../core/engine/ports.ts";
 import { borrowed, type EngineLease } from "../../core/support/engine-lease.ts";
-import { assertKnownOptions, checkedLogger } from "../../core/support/option-check.ts";
-import { EchoMQError } from "../../protocol/errors.ts";
-import { WIRE_VERSION } from "../../protocol/wire-version.ts";
+import { checkedLogger } from "../../core/support/option-check.ts";
 import { EmbeddedEngine } from "../../storage/embedded/embedded-engine.ts";
-import type { FsyncMode } from "../../storage/embedded/journal/journal-start.ts";
-import type { CallerClient } from "../../storage/valkey/client-types.ts";
+import { normalizeConnection } from "./connection-forms.ts";
 import {
-  CONNECTION_OPTION_NAMES,
-  parseConnection,
-  type ValkeyConnectionOptions,
-} from "../../storage/valkey/connection.ts";
-import { definedOptions } from "../../storage/valkey/defined-options.ts";
-import type { Durability } from "../../storage/valkey/durability/requirement.ts";
-import { assertEngineOptions } from "../../storage/valkey/engine-options.ts";
-import { serverOf } from "../../storage/valkey/server-of.ts";
-import type { ValkeyEngineOptions } from "../../storage/valkey/valkey-engine.ts";
-import type { FileEngineOptions } from "../platform/node-file-engine.ts";
-import { type IoredisOptions, normalizeConnection } from "./connection-forms.ts";
-import { DeferredEngine } from "./deferred-engine.ts";
-import { type DurabilityOptions, parseDurability, unsupportedDurability } from "./durability-option.ts";
-import { type FileConnectionOptions, isFileConnection, parseFileConnection } from "./file-connection.ts";
-import { SharedLogger } from "./shared-logger.ts";
-
-/** Server engine options other than the address. */
-export type EngineOptions = Pick<
-  ValkeyEngineOptions,
-  "wireVersion" | "isReadonly" | "offline" | "commandTimeoutMs" | "maxPending" | "native"
->;
-
-/** The `durability` option of a connection, a queue or a flow producer. */
-export interface Durable {
-  /** Makes adds resolve only once they are replicated or on disk. Default: once the primary has them in memory. */
-  readonly durability?: DurabilityOptions | undefined;
-}
-
-/** The options of one user of a connection. */
-export interface ConnectOptions extends Durable {
-  /** Receives the connection's log. It goes to stderr while no user of the connection has a logger. */
-  readonly logger?: Logger | undefined;
-}
-
-/** A connection as an options object. */
-export type ConnectionOptions = ValkeyConnectionOptions &
-  IoredisOptions &
-  Durable & {
-    readonly [Name in keyof EngineOptions]?: EngineOptions[Name] | undefined;
-  };
-
-/**
- * Where a queue or worker connects to:
- *
- * - `memory:` or `memory:name`: an in-process store.
- * - `file:` and a folder: a persistent store.
- * - `valkey://`, `valkeys://`, `redis://`, `rediss://` or `unix:`: a server.
- * - `valkey-cluster://` or `valkey-sentinel://`: a cluster, or a primary managed by Sentinel.
- * - An equivalent options object.
- * - An existing iovalkey or ioredis client, or an engine such as a test's. EchoMQ never closes these.
- */
-export type ConnectionInput = string | UrlObject | ConnectionOptions | FileConnectionOptions | CallerClient | Engine;
-
-/** A `URL`, described by shape so that the declarations compile without DOM or Node.js types. */
-interface UrlObject {
-  readonly href: string;
-  readonly protocol: string;
-  toJSON(): string;
-}
+  type ConnectionInput,
+  type ConnectionOptions,
+  type ConnectOptions,
+  type Durable,
+  isClient,
+  isEngine,
+  type UrlObject,
+} from "./connection-input.ts";
+import { parseDurability, unsupportedDurability } from "./durability-option.ts";
+import { type FileConnectionOptions, isFileConnection } from "./file-connection.ts";
+import { SharedEngines, type SharedEnginesOptions } from "./shared-engines.ts";
 
 /** The registry's dependencies. */
-export interface EngineRegistryOptions {
-  readonly ports: Ports;
+export interface EngineRegistryOptions extends SharedEnginesOptions {
   /** Environment variables: `ECHOMQ_URL` and `NODE_ENV` are read. */
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Loads and creates a server engine. */
-  readonly openServer: (options: ValkeyEngineOptions) => Promise<Engine>;
-  /** Returns a folder's canonical path. Throws on platforms without a file system. */
-  readonly truePath: (path: string) => string;
-  /** Loads and opens a file engine. */
-  readonly openFolder: (options: FileEngineOptions) => Promise<Engine>;
   /** Called whenever the in-memory store is used because no connection was set. */
   readonly onDefaultStore?: (store: EmbeddedEngine, logger: Logger) => void;
-}
-
-const ENGINE_OPTIONS = ["wireVersion", "isReadonly", "offline", "commandTimeoutMs", "maxPending", "native"] as const;
-
-/** Known connection options, with hints for unsupported ones from other libraries. */
-const OPTION_TABLE = {
-  owner: "A connection",
-  known: [...CONNECTION_OPTION_NAMES, ...ENGINE_OPTIONS, "durability"],
-  foreign: {
-    hostname: "it is called host",
-    keyPrefix: "every key is emq:{queue}:…, with no prefix",
-    socket: "set host, port and tls directly on the connection",
-  },
-};
-
-interface Shared {
-  readonly engine: Engine;
-  readonly log: SharedLogger;
-  users: number;
-}
-
-/** Parsed {@link ConnectOptions}. */
-interface User {
-  readonly durability: Durability | undefined;
-  readonly logger: Logger | undefined;
-}
-
-/** An open folder store. */
-interface SharedFolder extends Shared {
-  readonly fsync: FsyncMode;
 }
 
 /** The engines of one process. */
 export class EngineRegistry {
   readonly #options: EngineRegistryOptions;
   readonly #stores = new Map<string, EmbeddedEngine>();
-  readonly #servers = new Map<string, Shared>();
-  readonly #folders = new Map<string, SharedFolder>();
-  /** Folders being closed. Reopening one waits for the close. */
-  readonly #closing = new Map<string, Promise<void>>();
-  readonly #opaque = new WeakMap<object, number>();
-  #opaqueCount = 0;
+  readonly #shared: SharedEngines;
   #hasWarned = false;
 
   constructor(options: EngineRegistryOptions) {
     this.#options = options;
+    this.#shared = new SharedEngines(options);
   }
 
   /**
@@ -149,7 +54,7 @@ export class EngineRegistry {
     const { durability: wanted = (given as Durable).durability } = options;
     const durability = parseDurability(wanted);
     const user = { durability, logger };
-    if (isFileConnection(given)) return this.#leaseFolder(given as string | FileConnectionOptions, user);
+    if (isFileConnection(given)) return this.#shared.leaseFolder(given as string | FileConnectionOptions, user);
     if (typeof given === "string") {
       if (durability === undefined) return borrowed(this.#store(given));
       throw unsupportedDurability("memory: has neither replicas nor a disk. Use file: or a server");
@@ -158,9 +63,7 @@ export class EngineRegistry {
       if (durability === undefined) return borrowed(given);
       throw unsupportedDurability("the engine is already open. Pass durability to connect() instead");
     }
-    if (isClient(given))
-      return this.#share([this.#numberOf(given), durability], { connection: given, durability }, logger);
-    return this.#leaseServer(given, user);
+    return this.#shared.leaseServer(given, user);
   }
 
   #default(logger: Logger): string {
@@ -183,143 +86,9 @@ export class EngineRegistry {
     this.#stores.set(url, store);
     return store;
   }
-
-  #leaseFolder(connection: string | FileConnectionOptions, { durability, logger }: User): EngineLease {
-    const { path, fsync } = parseFileConnection(connection, durability);
-    const folder = this.#options.truePath(path);
-    let shared = this.#folders.get(folder);
-    if (shared === undefined) {
-      shared = this.#openFolder(folder, fsync ?? "everysec");
-      this.#folders.set(folder, shared);
-    } else if (fsync !== undefined && fsync !== shared.fsync) {
-      throw new EchoMQError(
-        "invalid_option",
-        `${folder} is open in this process with fsync ${shared.fsync}, so it cannot be opened with ${fsync} as well: ` +
-          "use the same fsync mode for both",
-        { details: { option: "fsync" } },
-      );
-    }
-    return shareOf(shared, logger, (closed) => {
-      this.#folders.delete(folder);
-      this.#closing.set(folder, closed);
-      const forget = () => {
-        if (this.#closing.get(folder) === closed) this.#closing.delete(folder);
-      };
-      closed.then(forget, forget);
-    });
-  }
-
-  #openFolder(folder: string, fsync: FsyncMode): SharedFolder {
-    const { ports, openFolder } = this.#options;
-    const log = new SharedLogger(ports.logger);
-    const place = { kind: "embedded", ports: { ...ports, logger: log.forUsers }, wireVersion: WIRE_VERSION } as const;
-    const engine = new DeferredEngine(place, async () => {
-      // Any close error was already reported to the previous user.
-      await this.#closing.get(folder)?.catch(() => undefined);
-      return await openFolder({ ports: { ...ports, logger: log }, folder, fsync });
-    });
-    return { engine, log, fsync, users: 0 };
-  }
-
-  #leaseServer(connection: ConnectionOptions, { durability, logger }: User): EngineLease {
-    const [where, how] = splitConnection(connection);
-    // Validate now so that the constructor throws. The engine parses it again.
-    const parsed = parseConnection(where);
-    assertEngineOptions(how);
-    return this.#share([parsed, how, durability], { connection: where, ...how, durability }, logger);
-  }
-
-  #share(identity: readonly unknown[], options: Omit<ValkeyEngineOptions, "ports">, logger?: Logger): EngineLease {
-    const key = JSON.stringify(identity, (_, value: unknown) => this.#identity(value));
-    let shared = this.#servers.get(key);
-    if (shared === undefined) {
-      shared = this.#open(options);
-      this.#servers.set(key, shared);
-    }
-    return shareOf(shared, logger, () => this.#servers.delete(key));
-  }
-
-  /** Serialises a value for a registry key. Functions and opaque TLS objects are identified by number. */
-  #identity(value: unknown): unknown {
-    if (typeof value !== "function" && !isOpaque(value)) return value;
-    return `opaque ${this.#numberOf(value)}`;
-  }
-
-  #numberOf(value: object): number {
-    const number = this.#opaque.get(value) ?? ++this.#opaqueCount;
-    this.#opaque.set(value, number);
-    return number;
-  }
-
-  #open(options: Omit<ValkeyEngineOptions, "ports">): Shared {
-    const { ports, openServer } = this.#options;
-    const log = new SharedLogger(ports.logger);
-    const place = {
-      kind: "valkey",
-      ports: { ...ports, logger: log.forUsers },
-      wireVersion: options.wireVersion ?? WIRE_VERSION,
-      claimTimeoutMs: options.durability?.claims ? options.durability.timeoutMs : undefined,
-    } as const;
-    const engine = new DeferredEngine({ ...place, server: serverOf(options.connection) }, () =>
-      openServer({ ...options, ports: { ...ports, logger: log } }),
-    );
-    return { engine, log, users: 0 };
-  }
-}
-
-/** Adds a reference. The last release closes the engine. */
-function shareOf(shared: Shared, logger: Logger | undefined, forget: (closed: Promise<void>) => void): EngineLease {
-  shared.users++;
-  const removeLogger = shared.log.add(logger);
-  let released: Promise<void> | undefined;
-  const release = async () => {
-    shared.users--;
-    if (shared.users > 0) return removeLogger();
-    const closed = shared.engine.close();
-    forget(closed);
-    await closed;
-  };
-  return {
-    engine: shared.engine,
-    release: () => {
-      released ??= release();
-      return released;
-    },
-  };
-}
-
-/** Whether a value is a class instance that JSON may not capture, because it has no serialization of its own. */
-function isOpaque(value: unknown): value is object {
-  if (typeof value !== "object" || value === null || Array.isArray(value) || ArrayBuffer.isView(value)) return false;
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype !== Object.prototype && prototype !== null;
 }
 
 function normalized(connection: ConnectionInput): Exclude<ConnectionInput, UrlObject> {
   const given = connection as ConnectionOptions;
   return isEngine(given) || isClient(given) ? given : normalizeConnection(connection);
-}
-
-/** Separates address options from engine options. */
-export function splitConnection(connection: ConnectionOptions): [ValkeyConnectionOptions, EngineOptions] {
-  if (typeof connection !== "object" || connection === null || Array.isArray(connection)) return [connection, {}];
-  assertKnownOptions(definedOptions(connection), OPTION_TABLE);
-  const where: Record<string, unknown> = { ...connection };
-  delete where["durability"];
-  const how: Record<string, unknown> = {};
-  for (const name of ENGINE_OPTIONS) {
-    if (connection[name] !== undefined) how[name] = connection[name];
-    delete where[name];
-  }
-  return [where, how];
-}
-
-/** Whether the connection is already an engine. */
-function isEngine(connection: ConnectionOptions | CallerClient | Engine): connection is Engine {
-  return connection !== null && typeof (connection as Partial<Engine>).act === "function";
-}
-
-/** Whether the connection is a library client. */
-function isClient(connection: ConnectionOptions | CallerClient): connection is CallerClient {
-  return connection !== null && typeof (connection as Partial<CallerClient>).sendCommand === "function";
 }

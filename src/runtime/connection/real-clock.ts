@@ -6,7 +6,8 @@ import { truePath } from "../platform/canonical-path.ts";
 import { nodePorts } from "../platform/node-ports.ts";
 import { publishConnectionState } from "../telemetry/node-diagnostics.ts";
 import { connect } from "./connect.ts";
-import { type ConnectionInput, EngineRegistry } from "./engine-registry.ts";
+import type { ConnectionInput } from "./connection-input.ts";
+import { EngineRegistry } from "./engine-registry.ts";
 import { isFileConnection } from "./file-connection.ts";
 
 // Captured on import, before a test replaces the globals.

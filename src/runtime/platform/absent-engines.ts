@@ -1,5 +1,5 @@
 /**
- * Browser replacements for the server engine, file engine and sandbox pool, selected by `browser` in `package.json`.
+ * Browser replacements for the server engine and the file engine, selected by `browser` in `package.json`.
  * They keep client libraries and Node.js modules out of bundles, and throw when used.
  */
 
@@ -16,9 +16,4 @@ export function ValkeyEngine(): never {
 /** Replaces the file engine. */
 export function openFileEngine(): never {
   throw new EchoMQError("unsupported", "A browser has no folders: use memory:, and persist important data elsewhere");
-}
-
-/** Replaces the sandbox pool, which is created with `new`. */
-export function SandboxPool(): never {
-  throw new EchoMQError("unsupported", "Sandboxes need Node.js. In a browser, pass the handler as a function.");
 }

@@ -7,9 +7,10 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { DERIVED_KEYS } from "../../protocol/derived-keys.generated.ts";
 import { queueFromKey, splitQueueKey } from "../../protocol/key.ts";
 import { KEY_TYPES, KEY_VALKEY_TYPES } from "../../protocol/registry.generated.ts";
-import { VERBS, type Verb } from "../../protocol/verbs.generated.ts";
+import type { Verb } from "../../protocol/verbs.generated.ts";
 import type { Keyspace } from "./store/keyspace.ts";
 import type { Value } from "./store/value.ts";
 
@@ -63,8 +64,8 @@ export class ForeignKeys {
       else if (this.#isForeign(key)) return true;
     }
     if (base === "" || queueFromKey(base, "") === undefined) return false;
-    for (const type of VERBS[command].uses) {
-      if (!type.includes("<") && this.#isForeign(base + type)) return true;
+    for (const type of DERIVED_KEYS[command]) {
+      if (this.#isForeign(base + type)) return true;
     }
     return false;
   }

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { EchoMQError, isEchoMQError } from "../../../src/protocol/errors.ts";
-import type { ConnectionOptions } from "../../../src/runtime/connection/engine-registry.ts";
+import type { ConnectionOptions } from "../../../src/runtime/connection/connection-input.ts";
 import { freePort, startReplica, startServer } from "../../server/start-server.ts";
 import { useServer } from "../../server/use-server.ts";
 import { until } from "../../support/until.ts";

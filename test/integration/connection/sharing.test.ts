@@ -4,7 +4,7 @@ import { Redis as IoRedis } from "ioredis";
 import { Redis as IoValkey } from "iovalkey";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Queue, QueueEvents, Worker } from "../../../src/index.ts";
-import type { ConnectionInput } from "../../../src/runtime/connection/engine-registry.ts";
+import type { ConnectionInput } from "../../../src/runtime/connection/connection-input.ts";
 import type { LibraryClient } from "../../../src/storage/valkey/client-types.ts";
 import type { TestServer } from "../../server/start-server.ts";
 import { useServer, whyNoRedis } from "../../server/use-server.ts";

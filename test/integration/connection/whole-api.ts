@@ -12,7 +12,7 @@ import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { QueueKeys } from "../../../src/features/command/queue-keys.ts";
 import { Queue, Worker } from "../../../src/index.ts";
 import { createIdGenerator } from "../../../src/protocol/id-generator.ts";
-import type { ConnectionInput } from "../../../src/runtime/connection/engine-registry.ts";
+import type { ConnectionInput } from "../../../src/runtime/connection/connection-input.ts";
 
 const LEASE_MS = 30_000;
 

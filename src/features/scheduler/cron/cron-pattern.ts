@@ -4,9 +4,11 @@
  * Validating first gives errors a field, position and value, and rejects syntax that cron implementations disagree on.
  * croner only sees zoneless times; recurrence.ts handles time zones. Before 11.1, croner read those times in the
  * machine's zone, and so skipped the hour that is missing there in spring.
+ *
+ * This file uses croner's pattern and date classes. Its `Cron` class adds timers, which would only enlarge bundles.
  */
 
-import { Cron } from "croner";
+import { CronDate, CronPattern as CronFields } from "croner";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
@@ -67,12 +69,15 @@ const FOREIGN_FORMS: readonly (readonly [RegExp, string])[] = [
   [/[\u2010-\u2015\u2212]/, "replace the typographic dash with a hyphen"],
 ];
 
+/** If both day fields are restricted, a date needs to match only one. */
+const EITHER_DAY = { domAndDow: false };
+
 /** A validated cron pattern. */
 export class CronPattern {
   readonly text: string;
   /** Whether the hour field matches all 24 hours, however it is spelled. */
   readonly isEveryHour: boolean;
-  readonly #cron: Cron;
+  readonly #fields: CronFields;
 
   /**
    * @throws EchoMQError `invalid_pattern` with `details.field`, `position` (from 0) and `value`.
@@ -82,7 +87,7 @@ export class CronPattern {
     const plain = checkedPattern(text);
     this.isEveryHour = matchesEveryHour(plain);
     try {
-      this.#cron = new Cron(withoutListedWildcards(plain), { paused: true, utcOffset: 0 });
+      this.#fields = new CronFields(withoutListedWildcards(plain));
     } catch (cause) {
       throw new EchoMQError("invalid_pattern", `Invalid cron pattern ${quote(text)}: ${causeText(cause)}`, {
         cause,
@@ -94,7 +99,7 @@ export class CronPattern {
   /** The next matching local time, if any. Input and output are local times represented as UTC. */
   nextAfter(localMs: number): number | undefined {
     if (localMs >= CALENDAR_END_MS) return undefined;
-    const next = this.#cron.nextRun(civilText(localMs))?.getTime();
+    const next = new CronDate(civilText(localMs), 0).increment(this.#fields, EITHER_DAY, false)?.getTime();
     return next === undefined || next > CALENDAR_END_MS ? undefined : next;
   }
 }

@@ -5,7 +5,7 @@ import { Redis as Iovalkey } from "iovalkey";
 import { expect, it } from "vitest";
 import { safeUrl } from "../../../../src/cli/connection/connect-timeout.ts";
 import { normalizeConnection } from "../../../../src/runtime/connection/connection-forms.ts";
-import { splitConnection } from "../../../../src/runtime/connection/engine-registry.ts";
+import { splitConnection } from "../../../../src/runtime/connection/shared-engines.ts";
 import { parseConnection } from "../../../../src/storage/valkey/connection.ts";
 
 function settingsOf(options: object) {
