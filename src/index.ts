@@ -142,6 +142,7 @@ export {
   scheduleSlots,
 } from "./features/scheduler/scheduler-registry.ts";
 export type { BulkOptions, RetryJobsOptions } from "./features/search/bulk-actions.ts";
+export type { CancelJobsOptions } from "./features/search/cancel-jobs.ts";
 export type { JobFilter } from "./features/search/job-filter.ts";
 export type { JobSummary } from "./features/search/job-summary.ts";
 export type { SearchOptions, SearchPage } from "./features/search/search-jobs.ts";

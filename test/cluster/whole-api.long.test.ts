@@ -243,6 +243,8 @@ async function useSearch(queue: Queue): Promise<void> {
   expect((await queue.searchJobs({ payload: "ada" })).jobs.map(({ id }) => id)).toEqual([wanted.id]);
   expect(await queue.promoteJobs({ name: "searched" })).toBe(1);
   expect(await queue.removeJobs({ state: "pending", name: "searched" })).toBe(2);
+  await queue.add("unwanted", {}, { delay: "1h" });
+  expect(await queue.cancelJobs({ name: "unwanted" })).toBe(1);
   await queue.setOrder(order);
 }
 

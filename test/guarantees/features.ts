@@ -402,6 +402,16 @@ const OPERATOR: Record<string, Feature> = {
     acts: (t) => [t.oneOf(t.call("retryDead"), t.call("retryJobs", {}, { limit: t.int(1, 3) }))],
   },
   cancel: { weight: 2, acts: (t) => [t.callOn(t.oneOf(WAITING, `${WAITING} active`), "cancel", "$id")] },
+  "cancel in bulk": {
+    since: "0.4.0",
+    covers: "CancelJobsOptions.reason",
+    weight: 2,
+    acts: (t) => [
+      t.call("cancelJobs", t.oneOf<Options>({ since: 0 }, { name: "plain" }, { lane: t.oneOf(...LANES) }), {
+        reason: "bulk",
+      }),
+    ],
+  },
   remove: { acts: (t) => [t.callOn(ANY, "remove", "$id")] },
   "remove flow": {
     covers: "RemoveOptions.removeChildren",

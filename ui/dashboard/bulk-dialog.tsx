@@ -107,13 +107,13 @@ function useBulk({ change, selected, ...filter }: Props, includesSuspended: bool
 }
 
 /** The filter that selects the jobs. */
-function Scope(props: Props) {
+export function Scope(props: Input<"jobs">) {
   return (
     <div class="card">
       <ExplainState
         of={{
           Queue: props.queue,
-          State: STATES[props.state],
+          State: props.state ? STATES[props.state] : "All unfinished",
           ID: props.id,
           Name: props.name,
           Lane: props.lane,

@@ -1,4 +1,4 @@
-/** `echomq search`: finds jobs by a filter, and optionally retries, promotes or removes them. */
+/** `echomq search`: finds jobs by a filter, and optionally retries, promotes, cancels or removes them. */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { Engine } from "../../core/engine/engine.ts";
@@ -26,14 +26,15 @@ import { type RemovalOptions, runRemoval, SUSPENDED_OPTION } from "../queue/remo
 import { DRY_RUN_OPTION, YES_OPTION } from "../terminal/confirm.ts";
 import { cut, jobCount, printable, shellWord } from "../terminal/printable.ts";
 import { inSlices } from "../terminal/sliced-work.ts";
+import { cancelMatches } from "./cancel-matches.ts";
 import { SkipReport } from "./skip-report.ts";
 
 const SEARCH: ServerCommandSpec = {
   name: "search",
-  summary: "find jobs, and retry, promote or remove them",
+  summary: "find jobs, and retry, promote, cancel or remove them",
   description:
     "List the jobs that match every given filter, in all states and lanes, without their payloads. " +
-    "With --retry, --promote or --remove, change all matching jobs instead.",
+    "With --retry, --promote, --cancel or --remove, change all matching jobs instead.",
   example: "search mail dead --error ECONNRESET --newer-than 1h",
   memory: "blind",
   isReadonly: true,
@@ -48,6 +49,8 @@ interface Flags extends RemovalOptions, SearchOptions, JobFilter {
   readonly retry?: boolean;
   readonly promote?: boolean;
   readonly remove?: boolean;
+  readonly cancel?: boolean;
+  readonly reason?: string;
 }
 
 interface SearchCall extends QueueCall {
@@ -86,6 +89,15 @@ export function searchCommand(context: CommandContext): Command {
     .addOption(new Option("--retry", "requeue matching dead jobs").conflicts([...paging, "promote", "remove"]))
     .addOption(new Option("--promote", "make matching scheduled jobs ready").conflicts([...paging, "remove"]))
     .addOption(new Option("--remove", "remove matching jobs of a state, after confirmation").conflicts(paging))
+    .addOption(
+      new Option("--cancel", "cancel matching unfinished jobs, after confirmation").conflicts([
+        ...paging,
+        "retry",
+        "promote",
+        "remove",
+      ]),
+    )
+    .option("--reason <text>", "with --cancel, the reason passed to the handlers")
     .option(SUSPENDED_OPTION[0], `with --promote or --remove, ${SUSPENDED_OPTION[1]}`)
     .option(DRY_RUN_OPTION[0], "count the jobs that would change")
     .option(...YES_OPTION)
@@ -94,7 +106,10 @@ export function searchCommand(context: CommandContext): Command {
       const call = { context, spec: SEARCH, queue, options: { ...flags, state } };
       if (flags.suspended === true && flags.promote !== true && flags.remove !== true)
         throw new CliError("usage", "--suspended requires --promote or --remove");
-      if (flags.remove === true) await removeMatches({ ...call, spec: CHANGE });
+      if (flags.reason !== undefined && flags.cancel !== true)
+        throw new CliError("usage", "--reason requires --cancel");
+      if (flags.cancel === true) await cancelMatches(call, (engine) => filterOf(call.options, engine));
+      else if (flags.remove === true) await removeMatches({ ...call, spec: CHANGE });
       else if (flags.retry === true || flags.promote === true) await requeueMatches(call);
       else await listMatches(call);
     });

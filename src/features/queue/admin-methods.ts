@@ -5,6 +5,7 @@ import { type DoctorOptions, inspectOptions } from "../admin/doctor-options.ts";
 import type { CleanOptions, DrainOptions, ObliterateOptions, RetryDeadOptions } from "../admin/operator.ts";
 import { type DoctorReport, inspectQueue } from "../doctor/doctor.ts";
 import { applyToJobs, type BulkOptions, type RetryJobsOptions } from "../search/bulk-actions.ts";
+import { type CancelJobsOptions, cancelJobs } from "../search/cancel-jobs.ts";
 import type { JobFilter } from "../search/job-filter.ts";
 import { QueryMethods } from "./query-methods.ts";
 import { CONTEXT } from "./queue-context.ts";
@@ -73,6 +74,20 @@ export abstract class AdminMethods<Payloads extends PayloadMap<Payloads>> extend
   async promoteJobs(filter: JobFilter, options: BulkOptions = {}): Promise<number> {
     const context = this[CONTEXT].requireOpen();
     return await applyToJobs(context, "promoteJobs", filter, options);
+  }
+
+  /**
+   * Cancels the unfinished jobs that match a filter, each as `cancel` does, and returns the count. A job that changes
+   * state meanwhile is neither missed nor counted twice. It does not wait for clean-ups, and skips the jobs that are
+   * already cancelled or cleaning up.
+   *
+   * @throws EchoMQError `invalid_option` for a filter without a condition.
+   * @example
+   * await queue.cancelJobs({ lane: "tenant-7" }, { reason: "account closed" });
+   */
+  async cancelJobs(filter: JobFilter, options: CancelJobsOptions = {}): Promise<number> {
+    const context = this[CONTEXT].requireOpen();
+    return await cancelJobs(context, filter, options);
   }
 
   /** Removes the jobs that match a filter and returns the count. `state` is required and cannot be `active`. */

@@ -52,7 +52,7 @@ function mayDelete(facts: Facts, call: Call, job: JobSpec, id: string): boolean 
 }
 
 function mayBeDeleted(facts: Facts, job: JobSpec, id: string, added: Call): boolean {
-  const calls = facts.callsTo("remove removeFlow cancel removeJobs drain clean", added.begin);
+  const calls = facts.callsTo("remove removeFlow cancel cancelJobs removeJobs drain clean", added.begin);
   const isReplaceable =
     job.opts?.["jobId"] !== undefined && [...facts.jobs.values()].some(({ opts }) => opts?.["replaceFinished"]);
   return isReplaceable || calls.some((call) => mayDelete(facts, call, job, id));

@@ -70,6 +70,8 @@ export async function tourDashboard(connection: string): Promise<void> {
     endSleep: [{ queue: "c", id: napping, step: "nap" }],
     retryFromStep: [{ queue: "c", id: done, step: "only", state: "completed" }],
     bulk: [{ change: "remove", state: "pending", name: "bulk", limit: 50 }, { count: 50 }],
+    cancelCount: [{ lane: "l999" }, { count: 1 }],
+    cancelJobs: [{ lane: "l999" }, { count: 1 }],
     changeQueue: [{ change: "pause" }],
     keepCompleted: [{ count: 5 }],
     setLimits: [{ concurrency: 3, rate: null }],
@@ -94,5 +96,5 @@ export async function tourDashboard(connection: string): Promise<void> {
     );
     expect([response.status, await response.json()], name).toMatchObject([200, output]);
   }
-  expect(await queue.getOverview()).toMatchObject({ isPaused: true, counts: { pending: 1052, dead: 0 } });
+  expect(await queue.getOverview()).toMatchObject({ isPaused: true, counts: { pending: 1051, dead: 0 } });
 }

@@ -16,7 +16,8 @@ function titleOf({ action, input, count }: Entry): string {
     .toLowerCase()
     .replace(change.includes(" ") ? "change job" : "change", change)
     .replace("queue", "lane" in input ? "lane" : "queue");
-  const title = action === "bulk" ? `${change} ${plural(count ?? 0, "job")}` : words;
+  const jobs = plural(count ?? 0, "job");
+  const title = action === "bulk" ? `${change} ${jobs}` : action === "cancelJobs" ? `cancel ${jobs}` : words;
   return title.charAt(0).toUpperCase() + title.slice(1);
 }
 

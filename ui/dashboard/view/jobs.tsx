@@ -6,6 +6,7 @@ import { Card, Empty } from "../../component/surfaces.tsx";
 import { type Column, Table } from "../../component/table.tsx";
 import { type Input, type Output, revision, useRead, viewer } from "../api.ts";
 import { BulkDialog, CHANGES } from "../bulk-dialog.tsx";
+import { CancelAction } from "../cancel-dialog.tsx";
 import { Action } from "../dialog.tsx";
 import { number, optionalDuration, STATES, type State } from "../format.ts";
 import { JobLink, Loaded, Pager, Stat, StateBadge, Time } from "../parts.tsx";
@@ -117,9 +118,11 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
   const { reading, scanned } = useSearch(filter, cursor);
   const { jobs, ids, column } = useSelection(reading.data?.jobs ?? []);
   const { state } = filter;
-  const changes = useStore(viewer).isReadOnly || state === undefined || jobs.length === 0 ? [] : VIEWS[state].changes;
+  const canChange = !useStore(viewer).isReadOnly && jobs.length > 0;
+  const changes = canChange && state !== undefined ? VIEWS[state].changes : [];
+  const canCancel = canChange && filter.cause === undefined && state !== "dead" && state !== "completed";
   const everything = isFiltered ? "all matching" : "all";
-  const tools =
+  const bulkTools =
     state &&
     state !== "active" &&
     changes.map((change) => (
@@ -138,6 +141,13 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
         {CHANGES[change].verb} {ids ? `${ids.length} selected` : everything}
       </Action>
     ));
+  const hasTools = changes.length > 0 || canCancel;
+  const tools = hasTools && (
+    <>
+      {bulkTools}
+      {canCancel && <CancelAction {...filter} ids={ids} everything={everything} />}
+    </>
+  );
   const empty = isFiltered ? (
     <Empty title="No matching jobs">
       Examined {number(scanned)}.{" "}
@@ -156,7 +166,7 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
               rows={jobs}
               keyOf={({ id }) => id}
               empty={empty}
-              columns={[changes.length > 0 && column, ...columnsOf(filter, jobs)]}
+              columns={[hasTools && column, ...columnsOf(filter, jobs)]}
             />
             <Pager next={page.cursor} />
           </>

@@ -8,7 +8,7 @@ import { flow } from "./flow-graph.ts";
 import { flows } from "./flow-list.ts";
 import { addJob, changeJob, editJob } from "./job-actions.ts";
 import { content, job } from "./job-details.ts";
-import { bulk, count, jobs, stepCounts } from "./job-lists.ts";
+import { bulk, cancelCount, cancelJobs, count, jobs, stepCounts } from "./job-lists.ts";
 import { lanes, setLane, setLimits } from "./limits.ts";
 import { overview } from "./overview.ts";
 import { changeQueue, doctor, keepCompleted, queue, repair, stats } from "./queues.ts";
@@ -27,6 +27,7 @@ export const READS = {
   jobs,
   allJobs,
   count,
+  cancelCount,
   job,
   findJob,
   // Payloads and results are read once rather than polled, so a cached value would stay on the page.
@@ -54,6 +55,7 @@ export const ACTIONS = {
   endSleep,
   retryFromStep,
   bulk,
+  cancelJobs,
   changeQueue,
   keepCompleted,
   setLimits,

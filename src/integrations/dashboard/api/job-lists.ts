@@ -53,14 +53,19 @@ const FILTER = {
   cursor: OPTIONAL_TEXT,
 };
 
+/** A filter on redacted text would reveal it. */
+function assertSearchable(filter: InputOf<typeof FILTER>, services: Services): void {
+  if (filter.payload !== undefined) assertUnredacted(services, "Payload search");
+  if (filter.error !== undefined && services.redactor.isActive)
+    throw new EchoMQError("forbidden", "Error search is not available while error messages are redacted.");
+}
+
 async function search(
   queue: QueueCore,
   { cause, cursor, limit, ...filter }: InputOf<typeof FILTER> & { limit: number },
   services: Services,
 ) {
-  if (filter.payload !== undefined) assertUnredacted(services, "Payload search");
-  if (filter.error !== undefined && services.redactor.isActive)
-    throw new EchoMQError("forbidden", "Error search is not available while error messages are redacted.");
+  assertSearchable(filter, services);
   const from = filter.state === "dead" || filter.state === "completed" ? "last" : "first";
   const page = await queue.searchJobs(filter, { limit, from, ...(cursor === undefined ? {} : { cursor }) });
   const shown = page.jobs.map((job) => services.redactor.summary(job));
@@ -124,6 +129,30 @@ export const bulk = queueEndpoint(
     let changed = 0;
     while (chosen.length > 0) changed += await apply(target, change, filter.state, chosen.splice(0, CALL_JOBS));
     return { count: changed, ...(Object.keys(skipped).length > 0 && { skipped }), cursor: page?.cursor };
+  },
+);
+
+const { cause: _cause, cursor: _cursor, ...CANCEL_FILTER } = FILTER;
+
+/** Counts the jobs that {@link cancelJobs} would cancel. Passing `until` on protects jobs that arrive afterwards. */
+export const cancelCount = {
+  isFresh: true,
+  ...queueEndpoint(CANCEL_FILTER, async (queue, filter, services) => {
+    assertSearchable(filter, services);
+    const until = Math.min(filter.until ?? Number.POSITIVE_INFINITY, await readServerNow(services.engine));
+    return { count: await queue.cancelJobs({ ...filter, until }, { dryRun: true }), until };
+  }),
+};
+
+/** Cancels the given jobs or all matches. It takes one request, because pages would miss jobs that move. */
+export const cancelJobs = queueEndpoint(
+  { ...CANCEL_FILTER, ids: v.exactOptional(v.pipe(v.array(TEXT), v.maxLength(BATCH_JOBS))) },
+  async (queue, { ids, ...filter }, services) => {
+    assertSearchable(filter, services);
+    let cancelled = 0;
+    for (const each of ids?.map((id) => ({ id })) ?? [filter])
+      cancelled += await queue.cancelJobs(each, { reason: "Cancelled from the dashboard" });
+    return { count: cancelled };
   },
 );
 

@@ -157,3 +157,18 @@ it("shows a failed clean-up after cancel --force, skips it in bulk, and repeats 
   await until(async () => (await queue.getJob(id))?.cleanUp === "done" && (await queue.getState(id)) === "dead");
   expect((await run(["steps", "mail", id])).out).toMatch(/charge +undo +completed/);
 });
+
+it("search --cancel needs a filter and a confirmation, and lets a workflow clean up", async () => {
+  const undo = vi.fn();
+  const { run, runJson, queue, id } = await workflow("review", async (_, { step }) => {
+    await step.run("charge", () => 1, { undo });
+    await step.wait("review");
+  });
+  const search = ["search", "mail", "--step", "review", "--cancel"];
+  expect((await run(["search", "mail", "--cancel", "--yes"])).err).toContain("needs a state or a filter");
+  expect((await run(search)).err).toContain("confirmation is required");
+  expect((await run([...search, "--dry-run"])).out).toBe("one matching job would be cancelled\n");
+  expect((await runJson([...search, "--yes", "--reason", "closed"])).json).toMatchObject({ cancelled: 1 });
+  await until(async () => (await queue.getState(id)) === "dead");
+  expect([(await queue.getJob(id))?.cancelReason, undo.mock.calls.length]).toEqual(["closed", 1]);
+});

@@ -147,6 +147,18 @@ it.each(["remove", "promote"])("marks suspended workflows, and a bulk %s skips t
   expect(await post("bulk", { state, change, limit: 1, suspended: true })).toEqual({ count: 1 });
 });
 
+it("cancels the selected jobs or all matches, but none that was added after the count", async () => {
+  const { get, post, started, finished, world } = setup((_, { step }) => step.wait("approve"));
+  const [first, second] = [await started(), await started()];
+  expect(await post("cancelJobs", { ids: [first.id] })).toEqual({ count: 1 });
+  await world.clock.advance(10);
+  const { count, until } = await get("cancelCount", { name: "flow" });
+  await world.clock.advance(10);
+  const late = await started();
+  expect([count, await post("cancelJobs", { name: "flow", until })]).toEqual([1, { count: 1 }]);
+  expect([(await finished(second, "dead")).deathReason, await late.getState()]).toEqual(["cancelled", "scheduled"]);
+});
+
 it("edits a workflow only after a choice about its stored results", async () => {
   const { post, queue, finished } = setup(async (job, { step }) => {
     const to = await step.run("render", () => (job.data as { to: string }).to);

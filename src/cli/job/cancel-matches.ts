@@ -1,0 +1,40 @@
+/** `echomq search --cancel`: counts the matching jobs, asks for confirmation and cancels them. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { JobFilter } from "../../features/search/job-filter.ts";
+import { CliError } from "../cli-error.ts";
+import { type QueueCall, withQueue, writeJson } from "../connection/server-command.ts";
+import { EXIT } from "../exit-codes.ts";
+import type { RemovalOptions } from "../queue/removal.ts";
+import { assertCanConfirm, isConfirmed } from "../terminal/confirm.ts";
+import { jobCount, printable } from "../terminal/printable.ts";
+import { inSlices } from "../terminal/sliced-work.ts";
+
+interface CancelCall extends QueueCall {
+  readonly options: RemovalOptions & { readonly limit?: number | undefined; readonly reason?: string | undefined };
+}
+
+/** Cancels the matches and sets the exit code. Throws CliError `needs_yes` if it cannot prompt. */
+export async function cancelMatches(call: CancelCall, filterOf: (engine: Engine) => Promise<JobFilter>): Promise<void> {
+  const { context, queue, options } = call;
+  const { limit, yes = false, dryRun = false, reason = "cancelled by echomq search" } = options;
+  if (!dryRun) assertCanConfirm(call, { isSure: yes, advice: "preview with --dry-run" });
+  const end = await withQueue({ ...call, spec: { ...call.spec, isReadonly: dryRun } }, async (core, engine) => {
+    const filter = await filterOf(engine);
+    if (Object.values(filter).every((condition) => condition === undefined))
+      throw new CliError("usage", "--cancel needs a state or a filter. To cancel every job, use --older-than 0s");
+    const total = await core.cancelJobs(filter, { limit, reason, dryRun: true });
+    if (dryRun || total === 0) return { done: total, isInterrupted: false };
+    const question = `Cancel ${jobCount(total, "matching")} of ${printable(queue)}?`;
+    if (!yes && !(await isConfirmed(context.host, question))) return undefined;
+    // Only what was confirmed is a limit. Without a prompt, a new match must not displace an earlier one.
+    const work = (onProgress: (done: number) => void) =>
+      core.cancelJobs(filter, { limit: yes ? limit : total, reason, onProgress });
+    return await inSlices(call, { total, work });
+  });
+  const { done = 0, isInterrupted = false } = end ?? {};
+  const text = `${isInterrupted ? "interrupted: " : ""}${jobCount(done, "matching")} ${dryRun ? "would be " : ""}cancelled`;
+  if (options.json === true) writeJson(context.host, { queue, [dryRun ? "found" : "cancelled"]: done, isInterrupted });
+  else context.host.out.write(`${text}\n`);
+  context.setExitCode(end === undefined ? EXIT.failed : isInterrupted ? EXIT.interrupted : EXIT.ok);
+}

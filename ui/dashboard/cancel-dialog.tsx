@@ -1,0 +1,55 @@
+/** Cancels the selected jobs or all matches, after it has counted them and asked for confirmation. */
+
+import { useEffect, useState } from "preact/hooks";
+import { Notice } from "../component/surfaces.tsx";
+import { type Input, perform, read } from "./api.ts";
+import { Scope } from "./bulk-dialog.tsx";
+import { Action, closeDialog, Modal, report } from "./dialog.tsx";
+import { plural } from "./format.ts";
+
+export function CancelAction({ everything, ...input }: Input<"cancelJobs"> & { everything: string }) {
+  return (
+    <Action class="danger" opens={<CancelDialog {...input} />}>
+      Cancel {input.ids ? `${input.ids.length} selected` : everything}
+    </Action>
+  );
+}
+
+function CancelDialog({ ids, ...filter }: Input<"cancelJobs">) {
+  const [target, setTarget] = useState<{ count: number; until?: number } | undefined>(ids && { count: ids.length });
+  const [status, setStatus] = useState<"busy" | Error>();
+  useEffect(() => {
+    if (ids === undefined) read("cancelCount", filter).then(setTarget, setStatus);
+  }, []);
+  async function run() {
+    setStatus("busy");
+    const { count } = await perform("cancelJobs", { ...filter, ids, until: target?.until });
+    closeDialog();
+    report(`Cancelled ${plural(count, "job")}.`);
+  }
+  const label = `Cancel ${plural(target?.count ?? 0, "job")}`;
+  return (
+    <Modal title={target ? `${label}?` : "Counting jobs"}>
+      <p class="muted">Waiting jobs are deleted, running jobs are asked to stop, and workflows run their clean-up.</p>
+      <Scope {...filter} />
+      {status instanceof Error && (
+        <div role="alert">
+          <Notice tone="bad" title={status.message} />
+        </div>
+      )}
+      <div class="row end">
+        <button type="button" onClick={closeDialog}>
+          Close
+        </button>
+        <button
+          type="button"
+          class="primary danger"
+          disabled={!target?.count || status === "busy"}
+          onClick={() => void run().catch(setStatus)}
+        >
+          {label}
+        </button>
+      </div>
+    </Modal>
+  );
+}
