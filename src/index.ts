@@ -154,7 +154,7 @@ export type { CurrentStep } from "./features/steps/current-steps.ts";
 export type { StepError, StepFailure, StepKind, StepState } from "./features/steps/journal.ts";
 export type { StepInfo } from "./features/steps/read-steps.ts";
 export type { RetrySkip, RetrySkipReason } from "./features/steps/retry-skips.ts";
-export type { SendArguments, SendOptions } from "./features/steps/send-message.ts";
+export type { MessageFor, SendArguments, SendOptions } from "./features/steps/send-message.ts";
 export type {
   RaceBranches,
   RaceResult,
@@ -168,6 +168,8 @@ export type {
   UndoContext,
 } from "./features/steps/step.ts";
 export type { SendOutcome } from "./features/steps/step-commands.ts";
+export type { WorkflowStep } from "./features/steps/workflow-step.ts";
+export type { Workflow, WorkflowTag } from "./features/steps/workflow-types.ts";
 export type {
   FailedRecord,
   StreamConsumerEvents,
@@ -191,7 +193,15 @@ export type { Context } from "./features/worker/handler/context.ts";
 export { type TypedChildren, typedChildren } from "./features/worker/handler/typed-children.ts";
 export { WorkerJob } from "./features/worker/handler/worker-job.ts";
 export type { PoisonHook } from "./features/worker/lease/poison-reporter.ts";
-export type { Handler, Handlers, JobOf, WorkerEvents, WorkerListener } from "./features/worker/worker-events.ts";
+export type {
+  ContextOf,
+  Handler,
+  Handlers,
+  JobOf,
+  WorkerEvents,
+  WorkerListener,
+  WorkflowContext,
+} from "./features/worker/worker-events.ts";
 export type { NotConsuming, WorkerHealth } from "./features/worker/worker-health.ts";
 export type { WorkerState } from "./features/worker/worker-state.ts";
 export {

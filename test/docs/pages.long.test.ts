@@ -10,7 +10,7 @@ import { promisify } from "node:util";
 import { transformWithOxc } from "vite";
 import { describe, expect, it } from "vitest";
 import { useServer } from "../server/use-server.ts";
-import { suiteFolder } from "../support/temp-folder.ts";
+import { suiteFolder, uniqueFolder } from "../support/temp-folder.ts";
 import { readJson, readText, root, trackedFiles } from "../tidy/repository.ts";
 import { type Block, blocksOf } from "./page.ts";
 
@@ -62,17 +62,30 @@ async function program(block: Block): Promise<string> {
   });
 }
 
-it("TypeScript samples compile", { timeout: 120_000 }, () => {
-  for (const block of blocks) writeFileSync(join(folder, `${fileOf(block)}.mts`), block.module);
-  writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config()));
+/** Compiles modules by file name, and returns the compiler's errors. */
+function compilerErrors(project: string, modules: readonly (readonly [name: string, code: string])[]): string {
+  for (const [name, code] of modules) writeFileSync(join(project, `${name}.mts`), code);
+  writeFileSync(join(project, "tsconfig.json"), JSON.stringify(config()));
   const tsc = join(root, "node_modules", "typescript", "bin", "tsc");
-  let output = "";
   try {
-    output = execFileSync(process.execPath, [tsc, "--noEmit", "-p", folder, "--pretty", "false"], { encoding: "utf8" });
+    return execFileSync(process.execPath, [tsc, "--noEmit", "-p", project, "--pretty", "false"], { encoding: "utf8" });
   } catch (error) {
-    output = String((error as { stdout?: string }).stdout ?? error);
+    return String((error as { stdout?: string }).stdout ?? error);
   }
-  expect(output).toBe("");
+}
+
+it("TypeScript samples compile", { timeout: 120_000 }, () => {
+  const modules = blocks.map((block) => [fileOf(block), block.module] as const);
+  expect(compilerErrors(folder, modules)).toBe("");
+});
+
+it("the types guide shows the compiler's real error", { timeout: 120_000 }, () => {
+  const page = "docs/guide/types-and-schemas.md";
+  const directive = "// @ts-expect-error";
+  const sample = blocksOf(page).find(({ code }) => code.includes(directive));
+  const errors = compilerErrors(uniqueFolder(folder), [["mistake", sample!.module.replace(directive, "")]]);
+  const shown = /^```text\n(error TS[^`]*)```$/m.exec(readText(page));
+  expect(errors.replace(/^.*mistake\.mts\(\d+,\d+\): /, "")).toBe(shown![1]);
 });
 
 describe("a runnable sample", () => {

@@ -150,6 +150,18 @@ describe("TypeScript", () => {
     await full.run(full.bin("tsc"), ...flags.split(" "), ...files);
     for (const file of files) expect(await full.json(node, file.replace(/ts$/, "js"))).toBe(42);
   });
+
+  it("passes the tests of the workflow types", async () => {
+    const assertions = JSON.stringify(join(root, "node_modules/expect-type/dist/index.js"));
+    const header = `import { expectTypeOf } from ${assertions}; declare function test(...parts: unknown[]): void;`;
+    const tests = readText("test/types/workflow.test-d.ts")
+      .replace(/^import .* from "vitest";$/m, header)
+      .replace("../../src/index.ts", "echomq")
+      .replace("../../src/integrations/testing/index.ts", "echomq/testing");
+    full.write("workflow.ts", tests);
+    const flags = "--noEmit --strict --target es2021 --types node --module node16";
+    expect(await full.run(full.bin("tsc"), ...flags.split(" "), "workflow.ts")).toBe("");
+  });
 });
 
 describe("Jest", () => {

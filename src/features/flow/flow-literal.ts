@@ -47,7 +47,7 @@ export interface FlowJobOptions extends JobOptions {
 }
 
 /** The job's data, optional if its type allows that. */
-type DataPart<Data> = undefined extends Data ? { readonly data?: Data } : { readonly data: Data };
+export type DataPart<Data> = undefined extends Data ? { readonly data?: Data } : { readonly data: Data };
 
 /** A graph node: a job and its queue name. */
 export type FlowNodeLiteral<Queues = AnyQueues> = {

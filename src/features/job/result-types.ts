@@ -8,13 +8,17 @@
 declare const RESULT: unique symbol;
 declare const UNTAGGED: unique symbol;
 
-interface Untagged {
+/** Gives a type parameter a constraint that has no tag. */
+export interface Untagged {
   readonly [UNTAGGED]?: never;
 }
 
+/** A tag's contents. With `object`, tags fit each other, so that a job can pass its data on to another. */
+export type TagValue<Contents> = Contents | object;
+
 /** Exists only in types: no job has this property. */
 export interface ResultTag<Result> {
-  readonly [RESULT]?: { readonly result: Result };
+  readonly [RESULT]?: TagValue<{ readonly result: Result }>;
 }
 
 /**
@@ -25,21 +29,22 @@ export interface ResultTag<Result> {
  *   resize: WithResult<{ path: string }, { width: number }>;
  * }
  */
-export type WithResult<Data, Result> = unknown extends Data
-  ? NonNullable<unknown> | null | undefined | ResultTag<Result>
-  : (NonNullable<Data> & ResultTag<Result>) | Nullish<Data, Result>;
+export type WithResult<Data, Result> = Tagged<Data, ResultTag<Result>>;
+
+/** A type that accepts the same values as `Data`, and has the tag. */
+export type Tagged<Data, Tag> = unknown extends Data
+  ? NonNullable<unknown> | null | undefined | Tag
+  : (NonNullable<Data> & Tag) | Nullish<Data, Tag>;
 
 /** `undefined` and `null` cannot have a tag, so they get one beside them if they are all there is. */
-type Nullish<Data, Result> = [NonNullable<Data>] extends [never]
-  ? Data | ResultTag<Result>
-  : Extract<Data, null | undefined>;
+type Nullish<Data, Tag> = [NonNullable<Data>] extends [never] ? Data | Tag : Extract<Data, null | undefined>;
 
 /** The tag's contents, or `never`. `any` and symbol index signatures only seem to have a tag. */
 type Declared<Data> = Data extends unknown
   ? symbol extends keyof Data
     ? never
     : typeof RESULT extends keyof Data
-      ? NonNullable<Data[typeof RESULT]>
+      ? Extract<Data[typeof RESULT], { readonly result: unknown }>
       : never
   : never;
 

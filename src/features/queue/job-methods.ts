@@ -32,7 +32,7 @@ import { encodePayload } from "../payload/json-codec.ts";
 import { cancelWorkflow } from "../steps/cancel-workflow.ts";
 import { readSteps, type StepInfo } from "../steps/read-steps.ts";
 import { retryFromStep } from "../steps/retry-from-step.ts";
-import type { SendArguments } from "../steps/send-message.ts";
+import type { MessageFor } from "../steps/send-message.ts";
 import type { SendOutcome } from "../steps/step-commands.ts";
 import { AddingMethods } from "./adding-methods.ts";
 import { CONTEXT, type QueueContext } from "./queue-context.ts";
@@ -84,7 +84,7 @@ export abstract class JobMethods<Payloads extends PayloadMap<Payloads>> extends 
    */
   async send<Messages = Record<string, unknown>>(
     id: string,
-    ...message: SendArguments<NoInfer<Messages>>
+    ...message: MessageFor<Payloads, NoInfer<Messages>>
   ): Promise<SendOutcome> {
     const context = this[CONTEXT].requireOpen();
     const encode = (data: unknown) => context.codec.encodeResult(data, context.payloadBytesMax);

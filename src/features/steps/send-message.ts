@@ -10,6 +10,7 @@ import { QueueKeys } from "../command/queue-keys.ts";
 import type { JobPlace } from "../flow/job-place.ts";
 import { claimAfterAdd } from "../job/local-workers.ts";
 import { type SendOutcome, StepCommands } from "./step-commands.ts";
+import type { IfWorkflow, MessagesOf } from "./workflow-types.ts";
 
 /** Options of `send`. */
 export interface SendOptions {
@@ -23,6 +24,13 @@ export type SendArguments<Messages> = {
     ? [name: Name, data?: Messages[Name], options?: SendOptions]
     : [name: Name, data: Messages[Name], options?: SendOptions];
 }[keyof Messages & string];
+
+/** The arguments of `send` after the ID: a message of the job map's workflows or, without any, of `Messages`. */
+export type MessageFor<Payloads, Messages> = IfWorkflow<
+  Payloads[keyof Payloads],
+  SendArguments<MessagesOf<Payloads[keyof Payloads]>>,
+  SendArguments<Messages>
+>;
 
 /** Where a message goes, and how its data is encoded. */
 export interface MessageTarget {

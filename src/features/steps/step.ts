@@ -49,10 +49,10 @@ export interface StepCallOptions<Result = unknown> {
 }
 
 /** The branches of {@link Step.race} by name. */
-export type RaceBranches = Readonly<Record<string, (step: Step) => unknown>>;
+export type RaceBranches<Steps = Step> = Readonly<Record<string, (step: Steps) => unknown>>;
 
 /** The result of {@link Step.race}. Checking `winner` narrows `value`. */
-export type RaceResult<Branches extends RaceBranches> = {
+export type RaceResult<Branches extends RaceBranches<never>> = {
   [Name in keyof Branches & string]: { readonly winner: Name; readonly value: Awaited<ReturnType<Branches[Name]>> };
 }[keyof Branches & string];
 

@@ -1,0 +1,50 @@
+/**
+ * Lets the compiler reject values that would not come back from JSON with the same type.
+ */
+
+/** Stands in a compiler error for a value that JSON would change or reject. No value has this type. */
+export interface NotJson<Advice extends string> {
+  readonly notJson: Advice;
+}
+
+/**
+ * `Value`, with {@link NotJson} in place of each part that JSON does not preserve. A value is assignable to it only if
+ * it can be stored, and the compiler's error names the property. `Kept` is what a codec preserves beyond JSON.
+ */
+export type Storable<Value, Kept = never> = Checked<Value, Kept> | Kept | AnyWhileGeneric<Value>;
+
+/** What a function that returns `Result` must return. It is `Result` itself if that can be stored. */
+export type StorableReturn<Result, Kept> = [Result] extends [Returned<Result, Kept>]
+  ? Result
+  : NoInfer<Returned<Result, Kept> | AnyWhileGeneric<Result>>;
+
+/** A `Promise` is not treated as just a thenable, because the compiler would bury its error in the type of `then`. */
+type Returned<Result, Kept> =
+  Result extends Promise<infer Value>
+    ? Promise<Storable<Value, Kept>>
+    : Result extends PromiseLike<infer Value>
+      ? PromiseLike<Storable<Value, Kept>>
+      : Storable<Result, Kept>;
+
+type Checked<Value, Kept> = unknown extends Value
+  ? Value
+  : Value extends string | number | boolean | null | undefined | void
+    ? Value
+    : Value extends Date
+      ? NotJson<"a Date becomes a string">
+      : Value extends bigint | symbol | ReadonlyMap<unknown, unknown> | ReadonlySet<unknown> | ArrayBufferView
+        ? NotJson<"convert it to a string, an array or a plain object">
+        : Value extends readonly (infer Item)[]
+          ? readonly (Storable<Exclude<Item, undefined>, Kept> | OptionalItem<Value>)[]
+          : IsPlain<Value> extends true
+            ? { [Key in keyof Value]: Key extends symbol ? unknown : Storable<Value[Key], Kept> }
+            : NotJson<"use plain data, not a class instance or function">;
+
+/** JSON turns `undefined` in an array into `null`. In a tuple, it usually marks an item that may be left out. */
+type OptionalItem<List extends readonly unknown[]> = number extends List["length"] ? never : undefined;
+
+/** Whether an object type is not callable and has no private members. Methods are rejected later, as properties. */
+type IsPlain<Value> = Pick<Value, keyof Value> extends Value ? true : false;
+
+/** `never`, but it accepts any value while `Value` is a type parameter, whose contents the compiler cannot know. */
+type AnyWhileGeneric<Value> = { generic: unknown }[[Value] extends [NotJson<never>] ? "generic" : never];

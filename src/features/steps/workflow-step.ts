@@ -1,0 +1,76 @@
+/**
+ * The types of `context.step` in a job that the job map declares as a `Workflow`.
+ *
+ * No two signatures of a method take the same number of arguments, or errors would only say "No overload matches".
+ * `call` has two because the compiler then ignores its type parameters, so a `WorkflowStep` fits a plain `Step`.
+ */
+
+import type { Duration } from "../../core/support/duration.ts";
+import type { DataPart, FlowJob, FlowJobOptions } from "../flow/flow-literal.ts";
+import type { ResultOf } from "../job/result-types.ts";
+import type { StorableReturn } from "../payload/storable.ts";
+import type {
+  RaceBranches,
+  RaceResult,
+  Step,
+  StepCallOptions,
+  StepContext,
+  StepMessage,
+  StepRunOptions,
+} from "./step.ts";
+import type { KeptBy, MessagesOf, QueuesOf } from "./workflow-types.ts";
+
+/**
+ * {@link Step}, checked against a `Workflow`. You can pass it to a function that takes a plain `Step`.
+ *
+ * @example
+ * const review = (step: WorkflowStep<Orders["order"]>) => step.wait("approve");
+ */
+export interface WorkflowStep<Data> extends Omit<Step, "run" | "wait" | "call" | "race" | "shield" | "restart"> {
+  /** See {@link Step.run}. The result must be plain JSON data, or among the workflow's `codecKeeps`. */
+  run<Result>(
+    name: string,
+    work: (context: StepContext) => StorableReturn<Result, KeptBy<Data>>,
+    options?: StepRunOptions<NoInfer<Awaited<Result>>>,
+  ): Promise<Awaited<Result>>;
+  /** See {@link Step.wait}. The reply is one of the messages in `for`, or else the one with the step's name. */
+  wait<
+    Name extends keyof MessagesOf<Data> & string,
+    For extends keyof MessagesOf<Data> & string = never,
+    Timeout extends Duration | Date | undefined = undefined,
+  >(
+    name: Name | ([For] extends [never] ? never : string),
+    options?: { readonly for?: For | readonly For[]; readonly timeout?: Timeout },
+  ): Promise<Reply<MessagesOf<Data>, NoInfer<[For] extends [never] ? Name : For>, Timeout>>;
+  /** See {@link Step.call}. The child must be in the workflow's `queues`, which also gives its result type. */
+  call<Queue extends keyof QueuesOf<Data> & string, Name extends keyof QueuesOf<Data>[Queue] & string>(
+    name: string,
+    job: Child<QueuesOf<Data>, Queue, Name>,
+  ): Promise<ResultOf<QueuesOf<Data>[Queue][Name]>>;
+  /** The same, with an `undo` or a `deadline`. */
+  call<Queue extends keyof QueuesOf<Data> & string, Name extends keyof QueuesOf<Data>[Queue] & string>(
+    name: string,
+    job: Child<QueuesOf<Data>, Queue, Name>,
+    options: NoInfer<StepCallOptions<ResultOf<QueuesOf<Data>[Queue][Name]>>> | undefined,
+  ): Promise<ResultOf<QueuesOf<Data>[Queue][Name]>>;
+  /** See {@link Step.race}. */
+  race<Branches extends RaceBranches<WorkflowStep<Data>>>(
+    name: string,
+    branches: Branches,
+  ): Promise<RaceResult<Branches>>;
+  /** See {@link Step.shield}. */
+  shield<Result>(work: (step: WorkflowStep<Data>) => Result): Promise<Awaited<Result>>;
+  /** See {@link Step.restart}. */
+  restart(data?: Data): Promise<never>;
+}
+
+type Child<Queues, Queue extends keyof Queues, Name extends keyof Queues[Queue]> = {
+  readonly queueName: Queue;
+  readonly name: Name;
+  readonly opts?: FlowJobOptions;
+  readonly children?: readonly FlowJob<Queues>[];
+} & NoInfer<DataPart<Queues[Queue][Name]>>;
+
+type Reply<Messages, Name extends keyof Messages, Timeout> =
+  | StepMessage<Pick<Messages, Name>>
+  | ([Timeout] extends [undefined] ? never : undefined);
