@@ -20,7 +20,7 @@ describe("sixteen processes on one queue", () => {
     const connection = { url: server().url, commandTimeoutMs: DEADLINE_MS };
     const queue = new Queue<{ step: { ms: number } }>("shared", { connection });
     const lease = connect(connection);
-    // All begin together, regardless of which process started first.
+    // The workers start on a paused queue, so those that connect in time have to be woken.
     await queue.pause();
     const added = await queue.addBulk(Array.from({ length: JOBS }, () => ({ name: "step", data: { ms: 2 } })));
     const lines: ChildLine[] = [];
@@ -29,14 +29,19 @@ describe("sixteen processes on one queue", () => {
     const all = new Promise<void>((resolve) => {
       onAll = resolve;
     });
+    let onEveryProcess = (): void => {};
+    const everyProcess = new Promise<void>((resolve) => {
+      onEveryProcess = resolve;
+    });
     let settled = 0;
     const onLine = (line: ChildLine, worker: WorkerProcess): void => {
       lines.push(line);
       if (line.event === "start") shares.set(worker, (shares.get(worker) ?? 0) + 1);
+      if (shares.size === PROCESSES) onEveryProcess();
       if (line.event === "settled" && ++settled === JOBS) onAll();
     };
     // A lease outlives any wait of a busy machine, so no job may run twice for that reason.
-    const options = { url: server().url, queue: "shared", worker: { lease: DEADLINE_MS }, onLine };
+    const options = { url: server().url, queue: "shared", worker: { lease: DEADLINE_MS, holdsJobs: true }, onLine };
     const workers = Array.from({ length: PROCESSES }, () => new WorkerProcess(options));
     onTestFinished(async () => {
       for (const worker of workers) worker.signal("SIGKILL");
@@ -46,6 +51,9 @@ describe("sixteen processes on one queue", () => {
     });
     await Promise.all(workers.map((worker) => worker.ready));
     await queue.resume();
+    // No job finishes until every process has one. Otherwise the others could drain the queue while one still loads.
+    await everyProcess;
+    for (const worker of workers) worker.signal("SIGUSR2");
     await all;
     for (const worker of workers) worker.signal("SIGTERM");
     for (const worker of workers) expect(await worker.ended).toEqual({ code: 0, signal: null });

@@ -11,7 +11,8 @@
  * - `poison <job> <token>`: the hook was called for a job that reached the crash limit
  *
  * A job's data controls its handler: wait for `ms` (ignoring `signal` unless `heed` is set), then `exit` the process,
- * `throw` or return. SIGTERM closes the worker.
+ * `throw` or return. With the option `holdsJobs`, handlers first wait until the process has received SIGUSR2. SIGTERM
+ * closes the worker.
  */
 
 import { writeSync } from "node:fs";
@@ -19,12 +20,14 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Queue, Worker } from "../../dist/index.js";
 
 const [url, queue, optionsText] = process.argv.slice(2);
-const { names, poisonQueue, ...options } = JSON.parse(optionsText);
+const { names, poisonQueue, holdsJobs, ...options } = JSON.parse(optionsText);
 const print = (...words) => writeSync(1, `${words.join(" ")}\n`);
+const released = holdsJobs ? new Promise((resolve) => process.on("SIGUSR2", resolve)) : undefined;
 
 const run = async (job, { token, signal }) => {
   signal.addEventListener("abort", () => print("aborted", job.id, token, signal.reason.code));
   print("start", job.id, token);
+  if (holdsJobs) await released;
   await pause(job.data.ms ?? 0, undefined, job.data.does === "heed" ? { signal } : {});
   if (job.data.does === "exit") process.exit(1);
   if (job.data.does === "throw") throw new Error("asked to");

@@ -24,6 +24,8 @@ export interface ChildOptions
   readonly names?: readonly string[];
   /** Where its hook puts jobs that died of crashes; absent for no hook. */
   readonly poisonQueue?: string;
+  /** Whether its handlers wait after their start until it has received SIGUSR2. */
+  readonly holdsJobs?: boolean;
 }
 
 export interface WorkerProcessOptions {
