@@ -39,6 +39,12 @@ const CALLGRIND = [
   "--collect-atstart=yes",
 ];
 
+/**
+ * Runs before each phase, so that a phase pays only for collecting its own garbage. One cycle of Lua's collector costs
+ * up to 5% of a phase, and the earlier phases would otherwise decide where the cycles fall.
+ */
+const COLLECT_GARBAGE = "collectgarbage()";
+
 /** `add-and-wait` is the server's part of that latency row. That of "add to start" is `plain`. */
 const COUNTED = { ...FEATURES, "add-and-wait": { isAwaited: true } };
 const COUNTED_FEATURES = Object.keys(COUNTED);
@@ -70,6 +76,7 @@ export async function featureCosts(column, { names = COUNTED_FEATURES, countsIns
     for (const name of names) {
       client = await openClient(name, connection, column, exchange);
       for (const [mode, jobs, work] of await phasesOf(client)) {
+        await exchange.ask("EVAL", COLLECT_GARBAGE, "0");
         const before = await read();
         await work();
         await exchange.ask("CONFIG", "GET", "dir");
