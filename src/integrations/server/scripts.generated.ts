@@ -18,7 +18,7 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["7c7b2e2eef32d431213b99a62c4a619dd3718be1", "HOLD"],
   ["d628e1efe96ccdf027f4f16956f3f31b6e2e7427", "PARK"],
   ["80ae8bc49ee7c93ab028a11d216a0827b2391286", "ACK"],
-  ["33aff556674fa7e5bc819b4f72ceb149a676be22", "ADMIT"],
+  ["879ee9cbc55316762c53f1ca9139ca894a4a9781", "ADMIT"],
   ["3eff23f58558a21d5a04b798d7fe1db7d7f2513c", "BCLAIM"],
   ["7b6b34405008cfdc86cc0e66f8b65534262bf23d", "CANCEL"],
   ["b17f80cca663820a7b6c5c091777b40124a3beb2", "CLAIM"],

@@ -63,7 +63,7 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     return 0;
   }
   typeCheckSchedule(s, base);
-  changeState(s, change, fromLease(id, holder), toAwaiting(s.now()), [
+  changeState(s, change, fromLease(id, holder, false), toAwaiting(s.now()), [
     "deferred",
     countOf(s, holder[JOB_DEFERRED]) + 1,
   ]);

@@ -25,7 +25,7 @@ function deferHolder(s: Server, change: Change, id: Bytes, holder: (Bytes | fals
   const base = change.base;
   const deferred = countOf(s, holder[JOB_DEFERRED]) + 1;
   readPlace(s, base, group);
-  changeState(s, change, fromLease(id, holder), toSchedule(due), ["deferred", deferred]);
+  changeState(s, change, fromLease(id, holder, false), toSchedule(due), ["deferred", deferred]);
   holdLane(s, base, id, group);
 }
 

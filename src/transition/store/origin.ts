@@ -31,20 +31,12 @@ export interface Origin {
   readonly keepsLane: boolean;
 }
 
-/** A job whose acknowledgement `judge` has accepted. @inline */
-export function fromLease(id: Bytes, holder: (Bytes | false)[]): Origin {
-  return {
-    originKind: LEASE,
-    jobId: id,
-    jobLane: holder[JOB_LANE],
-    jobPriority: holder[JOB_PRIORITY],
-    holder,
-    keepsLane: false,
-  };
-}
-
-/** Like {@link fromLease}. With `keepsLane`, the job still counts as active in its lane. @inline */
-export function fromLeaseKeepingLane(id: Bytes, holder: (Bytes | false)[], keepsLane: boolean): Origin {
+/**
+ * A job whose acknowledgement `judge` has accepted. With `keepsLane`, it still counts as active in its lane.
+ *
+ * @inline
+ */
+export function fromLease(id: Bytes, holder: (Bytes | false)[], keepsLane: boolean): Origin {
   return {
     originKind: LEASE,
     jobId: id,

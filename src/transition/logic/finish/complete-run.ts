@@ -90,7 +90,7 @@ export function completeOne(
   // Only a job with a history records its worker.
   const hasWorker = isKept && owner !== false && owner !== "" && holder[JOB_STARTED_AT] !== false;
   const fields: Argument[] = hasWorker ? ["worker", orEmpty(owner)] : [];
-  changeState(s, nestedChange(base, policy.audience), fromLease(id, holder), to, fields);
+  changeState(s, nestedChange(base, policy.audience), fromLease(id, holder, false), to, fields);
   notifyCompleted(s, base, notice, result);
   releaseNames(s, base, names);
   if (until > 0) leaveOutcome(s, base, id, doneOutcome(result), until);

@@ -7,7 +7,7 @@ import type { Server } from "../../server.ts";
 import { isOrdered, isServable } from "../../store/lanes/lane.ts";
 import { hasLaneIndex, indexFirstJob, indexLane } from "../../store/lanes/lane-index.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
-import { areLanesUnused, hasOwnOrder, mayHaveBlockedLanes } from "../../store/lanes/lane-settings.ts";
+import { hasOwnOrder, isFirstLaneJob, mayHaveBlockedLanes } from "../../store/lanes/lane-settings.ts";
 import { addToOverflowAt, NO_PLACE, nextPlaceWithoutCooldowns } from "../../store/lanes/overflow.ts";
 import { joinRingOf, RING_MAX, ringLength } from "../../store/lanes/ring.ts";
 import { placeInOrder } from "../../store/position.ts";
@@ -16,7 +16,8 @@ import { waitingKey } from "../../store/ready.ts";
 /** What is known about a lane before the first write. */
 export interface LaneEntry {
   readonly lane: Bytes;
-
+  /** Whether the reads have also shown that the job does not exist. */
+  readonly isKnownNew: boolean;
   /** Whether any lane may be paused, limited or in a cooldown. */
   readonly mayBeBlocked: boolean;
   readonly isIndexed: boolean;
@@ -32,11 +33,19 @@ export interface LaneEntry {
 }
 
 /** Reads and type-checks what {@link enterSingle} needs. `order` is the queue's. */
-export function readLaneEntry(s: Server, base: Bytes, lane: Bytes, order: Bytes, hasDefaults: boolean): LaneEntry {
+export function readLaneEntry(
+  s: Server,
+  base: Bytes,
+  lane: Bytes,
+  row: Bytes,
+  order: Bytes,
+  hasDefaults: boolean,
+): LaneEntry {
   // The usual case for an idle queue, where one command answers all the reads below.
-  if (order !== "lifo" && areLanesUnused(s, base, lane)) {
+  if (order !== "lifo" && isFirstLaneJob(s, base, lane, row)) {
     return {
       lane,
+      isKnownNew: true,
       mayBeBlocked: false,
       isIndexed: false,
       isEmpty: true,
@@ -53,9 +62,12 @@ export function readLaneEntry(s: Server, base: Bytes, lane: Bytes, order: Bytes,
   const mayBeBlocked = mayHaveBlockedLanes(s, base);
   const opens = isEmpty && (!mayBeBlocked || isServable(s, base, lane));
   // Only LIFO order gives the first job of a lane another score.
-  if (isEmpty && order !== "lifo") return { lane, mayBeBlocked, isIndexed, isEmpty, opens, lanes, place, order: "" };
-  const isStrict = hasDefaults ? isOrdered(s, base, lane) : hasOwnOrder(s, base, lane);
-  return { lane, mayBeBlocked, isIndexed, isEmpty, opens, lanes, place, order: isStrict ? "fifo" : order };
+  let laneOrder = "";
+  if (!isEmpty || order === "lifo") {
+    const isStrict = hasDefaults ? isOrdered(s, base, lane) : hasOwnOrder(s, base, lane);
+    laneOrder = isStrict ? "fifo" : order;
+  }
+  return { lane, isKnownNew: false, mayBeBlocked, isIndexed, isEmpty, opens, lanes, place, order: laneOrder };
 }
 
 /** Adds a new job to its lane. */

@@ -90,12 +90,12 @@ export function admitSingle(
   if (!isSupported(run) || !isJobId(id)) return false;
   const dedup = valueAt(args, run.dedup);
   const alias = valueAt(args, run.alias);
-  if (isJobOrNameTaken(s, base, row, dedup, alias)) return false;
   const lane = run.lane > 0 ? args[ROW + run.lane] : false;
   const isTenanted = hasSettings && hasTenancy(s, base);
   const order = readOrder(s, base, hasSettings);
-  const entry = lane === false ? false : readLaneEntry(s, base, lane, order, isTenanted);
-
+  const entry = lane === false ? false : readLaneEntry(s, base, lane, row, order, isTenanted);
+  const mayBeTaken = run.isNamed || entry === false || !entry.isKnownNew;
+  if (mayBeTaken && isJobOrNameTaken(s, base, row, dedup, alias)) return false;
   if (isTenanted && takeRoom(s, readBacklog(s, base), lane) !== "") return false;
   const priority = priorityOf(s, run, args);
   if (run.expire > 0) typeCheckDeadlines(s, base);

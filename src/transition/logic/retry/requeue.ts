@@ -30,7 +30,7 @@ import { jobKey } from "../../store/keys.ts";
 import { readLanes } from "../../store/lanes/lane.ts";
 import { keepsLane } from "../../store/lanes/lane-hold.ts";
 import { readNames, releaseNames } from "../../store/name-release.ts";
-import { fromLease, fromLeaseKeepingLane } from "../../store/origin.ts";
+import { fromLease } from "../../store/origin.ts";
 import { leaveOutcome, notifyWaiters, waitedUntil } from "../../store/results.ts";
 import { changeState } from "../../store/state.ts";
 import type { RetentionPolicy } from "../finish/retention.ts";
@@ -49,7 +49,7 @@ function scheduleAgain(
   value: Argument,
 ): void {
   const isLaneOrdered = holder[JOB_LANE] !== false && keepsLane(s, change.base, id, holder[JOB_LANE]);
-  changeState(s, change, fromLeaseKeepingLane(id, holder, isLaneOrdered), toSchedule(due), [field, value]);
+  changeState(s, change, fromLease(id, holder, isLaneOrdered), toSchedule(due), [field, value]);
 }
 
 /** Schedules an acknowledged job and counts the interruption. @inline */
@@ -60,7 +60,7 @@ export function defer(s: Server, change: Change, id: Bytes, holder: (Bytes | fal
 /** Requeues an acknowledged job at its position and counts the interruption. */
 export function requeue(s: Server, change: Change, id: Bytes, holder: (Bytes | false)[]): void {
   const isLaneOrdered = keepsLane(s, change.base, id, holder[JOB_LANE]);
-  changeState(s, change, fromLease(id, holder), toReadyAgain(isLaneOrdered), [
+  changeState(s, change, fromLease(id, holder, false), toReadyAgain(isLaneOrdered), [
     "deferred",
     countOf(s, holder[JOB_DEFERRED]) + 1,
   ]);
@@ -70,7 +70,7 @@ export function requeue(s: Server, change: Change, id: Bytes, holder: (Bytes | f
 function requeueToCleanUp(s: Server, change: Change, id: Bytes, holder: (Bytes | false)[], error: Bytes): void {
   const row = jobKey(change.base, id);
   const isLaneOrdered = keepsLane(s, change.base, id, holder[JOB_LANE]);
-  changeState(s, change, fromLease(id, holder), toReadyAgain(isLaneOrdered), ["last_error", error]);
+  changeState(s, change, fromLease(id, holder, false), toReadyAgain(isLaneOrdered), ["last_error", error]);
   recordAttempt(s, row, holder[JOB_OWNER], error);
   beginCleanUp(s, row, error);
 }
@@ -98,7 +98,7 @@ export function kill(
   const notice = noteEnd(s, base, id, holder[JOB_PARENT], "failed", error, policy.wakes, false);
   if (until > 0) notifyWaiters(s, base, id);
   if (hasListeners(s, change)) emitFailed(s, base, id, holder[JOB_DEDUP], orEmpty(holder[JOB_TOKEN]), error);
-  changeState(s, change, fromLease(id, holder), toDead(error, deadKeepMs(policy)), []);
+  changeState(s, change, fromLease(id, holder, false), toDead(error, deadKeepMs(policy)), []);
   if (policy.deadCount !== 0) recordAttempt(s, jobKey(base, id), holder[JOB_OWNER], error);
   if (until > 0) leaveOutcome(s, base, id, `k${error}`, until);
   notifyDead(s, base, notice, error);

@@ -187,11 +187,15 @@ export function typeCheckLanePause(s: Server, base: Bytes, lane: Bytes): void {
   s.call("SISMEMBER", pausedLanesKey(base), lane);
 }
 
-/** Whether `lane` and the ring are empty, no lane is blocked or limited, and there is no lane index. */
-export function areLanesUnused(s: Server, base: Bytes, lane: Bytes): boolean {
+/**
+ * Whether the job at `row` is new and lanes are unused: `lane` and the ring are empty, no lane is blocked or limited,
+ * and there is no lane index.
+ */
+export function isFirstLaneJob(s: Server, base: Bytes, lane: Bytes, row: Bytes): boolean {
   return (
     s.call(
       "EXISTS",
+      row,
       laneKey(base, lane),
       ringKey(base),
       pausedLanesKey(base),
