@@ -172,6 +172,26 @@ export class Facts {
     );
   }
 
+  /**
+   * When this round's retry reopened a caught failure of a job: each is the end of a run that replayed a step's old
+   * failure and threw, after which that step ran again.
+   */
+  reopenings(job: Job): number[] {
+    return job.steps.flatMap(({ node, gots, executions, children }) => {
+      const [first] = this.recent(gots);
+      if (first === undefined || first.isNew || errorIn(first) !== "step_failed" || "branches" in node) return [];
+      const work = [...gots.filter(({ isNew }) => isNew), ...executions, ...children.flatMap(({ runs }) => runs)];
+      const againAt = Math.min(...work.filter(({ n }) => n > first.n).map(({ n }) => n));
+      const { end } = gots.findLast(({ n }) => n < againAt)!.run;
+      return Number.isFinite(againAt) && end !== undefined && !isValue(end) ? [end.n] : [];
+    });
+  }
+
+  /** Whether a caught failure of a job was reopened between two events. */
+  hasReopened(job: Job, from: number, to: number): boolean {
+    return this.reopenings(job).some((n) => n > from && n < to);
+  }
+
   /** Whether crashes and lost leases can have used up a job's allowance in this round. */
   mayHaveCrashed(times: number): boolean {
     const crashes = this.inRound("exit").filter(({ how }) => how !== "closed").length;
@@ -232,7 +252,7 @@ export class Facts {
       const execution = { ...event, run };
       this.#executions.set(event.execution, execution);
       (event.undoes === undefined ? step.executions : step.undos).push(execution);
-    } else if (!isSkipped(step, event) && !this.#isLeftBehind(run, event)) {
+    } else if (!isSkipped(step, event, this.#roundOf(event)) && !this.#isLeftBehind(run, event)) {
       const last = step.gots.at(-1);
       const got = { ...event, run, isNew: last === undefined || gist(step, last) !== gist(step, event) };
       step.gots.push(got);
@@ -241,9 +261,13 @@ export class Facts {
     }
   }
 
+  #roundOf(event: { readonly n: number }): Seen<"round"> {
+    return this.all("round").findLast(({ n }) => n < event.n)!;
+  }
+
   /** A job that dies of an error cancels the steps that its handler has left behind. */
   #isLeftBehind({ job }: Run, got: Seen<"got">): boolean {
-    const since = this.all("round").findLast(({ n }) => n < got.n)!.n;
+    const since = this.#roundOf(got).n;
     const hasFailed = job.runs.some(
       ({ end }) => end !== undefined && end.n > since && !isValue(end) && errorIn(end) !== "cancelled",
     );
@@ -304,10 +328,14 @@ function gist({ node }: Step, { outcome }: { readonly outcome: Outcome }): strin
  * A job that is about to die may skip the steps that only new code reaches. If any other job skips one, the reference
  * interpreter misses it.
  */
-function isSkipped({ node, job, asks, gots, executions, children }: Step, { outcome, at }: Seen<"got">): boolean {
+function isSkipped(step: Step, { outcome, at }: Seen<"got">, round: Seen<"round">): boolean {
+  const { node, job, asks, executions, children } = step;
   if (!("value" in outcome) || outcome.value !== null) return false;
   if ("only" in node) return true;
-  if (asks[0]!.run.version === 1 || gots.length + executions.length + children.length > 0) return false;
+  // A retry can discard a step, so only this round shows whether old code has started it.
+  const recent = asks.filter(({ n }) => n > round.n);
+  const hasReturnedNothing = "returns" in node && node.returns === "nothing" && executions.length + children.length > 0;
+  if (recent[0]!.run.version === 1 || hasReturnedNothing) return false;
   return nodesOf(job.code).some((each) => "only" in each && each.only === 1) && !isDue(node, at - asks[0]!.at);
 }
 

@@ -5,6 +5,7 @@
  * from the history, and the rules check that each step's outcome was possible.
  */
 
+import { isDeepStrictEqual } from "node:util";
 import { errorIn, type Facts, type Got, isValue, type Job, type Step, winnerIn } from "./facts.ts";
 import type { Code, Node, NodeOf, Version } from "./program.ts";
 
@@ -49,12 +50,15 @@ class Interpreter {
   readonly objections: [string, string][] = [];
   readonly #facts: Facts;
   readonly #job: Job;
+  /** What the handler got before a caught failure was reopened does not count. */
+  readonly #reopenedAt: number;
   readonly #generation: number;
   readonly #version: Version;
 
   constructor(facts: Facts, job: Job, version: Version) {
     this.#facts = facts;
     this.#job = job;
+    this.#reopenedAt = Math.max(0, ...facts.reopenings(job));
     this.#generation = job.generation;
     this.#version = version;
   }
@@ -109,7 +113,8 @@ class Interpreter {
   }
 
   #got(node: Node): Got | undefined {
-    return this.#facts.recent(this.#find(node)?.gots ?? []).at(-1);
+    const got = this.#facts.recent(this.#find(node)?.gots ?? []).at(-1);
+    return got !== undefined && got.run.n > this.#reopenedAt ? got : undefined;
   }
 
   #step(node: Node, position: Position): Ending {
@@ -194,7 +199,7 @@ class Interpreter {
       node,
       node.branches.map((branch) => other.sequence(branch, position)),
     );
-    return got !== undefined && failed !== undefined ? failed : this.#step(node, position);
+    return failed?.is === "error" && failed.code === errorIn(got) ? failed : this.#step(node, position);
   }
 
   /** The earliest failure of the kind that the handler saw. */
@@ -202,6 +207,9 @@ class Interpreter {
     const failures = endings
       .filter((ending) => ending.is === "error")
       .toSorted((one, other) => one.since - other.since);
-    return failures.find(({ code }) => code === errorIn(this.#got(node))) ?? failures[0];
+    const seen = this.#got(node);
+    const alike = failures.filter(({ code }) => code === errorIn(seen));
+    const isSame = ({ source }: Failure) => isDeepStrictEqual(source?.gots.at(-1)?.outcome, seen?.outcome);
+    return alike.find(isSame) ?? alike[0] ?? failures[0];
   }
 }

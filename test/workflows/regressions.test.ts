@@ -1,4 +1,4 @@
-/** Programs in which the checker found a fault that needs latency between the worker and the server. */
+/** Shrunk programs in which the checker has found a fault that few programs show. */
 
 import { expect, it } from "vitest";
 import { memoryTarget } from "../guarantees/target.ts";
@@ -26,6 +26,312 @@ const PROGRAMS: Record<string, Program> = {
     ],
     rounds: [{ actions: [{ do: "send", messages: [{ name: "a" }] }] }],
     latencyMs: 2,
+  },
+  "an undo runs although a deploy has put an unfinished step before its own": {
+    seed: 912260,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.all",
+        name: "all1",
+        branches: [
+          [
+            { kind: "run", name: "run8", ms: 300, only: 2 },
+            { kind: "run", name: "run9", undo: {} },
+          ],
+          [
+            { kind: "run", name: "run19", ms: 300 },
+            {
+              kind: "try",
+              name: "try21",
+              body: [
+                { kind: "run", name: "run22", ms: 300 },
+                { kind: "run", name: "run23", fails: 2 },
+              ],
+              finally: [
+                { kind: "run", name: "run24", ms: 500 },
+                { kind: "run", name: "run25", ms: 200 },
+              ],
+            },
+          ],
+        ],
+      },
+    ],
+    rounds: [{ actions: [{ afterMs: 1109, do: "deploy", ms: 200 }] }],
+    latencyMs: 2,
+  },
+  "an undo runs although a deploy has put a cancelled step before its own": {
+    seed: 922465,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run2", ms: 700, only: 2 },
+      { kind: "run", name: "run10", ms: 400, isDeaf: true, undo: {} },
+      { kind: "throw", name: "throw14" },
+    ],
+    rounds: [
+      { actions: [] },
+      {
+        retry: { by: "retryDead of the parent" },
+        actions: [
+          { do: "deploy", ms: 200 },
+          { afterMs: 904, do: "cancel" },
+        ],
+      },
+    ],
+    timeout: 3000,
+    hasParent: true,
+  },
+  "a child that has ended wins step.race against a function that returns later": {
+    seed: 912512,
+    unitMs: 100,
+    code: [
+      {
+        kind: "step.race",
+        name: "race5",
+        branches: [
+          [{ kind: "call", name: "call6", body: [{ kind: "run", name: "run7" }] }],
+          [{ kind: "run", name: "run8", ms: 100 }],
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }],
+  },
+  "a child that has ended wins Promise.race against a function that returns later": {
+    seed: 920939,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.race",
+        name: "race2",
+        branches: [
+          [{ kind: "run", name: "run3", ms: 100 }],
+          [{ kind: "call", name: "call4", body: [{ kind: "run", name: "run5" }] }],
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }],
+  },
+  "a retry reopens a caught failure whose fallback was undone": {
+    seed: 912591,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try1",
+        body: [{ kind: "run", name: "run4", fails: 2 }],
+        catch: [{ kind: "run", name: "run6", undo: {} }],
+        ends: "own error",
+      },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [] }],
+  },
+  "one retry reopens a failure only once": {
+    seed: 701111,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.race",
+        name: "race2",
+        branches: [
+          [{ kind: "shield", name: "shield3", body: [{ kind: "run", name: "run6", ms: 600, fails: 99 }] }],
+          [{ kind: "run", name: "run17" }],
+        ],
+      },
+      {
+        kind: "try",
+        name: "try18",
+        body: [{ kind: "run", name: "run20", fails: 1 }],
+        catch: [{ kind: "run", name: "run21" }],
+        ends: "own error",
+      },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [] }],
+  },
+  "one retry reopens a failure that a parallel branch rethrows first": {
+    seed: 900143,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try9",
+        body: [
+          {
+            kind: "Promise.all",
+            name: "all10",
+            branches: [
+              [
+                {
+                  kind: "try",
+                  name: "try15",
+                  body: [
+                    { kind: "sleep", name: "sleep16", ms: 500 },
+                    { kind: "run", name: "run17", fails: 1 },
+                  ],
+                  catch: [
+                    { kind: "run", name: "run18", ms: 200 },
+                    { kind: "sleep", name: "sleep19", ms: 1000 },
+                  ],
+                },
+              ],
+              [
+                { kind: "sleep", name: "sleep21", ms: 1100 },
+                { kind: "run", name: "run22", ms: 500 },
+                { kind: "run", name: "run23", fails: 2 },
+              ],
+            ],
+          },
+        ],
+        catch: [{ kind: "run", name: "run29", ms: 100 }],
+        finally: [{ kind: "run", name: "run37" }],
+      },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [] }],
+  },
+  "a retry that repeats a clean-up step does not go on to reopen the failure before it": {
+    seed: 921364,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try2",
+        body: [{ kind: "call", name: "call5", body: [{ kind: "throw", name: "throw7" }] }],
+        finally: [
+          {
+            kind: "try",
+            name: "try8",
+            body: [{ kind: "run", name: "run11", fails: 1 }],
+            catch: [{ kind: "sleep", name: "sleep13", ms: 1100 }],
+          },
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [] }],
+  },
+  "a log line is not repeated while the undo of a lost branch is retried": {
+    seed: 912834,
+    unitMs: 100,
+    code: [
+      {
+        kind: "step.race",
+        name: "race2",
+        branches: [
+          [
+            {
+              kind: "shield",
+              name: "shield4",
+              body: [
+                { kind: "sleep", name: "sleep6", ms: 300 },
+                { kind: "run", name: "run7", attempts: 2, undo: { fails: 4 } },
+                { kind: "note", name: "note9" },
+              ],
+            },
+          ],
+          [{ kind: "run", name: "run10" }],
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }],
+  },
+  "a child whose generated ID was taken is cancelled with its parent": {
+    seed: 921271,
+    unitMs: 100,
+    code: [
+      {
+        kind: "call",
+        name: "call2",
+        body: [
+          {
+            kind: "call",
+            name: "call3",
+            body: [
+              { kind: "wait", name: "wait4", for: ["b"], timeout: 1400 },
+              { kind: "run", name: "run5" },
+            ],
+          },
+        ],
+        deadline: 700,
+      },
+    ],
+    rounds: [{ actions: [] }],
+    hasOneQueue: true,
+    hasParent: true,
+  },
+  "a late child is undone although its result cannot be stored": {
+    seed: 921356,
+    unitMs: 100,
+    code: [
+      {
+        kind: "call",
+        name: "call13",
+        body: [{ kind: "wait", name: "wait14", for: ["a"], timeout: 100 }],
+        returns: "bigint",
+        undo: {},
+        deadline: 100,
+      },
+    ],
+    rounds: [{ actions: [] }],
+    latencyMs: 2,
+    timeout: 3000,
+  },
+  "undos keep their order after a retry has reopened a parallel step": {
+    seed: 921452,
+    unitMs: 100,
+    code: [
+      { kind: "sleep", name: "sleep1", ms: 600 },
+      {
+        kind: "Promise.race",
+        name: "race2",
+        branches: [
+          [{ kind: "sleep", name: "sleep3", ms: 500 }],
+          [
+            {
+              kind: "try",
+              name: "try4",
+              body: [{ kind: "sleep", name: "sleep5", ms: 500 }],
+              finally: [{ kind: "run", name: "run8", ms: 400, returns: "bigint" }],
+            },
+          ],
+        ],
+      },
+      {
+        kind: "call",
+        name: "call18",
+        body: [
+          { kind: "run", name: "run19", ms: 800 },
+          { kind: "run", name: "run20", fails: 1 },
+        ],
+        undo: {},
+      },
+      {
+        kind: "try",
+        name: "try21",
+        body: [{ kind: "run", name: "run22", ms: 400, returns: "bigint", undo: {} }],
+        catch: [{ kind: "sleep", name: "sleep25", ms: 1200 }],
+      },
+    ],
+    rounds: [
+      { actions: [] },
+      { retry: { by: "fromStep", pick: 4 }, actions: [] },
+      { retry: { by: "fromStep", pick: 17 }, actions: [] },
+      { retry: { by: "retryDead of the parent" }, actions: [] },
+    ],
+    hasParent: true,
+  },
+  "an undo gets a new key with its step, after force has interrupted it": {
+    seed: 922171,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try13",
+        body: [{ kind: "run", name: "run14", ms: 100, fails: 4, undo: { ms: 200 } }],
+        catch: [{ kind: "run", name: "run16", ms: 200 }],
+      },
+    ],
+    rounds: [
+      { actions: [{ afterMs: 404, do: "cancel", force: true }] },
+      { retry: { by: "fromStep", pick: 14 }, actions: [] },
+    ],
   },
 };
 

@@ -8,18 +8,18 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
-import { idTime } from "../../protocol/id.ts";
 import { assertQueueName } from "../../protocol/key.ts";
 import { findId } from "../command/id-lookup.ts";
 import { Jobs } from "../command/job-commands.ts";
 import { CLEANED_STATES } from "../command/operator-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { type Child, placeOf, readChildStates } from "./flow-children.ts";
+import { placeOf, readChildStates } from "./flow-children.ts";
 import { flushSignals } from "./flow-delivery.ts";
 import { readParents, rowState } from "./flow-parents.ts";
 import { batchesByQueue } from "./flow-steps.ts";
 import { discardJobs } from "./job-actions.ts";
-import { keyOf, readEach, readFields } from "./job-place.ts";
+import { keyOf, readEach } from "./job-place.ts";
+import { isOwnChild } from "./own-child.ts";
 
 /** Identifies a job in a flow. */
 interface Place {
@@ -126,15 +126,8 @@ async function readMember(engine: Engine, job: Place): Promise<Member> {
   const hasChildren = engine.command(["EXISTS", `${new QueueKeys(job.queueName).row(job.id)}:dependencies`]);
   const [state, isParent] = await Promise.all([rowState(engine, job), hasChildren]);
   const children = isParent === 1 ? await readChildStates(engine, job.queueName, job.id) : [];
-  const own = await readEach(children, async (child) => ((await isCreatedAs(engine, child)) ? [placeOf(child)] : []));
+  const own = await readEach(children, async (child) => ((await isOwnChild(engine, child)) ? [placeOf(child)] : []));
   return { ...job, state, children: own.flat() };
-}
-
-/** Whether the flow stored this child. It did store a substitute that only replaces a generated ID that was taken. */
-async function isCreatedAs(engine: Engine, child: Child): Promise<boolean> {
-  if (child.substituteId === undefined) return true;
-  const [dedup, knownAs] = await readFields(engine, placeOf(child), "dedup", "parent_as");
-  return dedup === undefined && knownAs === child.id && idTime(child.substituteId) >= idTime(child.id);
 }
 
 /** Whether a parent outside the removed ones needs this job, now or when it is retried. */

@@ -11,6 +11,7 @@ import { flushSignals } from "../flow/flow-delivery.ts";
 import { hasWaitingParent } from "../flow/flow-parents.ts";
 import { type CancelOutcome, cancelJob } from "../flow/job-actions.ts";
 import { type JobPlace, readEach, readFields } from "../flow/job-place.ts";
+import { isOwnChild } from "../flow/own-child.ts";
 import { isStepChild } from "./journal.ts";
 import { StepCommands } from "./step-commands.ts";
 
@@ -32,7 +33,7 @@ export async function cancelWorkflow(
  */
 export async function cancelChild(engine: Engine, parent: JobPlace, child: Child, reason: string): Promise<boolean> {
   const place = placeOf(child);
-  const isShared = child.substituteId !== undefined || (await hasWaitingParent(engine, place, parent));
+  const isShared = !(await isOwnChild(engine, child)) || (await hasWaitingParent(engine, place, parent));
   if (!isShared && (await cancelWorkflow(engine, place, reason)) === "marked") return true;
   await flushSignals(engine, place.queueName);
   return false;

@@ -12,15 +12,13 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { controlOf, RequeueError } from "../retry/control-error.ts";
 import { type Change, counterOf, publicName } from "./journal.ts";
-import { reopenCaught } from "./retry-changes.ts";
+import { canReopenCaught, mayReopenCaught, NEXT_RETRY, reopenCaught } from "./retry-changes.ts";
 import type { RunParts } from "./run-parts.ts";
+import { CLEAN_UP_MS_DEFAULT, enterPhase, isQuiet } from "./run-phases.ts";
 import type { Ending } from "./running-step.ts";
 import { finalStepError, findError, isInterruption, stepFailed } from "./step-errors.ts";
 
-/** How long a replay may take to declare the undos, if the job has no timeout. */
-export const CLEAN_UP_MS_DEFAULT = 60_000;
-
-/** How much longer it gets once it waits at a step, for its parallel branches. */
+/** How much longer a replay that collects undos gets once it waits at a step, for its parallel branches. */
 const BRANCHES_MS = 1000;
 
 /** How many failures `lastError` names. */
@@ -32,14 +30,17 @@ export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
   const { cancel } = state;
   if (cancel.skipped > 0 && cancel.isPending) return await runAgain(run, [[ledger.mark("w:moved", "1")]]);
   // Not even a handler that has returned interrupts a shield, or the undos of a race's losers.
-  if ("error" in ending || cancel.reason !== undefined || state.root.shields > 0) await run.enter("ending");
+  if ("error" in ending || cancel.reason !== undefined || state.root.shields > 0) await enterPhase(run, "ending");
   if ("value" in ending && cancel.reason === undefined) return ending;
   const error = "error" in ending ? ending.error : cancel.error;
   const final = finalStepError(error);
   const escaped = final?.code === "step_failed" ? String(final.details["step"]) : undefined;
   const stuckAt = cancel.reason === undefined ? failureToReopen(run, escaped) : undefined;
-  if (stuckAt !== undefined) return await runAgain(run, reopenCaught(ledger.journal, stuckAt));
-  if (escaped !== undefined) await tasks.save([ledger.mark("escaped", bytesOf(escaped))]);
+  if (stuckAt !== undefined) {
+    if (canReopenCaught(ledger.journal, stuckAt)) return await runAgain(run, reopenCaught(ledger.journal, stuckAt));
+    await tasks.save([ledger.mark("w:reopen", NEXT_RETRY)]);
+  }
+  if (escaped !== undefined) await tasks.save(escapeMarks(run, escaped));
   const isCancel = cancel.reason !== undefined && findError(error, ["cancelled"]) !== undefined;
   if (!isCancel && !isFinal(error) && !opened.isLastAttempt) return { error };
   if (cancel.reason === undefined) return hasUndos(run) ? await beginCleanUp(run, error, errorBytes(error)) : { error };
@@ -59,10 +60,10 @@ export async function resumeCleanUp(run: RunParts, handlerEnding: () => Ending |
     text === "stalled" ? opened.hasCrashed : opened.hasCleanUpFailed && text.includes("sandbox_crashed"),
   );
   const isComplete = () => !position.lacksUndo && position.outcomesLeft <= spare;
-  const isOver = () => isComplete() || (handlerEnding() !== undefined && run.isQuiet());
+  const isOver = () => isComplete() || (handlerEnding() !== undefined && isQuiet(run));
   const limitMs = opened.timeoutMs || CLEAN_UP_MS_DEFAULT;
   host.extendTimeout(limitMs + BRANCHES_MS);
-  const isInTime = await conditions.until(() => isOver() || (run.isQuiet() && run.open.hasHeld), limitMs);
+  const isInTime = await conditions.until(() => isOver() || (isQuiet(run) && run.open.hasHeld), limitMs);
   if (isInTime) await conditions.until(isOver, BRANCHES_MS);
   const ending = handlerEnding() ?? (isInTime ? { value: undefined } : { error: tooSlow(limitMs) });
   if (position.lacksUndo && "error" in ending) {
@@ -80,17 +81,22 @@ export async function resumeCleanUp(run: RunParts, handlerEnding: () => Ending |
 }
 
 /**
- * The `order` of the caught failure to reopen, if a retried job has got no further: its handler has thrown an error of
- * its own again, or a failure from before the retry that a parallel branch was still handling then.
+ * The `order` of the caught failure to reopen, if a retried job ends for an old reason: its handler has thrown its own
+ * error again without getting further, or a parallel branch has rethrown a failure from before the retry.
  */
 function failureToReopen({ ledger: { journal }, state }: RunParts, escaped: string | undefined): number | undefined {
   if (escaped === undefined) {
-    return journal.fields.has("w:reopen") && !state.position.ahead.hasOutcome
-      ? Math.max(...state.endCauses)
-      : undefined;
+    return mayReopenCaught(journal) && !state.position.ahead.hasOutcome ? Math.max(...state.endCauses) : undefined;
   }
   const order = journal.entries.get(escaped)?.order;
   return order !== undefined && order <= counterOf(journal, "w:caught") ? order : undefined;
+}
+
+/** Records the failure that ends the job, and whether its step ran without an earlier failure leading to it. */
+function escapeMarks({ ledger, state }: RunParts, escaped: string): Change[] {
+  const order = ledger.journal.entries.get(escaped)?.order;
+  const isFirst = [...state.endCauses].every((cause) => cause === 0 || cause === order);
+  return [ledger.mark("escaped", bytesOf(escaped)), ledger.mark("w:first", isFirst ? "1" : "")];
 }
 
 async function beginCleanUp(run: RunParts, error: unknown, text: Bytes): Promise<Ending> {
@@ -106,7 +112,7 @@ async function finishCleanUp(run: RunParts, error: unknown, text: Bytes, replayE
   const { ledger, tasks, host } = run;
   const { entries, fields } = ledger.journal;
   tasks.extendTimeout();
-  await run.enter("undoing");
+  await enterPhase(run, "undoing");
   await run.stopOwnChildren();
   const errors = await run.undos.runAll(replayError);
   const problems = [

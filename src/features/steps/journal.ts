@@ -80,6 +80,8 @@ export interface StepEntry {
   readonly undo?: true | undefined;
   /** The highest `order` when it started, if that is not `after`. Undos run in the reverse order of the starts. */
   readonly startedAfter?: number | undefined;
+  /** It started before the replay had reached a stored step with an undo, so a deploy may have put it in front. */
+  readonly inserted?: true | undefined;
   /** How often an undo's worker has crashed. */
   readonly crashes?: number | undefined;
   /** The innermost branch of a race that it is in. */
@@ -147,7 +149,8 @@ export function endedByCancel({ state, lostTo }: StepEntry): boolean {
 /** The highest `order` that a journal mentions. A retry can reopen the step that had it. */
 export function lastOrderOf({ entries }: Journal): number {
   let last = 0;
-  for (const { order = 0, after } of entries.values()) last = Math.max(last, order, after);
+  for (const { order = 0, after, startedAfter = 0 } of entries.values())
+    last = Math.max(last, order, after, startedAfter);
   return last;
 }
 

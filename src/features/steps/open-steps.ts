@@ -159,6 +159,8 @@ export class OpenSteps {
 
   #start(call: StepCall): void {
     const { tasks, waiting, state } = this.#source;
+    if (!call.isStored && call.entry.kind !== "undo" && state.position.lacksUndo)
+      call.entry = { ...call.entry, inserted: true };
     const { request, entry } = call;
     const mayAdd = !state.cancel.isPending || call.scope.isShielded || call.isSpared === true;
     call.hasStarted = true;
@@ -233,8 +235,12 @@ export class OpenSteps {
     const { call, entry, at } = wait;
     if (call.isLate === true) {
       const failure = { startedAt: entry.startedAt, finishedAt: at, error: deadlineMissed() };
-      const childCompleted = entry.state === "completed" || undefined;
-      const failed = { ...withFailure(entry, failure), state: "failed", childCompleted } as const;
+      const childCompleted = entry.state === "completed" || entry.childCompleted;
+      const failed = {
+        ...withFailure({ ...entry, failed: call.entry.failed, failures: call.entry.failures }, failure),
+        state: "failed",
+        childCompleted,
+      } as const;
       tasks.spawn(tasks.record(call, failed, ...childTime(entry)));
     } else if (entry.state === "completed") {
       tasks.spawn(tasks.record(call, await tasks.readable(wait), ...childTime(entry)));

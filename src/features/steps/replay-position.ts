@@ -30,6 +30,8 @@ export class ReplayPosition {
   readonly #followers = new Map<number, number>();
   #storedOrders = 0;
   #wasWaiting = false;
+  /** How many stored outcomes of undos have not been delivered. The code before an undo has run. */
+  #undosLeft = 0;
   #latestOrder = 0;
   /** The highest `after` among the called steps. An uncalled step from before that was removed from the code. */
   #passed = 0;
@@ -41,9 +43,9 @@ export class ReplayPosition {
     for (const entry of journal.entries.values()) {
       const { kind, order } = entry;
       this.#storedOrders = Math.max(this.#storedOrders, order ?? 0);
-      if (kind === "undo") continue;
       if (isCalledByHandler(journal, entry)) this.#follow(entry, 1);
       if (order === undefined) this.#wasWaiting = true;
+      else if (kind === "undo") this.#undosLeft += 1;
       else this.outcomesLeft += 1;
     }
   }
@@ -60,7 +62,7 @@ export class ReplayPosition {
 
   /** Whether a step that may need its undo is still uncalled. */
   get lacksUndo(): boolean {
-    return [...this.uncalled.values()].some(mayNeedUndo);
+    return this.uncalled.size > 0 && [...this.uncalled.values()].some(mayNeedUndo);
   }
 
   /** Returns the stored step of a call, if there is one. */
@@ -92,9 +94,9 @@ export class ReplayPosition {
     const isStored = order <= this.#storedOrders;
     this.#latestOrder = order;
     this.lastOrder = Math.max(this.lastOrder, order);
-    if (kind === "undo" && isStored) return;
-    if (isStored) this.outcomesLeft -= 1;
-    this.isReplaying = isStored && (this.outcomesLeft > 0 || this.#wasWaiting);
+    if (isStored && kind === "undo") this.#undosLeft -= 1;
+    else if (isStored) this.outcomesLeft -= 1;
+    this.isReplaying = isStored && (this.outcomesLeft + this.#undosLeft > 0 || this.#wasWaiting);
   }
 
   #follow({ after }: StepEntry, by: 1 | -1): void {

@@ -24,6 +24,8 @@ import { BASE_EPOCH, newKey, raisedEpoch } from "./step-epochs.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
+type Named = readonly [name: string, entry: StepEntry];
+
 /** New entries by name; `undefined` discards a step. */
 type Updates = Map<string, StepEntry | undefined>;
 
@@ -38,10 +40,23 @@ const MARKS = [
   "was_cancelled",
   "w:failed",
   "w:unclean",
-  "w:reopen",
+  "w:first",
   "w:caught",
+  "w:reopen",
 ];
 const CANCEL_MARKS = ["cancelled", "w:moved"];
+
+/**
+ * A single retry notes in `w:caught` the latest failure that it leaves in place, and may yet reopen. After an error of
+ * the handler's own, it also sets `w:reopen` until it gets further. If it does not, but has steps to undo first, that
+ * field gets this value, and the next retry reopens the failure at once.
+ */
+export const NEXT_RETRY = "next";
+
+/** Whether the current retry reopens a caught failure if the handler throws its own error again. */
+export function mayReopenCaught({ fields }: Journal): boolean {
+  return fields.get("w:reopen") === "1";
+}
 
 /** Applies the retry that the server has marked. Returns the changes to store in groups that must each be atomic. */
 export function applyRetry(journal: Journal): Change[][] {
@@ -69,21 +84,26 @@ export function applyRetry(journal: Journal): Change[][] {
  * further. `cause` is the `order` of the failure that led to the handler's end, or 0 for the latest.
  */
 export function reopenCaught(journal: Journal, cause: number): Change[][] {
-  const failures = [...journal.entries].filter(([, entry]) => isFailure(entry));
+  const { caught, first } = caughtFailures(journal, cause);
+  const updates: Updates = new Map(caught.map(([name, entry]) => [name, reopened(entry)]));
+  return apply(journal, updates, [["w:reopen", ""]], first);
+}
+
+/** Whether {@link reopenCaught} is safe. It discards the steps after the failure, so none may be left to undo. */
+export function canReopenCaught(journal: Journal, cause: number): boolean {
+  const { caught, first } = caughtFailures(journal, cause);
+  const isOwed = ([name, entry]: Named) => entry.after >= first && mayNeedUndo(entry) && !isUndone(journal, name);
+  return caught.length > 0 && ![...journal.entries].some(isOwed);
+}
+
+/** A failure and those beside it, with their lowest `order`. Only failures from before the retry count. */
+function caughtFailures(journal: Journal, cause: number): { caught: Named[]; first: number } {
+  const last = counterOf(journal, "w:caught");
+  const failures = [...journal.entries].filter(([, entry]) => isFailure(entry) && (entry.order ?? 0) <= last);
   const latest = failures.reduce((after, [, entry]) => Math.max(after, entry.after), 0);
   const calledAfter = failures.find(([, { order }]) => order === cause)?.[1].after ?? latest;
   const caught = failures.filter(([, { order = 0 }]) => order > calledAfter);
-  const first = caught.reduce((order, [, entry]) => Math.min(order, entry.order ?? NEVER), NEVER);
-  const updates: Updates = new Map(caught.map(([name, entry]) => [name, reopened(entry)]));
-  return apply(
-    journal,
-    updates,
-    [
-      ["w:reopen", ""],
-      ["w:caught", lastCaughtOrder(journal, updates)],
-    ],
-    first,
-  );
+  return { caught, first: caught.reduce((order, [, entry]) => Math.min(order, entry.order ?? NEVER), NEVER) };
 }
 
 /** The `order` of the latest failure that `updates` leave in place, or empty text if there is none. */
@@ -112,7 +132,7 @@ function retryForward(journal: Journal, target: StepEntry | undefined): Change[]
   const { entries } = journal;
   const wasUndoneAtDeath = (name: string) => isUndone(journal, name) && undoOf(journal, name)?.lostTo === undefined;
   const updates = discarded(journal, (entry, name) => entry === target || wasUndoneAtDeath(name));
-  const fatalFrom = firstFatalOrder(journal);
+  const fatalFrom = firstFatalOrder(journal, target === undefined ? updates : new Map());
   // A forced cancellation cancels the children of calls, but stores nothing in their steps.
   const mayBeCancelled = ({ stopBy }: StepEntry) => stopBy !== undefined || journal.fields.has("was_cancelled");
   let first = NEVER;
@@ -129,14 +149,23 @@ function retryForward(journal: Journal, target: StepEntry | undefined): Change[]
   for (const [name, entry] of entries) {
     if (entry.kind === "undo" && entry.state !== "completed") updates.set(name, undefined);
   }
-  const caught = lastCaughtOrder(journal, updates);
-  const marks: Change[] = [];
-  if (caught !== "" && target === undefined && !journal.fields.has("was_cancelled")) {
-    if (escapedOf(journal) === undefined) marks.push(["w:reopen", "1"]);
-    // No bulk retry gets here after a possible rollback, so only a single retry reopens a second failure.
-    else if (mayHaveRolledBack(journal)) marks.push(["w:caught", caught]);
-  }
+  const marks = target === undefined ? caughtMarks(journal, updates) : [];
   return apply(journal, updates, [...cleared(CANCEL_MARKS), ...marks], first);
+}
+
+/**
+ * Lets the retry reopen the failures that it leaves in place. If the step that failed was itself a reaction to a
+ * failure, such as a refund, the retry only repeats it. No bulk retry gets here after a possible rollback.
+ */
+function caughtMarks(journal: Journal, updates: Updates): Change[] {
+  const isOwnError = diedOfOwnError(journal);
+  const isFirstFailure = journal.fields.has("w:first") && !journal.fields.has("was_cancelled");
+  const caught = lastCaughtOrder(journal, updates);
+  if (caught === "" || !mayHaveRolledBack(journal) || !(isOwnError || isFirstFailure)) return [];
+  return [
+    ["w:caught", caught],
+    ["w:reopen", isOwnError ? "1" : ""],
+  ];
 }
 
 /** Reopens the undos and clean-up steps that failed. The job keeps its cancellation, and dies again. */
@@ -188,11 +217,21 @@ function reopenLosers(journal: Journal, updates: Updates): void {
   }
 }
 
-/** The order from which failures ended the job. The handler caught the earlier ones and went on to other steps. */
-function firstFatalOrder(journal: Journal): number {
+/**
+ * The order from which failures ended the job. The handler caught the earlier ones and went on to other steps. If it
+ * then threw its own error, the steps that were undone are no fallback any more, and neither are any others once a
+ * retry has got no further with them.
+ */
+function firstFatalOrder(journal: Journal, undone: Updates): number {
+  const escaped = escapedOf(journal);
+  const isOwnError = diedOfOwnError(journal);
   let latestSeen = 0;
-  for (const entry of journal.entries.values()) if (isOwnWork(entry)) latestSeen = Math.max(latestSeen, entry.after);
-  return Math.min(latestSeen + 1, escapedOf(journal)?.order ?? NEVER);
+  for (const [name, entry] of journal.entries) {
+    if (isOwnWork(entry) && !(isOwnError && undone.has(name))) latestSeen = Math.max(latestSeen, entry.after);
+  }
+  const stuckAt =
+    isOwnError && journal.fields.get("w:reopen") === NEXT_RETRY ? caughtFailures(journal, 0).first : NEVER;
+  return Math.min(latestSeen + 1, escaped?.order ?? NEVER, stuckAt);
 }
 
 /** A function keeps its idempotency key, a timer its deadline, and a call its child. */
@@ -272,6 +311,10 @@ function cleared(...others: readonly string[][]): Change[] {
 function keptCancel({ fields }: Journal): Change[] {
   const reason = fields.get("was_cancelled") ?? fields.get("cancelled");
   return reason === undefined ? [] : [["cancel", reason]];
+}
+
+function diedOfOwnError(journal: Journal): boolean {
+  return escapedOf(journal) === undefined && !journal.fields.has("was_cancelled");
 }
 
 function escapedOf({ entries, fields }: Journal): StepEntry | undefined {

@@ -5,11 +5,14 @@
 import type { Conditions } from "./conditions.ts";
 import type { FailureCauses } from "./failure-causes.ts";
 import type { OpenSteps } from "./open-steps.ts";
+import type { SideCalls } from "./side-calls.ts";
+import type { OutcomeQueue } from "./step-call.ts";
 import type { Circumstances } from "./step-fate.ts";
 import type { OpenedJournal, StepHost } from "./step-host.ts";
 import type { StepLedger } from "./step-ledger.ts";
 import type { StepTasks } from "./step-tasks.ts";
 import type { Undos } from "./undos.ts";
+import type { WaitingSteps } from "./waiting-steps.ts";
 
 /** The parts of one run. */
 export interface RunParts {
@@ -21,13 +24,12 @@ export interface RunParts {
   readonly ledger: StepLedger;
   readonly tasks: StepTasks;
   readonly open: OpenSteps;
+  readonly waiting: WaitingSteps;
+  readonly outcomes: OutcomeQueue;
+  readonly sideCalls: SideCalls;
   readonly undos: Undos;
   readonly conditions: Conditions;
   readonly causes: FailureCauses;
   /** Cancels the unfinished children of `context.children`, and resolves when they have ended. */
   stopOwnChildren(): Promise<void>;
-  /** Whether every step has ended or is held. */
-  isQuiet(): boolean;
-  /** Changes the phase, and resolves when the steps that it lets go on have ended. */
-  enter(phase: "ending" | "undoing"): Promise<void>;
 }

@@ -27,12 +27,9 @@ const NEVER = Number.POSITIVE_INFINITY;
 
 /** What a {@link StepDriver} needs from its run. */
 export interface DriverOwner {
-  readonly waiting: WaitingSteps;
   readonly clock: Clock;
   /** How many steps the handler has called. */
   readonly countCalls: () => number;
-  /** Whether the handler awaits another call that keeps the job active. */
-  readonly hasSideCalls: () => boolean;
   /** Waits until something happens, for at most `ms`. */
   readonly idle: (ms: number) => Promise<void>;
   /** Aborts the handler's signal. */
@@ -55,7 +52,7 @@ export class StepDriver {
   constructor(parts: RunParts, owner: DriverOwner) {
     this.#parts = parts;
     this.#owner = owner;
-    this.#waiting = owner.waiting;
+    this.#waiting = parts.waiting;
     this.#cancel = parts.state.cancel;
     this.#catchUpLeftMs = Math.min(CATCH_UP_MS_MAX, (parts.opened.timeoutMs || NEVER) / 2);
   }
@@ -98,7 +95,7 @@ export class StepDriver {
   #endWaits(isCancelDue: boolean): Promise<void> | false {
     const { tasks, open } = this.#parts;
     const waiting = this.#waiting;
-    const hasTasks = tasks.count > 0 || this.#owner.hasSideCalls();
+    const hasTasks = tasks.count > 0 || this.#parts.sideCalls.isBusy;
     const calls = [...waiting.calls];
     const [first] = calls;
     if (calls.some((call) => this.mustCatchUp(call))) return this.letCatchUp();
@@ -139,7 +136,7 @@ export class StepDriver {
     if (this.#waiting.calls.size === 0 || this.#parts.tasks.adding > 0) return await this.#owner.idle(NEVER);
     const { pollInMs } = this.#waiting;
     if (pollInMs === 0 || this.#waiting.isStale) return await this.#poll();
-    if (this.#parts.tasks.count > 0 || this.#owner.hasSideCalls() || this.#mustLinger())
+    if (this.#parts.tasks.count > 0 || this.#parts.sideCalls.isBusy || this.#mustLinger())
       return await this.#owner.idle(pollInMs);
     const accepted = this.#acceptCancel();
     if (accepted !== undefined) return await accepted;

@@ -17,6 +17,11 @@ export function epochFor(journal: Journal, name: string): number {
   return Math.max(base, counterOf(journal, fieldOf(name)));
 }
 
+/** Whether the latest retry has discarded a step. */
+export function wasJustDiscarded(journal: Journal, name: string): boolean {
+  return journal.fields.has(fieldOf(name)) && counterOf(journal, fieldOf(name)) === counterOf(journal, "epoch");
+}
+
 /** The changes that raise the journal's epoch, and leave the keys of its unknown steps alone. */
 export function raisedEpoch(journal: Journal): Change[] {
   const epoch = counterOf(journal, "epoch");

@@ -39,7 +39,7 @@ export interface Circumstances {
 export function fateOf(call: StepCall, now: Circumstances): Fate {
   const { phase, cancel } = now;
   const { entry, scope } = call;
-  if (phase === "collecting") return isNew(call) && now.skipped < SKIPS_MAX && now.position.lacksUndo ? "skip" : "hold";
+  if (phase === "collecting") return fateWhileCollecting(call, now);
   if (entry.kind === "undo") return "go";
   if (phase === "undoing") return hasChildren(call) ? "cancel" : "hold";
   if (scope.lostBranch !== undefined) return "cancel";
@@ -49,6 +49,13 @@ export function fateOf(call: StepCall, now: Circumstances): Fate {
   if (phase === "ending")
     return entry.kind === "race" || (isWork(call) && !now.endCauses.has(call.cause)) ? "go" : "hold";
   return cancel.isPending ? fateBeforeCancel(call, now) : "go";
+}
+
+/** A step that a deploy has added may stand before one that must be undone, whether or not it has started since. */
+function fateWhileCollecting(call: StepCall, { skipped, position }: Circumstances): Fate {
+  const isAdded = isNew(call) || call.entry.inserted === true;
+  if (!isAdded || skipped >= SKIPS_MAX || !position.lacksUndo) return "hold";
+  return call.isStored && hasChildren(call) && call.isStopped !== true ? "cancel" : "skip";
 }
 
 /**

@@ -16,9 +16,10 @@ import {
   type StepState,
 } from "./journal.ts";
 import type { ReplayPosition } from "./replay-position.ts";
+import { mayReopenCaught } from "./retry-changes.ts";
 import { dropsStale, isStale } from "./stale-steps.ts";
 import type { StepCall } from "./step-call.ts";
-import { epochFor, newKey } from "./step-epochs.ts";
+import { epochFor, newKey, wasJustDiscarded } from "./step-epochs.ts";
 import { invalidStep, resultTooLarge, withFailure } from "./step-errors.ts";
 
 /** The limits of a journal, and the higher ones that leave room for clean-up. Undos have no limit of their own. */
@@ -43,7 +44,7 @@ export class StepLedger {
     this.journal = journal;
     this.hasStarted = journal.fields.has("writes");
     this.#position = position;
-    this.#mayReopen = journal.fields.has("w:reopen")
+    this.#mayReopen = mayReopenCaught(journal)
       ? new Map([...journal.entries].map(([name, { state }]) => [name, state]))
       : undefined;
     this.#count = journal.entries.size;
@@ -87,16 +88,16 @@ export class StepLedger {
       throw new EchoMQError("step_limit", message, { details: { step: name, steps: this.#count, bytes: this.#bytes } });
     }
     this.#count += 1;
-    call.entry = { ...entry, epoch: epochFor(this.journal, name) || undefined, startedAt: now };
+    // An interrupted undo leaves no entry for a retry to discard, so its key must change with that of its step.
+    const stepEpoch = entry.kind === "undo" ? this.journal.entries.get(publicName(name))?.epoch : undefined;
+    const epoch = Math.max(epochFor(this.journal, name), stepEpoch ?? 0);
+    call.entry = { ...entry, epoch: epoch || undefined, startedAt: now };
   }
 
   /** Updates a step, and returns the changes to store. An outcome gets the next position in the order. */
   update(call: StepCall, next: StepEntry, now: number): Change[] {
     const entry = this.#fitted(call.name, next, now);
-    // A new step, or the success of a reopened one, shows that this run has got further than the one that died.
-    const isFurther =
-      this.#mayReopen?.has(call.name) === false ||
-      (entry.state === "completed" && this.#mayReopen?.get(call.name) === "waiting");
+    const isFurther = this.#isFurther(call.name, entry);
     call.entry = entry.state === "waiting" ? entry : { ...entry, order: ++this.#lastOrder, finishedAt: now };
     const changes = [this.rewrite(call), ...this.#dropStale(call.entry)];
     if (isFurther) changes.push(this.mark("w:reopen", ""));
@@ -123,6 +124,12 @@ export class StepLedger {
 
   get #limits(): typeof LIMITS {
     return this.#isCleaningUp ? CLEAN_UP_LIMITS : LIMITS;
+  }
+
+  /** A new step, or the success of a reopened one, shows that a retry has got further than the run that died. */
+  #isFurther(name: string, { kind, state }: StepEntry): boolean {
+    if (this.#mayReopen === undefined || kind === "undo" || wasJustDiscarded(this.journal, name)) return false;
+    return !this.#mayReopen.has(name) || (state === "completed" && this.#mayReopen.get(name) === "waiting");
   }
 
   /** Turns a result that does not fit into a failure. A message is never lost that way. */

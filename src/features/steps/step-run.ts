@@ -15,12 +15,13 @@ import { ParkedError } from "../retry/control-error.ts";
 import { Cancellation } from "./cancellation.ts";
 import { Conditions } from "./conditions.ts";
 import { FailureCauses } from "./failure-causes.ts";
-import { CLEAN_UP_MS_DEFAULT, endJob, resumeCleanUp } from "./job-ending.ts";
+import { endJob, resumeCleanUp } from "./job-ending.ts";
 import { counterOf, endedByCancel, internalName, publicName, type StepEntry } from "./journal.ts";
 import { OpenSteps } from "./open-steps.ts";
 import { ReplayPosition } from "./replay-position.ts";
 import type { RunParts } from "./run-parts.ts";
 import { type Ending, RunningStep } from "./running-step.ts";
+import { SideCalls } from "./side-calls.ts";
 import { OutcomeQueue, type StepCall } from "./step-call.ts";
 import { StepDriver } from "./step-driver.ts";
 import { invalidStep, isInterruption, lostRace, stepFailed } from "./step-errors.ts";
@@ -45,12 +46,6 @@ const ALL_CHILDREN: StepRequest & { kind: "children" } = {
 
 /** How many steps of a lost branch throw. Later ones never settle, which ends a loop that swallows errors. */
 const THROWS_MAX = 100;
-
-/** How long a handler that has failed waits for a parallel branch's call other than a step. */
-const SIDE_CALL_MS_MAX = 5000;
-
-/** How often one outcome waits for log lines, so that a loop that logs cannot hold it back forever. */
-const REPORT_WAITS_MAX = 100;
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -85,16 +80,13 @@ export class StepRun {
   #parts: RunParts | undefined;
   readonly #causes = new FailureCauses();
   #hasLosers = false;
-  /** Calls of the handler, other than steps, that keep the job from being suspended. */
-  #sideCalls = 0;
-  /** Log lines and progress being written outside steps, and how often the next outcome has waited for them. */
-  #reports = 0;
-  #reportWaits = 0;
+  readonly #sideCalls = new SideCalls(() => this.#noteChange());
   #mustYield = true;
   #driver: StepDriver | undefined;
   #handlerEnding: Ending | undefined;
   /** Why the loop must end. */
   #stop: Ending | undefined;
+  #onStop: (() => void) | undefined;
   /** How many steps the handler had called when the job was suspended. */
   #suspendedAt: number | undefined;
   #wake: (() => void) | undefined;
@@ -206,28 +198,13 @@ export class StepRun {
   }
 
   /** Keeps the job active until `call` settles. */
-  async during<Result>(call: Promise<Result>): Promise<Result> {
-    this.#sideCalls += 1;
-    try {
-      return await call;
-    } finally {
-      this.#sideCalls -= 1;
-      this.#noteChange();
-    }
+  during<Result>(call: Promise<Result>): Promise<Result> {
+    return this.#sideCalls.track(call, false);
   }
 
-  /**
-   * Like {@link StepRun.during}, for a log line or progress. A replay skips those, so the next outcome waits for them.
-   * Otherwise it could overtake a branch that wins the replay.
-   */
-  async report<Result>(call: Promise<Result>): Promise<Result> {
-    const count = Number(RunningStep.enclosing(this) === undefined);
-    this.#reports += count;
-    try {
-      return await this.during(call);
-    } finally {
-      this.#reports -= count;
-    }
+  /** Like {@link StepRun.during}, for a log line or progress, which a replay skips. */
+  report<Result>(call: Promise<Result>): Promise<Result> {
+    return this.#sideCalls.track(call, RunningStep.enclosing(this) === undefined);
   }
 
   /** Notes that a message may have arrived. */
@@ -322,11 +299,16 @@ export class StepRun {
       position,
     };
     const ledger = new StepLedger(journal, position);
+    const conditions = new Conditions(ports.clock, () => this.#noteChange());
     const tasks = new StepTasks({
       ...this.#source,
       opened,
       ledger,
       waiting,
+      conditions,
+      stopped: new Promise((resolve) => {
+        this.#onStop = resolve;
+      }),
       run: this,
       mayStart: (call) => this.#stop === undefined && open.fateOf(call) === "go",
       onIdle: (call) => open.add(call),
@@ -340,24 +322,6 @@ export class StepRun {
     const call = (name: string, request: StepRequest, lostTo: string | undefined) =>
       this.shield(this.root, (scope) => this.call(name, request, scope, lostTo));
     const undos = new Undos({ id, host, journal, tasks, call });
-    const conditions = new Conditions(ports.clock, () => this.#noteChange());
-    const isQuiet = () =>
-      this.#outcomes.first === undefined && tasks.count + waiting.calls.size === 0 && open.isAllHeld;
-    const enter: RunParts["enter"] = async (phase) => {
-      // A replay that stopped short of its last outcome must not deliver it after all.
-      if (state.phase === "collecting") this.#outcomes.keepOnly(({ entry }) => entry.kind === "undo");
-      Object.assign(state, { phase, endCauses: this.#causes.chain() });
-      const isSettled = () => isQuiet() && (phase === "undoing" || this.root.shields === 0);
-      const limitMs = this.#cancel.reason === undefined ? SIDE_CALL_MS_MAX : CLEAN_UP_MS_DEFAULT;
-      await conditions.until(isSettled);
-      if (phase === "undoing") return;
-      // A parallel `catch` block may await `job.log` or a `Limiter` before its next step.
-      while (this.#sideCalls > 0) {
-        const isInTime = await conditions.until(() => this.#sideCalls === 0, limitMs);
-        await conditions.until(isSettled);
-        if (!isInTime) return;
-      }
-    };
     const stopOwnChildren = async (): Promise<void> => {
       if (!(await host.cancelChildren(undefined, this.#cancel.reason ?? "the job is ending"))) return;
       await this.callInternal("clean-up", ALL_CHILDREN, this.root).catch(() => {});
@@ -374,17 +338,16 @@ export class StepRun {
       undos,
       conditions,
       causes: this.#causes,
-      isQuiet,
-      enter,
+      waiting,
+      outcomes: this.#outcomes,
+      sideCalls: this.#sideCalls,
     };
   }
 
   #createDriver(parts: RunParts): StepDriver {
     return new StepDriver(parts, {
-      waiting: this.#waiting,
       clock: this.#source.ports.clock,
       countCalls: () => this.#names.size,
-      hasSideCalls: () => this.#sideCalls > 0,
       idle: (ms) => this.#idle(ms),
       onCancel: this.#source.onCancel,
       onThrown: (call, error) => this.#reject(call, error),
@@ -407,7 +370,7 @@ export class StepRun {
     if (parts.conditions.check()) return this.#noteChange();
     const next = this.#outcomes.first;
     if (next === undefined) return await driver.advance(this.#hasLosers);
-    if (this.#reports > 0 && this.#reportWaits++ < REPORT_WAITS_MAX) return await this.#idle(NEVER);
+    if (this.#sideCalls.holdsOutcome()) return await this.#idle(NEVER);
     await (driver.mustCatchUp(next) ? driver.letCatchUp() : this.#deliver(parts, next));
   }
 
@@ -435,9 +398,9 @@ export class StepRun {
 
   async #deliver({ state, ledger, tasks, undos }: RunParts, call: StepCall): Promise<void> {
     this.#outcomes.take();
-    this.#reportWaits = 0;
+    this.#sideCalls.noteDelivered();
     const { name, entry } = call;
-    const { message, lostTo, order = 0 } = entry;
+    const { message } = entry;
     const isValue = entry.state === "completed";
     const data = isValue ? (call.decoded ?? { value: await tasks.values.decode(entry) }).value : undefined;
     if (this.#stop !== undefined) return;
@@ -445,17 +408,11 @@ export class StepRun {
     state.position.noteDelivered(entry);
     this.#causes.noteDelivered(call);
     if (endedByCancel(entry)) ledger.allowCleanUp();
-    if (entry.state === "cancelled") {
-      if (lostTo === undefined && this.#cancel.reason !== undefined) {
-        this.#cancel.order ??= order;
-        this.#source.onCancel(this.#cancel.error);
-      }
-      // The job is ending for another reason, which its handler must not take for a cancellation.
-      if (lostTo === undefined && this.#cancel.reason === undefined && call.request !== ALL_CHILDREN) {
-        return this.#noteChange();
-      }
-      return this.#reject(call, lostTo === undefined ? this.#cancel.error : lostRace(lostTo));
+    // The handler must get past a step that a deploy has put before one that has an undo.
+    if (!isValue && entry.inserted === true && state.phase === "collecting" && state.position.lacksUndo) {
+      return this.#resolve(call);
     }
+    if (entry.state === "cancelled") return this.#deliverCancelled(call);
     if (entry.state !== "failed") {
       const isTimeout = entry.kind === "children" && !isValue;
       return this.#resolve(
@@ -470,6 +427,19 @@ export class StepRun {
     // The handler goes on as if the child had done nothing, so its work is undone first.
     this.#mustYield = true;
     void undos.run([call], name).then(([failure]) => this.#reject(call, failure ?? error));
+  }
+
+  #deliverCancelled(call: StepCall): void {
+    const { lostTo, order = 0 } = call.entry;
+    if (lostTo !== undefined) return this.#reject(call, lostRace(lostTo));
+    if (this.#cancel.reason !== undefined) {
+      this.#cancel.order ??= order;
+      this.#source.onCancel(this.#cancel.error);
+    } else if (call.request !== ALL_CHILDREN) {
+      // The job is ending for another reason, which its handler must not take for a cancellation.
+      return this.#noteChange();
+    }
+    this.#reject(call, this.#cancel.error);
   }
 
   #resolve(call: StepCall, value?: unknown): void {
@@ -504,6 +474,7 @@ export class StepRun {
 
   #finish(ending: Ending): void {
     this.#stop ??= ending;
+    this.#onStop?.();
     const error = "error" in ending ? ending.error : undefined;
     this.#parts?.tasks.abortRunning(() => {
       if (isEchoMQError(error) && error.code !== "step_failed") return error;

@@ -9,6 +9,7 @@ import type { Ports } from "../../core/engine/ports.ts";
 import { within } from "../../core/support/with-deadline.ts";
 import { type EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { isCodecError, withCodecRetries } from "../payload/codec-retries.ts";
+import type { Conditions } from "./conditions.ts";
 import { type Change, publicName, type StepEntry } from "./journal.ts";
 import { RunningStep } from "./running-step.ts";
 import { judgeAttempt } from "./step-attempt.ts";
@@ -27,6 +28,9 @@ const CHILD_STOP_MS_MAX = 3_600_000;
 /** How long an undo waits for a function that has ignored its signal and its grace period. */
 const ABANDONED_MS_MAX = 60_000;
 
+/** How long a function's outcome waits to learn whether a child has ended first. */
+const CHILD_CHECK_MS_MAX = 1000;
+
 /** An undo fails after this many crashes, so that the others can run. */
 const UNDO_CRASHES_MAX = 3;
 
@@ -39,6 +43,9 @@ export interface TaskOwner {
   readonly opened: OpenedJournal;
   readonly ledger: StepLedger;
   readonly waiting: WaitingSteps;
+  readonly conditions: Conditions;
+  /** Resolves when the run's loop stops, after which no condition is checked. */
+  readonly stopped: Promise<void>;
   /** Identifies the run to {@link RunningStep.enclosing}. */
   readonly run: object;
   /** Whether a step may still start. */
@@ -164,9 +171,12 @@ export class StepTasks {
     const policy = { host, values: this.values, attempts: opened.attempts, random: () => ports.random() };
     const next = await judgeAttempt(ended, policy);
     call.decoded = { value: next.value };
-    if (next.deadline === undefined) return await this.record(call, next.entry);
-    call.entry = next.entry;
-    this.#owner.onWaiting(call, next.deadline);
+    if (next.deadline !== undefined) {
+      call.entry = next.entry;
+      return this.#owner.onWaiting(call, next.deadline);
+    }
+    if (waiting.hasChildren) await this.#letChildrenEnd(ended.finishedAt);
+    await this.record(call, next.entry);
   }
 
   /** Adds the children of a step, unless an earlier run has, and makes it wait for them. */
@@ -265,6 +275,13 @@ export class StepTasks {
       return await this.record(call, this.#failed(call.entry, error));
     }
     this.watchChildren(call, call.entry.dueAt === undefined ? deadline : undefined);
+  }
+
+  /** Gives the children that had ended by `at` their place in the order, before the function that ended then. */
+  async #letChildrenEnd(at: number): Promise<void> {
+    const { waiting, conditions, stopped } = this.#owner;
+    waiting.isStale = true;
+    await Promise.race([stopped, conditions.until(() => waiting.isSettledUpTo(at), CHILD_CHECK_MS_MAX)]);
   }
 
   /** Charges the previous run's crash to the first undo that this one starts. Returns whether it may run again. */

@@ -82,7 +82,7 @@ export class Undos {
     const errors: unknown[] = [];
     for (const { name, entry } of calls) {
       const { child, state, abandoned } = entry;
-      if (child === undefined || child.substituteId !== undefined || state === "completed") continue;
+      if (child === undefined || state === "completed") continue;
       const isUnclean = abandoned === true ? lostTo !== undefined : await tasks.during(host.hasFailedCleanUp(child));
       const message = `The child ${child.id} of step ${quote(name)} has not undone its work`;
       if (isUnclean)

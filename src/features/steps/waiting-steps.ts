@@ -57,6 +57,7 @@ export class WaitingSteps {
   #clientAt = 0;
   /** How late the run is: the time between the latest event that it has reacted to and its reaction. */
   #lagMs = NEVER;
+  #hasWorked = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -73,7 +74,7 @@ export class WaitingSteps {
     return {
       seen: this.seen,
       childIds,
-      wantsTimes: calls.length > 1 || calls.some(({ entry }) => entry.dueAt !== undefined),
+      wantsTimes: this.#hasWorked || calls.length > 1 || calls.some(({ entry }) => entry.dueAt !== undefined),
       wantsOwnChildren: calls.some(({ entry }) => entry.kind === "children"),
     };
   }
@@ -111,6 +112,7 @@ export class WaitingSteps {
 
   /** Notes that a function starts. If no wait has ended before it, the run is not late. */
   noteWork(): void {
+    this.#hasWorked = true;
     if (this.#lagMs === NEVER) this.#lagMs = 0;
   }
 
@@ -135,6 +137,17 @@ export class WaitingSteps {
       if (isRacing || message !== undefined) break;
     }
     return ended;
+  }
+
+  /** Whether a step waits for children. Their end is not announced, so only a snapshot shows it. */
+  get hasChildren(): boolean {
+    return [...this.calls].some(hasChildren);
+  }
+
+  /** Whether the snapshot covers the time `at`, and every wait that had ended before then has been taken. */
+  isSettledUpTo(at: number): boolean {
+    if (this.#serverAt < Math.floor(at)) return !this.hasChildren;
+    return [...this.calls].every((call) => (this.#endOf(call, undefined)?.at ?? NEVER) >= at);
   }
 
   #storedTime({ child }: StepEntry): number | undefined {

@@ -10,6 +10,8 @@ import { nameOf, type Rule } from "./rule.ts";
 
 type Objection = Prediction["objections"][number];
 
+const STORED_KINDS = ["run", "sleep", "wait", "call", "step.race"];
+
 export const everyJobEnds: Rule = function* (facts) {
   for (const job of facts.jobs.values()) {
     const { state } = job.sighting;
@@ -90,7 +92,8 @@ function mismatches(facts: Facts, job: Job, { ending }: Prediction): Objection[]
   // A job is an ordinary one until it has stored a step, and a cancelled one does not restart.
   const [cancel] = job.cancels;
   const isStored = ({ gots, node, executions }: Step) =>
-    (node.kind !== "children" && gots.length > 0) || executions.some(({ run }) => "undo" in node || !facts.isLost(run));
+    (STORED_KINDS.includes(node.kind) && gots.length > 0) ||
+    executions.some(({ run }) => "undo" in node || !facts.isLost(run));
   const wasSuspended = job.runs.some(
     ({ suspend }) => suspend !== undefined && suspend.n < (cancel ?? job.runs.at(-1)!).n,
   );

@@ -15,11 +15,13 @@ export const outcomesHaveACause: Rule = function* (facts) {
   }
 };
 
-/** A retry may reopen a step, so a round allows one change. */
+/** A retry may reopen a step, so a round allows one change, and one more after each failure that it reopens later. */
 export const replaysAgree: Rule = function* (facts) {
   for (const step of facts.steps) {
     const changes = facts.recent(step.gots).filter(({ isNew }) => isNew);
-    if (changes.length < 2 || step.node.kind === "stall") continue;
+    const isUnexplained = ({ run }: Got, at: number) =>
+      at > 0 && !facts.hasReopened(step.job, changes[at - 1]!.run.n, run.n);
+    if (!changes.some(isUnexplained) || step.node.kind === "stall") continue;
     // In a job that dies, a step that a deploy adds to a group can be skipped, or fail before the others.
     const isGroup = step.node.kind === "Promise.all" || step.node.kind === "shield";
     if (
@@ -51,7 +53,7 @@ function hasCause(facts: Facts, step: Step, got: Got): boolean {
   const { outcome } = got;
   switch (node.kind) {
     case "run":
-      return isResultOfFunction(step, node, got);
+      return isResultOfFunction(step, node, got) || isCodecStall(facts, got);
     case "sleep":
       return isValue(got) && hasLasted(node.ms);
     case "wait": {
@@ -77,6 +79,14 @@ function hasCause(facts: Facts, step: Step, got: Got): boolean {
       // The reference interpreter checks the groups.
       return node.kind !== "restart";
   }
+}
+
+/** A value fails its step once it has stalled the codec twice. */
+function isCodecStall(facts: Facts, { outcome, n }: Got): boolean {
+  const stalls = facts
+    .all("action")
+    .filter(({ action, n: at }) => at < n && action.do === "blip" && action.in.startsWith("stalled"));
+  return stalls.length >= 2 && "error" in outcome && outcome.cause?.includes("The codec did not reply") === true;
 }
 
 function isResultOfFunction({ executions }: Step, node: NodeOf<"run">, { outcome, n }: Got): boolean {

@@ -47,9 +47,12 @@ export const retriesRun: Rule = function* (facts) {
     fromStep: round.fromStep !== undefined,
     cleanUp: cleanUp === "failed" && hasFailedUndo(before),
   };
+  const hasCancelledChild = before.root.steps.some(
+    ({ children }) => children.at(-1)?.sighting.deathReason === "cancelled",
+  );
   const isOwnQueue = round.retry!.by !== "retryDead of the parent";
   const isDue = isBulk(facts)
-    ? isPlain && isOwnQueue && cleanUp !== "failed" && !source.place.isParallel
+    ? isPlain && isOwnQueue && !hasCancelledChild && cleanUp !== "failed" && !source.place.isParallel
     : mustRun[round.retry!.by as keyof typeof mustRun];
   if (isDue) yield `${round.retry!.by} did not run the workflow`;
 };
@@ -68,6 +71,14 @@ export const retriesReopenTheFailure: Rule = function* (facts) {
     return;
   const step = root.find(source.node.name, source.generation)!;
   const isRepeated = step.gots.at(-1)!.run === root.runs.at(-1) && step.gots.at(-1)!.n > round.n;
+  // Steps after the failure that this retry has redone must be undone first, so the next retry reopens it.
+  const hasUndone = (round: Facts) => round.root.steps.some(({ undos }) => round.recent(undos).length > 0);
+  const wasPutOff = before!.round.retry?.by === "retry" && before!.recent(source.executions).length === 0;
+  if (
+    hasUndone(facts) &&
+    !(wasPutOff && hasUndone(before!) && failureOf(before!.before!)?.source?.node === source.node)
+  )
+    return;
   if (isRepeated && root.sighting.state === "dead" && facts.recent(step.executions).length === 0)
     yield `the retry did not run ${nameOf(step)} again`;
 };
@@ -87,7 +98,7 @@ export const keysAndChildrenAreKept: Rule = function* (facts) {
         old.n < facts.round.n &&
         facts.isLost(old.run, old) &&
         renewsKeys(facts);
-      if (!isUnrecorded && !wasDiscarded(facts, step, startedAt))
+      if (!isUnrecorded && !facts.hasReopened(step.job, facts.round.n, n) && !wasDiscarded(facts, step, startedAt))
         yield `${nameOf(step)} changed its ${step.node.kind === "call" ? "child" : "key"} from ${old.key} to ${key}`;
     }
   }

@@ -21,6 +21,7 @@ import { type Flows, type KnownChild, POLICY_WORDS } from "../../flow/flow-comma
 import type { FlowJob } from "../../flow/flow-literal.ts";
 import { retryJob } from "../../flow/flow-retry.ts";
 import { readEach, readFields } from "../../flow/job-place.ts";
+import { isOwnChild } from "../../flow/own-child.ts";
 import { cleanUpOf } from "../../job/clean-up-state.ts";
 import { assertValidUpdate } from "../../job/job-schema.ts";
 import type { JobOverrides } from "../../job/stored-options.ts";
@@ -157,8 +158,10 @@ export class AttemptSteps implements StepHost {
 
   async hasFailedCleanUp(child: StepChild): Promise<boolean> {
     const { engine, calls } = this.#source;
-    const [state, field] = await calls.retrying(this.#attempt, () => readFields(engine, child, "state", "clean_up"));
-    return cleanUpOf(state, field) === "failed";
+    return await calls.retrying(this.#attempt, async () => {
+      const [state, field] = await readFields(engine, placeOf(openChild(child)), "state", "clean_up");
+      return cleanUpOf(state, field) === "failed" && (await isOwnChild(engine, child));
+    });
   }
 
   save(changes: readonly Change[]): Promise<void> {

@@ -16,7 +16,7 @@ import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import type { BatchEnd, JobOverrides } from "../../job/stored-options.ts";
 import type { Telemetry, TracedRun } from "../../job/telemetry.ts";
 import { type StandardSchema, validated } from "../../payload/schema.ts";
-import { CLEAN_UP_MS_DEFAULT } from "../../steps/job-ending.ts";
+import { CLEAN_UP_MS_DEFAULT } from "../../steps/run-phases.ts";
 import { finalStepError, findError } from "../../steps/step-errors.ts";
 import type { StepHost } from "../../steps/step-host.ts";
 import { StepRun, type StepRunSource } from "../../steps/step-run.ts";
