@@ -23,7 +23,8 @@ function(a,b)a=a.."job:"..b local c=S("HGET",a,"state")b=c=="awaiting_children"i
 function(a,b)if s[6](a,b)then (
 function(a,b)local c=S("HGET",a.."ginherited",b)if not c then return end c=c==S("HGET",a.."glimit",b)S("HDEL",a.."ginherited",b)if c then S("HDEL",a.."glimit",b)end end)(a,b)end if S("ZCARD",a.."g:"..b..":pending")==0 or not s[4](a,b)then return end;s[11](a,b,0);s[5](a,b)end)(a,c)end end)(a,b,c,e)end end end)(h,c,i,d)until true if b then S("ZREM",a[4].."completed",c)S("HDEL",a[1],"result")end S("DEL",a[1]..":result")g=true if g or false then (
 function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest")>0 and (
-function(a)if redis.call("TYPE",a.."rest").ok=="zset"then local b=S("ZSCORE",a.."rest","")if(not b and 0 or tonumber(b))>(T or s[2]())then return true end end local b=S("HGET",a.."meta","concurrency")if b then b=b and s[8](b,0,9007199254740991)and tonumber(b)or 0 if b>0 and redis.call("TYPE",a.."active").ok=="zset"and S("ZCARD",a.."active")>=b then return true end end return false end)(a)then return end;s[3](c)end)(e,f)end for i,j in ipairs({nil,nil,nil,nil})do (
+function(a)if redis.call("TYPE",a.."rest").ok=="zset"and (
+function(a,b)local c=S("ZSCORE",a.."rest",b)return not c and 0 or tonumber(c)end)(a,"")>(T or s[2]())then return true end local b=S("HGET",a.."meta","concurrency")if b then b=b and s[8](b,0,9007199254740991)and tonumber(b)or 0 if b>0 and redis.call("TYPE",a.."active").ok=="zset"and S("ZCARD",a.."active")>=b then return true end end return false end)(a)then return end;s[3](c)end)(e,f)end for i,j in ipairs({nil,nil,nil,nil})do (
 function(a,b)local c=S("ZRANGE",a.."schedule",0,0)if(#c>0 and c[1]or"")==b then s[3](a.."wake")end end)(e,j)end return 1 end,
 function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T end,
 function(a)if S("EXISTS",a)==0 then S("LTRIM",a,0,62)S("LPUSH",a,"1")end end,

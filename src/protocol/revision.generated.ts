@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "a29301d3b9a53b71";
+export const REVISION: string = "f045ef3354fa4bd3";

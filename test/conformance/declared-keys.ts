@@ -43,6 +43,7 @@ const MEMBER_SOURCES = [
   "g:<group>:hold",
   "g:<group>:away",
   "gimplicit",
+  "resumed",
   "g:<group>:pending",
   "ring",
   "paused",

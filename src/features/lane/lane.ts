@@ -15,7 +15,7 @@ import type { Rate } from "../../core/support/rate.ts";
 import { progressHook, type SliceOptions } from "../../core/support/slice-options.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import type { LaneCounts, Lanes } from "../command/lane-commands.ts";
-import { NAME_LANE } from "../rate-limit/limits.ts";
+import { NAME_LANE, setLaneRate } from "../rate-limit/limits.ts";
 import { drainLane } from "./drain-waiting.ts";
 import { type LaneStatus, readLaneStatuses } from "./lane-status.ts";
 
@@ -67,14 +67,14 @@ export class Lane {
 
   /**
    * Sets the lane's rate limit across all workers. `null` restores the queue's default, and `false` exempts the lane
-   * from it. A rate-limited lane does not block others. Any change ends a back-off.
+   * from it. A rate-limited lane does not block others. A change ends a back-off; the same value does not.
    *
    * @throws EchoMQError `invalid_rate`, `invalid_option`, `unknown_option`, `shared_mode`; `full` when about 50,000
    *   lanes have a rate.
    */
   async rate(rate: Rate | null | false): Promise<void> {
     assertOwnWire(this.#place.engine, "Rates");
-    await this.#lanes.rate(this.#queue, this.name, rate);
+    await setLaneRate({ engine: this.#place.engine, lanes: this.#lanes, queue: this.#queue }, this.name, rate);
   }
 
   /**

@@ -91,7 +91,7 @@ export async function setQueueLimits({ engine, jobs, lanes, queue }: LimitsPlace
   if (tenancy !== undefined) await setTenantLimits(engine, new QueueKeys(queue), tenancy);
   const queueWide = { ...(concurrency === undefined ? {} : { concurrency }), ...(rate === undefined ? {} : { rate }) };
   await jobs.setLimits(queue, queueWide);
-  for (const [name, named] of rates) await lanes.rate(queue, NAME_LANE + name, named);
+  for (const [name, named] of rates) await setLaneRate({ engine, lanes, queue }, NAME_LANE + name, named);
 }
 
 /** Reads the queue's current limits. */
@@ -112,6 +112,26 @@ export async function readQueueLimits({ engine, queue }: LimitsPlace): Promise<Q
     ...tenancy,
   };
   return withAliases(limits, { rateLimitedUntil: limits.restsUntil });
+}
+
+/** The flag in `gexempt` (docs/protocol/lanes.md) that lifts the default rate. */
+const EXEMPT_FROM_RATE = 2;
+
+/** Sets or removes a lane's rate limit. The server ends a back-off at every removal, so a needless one is not sent. */
+export async function setLaneRate(
+  { engine, lanes, queue }: Omit<LimitsPlace, "jobs">,
+  lane: string,
+  rate: Rate | null | false,
+): Promise<void> {
+  if (rate === null || rate === false) {
+    const [stored, flags] = await Promise.all([
+      readLaneRate(engine, queue, lane),
+      engine.command(["ZSCORE", `${new QueueKeys(queue).base}gexempt`, bytesOf(lane)]),
+    ]);
+    const isExempt = (Number(flags) & EXEMPT_FROM_RATE) !== 0;
+    if (stored === undefined && isExempt === (rate === false)) return;
+  }
+  await lanes.rate(queue, lane, rate);
 }
 
 /** Reads a lane's rate limit, if any. */

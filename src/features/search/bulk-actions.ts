@@ -82,11 +82,11 @@ export async function applyToJobs(
   const count: Action["apply"] = async (_, ids) => (name === "retryJobs" ? await retry.preview(ids) : ids.length);
   const apply = dryRun ? count : ACTIONS[name].apply;
   let done = 0;
-  for (const state of states) {
+  // A retried or promoted job can fail again and reappear ahead of the cursor.
+  const changed = new Set<string>();
+  const applyInState = async (state: CleanedState): Promise<void> => {
     const most = Math.min(limit, done + (await sizeOf(source, state)));
     const scan = new JobScan(source, { ...filter, state }, { walk: walkAllLanes, ascending: true });
-    // A retried or promoted job can fail again and reappear ahead of the cursor.
-    const changed = new Set<string>();
     while (scan.cursor !== undefined && done + retry.deferredCount < most) {
       const found = (await scan.step(most - done - retry.deferredCount))
         .map(({ id }) => id)
@@ -96,13 +96,20 @@ export async function applyToJobs(
       for (const id of ids) changed.add(id);
       report(done);
     }
-  }
+  };
   if (name === "promoteJobs") {
+    // A delayed job moves to the schedule when it becomes first in its ordered lane, so the schedule is scanned last.
+    // Under a limit it is also scanned first, because the jobs behind a lane's first one cannot run before it.
+    if (options.limit !== undefined && !dryRun) await applyInState("scheduled");
     for await (const ids of delayedInLanes(source, filter)) {
       if (done >= limit) break;
       done += await apply(source, ids.slice(0, limit - done), "pending", { retry, suspended });
       report(done);
     }
+  }
+  for (const state of states) {
+    await applyInState(state);
+    changed.clear();
   }
   return done + (await retry.finish((parents) => report(done + parents)));
 }

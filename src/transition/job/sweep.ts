@@ -13,6 +13,7 @@ import { applyOverdue, findOverdue } from "../logic/claim/ttl.ts";
 import { hasLaneToCheck } from "../logic/deduplication/exclusive-lane.ts";
 import { deadPolicy } from "../logic/finish/retention.ts";
 import { endRewoundCooldowns } from "../logic/rate-limit/clock-correction.ts";
+import { pruneResumed } from "../logic/rate-limit/resumed-jobs.ts";
 import { takeBack } from "../logic/retry/stalled.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { countDeadlines } from "../store/deadlines.ts";
@@ -73,7 +74,8 @@ export function sweepQueue(s: Server, base: Bytes, args: Bytes[], timedMax: numb
   const expiredLeases = takeBack(s, base, s.num(args[0]), limit, policy);
   const overdue = applyOverdue(s, base, entries, policy);
   const isRewound = hasCooldowns && endRewoundCooldowns(s, base);
-  if (open && (due || isRewound)) wakeWorker(s, base);
+  const hasResumed = args.length > 6 && pruneResumed(s, base) && hasCooldowns;
+  if (open && (due || isRewound || hasResumed)) wakeWorker(s, base);
   else wakeIfClaimable(s, base, open);
   if (hasLaneIndex(s, base)) reviewIndexExpiry(s, base);
   if (args.length === 2) return [expiredLeases.recovered, expiredLeases.dead];

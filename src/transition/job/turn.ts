@@ -29,6 +29,7 @@ import type { Settled } from "../logic/finish/settled.ts";
 import { settleAll, startsWithCompletions } from "../logic/finish/settlements.ts";
 import { claimRound } from "../logic/lane/round-robin.ts";
 import { endCooldowns } from "../logic/rate-limit/lane-cooldown.ts";
+import { claimResumed } from "../logic/rate-limit/resumed-jobs.ts";
 import { appendJournal } from "../logic/steps/resumed-journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { NO_AUDIENCE } from "../store/events.ts";
@@ -139,7 +140,8 @@ function claimAndReply(s: Server, keys: Bytes[], claim: Claim, settled: Settled,
   const isSatisfied = claim.jobs.length >= room * CLAIMED_WIDTH || claim.stop === BUDGET_SPENT;
   const granted = settled.ahead < 0 ? 0 : prefetch(s, claim, keys[PENDING], settled.ahead);
   if (settled.cooldowns !== false) noteCooldowns(claim, settled.cooldowns);
-  const limitedMs = endClaim(s, claim);
+  let limitedMs = endClaim(s, claim);
+  if (features.hasCooldowns) limitedMs = claimResumed(s, claim, want, limitedMs);
   const effects = claim.effects;
   let due =
     features.firstScheduled === "" && effects === false ? -1 : untilDue(s, claim, keys[WAKE], settled.scheduled);

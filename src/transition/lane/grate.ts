@@ -1,8 +1,8 @@
 /**
  * `GRATE`: sets a lane's rate limit.
  *
- * A lane starting with `@` limits a job name: claims move matching jobs without a lane into it. Any change ends the
- * lane's cooldown, and the next claim re-evaluates it.
+ * A lane starting with `@` limits a job name: claims move matching jobs without a lane into it. A change or removal ends the
+ * lane's cooldown or back-off, and the next claim re-evaluates it. Writing the same rate again ends neither.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -22,6 +22,7 @@ const FIELDS_MAX = 3 * LANE_SETTINGS_MAX;
 
 /** Positions in a lane's stored rate. */
 const DURATION = 0;
+const MAX = 2;
 
 /**
  * Keys: rate, rest, ring, wake, base. Arguments: group, max or 0, duration, way, burst, optionally `exempt`. Returns 1.
@@ -41,8 +42,9 @@ export function grate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   typeCheckBackoffs(s, base);
   const change = beginChange(s, base);
   readLanes(s, base, [lane], 1);
-  endLaneCooldown(s, base, lane);
-  if (!isWanted || changesCounting(before, args[2], burst)) forgetSpent(s, base, lane);
+  const isAnew = !isWanted || changesCounting(before, args[2], burst);
+  if (isAnew || before[MAX] !== args[1]) endLaneCooldown(s, base, lane);
+  if (isAnew) forgetSpent(s, base, lane);
   setLaneRate(s, base, lane, args[1], args[2], burst);
   if (s.char(lane, 0) === "@" && isWanted !== (before[DURATION] !== false)) {
     countRoutedName(s, base, isWanted ? 1 : -1);

@@ -2,7 +2,8 @@
  * `LIMITS`: sets the queue's concurrency limit and rate limit.
  *
  * Usage is kept unless the duration or algorithm changes, so raising a limit allows only the difference. Any rate
- * change ends the queue's cooldown, and the next claim re-evaluates it.
+ * change ends the queue's cooldown, and the next claim re-evaluates it. Writing the same rate again does not. A removal
+ * always does, because that is how to end the back-off of a queue without a rate.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -10,17 +11,22 @@ import { checkLimits } from "../check/operator/limits.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, endChange, noteClaimable } from "../store/change.ts";
 import { typeCheckLeases } from "../store/leases.ts";
-import { clearCooldown, typeCheckCooldowns } from "../store/limits/cooldowns.ts";
+import { clearBackoff, clearCooldown, typeCheckBackoffs, typeCheckCooldowns } from "../store/limits/cooldowns.ts";
 import { burstOf, changesCounting } from "../store/limits/rate-arithmetic.ts";
 import { clearWindowCount, forgetSpent, typeCheckRates } from "../store/limits/rates.ts";
 import { clearSetting, clearSettings, readSettings, writeSettings } from "../store/settings.ts";
 
+/** The position of `max` in the stored rate. */
+const MAX = 2;
+
 /** Sets or removes the rate limit. */
 function setRate(s: Server, base: Bytes, args: Bytes[]): void {
-  const before = readSettings(s, base, ["duration", "burst"]);
+  const before = readSettings(s, base, ["duration", "burst", "max"]);
   const burst = burstOf(args, 1);
   const isAnew = args[1] === "0" || changesCounting(before, args[2], burst);
+  if (!isAnew && before[MAX] === args[1]) return;
   clearCooldown(s, base, "");
+  clearBackoff(s, base, "");
   clearWindowCount(s, base);
   if (isAnew) forgetSpent(s, base, "");
   clearSettings(s, base, ["max", "duration", "burst"]);
@@ -36,6 +42,7 @@ export function limits(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const base = keys[3];
   const change = beginChange(s, base);
   typeCheckCooldowns(s, base);
+  typeCheckBackoffs(s, base);
   typeCheckRates(s, base);
   typeCheckLeases(s, base);
   if (args[5] !== "rate") {

@@ -244,7 +244,12 @@ export function restKey(base: Bytes): Bytes {
   return `${base}rest`;
 }
 
-/** The lanes whose cooldown a handler requested. */
+/** The pending workflows that may pass an exhausted rate limit. */
+export function resumedKey(base: Bytes): Bytes {
+  return `${base}resumed`;
+}
+
+/** The lanes whose cooldown a handler requested, and the empty name if one did so for the queue. */
 export function backoffKey(base: Bytes): Bytes {
   return `${base}gbackoff`;
 }

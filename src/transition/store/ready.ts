@@ -16,6 +16,7 @@ import { allowPass, resumeHolder } from "./lanes/lane-hold.ts";
 import { hasLaneIndex, indexLanes, laneChanged } from "./lanes/lane-index.ts";
 import { hasOwnOrder, mayHaveBlockedLanes } from "./lanes/lane-settings.ts";
 import { joinRing, joinRingTogether, ringLength } from "./lanes/ring.ts";
+import { noteResumed } from "./limits/resumed.ts";
 import { appendJob, appendJobs, bandOf, isScoreOf, prependJobs, recallYielded, yieldToOthers } from "./position.ts";
 import { hasSetting, readSetting } from "./settings.ts";
 
@@ -127,6 +128,7 @@ function placeDue(s: Server, base: Bytes, id: Bytes, lane: Bytes | false, priori
   placeOne(s, base, id, lane, scoreOf(s, priority), side === BY_ID && keepsSnoozing ? YIELDING : side);
   const awaitedBy = fields[DUE_AWAITED_BY];
   if (lane !== false) arriveInLane(s, base, id, lane, awaitedBy);
+  else if (fields[DUE_DEFERRED] !== false) noteResumed(s, base, id, false);
 }
 
 /** Returns a claimed job to its place: by ID, or to the front from which it was taken. */
@@ -214,6 +216,7 @@ function returnToLane(s: Server, base: Bytes, id: Bytes, lane: Bytes, priority: 
   const row = jobKey(base, id);
   const order = readFields(s, row, ["held", "due", "steps"]);
   if (order[DUE] !== false) clearField(s, row, "due");
+  if (order[STEPS] !== false) noteResumed(s, base, id, lane);
   if (order[HELD] === false) {
     if (order[STEPS] === false || !resumeHolder(s, base, id, lane)) placeDue(s, base, id, lane, priority);
     return;

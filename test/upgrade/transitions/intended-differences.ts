@@ -79,6 +79,20 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
       ({ name, changed, released, current }) =>
         name === "gindex:ages" && changed.every((lane) => Number(current[lane]) < Number(released[lane])),
     ),
+  "The newest add runs last, and replaces a delayed job that blocks its ordered lane": ({ command, args, stored }) =>
+    command === "ADMIT" &&
+    args.some((arg) => ["replace", "debounce", "follow", "latest"].includes(arg)) &&
+    stored.some(
+      ({ name, before, current }) =>
+        name.startsWith("job:") && ("follows" in current || ("held" in before && before["attempts"] === "0")),
+    ),
+  "Writing an unchanged rate ends no cooldown": ({ command, stored }) =>
+    (command === "GRATE" || command === "LIMITS") &&
+    stored.some(
+      ({ name, changed, before, current }) =>
+        ["rest", "limiter"].includes(name) && changed.every((member) => current[member] === before[member]),
+    ),
+  "A resumed workflow passes an exhausted rate": ({ stored }) => stored.some(({ name }) => name === "resumed"),
   "A retry does not go forward over a workflow's clean-up": (difference) =>
     ["REPROCESS", "REVIVE", "FEDIT", "SREWIND"].includes(difference.command) && workflows(difference).length > 0,
 };
@@ -87,6 +101,8 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
 export const NEW_DATA: readonly { readonly key: RegExp; readonly field: RegExp }[] = [
   // When a child finished, which orders it among its parent's timers.
   { key: /^job:\w+:steps$/, field: /^c:/ },
+  // The queue's own back-off.
+  { key: /^gbackoff$/, field: /^$/ },
   { key: /^metrics:failed$/, field: /^(?:cancelled|failed_clean_ups)$/ },
   { key: /^metrics:(?:cancelled|failed_clean_ups):minutes$/, field: /^\d+$/ },
 ];

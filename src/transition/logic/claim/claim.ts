@@ -59,6 +59,9 @@ import { type Pass, startPass } from "./pass.generated.ts";
 /** Members per pass, well below Lua's unpack limit. */
 export const PASS_MAX = 400;
 
+/** In place of a set's key: the claim takes only its `head`, and the caller removes those jobs from their sets. */
+export const NO_SET = "";
+
 /** Positions in the fields that {@link readCounters} reads. */
 const COUNTER_STALLED = 0;
 const COUNTER_DEFERRED = 1;
@@ -179,14 +182,14 @@ function claimPass(s: Server, claim: Claim, key: Bytes, lane: Bytes, ids: Bytes[
   if (scanned === 0) return 0;
   const leased = pass.rows.length;
   beforeRemoval(s, claim, pass);
-  popReady(s, key, scanned);
+  if (key !== NO_SET) popReady(s, key, scanned);
   beforeLease(s, claim, pass);
   if (leased > 0) leaseJobs(s, claim, pass);
   if (pass.misplaced !== false) occupyMisplaced(s, claim.base, pass.misplaced);
   endPass(s, claim, pass);
   claim.scans += scanned;
   // Ending other jobs can release a parent into this set.
-  claim.hasMore = scanned < ids.length || (leased < scanned && !isReadySetEmpty(s, key));
+  claim.hasMore = scanned < ids.length || (leased < scanned && key !== NO_SET && !isReadySetEmpty(s, key));
   // Jobs yield only in ID order.
   if (claim.hasMore && !claim.features.hasOrder && !claim.isLaneOrdered && mayHaveYielded(s, key)) {
     takeTurns(s, claim.base, lane, firstClaims(claim, pass));

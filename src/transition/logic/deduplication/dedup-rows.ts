@@ -24,7 +24,7 @@ import { endAbsence } from "../../store/lanes/away-jobs.ts";
 import { isExclusive } from "../../store/lanes/exclusive-job.ts";
 import { listExclusive, readExclusive } from "../../store/lanes/implicit-lanes.ts";
 import { countOwnLimits, storedInheritedLimit } from "../../store/lanes/inherited-limits.ts";
-import { readLanes } from "../../store/lanes/lane.ts";
+import { isOrdered, readLanes, releaseLane } from "../../store/lanes/lane.ts";
 import { DEDUPLICATION_LANE, markDeduplicationLane, storedFlags } from "../../store/lanes/lane-defaults.ts";
 import {
   hasLaneLimit,
@@ -38,7 +38,7 @@ import { leaveRing, typeCheckRing } from "../../store/lanes/ring.ts";
 import { PARKED_AT, readNames } from "../../store/name-release.ts";
 import { assignName, assignNameFor, extendName, freeName, nameOwner } from "../../store/names.ts";
 import { fromNoSet } from "../../store/origin.ts";
-import { stopWaiting } from "../../store/ready.ts";
+import { placeAtLaneFront, stopWaiting } from "../../store/ready.ts";
 import { readDueTime, typeCheckSchedule, unscheduleJob } from "../../store/schedule.ts";
 import { changeState, typeCheckState } from "../../store/state.ts";
 import {
@@ -54,6 +54,7 @@ import {
 } from "../enqueue/admission.ts";
 import type { Run } from "../enqueue/run.ts";
 import { erase } from "../remove/erase.ts";
+import { predecessorOf } from "./successor.ts";
 
 /** Fields of a owner's row, in the order in which {@link readRow} reads them. */
 const STATE = 0;
@@ -110,19 +111,37 @@ function ownerState(s: Server, slot: Slot, args: Bytes[]): Bytes | false {
   return entry === false ? slot.fields[STATE] : plannedState(s, entry, args);
 }
 
+/** Whether a slot's owner counts as running. A delayed job also blocks its ordered lane, but has never been claimed. */
+function hasBegun(slot: Slot, state: Bytes | false): boolean {
+  if (state === "active") return true;
+  if (slot.entry !== false || state === false || state === "dead" || state === "completed") return false;
+  return slot.fields[SUSPENDED] === "1" || (slot.fields[HELD] === "1" && slot.fields[ATTEMPTS] !== "0");
+}
+
 /** Chooses a row's action from its mode and the owner's `state`. */
-function decide(slot: Slot, mode: Bytes, state: Bytes | false): number {
+function decide(s: Server, base: Bytes, slot: Slot, mode: Bytes, state: Bytes | false): number {
   if (mode === "throttle" || mode === "slide") return slot.id === "" ? FRESH : SUPPRESS;
-  const begun =
-    state === "active" || (slot.entry === false && (slot.fields[HELD] === "1" || slot.fields[SUSPENDED] === "1"));
-  if (begun && state !== "dead" && state !== "completed") {
+  if (state === false || state === "dead" || state === "completed") return FRESH;
+  const replaces = mode === "replace" || mode === "debounce" || mode === "latest";
+  const begun = hasBegun(slot, state);
+  // A successor runs last, so it takes the newest data, also while the owner waits to run again.
+  const updatesSuccessor = mode === "replace" ? !begun : replaces || mode === "follow";
+  if (updatesSuccessor && hasSuccessor(s, base, slot)) return FOLLOW;
+  if (begun) {
     if (mode === "debounce" || mode === "short") return FRESH;
     return mode === "follow" || mode === "latest" ? FOLLOW : SUPPRESS;
   }
-  if (state === "pending" || state === "scheduled") {
-    return mode === "replace" || mode === "debounce" || mode === "latest" ? REPLACE : SUPPRESS;
-  }
+  if (state === "pending" || state === "scheduled") return replaces ? REPLACE : SUPPRESS;
   return state === "awaiting_children" ? SUPPRESS : FRESH;
+}
+
+/**
+ * Returns the running job that a new burst must wait for, or an empty string. Otherwise that job's retry could apply
+ * older data last. An ordered lane that has both jobs already keeps them in order.
+ */
+function predecessorOfBurst(s: Server, base: Bytes, slot: Slot, lane: Bytes | false): Bytes {
+  if (slot.entry !== false || !hasBegun(slot, slot.fields[STATE])) return "";
+  return lane === slot.fields[LANE] && isOrdered(s, base, lane) ? "" : slot.id;
 }
 
 /** Finds the owner's successor, ignoring one that was deleted or manually promoted. */
@@ -136,6 +155,11 @@ function seekNext(s: Server, base: Bytes, slot: Slot): void {
   if (fields[STATE] !== "scheduled" || score === false || s.num(score) !== PARKED_AT) return;
   slot.nextId = next;
   slot.nextFields = fields;
+}
+
+function hasSuccessor(s: Server, base: Bytes, slot: Slot): boolean {
+  seekNext(s, base, slot);
+  return slot.follower !== false || slot.nextId !== "";
 }
 
 /** Type-checks a stored job's current set before the first write. */
@@ -257,7 +281,7 @@ function modeOf(run: Run, args: Bytes[], at: number): Bytes {
   return offset > 0 ? args[at + offset] : "keep";
 }
 
-/** Enqueues a row as a new job. */
+/** Enqueues a row as a new job. A successor gets the name when its predecessor ends, but a new burst at once. */
 function admitNew(
   s: Server,
   admission: Admission,
@@ -277,7 +301,7 @@ function admitNew(
   if (slot !== false) {
     // A throttled name outlasts its job, so the job does not record it and does not free it when it ends.
     if (mode !== "throttle" && mode !== "slide") entry.dedup = args[at + run.dedup];
-    if (follows === "") {
+    if (follows === "" || mode === "debounce") {
       slot.id = id;
       slot.entry = entry;
       slot.follower = false;
@@ -333,7 +357,8 @@ function replace(
 ): void {
   let entry = slot.entry;
   if (entry === false) {
-    entry = addEntry(s, admission, named, run, at, slot.id, slot.fields, "");
+    const follows = slot.fields[STATE] === "scheduled" ? predecessorOf(s, admission.base, slot.id) : "";
+    entry = addEntry(s, admission, named, run, at, slot.id, slot.fields, follows);
     const dedup = slot.fields[DEDUP];
     const alias = slot.fields[ALIAS];
     if (dedup !== false) entry.dedup = dedup;
@@ -399,14 +424,15 @@ function judgeRow(
   const dedupAt = run.dedup;
   const slot = dedupAt > 0 ? slotOf(s, admission.base, named, args[at + dedupAt]) : false;
   const mode = modeOf(run, args, at);
-  const what = slot === false ? FRESH : decide(slot, mode, ownerState(s, slot, args));
-  if (slot !== false && what === FOLLOW) seekNext(s, admission.base, slot);
+  const what = slot === false ? FRESH : decide(s, admission.base, slot, mode, ownerState(s, slot, args));
   if (aliasOf(run, args, at) !== "") {
     if (!passAlias(s, admission, named, run, args, at, slot, what, position)) return "";
   } else if (what === FRESH && admission.backlog !== false && !passCaps(s, admission, run, args, at, position))
     return "";
   if (slot === false || what === FRESH) {
-    admitNew(s, admission, named, run, args, at, slot, "");
+    const lane = run.lane > 0 ? args[at + run.lane] : false;
+    const follows = slot !== false && mode === "debounce" ? predecessorOfBurst(s, admission.base, slot, lane) : "";
+    admitNew(s, admission, named, run, args, at, slot, follows);
     return args[at];
   }
   if (what === REPLACE) {
@@ -536,6 +562,10 @@ function leaveOldPlace(s: Server, base: Bytes, entry: Entry, args: Bytes[]): voi
     if (!later) unscheduleJob(s, base, entry.id);
     if (oldLane !== false && (!later || oldLane !== lane)) endAbsence(s, base, entry.id, oldLane);
   } else if (later || oldLane !== lane) stopWaiting(s, base, entry.id, oldLane);
+  if (stored[HELD] === false || oldLane === false) return;
+  // The job was first in its ordered lane, and stays so. If it is delayed, the next claim schedules it again.
+  if (!later && oldLane === lane) placeAtLaneFront(s, base, entry.id, oldLane);
+  if (stored[STATE] === "scheduled") releaseLane(s, base, oldLane);
 }
 
 /** Links a predecessor to its new successor, whichever job ends up owning the name. */

@@ -28,6 +28,12 @@ export function isSuccessor(s: Server, base: Bytes, id: Bytes): boolean {
   return score !== false && s.int(score, PARKED_AT, PARKED_AT) && hasField(s, jobKey(base, id), "follows");
 }
 
+/** Returns the job that a successor waits for, or an empty string if the job is no successor. */
+export function predecessorOf(s: Server, base: Bytes, id: Bytes): Bytes {
+  const follows = readField(s, jobKey(base, id), "follows");
+  return follows !== false && isSuccessor(s, base, id) ? follows : "";
+}
+
 function isUnfinished(s: Server, base: Bytes, id: Bytes): boolean {
   const state = s.branded(id) ? readField(s, jobKey(base, id), "state") : false;
   return state !== false && state !== "dead" && state !== "completed";

@@ -21,7 +21,7 @@ import { JOB_LANE, JOB_STATE, judge, readHolder } from "../../store/holder.ts";
 import { isJobId, NO_JOB_ID } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { readLanes } from "../../store/lanes/lane.ts";
-import { startCooldown, typeCheckCooldowns } from "../../store/limits/cooldowns.ts";
+import { startBackoff, typeCheckBackoffs, typeCheckCooldowns } from "../../store/limits/cooldowns.ts";
 import { restoreOrder } from "../../store/ready.ts";
 import { restoreDeadlines } from "../claim/claim-ttl.ts";
 import type { Features } from "../claim/features.generated.ts";
@@ -87,9 +87,10 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
   }
   if (op === "l") {
     typeCheckCooldowns(s, base);
+    typeCheckBackoffs(s, base);
     requeue(s, change, id, holder);
     run.returned[run.returned.length] = id;
-    startCooldown(s, base, "", dueIn(s, s.num(args[at + 2])));
+    startBackoff(s, base, "", dueIn(s, s.num(args[at + 2])));
     noteCooldown(settled, "");
     return "";
   }

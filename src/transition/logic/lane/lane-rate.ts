@@ -11,7 +11,7 @@ import { isServable } from "../../store/lanes/lane.ts";
 import { EXEMPT_RATE, exemptionsOf, hasFlag, type LaneDefaults } from "../../store/lanes/lane-defaults.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
 import { leaveRing } from "../../store/lanes/ring.ts";
-import { startCooldown, storedBackoff, writeBackoff } from "../../store/limits/cooldowns.ts";
+import { startBackoff, typeCheckBackoffs } from "../../store/limits/cooldowns.ts";
 import { type Rate, rateOf } from "../../store/limits/rate-arithmetic.ts";
 import { readDefaultRateUsage, readLaneRate } from "../../store/limits/rates.ts";
 
@@ -46,9 +46,7 @@ export function readEffectiveRate(s: Server, base: Bytes, lane: Bytes, defaults:
 
 /** Keeps a lane off the ring until a time. A longer cooldown stays. The lane's keys must be type-checked. @cold */
 export function backOffLane(s: Server, base: Bytes, lane: Bytes, until: number): void {
-  const before = storedBackoff(s, base, lane);
+  typeCheckBackoffs(s, base);
   if (laneDepth(s, base, lane) > 0 && isServable(s, base, lane)) leaveRing(s, base, lane, 0);
-  startCooldown(s, base, lane, until);
-  if (before !== false && s.num(before) >= until) return;
-  writeBackoff(s, base, lane, until);
+  startBackoff(s, base, lane, until);
 }

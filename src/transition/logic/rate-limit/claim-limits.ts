@@ -7,6 +7,7 @@ import type { Server } from "../../server.ts";
 import { jobKey } from "../../store/keys.ts";
 import { priceOf, type Rate } from "../../store/limits/rate-arithmetic.ts";
 import { coolDown, countRateFields, readQueueRate, readQueueRateUsage, saveUsage } from "../../store/limits/rates.ts";
+import { unlistResumed } from "../../store/limits/resumed.ts";
 import { type Claim, effectsOf, JOB_BLOCKED } from "../claim/claim-state.ts";
 import {
   type Features,
@@ -64,7 +65,10 @@ export function roomUnderRate(s: Server, claim: Claim, want: number): number {
  */
 export function chargeJob(s: Server, claim: Claim, id: Bytes, job: (Bytes | false)[]): boolean {
   const attempts = job[WAITING_ATTEMPTS];
-  if (attempts !== "0" && isContinued(s, jobKey(claim.base, id), attempts)) return true;
+  if (attempts !== "0" && isContinued(s, jobKey(claim.base, id), attempts)) {
+    unlistResumed(s, claim.base, id);
+    return true;
+  }
   const cost = job[WAITING_COST];
   const ofLane = claim.laneRate;
   const ofQueue = claim.queueRate;

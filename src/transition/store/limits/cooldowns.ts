@@ -30,8 +30,7 @@ export function startCooldown(s: Server, base: Bytes, subject: Bytes, until: num
 
 /** Whether a lane's cooldown is a back-off that has not ended. @cold */
 export function isBackingOff(s: Server, base: Bytes, lane: Bytes): boolean {
-  const until = s.call("ZSCORE", backoffKey(base), lane);
-  return until !== false && s.num(until) > s.now();
+  return backoffEnd(s, base, lane) > s.now();
 }
 
 export function typeCheckCooldowns(s: Server, base: Bytes): void {
@@ -98,15 +97,24 @@ export function typeCheckBackoffs(s: Server, base: Bytes): void {
   s.call("ZCARD", backoffKey(base));
 }
 
+/** Returns the end of the back-off of a lane, or of the queue for an empty name; 0 for none. */
+export function backoffEnd(s: Server, base: Bytes, subject: Bytes): number {
+  const until = storedBackoff(s, base, subject);
+  return until === false ? 0 : s.num(until);
+}
+
 /** Returns the end of a lane's back-off, or `false`. */
 export function storedBackoff(s: Server, base: Bytes, lane: Bytes): Bytes | false {
   return s.call("ZSCORE", backoffKey(base), lane);
 }
 
-/** Deletes before writing, so that it works at `maxmemory`. */
-export function writeBackoff(s: Server, base: Bytes, lane: Bytes, until: number): void {
-  s.call("ZREM", backoffKey(base), lane);
-  s.call("ZADD", backoffKey(base), until, lane);
+/** Starts or extends the back-off of a lane or the queue. Deletes before writing, so that it works at `maxmemory`. */
+export function startBackoff(s: Server, base: Bytes, subject: Bytes, until: number): void {
+  const before = backoffEnd(s, base, subject);
+  startCooldown(s, base, subject, until);
+  if (before >= until) return;
+  s.call("ZREM", backoffKey(base), subject);
+  s.call("ZADD", backoffKey(base), until, subject);
 }
 
 export function clearBackoff(s: Server, base: Bytes, lane: Bytes): void {

@@ -124,9 +124,9 @@ export function readDefaultRateUsage(s: Server, base: Bytes, lane: Bytes): (Byte
   return s.call("HMGET", laneUsageKey(base, lane), "a", "l", "p", "c");
 }
 
-/** Returns the duration and burst of a lane's own limit. */
+/** Returns the duration, burst and max of a lane's own limit. */
 export function readLaneRateRule(s: Server, base: Bytes, lane: Bytes): (Bytes | false)[] {
-  return s.call("HMGET", ratesKey(base), `d${lane}`, `b${lane}`);
+  return s.call("HMGET", ratesKey(base), `d${lane}`, `b${lane}`, `m${lane}`);
 }
 
 export function hasOwnRate(s: Server, base: Bytes, lane: Bytes): boolean {

@@ -263,7 +263,7 @@ describe("a debounce", () => {
     expect(await burst(inWordsOfBullmq)).toEqual([[6000, 4]]);
   });
 
-  test("loses no job that is added while the previous one runs", async () => {
+  test("loses no job that is added while the previous one runs, and runs it afterwards", async () => {
     const { world, add, work, runs, sound } = setup();
     const debounced = { debounce: { id: "x", wait: 100 } } as const;
     work(1000, { concurrency: 5 });
@@ -274,7 +274,7 @@ describe("a debounce", () => {
     await world.advance(5000);
     expect(runs.map(({ at, data }) => [at, data])).toEqual([
       [100, 1],
-      [600, 3],
+      [1100, 3],
     ]);
     await sound();
   });

@@ -1,0 +1,65 @@
+/**
+ * `resumed` lists the pending workflows that a rate limit could hold up although it does not charge them.
+ *
+ * The score is the time from which a claim looks at the job. The job also stays in its waiting set, and most commands
+ * that take it from there leave its entry behind, so an entry is verified before use.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { readFields } from "../job.ts";
+import { isSuspended } from "../journal.ts";
+import { jobKey, resumedKey } from "../keys.ts";
+import { hasSetting } from "../settings.ts";
+import { wakeWorker } from "../wake.ts";
+import { countThrottled } from "./cooldowns.ts";
+import { hasOwnRate, typeOfRates } from "./rates.ts";
+
+/** Positions in the fields that {@link isResumed} reads. */
+const STATE = 0;
+const STEPS = 1;
+const ATTEMPTS = 2;
+
+/** Whether a job is pending after a suspension at a step. */
+export function isResumed(s: Server, base: Bytes, id: Bytes): boolean {
+  const fields = readFields(s, jobKey(base, id), ["state", "steps", "attempts"]);
+  return fields[STATE] === "pending" && isSuspended(fields[STEPS], fields[ATTEMPTS]);
+}
+
+/** Whether the queue has a rate limit or a default for lanes, or the lane has its own. */
+function mayBeRated(s: Server, base: Bytes, lane: Bytes | false): boolean {
+  if (hasSetting(s, base, "max")) return true;
+  if (lane === false) return false;
+  return hasSetting(s, base, "lane_max") || (typeOfRates(s, base) === "hash" && hasOwnRate(s, base, lane));
+}
+
+/** Lists a job that has left the schedule, if it resumes a workflow under a rate limit. @cold */
+export function noteResumed(s: Server, base: Bytes, id: Bytes, lane: Bytes | false): void {
+  if (!mayBeRated(s, base, lane) || !isResumed(s, base, id)) return;
+  listResumed(s, base, id, s.now());
+  // During a cooldown, the command's own wake-up is skipped.
+  if (countThrottled(s, base) > 0) wakeWorker(s, base);
+}
+
+export function listResumed(s: Server, base: Bytes, id: Bytes, at: number): void {
+  s.call("ZADD", resumedKey(base), at, id);
+}
+
+export function unlistResumed(s: Server, base: Bytes, id: Bytes): void {
+  s.call("ZREM", resumedKey(base), id);
+}
+
+export function countResumed(s: Server, base: Bytes): number {
+  return s.call("ZCARD", resumedKey(base));
+}
+
+/** Returns up to `most` entries that are due, oldest first. */
+export function dueResumed(s: Server, base: Bytes, most: number): Bytes[] {
+  return s.call("ZRANGEBYSCORE", resumedKey(base), "0", s.now(), "LIMIT", 0, most);
+}
+
+/** Returns the ms until the next entry becomes due, or -1. */
+export function nextResumedIn(s: Server, base: Bytes): number {
+  const next = s.call("ZRANGE", resumedKey(base), s.now() + 1, "+inf", "BYSCORE", "LIMIT", "0", "1", "WITHSCORES");
+  return next.length === 0 ? -1 : s.num(next[1]) - s.now();
+}
