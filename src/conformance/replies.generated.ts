@@ -195,7 +195,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
           { type: "integer" },
           { type: "array", items: { type: ["string", "integer"] } },
           { enum: [-1, 0, 1] },
-          { enum: [0, 1, 2] },
+          { enum: [0, 1, 2, 3, 4] },
         ],
       },
       {
@@ -206,7 +206,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
           { type: "integer" },
           { type: "array", items: { type: ["string", "integer"] } },
           { enum: [-1, 0, 1] },
-          { enum: [0, 1, 2] },
+          { enum: [0, 1, 2, 3, 4] },
           { type: "array", items: { type: ["string", "integer"] } },
         ],
       },
@@ -218,7 +218,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
           { type: "integer" },
           { type: "array", items: { type: ["string", "integer"] } },
           { enum: [-1, 0, 1] },
-          { enum: [0, 1, 2] },
+          { enum: [0, 1, 2, 3, 4] },
           { type: "array", items: { type: ["string", "integer"] } },
           {
             type: "array",

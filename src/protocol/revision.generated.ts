@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "f045ef3354fa4bd3";
+export const REVISION: string = "6f8314580609dca0";

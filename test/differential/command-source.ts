@@ -733,7 +733,7 @@ export class CommandSource {
         if (this.#chance(0.3)) args.push("n", "1", count);
         else args.push("t", "1", this.#chance(0.3) ? "" : count, ms, this.#one(["0", "1", "3", count]), ms, resultMs);
       }
-      const op = this.#one(["c", "c", "c", "r", "f", "f", "k", "d", "a", "b", "l", "g", "u", "s", "x"]);
+      const op = this.#one(["c", "c", "c", "r", "f", "f", "k", "d", "a", "b", "l", "g", "u", "s", "e", "x"]);
       const rows = this.#some(4, () => this.#settlement(op));
       if (rows.length > 0) args.push(op, String(rows.length), ...rows.flat());
       // The protocol restores a deadline only for a job that the same call requeues.
@@ -743,6 +743,7 @@ export class CommandSource {
       args.push(this.#one(["p", "q", "h"]), "1", this.#one(["0", "2", "20"]), this.#one(["0", "1", "2"]));
     if (this.#chance(0.1)) args.push("o", "1", this.#one(["1", "3"]));
     if (this.#chance(0.3)) args.push("j", "1", this.#one(["2", "100"]));
+    if (this.#chance(0.3)) args.push("i", "1", this.#one(["5", "1000"]));
     return this.#act("TURN", args);
   }
 

@@ -50,7 +50,7 @@ function stateOf(features) {
   };
 }
 
-function featuresModule(features, { JOB_FIELDS, PREFETCH_FIELDS }) {
+function featuresModule(features, { JOB_FIELDS, PREFETCH_FIELDS, RATED_PREFETCH_FIELDS }) {
   return `/** Positions in {@link Features.settings}. */
 ${positions(merged(features, "meta"))}
 
@@ -58,7 +58,7 @@ ${positions(merged(features, "meta"))}
 ${positions({ ...JOB_FIELDS, ...merged(features, "jobFields") })}
 
 /** In a prefetch, these take the place of the features' fields. */
-${positions(PREFETCH_FIELDS, Object.keys(JOB_FIELDS).length)}
+${positions({ ...PREFETCH_FIELDS, ...RATED_PREFETCH_FIELDS }, Object.keys(JOB_FIELDS).length)}
 
 /** What a queue uses. */
 export interface Features {
@@ -165,10 +165,11 @@ return features;
  * The reader has one \`HMGET\` for each feature with job fields, which also reads those of the earlier features.
  * If only the last feature is in use, a further one skips those, and the reader moves its fields to their positions.
  */
-function reader(features, { JOB_FIELDS, PREFETCH_FIELDS }) {
+function reader(features, { JOB_FIELDS, PREFETCH_FIELDS, RATED_PREFETCH_FIELDS }) {
   const call = (fields) => `readFields(s, row, ${JSON.stringify(fields)})`;
   const read = (fields) => `return ${call(fields)};`;
   const usual = Object.values(JOB_FIELDS);
+  const prefetched = [...usual, ...Object.values(PREFETCH_FIELDS)];
   const users = features.filter(({ jobFields }) => Object.keys(jobFields).length > 0);
   const reads = users
     .map(({ when }, at) => ({
@@ -194,7 +195,10 @@ return ${usual.length};
 
 /** Reads a waiting job. Every claim command reads its jobs here. */
 export function readJob(s: Server, claim: Claim, row: Bytes, width: number): (Bytes | false)[] {
-if (claim.isPrefetch) ${read([...usual, ...Object.values(PREFETCH_FIELDS)])}
+if (claim.isPrefetch) {
+if (claim.queueRate === false) ${read(prefetched)}
+${read([...prefetched, ...Object.values(RATED_PREFETCH_FIELDS)])}
+}
 if (width === ${usual.length}) ${read(usual)}
 ${each(earlier, ({ fields }) => `if (width === ${fields.length}) ${read(fields)}`)}
 if (width !== LAST_ONLY) ${read(last.fields)}

@@ -5,6 +5,8 @@ import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { LEASE_MS, type Trial } from "../trial.ts";
 
+const STARTS_SOON = ["i", "1", "5"];
+
 export const prefetchScenarios: readonly ScenarioDraft[] = [
   {
     name: "prefetch_undo",
@@ -38,6 +40,37 @@ export const prefetchScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "prefetch_beside_limit",
+    contract: "With `i`, prefetch uses up to half of a limit, and is charged to a rate limit.",
+    async run(t) {
+      await t.enqueuedMany(12);
+      await t.command("HSET", t.key("meta"), "concurrency", "6");
+      const half = await claim(t, 1, STARTS_SOON);
+      same([half.jobs.length, half.prefetch], [3, "blocked"], "at half of a concurrency limit");
+      await t.command("HSET", t.key("meta"), "concurrency", "3");
+      same((await claim(t, 0, STARTS_SOON)).prefetch, "denied", "at a concurrency limit");
+      await t.command("HSET", t.key("meta"), "concurrency", "0", "max", "600000", "duration", "750000");
+      const rated = await claim(t, 0, STARTS_SOON);
+      same([rated.jobs.length, rated.prefetch], [2, "blocked"], "at half of a rate");
+      same(await t.command("HGET", t.key("rate"), "l"), "2", "the usage");
+    },
+  },
+  {
+    name: "prefetch_beside_listener",
+    contract: "With `i`, prefetch beside a listener leaves the last job, and only the owner's `e` ends a reservation.",
+    async run(t) {
+      const [first = "", second = "", last = ""] = await t.enqueuedMany(3);
+      await t.command("SET", t.key("listeners"), "1", "PX", "600000");
+      same((await claim(t, 0)).prefetch, "denied", "without i");
+      const reply = await claim(t, 0, STARTS_SOON);
+      same([reply.jobs.length, reply.prefetch, reply.isUnannounced], [2, "blocked", true], "with i");
+      same(await t.members("pending"), [last], "pending");
+      await send(t, ["e", "1", second, "1"], "other");
+      await send(t, ["e", "1", first, "1"]);
+      same([await t.field(first, "reserved"), await t.field(second, "reserved")], [null, "1"], "reservations");
+    },
+  },
+  {
     name: "prefetch_expiry",
     contract: "An expired reservation counts as a crash only if its start was reported; a late failure still counts.",
     async run(t) {
@@ -55,8 +88,8 @@ export const prefetchScenarios: readonly ScenarioDraft[] = [
 ];
 
 /** Claims `want` jobs and asks to prefetch ten more. */
-async function claim(t: Trial, want: number): Promise<TurnReply> {
-  return turnReply(await t.act("TURN", ["owner", String(LEASE_MS), String(want), "p", "1", "10", "0"]));
+async function claim(t: Trial, want: number, run: readonly string[] = []): Promise<TurnReply> {
+  return turnReply(await t.act("TURN", ["owner", String(LEASE_MS), String(want), "p", "1", "10", "0", ...run]));
 }
 
 async function send(t: Trial, run: readonly string[], worker = "owner"): Promise<TurnReply> {

@@ -69,7 +69,10 @@ export class TurnJob {
 /** Reply elements per job. */
 const JOB_PARTS = 8;
 
-const PREFETCH_STATES = ["denied", "granted", "blocked"] as const;
+const PREFETCH_STATES = ["denied", "granted", "blocked", "granted", "blocked"] as const;
+
+/** From this state on, the prefetched jobs have no `active` event yet. */
+const FIRST_UNANNOUNCED_STATE = 3;
 
 /** Whether the server allows prefetch. `blocked` means that it does, but the next job needs a free slot. */
 export type PrefetchState = (typeof PREFETCH_STATES)[number];
@@ -87,6 +90,8 @@ export interface TurnReply {
   readonly isPaused: boolean | undefined;
   /** Absent unless the call had a `p` run and the server supports it. */
   readonly prefetch?: PrefetchState | undefined;
+  /** Present if listeners learn of the prefetched jobs only from an `e` run. */
+  readonly isUnannounced?: true;
   /** The TTLs that the claim ended, by job ID. Absent unless there are any and the call had a `q` run. */
   readonly deadlines?: ReadonlyMap<string, { readonly at: number; readonly leftMs: number }> | undefined;
 }
@@ -187,7 +192,11 @@ export function turnReply(reply: Reply): TurnReply {
     jobs: turnJobs(parts[3] ?? null),
     isPaused: parts[4] === undefined || parts[4] === -1 ? undefined : parts[4] === 1,
   };
-  if (parts[5] !== undefined) result.prefetch = PREFETCH_STATES[numberReply(parts[5])];
+  if (parts[5] !== undefined) {
+    const state = numberReply(parts[5]);
+    result.prefetch = PREFETCH_STATES[state];
+    if (state >= FIRST_UNANNOUNCED_STATE) result.isUnannounced = true;
+  }
   if (parts[6] !== undefined) result.deadlines = deadlinesOf(listOf(parts[6]));
   return result;
 }

@@ -45,6 +45,8 @@ export class Attempt {
   phase: Phase = "buffered";
   /** Claimed without a free slot, and its start has not been reported to the server yet. */
   isPrefetched = false;
+  /** Prefetched beside a listener, and the report that emits its `active` event has not been sent yet. */
+  isUnannounced = false;
   /** The start deadline of a prefetched job, in client time. */
   startBy = 0;
   /** The TTL that the claim ended, until the handler starts. It is restored if the job is returned before that. */

@@ -93,8 +93,8 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
    */
   readonly warnAfter?: Duration;
   /**
-   * Maximum prefetched jobs, 0 to 256. Default 256, but slow handlers prefetch far fewer. 0 also disables delayed
-   * acknowledgements.
+   * Maximum prefetched jobs, 0 to 256. Default 256, but a worker prefetches only about as many as it can start in 5 ms.
+   * 0 also disables delayed acknowledgements.
    */
   readonly prefetch?: number;
   /** @deprecated Use `prefetch`. */

@@ -239,6 +239,7 @@ export class WorkerParts {
       status: this.status,
       log: this.#reporter.log,
       onLost: (attempt, why) => this.#loseLease(attempt, why),
+      onUnannounced: () => this.loop.announceNow(),
     });
     const family: ChildrenSource = {
       calls,

@@ -119,7 +119,7 @@ function announce(s: Server, claim: Claim, wake: Bytes, isSatisfied: boolean, wa
   const hasMovedJobs = effects !== false && effects.routed + effects.expired > 0;
   const isEmpty = !claim.hasMore && !hasMovedJobs && features.lanes === 0;
   if (!isEmpty && !features.isPaused && (isSatisfied || hasMovedJobs)) {
-    if (features.restrictsClaims || want === 0) wakeIfClaimable(s, claim.base, true);
+    if (features.restrictsClaims || (want === 0 && !claim.isPrefetch)) wakeIfClaimable(s, claim.base, true);
     else pushSignal(s, wake);
   }
   if (features.audience !== NO_AUDIENCE && (isEmpty || features.restrictsClaims)) emitIfDrained(s, claim, isEmpty);
@@ -138,7 +138,7 @@ function claimAndReply(s: Server, keys: Bytes[], claim: Claim, settled: Settled,
     clearCursor(s, claim.base);
   }
   const isSatisfied = claim.jobs.length >= room * CLAIMED_WIDTH || claim.stop === BUDGET_SPENT;
-  const granted = settled.ahead < 0 ? 0 : prefetch(s, claim, keys[PENDING], settled.ahead);
+  const granted = settled.ahead < 0 ? 0 : prefetch(s, claim, keys[PENDING], settled.ahead, settled.startMs);
   if (settled.cooldowns !== false) noteCooldowns(claim, settled.cooldowns);
   let limitedMs = endClaim(s, claim);
   if (features.hasCooldowns) limitedMs = claimResumed(s, claim, want, limitedMs);

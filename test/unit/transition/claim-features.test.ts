@@ -113,6 +113,17 @@ describe.each(CASES)("a queue with $name, and jobs in $place", ({ place, ...samp
     await world.turn("0", "p", "1", "3", "0");
     expect(await leases(world)).toBe(isPrefetched ? 3 : 0);
   });
+
+  // A limit that is far from reached must not let a worker prefetch beside another feature.
+  const onRequest = isPrefetched ? 3 : place === "pending" ? (sample.prefetchedOnRequest ?? 0) : 0;
+  it.each([{ limit: [] }, { limit: [["HSET", "meta", "concurrency", "100"]] }])(
+    `lets a worker that sends an i run prefetch ${onRequest} jobs, with $limit`,
+    async ({ limit }) => {
+      const world = await openSample({ ...sample, setup: [...limit, ...sample.setup] }, place);
+      await world.turn("0", "p", "1", "3", "0", "i", "1", "5");
+      expect(await leases(world)).toBe(onRequest);
+    },
+  );
 });
 
 it.each(SAMPLES.filter(({ blocksQueue }) => blocksQueue))(

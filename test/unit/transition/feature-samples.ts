@@ -15,6 +15,8 @@ export interface Sample {
   /** Where the jobs must wait for the feature to act; by default, anywhere. */
   readonly only?: "pending" | "lane";
   readonly isPrefetched?: true;
+  /** Whether it is prefetched only for a worker that sends an `i` run, and how many jobs then. */
+  readonly prefetchedOnRequest?: number;
   /** Whether no further job can start after those, so that an add must not wake a worker. */
   readonly blocksQueue?: true;
 }
@@ -40,7 +42,7 @@ export const FEATURE_SAMPLES: Readonly<Record<string, readonly Sample[]>> = {
   "round-robin position": [
     { name: "a stored round", setup: [["HSET", "cursor", "passed", "1"]], claimed: 3, isPrefetched: true },
   ],
-  listeners: [{ name: "a listener", setup: [listener], claimed: 3 }],
+  listeners: [{ name: "a listener", setup: [listener], claimed: 3, prefetchedOnRequest: 2 }],
   schedule: [{ name: "a delayed job", setup: [["ZADD", "schedule", FAR, "other"]], claimed: 3, isPrefetched: true }],
   TTL: [
     { name: "expired jobs", setup: expiry("1"), claimed: 0 },
@@ -49,9 +51,26 @@ export const FEATURE_SAMPLES: Readonly<Record<string, readonly Sample[]>> = {
   cooldowns: [{ name: "another lane's cooldown", setup: [["ZADD", "rest", FAR, "other"]], claimed: 3 }],
   "queue cooldown": [{ name: "a cooldown", setup: [["ZADD", "rest", FAR, ""]], claimed: 0, blocksQueue: true }],
   "queue concurrency": [
-    { name: "a concurrency limit", setup: [meta("concurrency", "2")], claimed: 2, blocksQueue: true },
+    {
+      name: "a concurrency limit",
+      setup: [meta("concurrency", "2")],
+      claimed: 2,
+      blocksQueue: true,
+      prefetchedOnRequest: 1,
+    },
   ],
   "rate limits": [
+    {
+      name: "a distant rate limit",
+      setup: [meta("max", "900000", "duration", "900")],
+      claimed: 3,
+      prefetchedOnRequest: 3,
+    },
+    {
+      name: "a cost under a distant rate limit",
+      setup: [meta("max", "900000", "duration", "900"), job("cost", "2")],
+      claimed: 3,
+    },
     { name: "a rate limit", setup: [meta("max", "2", "duration", "90000")], claimed: 2, blocksQueue: true },
     { name: "a cost", setup: [meta("max", "9", "duration", "90000", "burst", "3"), job("cost", "2")], claimed: 1 },
     {

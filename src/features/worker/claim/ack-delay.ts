@@ -1,8 +1,9 @@
 /**
  * Lets a completion wait briefly for the next TURN, like a delayed ACK in TCP.
  *
- * Under steady traffic a claim is about to be sent anyway, and sharing it saves one of a job's three calls. The caller
- * delays only while nothing waits for the job's slot, so throughput does not change.
+ * Under steady traffic a claim is about to be sent anyway, and sharing it saves one of a job's three calls. In a
+ * backlog, the jobs that finish while prefetched ones take their slots share one call. The caller never delays while a
+ * job in the queue waits for the slot, so throughput does not fall.
  */
 
 import type { Clock, Timer } from "../../../core/engine/ports.ts";
@@ -20,7 +21,7 @@ const STEADY_MS = 20;
 
 /** The delay of one worker's pending completions. */
 export class AckDelay {
-  /** Nothing is delayed without it. */
+  /** No completion waits for an arrival without it. */
   traffic: SharedTraffic | undefined;
   readonly #clock: Clock;
   readonly #worker: LocalWorker;
@@ -46,17 +47,33 @@ export class AckDelay {
     if (this.traffic !== undefined) this.traffic.arrivedAt = now;
   }
 
-  /** Delays a settlement if it is a completion outside a lane and jobs keep arriving. Returns whether it did. */
+  /** Delays a settlement if it is a completion outside a lane. Returns whether it did. */
   add({ op, claimed, runMs, startedAt }: Attempt): boolean {
-    const { traffic } = this;
-    if (traffic === undefined || (op !== "c" && op !== "r") || claimed.lane !== "") return false;
-    const now = startedAt + runMs;
+    if ((op !== "c" && op !== "r") || claimed.lane !== "") return false;
     const delayMs = Math.min(Math.floor(runMs / RUN_TIME_FACTOR), ACK_DELAY_MS_MAX);
-    if (delayMs <= 0 || now - traffic.arrivedAt >= Math.min(runMs, STEADY_MS)) return false;
+    return delayMs > 0 && this.#endWithin(startedAt + runMs, delayMs);
+  }
+
+  /** Like {@link add}, but only while jobs keep arriving. */
+  addIfSteady(attempt: Attempt): boolean {
+    const { traffic } = this;
+    const { runMs, startedAt } = attempt;
+    if (traffic === undefined || startedAt + runMs - traffic.arrivedAt >= Math.min(runMs, STEADY_MS)) return false;
+    if (!this.add(attempt)) return false;
+    traffic.delaying.add(this.#worker);
+    return true;
+  }
+
+  /** Delays the report of a job's start. */
+  addStart({ startedAt }: Attempt): void {
+    this.#endWithin(startedAt, ACK_DELAY_MS_MAX);
+  }
+
+  /** Starts the delay unless it is on. Returns whether it ends in time. */
+  #endWithin(now: number, delayMs: number): boolean {
     if (this.#timer !== undefined) return this.#endsAt <= now + delayMs;
     this.#endsAt = now + delayMs;
     this.#timer = this.#clock.after(delayMs, this.#onEnd);
-    traffic.delaying.add(this.#worker);
     return true;
   }
 

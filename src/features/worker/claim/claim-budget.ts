@@ -8,6 +8,7 @@
 import type { PoolMember, SlotUser } from "../../pool/pool-member.ts";
 import type { JoinPool } from "../../pool/worker-pool.ts";
 import type { HeldAttempts } from "../lease/held-attempts.ts";
+import type { BacklogEstimate } from "./backlog-estimate.ts";
 import type { CrashSuspects } from "./crash-suspects.ts";
 import type { PrefetchSizer } from "./prefetch-size.ts";
 
@@ -22,6 +23,7 @@ export interface ClaimBudgetOptions {
   readonly joinPool: JoinPool | undefined;
   readonly prefetchSizer: PrefetchSizer;
   readonly held: HeldAttempts;
+  readonly backlog: BacklogEstimate;
   readonly suspects: CrashSuspects;
   /** How the pool learns that the worker wants a slot, and offers it one. */
   readonly demand: Pick<SlotUser, "isWaiting" | "wake">;
@@ -61,6 +63,16 @@ export class ClaimBudget {
     return this.#freeSlots() > 0 && !this.#options.suspects.blocksClaims;
   }
 
+  /** Whether every slot is in use, or has a buffered or requested job waiting for it. */
+  get isFull(): boolean {
+    return this.#used() >= this.concurrency;
+  }
+
+  /** Whether a buffered or requested job has no slot yet. */
+  get isPrefetching(): boolean {
+    return this.#used() > this.concurrency;
+  }
+
   /** Whether the worker belongs to a pool that has no slot for it. */
   get isPoolFull(): boolean {
     return this.#pool?.available() === 0;
@@ -73,9 +85,12 @@ export class ClaimBudget {
 
   /** Concurrency plus prefetch. */
   get capacity(): number {
+    const { crashLimit, prefetchSizer, held, backlog } = this.#options;
     // The first crash of a prefetched job is not counted, so it would run again although the limit forbids that.
-    if (this.#options.crashLimit === 1) return this.concurrency;
-    return this.concurrency + this.#options.prefetchSizer.size(this.concurrency);
+    if (crashLimit === 1) return this.concurrency;
+    // Without a backlog, another worker may be idle, and would start a new job sooner.
+    const busy = backlog.mayHaveJobs ? Math.min(held.running + held.buffered, this.concurrency) : 0;
+    return this.concurrency + prefetchSizer.size(this.concurrency, busy);
   }
 
   /** The most jobs that the next TURN may ask for, including prefetched ones. */

@@ -35,6 +35,8 @@ export interface ClaimIntakeOptions {
 /** Receives the jobs of one worker. */
 export class ClaimIntake {
   readonly #options: ClaimIntakeOptions;
+  /** Whether a job was ever prefetched beside a listener, so that a lost reply may have held such jobs. */
+  #hasMetListener = false;
 
   constructor(options: ClaimIntakeOptions) {
     this.#options = options;
@@ -43,15 +45,19 @@ export class ClaimIntake {
   /** Takes the jobs that a TURN has claimed. */
   takeClaimed(turn: SentTurn, { result, journal }: TurnOutcome): void {
     const { buffer, backlog, prefetchSizer, times } = this.#options;
-    const { jobs, prefetch = "denied", deadlines } = result;
+    const { jobs, prefetch = "denied", isUnannounced = false, deadlines } = result;
     const { want, ahead } = turn.request;
-    prefetchSizer.noteReply(prefetch, times.repliedAt - turn.sentAt);
+    prefetchSizer.noteRoundTrip(times.repliedAt - turn.sentAt);
+    if (!turn.isExtended) prefetchSizer.noteState(prefetch);
+    if (ahead > 0) prefetchSizer.noteRequest(jobs.length > want);
+    this.#hasMetListener ||= isUnannounced;
     // A crash suspect may run now that the server has recorded its start.
     for (const attempt of turn.starts) if (attempt.phase === "buffered") buffer.push(attempt);
     let position = 0;
     for (const job of jobs) {
       const attempt = this.#adopt(job, turn.sentAt);
       attempt.isPrefetched = position >= want && attempt.phase === "buffered";
+      attempt.isUnannounced = isUnannounced && attempt.isPrefetched;
       attempt.startBy = turn.startBy;
       if (journal !== undefined) attempt.journal = { reply: journal, sentAt: turn.sentAt };
       const deadline = deadlines?.get(job.id);
@@ -65,11 +71,13 @@ export class ClaimIntake {
 
   /** Takes the jobs that a TURN had claimed when its reply was lost. */
   takeRecovered(jobs: readonly RecoveredJob[], sentAt: number): void {
-    const { budget, recovery, state, buffer } = this.#options;
+    const { budget, recovery, state, buffer, suspects } = this.#options;
     for (const { job, expiry } of jobs) {
       const mayStart = budget.canStartJob && recovery.mayStartJobs && !state.isPaused;
       const attempt = this.#adopt(job, sentAt);
       attempt.expiry = expiry;
+      // The server ignores the report unless the claim is reserved. A suspect's is, but was announced.
+      attempt.isUnannounced = this.#hasMetListener && !suspects.matches(job);
       if (!mayStart) buffer.requeue(attempt);
     }
   }

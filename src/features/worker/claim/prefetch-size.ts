@@ -1,17 +1,23 @@
 /**
- * Chooses how many jobs a worker prefetches.
+ * Chooses how many jobs a worker prefetches: about as many as its slots can start within {@link START_MS}.
  *
- * Prefetch saves round trips but can leave a job behind a slow one while another worker idles. The size shrinks until
- * jobs would start within {@link HOLD_MS_MAX}; jobs that wait longer are requeued. The server denies prefetch where it
- * would change a result (docs/protocol/prefetch.md).
+ * Prefetch saves round trips but can leave a job behind a slow one while another worker idles, so jobs that wait too
+ * long are requeued. The server denies prefetch where it would change a result (docs/protocol/prefetch.md).
+ *
+ * Quick handlers finish within that time, so every slot counts. With slower ones, what matters is how often any of the
+ * running handlers finishes: 20 handlers of 20 ms free a slot every millisecond. That is only an estimate, which fails
+ * if they all finish together. The size therefore grows slowly, and starts again at 0 when a job has waited too long.
  */
 
 import { PREFETCH_MAX } from "../../../core/support/defaults.ts";
 import { PREFETCH_WINDOW_MS } from "../../admin/prefetch-recall.ts";
 import type { PrefetchState } from "../../command/turn-call.ts";
 
-/** Maximum time that a leased job may wait for its handler, in ms. */
-export const HOLD_MS_MAX = 5;
+/** The time in which prefetched jobs are expected to start, in ms. Handlers that take less are quick. */
+export const START_MS = 5;
+
+/** How long a job may wait for a slow handler to finish, in ms. They finish at random, so some waits are long. */
+const SLOW_HOLD_MS = 15;
 
 /**
  * Prefetched jobs per concurrency slot. Larger TURNs cost less per job. From concurrency 5, this also takes the lease
@@ -19,6 +25,12 @@ export const HOLD_MS_MAX = 5;
  * time per job (`npm run bench -- --row process-10`).
  */
 const AHEAD_PER_RUNNING = 25;
+
+/** Slow handlers earn one prefetched job for this many runs, so at most one job in so many is requeued. */
+const RUNS_PER_JOB = 20;
+
+/** The most runs of slow handlers between two requests for prefetch that bring no job. */
+const RETRY_RUNS_MAX = 63;
 
 /** How long the event loop may be blocked before prefetched jobs count as out of date, in ms. */
 const STALL_MS_MAX = 20;
@@ -37,6 +49,11 @@ export class PrefetchSizer {
   /** Moving average of a TURN's round trip in ms. */
   #roundTripMs = 0;
   #state: PrefetchState = "granted";
+  /** The runs since prefetch last failed. */
+  #runs = 0;
+  /** The length of the current pause in runs, and how much of it is left. */
+  #retryRuns = 0;
+  #runsUntilRetry = 0;
 
   /** @param most the maximum size; 0 disables prefetch. */
   constructor(most: number) {
@@ -51,10 +68,26 @@ export class PrefetchSizer {
     return this.#averageMs;
   }
 
+  get isQuick(): boolean {
+    return this.#averageMs < START_MS;
+  }
+
+  /** Whether the queue uses a feature that denies prefetch to a TURN without an `i` run. */
+  get isDenied(): boolean {
+    return this.#state === "denied";
+  }
+
+  /** How long a leased job may wait for its handler before it is requeued, in ms. */
+  get holdMs(): number {
+    return this.isQuick ? START_MS : SLOW_HOLD_MS;
+  }
+
   /** Records a handler's run time. */
   note(runMs: number): void {
     if (this.#averageMs === Number.POSITIVE_INFINITY) this.#averageMs = runMs;
     else this.#averageMs += (runMs - this.#averageMs) * WEIGHT;
+    if (this.#runs < PREFETCH_MAX * RUNS_PER_JOB) this.#runs += 1;
+    if (this.#runsUntilRetry > 0) this.#runsUntilRetry -= 1;
   }
 
   /** How long after sending a TURN the jobs that it prefetches may still start, in ms. */
@@ -62,26 +95,48 @@ export class PrefetchSizer {
     return Math.min(2 * this.#roundTripMs + STALL_MS_MAX, PREFETCH_WINDOW_MS);
   }
 
-  /** Records the server's decision in the reply to a TURN, and how long the reply took. */
-  noteReply(state: PrefetchState, roundTripMs: number): void {
+  /** Records how long the reply to a TURN took. */
+  noteRoundTrip(ms: number): void {
+    this.#roundTripMs += (Math.min(Math.max(0, ms), PREFETCH_WINDOW_MS) - this.#roundTripMs) * WEIGHT;
+  }
+
+  /** Records the server's decision in the reply to a TURN without an `i` run. */
+  noteState(state: PrefetchState): void {
     this.#state = state;
-    this.#roundTripMs += (Math.min(Math.max(0, roundTripMs), PREFETCH_WINDOW_MS) - this.#roundTripMs) * WEIGHT;
   }
 
-  /** Disables prefetch until handlers are fast again. */
+  /** Records whether a request for prefetch brought a job. Slow handlers ask less often while none does. */
+  noteRequest(hasPrefetched: boolean): void {
+    this.#retryRuns = hasPrefetched ? 0 : Math.min(2 * this.#retryRuns + 1, RETRY_RUNS_MAX);
+    this.#runsUntilRetry = this.#retryRuns;
+  }
+
+  /** Disables prefetch until handlers are quick again, or have earned it anew. */
   tooSlow(): void {
-    this.#averageMs = Math.max(this.#averageMs === Number.POSITIVE_INFINITY ? 0 : this.#averageMs, 2 * HOLD_MS_MAX);
+    this.#averageMs = Math.max(this.#averageMs === Number.POSITIVE_INFINITY ? 0 : this.#averageMs, 2 * START_MS);
+    this.#runs = 0;
   }
 
-  /** The number of jobs to prefetch. */
-  size(concurrency: number): number {
-    if (this.#most === 0 || this.#averageMs >= HOLD_MS_MAX) return 0;
+  /** The number of jobs to prefetch. `busy` is the number of slots in use while jobs are known to wait, or else 0. */
+  size(concurrency: number, busy: number): number {
     // Over a very slow link, prefetched jobs would be out of date when they arrive.
-    if (this.#state === "denied" || this.windowMs === PREFETCH_WINDOW_MS) return 0;
+    if (this.#most === 0 || this.windowMs === PREFETCH_WINDOW_MS) return 0;
+    return Math.min(this.isQuick ? this.#quickSize(concurrency) : this.#slowSize(busy), PREFETCH_MAX, this.#most);
+  }
+
+  #quickSize(concurrency: number): number {
+    if (this.#state === "denied") return 0;
     // One job is enough to find out when prefetch works again.
     if (this.#state === "blocked") return 1;
-    const wanted = Math.min(AHEAD_PER_RUNNING * concurrency, PREFETCH_MAX, this.#most);
-    const startable = Math.floor((concurrency * HOLD_MS_MAX) / Math.max(this.#averageMs, AVERAGE_MS_MIN));
-    return Math.min(wanted, startable);
+    const startable = Math.floor((concurrency * START_MS) / Math.max(this.#averageMs, AVERAGE_MS_MIN));
+    return Math.min(AHEAD_PER_RUNNING * concurrency, startable);
+  }
+
+  #slowSize(busy: number): number {
+    const expected = (busy * START_MS) / this.#averageMs;
+    if (expected < 1 || this.#runsUntilRetry > 0) return 0;
+    // The number of slots that free varies by about its square root. Running out early would cost an extra TURN.
+    const wanted = expected < 2 ? 1 : Math.floor(expected + Math.sqrt(expected));
+    return Math.min(wanted, Math.floor(this.#runs / RUNS_PER_JOB));
   }
 }

@@ -13,7 +13,7 @@ import { Ring } from "../../../core/support/ring-buffer.ts";
 import type { Attempt } from "../attempt.ts";
 import { settleGivenBack } from "../handler/settlement.ts";
 import type { HeldAttempts } from "../lease/held-attempts.ts";
-import { HOLD_MS_MAX, type PrefetchSizer } from "./prefetch-size.ts";
+import { type PrefetchSizer, START_MS } from "./prefetch-size.ts";
 
 /** Maximum handlers started before their microtasks are drained. */
 export const BURST_MAX = 64;
@@ -129,16 +129,17 @@ export class StartBuffer {
   #watch(): void {
     if (this.#timer !== undefined || this.#waiting.length === 0) return;
     const { clock } = this.#options.ports;
-    const dueAt = clock.now() + HOLD_MS_MAX;
+    const dueAt = clock.now() + START_MS;
     const check = () => {
       this.#timer = undefined;
       // A late timer means that the process was stalled, not that the handlers are slow.
-      const isOnTime = clock.now() - dueAt < HOLD_MS_MAX;
+      const isOnTime = clock.now() - dueAt < START_MS;
       const oldest = this.#waiting.peek();
-      if (isOnTime && oldest !== undefined && clock.now() - oldest.receivedAt >= HOLD_MS_MAX) this.#requeueStuck();
+      const { holdMs } = this.#options.prefetchSizer;
+      if (isOnTime && oldest !== undefined && clock.now() - oldest.receivedAt >= holdMs) this.#requeueStuck();
       this.#watch();
     };
-    this.#timer = clock.after(HOLD_MS_MAX, check, { background: true });
+    this.#timer = clock.after(START_MS, check, { background: true });
   }
 
   #requeueStuck(): void {

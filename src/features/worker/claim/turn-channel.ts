@@ -19,7 +19,7 @@ import type { ClaimRecovery } from "./claim-recovery.ts";
 import type { CrashSuspects } from "./crash-suspects.ts";
 import type { LoopState } from "./loop-state.ts";
 import type { Outage } from "./outage.ts";
-import type { PrefetchSizer } from "./prefetch-size.ts";
+import { type PrefetchSizer, START_MS } from "./prefetch-size.ts";
 import type { RequestTimes } from "./request-times.ts";
 import { SettlementQueue } from "./settlement-queue.ts";
 import type { StartBuffer } from "./start-buffer.ts";
@@ -75,8 +75,11 @@ export interface SentTurn {
   readonly startBy: number;
   /** The buffer's recall count when the TURN was sent. A later recall also applies to this TURN's prefetched jobs. */
   readonly recalls: number;
-  /** The attempts whose start it reports. */
+  /** Whether it asks for prefetch beside listeners and limits too. */
+  readonly isExtended: boolean;
+  /** The attempts whose start it reports, without and with an event. */
   readonly starts: readonly Attempt[];
+  readonly announcements: readonly Attempt[];
   /** The attempts whose outcome it reports. */
   readonly settlements: readonly Attempt[];
   readonly wakeUps: WakeUps;
@@ -143,16 +146,31 @@ export class TurnChannel {
 
   /** Sends a TURN with the waiting settlements and starts. Releases `request` from the budget when it ends. */
   send(request: ClaimRequest): void {
-    const { engine, held, buffer, prefetchSizer, times, wake } = this.#options;
+    const { engine, held, buffer, budget, prefetchSizer, times, wake } = this.#options;
     const args: Bytes[] = [this.#workerBytes, this.#leaseText, String(request.want)];
     const hasPresence = this.#appendPresence(args, request);
+    const announcements = this.starts.takeAnnouncements(args);
     const settlements = this.settlements.take(args);
     const starts = this.starts.take(args);
     this.#appendClaimOptions(args, request);
+    // Every TURN needs the run while jobs are prefetched, because a denial recalls them.
+    const isExtended = prefetchSizer.isDenied && budget.isPrefetching;
+    if (isExtended) args.push("i", "1", String(START_MS));
     const sentAt = times.noteTurnSent();
     const startBy = sentAt + prefetchSizer.windowMs;
     const wakeUps = wake.takeWakeUps();
-    const turn = { request, startBy, recalls: buffer.recalls, starts, settlements, wakeUps, sentAt, hasPresence };
+    const turn = {
+      request,
+      startBy,
+      recalls: buffer.recalls,
+      isExtended,
+      starts,
+      announcements,
+      settlements,
+      wakeUps,
+      sentAt,
+      hasPresence,
+    };
     this.#inFlight += 1;
     this.#settlementsInFlight += settlements.length;
     // While handlers run, other workers may send in this tick too, and the TURN waits to share their socket write.
@@ -227,6 +245,7 @@ export class TurnChannel {
       } else this.settlements.push(attempt);
     }
     for (const attempt of turn.starts) this.starts.add(attempt);
+    for (const attempt of turn.announcements) this.starts.announce(attempt);
     if (mayHaveRun && turn.request.want + turn.request.ahead > 0) recovery.request();
     wake.restoreWakeUps();
     if (!state.isStopped) outage.failed(error);

@@ -102,6 +102,7 @@ export class TurnLoop {
       prefetchSizer: options.prefetchSizer,
       onStart: (attempt) => {
         this.#hasWorked = true;
+        if (attempt.isUnannounced) this.#announce(attempt);
         options.onStart(attempt);
       },
       onRequeued: (attempt) => this.settle(attempt),
@@ -125,7 +126,7 @@ export class TurnLoop {
         if (this.#channel.canSend) this.wakeUp();
       },
     };
-    this.#budget = new ClaimBudget({ ...options, held, suspects: this.#suspects, demand });
+    this.#budget = new ClaimBudget({ ...options, held, backlog: this.#backlog, suspects: this.#suspects, demand });
     // Each of the remaining parts declares which of these it uses.
     const parts = {
       ...options,
@@ -308,13 +309,22 @@ export class TurnLoop {
     const { engine } = this.#options;
     const { ackDelay } = this.#local;
     this.#held.move(attempt, "settled");
-    const isDelayed = this.#mayDelaySettlement() && ackDelay.add(attempt);
+    const isDelayed = this.#delaySettlement(attempt);
     this.#channel.settlements.push(attempt);
-    if (isDelayed) return;
-    ackDelay.cancel();
+    if (!isDelayed) ackDelay.cancel();
+    else if (this.#held.buffered === 0) return;
     if (this.#held.running === 0 || this.#held.buffered > 0 || engine.kind === "embedded") this.wakeUp();
     // Handlers that finish in the same turn of the event loop share one TURN.
     else inSharedTick(engine.ports, this.#step);
+  }
+
+  /**
+   * Reports a job's start now, because its handler is about to make a call whose event must follow `active`. That
+   * costs the TURN that prefetch was meant to save, so prefetch starts again from nothing.
+   */
+  announceNow(): void {
+    this.#options.prefetchSizer.tooSlow();
+    if (this.#channel.isOpen) this.#sendTurn(0);
   }
 
   /** Forgets an attempt whose lease has ended. */
@@ -377,7 +387,7 @@ export class TurnLoop {
     if (suspect !== undefined) channel.starts.add(suspect);
     const wantsJobs = this.#wantsJobs() && !this.#budget.isPoolFull;
     const isRequired = (wake.isTurnRequired && !wake.isDeferred) || !channel.starts.isEmpty;
-    if (!wantsJobs && !isRequired && (!this.#hasDueSettlements() || this.#waitsForMoreSettlements())) return;
+    if (!wantsJobs && !isRequired && (!this.#hasDueReports() || this.#waitsForMoreSettlements())) return;
     const { isCostly } = channel.settlements;
     if (isCostly) this.#backlog.noteSkippedClaim();
     this.#sendTurn(isCostly ? 0 : this.#claimable());
@@ -415,7 +425,7 @@ export class TurnLoop {
     const { wake, onIdle } = this.#options;
     if (this.#state.isPaused || this.#channel.isBusy || !this.#channel.canSend || this.#recovery.isNeeded) return;
     if (this.#backlog.mayHaveJobs || !this.#budget.hasFreeSlot) return;
-    if (wake.isTurnRequired || this.#hasDueSettlements()) return;
+    if (wake.isTurnRequired || this.#hasDueReports()) return;
     wake.arm();
     if (this.#hasWorked && this.#held.size === 0) {
       this.#hasWorked = false;
@@ -432,21 +442,37 @@ export class TurnLoop {
     return this.#backlog.mayHaveJobs && !this.#state.isPaused && this.#budget.hasFreeSlot;
   }
 
-  /** A settlement may wait for the next claim only if no job waits for its slot, and no earlier one is due. */
-  #mayDelaySettlement(): boolean {
-    if (this.#backlog.mayHaveJobs || this.#held.buffered > 0 || this.#state.isPaused) return false;
-    return this.#options.prefetchSizer.isEnabled && !this.#hasDueSettlements();
+  /**
+   * Lets a settlement wait for the next claim if no job in the queue waits for its slot, and no earlier one is due.
+   * Returns whether it does. Quick handlers need no delay, because many finish during one round trip.
+   */
+  #delaySettlement(attempt: Attempt): boolean {
+    const { prefetchSizer } = this.#options;
+    const { ackDelay } = this.#local;
+    if (!prefetchSizer.isEnabled || this.#state.isPaused || this.#hasDueReports()) return false;
+    const hasSuccessor = this.#budget.isFull && (this.#held.buffered > 0 || this.#budget.isAwaitingJobs);
+    if (hasSuccessor && !prefetchSizer.isQuick) return ackDelay.add(attempt);
+    return !this.#backlog.mayHaveJobs && this.#held.buffered === 0 && ackDelay.addIfSteady(attempt);
   }
 
-  #hasDueSettlements(): boolean {
-    return this.#channel.settlements.length > 0 && !this.#local.ackDelay.isOn;
+  /** Lets the report of a start wait for the next TURN, as long as a settlement would. */
+  #announce(attempt: Attempt): void {
+    if (!this.#hasDueReports()) this.#local.ackDelay.addStart(attempt);
+    this.#channel.starts.announce(attempt);
+  }
+
+  /** Whether settlements or announcements are waiting, and their delay is over. */
+  #hasDueReports(): boolean {
+    const { settlements, starts } = this.#channel;
+    return (settlements.length > 0 || starts.hasAnnouncements) && !this.#local.ackDelay.isOn;
   }
 
   /**
-   * Whether to collect more settlements first, because a TURN is in flight and buffered jobs keep the handlers busy.
+   * Whether to collect more settlements first, because a TURN is in flight and buffered jobs keep quick handlers
+   * busy.
    */
   #waitsForMoreSettlements(): boolean {
-    if (!this.#channel.isBusy || this.#held.buffered === 0) return false;
+    if (!this.#channel.isBusy || this.#held.buffered === 0 || !this.#options.prefetchSizer.isQuick) return false;
     return this.#channel.settlements.length < Math.min(BURST_MAX, this.#budget.capacity * SECOND_TURN_SHARE);
   }
 

@@ -28,6 +28,8 @@ export interface HandlerCallsOptions {
   readonly log: ThrottledLog;
   /** Called when a reply shows that a running attempt no longer holds its job. */
   readonly onLost: (attempt: Attempt, why: string) => void;
+  /** Called before a call of an attempt whose start listeners have not learned of yet. */
+  readonly onUnannounced: () => void;
 }
 
 /** Runs the server calls of one worker's handlers. */
@@ -101,8 +103,9 @@ export class HandlerCalls {
 
   /** Makes one call, and records on the attempt what it reveals about the server and the lease. */
   async #send<Reply>(attempt: Attempt, call: () => Promise<Reply>): Promise<Reply> {
-    const { status, onLost } = this.#options;
+    const { status, onLost, onUnannounced } = this.#options;
     assertNotLost(attempt);
+    if (attempt.isUnannounced) onUnannounced();
     const noteWait = (): void => {
       attempt.hasWaitedForServer = true;
     };

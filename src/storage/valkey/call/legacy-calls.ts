@@ -9,6 +9,7 @@
 import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
+import { widthOf } from "../../../transition/logic/finish/settlement-syntax.ts";
 import type { Operation } from "./pending-call.ts";
 
 /** The latest release, and its reply to `EMQ.REVISION`. */
@@ -38,6 +39,7 @@ export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   SREWIND: (args) => (args.length > 3 ? undefined : args),
   SSAVE: withoutNewChanges,
   SSEND: (args) => args.slice(0, 4),
+  TURN: withoutNewRuns,
 };
 
 /** The released commands keep only the workflows that are suspended in the schedule. */
@@ -55,6 +57,26 @@ function withoutNewChanges(args: readonly Bytes[]): Bytes[] | undefined {
     const [field = "", value = ""] = args.slice(at, at + 2);
     if (field === "clean_up" && value !== "failed") return undefined;
     if (/^(?:[sm]:|(?:cancelled|escaped|epoch|retry|from|due|busy|worker)$)/.test(field)) kept.push(field, value);
+  }
+  return kept;
+}
+
+/** The position of the first run in the arguments of `TURN`, and the values of a `w` run. */
+const RUNS_AT = 3;
+const PRESENCE_VALUES = 3;
+
+/** Without `i`, the server denies prefetch beside listeners and limits. A start is still reported, with no event. */
+function withoutNewRuns(args: readonly Bytes[]): readonly Bytes[] {
+  let kept = args;
+  let at = RUNS_AT;
+  while (at < kept.length) {
+    const letter = kept[at] ?? "";
+    const length = 2 + Number(kept[at + 1]) * (letter === "w" ? PRESENCE_VALUES : widthOf(letter));
+    // The server rejects a malformed run.
+    if (!(length > 2)) break;
+    if (letter === "e") kept = kept.with(at, "s");
+    if (letter === "i") kept = kept.toSpliced(at, length);
+    else at += length;
   }
   return kept;
 }

@@ -42,6 +42,7 @@ import {
   startJob,
 } from "./feature-hooks.generated.ts";
 import {
+  PREFETCHED_COST,
   PREFETCHED_DEDUP,
   PREFETCHED_PRIORITY,
   WAITING_ATTEMPTS,
@@ -83,7 +84,8 @@ function readCounters(s: Server, claim: Claim, row: Bytes, at: number, attempts:
 
 /**
  * Whether the job must stay where it is: it exceeds the payload budget, or cannot be prefetched. That is a job that a
- * later add could overtake (priority) or replace (deduplication), or that was claimed before and may have crashed.
+ * later add could overtake (priority) or replace (deduplication), that was claimed before and may have crashed, or
+ * that has a cost under a rate limit.
  */
 function stopsAt(claim: Claim, job: (Bytes | false)[], size: number): boolean {
   const isOver = claim.payloadBytes + size > PAYLOAD_MAX;
@@ -91,7 +93,7 @@ function stopsAt(claim: Claim, job: (Bytes | false)[], size: number): boolean {
     const isFresh = job[WAITING_STATE] === "pending" && job[WAITING_ATTEMPTS] === "0" && job[WAITING_LANE] === false;
     const isFixed =
       job[PREFETCHED_PRIORITY] === false && (job[PREFETCHED_DEDUP] === false || job[PREFETCHED_DEDUP] === "");
-    if (isFresh && isFixed && !isOver) return false;
+    if (isFresh && isFixed && !isOver && (claim.queueRate === false || job[PREFETCHED_COST] === false)) return false;
     claim.stop = JOB_BLOCKED;
     return true;
   }
@@ -133,7 +135,8 @@ function takeJob(
 /** Reads up to `room` waiting jobs into the claim, and returns how many IDs leave the set. */
 function readWaiting(s: Server, claim: Claim, pass: Pass, ids: Bytes[], room: number): number {
   const lane = pass.lane;
-  const isChecked = checksJobs(claim, pass);
+  // A prefetch reads other fields, and charges its jobs together.
+  const isChecked = checksJobs(claim, pass) && !claim.isPrefetch;
   const width = jobWidth(claim, pass);
   const whenFull = claim.isPrefetch ? JOB_BLOCKED : BUDGET_SPENT;
   const count = Math.min(room, ids.length);

@@ -46,8 +46,11 @@ export function jobWidth(claim: Claim, pass: Pass): number {
 
 /** Reads a waiting job. Every claim command reads its jobs here. */
 export function readJob(s: Server, claim: Claim, row: Bytes, width: number): (Bytes | false)[] {
-  if (claim.isPrefetch)
-    return readFields(s, row, ["state", "attempts", "payload", "name", "opts", "group", "priority", "dedup"]);
+  if (claim.isPrefetch) {
+    if (claim.queueRate === false)
+      return readFields(s, row, ["state", "attempts", "payload", "name", "opts", "group", "priority", "dedup"]);
+    return readFields(s, row, ["state", "attempts", "payload", "name", "opts", "group", "priority", "dedup", "cost"]);
+  }
   if (width === 6) return readFields(s, row, ["state", "attempts", "payload", "name", "opts", "group"]);
   if (width === 7) return readFields(s, row, ["state", "attempts", "payload", "name", "opts", "group", "alias"]);
   if (width === 8)
@@ -122,7 +125,7 @@ export function mayStart(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (B
 /** Notes a job that starts. */
 export function startJob(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (Bytes | false)[]): void {
   const features = claim.features;
-  if (features.audience !== 0) noteAlias(pass, job);
+  if (features.audience !== 0) noteAlias(claim, pass, job);
   if (features.hasExpiry) noteStart(s, claim, pass, id, job);
 }
 

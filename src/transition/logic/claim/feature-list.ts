@@ -103,6 +103,9 @@ export const PREFETCH_FIELDS: Readonly<Record<string, string>> = {
   PREFETCHED_DEDUP: "dedup",
 };
 
+/** The fields that follow those in a prefetch beside a rate limit. */
+export const RATED_PREFETCH_FIELDS: Readonly<Record<string, string>> = { PREFETCHED_COST: "cost" };
+
 export const CLAIM_FEATURES: readonly ClaimFeature[] = [
   {
     // Other commands check the pause before their first write, with `isOpen`, so it needs no `isBlocked`.

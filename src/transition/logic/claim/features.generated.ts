@@ -33,6 +33,7 @@ export const WAITING_DEFERRED = 11;
 /** In a prefetch, these take the place of the features' fields. */
 export const PREFETCHED_PRIORITY = 6;
 export const PREFETCHED_DEDUP = 7;
+export const PREFETCHED_COST = 8;
 
 /** What a queue uses. */
 export interface Features {

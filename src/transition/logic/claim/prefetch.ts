@@ -1,14 +1,18 @@
 /**
  * Claims jobs beyond a worker's free slots, but only where an early claim changes nothing except speed.
  *
- * Limits, lanes, expiry, events and arrival order all act at claim time, so a queue that uses one is never prefetched.
- * The server decides this inside the claim, because a client's view of the queue's settings is always out of date.
+ * Limits, lanes, expiry, events and arrival order all act at claim time, so a queue that uses one is not prefetched.
+ * The exception is a worker that sends an `i` run: it may prefetch beside listeners, and beside limits that are far
+ * from reached. The server decides inside the claim, because a client's view of the settings is always out of date.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { LIVE_ONLY, NO_AUDIENCE } from "../../store/events.ts";
 import { hasBusyLanes } from "../../store/lanes/active-counts.ts";
-import { claimFrom } from "./claim.ts";
+import { peekReady } from "../../store/ready.ts";
+import { chargePrefetched, isOnlyLimited, NO_PREFETCH, spareUnderLimits } from "../rate-limit/spare-capacity.ts";
+import { claimFrom, PASS_MAX } from "./claim.ts";
 import { type Claim, JOB_BLOCKED } from "./claim-state.ts";
 import { deniesPrefetch } from "./feature-hooks.generated.ts";
 
@@ -21,14 +25,52 @@ const PREFETCH_GRANTED = 1;
 /** The next job can only be claimed for a free slot. */
 const PREFETCH_BLOCKED = 2;
 
-/** Prefetches up to `ahead` jobs after the claims for free slots. Returns one of the states above. */
-export function prefetch(s: Server, claim: Claim, pending: Bytes, ahead: number): number {
-  if (deniesPrefetch(claim.features)) return PREFETCH_DENIED;
+/** Added to the last two states if the `active` events of the prefetched jobs wait for an `e` run. */
+const UNANNOUNCED = 2;
+
+/** Reserves up to `count` jobs, and returns how many. */
+function reserveJobs(s: Server, claim: Claim, pending: Bytes, count: number): number {
+  claim.isPrefetch = true;
+  return claimFrom(s, claim, pending, "", count);
+}
+
+/** Prefetches beside listeners and limits, for a worker that expects to start its jobs within `startMs`. @cold */
+function prefetchBeside(s: Server, claim: Claim, pending: Bytes, ahead: number, startMs: number): number {
+  const features = claim.features;
+  const hasListeners = features.audience !== NO_AUDIENCE;
+  // A stored stream misses no event, but a crash would lose the `active` event of a start that was not yet reported.
+  if (features.hasOrder || (hasListeners && features.audience <= LIVE_ONLY)) return PREFETCH_DENIED;
+  if (features.restrictsClaims && !isOnlyLimited(features)) return PREFETCH_DENIED;
+  const spare = features.restrictsClaims ? spareUnderLimits(s, claim, ahead, startMs) : ahead;
+  if (spare === NO_PREFETCH) return PREFETCH_DENIED;
+  if (ahead === 0 || !claim.hasMore) return PREFETCH_GRANTED;
+  if (spare === 0) return PREFETCH_BLOCKED;
+  if (hasBusyLanes(s, claim.base)) return PREFETCH_DENIED;
+  const most = Math.min(spare, PASS_MAX);
+  const head = peekReady(s, pending, most);
+  if (head.length === 0) {
+    claim.hasMore = false;
+    return PREFETCH_GRANTED;
+  }
+  claim.head = head;
+  // The last job waits for a free slot, so that no undo can follow the `drained` event.
+  const count = reserveJobs(s, claim, pending, hasListeners ? head.length - 1 : most);
+  chargePrefetched(claim, count);
+  const state = count < ahead && claim.hasMore ? PREFETCH_BLOCKED : PREFETCH_GRANTED;
+  return hasListeners ? state + UNANNOUNCED : state;
+}
+
+/**
+ * Prefetches up to `ahead` jobs after the claims for free slots. `startMs` is the value of the `i` run, or 0. Returns
+ * one of the states above.
+ */
+export function prefetch(s: Server, claim: Claim, pending: Bytes, ahead: number, startMs: number): number {
+  if (deniesPrefetch(claim.features))
+    return startMs > 0 ? prefetchBeside(s, claim, pending, ahead, startMs) : PREFETCH_DENIED;
   if (ahead === 0 || !claim.hasMore) return PREFETCH_GRANTED;
   // A full lane is off the ring, and would lose its next turn.
   if (hasBusyLanes(s, claim.base)) return PREFETCH_DENIED;
-  claim.isPrefetch = true;
   claim.head = false;
-  claimFrom(s, claim, pending, "", ahead);
+  reserveJobs(s, claim, pending, ahead);
   return claim.stop === JOB_BLOCKED ? PREFETCH_BLOCKED : PREFETCH_GRANTED;
 }

@@ -7,7 +7,8 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import type { Change } from "../../store/change.ts";
+import { type Change, hasListeners } from "../../store/change.ts";
+import { emitRemoved, NO_AUDIENCE } from "../../store/events.ts";
 import {
   JOB_CANCEL,
   JOB_DEDUP,
@@ -22,6 +23,7 @@ import {
   clearFields,
   countOf,
   isReadableJob,
+  orEmpty,
   readField,
   readFields,
   replaceField,
@@ -31,6 +33,7 @@ import {
 import { hasStarted } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
 import { listNewestLeases } from "../../store/leases.ts";
+import { emitStart } from "../event/claim-event.ts";
 import { DISCARDED_ERROR } from "../flow/parent.ts";
 import { discard } from "../remove/erase.ts";
 import { requeue } from "../retry/requeue.ts";
@@ -41,6 +44,12 @@ const DRAIN_SCANS_MAX = 1000;
 /** Positions in the fields that {@link reserveSuspects} reads. */
 const ATTEMPTS = 0;
 const STALLED = 1;
+
+/** Positions in the fields that {@link announceStarts} reads. */
+const RESERVED = 0;
+const OWNER = 1;
+const NAME = 2;
+const ALIAS = 3;
 
 /**
  * Reserves the claims of jobs that have stalled at least `suspectAt` times.
@@ -70,6 +79,32 @@ export function confirmStarts(s: Server, base: Bytes, args: Bytes[], from: numbe
 }
 
 /**
+ * Like {@link confirmStarts}, and emits the `active` event that the prefetch of each job left out. A repeated report
+ * finds no reservation, so it emits nothing.
+ *
+ * @cold
+ */
+export function announceStarts(
+  s: Server,
+  base: Bytes,
+  audience: number,
+  args: Bytes[],
+  from: number,
+  count: number,
+): void {
+  const past = from + count * 2;
+  for (let at = from; at < past; at += 2) {
+    const row = jobKey(base, args[at]);
+    const job = readFields(s, row, ["reserved", "owner", "name", "alias"]);
+    if (job[RESERVED] === args[at + 1] && job[OWNER] === args[0]) {
+      if (audience !== NO_AUDIENCE)
+        emitStart(s, base, audience, args[at], orEmpty(job[NAME]), args[0], orEmpty(job[ALIAS]));
+      clearFields(s, row, ["reserved", "drained"]);
+    }
+  }
+}
+
+/**
  * Undoes an accepted claim whose handler never started, and returns an error text or the empty string. A job that was
  * cancelled or drained meanwhile is deleted, as it would have been while waiting.
  */
@@ -83,6 +118,7 @@ export function unclaim(s: Server, change: Change, id: Bytes, holder: (Bytes | f
   // A job with steps must still run its clean-up.
   const isCancelled = holder[JOB_CANCEL] !== false && !hasStarted(readField(s, row, "steps"));
   if (isCancelled || readField(s, row, "drained") === token) {
+    if (!isCancelled && hasListeners(s, change)) emitRemoved(s, base, id, holder[JOB_DEDUP], "pending");
     discard(s, base, id, holder[JOB_LANE], holder[JOB_DEDUP], DISCARDED_ERROR);
     return "";
   }

@@ -19,7 +19,9 @@ export function readListeners(s: Server, base: Bytes, features: Features): boole
   return true;
 }
 
-export function noteAlias(pass: Pass, job: (Bytes | false)[]): void {
+/** Notes a job for {@link emitActive}. A prefetched one is announced when its worker reports the start. */
+export function noteAlias(claim: Claim, pass: Pass, job: (Bytes | false)[]): void {
+  if (claim.isPrefetch) return;
   const aliases: Bytes[] = pass.aliases === false ? [] : pass.aliases;
   aliases[aliases.length] = job[WAITING_ALIAS] === false ? "" : job[WAITING_ALIAS];
   pass.aliases = aliases;
@@ -48,6 +50,28 @@ export function emitActive(s: Server, claim: Claim, pass: Pass): void {
     } else emitEvent(s, claim.base, "active", id, ["name", name, "lane", lane, "worker", claim.worker, "alias", alias]);
     at += CLAIMED_WIDTH;
   }
+}
+
+/** Emits `active` for a prefetched job, which is never in a lane. */
+export function emitStart(
+  s: Server,
+  base: Bytes,
+  audience: number,
+  id: Bytes,
+  name: Bytes,
+  worker: Bytes,
+  alias: Bytes,
+): void {
+  if (audience > LIVE_ONLY) {
+    const aliasField = alias === "" ? "" : eventField(s, "alias", alias);
+    publishEvent(
+      s,
+      base,
+      "active",
+      id,
+      `${eventField(s, "name", name)}${eventField(s, "worker", worker)}${aliasField}`,
+    );
+  } else emitEvent(s, base, "active", id, ["name", name, "worker", worker, "alias", alias]);
 }
 
 /** Emits `drained` if the claim took the last claimable job. `isEmpty` means that this is already known. @cold */

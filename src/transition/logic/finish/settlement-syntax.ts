@@ -12,9 +12,9 @@ const TURN_MAX = 1000;
 
 /** @cold */
 function widthOfRare(op: Bytes): number {
-  if (op === "b" || op === "p" || op === "s" || op === "u") return 2;
+  if (op === "b" || op === "p" || op === "s" || op === "u" || op === "e") return 2;
   if (op === "k" || op === "d" || op === "a" || op === "l" || op === "g" || op === "x") return 3;
-  return op === "f" ? 5 : op === "o" || op === "j" ? 1 : 0;
+  return op === "f" ? 5 : op === "o" || op === "j" || op === "i" ? 1 : 0;
 }
 
 /** Arguments of one row of an op, 0 for an unknown op. */
@@ -68,7 +68,7 @@ function badRun(s: Server, op: Bytes, width: number, args: Bytes[], from: number
   if (op === "n") return isWhole(s, args[from]) ? "" : "keep_n";
   if (op === "t") return badPolicies(s, args, from);
   if (op === "h" || op === "q" || op === "p") return badPrefetch(s, args, from);
-  if (op === "o" || op === "j") return s.int(args[from], 1, TURN_MAX) ? "" : "size";
+  if (width === 1) return s.int(args[from], 1, TURN_MAX) ? "" : op === "i" ? "ms" : "size";
   // Tokens are usually equal, so skip one that matches the last valid token.
   let good = "1";
   for (let row = from; row < past; row += width) {

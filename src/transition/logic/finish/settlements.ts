@@ -9,8 +9,9 @@
  *
  * The other ops have no reply position. `t` keep_n, keep_ms, dead_n, dead_ms, result_ms sets retention for the jobs
  * that follow (retention.ts), and `n` keep_n does so with the defaults of the other values. `s` id, token reports a
- * start, and `p`, `q` or `h` ahead, suspect_at requests prefetch (docs/protocol/prefetch.md). `x` id, token, deadline
- * restores a TTL. `o` size asks for that many jobs of each lane, and `j` size for the journal of a resumed job.
+ * start, and `e` id, token also emits its event. `p`, `q` or `h` ahead, suspect_at requests prefetch, and `i` ms
+ * extends that to listeners and limits (docs/protocol/prefetch.md). `x` id, token, deadline restores a TTL. `o` size
+ * asks for that many jobs of each lane, and `j` size for the journal of a resumed job.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -25,7 +26,7 @@ import { startBackoff, typeCheckBackoffs, typeCheckCooldowns } from "../../store
 import { restoreOrder } from "../../store/ready.ts";
 import { restoreDeadlines } from "../claim/claim-ttl.ts";
 import type { Features } from "../claim/features.generated.ts";
-import { confirmStarts, unclaim } from "../claim/reservation.ts";
+import { announceStarts, confirmStarts, unclaim } from "../claim/reservation.ts";
 import { handOver, type Routing, startRouting } from "../claim/routing.ts";
 import { backOffLane } from "../lane/lane-rate.ts";
 import { defer, fail, kill, requeue } from "../retry/requeue.ts";
@@ -180,6 +181,13 @@ function takeKeepCount(settled: Settled, count: number): void {
   settled.policy = policy;
 }
 
+/** Records the value of an `o`, `j` or `i` run. */
+function takeOption(settled: Settled, op: Bytes, value: number): void {
+  if (op === "o") settled.laneBatch = value;
+  else if (op === "j") settled.journalMax = value;
+  else settled.startMs = value;
+}
+
 /** Whether the runs at `at` start with completions. Their first write type-checks `active`. */
 export function startsWithCompletions(args: Bytes[], at: number): boolean {
   const op = at < args.length ? args[at] : "";
@@ -200,6 +208,7 @@ export function settleAll(s: Server, base: Bytes, features: Features, args: Byte
     policy: false,
     features,
     ahead: -1,
+    startMs: 0,
     suspectAt: 0,
     wantsDeadlines: false,
     handlesAllNames: false,
@@ -219,18 +228,20 @@ export function settleAll(s: Server, base: Bytes, features: Features, args: Byte
       settled.handlesAllNames = op === "h";
       settled.ahead = numberAt(s, args, at + 2);
       settled.suspectAt = s.num(args[at + 3]);
-    } else if (op === "o") {
-      settled.laneBatch = s.num(args[at + 2]);
-    } else if (op === "j") {
-      settled.journalMax = s.num(args[at + 2]);
+    } else if (op === "c" || op === "r") {
+      completeRun(s, base, settled, args, at + 2, count, width, settled.count);
+      settled.count += count;
+    } else if (width === 1) {
+      takeOption(settled, op, s.num(args[at + 2]));
+    } else if (op === "e") {
+      announceStarts(s, base, features.audience, args, at + 2, count);
     } else if (op === "x") {
       restoreDeadlines(s, base, args, at + 2, count);
       settled.hasMovedJobs = true;
     } else if (op === "s") {
       confirmStarts(s, base, args, at + 2, count);
     } else {
-      if (op === "c" || op === "r") completeRun(s, base, settled, args, at + 2, count, width, settled.count);
-      else settleRun(s, base, settled, args, at + 2, width, settled.count);
+      settleRun(s, base, settled, args, at + 2, width, settled.count);
       settled.count += count;
     }
     at += 2 + count * width;

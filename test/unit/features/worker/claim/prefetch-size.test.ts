@@ -3,14 +3,17 @@ import { PREFETCH_MAX } from "../../../../../src/core/support/defaults.ts";
 import { PrefetchSizer } from "../../../../../src/features/worker/claim/prefetch-size.ts";
 
 /** Look-ahead after so many runs of one length. */
-function after(runMs: number, options: { concurrency?: number; most?: number; runs?: number } = {}): number {
+function after(
+  runMs: number,
+  options: { concurrency?: number; busy?: number; most?: number; runs?: number } = {},
+): number {
   const sizer = new PrefetchSizer(options.most ?? PREFETCH_MAX);
   for (let run = 0; run < (options.runs ?? 50); run++) sizer.note(runMs);
-  return sizer.size(options.concurrency ?? 1);
+  return sizer.size(options.concurrency ?? 1, options.busy ?? 0);
 }
 
 test("nothing is prefetched before the first handler has finished", () => {
-  expect(new PrefetchSizer(PREFETCH_MAX).size(10)).toBe(0);
+  expect(new PrefetchSizer(PREFETCH_MAX).size(10, 10)).toBe(0);
 });
 
 test("fast handlers prefetch 25 times the concurrency, up to 256", () => {
@@ -22,9 +25,14 @@ test("only jobs that could start within 5 ms are prefetched", () => {
   expect(after(2, { concurrency: 10 })).toBe(25);
 });
 
-test("slow handlers prefetch nothing", () => {
-  expect(after(5, { concurrency: 100 })).toBe(0);
-  expect(after(1000)).toBe(0);
+test("slow handlers prefetch by how often a busy slot frees", () => {
+  const sizeAt = (busy: number) => after(20, { concurrency: 10_000, busy, runs: 10_000 });
+  expect([0, 3, 4, 10, 20, 200, 10_000].map(sizeAt)).toEqual([0, 0, 1, 4, 7, 57, 256]);
+  expect(after(1000, { concurrency: 100, busy: 100, runs: 10_000 })).toBe(0);
+});
+
+test("slow handlers earn one prefetched job in 20 runs", () => {
+  expect([19, 20, 60].map((runs) => after(20, { concurrency: 20, busy: 20, runs }))).toEqual([0, 1, 3]);
 });
 
 test("the option caps prefetch, and 0 disables it", () => {
@@ -36,7 +44,7 @@ test("after a job waited too long, prefetch resumes only after fast runs", () =>
   const sizer = new PrefetchSizer(PREFETCH_MAX);
   sizer.note(0);
   sizer.tooSlow();
-  expect(sizer.size(1)).toBe(0);
+  expect(sizer.size(1, 1)).toBe(0);
   for (let run = 0; run < 30; run++) sizer.note(0);
-  expect(sizer.size(1)).toBeGreaterThan(0);
+  expect(sizer.size(1, 1)).toBeGreaterThan(0);
 });

@@ -152,6 +152,14 @@ describe("choosing between native commands and Lua", () => {
   });
 });
 
+it("a downgrade of TURN changes the letters of new runs, and no value that looks like one", () => {
+  const turn = (args: string) => downgrade({ command: "TURN", keys: [], args: args.split(" ") })?.args.join(" ");
+  expect(turn("e 9 1 w 1 9 1 null e 1 i 1 r 1 e 1 i h 1 3 2 i 1 5")).toBe(
+    "e 9 1 w 1 9 1 null s 1 i 1 r 1 e 1 i h 1 3 2",
+  );
+  expect(turn("w 9 1 c many")).toBe("w 9 1 c many");
+});
+
 it("a downgrade can replace the keys and the command", () => {
   setDowngrade((_, keys) => ({ command: "EXPLAIN", keys: keys.slice(0, 1) }));
   const operation = { command: "STATE", keys: ["k", "new"], args: ["a"] } as const;

@@ -1,0 +1,64 @@
+/**
+ * Decides whether a queue's limits are so far from reached that jobs may be prefetched beside them.
+ *
+ * A prefetched job counts against the limits like any other claim, so none is exceeded. But it holds capacity before it
+ * starts, and an undo does not refund a rate. Prefetch therefore uses only the first half of each limit.
+ */
+
+import { NUMBER_MAX, numberIn } from "../../bound.ts";
+import type { Server } from "../../server.ts";
+import { countActive } from "../../store/leases.ts";
+import { FIXED_WINDOW, type Rate } from "../../store/limits/rate-arithmetic.ts";
+import type { Claim } from "../claim/claim-state.ts";
+import { type Features, META_CONCURRENCY, META_RATE_MAX } from "../claim/features.generated.ts";
+import { RATE_LIMITED_NAMES, roomUnderRate } from "./claim-limits.ts";
+
+/** In place of a number of jobs: a limit is so tight that jobs which were prefetched earlier must not start either. */
+export const NO_PREFETCH = -1;
+
+/** Whether the queue's own rate or concurrency limit is all that restricts its claims. @cold */
+export function isOnlyLimited(features: Features): boolean {
+  const meta = features.settings;
+  if (meta === false || (meta[META_CONCURRENCY] === false && meta[META_RATE_MAX] === false)) return false;
+  const rates = features.rates;
+  if (rates !== false && rates[RATE_LIMITED_NAMES] !== false) return false;
+  return !features.isPaused && features.lanes === 0 && !features.hasExpiry && !features.hasCooldowns;
+}
+
+/** The claims that half of a rate allows in `ms`, which counts as at most one duration. */
+function halfRateIn(rate: Rate, ms: number): number {
+  return Math.floor((rate.max * Math.min(ms, rate.duration)) / (2 * rate.duration));
+}
+
+/** Half of the rate must cover the jobs in the time that they take to start, and the usage so far. */
+function spareUnderRate(s: Server, rate: Rate, startMs: number): number {
+  const most = halfRateIn(rate, startMs);
+  if (most === 0) return NO_PREFETCH;
+  // A fixed window is judged by its elapsed part. Otherwise the first half of every window would look far from full.
+  const unused =
+    rate.burst === FIXED_WINDOW
+      ? halfRateIn(rate, s.now() + rate.duration - rate.at + startMs) - (rate.max - rate.left)
+      : rate.left - Math.ceil((rate.burst > 0 ? rate.burst : rate.max) / 2);
+  return Math.max(0, Math.min(most, unused));
+}
+
+/** Returns how many of `ahead` jobs the limits can spare, or {@link NO_PREFETCH}. @cold */
+export function spareUnderLimits(s: Server, claim: Claim, ahead: number, startMs: number): number {
+  const meta = claim.features.settings;
+  const ceiling = meta === false ? 0 : numberIn(s, meta[META_CONCURRENCY], NUMBER_MAX, 0);
+  const active = ceiling > 0 ? countActive(s, claim.base) : 0;
+  if (ceiling > 0 && active >= ceiling) return NO_PREFETCH;
+  const spare = ceiling > 0 ? Math.min(ahead, Math.max(0, Math.floor(ceiling / 2) - active)) : ahead;
+  // A call without a free slot has not read the rate yet.
+  if (claim.queueRate === false) roomUnderRate(s, claim, ahead);
+  const rate = claim.queueRate;
+  return rate === false ? spare : Math.min(spare, spareUnderRate(s, rate, startMs));
+}
+
+/** Charges prefetched jobs to the queue's rate limit. None of them has a `cost`. */
+export function chargePrefetched(claim: Claim, count: number): void {
+  const rate = claim.queueRate;
+  if (rate === false) return;
+  rate.left -= count;
+  rate.spent += count;
+}
