@@ -9,6 +9,7 @@ import type { Verb } from "../../protocol/verbs.generated.ts";
 import { holds, same } from "../expectation.ts";
 import { probeKeyTypes } from "../key-type-probe.ts";
 import type { ScenarioDraft } from "../scenario.ts";
+import { TenantScene } from "../tenant-scene.ts";
 import { LEASE_MS, type Trial } from "../trial.ts";
 
 /** A duration that outlasts every scenario, even on a slow server, in ms. */
@@ -301,6 +302,32 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
       same((await t.claimed()).id, first, "the claimed job");
       const next = await admitted(t, wait(1000, "d"));
       same(await holder(t), next, "the holder");
+      same((await admit(t, wait(1000, "e")))[1], [3, next], "an add to the new burst");
+      same(
+        [await t.field(first, "next"), await t.score("schedule", next)],
+        [next, Number.MAX_SAFE_INTEGER],
+        "its wait",
+      );
+    },
+  },
+  {
+    name: "dedup_blocking_lane",
+    contract: "A delayed job that blocks its ordered lane is replaced like a waiting one, and stays first.",
+    async run(t) {
+      const scene = new TenantScene(t);
+      const inLane = (...delay: (readonly [string, string])[]): Row => ({
+        letters: [["g", "a"], ...delay, ["d", "x"], ["m", "replace"]],
+      });
+      await scene.set({ lanes: { ordered: true } });
+      const first = await admitted(t, inLane(["i", String(LONG_MS)]));
+      await scene.add("a");
+      same([await scene.turn(9), await t.members("schedule")], [[], [first]], "the first claim, and the schedule");
+      same((await admit(t, inLane()))[1], [3, first], "the replacement");
+      same(
+        (await scene.turn(9)).map(({ id }) => id),
+        [first],
+        "the second claim",
+      );
     },
   },
   {

@@ -3,6 +3,7 @@
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { journalOf, NEVER, suspended, withStep } from "../step-world.ts";
+import { TenantScene } from "../tenant-scene.ts";
 
 export const sparkScenarios: readonly ScenarioDraft[] = [
   {
@@ -41,6 +42,27 @@ export const sparkScenarios: readonly ScenarioDraft[] = [
       same(await t.field(id, "state"), "pending", "its state after a crash");
     },
   },
+  ...(["queue", "lane"] as const).map(
+    (rated): ScenarioDraft => ({
+      name: `spark_passes_${rated}_rate`,
+      contract: `A resumed job is claimed past the exhausted rate of its ${rated}, and the jobs before it are not.`,
+      async run(t) {
+        const scene = new TenantScene(t);
+        const rate = { max: 1, duration: 3_600_000 };
+        await (rated === "lane" ? t.lanes.rate(t.queue, "a", rate) : t.jobs.setLimits(t.queue, { rate }));
+        await t.command("HSET", t.key("meta"), "order", "fifo");
+        const [id = "", waiting] = (await scene.add("a", "a")).ids;
+        await scene.turn(9);
+        await t.act("SSAVE", [id, "1", "1", "s:a", "done"]);
+        await t.act("SPARK", [id, "1", "0", NEVER, "0", "go"]);
+        await t.takeTokens();
+        await t.act("SSEND", [id, "go", "", ""]);
+        same([await t.members("resumed"), await t.tokens()], [[id], 1], "the listed jobs, and wake-up tokens");
+        const claimed = (await scene.turn(9)).map((job) => job.id);
+        same([claimed, await t.members("g:a:pending"), await t.members("resumed")], [[id], [waiting], []], "the claim");
+      },
+    }),
+  ),
   {
     name: "spark_operator",
     contract: "A drain with an offset keeps suspended jobs, and a promotion marks the end of their sleeps.",

@@ -1,8 +1,8 @@
 /**
  * `GRATE`: sets a lane's rate limit.
  *
- * A lane starting with `@` limits a job name: claims move matching jobs without a lane into it. A change or removal ends the
- * lane's cooldown or back-off, and the next claim re-evaluates it. Writing the same rate again ends neither.
+ * A lane starting with `@` limits a job name: claims move matching jobs without a lane into it. A change or removal
+ * ends the lane's cooldown or back-off, and the next claim re-evaluates it. Writing the same rate again ends neither.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
