@@ -36,10 +36,14 @@ it("warns when a primary without the version key comes back empty", async () => 
     await queue.setLimits({ concurrency: 1 });
     await queue.limits();
   }
+  const bystander = await setup();
   await (await cluster.ownerOf(slot(far.name))).restart();
-  const warnings = () => ports.logger.lines.filter(({ fields }) => fields["code"] === "DATA_LOST");
-  await until(() => warnings().length > 0);
+  const warnings = ({ logger } = ports) => logger.lines.filter(({ fields }) => fields["code"] === "DATA_LOST");
+  await until(() => warnings().length > 1 && warnings(bystander.ports).length > 0);
+  const restarted = { message: expect.stringMatching(/^The cluster primary \S+ has restarted empty/) };
+  expect(warnings(bystander.ports)).toMatchObject([restarted]);
   expect(warnings()).toMatchObject([
+    restarted,
     { message: expect.stringContaining("The schedulers and limits of"), fields: { queue: far.name } },
   ]);
 });

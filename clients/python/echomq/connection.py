@@ -48,6 +48,7 @@ class Connection:
 
     def __init__(self, queue: str, url: str | None) -> None:
         self.prefix = key_prefix(queue)
+        self._digests: dict[str, str] = {}
         url = url or os.environ.get("ECHOMQ_URL")
         if not url:
             raise EchoMQError("invalid_option", "No server is configured: pass url or set ECHOMQ_URL")
@@ -112,9 +113,10 @@ class Connection:
                 if self._is_native:
                     raise
         try:
-            return self.send("EVALSHA", sha, len(keys), *keys, *args)
+            return self.send("EVALSHA", self._digests.get(command, sha), len(keys), *keys, *args)
         except NoScriptError:
-            self.send("SCRIPT LOAD", script)
+            # Reloading the digest that a Node.js client is pipelining could reorder its calls, so load a copy.
+            sha = self._digests[command] = self.send("SCRIPT LOAD", script + b"-- Python\n")
             return self.send("EVALSHA", sha, len(keys), *keys, *args)
 
     def close(self) -> None:

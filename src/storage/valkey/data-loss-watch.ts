@@ -2,17 +2,22 @@
  * Warns when a server has come back without its data. Otherwise the queues would just carry on without their
  * schedulers and limits, because an application usually stores those only when it starts.
  *
- * There are two signs. The version key is missing, which only the first clients to reconnect can see. Or a queue has
- * none left of the schedulers or limits that it had after this engine last changed them, which also covers a cluster
- * primary that does not hold the version key.
+ * There are three signs, because none covers every server:
+ *
+ * - `INFO` shows a new server process that started without keys. Redis 6.2 does not report that, and nor does a server
+ *   with an append-only file.
+ * - The version key is missing, which only the first clients to reconnect can see.
+ * - A queue has none left of the schedulers or limits that it had after this engine last changed them.
  */
 
-import type { Engine } from "../../core/engine/engine.ts";
+import type { Engine, Reply } from "../../core/engine/engine.ts";
 import { statusOf } from "../../core/engine/node-status.ts";
 import { LogThrottle } from "../../core/support/log-throttle.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
+import type { RunCommand } from "./fence.ts";
+import { infoField } from "./suitability.ts";
 
 const SETTING_COMMANDS: ReadonlySet<Verb> = new Set<Verb>([
   "REPEAT",
@@ -40,6 +45,9 @@ export function writesLimits(name: string, args: readonly Bytes[]): boolean {
 /** Further queues are not watched. */
 const QUEUES_MAX = 1000;
 
+/** The most cluster addresses to remember. The oldest is forgotten first. */
+const ADDRESSES_MAX = 1000;
+
 const CODE = "DATA_LOST";
 const ADVICE = "Store them again, for example by restarting the application, and check the server's persistence.";
 
@@ -57,6 +65,8 @@ export class DataLossWatch {
   readonly #throttle: LogThrottle;
   /** By base key. */
   readonly #queues = new Map<Bytes, WatchedQueue>();
+  /** The `run_id` of each server when this engine last connected, by cluster address. */
+  readonly #runIds = new Map<string | undefined, string>();
   #hadVersionKey = false;
 
   constructor(engine: Engine) {
@@ -68,9 +78,28 @@ export class DataLossWatch {
   noteVersionKey(isPresent: boolean): void {
     const isLost = this.#hadVersionKey && !isPresent;
     this.#hadVersionKey = isPresent;
-    if (!isLost || !this.#throttle.shouldLog(CODE)) return;
-    const message = `The server has lost its data, including any jobs, schedulers and limits. ${ADVICE}`;
-    this.#engine.ports.logger.warn(message, { code: CODE });
+    if (isLost) this.#warn("The server has lost its data, including any jobs, schedulers and limits.");
+  }
+
+  /** Call this for each new session. It does nothing if `INFO` is not allowed. */
+  checkRestart(runCommand: RunCommand, address: string | undefined): void {
+    runCommand(["INFO"])
+      .then((info) => this.#noteInfo(info, address))
+      .catch(() => {});
+  }
+
+  #noteInfo(info: Reply, address: string | undefined): void {
+    const [before, runId] = [this.#runIds.get(address), infoField(info, "run_id")];
+    if (runId === undefined || runId === before) return;
+    this.#runIds.set(address, runId);
+    if (this.#runIds.size > ADDRESSES_MAX) this.#runIds.delete(this.#runIds.keys().next().value);
+    if (before === undefined || !hasStartedEmpty(info)) return;
+    const server = address === undefined ? "The server" : `The cluster primary ${address}`;
+    this.#warn(`${server} has restarted empty, so any jobs, schedulers and limits on it are lost.`);
+  }
+
+  #warn(problem: string): void {
+    if (this.#throttle.shouldLog(CODE)) this.#engine.ports.logger.warn(`${problem} ${ADVICE}`, { code: CODE });
   }
 
   /** Call this with the first key and the reply of each command that can change a scheduler or a limit. */
@@ -129,4 +158,11 @@ export class DataLossWatch {
       return undefined;
     }
   }
+}
+
+/** Whether a primary has loaded no keys from disk and has not been promoted from a replica. */
+function hasStartedEmpty(info: Reply): boolean {
+  const fields = { role: "master", loading: "0", aof_enabled: "0", rdb_last_load_keys_loaded: "0" };
+  const wasPromoted = infoField(info, "second_repl_offset") !== "-1";
+  return !wasPromoted && Object.entries(fields).every(([name, value]) => infoField(info, name) === value);
 }

@@ -207,6 +207,7 @@ export class SingleSite implements Site {
 
   async #prepare(runCommand: RunCommand): Promise<void> {
     await this.#options.fence(runCommand);
+    this.#options.checkRestart(runCommand);
     await this.#options.probe(runCommand);
     if (this.#isInspected) return;
     await this.#options.inspect(runCommand);

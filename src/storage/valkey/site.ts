@@ -27,6 +27,8 @@ export interface SiteOptions {
   readonly fence: (runCommand: RunCommand) => Promise<void>;
   /** Checks that the server is supported, after a new session passes the version check. */
   readonly inspect: (runCommand: RunCommand) => Promise<void>;
+  /** Starts to check whether the server has restarted empty. `address` is that of a cluster primary. */
+  readonly checkRestart: (runCommand: RunCommand, address?: string) => void;
   /** Probes each new session for the native module, and again after cluster slots move. */
   readonly probe: (runCommand: RunCommand) => Promise<void>;
   /** The result of {@link Site.isUp} may have changed. */

@@ -162,6 +162,7 @@ export class ValkeyEngine implements Engine {
         // A misconfigured node that joins later fails its own adds, not the whole connection.
         if (durability !== undefined && !this.#board.hasBeenReady) await assertCanConfirm(durability, runCommand);
       },
+      checkRestart: (runCommand, address) => this.#dataLoss.checkRestart(runCommand, address),
       probe: (runCommand) => this.#native.probe(runCommand),
       onChange: () => this.#board.update(),
       onFinal: (error) => this.#rejectAll(error),

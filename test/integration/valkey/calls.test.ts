@@ -98,6 +98,20 @@ describe.each(WAYS)("calls with %s", (_name, way) => {
     );
   });
 
+  it("do not revive a flushed digest, which could let another client's later call run first", async () => {
+    const [mine, other] = [await setup("revived"), await setup("revived")];
+    await mine.enqueue(1);
+    await other.enqueue(2);
+    await server().command("SCRIPT", "FLUSH");
+    await other.enqueue(3);
+    const statistics = async () => String(await server().command("INFO", "commandstats"));
+    const failures = async () => Number(/cmdstat_evalsha:.*failed_calls=(\d+)/.exec(await statistics())?.[1]);
+    const before = await failures();
+    expect(await Promise.all([mine.enqueue(4), mine.enqueue(5)])).toEqual([1, 1]);
+    expect(await failures()).toBe(before + 2);
+    expect(await server().command("INFO", "memory")).toMatch(/^number_of_cached_scripts:1\r$/m);
+  });
+
   it("keep the order of other commands while a script is being loaded", async () => {
     const { engine, enqueue } = await setup("order");
     await engine.command(["SCRIPT", "FLUSH"]);

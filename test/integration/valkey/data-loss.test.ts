@@ -1,15 +1,17 @@
 /** The warnings after a server has come back without its data. */
 
 import * as bullmq from "bullmq";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { Queue } from "../../../src/index.ts";
 import { createBackend } from "../../../src/integrations/bullmq/index.ts";
+import { WIRE_VERSION } from "../../../src/protocol/wire-version.ts";
+import { startFaultProxy } from "../../server/fault-proxy.ts";
 import type { TestServer } from "../../server/start-server.ts";
 import { until } from "../../support/until.ts";
 import { closing, ownServer } from "../connection/everyday-use.ts";
 import { openEngine, recordingPorts } from "./setup-engine.ts";
 
-async function setup(server: TestServer) {
+async function setup(server: Pick<TestServer, "url">) {
   const ports = recordingPorts();
   const engine = openEngine({ connection: server.url, ports });
   const queue = closing(new Queue("mail", { connection: engine }));
@@ -35,6 +37,22 @@ const gone = (what: string) => `The ${what} of the queue "mail" are gone after a
 it("warns in a process that has stored nothing", async () => {
   const server = await ownServer();
   expect(await (await setup(server)).survive(() => server.restart())).toEqual([EMPTY]);
+});
+
+it("warns in such a process even if the version key is back before it reconnects", async () => {
+  const server = await ownServer();
+  const proxy = await startFaultProxy({ path: server.socketPath });
+  onTestFinished(() => proxy.close());
+  const { survive } = await setup(proxy);
+  const restart = async () => {
+    const refusal = proxy.inject({ does: "refuse" });
+    await server.restart();
+    await server.command("SET", "{emq}:version", WIRE_VERSION);
+    refusal.lift();
+  };
+  expect(await survive(restart)).toEqual([
+    "The server has restarted empty, so any jobs, schedulers and limits on it are lost",
+  ]);
 });
 
 it("names what is gone even if another client has set the version key first, and only once", async () => {

@@ -77,7 +77,8 @@ export class Call {
   readonly inTransaction = false;
   readonly pipelineIndex = undefined;
 
-  readonly head: CallHead;
+  /** Until the call is written, the dispatcher may replace the digest (script-generation.ts). */
+  head: CallHead;
   readonly keys: readonly Bytes[];
   readonly owner: CallOwner;
   /** Whether the call was written to a socket. */

@@ -48,6 +48,7 @@ const LAST_SHARE = 0.05;
 const REDIRECTS_MAX = 5;
 
 const SCRIPT_HEAD = commandHead("SCRIPT");
+const INFO_HEAD = commandHead("INFO");
 const ASKING_HEAD = commandHead("ASKING");
 
 /** Ignores replies to preparatory commands. The following call reports any failure. */
@@ -222,6 +223,7 @@ export class Dispatcher implements CallOwner {
     }
     if (word === "NOSCRIPT" && pending.script !== undefined) {
       gate?.noteMissing(pending.script.sha);
+      if (pending.session !== undefined && gate?.beginFlushCount() === true) this.#countFlushes(pending.session, gate);
       return this.#repair(pending, pending.script, text);
     }
     gate?.notePresent(pending);
@@ -263,7 +265,10 @@ export class Dispatcher implements CallOwner {
     const call = content === given ? given : this.#replaceForRetry(given, content);
     call.place = "sent";
     call.session = session;
-    if (call.script !== undefined && gate?.needsLoad(call) === true) this.#load(call.script, session);
+    if (call.script !== undefined && gate !== undefined) {
+      call.head = gate.generation.headFor(call.head, call.script);
+      if (gate.needsLoad(call)) this.#load(call.script, session, gate);
+    }
     if (call.askAddress !== undefined) session.send(new Call(IGNORE_REPLY, { head: ASKING_HEAD, args: [] }));
     gate?.noteSent(call);
     if (!session.send(call) && call.place === "sent") this.#unsent(call, undefined);
@@ -300,9 +305,21 @@ export class Dispatcher implements CallOwner {
     this.#replaceForRetry(call).repairCount += 1;
   }
 
-  #load(script: LoadableScript, session: Session): void {
+  /** Asks how often the scripts were flushed, which decides what to load. */
+  #countFlushes(session: Session, gate: ScriptGate): void {
+    const end = (statistics: Reply): void => {
+      gate.endFlushCount(statistics);
+      if (gate.reopen()) this.resume();
+    };
+    const fail = (): void => end(null);
+    const owner: CallOwner = { onReply: (_call, reply) => end(reply), onErrorReply: fail, onLost: fail };
+    if (!session.send(new Call(owner, { head: INFO_HEAD, args: ["commandstats"] }))) gate.endFlushCount(null);
+  }
+
+  #load(script: LoadableScript, session: Session, gate: ScriptGate): void {
+    const { text } = gate.generation.scriptFor(script);
     // Pass the SHA to the reply handler as a key. Plain commands do not write their keys.
-    session.send(new Call(this.#loader, { head: SCRIPT_HEAD, keys: [script.sha], args: ["LOAD", script.text] }));
+    session.send(new Call(this.#loader, { head: SCRIPT_HEAD, keys: [script.sha], args: ["LOAD", text] }));
   }
 
   /** Schedules a retry of a call that the server did not run. */

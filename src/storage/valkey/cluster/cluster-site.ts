@@ -367,6 +367,7 @@ export class ClusterSite implements Site {
   async #prepare(runCommand: RunCommand, address: string): Promise<void> {
     await this.#fence.pass(runCommand, address);
     this.#fence.mark(runCommand);
+    this.#options.checkRestart(runCommand, address);
     await this.#options.probe(runCommand);
     const node = this.#nodes.get(address);
     if (node === undefined || node.isInspected) return;

@@ -1,13 +1,18 @@
+import { createHash } from "node:crypto";
 import { array, assert, constantFrom, property } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 import { scriptHead } from "../../../../../src/storage/valkey/call/call.ts";
 import { Dispatcher, type DispatcherOptions } from "../../../../../src/storage/valkey/call/dispatch.ts";
+import { ScriptGeneration } from "../../../../../src/storage/valkey/call/script-generation.ts";
 import { FakeSession } from "../fake-session.ts";
 
 const SCRIPT = { sha: "abc", text: "return 1" };
 const OTHER_SCRIPT = { sha: "def", text: "return 2" };
+
+const digestOf = (text: string): string =>
+  [SCRIPT, OTHER_SCRIPT].find((script) => script.text === text)?.sha ?? createHash("sha1").update(text).digest("hex");
 
 function setup(options: Partial<DispatcherOptions> = {}) {
   const ports = createTestPorts();
@@ -83,6 +88,7 @@ describe("the dispatcher", () => {
       dispatcher.start(content, { onDone() {}, onFailed() {} });
       expect(session.texts).toEqual(["EVALSHA base pending wake job"]);
       session.reject(text);
+      if (text.startsWith("NOSCRIPT")) session.reply("# Commandstats");
       await ports.clock.advance(100);
       expect(session.texts.at(-1)).toBe("EVALSHA base pending job");
     },
@@ -193,6 +199,8 @@ describe("the dispatcher", () => {
     session.reject("NOSCRIPT No matching script.");
     act("d");
     session.reject("NOSCRIPT No matching script.");
+    expect(session.texts).toEqual(["INFO commandstats"]);
+    session.reject("NOPERM no info");
     expect(session.texts).toEqual(["SCRIPT abc LOAD return 1", "EVALSHA a"]);
     session.reply("abc");
     session.reply(1);
@@ -212,28 +220,38 @@ describe("the dispatcher", () => {
     expect(session.texts).toEqual(["GET b", "EVALSHA c"]);
   });
 
-  it("runs the calls of two scripts in order, whenever the cache is flushed", () => {
-    const event = constantFrom("call", "call other", "serve", "serve", "flush");
+  it("runs the calls of two scripts in order, whenever the cache is flushed or another client reloads it", () => {
+    const event = constantFrom("call", "call other", "serve", "serve", "flush", "reload");
     assert(
       property(array(event, { maxLength: 60, size: "max" }), (events) => {
         const { dispatcher, act, session } = setup({ pendingMax: 100 });
         const [cache, ran] = [new Set<string>(), [] as number[]];
+        let flushes = 0;
+        const statistics = () => `cmdstat_script|flush:calls=${flushes},usec=1`;
+        const reload = () => {
+          const other = new ScriptGeneration();
+          other.update(statistics());
+          for (const script of [SCRIPT, OTHER_SCRIPT]) cache.add(other.scriptFor(script).sha);
+        };
         const serve = () => {
           const [call] = session.sent;
-          if (call?.name === "script") cache.add(call.keys[0] ?? "");
+          if (call?.name === "info") return session.reply(statistics());
+          if (call?.name === "script") cache.add(digestOf(call.args[1] ?? ""));
           else if (!cache.has(call?.head.sha ?? "")) return session.reject("NOSCRIPT No matching script.");
           else ran.push(Number(call?.keys[0]));
           session.reply(1);
         };
         dispatcher.onUp(session);
         let count = 0;
-        let flushes = 0;
-        for (const next of events) {
-          if (next === "serve") serve();
-          else if (next !== "flush") act(String(count++), false, next === "call" ? SCRIPT : OTHER_SCRIPT);
+        const flush = () => {
           // More flushes could exhaust a call's reloads.
-          else if (++flushes <= 4) cache.clear();
-        }
+          if (flushes === 4) return;
+          flushes += 1;
+          cache.clear();
+        };
+        const callOf = (script: typeof SCRIPT) => () => act(String(count++), false, script);
+        const actions = { serve, reload, flush, call: callOf(SCRIPT), "call other": callOf(OTHER_SCRIPT) };
+        for (const next of events) actions[next]();
         while (session.sent.length > 0) serve();
         expect(ran).toEqual(Array.from({ length: count }, (_, at) => at));
       }),

@@ -95,6 +95,7 @@ describe("calls in a cluster", () => {
     a.reject(`ASK ${SLOT} b:2`);
     b.reply("OK");
     b.reject("NOSCRIPT No matching script.");
+    b.reply("# Commandstats");
     expect(b.texts).toEqual([`SCRIPT abc LOAD ${SCRIPT.text}`, "ASKING", `EVALSHA ${KEY}`]);
     b.reply("abc");
     b.reply("OK");
