@@ -6,6 +6,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { unlessNodeDown } from "../../core/engine/node-status.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { warnOfIgnoredOptions } from "../../core/engine/shared-mode-warnings.ts";
 import { ADMIT_BYTES_MAX, ADMIT_LANES_MAX, ADMIT_ROWS_MAX } from "../../core/support/defaults.ts";
@@ -16,6 +17,7 @@ import { NamedQueues } from "../../features/command/queue-names.ts";
 import { COLLISIONS_MAX, idCollision } from "../../features/id/id-collision.ts";
 import { generateIds, type IdGeneratorSource, openIdGenerator } from "../../features/id/id-source.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
 import { BatchTokens, idsOfBatch } from "./batch-ids.ts";
 import type { BatchRecord, DeferredRows } from "./deferred-rows.ts";
 import { decodeRow, type OutboxJob } from "./row.ts";
@@ -37,10 +39,18 @@ const BATCH_AGE_MS_MAX = FINISHED_RECEIPT_MS / 2;
 const ROW_REJECTED = /bad argument|WRONGTYPE|invalid bulk length|max request size/i;
 
 /** One relay's attempt at a batch. */
-interface Attempt extends Batch {
+export interface Attempt extends Batch {
   /** The local time before the batch was read. */
   readonly readAt: number;
   setAside(rowId: number, queue: string, error: unknown): Promise<void>;
+}
+
+/** The outcome of an attempt. */
+interface Sent {
+  /** The queues whose rows are all enqueued, deferred or set aside. */
+  readonly queues: readonly string[];
+  /** The errors of the other queues. */
+  readonly errors: ReadonlyMap<string, unknown>;
 }
 
 interface SenderOptions {
@@ -70,9 +80,13 @@ export class BatchSender {
     return this.#tokens.next();
   }
 
-  /** Resolves with the batch's queues once every row is enqueued, deferred or set aside. */
-  async send(attempt: Attempt): Promise<string[]> {
-    this.#tokens.noteRows(attempt.token, attempt.rowIds.length);
+  /** Call this with each open batch, to free the IDs that it does not need. */
+  noteBatch({ token, rowIds }: Batch): void {
+    this.#tokens.noteRows(token, rowIds.length);
+  }
+
+  /** Sends the rows of all queues at once. Does not wait for a cluster primary that is down. */
+  async send(attempt: Attempt): Promise<Sent> {
     const queues = new Map<string, OutboxJob[]>();
     for (const row of attempt.rows) {
       try {
@@ -84,22 +98,34 @@ export class BatchSender {
       }
     }
     for (const jobs of queues.values()) for (const job of jobs) warnOfIgnoredOptions(this.#engine, this.#logger, job);
-    const results = await Promise.allSettled([...queues].map(([queue, jobs]) => this.#sendQueue(attempt, queue, jobs)));
-    for (const result of results) if (result.status === "rejected") throw result.reason;
-    return [...queues.keys()];
+    const errors = new Map<string, unknown>();
+    await Promise.all(
+      [...queues].map(([queue, jobs]) =>
+        this.#sendUnlessDown(attempt, queue, jobs).catch((error: unknown) => errors.set(queue, error)),
+      ),
+    );
+    return { queues: [...queues.keys()].filter((queue) => !errors.has(queue)), errors };
   }
 
   /** Shortens the life of a finished batch's receipts. */
   async expireReceipts(token: string, queues: readonly string[]): Promise<void> {
+    const engine = this.#engine;
     const keys = queues
       .map((queue) => recordOf(token, queue))
       .flatMap((record) => [record.receiptKey, record.decisionKey]);
-    await Promise.all(keys.map((key) => this.#engine.command(["PEXPIRE", key, String(FINISHED_RECEIPT_MS)])));
+    const expire = (key: string) => engine.command(["PEXPIRE", key, String(FINISHED_RECEIPT_MS)]);
+    await Promise.all(keys.map((key) => unlessNodeDown(engine, key, () => expire(key))));
   }
 
   close(): Promise<void> {
     this.#tokens.close();
     return this.#idSource.release();
+  }
+
+  async #sendUnlessDown(attempt: Attempt, queue: string, jobs: readonly OutboxJob[]): Promise<void> {
+    const send = () => this.#sendQueue(attempt, queue, jobs).then(() => true);
+    if ((await unlessNodeDown(this.#engine, new QueueKeys(queue).base, send)) === true) return;
+    throw new EchoMQError("disconnected", `The cluster primary of the queue ${quote(queue)} is down`);
   }
 
   async #sendQueue(attempt: Attempt, queue: string, all: readonly OutboxJob[]): Promise<void> {

@@ -9,6 +9,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { isNodeFailure, unlessNodeDown } from "../../core/engine/node-status.ts";
 import { cappedLaneOf, isDuplicate, mayHaveCaps, readBacklogRoom } from "../../features/command/backlog-room.ts";
 import { bytesReply } from "../../features/command/command-reply.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
@@ -118,11 +119,16 @@ export class DeferredRows {
   }
 
   async #releaseIn(queue: string, lanes: readonly DeferredLane[]): Promise<number> {
-    const room = await readBacklogRoom(
-      this.#engine,
-      new QueueKeys(queue),
-      lanes.map(({ marker }) => laneOf(marker)),
+    const engine = this.#engine;
+    const keys = new QueueKeys(queue);
+    const names = lanes.map(({ marker }) => laneOf(marker));
+    const room = await unlessNodeDown(engine, keys.base, () => readBacklogRoom(engine, keys, names)).catch(
+      (error: unknown) => {
+        if (!isNodeFailure(engine, error)) throw error;
+      },
     );
+    // The next search tries an unreachable cluster primary again.
+    if (room === undefined) return 0;
     let released = 0;
     for (const { marker, rows } of lanes) {
       const count = room.take(laneOf(marker), Math.min(rows, BATCH_ROWS_MAX));

@@ -12,7 +12,8 @@ import { ThrottledLog } from "../../core/support/throttled-log.ts";
 import { within } from "../../core/support/with-deadline.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import { BatchSender } from "./batch-sender.ts";
+import { quote } from "../../protocol/quote.ts";
+import { type Attempt, BatchSender } from "./batch-sender.ts";
 import {
   hasMethod,
   isPool,
@@ -25,9 +26,10 @@ import {
 import { CommitListener } from "./commit-listener.ts";
 import { assertNoSchema, type DatabaseSchemaOption, schemaPrefix } from "./database-schema.ts";
 import { DeferredRows } from "./deferred-rows.ts";
+import { HeldRows } from "./held-rows.ts";
 import { postgresStore } from "./postgres-store.ts";
 import { sqliteStore } from "./sqlite-store.ts";
-import type { Backlog, OutboxStore } from "./store.ts";
+import type { Backlog, Batch, HeldQueue, OutboxStore } from "./store.ts";
 
 /** Options of a relay. */
 export interface RelayOptions extends DatabaseSchemaOption {
@@ -79,6 +81,7 @@ export class RelayCore implements AsyncDisposable {
   readonly #store: OutboxStore;
   readonly #sender: BatchSender;
   readonly #deferred: DeferredRows;
+  readonly #held: HeldRows;
   readonly #pool: PostgresPool | undefined;
   readonly #listener: CommitListener | undefined;
   readonly #events: Emitter<RelayEvents>;
@@ -110,6 +113,7 @@ export class RelayCore implements AsyncDisposable {
     );
     this.#deferred = new DeferredRows(lease.engine, this.#store);
     this.#sender = new BatchSender(lease.engine, this.#deferred, { logger, onError: this.#report });
+    this.#held = new HeldRows(lease.engine, this.#store, { relay: this.#relayHeld, onError: this.#report });
     if (isPool(database)) {
       this.#pool = database;
       // Without a listener, pg ends the process when an idle connection breaks.
@@ -174,7 +178,11 @@ export class RelayCore implements AsyncDisposable {
   async #close(): Promise<void> {
     this.#stopWatching();
     this.#wake?.();
-    await within(this.#clock, Promise.all([this.#loop, this.#listener?.stop()]), CLOSE_TIMEOUT_MS_DEFAULT);
+    await within(
+      this.#clock,
+      Promise.all([this.#loop, this.#held.stop(), this.#listener?.stop()]),
+      CLOSE_TIMEOUT_MS_DEFAULT,
+    );
     this.#pool?.off("error", this.#report);
     await this.#sender.close();
     await this.#lease.release();
@@ -205,19 +213,53 @@ export class RelayCore implements AsyncDisposable {
   async #relayBatch(): Promise<boolean> {
     await this.#deferred.release();
     const readAt = this.#clock.now();
-    const batch = await this.#store.nextBatch(() => this.#sender.newToken());
+    const batch = await this.#store.nextBatch(() => this.#sender.newToken(), this.#held.mayExist);
+    const held = await this.#held.find();
     if (batch === undefined) return false;
+    assertNotBehind(batch, held);
+    this.#sender.noteBatch(batch);
+    const { queues, errors } = await this.#sender.send(this.#attemptAt(batch, readAt));
+    const { engine } = this.#lease;
+    for (const [queue, error] of errors) {
+      if (engine.isCluster !== true || engine.state !== "ready") throw error;
+      await this.#held.hold(batch, queue);
+      this.#report(error);
+    }
+    const count = await this.#store.finish(batch.token);
+    this.#relayed += count;
+    await this.#expireReceipts(batch.token, queues, count < batch.rows.length).catch(this.#report);
+    if (count > 0) this.#events.emit("relayed", count);
+    return true;
+  }
+
+  /** If rows are left, another relay may have held some that this one has sent. They still need their receipt. */
+  async #expireReceipts(token: string, queues: readonly string[], hasRowsLeft: boolean): Promise<void> {
+    const held = hasRowsLeft ? await this.#held.find() : [];
+    const needed = new Set(held.filter((one) => one.token === token).map(({ queue }) => queue));
+    await this.#sender.expireReceipts(
+      token,
+      queues.filter((queue) => !needed.has(queue)),
+    );
+  }
+
+  readonly #relayHeld = async (held: HeldQueue): Promise<void> => {
+    const readAt = this.#clock.now();
+    const { queues, errors } = await this.#sender.send(this.#attemptAt(await this.#store.heldBatch(held), readAt));
+    if (errors.size > 0) throw errors.get(held.queue);
+    const count = await this.#store.finishHeld(held);
+    this.#relayed += count;
+    this.#notify();
+    await this.#sender.expireReceipts(held.token, queues).catch(this.#report);
+    if (count > 0) this.#events.emit("relayed", count);
+  };
+
+  #attemptAt(batch: Batch, readAt: number): Attempt {
     const setAside = async (id: number, queue: string, error: unknown) => {
       await this.#store.setAside(batch.token, id, causeText(error));
       if (!this.#events.emit("failed", { id, queue }, error))
         this.#log.warn("failed", `row ${id} was set aside: ${causeText(error)}`);
     };
-    const queues = await this.#sender.send({ ...batch, readAt, setAside });
-    const count = await this.#store.finish(batch.token);
-    this.#relayed += count;
-    await this.#sender.expireReceipts(batch.token, queues).catch(this.#report);
-    if (count > 0) this.#events.emit("relayed", count);
-    return true;
+    return { ...batch, readAt, setAside };
   }
 
   async #sleep(ms: number): Promise<void> {
@@ -236,6 +278,14 @@ export class RelayCore implements AsyncDisposable {
   readonly #report = (error: unknown): void => {
     if (!this.#events.emit("error", error)) this.#log.warn("error", `retrying after an error: ${causeText(error)}`);
   };
+}
+
+/** A batch that was opened while rows were being held, or by an earlier release, must not overtake them. */
+function assertNotBehind({ token, rows }: Batch, held: readonly HeldQueue[]): void {
+  const earlier = new Set(held.filter((one) => one.token !== token).map(({ queue }) => queue));
+  const queue = rows.find((row) => earlier.has(row.queue))?.queue;
+  if (queue === undefined) return;
+  throw new EchoMQError("server_busy", `The outbox batch must wait for earlier rows of the queue ${quote(queue)}`);
 }
 
 function openStore(database: RelayOptions["database"], prefix: string, clock: Clock): OutboxStore {

@@ -10,7 +10,13 @@ import {
   batchOf,
   deferredLanesOf,
   deferredLanesQuery,
+  HELD_PREFIX,
+  HELD_QUEUES,
+  type HeldQueue,
+  heldBatchOf,
   IS_DEFERRED,
+  IS_HELD,
+  IS_QUEUE_FREE,
   type OutboxStore,
 } from "./store.ts";
 
@@ -18,11 +24,11 @@ const PEEK = `SELECT count(*) AS count, (SELECT count(*) FROM echomq_outbox_batc
   FROM (SELECT 1 FROM echomq_outbox WHERE error IS NULL LIMIT 1)`;
 
 const OPEN = `INSERT OR IGNORE INTO echomq_outbox_batch (slot, token, ids)
-  SELECT 1, ?, json_group_array(id) FROM (
+  SELECT 1, ?, ids FROM (SELECT json_group_array(id) AS ids FROM (
     SELECT id, sum(size) OVER (ORDER BY id) - size AS start FROM (
-      SELECT id, length(payload) AS size FROM echomq_outbox WHERE error IS NULL ORDER BY id LIMIT ?
+      SELECT id, length(payload) AS size FROM echomq_outbox WHERE error IS NULL AND ${IS_QUEUE_FREE} ORDER BY id LIMIT ?
     )
-  ) WHERE start < ?`;
+  ) WHERE start < ?) WHERE ids <> '[]'`;
 
 const READ = `SELECT NULL AS token, NULL AS ids, id, queue, options, payload FROM echomq_outbox
   WHERE id IN (SELECT value FROM echomq_outbox_batch, json_each(ids)) AND error IS NULL
@@ -33,16 +39,28 @@ const DELETE_ROWS = `DELETE FROM echomq_outbox
 
 const DELETE_BATCH = "DELETE FROM echomq_outbox_batch WHERE token = ?";
 
-const SET_ASIDE = `UPDATE echomq_outbox SET error = ?
-  WHERE id = ? AND EXISTS (SELECT 1 FROM echomq_outbox_batch WHERE token = ?)`;
+const IS_OPEN = "EXISTS (SELECT 1 FROM echomq_outbox_batch WHERE token = ?)";
+const HELD_TICKET = `'${HELD_PREFIX}' || ?`;
+
+/** Takes the token twice. */
+const IS_UNFINISHED = `(${IS_OPEN} OR ticket = ${HELD_TICKET})`;
+
+const SET_ASIDE = `UPDATE echomq_outbox SET error = ?, ticket = NULL WHERE id = ? AND ${IS_UNFINISHED}`;
+
+const HOLD = `UPDATE echomq_outbox SET ticket = ${HELD_TICKET}, error = '${HELD_PREFIX}' || held.value
+  FROM json_each(?) held WHERE echomq_outbox.id = CAST(held.key AS INTEGER) AND error IS NULL AND ${IS_OPEN}`;
+
+const HELD_ROWS = `FROM echomq_outbox WHERE error IS NOT NULL AND ticket = ${HELD_TICKET} AND queue = ?`;
+const READ_HELD = `SELECT id, queue, options, payload, error ${HELD_ROWS} ORDER BY id`;
+const FINISH_HELD = `DELETE ${HELD_ROWS}`;
 
 const IS_OUTSIDE_BATCH = "id NOT IN (SELECT value FROM echomq_outbox_batch, json_each(ids))";
 
 const RETRY = `UPDATE echomq_outbox SET error = NULL
   WHERE error IS NOT NULL AND ticket IS NULL AND NOT ${IS_DEFERRED} AND ${IS_OUTSIDE_BATCH}`;
 
-const DEFER = `UPDATE echomq_outbox SET error = ?
-  WHERE id IN (SELECT value FROM json_each(?)) AND EXISTS (SELECT 1 FROM echomq_outbox_batch WHERE token = ?)`;
+const DEFER = `UPDATE echomq_outbox SET error = ?, ticket = NULL
+  WHERE id IN (SELECT value FROM json_each(?)) AND ${IS_UNFINISHED}`;
 
 const DEFERRED_OF = deferredLanesQuery("AND queue = ? AND error IN (SELECT value FROM json_each(?))");
 const DEFERRED_AFTER = deferredLanesQuery("", "HAVING min(id) > ?");
@@ -50,14 +68,19 @@ const DEFERRED_AFTER = deferredLanesQuery("", "HAVING min(id) > ?");
 const RELEASE = `UPDATE echomq_outbox SET error = NULL WHERE id IN (
     SELECT id FROM echomq_outbox WHERE ${IS_DEFERRED} AND queue = ? AND error = ? AND ${IS_OUTSIDE_BATCH}
     ORDER BY id LIMIT ?
+  ) AND ${IS_QUEUE_FREE} AND queue NOT IN (
+    SELECT queue FROM echomq_outbox WHERE id IN (SELECT value FROM echomq_outbox_batch, json_each(ids)) AND error IS NULL
   )`;
 
-const DEFERRED_COUNT = `(SELECT count(*) FROM echomq_outbox WHERE ${IS_DEFERRED})`;
+const DELAYED_COUNT = `((SELECT count(*) FROM echomq_outbox WHERE ${IS_DEFERRED})
+  + (SELECT count(*) FROM echomq_outbox WHERE ${IS_HELD}))`;
 
-const BACKLOG = `SELECT (SELECT count(*) FROM echomq_outbox WHERE error IS NULL) + ${DEFERRED_COUNT} AS pending,
-  (SELECT count(*) FROM echomq_outbox WHERE error IS NOT NULL) - ${DEFERRED_COUNT} AS failed,
-  (SELECT (julianday('now') - julianday(created_at)) * 86400000 FROM echomq_outbox
-    WHERE error IS NULL ORDER BY id LIMIT 1) AS lag`;
+const BACKLOG = `SELECT (SELECT count(*) FROM echomq_outbox WHERE error IS NULL) + ${DELAYED_COUNT} AS pending,
+  (SELECT count(*) FROM echomq_outbox WHERE error IS NOT NULL) - ${DELAYED_COUNT} AS failed,
+  (SELECT (julianday('now') - julianday(min(created_at))) * 86400000 FROM (
+    SELECT * FROM (SELECT created_at FROM echomq_outbox WHERE error IS NULL ORDER BY id LIMIT 1)
+    UNION ALL SELECT created_at FROM echomq_outbox WHERE ${IS_HELD}
+  )) AS lag`;
 
 const SQLITE_BUSY = 5;
 const BUSY_RETRY_MS = 5;
@@ -120,12 +143,17 @@ export function sqliteStore(database: SqliteClient, clock: Clock): OutboxStore {
       await betweenTransactions(() => run(DELETE_BATCH, token));
       return count;
     },
-    setAside: (token, rowId, error) => betweenTransactions(() => void run(SET_ASIDE, error, rowId, token)),
-    defer: (token, rowIds, marker) => betweenTransactions(() => void run(DEFER, marker, JSON.stringify(rowIds), token)),
+    setAside: (token, rowId, error) => betweenTransactions(() => void run(SET_ASIDE, error, rowId, token, token)),
+    defer: (token, rowIds, marker) =>
+      betweenTransactions(() => void run(DEFER, marker, JSON.stringify(rowIds), token, token)),
     deferredOf: (queue, markers) =>
       betweenTransactions(() => deferredLanesOf(all(DEFERRED_OF, queue, JSON.stringify(markers)))),
     deferredAfter: (firstId) => betweenTransactions(() => deferredLanesOf(all(DEFERRED_AFTER, firstId))),
     release: (queue, marker, count) => betweenTransactions(() => void run(RELEASE, queue, marker, count)),
+    hold: (token, positions) => betweenTransactions(() => void run(HOLD, token, positions, token)),
+    heldQueues: () => betweenTransactions(() => all(HELD_QUEUES) as HeldQueue[]),
+    heldBatch: ({ token, queue }) => betweenTransactions(() => heldBatchOf(token, all(READ_HELD, token, queue))),
+    finishHeld: ({ token, queue }) => betweenTransactions(() => run(FINISH_HELD, token, queue)),
     retryFailed: () => betweenTransactions(() => run(RETRY)),
     backlog: () => betweenTransactions(() => backlogOf(all(BACKLOG))),
   };

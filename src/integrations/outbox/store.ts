@@ -22,6 +22,24 @@ export const IS_DEFERRED = `substr(error, 1, ${DEFERRED_PREFIX.length}) = '${DEF
 /** Maximum lanes returned by {@link OutboxStore.deferredAfter}. */
 export const DEFERRED_LANES_MAX = 1000;
 
+/** Starts the `ticket` and the `error` of a held row (held-rows.ts). */
+export const HELD_PREFIX = "held:";
+
+/** Selects such rows. The first two conditions let each database use its index on `ticket`. */
+export const IS_HELD = `(error IS NOT NULL AND ticket IS NOT NULL AND ticket LIKE '${HELD_PREFIX}%')`;
+
+export const HELD_QUEUES = `SELECT DISTINCT queue, substr(ticket, ${HELD_PREFIX.length + 1}) AS token
+  FROM echomq_outbox WHERE ${IS_HELD}`;
+
+/** Selects the rows of queues without held rows. */
+export const IS_QUEUE_FREE = `queue NOT IN (SELECT queue FROM echomq_outbox WHERE ${IS_HELD})`;
+
+/** A queue with held rows, and the token of their batch. */
+export interface HeldQueue {
+  readonly queue: string;
+  readonly token: string;
+}
+
 /** The deferred rows of one lane. */
 export interface DeferredLane {
   readonly queue: string;
@@ -42,7 +60,7 @@ export interface Batch {
 
 /** The state of the outbox table. */
 export interface Backlog {
-  /** Committed rows waiting to be relayed, including those that a backlog cap defers. */
+  /** Committed rows waiting to be relayed, including those that a backlog cap or a failed cluster primary delays. */
   readonly pending: number;
   /** Rows that were set aside with an error. */
   readonly failed: number;
@@ -53,22 +71,35 @@ export interface Backlog {
 export interface OutboxStore {
   /** The default polling interval. */
   readonly pollMs: number;
-  /** Returns the open batch, opening one if needed. `newToken` is called only if rows are waiting. */
-  nextBatch(newToken: () => Promise<string>): Promise<Batch | undefined>;
+  /**
+   * Returns the open batch, opening one if needed. `newToken` is called only if rows are waiting. With `mayHaveHeld`, a
+   * new batch leaves out the queues that have held rows.
+   */
+  nextBatch(newToken: () => Promise<string>, mayHaveHeld?: boolean): Promise<Batch | undefined>;
   /** Deletes the batch and its enqueued rows, if it is still open. Returns the number of rows deleted. */
   finish(token: string): Promise<number>;
-  /** Records a row's error, if the batch is still open. */
+  /** Records a row's error, if the batch is still open or the row is held for it. */
   setAside(token: string, rowId: number, error: string): Promise<void>;
   /** Makes failed rows pending again, never as part of the open batch. Returns the count. */
   retryFailed(): Promise<number>;
-  /** Sets rows aside with a marker until they are released, if the batch is still open. */
+  /** Sets rows aside with a marker until they are released, on the same condition. */
   defer(token: string, rowIds: readonly number[], marker: string): Promise<void>;
   /** Returns the lanes among `markers` that have deferred rows. */
   deferredOf(queue: string, markers: readonly string[]): Promise<DeferredLane[]>;
   /** Returns the next lanes with deferred rows, in the order of their first rows. */
   deferredAfter(firstId: number): Promise<DeferredLane[]>;
-  /** Makes a lane's oldest deferred rows pending again, never as part of the open batch. */
+  /**
+   * Makes a lane's oldest deferred rows pending again, never as part of the open batch. Does nothing while the queue
+   * has rows that are held or in the open batch, because those would no longer be deferred behind them.
+   */
   release(queue: string, marker: string, count: number): Promise<void>;
+  /** Holds rows, if the batch is still open. `positions` is a JSON object with the position of each row by its ID. */
+  hold(token: string, positions: string): Promise<void>;
+  heldQueues(): Promise<HeldQueue[]>;
+  /** Returns the held rows of a queue as the rest of their batch. */
+  heldBatch(held: HeldQueue): Promise<Batch>;
+  /** Deletes them once they are enqueued, and returns their number. */
+  finishHeld(held: HeldQueue): Promise<number>;
   backlog(): Promise<Backlog>;
 }
 
@@ -80,6 +111,13 @@ export function batchOf(result: readonly unknown[]): Batch | undefined {
   if (rows[0] === undefined) return undefined;
   const rowIds = (JSON.parse(rows[0].ids) as number[]).sort((a, b) => a - b);
   return { token: rows[0].token, rowIds, rows: rows.filter((row) => row.id !== null) };
+}
+
+/** The positions of rows that are not held are filled with 0, which is no row's ID. */
+export function heldBatchOf(token: string, result: readonly unknown[]): Batch {
+  const rows = result as readonly (OutboxRow & { readonly error: string })[];
+  const ids = new Map(rows.map(({ id, error }) => [Number(error.slice(HELD_PREFIX.length)), Number(id)]));
+  return { token, rows, rowIds: Array.from({ length: BATCH_ROWS_MAX }, (_, position) => ids.get(position) ?? 0) };
 }
 
 /** Drivers return counts as numbers, strings or bigints. */
