@@ -69,7 +69,8 @@ const RELEASE = `UPDATE echomq_outbox SET error = NULL WHERE id IN (
     SELECT id FROM echomq_outbox WHERE ${IS_DEFERRED} AND queue = ? AND error = ? AND ${IS_OUTSIDE_BATCH}
     ORDER BY id LIMIT ?
   ) AND ${IS_QUEUE_FREE} AND queue NOT IN (
-    SELECT queue FROM echomq_outbox WHERE id IN (SELECT value FROM echomq_outbox_batch, json_each(ids)) AND error IS NULL
+    SELECT queue FROM echomq_outbox WHERE id IN (SELECT value FROM echomq_outbox_batch, json_each(ids))
+      AND error IS NULL
   )`;
 
 const DELAYED_COUNT = `((SELECT count(*) FROM echomq_outbox WHERE ${IS_DEFERRED})
