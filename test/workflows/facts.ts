@@ -271,7 +271,8 @@ export class Facts {
     const hasFailed = job.runs.some(
       ({ end }) => end !== undefined && end.n > since && !isValue(end) && errorIn(end) !== "cancelled",
     );
-    return errorIn(got) === "cancelled" && hasFailed && job.runs.at(-1)!.end !== undefined;
+    const { end } = job.runs.at(-1)!;
+    return errorIn(got) === "cancelled" && hasFailed && end !== undefined && errorIn(end) !== "cancelled";
   }
 
   /** Messages without readable data look alike, so the oldest is assumed. */

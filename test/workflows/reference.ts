@@ -104,6 +104,11 @@ class Interpreter {
     }
   }
 
+  /** A step that a deploy adds to a parallel branch can change which branch ends first. */
+  get #hasDelayedBranch(): boolean {
+    return this.#job.steps.some(({ node, place }) => place.isParallel && "only" in node && node.only === 2);
+  }
+
   #find(node: Node): Step | undefined {
     return this.#job.find(node.name, this.#generation);
   }
@@ -133,7 +138,7 @@ class Interpreter {
       return { is: "error", code: got.outcome.error, source: step, since };
     }
     const last = step.executions.at(-1);
-    if (last !== undefined && last.n < position.since) {
+    if (last !== undefined && last.n < position.since && !this.#hasDelayedBranch) {
       this.objections.push([
         "laterStepsRunAgain",
         `${node.name} returned a result that is older than the steps before it`,

@@ -333,6 +333,224 @@ const PROGRAMS: Record<string, Program> = {
       { retry: { by: "fromStep", pick: 14 }, actions: [] },
     ],
   },
+  "an undo in a catch block runs although a deploy has removed an earlier undo": {
+    seed: 932498,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try3",
+        body: [
+          { kind: "sleep", name: "sleep5", ms: 500 },
+          { kind: "run", name: "run6", only: 1, undo: {} },
+          { kind: "run", name: "run8", fails: 2, undo: { ms: 700 } },
+        ],
+        catch: [{ kind: "run", name: "run9", ms: 200, undo: {} }],
+      },
+    ],
+    rounds: [
+      { actions: [{ afterMs: 1317, do: "deploy", ms: 0 }] },
+      { retry: { by: "fromStep", pick: 6 }, actions: [] },
+    ],
+  },
+  "a race that followed a reopened failure is run again": {
+    seed: 932461,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try2",
+        body: [
+          {
+            kind: "step.race",
+            name: "race10",
+            branches: [[{ kind: "run", name: "run15", fails: 2 }], [{ kind: "wait", name: "wait18", for: ["a"] }]],
+          },
+        ],
+        catch: [
+          {
+            kind: "step.race",
+            name: "race19",
+            branches: [
+              [
+                { kind: "run", name: "run20" },
+                { kind: "run", name: "run21" },
+              ],
+              [{ kind: "wait", name: "wait22", for: ["a"] }],
+              [{ kind: "run", name: "run23" }],
+            ],
+          },
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [{ afterMs: 410, do: "cancel" }] }],
+  },
+  "a closing worker calls onSuspend for a job in an ordered lane": {
+    seed: 931402,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run5", ms: 800 },
+      { kind: "call", name: "call6", body: [{ kind: "run", name: "run10" }] },
+    ],
+    rounds: [{ actions: [{ afterMs: 100, do: "deploy", ms: 3000 }] }],
+    latencyMs: 1,
+    hasOrderedLane: true,
+  },
+  "a cancellation just after a restart is thrown at the first step": {
+    seed: 931996,
+    unitMs: 100,
+    code: [
+      { kind: "restart", name: "restart2" },
+      { kind: "note", name: "note4" },
+      { kind: "run", name: "run5" },
+    ],
+    rounds: [
+      {
+        actions: [
+          { afterMs: 1, do: "pause", ms: 1700 },
+          { afterMs: 4, do: "cancel" },
+        ],
+      },
+    ],
+    latencyMs: 1,
+  },
+  "a step that was interrupted is not skipped while a late call is being undone": {
+    seed: 930771,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.race",
+        name: "race2",
+        branches: [
+          [
+            {
+              kind: "try",
+              name: "try8",
+              body: [{ kind: "run", name: "run9", ms: 700 }],
+              finally: [{ kind: "run", name: "run11", ms: 800 }],
+            },
+          ],
+          [{ kind: "run", name: "run13" }],
+        ],
+      },
+      { kind: "run", name: "run15", ms: 400 },
+      {
+        kind: "try",
+        name: "try21",
+        body: [
+          { kind: "run", name: "run22", ms: 200 },
+          { kind: "call", name: "call23", body: [{ kind: "run", name: "run24", ms: 300 }], deadline: 300 },
+        ],
+        catch: [
+          { kind: "call", name: "call25", body: [{ kind: "run", name: "run27" }] },
+          { kind: "run", name: "run29" },
+        ],
+      },
+    ],
+    rounds: [
+      {
+        actions: [
+          { afterMs: 1000, do: "crash", queue: "main", afterCalls: 4 },
+          { afterMs: 401, do: "cancel" },
+        ],
+      },
+    ],
+    latencyMs: 1,
+  },
+  "a retry of the clean-up does not forget the failed undo of a later step": {
+    seed: 930016,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.race",
+        name: "race1",
+        branches: [
+          [
+            { kind: "run", name: "run7", undo: { fails: 1 } },
+            { kind: "run", name: "run11", ms: 200 },
+          ],
+          [
+            {
+              kind: "Promise.all",
+              name: "all16",
+              branches: [
+                [
+                  {
+                    kind: "try",
+                    name: "try17",
+                    body: [{ kind: "wait", name: "wait19", for: ["a"], timeout: 800 }],
+                    catch: [{ kind: "run", name: "run21", returns: "bigint" }],
+                    finally: [{ kind: "run", name: "run23", undo: { fails: 3 } }],
+                  },
+                ],
+                [
+                  {
+                    kind: "try",
+                    name: "try25",
+                    body: [{ kind: "wait", name: "wait26", for: ["a", "b"] }],
+                    catch: [{ kind: "wait", name: "wait28", for: ["a"] }],
+                    finally: [{ kind: "run", name: "run29", fails: 99, how: "crash" }],
+                  },
+                ],
+              ],
+            },
+          ],
+        ],
+      },
+    ],
+    rounds: [{ actions: [{ afterMs: 10, do: "cancel" }] }, { retry: { by: "cleanUp" }, actions: [] }],
+    timeout: 3000,
+  },
+  "a cancelled replay skips the step that a deploy has added, not the one beside it": {
+    seed: 941968,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.all",
+        name: "all1",
+        branches: [
+          [{ kind: "run", name: "run3", ms: 800, isDeaf: true }],
+          [
+            { kind: "run", name: "run10", only: 2 },
+            { kind: "run", name: "run11" },
+          ],
+        ],
+      },
+    ],
+    rounds: [{ actions: [{ afterMs: 200, do: "deploy", ms: 0 }, { do: "cancel" }] }],
+  },
+  "a cancellation is not thrown at children that ended before the first step": {
+    seed: 942163,
+    unitMs: 100,
+    code: [
+      {
+        kind: "children",
+        name: "children2",
+        count: 1,
+        body: [
+          { kind: "sleep", name: "sleep4", ms: 800 },
+          { kind: "call", name: "call8", body: [{ kind: "sleep", name: "sleep9", ms: 1000 }], deadline: 700 },
+        ],
+      },
+      {
+        kind: "try",
+        name: "try12",
+        body: [{ kind: "throw", name: "throw18" }],
+        catch: [{ kind: "run", name: "run26", ms: 800 }],
+      },
+    ],
+    rounds: [
+      { actions: [{ afterMs: 410, do: "cancel a child" }] },
+      { retry: { by: "fromStep", pick: 5 }, actions: [] },
+      {
+        retry: { by: "retry" },
+        actions: [
+          { afterMs: 710, do: "pause", ms: 1100 },
+          { afterMs: 901, do: "cancel" },
+        ],
+      },
+    ],
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

@@ -24,8 +24,9 @@ export class Cancellation {
   place: CancelPlace | undefined;
   /** The `order` of the first step that throws it. */
   order: number | undefined;
-  /** How many steps were skipped on the way to its place. */
-  skipped = 0;
+  /** Whether a step that new code has added was skipped on the way to its place. */
+  hasSkippedNew = false;
+  #skipped = 0;
   /** Whether the replay must look for its place. Otherwise the job is wherever the handler is now. */
   #isSeeking = false;
 
@@ -44,6 +45,12 @@ export class Cancellation {
     this.#isSeeking = isReplaying;
   }
 
+  /** A wait for children is not stored if it ends before the job's first step, so it need not be new. */
+  noteSkipped({ entry }: StepCall): void {
+    this.#skipped += 1;
+    this.hasSkippedNew ||= entry.kind !== "children";
+  }
+
   /** Reads what an earlier run has stored. */
   load({ fields, entries }: Journal): void {
     const stored = fields.get("cancelled");
@@ -59,7 +66,7 @@ export class Cancellation {
    * does, it is skipped. Should the place never come, the next run is marked `w:moved` and throws at this step.
    */
   judgeNew({ request }: StepCall, position: ReplayPosition): "run" | "skip" | "throw" {
-    if (!this.#isSeeking || this.skipped >= SKIPS_MAX) return "throw";
+    if (!this.#isSeeking || this.#skipped >= SKIPS_MAX) return "throw";
     const { hasOutcome, hasWait } = position.ahead;
     if (hasOutcome && hasWait && (request.kind === "run" || request.kind === "call")) return "run";
     return hasOutcome || hasWait ? "skip" : "throw";

@@ -28,7 +28,7 @@ const FAILURES_LISTED = 3;
 export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
   const { state, ledger, tasks, opened } = run;
   const { cancel } = state;
-  if (cancel.skipped > 0 && cancel.isPending) return await runAgain(run, [[ledger.mark("w:moved", "1")]]);
+  if (cancel.hasSkippedNew && cancel.isPending) return await runAgain(run, [[ledger.mark("w:moved", "1")]]);
   // Not even a handler that has returned interrupts a shield, or the undos of a race's losers.
   if ("error" in ending || cancel.reason !== undefined || state.root.shields > 0) await enterPhase(run, "ending");
   if ("value" in ending && cancel.reason === undefined) return ending;

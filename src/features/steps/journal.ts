@@ -78,7 +78,7 @@ export interface StepEntry {
   readonly winner?: string | undefined;
   /** It has started and has an undo. */
   readonly undo?: true | undefined;
-  /** The highest `order` when it started, if that is not `after`. Undos run in the reverse order of the starts. */
+  /** For a race or a step with an undo, the highest `order` when it started. Undos run latest first by this. */
   readonly startedAfter?: number | undefined;
   /** It started before the replay had reached a stored step with an undo, so a deploy may have put it in front. */
   readonly inserted?: true | undefined;
@@ -170,6 +170,12 @@ export function needsUndo({ undo, kind, state, childCompleted }: StepEntry): boo
 /** Like {@link needsUndo}, but also for a call whose child has not been seen to end. */
 export function mayNeedUndo(entry: StepEntry): boolean {
   return needsUndo(entry) || (entry.undo === true && entry.state === "waiting" && entry.child !== undefined);
+}
+
+/** Whether a stored step may have an effect that its undo has not reversed yet. */
+export function owesUndo({ entries }: Journal, name: string): boolean {
+  const entry = entries.get(name);
+  return entry !== undefined && mayNeedUndo(entry) && entries.get(internalName("undo", name))?.state !== "completed";
 }
 
 /** The change that stores a step, or deletes it. */

@@ -45,6 +45,14 @@ export class OpenSteps {
     return this.#idle.some((call) => this.fateOf(call) === "hold" && !hasLost(call));
   }
 
+  /** A step that may stand between the replay and a stored step. The likeliest has taken that step's position. */
+  get skippable(): StepCall | undefined {
+    const calls = this.#idle.filter((call) => this.fateOf(call) === "skip");
+    if (calls.length < 2) return calls[0];
+    const indexes = new Set([...this.#source.state.position.uncalled.values()].map(({ index }) => index));
+    return calls.find(({ entry }) => indexes.has(entry.index)) ?? calls[0];
+  }
+
   get isAllHeld(): boolean {
     return this.#idle.every((call) => this.fateOf(call) === "hold");
   }
@@ -69,18 +77,26 @@ export class OpenSteps {
     return true;
   }
 
-  /** Applies each idle step's fate. With `all`, applies that of the others too. Returns whether anything changed. */
+  /** Starts or cancels the idle steps. With `all`, also stops others that may not go on. Returns whether any changed. */
   review(all: boolean): boolean {
     let hasChanged = all && this.#recall();
     for (const call of this.#idle.splice(0)) {
       const fate = this.fateOf(call);
-      if (fate === "hold") this.#idle.push(call);
-      else if (fate === "go") this.#start(call);
+      if (fate === "go") this.#start(call);
       else if (fate === "cancel") this.#cancel(call);
-      else this.#skip(call);
-      hasChanged ||= fate !== "hold";
+      else this.#idle.push(call);
+      hasChanged ||= fate === "go" || fate === "cancel";
     }
     return hasChanged;
+  }
+
+  /** Lets {@link OpenSteps.skippable} return `undefined`. */
+  skip(call: StepCall): void {
+    const { state, onPass } = this.#source;
+    this.#idle = this.#idle.filter((other) => other !== call);
+    if (state.phase === "collecting") state.skipped += 1;
+    else state.cancel.noteSkipped(call);
+    onPass(call);
   }
 
   /**
@@ -159,7 +175,7 @@ export class OpenSteps {
 
   #start(call: StepCall): void {
     const { tasks, waiting, state } = this.#source;
-    if (!call.isStored && call.entry.kind !== "undo" && state.position.lacksUndo)
+    if (!call.isStored && call.entry.kind !== "undo" && state.position.seeksUndo)
       call.entry = { ...call.entry, inserted: true };
     const { request, entry } = call;
     const mayAdd = !state.cancel.isPending || call.scope.isShielded || call.isSpared === true;
@@ -178,7 +194,14 @@ export class OpenSteps {
         else tasks.spawn(tasks.stopChildren(call, state.cancel.reason ?? ""));
         return;
       case "race":
-        tasks.spawn(tasks.record(call, { ...entry, state: "completed", winner: request.winner }));
+        tasks.spawn(
+          tasks.record(call, {
+            ...entry,
+            state: "completed",
+            winner: request.winner,
+            startedAfter: request.startedAfter,
+          }),
+        );
         return;
       case "restart":
         this.releasing ??= call;
@@ -188,13 +211,6 @@ export class OpenSteps {
         if (!call.isStored) this.deadlines.set(call, request.deadline);
         waiting.calls.add(call);
     }
-  }
-
-  #skip(call: StepCall): void {
-    const { state, onPass } = this.#source;
-    if (state.phase === "collecting") state.skipped += 1;
-    else state.cancel.skipped += 1;
-    onPass(call);
   }
 
   #cancel(call: StepCall): void {

@@ -62,7 +62,17 @@ export class ReplayPosition {
 
   /** Whether a step that may need its undo is still uncalled. */
   get lacksUndo(): boolean {
-    return this.uncalled.size > 0 && [...this.uncalled.values()].some(mayNeedUndo);
+    return this.#owed().length > 0;
+  }
+
+  /** Whether such a step may be behind one that a deploy has added. A stale step is behind a reopened one instead. */
+  get seeksUndo(): boolean {
+    return this.#owed().some((entry) => !isStale(this.#journal, entry));
+  }
+
+  /** Whether the handler called such a step only after it had received this outcome. */
+  leadsToUndo({ order = 0 }: StepEntry): boolean {
+    return this.#owed().some(({ after }) => after >= order);
   }
 
   /** Returns the stored step of a call, if there is one. */
@@ -97,6 +107,10 @@ export class ReplayPosition {
     if (isStored && kind === "undo") this.#undosLeft -= 1;
     else if (isStored) this.outcomesLeft -= 1;
     this.isReplaying = isStored && (this.outcomesLeft + this.#undosLeft > 0 || this.#wasWaiting);
+  }
+
+  #owed(): StepEntry[] {
+    return [...this.uncalled.values()].filter(mayNeedUndo);
   }
 
   #follow({ after }: StepEntry, by: 1 | -1): void {

@@ -15,7 +15,7 @@ import {
   FROM_CLEAN_UP,
   internalName,
   type Journal,
-  mayNeedUndo,
+  owesUndo,
   publicName,
   type StepEntry,
 } from "./journal.ts";
@@ -92,7 +92,7 @@ export function reopenCaught(journal: Journal, cause: number): Change[][] {
 /** Whether {@link reopenCaught} is safe. It discards the steps after the failure, so none may be left to undo. */
 export function canReopenCaught(journal: Journal, cause: number): boolean {
   const { caught, first } = caughtFailures(journal, cause);
-  const isOwed = ([name, entry]: Named) => entry.after >= first && mayNeedUndo(entry) && !isUndone(journal, name);
+  const isOwed = ([name, entry]: Named) => entry.after >= first && owesUndo(journal, name);
   return caught.length > 0 && ![...journal.entries].some(isOwed);
 }
 
@@ -116,7 +116,7 @@ function lastCaughtOrder({ entries }: Journal, updates: Updates): string {
 export function hasFailedCleanUp(journal: Journal): boolean {
   const { entries, fields } = journal;
   if (fields.has("w:failed") || (escapedOf(journal)?.after ?? -1) >= cancelOrderOf(journal)) return true;
-  return fields.has("dying") && [...entries].some(([name, entry]) => mayNeedUndo(entry) && !isUndone(journal, name));
+  return fields.has("dying") && [...entries.keys()].some((name) => owesUndo(journal, name));
 }
 
 /** Whether the handler ran further steps between a failure and its end. They may have rolled back earlier work. */

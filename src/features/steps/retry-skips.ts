@@ -12,7 +12,7 @@ import { openChildren, placeOf } from "../flow/flow-children.ts";
 import { type JobPlace, keyOf, readEach, readFields } from "../flow/job-place.ts";
 import { isRequired } from "../flow/retry-plan.ts";
 import { type CleanUpState, cleanUpOf } from "../job/clean-up-state.ts";
-import type { Journal } from "./journal.ts";
+import type { Journal, StepState } from "./journal.ts";
 import { applyRetry, hasFailedCleanUp, mayHaveRolledBack } from "./retry-changes.ts";
 import { StepCommands } from "./step-commands.ts";
 
@@ -46,6 +46,8 @@ interface Facts {
   readonly parent?: JobPlace | undefined;
   /** The children of the calls that its retry would reopen. */
   readonly calls?: readonly JobPlace[];
+  /** The children whose failure its handler has caught and reacted to. */
+  readonly caught?: readonly JobPlace[];
 }
 
 /** Checks one batch of jobs. It reads each job once, so do not keep it across retries. */
@@ -84,7 +86,8 @@ export class RetrySkips {
       seen.add(keyOf(parent));
       const facts = await this.#read(parent);
       if (facts.state !== "dead") return undefined;
-      const reason = facts.reason ?? (facts.cleanUp === "done" ? "rolled_back" : undefined);
+      const hasReacted = facts.cleanUp === "done" || facts.caught?.some((child) => seen.has(keyOf(child)));
+      const reason = facts.reason ?? (hasReacted === true ? "rolled_back" : undefined);
       if (reason !== undefined) return { reason, job: parent };
       ({ parent } = facts);
     }
@@ -116,7 +119,10 @@ async function readFacts(engine: Engine, job: JobPlace): Promise<Facts> {
   if (journal === undefined) return { state, parent };
   if (hasFailedCleanUp(journal)) return { state, reason: "clean_up_failed" };
   if (mayHaveRolledBack(journal)) return { state, reason: "rolled_back" };
-  return { state, cleanUp, parent, calls: reopenedCalls(journal) };
+  // Tries the retry on this copy of the journal.
+  journal.fields.set("retry", "dead");
+  applyRetry(journal);
+  return { state, cleanUp, parent, calls: childrenIn(journal, "waiting"), caught: childrenIn(journal, "failed") };
 }
 
 /** A damaged journal must not stop a bulk retry. Its job runs no step, and dies again. */
@@ -130,13 +136,9 @@ async function readJournal(engine: Engine, job: JobPlace): Promise<Journal | und
   }
 }
 
-/** Tries the retry on this copy of the journal. */
-function reopenedCalls(journal: Journal): JobPlace[] {
-  journal.fields.set("retry", "dead");
-  applyRetry(journal);
+/** The children of the calls in one state. */
+function childrenIn(journal: Journal, wanted: StepState): JobPlace[] {
   return [...journal.entries.values()].flatMap(({ state, child }) =>
-    state === "waiting" && child !== undefined
-      ? { id: child.substituteId ?? child.id, queueName: child.queueName }
-      : [],
+    state === wanted && child !== undefined ? { id: child.substituteId ?? child.id, queueName: child.queueName } : [],
   );
 }

@@ -18,8 +18,13 @@ export function dropsStale({ fields }: Journal, { state }: StepEntry): boolean {
   return fields.has("w:stale") && state !== "waiting";
 }
 
-/** Whether a step is stale unless the replay calls it in time. Races stay decided, and undos stay done. */
-export function isStale({ fields }: Journal, { after, order = after, kind, lostTo }: StepEntry): boolean {
-  const [first, last] = (fields.get("w:stale") ?? "").split(" ").map(Number);
-  return after >= Number(first) && order <= Number(last) && kind !== "race" && lostTo === undefined;
+/**
+ * Whether a step is stale unless the replay calls it in time. A race that began before the failure stays decided, and
+ * its losers stay cancelled and undone.
+ */
+export function isStale(journal: Journal, entry: StepEntry): boolean {
+  const [first = Number.NaN, last = Number.NaN] = journal.fields.get("w:stale")?.split(" ").map(Number) ?? [];
+  const owner = entry.lostTo === undefined ? entry : journal.entries.get(entry.lostTo);
+  const calledAfter = owner?.kind === "race" ? owner.startedAfter : owner?.after;
+  return calledAfter !== undefined && calledAfter >= first && (entry.order ?? entry.after) <= last;
 }

@@ -32,6 +32,8 @@ export interface DriverOwner {
   readonly countCalls: () => number;
   /** Waits until something happens, for at most `ms`. */
   readonly idle: (ms: number) => Promise<void>;
+  /** Waits for the next turn of the event loop. */
+  readonly nextTurn: () => Promise<void>;
   /** Aborts the handler's signal. */
   readonly onCancel: (reason: EchoMQError) => void;
   /** The step throws an error that is not stored. */
@@ -59,12 +61,13 @@ export class StepDriver {
 
   /** Does the most urgent thing, or waits until there is one. `hasLosers`: a race has been decided. */
   async advance(hasLosers: boolean): Promise<void> {
-    const { state, open, tasks } = this.#parts;
+    const { state, open, tasks, sideCalls } = this.#parts;
     const isCancelDue = this.#cancel.isPending && state.phase === "forward";
     // Before the review, which would start the functions again that a restart has aborted.
     if (open.releasing !== undefined) return await this.#release(open.releasing);
     if (open.review(hasLosers || this.#cancel.reason !== undefined || state.phase !== "forward")) return;
     if (open.deadlines.size > 0) return await this.#poll();
+    if (tasks.count === 0 && !sideCalls.isBusy && open.skippable !== undefined) return await this.#skip();
     open.setLosersAside();
     const work = this.#waiting.calls.size > 0 && tasks.adding === 0 && this.#endWaits(isCancelDue);
     if (work !== false) return await work;
@@ -75,6 +78,15 @@ export class StepDriver {
   /** Notes that the handler has gone on. */
   noteActivity(): void {
     this.#lingerUntil = undefined;
+  }
+
+  /** Skips one step, but only if the handler does not reach a stored step by itself. */
+  async #skip(): Promise<void> {
+    const { open, tasks } = this.#parts;
+    const calls = this.#owner.countCalls();
+    await this.#owner.nextTurn();
+    const call = open.skippable;
+    if (call !== undefined && tasks.count === 0 && calls === this.#owner.countCalls()) open.skip(call);
   }
 
   /** Takes a new snapshot, and starts the deadlines that were waiting for the server's time. */

@@ -54,7 +54,7 @@ export function fateOf(call: StepCall, now: Circumstances): Fate {
 /** A step that a deploy has added may stand before one that must be undone, whether or not it has started since. */
 function fateWhileCollecting(call: StepCall, { skipped, position }: Circumstances): Fate {
   const isAdded = isNew(call) || call.entry.inserted === true;
-  if (!isAdded || skipped >= SKIPS_MAX || !position.lacksUndo) return "hold";
+  if (!isAdded || skipped >= SKIPS_MAX || !position.seeksUndo) return "hold";
   return call.isStored && hasChildren(call) && call.isStopped !== true ? "cancel" : "skip";
 }
 

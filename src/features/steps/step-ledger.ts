@@ -11,6 +11,7 @@ import {
   entryChange,
   type Journal,
   lastOrderOf,
+  owesUndo,
   publicName,
   type StepEntry,
   type StepState,
@@ -144,7 +145,9 @@ export class StepLedger {
   #dropStale(outcome: StepEntry): Change[] {
     if (!dropsStale(this.journal, outcome)) return [];
     const { uncalled } = this.#position;
-    const stale = new Set([...uncalled].flatMap(([name, entry]) => (isStale(this.journal, entry) ? name : [])));
+    // A step whose effect has not been undone keeps its result, so that its undo is not forgotten.
+    const isDropped = (name: string, entry: StepEntry) => isStale(this.journal, entry) && !owesUndo(this.journal, name);
+    const stale = new Set([...uncalled].flatMap(([name, entry]) => (isDropped(name, entry) ? name : [])));
     const changes: Change[] = [];
     for (const [name, entry] of uncalled) {
       // An undo goes with its step.

@@ -37,6 +37,7 @@ export function assertBranches(branches: unknown): void {
 /** Runs a race, and returns its winner once the losers have stopped and been undone. */
 export async function runRace(run: StepRun, { name, scope, branches }: Race): Promise<unknown> {
   const wasCancelled = run.hasThrownCancel;
+  const startedAfter = run.lastOrder;
   const runners = [...branches].map(([key, work]) => {
     const own = new Scope(scope, `{${name}}${key}`);
     const result = own.run(() => work(own));
@@ -54,7 +55,7 @@ export async function runRace(run: StepRun, { name, scope, branches }: Race): Pr
   run.lose(losers, name);
   await winner.ended;
   const [error] = await run.shield(scope, async () => {
-    await run.call(name, { kind: "race", winner: key }, scope);
+    await run.call(name, { kind: "race", winner: key, startedAfter }, scope);
     await conditions.until(() => losers.every(({ steps, shields }) => steps + shields === 0));
     return await undos.run(undos.within(losers), name);
   });

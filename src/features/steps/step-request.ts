@@ -56,7 +56,7 @@ export type StepRequest =
   | ChildrenRequest
   | { readonly kind: "sleep"; readonly deadline: Deadline }
   | { readonly kind: "wait"; readonly deadline: Deadline | undefined; readonly names: readonly string[] }
-  | { readonly kind: "race"; readonly winner: string }
+  | { readonly kind: "race"; readonly winner: string; readonly startedAfter: number }
   | { readonly kind: "restart"; readonly data: unknown };
 
 const RUN_TABLE = {

@@ -110,6 +110,11 @@ export class StepRun {
     return RunningStep.enclosing(this) === undefined && this.#parts?.state.position.isReplaying;
   }
 
+  /** The highest `order` that the handler has received. */
+  get lastOrder(): number {
+    return this.#parts?.state.position.lastOrder ?? 0;
+  }
+
   get isDying(): boolean {
     return this.#parts?.ledger.journal.fields.has("dying") === true;
   }
@@ -134,12 +139,11 @@ export class StepRun {
     const lost = request.kind === "undo" ? undefined : scope.lostBranch;
     if (lost !== undefined && ++lost.thrown > THROWS_MAX) return new Promise(() => {});
     if (this.#names.size === 0) this.#source.host.noteUse();
-    const after = this.#parts?.state.position.lastOrder ?? 0;
     const entry: StepEntry = {
       kind: request.kind,
       state: "waiting",
       index: this.#names.size,
-      after,
+      after: this.lastOrder,
       startedAt: 0,
       lostTo,
       branch: scope.branch,
@@ -349,6 +353,7 @@ export class StepRun {
       clock: this.#source.ports.clock,
       countCalls: () => this.#names.size,
       idle: (ms) => this.#idle(ms),
+      nextTurn: () => this.#nextTurn(),
       onCancel: this.#source.onCancel,
       onThrown: (call, error) => this.#reject(call, error),
       onReleased: (calls) => {
@@ -362,7 +367,7 @@ export class StepRun {
   /** Does the most urgent thing, or waits until there is one. */
   async #advance(parts: RunParts, driver: StepDriver): Promise<void> {
     if (this.#mustYield) {
-      await new Promise<void>((resolve) => this.#source.ports.later(resolve));
+      await this.#nextTurn();
       this.#mustYield = false;
       return;
     }
@@ -409,9 +414,8 @@ export class StepRun {
     this.#causes.noteDelivered(call);
     if (endedByCancel(entry)) ledger.allowCleanUp();
     // The handler must get past a step that a deploy has put before one that has an undo.
-    if (!isValue && entry.inserted === true && state.phase === "collecting" && state.position.lacksUndo) {
-      return this.#resolve(call);
-    }
+    const isInTheWay = !isValue && entry.inserted === true && state.phase === "collecting";
+    if (isInTheWay && state.position.seeksUndo && !state.position.leadsToUndo(entry)) return this.#resolve(call);
     if (entry.state === "cancelled") return this.#deliverCancelled(call);
     if (entry.state !== "failed") {
       const isTimeout = entry.kind === "children" && !isValue;
@@ -482,6 +486,10 @@ export class StepRun {
       return new EchoMQError("closing", "The job is being requeued");
     });
     this.#wake?.();
+  }
+
+  #nextTurn(): Promise<void> {
+    return new Promise((resolve) => this.#source.ports.later(resolve));
   }
 
   /** Waits until something happens, for at most `ms`. */

@@ -137,7 +137,10 @@ export const undosRunLastAndInReverse: Rule = function* (facts) {
     );
     const [first] = undone.toSorted((one, other) => one.undo.n - other.undo.n);
     if (first === undefined) continue;
-    const work = job.steps.flatMap((step) => [...step.executions, ...(step.node.kind === "call" ? workOf(step) : [])]);
+    // A child that has completed may have left the loser of a `Promise.race` running.
+    const isStopped = ({ node, children }: Step) =>
+      node.kind === "call" && children.at(-1)?.sighting.state !== "completed";
+    const work = job.steps.flatMap((step) => [...step.executions, ...(isStopped(step) ? workOf(step) : [])]);
     const late = work.find(({ n, finish, run }) => (finish?.n ?? n) > first.undo.n && !facts.isLost(run));
     if (late !== undefined) yield `${late.execution} ran after ${first.undo.execution} had begun`;
     for (const { step, undo } of undone) {

@@ -66,7 +66,10 @@ function hasCause(facts: Facts, step: Step, got: Got): boolean {
       );
     }
     case "call":
-      return (isPastDeadline(got) && hasLasted(node.deadline)) || isResultOfChild(facts, step, node, got);
+      return (
+        ((isPastDeadline(got) || isFailureOfUndo(step, got)) && hasLasted(node.deadline)) ||
+        isResultOfChild(facts, step, node, got)
+      );
     case "children": {
       const results = new Set(children.flatMap(({ runs }) => runs.map(({ end }) => JSON.stringify(end?.outcome))));
       return (
@@ -87,6 +90,13 @@ function isCodecStall(facts: Facts, { outcome, n }: Got): boolean {
     .all("action")
     .filter(({ action, n: at }) => at < n && action.do === "blip" && action.in.startsWith("stalled"));
   return stalls.length >= 2 && "error" in outcome && outcome.cause?.includes("The codec did not reply") === true;
+}
+
+function isFailureOfUndo({ undos }: Step, { outcome }: Got): boolean {
+  return undos.some(
+    ({ finish }) =>
+      "error" in outcome && finish !== undefined && "error" in finish.outcome && finish.outcome.cause === outcome.cause,
+  );
 }
 
 function isResultOfFunction({ executions }: Step, node: NodeOf<"run">, { outcome, n }: Got): boolean {
@@ -119,6 +129,9 @@ function isResultOfChild(facts: Facts, { children }: Step, node: NodeOf<"call">,
   if (child === undefined) return facts.mayHaveCrashed(1);
   const { state, deathReason } = child.sighting;
   if (state === "completed") return node.returns === "bigint";
+  // An attempt whose data stalls the codec ends before its handler starts.
+  if (outcome.cause?.includes("Decoding the data"))
+    return child.sighting.lastError?.includes("Decoding the data") ?? false;
   const ownErrors = ends.filter((end) => "error" in end && end.error === "own");
   if (deathReason !== "failed" || ownErrors.length === 0 || ownErrors.length < ends.length) return true;
   return ownErrors.some((end) => "cause" in end && end.cause === outcome.cause) || child.sighting.cleanUp === "failed";

@@ -18,7 +18,12 @@ export const replayIsSilent: Rule = function* (facts) {
     };
     const progress = facts.all("progress").filter((event) => event.job === job.id && event.line === line).length;
     // The code after the last stored step is no replay, so each attempt of the job may repeat it.
-    const most = Math.max(1, job.runs.filter(({ end }) => end !== undefined).length);
+    // Nor is the code after a step that a deploy has added.
+    const isAdded = (name: string) => (job.find(name, generation)!.node as { only?: number }).only === 2;
+    const followsNewStep = notes.some(({ run, n }) =>
+      run.gots.some((got) => got.isNew && got.n < n && isAdded(got.step)),
+    );
+    const most = Math.max(1, job.runs.filter(({ end }) => end !== undefined).length) + Number(followsNewStep);
     const [{ n, run }] = notes as [(typeof notes)[number]];
     const isNew =
       run.version === 1 &&

@@ -32,6 +32,7 @@ import {
   type Change,
   counterOf,
   entryChange,
+  type Journal,
   parseJournal,
   type StepChild,
   type StepEntry,
@@ -176,9 +177,12 @@ export class AttemptSteps implements StepHost {
   async suspend(suspension: Suspension): Promise<boolean> {
     const { engine, queue: queueName } = this.#source;
     const { id, claimed } = this.#attempt;
-    const isSuspended = await this.#release(() => this.#commands.suspend(claimed.token, suspension));
-    if (isSuspended && suspension.hasChildren) await markIfHolding(engine, { id, queueName }).catch(() => {});
-    return isSuspended;
+    return await this.#release(async () => {
+      const reply = await this.#commands.suspend(claimed.token, suspension);
+      // Before the run ends, because a worker that is closing does not wait for what follows.
+      if (reply === true && suspension.hasChildren) await markIfHolding(engine, { id, queueName }).catch(() => {});
+      return reply;
+    });
   }
 
   async restart(data: unknown): Promise<boolean> {
@@ -285,7 +289,7 @@ export class AttemptSteps implements StepHost {
     const stored = await this.#call(async () => {
       const read = await this.#read();
       // Before its cancellation is passed on, which would otherwise stop the handler.
-      if (read !== "gone" && read.journal.fields.has("writes")) this.noteUse();
+      if (read !== "gone" && hasUsedSteps(read.journal)) this.noteUse();
       return read;
     });
     const { journal } = stored;
@@ -363,6 +367,11 @@ export class AttemptSteps implements StepHost {
 function gatherWrites(engine: Engine, flush: () => void): void {
   if (engine.kind === "embedded") void Promise.resolve().then(flush);
   else inSharedTick(engine.ports, flush);
+}
+
+/** A restart deletes the steps, and leaves only a higher epoch. */
+function hasUsedSteps({ fields }: Journal): boolean {
+  return fields.has("writes") || fields.has("epoch");
 }
 
 function openChild({ id, queueName, key, substituteId }: StepChild): Child {

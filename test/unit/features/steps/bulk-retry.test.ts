@@ -30,6 +30,12 @@ function shop() {
     waits: (_, { step }) => step.wait("paid"),
     byHand: byHand((_, { step }) => step.run("ship", flaky("ship"))),
     byHandAfterCall: byHand((_, { step }) => step.call("ship", { queueName: "q", name: "ship" })),
+    async refundFails(_, { step }) {
+      await step.call("ship", { queueName: "q", name: "ship" }).catch(async (error) => {
+        await step.run("refund", flaky("refund"));
+        throw error;
+      });
+    },
     async undone(_, { step }) {
       await step.run("charge", note("charge"), { undo: note("refund") });
       await step.call("ship", { queueName: "q", name: "ship" });
@@ -99,6 +105,14 @@ it("reruns a workflow from its undone step, and leaves its old child dead", asyn
   await finished({ id });
   expect(effects).toEqual(["charge", "ship"]);
   expect(skips).toMatchObject([{ reason: "rolled_back", cause: { id, queueName: "q" } }]);
+});
+
+it("repeats a refund that failed, and leaves the child dead whose failure it was for", async () => {
+  const { queue, world, effects, dead } = shop();
+  await dead("refundFails");
+  expect(await queue.retryDead()).toBe(1);
+  await world.drain();
+  expect(effects).toEqual(["refund"]);
 });
 
 it("does not count skipped jobs against the limit", async () => {
