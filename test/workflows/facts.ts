@@ -330,13 +330,14 @@ function gist({ node }: Step, { outcome }: { readonly outcome: Outcome }): strin
  * interpreter misses it.
  */
 function isSkipped(step: Step, { outcome, at }: Seen<"got">, round: Seen<"round">): boolean {
-  const { node, job, asks, executions, children } = step;
+  const { node, job, asks, gots, executions, children } = step;
   if (!("value" in outcome) || outcome.value !== null) return false;
   if ("only" in node) return true;
   // A retry can discard a step, so only this round shows whether old code has started it.
   const recent = asks.filter(({ n }) => n > round.n);
   const hasReturnedNothing = "returns" in node && node.returns === "nothing" && executions.length + children.length > 0;
-  if (recent[0]!.run.version === 1 || hasReturnedNothing) return false;
+  const isUnrecorded = node.kind === "run" && !("undo" in node) && gots.length === 0;
+  if ((recent[0]!.run.version === 1 && !isUnrecorded) || hasReturnedNothing) return false;
   return nodesOf(job.code).some((each) => "only" in each && each.only === 1) && !isDue(node, at - asks[0]!.at);
 }
 

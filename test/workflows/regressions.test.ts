@@ -551,6 +551,35 @@ const PROGRAMS: Record<string, Program> = {
       },
     ],
   },
+  "a backlog before a race does not delay its timer": {
+    seed: 950868,
+    unitMs: 100,
+    code: [
+      { kind: "wait", name: "wait9", for: ["a", "b"], timeout: 1500 },
+      {
+        kind: "step.race",
+        name: "race10",
+        branches: [[{ kind: "run", name: "run11", ms: 800 }], [{ kind: "sleep", name: "sleep13", ms: 300 }]],
+      },
+    ],
+    rounds: [{ actions: [{ afterMs: 604, do: "pause", ms: 3000 }] }],
+  },
+  "a backlog before a race does not delay its child": {
+    seed: 952146,
+    unitMs: 100,
+    code: [
+      { kind: "sleep", name: "sleep2", ms: 200 },
+      {
+        kind: "step.race",
+        name: "race4",
+        branches: [
+          [{ kind: "run", name: "run5", ms: 700 }],
+          [{ kind: "call", name: "call7", body: [{ kind: "run", name: "run8" }] }],
+        ],
+      },
+    ],
+    rounds: [{ actions: [{ afterMs: 200, do: "pause", ms: 2800 }] }],
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

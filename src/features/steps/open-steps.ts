@@ -130,6 +130,7 @@ export class OpenSteps {
     const { tasks } = this.#source;
     for (const [call, deadline] of deadlines) {
       this.deadlines.delete(call);
+      call.isTimedFromRun ||= deadline !== undefined && "inMs" in deadline;
       const dueAt = deadline && ("atMs" in deadline ? deadline.atMs : Math.min(now + deadline.inMs, MS_MAX));
       tasks.spawn(tasks.record(call, { ...call.entry, dueAt }));
     }
@@ -188,6 +189,7 @@ export class OpenSteps {
         return;
       case "call":
       case "children":
+        call.isTimedFromRun = !call.isStored;
         if (mayAdd && entry.stopBy === undefined) tasks.spawn(tasks.addChildren(call, request));
         else if (request.kind === "call") tasks.watchChildren(call, undefined);
         // The children may never have been added, so that none is left says nothing.

@@ -22,6 +22,8 @@ export interface StepCall {
   hasStarted?: boolean;
   /** It runs in spite of a pending cancellation, because a deploy added it before that cancellation's place. */
   isSpared?: boolean;
+  /** This run has started its timer or its children, so a run that is late has delayed its end by as much. */
+  isTimedFromRun?: boolean;
   /** It is a call that has missed its deadline. */
   isLate?: boolean;
   /** Its children were cancelled, and it waits only for them to end. */

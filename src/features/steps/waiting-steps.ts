@@ -127,7 +127,7 @@ export class WaitingSteps {
     for (const wait of all.sort(byTime)) {
       const { call, at, message } = wait;
       const isRacing = call.scope.branch !== undefined || call.outcome.hasRival;
-      const isEarly = hasTasks && at > this.now - this.#lagMs;
+      const isEarly = hasTasks && this.#dueInRun(wait) > this.now;
       if (isRacing && (isStoring || isEarly || ended.length > 0)) break;
       ended.push(wait);
       this.calls.delete(call);
@@ -147,7 +147,14 @@ export class WaitingSteps {
   /** Whether the snapshot covers the time `at`, and every wait that had ended before then has been taken. */
   isSettledUpTo(at: number): boolean {
     if (this.#serverAt < Math.floor(at)) return !this.hasChildren;
-    return [...this.calls].every((call) => (this.#endOf(call, undefined)?.at ?? NEVER) >= at);
+    return [...this.calls]
+      .flatMap((call) => this.#endOf(call, undefined) ?? [])
+      .every((wait) => this.#dueInRun(wait) >= at);
+  }
+
+  /** When a wait's end counts for this run, whose functions started as much later as the run is late. */
+  #dueInRun({ call, at, message }: EndedWait): number {
+    return call.isTimedFromRun === true && message === undefined ? at : at + this.#lagMs;
   }
 
   #storedTime({ child }: StepEntry): number | undefined {

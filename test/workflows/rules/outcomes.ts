@@ -6,6 +6,8 @@ import { type NodeOf, nodesOf } from "../program.ts";
 import { inline } from "../program-text.ts";
 import { nameOf, type Rule } from "./rule.ts";
 
+const UNDECODED = /Decoding the data|could not decode/;
+
 export const outcomesHaveACause: Rule = function* (facts) {
   for (const step of facts.steps) {
     for (const got of facts.recent(step.gots)) {
@@ -129,9 +131,8 @@ function isResultOfChild(facts: Facts, { children }: Step, node: NodeOf<"call">,
   if (child === undefined) return facts.mayHaveCrashed(1);
   const { state, deathReason } = child.sighting;
   if (state === "completed") return node.returns === "bigint";
-  // An attempt whose data stalls the codec ends before its handler starts.
-  if (outcome.cause?.includes("Decoding the data"))
-    return child.sighting.lastError?.includes("Decoding the data") ?? false;
+  // An attempt whose data cannot be decoded ends before its handler starts.
+  if (UNDECODED.test(outcome.cause ?? "")) return UNDECODED.test(child.sighting.lastError ?? "");
   const ownErrors = ends.filter((end) => "error" in end && end.error === "own");
   if (deathReason !== "failed" || ownErrors.length === 0 || ownErrors.length < ends.length) return true;
   return ownErrors.some((end) => "cause" in end && end.cause === outcome.cause) || child.sighting.cleanUp === "failed";

@@ -71,6 +71,8 @@ export const retriesReopenTheFailure: Rule = function* (facts) {
     return;
   const step = root.find(source.node.name, source.generation)!;
   const isRepeated = step.gots.at(-1)!.run === root.runs.at(-1) && step.gots.at(-1)!.n > round.n;
+  // Of nested failures, a retry reopens only the latest.
+  if (facts.reopenings(root).length > 0) return;
   // Steps after the failure that this retry has redone must be undone first, so the next retry reopens it.
   const hasUndone = (round: Facts) => round.root.steps.some(({ undos }) => round.recent(undos).length > 0);
   const wasPutOff = before!.round.retry?.by === "retry" && before!.recent(source.executions).length === 0;
