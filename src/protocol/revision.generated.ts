@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "6f8314580609dca0";
+export const REVISION: string = "fadc44796439acc9";

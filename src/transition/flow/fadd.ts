@@ -7,6 +7,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFadd } from "../check/flow/fadd.generated.ts";
 import { stepValues } from "../logic/flow/flow-steps.ts";
+import { addSiblings, countSiblings } from "../logic/flow/siblings.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { allowAtMaxmemory } from "../store/job.ts";
 import { jobKey } from "../store/keys.ts";
@@ -16,6 +17,12 @@ import { addParentJob } from "./hold.ts";
 /** The position of the job's ID in the arguments of `CHILD`. */
 const CHILD_ID = 4;
 
+function runStep(s: Server, base: Bytes, args: Bytes[], at: number): TransitionReply {
+  const values = stepValues(s, args, at);
+  if (args[at] === "call") allowAtMaxmemory(s, jobKey(base, values[CHILD_ID]));
+  return args[at] === "hold" ? addParentJob(s, base, values, true) : addChild(s, base, values, true);
+}
+
 /** Keys: pending, base. Arguments: steps. Returns the reply of each step, or its error as a string. */
 export function fadd(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkFadd(s, keys, args);
@@ -24,11 +31,11 @@ export function fadd(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const replies: TransitionReply[] = [];
   let at = 0;
   while (at < args.length) {
-    const values = stepValues(s, args, at);
-    if (args[at] === "call") allowAtMaxmemory(s, jobKey(base, values[CHILD_ID]));
-    replies[replies.length] =
-      args[at] === "hold" ? addParentJob(s, base, values, true) : addChild(s, base, values, true);
-    at += 2 + values.length;
+    const width = 2 + s.num(args[at + 1]);
+    const count = countSiblings(s, args, at, width);
+    const areAdded = count > 1 && addSiblings(s, base, args, at, width, count);
+    for (let i = 0; i < count; i += 1) replies[replies.length] = areAdded ? 1 : runStep(s, base, args, at + i * width);
+    at += count * width;
   }
   return replies;
 }

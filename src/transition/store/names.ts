@@ -69,6 +69,14 @@ export function isJobOrNameTaken(s: Server, base: Bytes, row: Bytes, dedup: Byte
   return s.call("EXISTS", row, deduplicationKey(base, dedup), deduplicationKey(base, alias)) > 0;
 }
 
+/** Whether none of 1 to 500 names is taken. */
+export function areNamesFree(s: Server, base: Bytes, names: Bytes[]): boolean {
+  const keys: Bytes[] = [];
+  const stop = names.length;
+  for (let i = 0; i < stop; i += 1) keys[i] = deduplicationKey(base, names[i]);
+  return s.call("EXISTS", ...keys) === 0;
+}
+
 /** Results of {@link probeNewJobs}. */
 const ALL_FREE = 0;
 export const FREE_WITH_LISTENERS = 1;

@@ -177,3 +177,87 @@ it.each(Object.keys(SETUPS))("adds single jobs as the general path does on a que
   expect(paths.fastAdds > 200).toBe(!name.endsWith(" cap"));
   await both((engine) => engine.close());
 });
+
+/** Opens two equal queues with listeners. Each test gives one of them calls that a bulk shortcut cannot take. */
+async function openTwins(setup: Sample["setup"]) {
+  const ports = createTestPorts();
+  const engines = [new EmbeddedEngine({ ports }), new EmbeddedEngine({ ports })];
+  const events: string[][] = [[], []];
+  for (const [at, engine] of engines.entries()) {
+    await engine.subscribe(`${BASE}events`, (text) => events[at].push(text));
+    await engine.command(["SET", `${BASE}listeners`, "0"]);
+    for (const command of commandsOf(setup, ["other"])) await engine.command(command);
+  }
+  const expectSameQueues = async () => {
+    await ports.clock.settle();
+    expect(events[0]).toEqual(events[1]);
+    expect(await dumpQueue(engines[0], "q")).toEqual(await dumpQueue(engines[1], "q"));
+    await Promise.all(engines.map((engine) => engine.close()));
+  };
+  const generateId = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
+  return { engines, newId: () => generateId("JOB"), expectSameQueues };
+}
+
+const OTHER_VALUES: Record<string, string> = { g: "lane", f: "1", m: "replace" };
+
+it.each(Object.keys(SETUPS))("adds free names in bulk as the planning does on a queue with %s", async (name) => {
+  const { engines, newId, expectSameQueues } = await openTwins(SETUPS[name]);
+  for (const shape of ["j", "k", "d", "dj", "npoj", "gd", "gjx", "dm"]) {
+    const [low, high] = [newId(), newId()];
+    // Free names with IDs in descending order, then a name that is taken, a repeated name and an ID that is taken.
+    for (const jobs of [
+      [`${high} a`, `${low} b`],
+      [`${newId()} c`, `${newId()} a`],
+      [`${newId()} d`, `${newId()} d`],
+      [`${low} e`, `${newId()} f`],
+    ]) {
+      const rows = jobs.map((job) => {
+        const [id, key] = job.split(" ");
+        const valueOf = (letter: string) =>
+          "djk".includes(letter) ? `${shape}-${letter}-${key}` : (OTHER_VALUES[letter] ?? "900");
+        return [id, "{}", ...shape.split("").map(valueOf)];
+      });
+      const calls = [[shape, "2", ...rows.flat()], rows.flatMap((row) => [shape, "1", ...row])];
+      const [oneRun, twoRuns] = await Promise.all(
+        engines.map((engine, at) => engine.act("ADMIT", [BASE, TURN_KEYS[0]], calls[at])),
+      );
+      expect(oneRun, shape).toEqual(twoRuns);
+    }
+  }
+  await expectSameQueues();
+});
+
+it.each(Object.keys(SETUPS))("adds siblings together as it does one by one on a queue with %s", async (name) => {
+  const { engines, newId, expectSameQueues } = await openTwins(SETUPS[name]);
+  const fadd = async (at: number, args: string[]) => await engines[at].act("FADD", [TURN_KEYS[0], BASE], args);
+  for (const [at, shape] of ["", "n", "npo", "c", "f", "g", "i", "x", "d", "j"].entries()) {
+    const link = [newId(), "parents", ["fp", "id", "rm"][at % 3]];
+    const values = shape.split("").map((letter) => OTHER_VALUES[letter] ?? "900");
+    const [low, middle, high, taken, twice] = Array.from({ length: 5 }, newId);
+    // New IDs, then one that is taken behind a new one, then one that is repeated.
+    for (const ids of [
+      [middle, high, taken],
+      [low, taken],
+      [twice, twice],
+    ]) {
+      const steps = ids.map((id) => {
+        const child = [...link, shape, id, `"${id}"`, ...values, ...(at % 2 === 0 ? ["new", id, "", "", ""] : [])];
+        return ["child", String(child.length), ...child];
+      });
+      const oneByOne = await Promise.all(steps.map((step) => fadd(1, step)));
+      expect(await fadd(0, steps.flat()), shape).toEqual(oneByOne.flat());
+    }
+  }
+  await expectSameQueues();
+});
+
+it("rejects a sibling whose ID is malformed or that of its parent", async () => {
+  const { engines, newId, expectSameQueues } = await openTwins([]);
+  const [first, parent] = [newId(), newId()];
+  const step = (id: string) => ["child", "6", parent, "", "fp", "", id, "{}"];
+  for (const id of ["short", parent]) {
+    const added = engines[0].act("FADD", [TURN_KEYS[0], BASE], [...step(first), ...step(id)]);
+    await expect(added).rejects.toThrow(/bad argument (?:id|parent_id)$/);
+  }
+  await expectSameQueues();
+});

@@ -81,12 +81,13 @@ function emitDeduplicated(s: Server, admission: Admission, named: Named, args: B
 export function emitAddEvents(s: Server, admission: Admission, args: Bytes[]): void {
   const base = admission.base;
   for (const run of admission.runs) {
-    const isPlain = admission.audience > LIVE_ONLY && run.lane === 0 && !run.isNamed;
     for (const at of run.fresh) {
       const state = stateOf(admission, args[at]);
-      if (isPlain) {
+      if (admission.audience > LIVE_ONLY) {
         const name = run.name > 0 ? eventField(s, "name", args[at + run.name]) : "";
-        publishEvent(s, base, "added", args[at], `,"state":"${state}"${name}`);
+        const lane = run.lane > 0 ? eventField(s, "lane", args[at + run.lane]) : "";
+        const alias = run.alias > 0 ? eventField(s, "alias", args[at + run.alias]) : "";
+        publishEvent(s, base, "added", args[at], `,"state":"${state}"${name}${lane}${alias}`);
       } else emitAdded(s, base, run, args, at, args[at], state);
     }
   }

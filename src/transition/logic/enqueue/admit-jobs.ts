@@ -24,7 +24,7 @@ import { jobKey } from "../../store/keys.ts";
 import { readLanes } from "../../store/lanes/lane.ts";
 import { placeNewJobs, placeNewLaneJobs, typeCheckPending } from "../../store/ready.ts";
 import { firstScheduledJob, scheduleJobs, typeCheckSchedule } from "../../store/schedule.ts";
-import { isOpen, readSetting } from "../../store/settings.ts";
+import { hasSetting, isOpen, readSetting } from "../../store/settings.ts";
 import { wakeForNewJobs, wakeIfClaimable, wakeWorker } from "../../store/wake.ts";
 import { judgeNamed, placeNamed, writeNamed } from "../deduplication/dedup-rows.ts";
 import { type Admission, type Arrival, addLetters, dueOf, except, passCaps, place, stateOf } from "./admission.ts";
@@ -32,6 +32,7 @@ import { emitAddEvents } from "./admit-event.ts";
 import { placeArrivals } from "./admit-order.ts";
 import { markAwaited } from "./admit-waiters.ts";
 import { hasTenancy, occupyBacklog, readBacklog } from "./backlog.ts";
+import { addNameFields, assignFreeNames, hasFreeNames } from "./free-names.ts";
 import { type Run, startRun } from "./run.ts";
 
 /**
@@ -101,6 +102,8 @@ function judgeRun(s: Server, admission: Admission, args: Bytes[], at: number, po
   }
   const existing = countJobs(s, keys);
   const run = startRun(s, shape, keys);
+  const isOnlyRun = at === 0 && past === args.length;
+  if (run.isNamed && isOnlyRun && hasFreeNames(s, admission.base, run, args, first)) run.isNamed = false;
   admission.runs[admission.runs.length] = run;
   return judgeRows(s, admission, run, args, first, position, existing > 0);
 }
@@ -110,6 +113,7 @@ function writeRow(s: Server, admission: Admission, run: Run, key: Bytes, args: B
   const id = args[at];
   const fields: Bytes[] = [];
   addLetters(fields, run, args, at);
+  if (run.dedup + run.alias > 0) addNameFields(fields, run, args, at);
   createJob(s, key, stateOf(admission, id), args[at + 1], fields);
   const due = admission.dues[id];
   if (due !== undefined) writeField(s, key, "due", due);
@@ -172,7 +176,10 @@ function readAddSettings(s: Server, admission: Admission): boolean {
   const base = admission.base;
   const found = countSettings(s, base);
   const hasSettings = found !== 0 && found !== LISTENERS_WEIGHT;
-  if (found >= LISTENERS_WEIGHT) admission.audience = hasSettings ? 1 : 1 + LIVE_ONLY;
+  if (found >= LISTENERS_WEIGHT) {
+    const hasStream = hasSettings && hasSetting(s, base, "events_bytes");
+    admission.audience = hasStream ? 1 : 1 + LIVE_ONLY;
+  }
   if (hasSettings) readOrderAndCaps(s, admission);
   return hasSettings;
 }
@@ -245,7 +252,12 @@ function writeRuns(s: Server, admission: Admission, pending: Bytes, args: Bytes[
   if (admission.audience > 0) emitAddEvents(s, admission, args);
   placeNewJobs(s, pending, admission.flat);
   if (admission.later.length > 0) scheduleJobs(s, base, admission.later);
-  for (const run of admission.runs) writeRun(s, admission, run, args);
+  for (const run of admission.runs) {
+    if (run.dedup + run.alias > 0) {
+      writeRows(s, admission, run, args);
+      assignFreeNames(s, base, run, args);
+    } else writeRun(s, admission, run, args);
+  }
   if (admission.lanes.length > 0) placeNewLaneJobs(s, base, admission.lanes, admission.laneScores);
   if (admission.arrivals.length > 0) placeArrivals(s, admission, args);
   if (named) writeNamed(s, admission, args);

@@ -6,6 +6,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server, TransitionReply } from "../../server.ts";
 import { badChild, badHold } from "./flow-args.ts";
 import { badLink } from "./link.ts";
+import { countSiblings } from "./siblings.ts";
 
 /** Maximum arguments per call. */
 const ARGUMENTS_MAX = 4000;
@@ -47,8 +48,9 @@ export function badAddSteps(s: Server, args: Bytes[], from: number): Bytes {
   while (at < args.length) {
     const bad = isFramed(s, args, at) ? badAddStep(s, args[at], stepValues(s, args, at)) : "step";
     if (bad !== "") return bad;
-    if (args[at] === "call" && args.length - from !== 2 + s.num(args[at + 1])) return "step";
-    at += 2 + s.num(args[at + 1]);
+    const width = 2 + s.num(args[at + 1]);
+    if (args[at] === "call" && args.length - from !== width) return "step";
+    at += width * countSiblings(s, args, at, width);
   }
   return "";
 }
