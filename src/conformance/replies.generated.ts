@@ -81,7 +81,36 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
   MAINTAIN: { type: "array", items: { type: "string" } },
   MEASURE: { type: "integer", minimum: 0 },
   NACK: { enum: ["scheduled", "dead"] },
+  OOPEN: {
+    anyOf: [
+      { enum: [0] },
+      {
+        type: "array",
+        prefixItems: [
+          { type: "string" },
+          { type: "integer" },
+          { type: "string" },
+          { type: "array", items: { type: "string" } },
+        ],
+      },
+    ],
+  },
+  OWATCH: {
+    type: "array",
+    prefixItems: [
+      { type: "string" },
+      { type: "string" },
+      { type: "integer" },
+      { type: ["string", "null"] },
+      { type: "array", items: { type: "string" } },
+      { type: "string" },
+      { type: "integer" },
+      { type: "integer" },
+      { type: "array", items: { type: "string" } },
+    ],
+  },
   OWNED: { type: "array", items: { type: ["string", "integer"] } },
+  OWRITE: { type: "array", items: { type: "integer" } },
   PROGRESS: { enum: [1, -1] },
   PROMOTE: { type: "integer", minimum: 0 },
   PUT: {
@@ -395,7 +424,10 @@ export const REFUSALS: Readonly<Record<Verb, readonly string[]>> = {
   MAINTAIN: [],
   MEASURE: [],
   NACK: ["EMQSTALE job gone", "EMQSTALE retry token mismatch", "EMQSTATE job is not active"],
+  OOPEN: ["EMQSTALE output token mismatch", "EMQSTATE job is not active"],
+  OWATCH: [],
   OWNED: [],
+  OWRITE: [],
   PROGRESS: ["EMQSTALE progress token mismatch"],
   PROMOTE: [],
   PUT: [],

@@ -32,7 +32,10 @@ import { logScenarios } from "./job/log.ts";
 import { maintainScenarios } from "./job/maintain.ts";
 import { measureScenarios } from "./job/measure.ts";
 import { nackScenarios } from "./job/nack.ts";
+import { oopenScenarios } from "./job/oopen.ts";
+import { owatchScenarios } from "./job/owatch.ts";
 import { ownedScenarios } from "./job/owned.ts";
+import { owriteScenarios } from "./job/owrite.ts";
 import { progressScenarios } from "./job/progress.ts";
 import { promoteScenarios } from "./job/promote.ts";
 import { putScenarios } from "./job/put.ts";
@@ -162,6 +165,9 @@ const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[
     cancelScenarios,
     updateScenarios,
     progressScenarios,
+    owriteScenarios,
+    oopenScenarios,
+    owatchScenarios,
     logScenarios,
     removeScenarios,
     reprocessScenarios,

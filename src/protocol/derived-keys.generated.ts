@@ -612,7 +612,10 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "gheld",
     "gimplicit",
   ],
+  OOPEN: [],
+  OWATCH: [],
   OWNED: ["active"],
+  OWRITE: [],
   PROGRESS: ["events", "meta"],
   PROMOTE: [
     "meta",

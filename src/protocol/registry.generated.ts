@@ -25,6 +25,8 @@ export const KEY_TYPES = [
   "job:<id>:steps",
   "job:<id>:sent",
   "job:<id>:result",
+  "job:<id>:output",
+  "job:<id>:watch",
   "meta",
   "ring",
   "wake",
@@ -75,6 +77,7 @@ export const KEY_TYPES = [
   "listeners",
   "events",
   "results",
+  "watch:<id>",
   "control",
 ] as const;
 
@@ -101,6 +104,8 @@ export const KEY_VALKEY_TYPES: Readonly<Record<(typeof KEY_TYPES)[number], strin
   "job:<id>:steps": "hash",
   "job:<id>:sent": "zset",
   "job:<id>:result": "string",
+  "job:<id>:output": "list",
+  "job:<id>:watch": "hash",
   meta: "hash",
   ring: "list",
   wake: "list",
@@ -151,6 +156,7 @@ export const KEY_VALKEY_TYPES: Readonly<Record<(typeof KEY_TYPES)[number], strin
   listeners: "string",
   events: "channel",
   results: "channel",
+  "watch:<id>": "channel",
   control: "channel",
 };
 
@@ -205,6 +211,8 @@ export const RECORD_FIELDS = [
   "ready_at",
   "wait",
   "waiters",
+  "watch",
+  "output",
   "suspended",
   "steps",
   "clean_up",

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "fadc44796439acc9";
+export const REVISION: string = "fb4466f54f8caf87";

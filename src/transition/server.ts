@@ -112,6 +112,8 @@ export interface Server {
   readonly branded: (this: void, text: Bytes) => boolean;
   /** Returns the byte at a zero-based index, or an empty string if out of bounds. */
   readonly char: (this: void, text: Bytes, index: number) => Bytes;
+  /** Returns the bytes from one zero-based index up to another. Neither may be negative. */
+  readonly between: (this: void, text: Bytes, from: number, to: number) => Bytes;
   /** Whether a string is a valid name, such as a lane name: 1 to 256 bytes without braces or NUL. */
   readonly name: (this: void, text: Bytes) => boolean;
   /** Formats an integer from 0 to 2^53 in decimal, identically on every engine. */

@@ -31,7 +31,10 @@ import { log } from "./job/log.ts";
 import { maintain } from "./job/maintain.ts";
 import { measure } from "./job/measure.ts";
 import { nack } from "./job/nack.ts";
+import { oopen } from "./job/oopen.ts";
+import { owatch } from "./job/owatch.ts";
 import { owned } from "./job/owned.ts";
+import { owrite } from "./job/owrite.ts";
 import { progress } from "./job/progress.ts";
 import { promote } from "./job/promote.ts";
 import { put } from "./job/put.ts";
@@ -140,7 +143,10 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   MAINTAIN: maintain,
   MEASURE: measure,
   NACK: nack,
+  OOPEN: oopen,
+  OWATCH: owatch,
   OWNED: owned,
+  OWRITE: owrite,
   PROGRESS: progress,
   PROMOTE: promote,
   PUT: put,

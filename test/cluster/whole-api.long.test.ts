@@ -153,7 +153,13 @@ async function useQueue(connection: ConnectionInput, name: string, usage: Usage)
   expect(await queue.getLogs(third.id)).toEqual(["one"]);
   expect(await queue.getLogEntries(third.id)).toMatchObject([{ line: "one" }]);
   expect(await queue.jobs.cancel(name, second.id, "no longer wanted")).toBe("removed");
+  const watch = queue.watch(third.id);
+  expect([(await watch.next()).value, (await watch.next()).value]).toMatchObject([
+    { state: "pending" },
+    { progress: 50 },
+  ]);
   expect(await queue.remove(third.id)).toBe("ok");
+  expect([(await watch.next()).value?.type, (await watch.next()).done]).toEqual(["gone", true]);
 
   const stored = usage.watch((await queue.getJob(first.id)) as object, "StoredJob") as StoredJob;
   for (const job of [first, stored]) {

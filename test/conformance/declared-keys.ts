@@ -118,8 +118,8 @@ class Watch {
     if (command === "HMGET" && isRepeat) this.#add(values.filter((_, at) => REPEAT_FIELDS.has(rest[at] ?? "")));
     if ((command === "HMGET" || command === "HGET") && fits("job:<id>", suffix)) {
       this.#add(values.filter((_, at) => ROW_FIELDS.has(rest[at] ?? "")));
-      // The name under which its alias finds its kept result.
-      this.#add([String(values[rest.indexOf("alias")]).replace(/^%id:/, "%rs:")]);
+      // The name under which its alias finds its kept result, and its output.
+      this.#add(["%rs:", "%op:"].map((prefix) => String(values[rest.indexOf("alias")]).replace(/^%id:/, prefix)));
       // The scheduler that created the job.
       this.#add([/^\{"repeat":"(.*)","slot":/s.exec(String(values[rest.indexOf("opts")]))?.[1]]);
       // The lane of a job name that has a limit.

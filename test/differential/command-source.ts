@@ -27,6 +27,8 @@ export interface CommandSourceOptions {
   readonly now: number;
   /** Whether plain commands break the invariants. */
   readonly isForeign: boolean;
+  /** Whether jobs write output and are watched, which the latest release lacks. */
+  readonly hasOutput?: boolean;
 }
 
 /** The number of job IDs. It is small, so that commands hit the same jobs. */
@@ -100,7 +102,7 @@ export class CommandSource {
     this.#now = options.now;
     this.#ids = Array.from({ length: IDS }, () => generateId("JOB"));
     this.#orders = Array.from({ length: 3 }, () => generateId("ORD"));
-    this.#draws = options.isForeign
+    const draws = options.isForeign
       ? [
           ...this.#commandDraws(),
           ...this.#laneDraws(),
@@ -116,6 +118,7 @@ export class CommandSource {
           ...this.#flowDraws(),
           ...this.#stepDraws(),
         ];
+    this.#draws = options.hasOutput === true ? [...draws, ...this.#outputDraws()] : draws;
     this.#isForeign = options.isForeign;
     this.#weights = this.#draws.reduce((sum, [weight]) => sum + weight, 0);
   }
@@ -485,6 +488,27 @@ export class CommandSource {
       [1, () => this.#act("SPOLL", [this.#id(), this.#one(["0", "1"]), ...this.#someIds()])],
       [1, () => this.#act("SREWIND", [this.#id(), this.#one(["dead", "completed"]), this.#one(["", "a", "b"])])],
       [1, () => this.#act("DRAIN", ["5", "0", "fail", this.#one(["0", "2"])], { more: ["schedule"] })],
+    ];
+  }
+
+  #outputDraws(): [number, Draw][] {
+    const write = () => {
+      const id = this.#claimed();
+      const entry = this.#one(["b1 p\0a", "b1 q\0", "o2 p\0b", "r2 p\0", this.#text()]);
+      return [id, this.#token(id), this.#one(["g", "g", "h"]), String(this.#whole(1, 3)), entry];
+    };
+    const open = () => {
+      const id = this.#claimed();
+      return this.#act("OOPEN", [id, this.#token(id)]);
+    };
+    const watch = () => {
+      const id = this.#chance(0.5) ? this.#claimed() : this.#id();
+      return [id, this.#one(["", "g"]), this.#one(["0", "1", "5"]), "2", ...this.#some(1, () => this.#one(["0", "1"]))];
+    };
+    return [
+      [20, () => this.#act("OWRITE", [this.#one(WORKERS), "2592000000", ...this.#some(4, write).flat()])],
+      [5, open],
+      [20, () => this.#act("OWATCH", watch())],
     ];
   }
 

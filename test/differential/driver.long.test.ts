@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { errorFromReply } from "../../src/core/engine/rejection.ts";
-import { BATCH_RUNS, play, type RunOptions, type ServerSide } from "./driver.ts";
+import { BATCH_RUNS, OUTPUT_RUNS, play, type RunOptions, type ServerSide } from "./driver.ts";
 import { useServerSide } from "./use-server-side.ts";
 
 const RUNS: readonly RunOptions[] = [0, 1, 42, 312_540, 999_999]
@@ -10,7 +10,7 @@ const RUNS: readonly RunOptions[] = [0, 1, 42, 312_540, 999_999]
     { seed, steps: 1000, mode: "clean" },
     { seed, steps: 1000, mode: "foreign" },
   ])
-  .concat(BATCH_RUNS);
+  .concat(BATCH_RUNS, OUTPUT_RUNS);
 
 describe("the embedded engine and Valkey by Lua", () => {
   const side = useServerSide();

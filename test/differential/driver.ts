@@ -48,6 +48,8 @@ export interface RunOptions {
   readonly mode: "clean" | "foreign";
   /** The share of steps that are `PUT`, `EDIT` or `CYCLE`. Default 0. */
   readonly batchShare?: number;
+  /** Whether jobs write output and are watched. Default false. */
+  readonly hasOutput?: boolean;
   /** Steps between two comparisons of all keys; default 25. */
   readonly checkEvery?: number;
 }
@@ -57,6 +59,12 @@ export const BATCH_RUNS: readonly RunOptions[] = [
   { seed: 1, steps: 1500, mode: "clean", batchShare: 1 },
   { seed: 2, steps: 1500, mode: "clean", batchShare: 0.5 },
   { seed: 3, steps: 1500, mode: "foreign", batchShare: 0.5 },
+];
+
+/** Jobs with output and watchers, among all other commands. */
+export const OUTPUT_RUNS: readonly RunOptions[] = [
+  { seed: 4, steps: 1500, mode: "clean", hasOutput: true },
+  { seed: 5, steps: 1000, mode: "foreign", hasOutput: true },
 ];
 
 /** What differed, and where. */
@@ -106,7 +114,13 @@ class Run {
     this.#embedded = new EmbeddedEngine({ ports: this.#ports, transitions });
     this.#faults = faults;
     const isForeign = options.mode === "foreign";
-    const source = { queue: QUEUE, random, now: this.#ports.clock.now(), isForeign };
+    const source = {
+      queue: QUEUE,
+      random,
+      now: this.#ports.clock.now(),
+      isForeign,
+      hasOutput: options.hasOutput === true,
+    };
     this.#source = options.batchShare ? new BatchSource(source, options.batchShare) : new CommandSource(source);
   }
 
@@ -115,7 +129,8 @@ class Run {
     await this.#side.server.command(["FLUSHALL"]);
     await this.#side.server.setClock(this.#ports.clock.now());
     const subscriptions: Subscription[] = [];
-    for (const channel of CHANNELS) {
+    const watched = this.#options.hasOutput === true ? this.#source.ids : [];
+    for (const channel of [...CHANNELS, ...watched.map((id) => `emq:{${QUEUE}}:watch:${id}`)]) {
       subscriptions.push(
         await this.#embedded.subscribe(channel, (message) => this.#received.embedded.push(message)),
         await this.#side.listener.subscribe(channel, (message) => this.#received.server.push(message)),
@@ -155,6 +170,7 @@ class Run {
     const { server } = this.#side;
     switch (step.kind) {
       case "clock":
+        if (this.#options.hasOutput === true) await Promise.all([this.#embedded, server].map(persistOutput));
         this.#ports.clock.shift(step.ms);
         await server.setClock(this.#ports.clock.now());
         return [null, null];
@@ -199,6 +215,14 @@ class Run {
   }
 }
 
+/** Output expires after a relative time, which the server measures by its real clock. */
+async function persistOutput(engine: Engine): Promise<void> {
+  for (const ending of ["output", "watch"]) {
+    const keys = (await engine.command(["KEYS", `emq:*:${ending}`])) as readonly string[];
+    for (const key of keys) await engine.command(["PERSIST", key]);
+  }
+}
+
 function review(what: "limits" | "rates"): Step {
   const args = [what, "0"];
   return { kind: "act", command: "GREVIEW", keys: callKeys("GREVIEW", args, { base: `emq:{${QUEUE}}:` }), args };
@@ -215,6 +239,8 @@ export function orderless(command: Verb, reply: Reply): Reply {
   if (command === "SHOW")
     return (reply as readonly (readonly Reply[])[]).map(([score = null, ...record]) => [score, sortedPairs(record)]);
   if (command === "SREAD") return withSortedJournal(reply);
+  if (command === "OOPEN") return mapItem(reply, 3, sortedItems);
+  if (command === "OWATCH") return mapItem(reply, 4, sortedItems);
   if (command === "TURN") return mapItem(reply, 7, withSortedJournal);
   if (command !== "EXAMINE") return reply;
   const [now = null, lane = null, dedup = null, jobs] = reply as readonly Reply[];
@@ -230,6 +256,10 @@ function mapItem(reply: Reply, index: number, change: (item: Reply) => Reply): R
   return Array.isArray(reply)
     ? (reply as readonly Reply[]).map((item, at) => (at === index ? change(item) : item))
     : reply;
+}
+
+function sortedItems(list: Reply): Reply {
+  return (list as readonly string[]).toSorted();
 }
 
 function withSortedJournal(read: Reply): Reply {

@@ -3,7 +3,7 @@
 import { describe, expect, it } from "vitest";
 import { whyNoNative } from "../server/native-module.ts";
 import { withReason } from "../support/skip-reason.ts";
-import { BATCH_RUNS, play, type RunOptions } from "./driver.ts";
+import { BATCH_RUNS, OUTPUT_RUNS, play, type RunOptions } from "./driver.ts";
 import { useServerSide } from "./use-server-side.ts";
 
 const RUNS: readonly RunOptions[] = [0, 1, 42, 312_540, 999_999]
@@ -11,7 +11,7 @@ const RUNS: readonly RunOptions[] = [0, 1, 42, 312_540, 999_999]
     { seed, steps: 1000, mode: "clean" },
     { seed, steps: 1000, mode: "foreign" },
   ])
-  .concat(BATCH_RUNS);
+  .concat(BATCH_RUNS, OUTPUT_RUNS);
 
 const why = whyNoNative();
 

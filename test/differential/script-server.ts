@@ -69,7 +69,7 @@ export class ScriptServer implements ClockedEngine {
   async setClock(now: number): Promise<void> {
     await this.#client.command("SET", CLOCK_KEY, String(now));
     // The server's real clock is far behind, so keys that have expired by this clock are deleted here.
-    for (const ending of ["result", "limiter", "g:*:usage", "de:%rs:*"]) {
+    for (const ending of ["result", "limiter", "g:*:usage", "de:%rs:*", "de:%op:*"]) {
       for (const key of (await this.#client.command("KEYS", `emq:*:${ending}`)) as string[]) {
         const at = Number(await this.#client.command("PEXPIRETIME", key));
         if (at >= 0 && at < now) await this.#client.command("DEL", key);

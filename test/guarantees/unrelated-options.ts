@@ -2,10 +2,10 @@
 
 export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
   "only reports what happens": `*.logger *.telemetry *.onProgress *.onSkip *.onBatch *.onPoison *.warnAfter QueueEventsOptions.*
-    JobOptions.keepLogs`,
+    JobOptions.keepLogs WorkerOptions.keepOutput`,
   "belongs to workflows, and test/workflows/generator.ts sets it":
     "StepCallOptions.* CancelOptions.force RetryOptions.cleanUp",
-  "only reads": `PageOptions.* LanePageOptions.* TopLanesOptions.* SchedulerPageOptions.* SearchOptions.* StatsOptions.* TailOptions.*
+  "only reads": `PageOptions.* LanePageOptions.* TopLanesOptions.* SchedulerPageOptions.* SearchOptions.* StatsOptions.* TailOptions.* WatchOptions.*
     FlowTreeOptions.* ListQueuesOptions.* ExportOptions.* *.dryRun`,
   "chooses the store or how to reach it, which is up to the target": `*.connection ConnectionOptions.*
     FileConnectionOptions.*`,

@@ -33,6 +33,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["flow"],
     ["doctor", "event", "lane", "stream", "scheduler"],
     ["steps"],
+    ["output"],
     ["admin"],
     ["search", "stats"],
     ["queue", "worker"],

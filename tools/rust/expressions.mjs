@@ -21,6 +21,7 @@ const PRIMITIVES = {
   base: { type: BOOL },
   branded: { type: BOOL },
   char: { type: TEXT },
+  between: { type: TEXT },
   name: { type: BOOL },
   text: { type: TEXT },
   holds: { type: TEXT, fails: true },

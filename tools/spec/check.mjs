@@ -22,6 +22,7 @@ const REST = {
   fadd: { module: "../../logic/flow/flow-steps.ts", name: "badAddSteps" },
   fedit: { module: "../../logic/flow/flow-steps.ts", name: "badEditSteps" },
   records: { module: "../../logic/stream/stream-records.ts", name: "badRecords" },
+  entries: { module: "../../logic/output/entry-syntax.ts", name: "badEntries" },
   changes: { module: "../../logic/steps/change-syntax.ts", name: "badChanges" },
   repeat: { module: "../../logic/scheduler/repeat-pairs.ts", name: "badRepeat" },
 };

@@ -415,6 +415,11 @@ function badRests({ rest, args: fixed }: VerbShape, args: readonly Bytes[]): [By
       return [["s:a"], ["s:", "x"], ["m:1", "x"], ["sent", "1"], ["epoch", "x"], many(1001, "s:a", "x")].map(
         (changes) => [[...args, ...changes], "changes"],
       );
+    case "entries":
+      return [["x"], ["x", "1", "g", "0", "e"], many(501, "x", "1", "g", "1", "e")].map((writes) => [
+        [...args, ...writes],
+        "entries",
+      ]);
     case "ids":
     case undefined:
       return [];

@@ -13,6 +13,7 @@ type WorkerTopic =
   | "dropped-result"
   | "long-running"
   | "options"
+  | "output"
   | "unread-messages";
 
 /** The throttled warnings of one worker or consumer. */

@@ -89,6 +89,11 @@ export function resultAliasName(jobId: unknown): Bytes {
   return `%rs:${aliasName(jobId).slice(ALIAS_PREFIX.length)}`;
 }
 
+/** The name under which a custom ID finds the output of a job that has been deleted. */
+export function outputAliasName(jobId: unknown): Bytes {
+  return `%op:${aliasName(jobId).slice(ALIAS_PREFIX.length)}`;
+}
+
 /** Decodes an alias. Returns `undefined` for other names. */
 export function aliasText(name: Bytes): string | undefined {
   if (!name.startsWith(ALIAS_PREFIX)) return undefined;

@@ -28,6 +28,7 @@ import {
 } from "../job/job-arguments.ts";
 import { type LogEntry, readLogEntries } from "../job/log-entries.ts";
 import { readOverrides } from "../job/stored-options.ts";
+import type { WatchEvent, WatchOptions } from "../output/watch-event.ts";
 import { encodePayload } from "../payload/json-codec.ts";
 import { cancelWorkflow } from "../steps/cancel-workflow.ts";
 import { readSteps, type StepInfo } from "../steps/read-steps.ts";
@@ -72,6 +73,18 @@ export abstract class JobMethods<Payloads extends PayloadMap<Payloads>> extends 
     const context = this[CONTEXT].requireOpen();
     const decode = (bytes: string) => context.codec.decodeResult(bytes, context.payloadBytesMax);
     return await readSteps(context.engine, await context.placeOf(id), decode);
+  }
+
+  /**
+   * Follows a job live. Yields its present state, steps and progress, its output so far, and then every change. The
+   * last event is `completed`, `dead` or `gone`. It waits through outages.
+   *
+   * @throws EchoMQError `invalid_option`, `invalid_job_id`; while iterating, `closed` and what decoding throws.
+   * @example
+   * for await (const event of queue.watch(id)) if (event.type === "output") console.log(event.data);
+   */
+  watch<Chunk = unknown>(id: string, options: WatchOptions = {}): AsyncGenerator<WatchEvent<Chunk>, void, undefined> {
+    return this[CONTEXT].requireOpen().watches.watch(id, options) as AsyncGenerator<WatchEvent<Chunk>, void, undefined>;
   }
 
   /**
@@ -126,7 +139,9 @@ export abstract class JobMethods<Payloads extends PayloadMap<Payloads>> extends 
   async remove(id: string, options?: RemoveOptions): Promise<"ok" | "gone" | "locked"> {
     const context = this[CONTEXT].requireOpen();
     const removeChildren = removesChildren(options);
-    return await removeJob(context.engine, await context.placeOf(id), removeChildren);
+    // A job that was deleted on completion may have left output, which goes too.
+    const place = { id: await context.watches.idOf(id), queueName: context.queue };
+    return await removeJob(context.engine, place, removeChildren);
   }
 
   /**

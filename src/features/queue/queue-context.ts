@@ -16,6 +16,7 @@ import type { JobPlace } from "../flow/job-place.ts";
 import type { JobActions } from "../job/job.ts";
 import { JobAdder } from "../job/job-adder.ts";
 import { JobResults } from "../job/job-results.ts";
+import { JobWatches } from "../output/job-watches.ts";
 import { PayloadCodec } from "../payload/payload-codec.ts";
 import type { LimitsPlace } from "../rate-limit/limits.ts";
 import { JobSchedulers } from "../scheduler/scheduler-registry.ts";
@@ -53,6 +54,7 @@ export class QueueContext implements ScanSource, LimitsPlace {
   readonly operator: Operator;
   readonly adder: JobAdder;
   readonly results: JobResults;
+  readonly watches: JobWatches;
   readonly schedulers: JobSchedulers;
   readonly messages: MessageSender = new MessageSender();
   #isClosed = false;
@@ -78,6 +80,7 @@ export class QueueContext implements ScanSource, LimitsPlace {
     this.adder = new JobAdder({ queue, engine, jobs, actions, logger, options, codec, onError });
     const parts = { engine, queue, adder: this.adder, codec, payloadBytesMax, logger };
     this.results = new JobResults({ ...parts, jobs, defaults: options.defaultJobOptions });
+    this.watches = new JobWatches({ engine, jobs, queue, codec, payloadBytesMax });
     this.schedulers = new JobSchedulers(parts);
   }
 
@@ -110,11 +113,12 @@ export class QueueContext implements ScanSource, LimitsPlace {
     return { id: await this.idOf(id), queueName: this.queue };
   }
 
-  /** Rejects new calls, waits up to `timeoutMs` for adds in flight, and ends all waits for results. */
+  /** Rejects new calls, waits up to `timeoutMs` for adds in flight, and ends all waits for results and watches. */
   async close(timeoutMs: number): Promise<void> {
     this.#isClosed = true;
     await within(this.engine.ports.clock, this.adder.drained(), timeoutMs);
     this.results.close();
+    this.watches.close();
     await this.adder.release();
   }
 }

@@ -20,6 +20,8 @@ export interface RunningStepOptions {
   /** The run that it belongs to. */
   readonly owner: object;
   readonly name: string;
+  /** Its name in the journal, which tells an undo from its step. */
+  readonly journalName: string;
   readonly key: string;
   readonly attempt: number;
   readonly clock: Clock;
@@ -36,6 +38,7 @@ export class RunningStep {
   /** Resolves when the function itself has ended, which can be after it was abandoned. */
   ended: Promise<void> = Promise.resolve();
   hasEnded = false;
+  #hasFailed = false;
   readonly #options: RunningStepOptions;
   #controller: InstanceType<typeof AbortController> | undefined;
   /** The client time by which it will have ended or been abandoned. */
@@ -58,6 +61,10 @@ export class RunningStep {
     return this.#options.name;
   }
 
+  get journalName(): string {
+    return this.#options.journalName;
+  }
+
   get signal(): Signal {
     this.#controller ??= new AbortController();
     if (this.stopReason !== undefined) this.#controller.abort(this.stopReason);
@@ -68,6 +75,12 @@ export class RunningStep {
   static enclosing(owner: object): RunningStep | undefined {
     const step = current.getStore();
     return step !== undefined && step.#options.owner === owner && step.#resolve !== undefined ? step : undefined;
+  }
+
+  /** The failed or abandoned attempt of a step of `owner` whose function is the caller, if any. */
+  static failedCaller(owner: object): RunningStep | undefined {
+    const step = current.getStore();
+    return step !== undefined && step.#options.owner === owner && step.#hasFailed ? step : undefined;
   }
 
   /** Calls the function. Never rejects. */
@@ -113,6 +126,7 @@ export class RunningStep {
 
   #end(ending: Ending): void {
     this.#timer?.cancel();
+    this.#hasFailed ||= "error" in ending;
     this.#resolve?.(isEchoMQError(this.stopReason, "job_timeout") ? { error: this.stopReason } : ending);
     this.#resolve = undefined;
   }

@@ -57,6 +57,8 @@ export interface StepRunSource {
   readonly beginStep: BeginStep | undefined;
   /** The handler has reached its job's cancellation, so its signal must be aborted. */
   readonly onCancel: (reason: EchoMQError) => void;
+  /** The function of the step with this name in the journal is about to be called. */
+  readonly onAttempt: (name: string) => void;
   /** The run is over, and code of the handler may be left waiting for a step. Called before `onExit`. */
   readonly onAbandon: () => void;
   /** Called once, with how the run has ended. A `ParkedError` means that the job was released. */
@@ -108,6 +110,11 @@ export class StepRun {
   /** Whether the calling code has run before. `undefined` until the journal has been read. */
   get isReplaying(): boolean | undefined {
     return RunningStep.enclosing(this) === undefined && this.#parts?.state.position.isReplaying;
+  }
+
+  /** `undefined` until it has been read. */
+  get journal(): OpenedJournal["journal"] | undefined {
+    return this.#parts?.ledger.journal;
   }
 
   /** The highest `order` that the handler has received. */

@@ -50,6 +50,7 @@ export interface TaskOwner {
   readonly run: object;
   /** Whether a step may still start. */
   readonly mayStart: (call: StepCall) => boolean;
+  readonly onAttempt: (name: string) => void;
   /** The step has not ended, and nothing is working on it. */
   readonly onIdle: (call: StepCall) => void;
   /** The step waits. A deadline starts at the next snapshot. */
@@ -144,6 +145,7 @@ export class StepTasks {
     const step = new RunningStep({
       owner: run,
       name,
+      journalName: call.name,
       key: keyOf(id, call),
       attempt,
       clock: ports.clock,
@@ -156,6 +158,7 @@ export class StepTasks {
     // Before the function starts, because it may block a sandbox.
     this.extendTimeout();
     this.#markStartedSoon(call);
+    this.#owner.onAttempt(call.name);
     const work = traceWork(this.#beginStep, { name, kind: request.kind, attempt }, request.work);
     const ending = await call.inContext(() => step.run(work));
     this.#running.delete(call);

@@ -11,6 +11,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import type { EchoMQError } from "../../protocol/errors.ts";
 import type { RetentionPolicy } from "../command/retention-policy.ts";
 import type { TurnJob } from "../command/turn-call.ts";
+import type { OutputHost } from "../output/output-host.ts";
 import type { StepRun } from "../steps/step-run.ts";
 import type { WorkerJob } from "./handler/worker-job.ts";
 
@@ -35,6 +36,14 @@ export interface AttemptContext {
   cancel(reason: EchoMQError): void;
   /** The run of a handler in this thread, if its job may have steps. */
   stepsIfAny?(): StepRun | undefined;
+}
+
+/** What an attempt needs from its output. */
+export interface PendingOutput extends OutputHost {
+  /** Resolves when the calls so far have been stored or have failed. `undefined` if they all have. */
+  readonly pending: Promise<void> | undefined;
+  /** If calls are pending, returns true and calls `end` after them. Only once, so that later calls cannot stall it. */
+  deferEnd(end: () => void): boolean;
 }
 
 /** One claim of a job. */
@@ -92,6 +101,8 @@ export class Attempt {
   announcedMessages = 0;
   /** How many calls of its steps are waiting for the server. */
   stepCalls = 0;
+  /** Exists once the handler has used its output. */
+  output: PendingOutput | undefined;
   /** Calls a function in the async context of the handler's span. */
   inSpan: (<Result>(action: () => Result) => Result) | undefined;
   /** Ends the span of a traced handler that will never return. */

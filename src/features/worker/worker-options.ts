@@ -45,6 +45,7 @@ import {
 } from "../command/retention-policy.ts";
 import { type ConfiguredQueue, configuredQueues, type FlowQueueOptions } from "../flow/flow-queues.ts";
 import { checkedTelemetry, type Telemetry } from "../job/telemetry.ts";
+import { KEEP_OUTPUT_MS_DEFAULT, KEEP_OUTPUT_MS_MAX, KEEP_OUTPUT_MS_MIN } from "../output/output-entry.ts";
 import { type CodecOption, PayloadCodec } from "../payload/payload-codec.ts";
 import { type CheckedSchemas, checkedSchemas, type StandardSchema } from "../payload/schema.ts";
 import { checkedPool, type JoinPool, type WorkerPool } from "../pool/worker-pool.ts";
@@ -124,6 +125,8 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
   readonly removeOnComplete?: Retention;
   /** Like `removeOnComplete`, for dead jobs. Default 10,000. */
   readonly removeOnFail?: Retention;
+  /** How long a job's output stays after the job ends, 1 s to 30 days. Default 10 min. */
+  readonly keepOutput?: Duration;
   /** Called with each job that this worker marks dead for reaching `crashLimit`. It may be async; errors are logged. */
   readonly onPoison?: PoisonHook;
   /**
@@ -174,6 +177,7 @@ export interface WorkerSettings {
   /** If `undefined`, the queue's stored setting applies. Without one, no job is kept. */
   readonly keepCompleted: Keep | undefined;
   readonly keepDead: Keep;
+  readonly keepOutputMs: number;
   readonly onPoison: PoisonHook | undefined;
   readonly runsSchedulers: boolean;
   readonly relaysChildResults: boolean;
@@ -206,6 +210,7 @@ const WORKER_TABLE = {
     "sizeLimit",
     "removeOnComplete",
     "removeOnFail",
+    "keepOutput",
     "onPoison",
     "schedulers",
     "flowRelay",
@@ -256,6 +261,7 @@ export function workerSettings(
     autorun = true,
     lease = LEASE_MS_DEFAULT,
     timeout = 0,
+    keepOutput = KEEP_OUTPUT_MS_DEFAULT,
     stopGrace = STOP_GRACE_MS_DEFAULT,
     warnAfter = WARN_AFTER_MS_DEFAULT,
   } = options;
@@ -302,6 +308,7 @@ export function workerSettings(
     codec,
     keepCompleted: checkedRetention(options.removeOnComplete, "removeOnComplete"),
     keepDead: checkedRetention(options.removeOnFail, "removeOnFail") ?? defaultKeepDead(engine),
+    keepOutputMs: boundedMs(keepOutput, "keepOutput", { min: KEEP_OUTPUT_MS_MIN, max: KEEP_OUTPUT_MS_MAX }),
     onPoison: checkedHook(options.onPoison),
     runsSchedulers,
     relaysChildResults,

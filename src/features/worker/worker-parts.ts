@@ -26,16 +26,18 @@ import { FlowWatch, type FlowWatchOptions } from "../flow/flow-watch.ts";
 import type { AddedFlowJob } from "../flow/flow-writer.ts";
 import { ImplicitLaneCleaner } from "../flow/implicit-lanes.ts";
 import { schemasForWrites } from "../job/job-schema.ts";
+import { OutputCommands } from "../output/output-commands.ts";
 import type { CheckedSchemas } from "../payload/schema.ts";
 import { SchedulerLoop } from "../scheduler/scheduler-loop.ts";
 import { StatsRecorder } from "../stats/stats-recorder.ts";
-import type { Attempt } from "./attempt.ts";
+import type { Attempt, PendingOutput } from "./attempt.ts";
 import { Outage } from "./claim/outage.ts";
 import { PollPace } from "./claim/poll-pace.ts";
 import { PrefetchSizer } from "./claim/prefetch-size.ts";
 import { TurnLoop } from "./claim/turn-loop.ts";
 import { WakeKeeper } from "./claim/wake-keeper.ts";
 import { ControlChannel } from "./control-channel.ts";
+import { AttemptOutput } from "./handler/attempt-output.ts";
 import { AttemptSteps } from "./handler/attempt-steps.ts";
 import { AttemptChildren, type ChildrenSource } from "./handler/children.ts";
 import { HandlerCalls } from "./handler/handler-calls.ts";
@@ -280,6 +282,7 @@ export class WorkerParts {
       },
       onStuck: (attempt, reason) => this.#reporter.stuck(attempt, reason, this.host?.stuckFate ?? "still runs"),
       childrenOf: (attempt) => new AttemptChildren(family, attempt),
+      outputOf: this.#outputsOf(family),
       stepHostOf: (attempt, overrides) => {
         const onOpen = () => this.loop.expectSteps();
         const onUndo = () => this.#olderWorkers.noteUndo();
@@ -289,14 +292,26 @@ export class WorkerParts {
       allowsSteps: !isSharedMode(this.#engine),
       onUnread: (attempt) => warnOfUnread(this.#engine, this.#options.queue, attempt, this.#reporter.log),
       isBatchDone: ({ id }) => isBatchDone(this.#engine, this.#options.queue, id),
-      onSettled: (attempt) => {
-        if (diesOfCrashes(attempt) && this.poison !== undefined)
-          attempt.retention ??= new RetentionPolicy({ completed: undefined, dead: this.#keepStalled() });
-        this.loop.settle(attempt);
-      },
+      onSettled: (attempt) => this.#settle(attempt),
       onDropped: (attempt) => this.loop.drop(attempt),
     });
     return runner;
+  }
+
+  #settle(attempt: Attempt): void {
+    if (diesOfCrashes(attempt) && this.poison !== undefined)
+      attempt.retention ??= new RetentionPolicy({ completed: undefined, dead: this.#keepStalled() });
+    this.loop.settle(attempt);
+  }
+
+  #outputsOf({ engine, queue, worker, calls }: ChildrenSource): (attempt: Attempt) => PendingOutput {
+    const { codec, keepOutputMs: keepMs } = this.#settings;
+    const commands = new OutputCommands({ engine, queue, worker, keepMs });
+    const source = { commands, calls, codec, log: this.#reporter.log, random: () => this.#ports.random() };
+    return (attempt) => {
+      attempt.output ??= new AttemptOutput(source, attempt);
+      return attempt.output;
+    };
   }
 
   /** The worker's schemas apply to children in its own queue, unless `queues` has others. */

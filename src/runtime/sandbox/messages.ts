@@ -26,12 +26,12 @@ export interface Run {
   readonly allowsSteps: boolean;
 }
 
-/** Calls a method of the real job, or of its children or steps, in the worker. */
+/** Calls a method of the real job, or of its children, steps or output, in the worker. */
 export interface Call {
   readonly emq: "call";
   readonly run: number;
   readonly call: number;
-  readonly target: "job" | "children" | "steps";
+  readonly target: "job" | "children" | "steps" | "output";
   readonly method: string;
   readonly args: readonly unknown[];
 }

@@ -168,7 +168,7 @@ export class Sandbox {
       const stepCall = target === "steps" ? this.#steps.serve({ run, method, args }, task?.run) : undefined;
       if (stepCall !== undefined) return this.#child.send({ emq: "reply", call, value: await stepCall });
       if (task === undefined) throw new EchoMQError("lease_lost", `Cannot call ${method} after the handler has ended`);
-      const object = target === "job" ? task.run.job : task.run.children();
+      const object = target === "job" ? task.run.job : target === "output" ? task.run.output() : task.run.children();
       const value: unknown = await Reflect.apply(Reflect.get(object, method) as () => unknown, object, args);
       this.#child.send({ emq: "reply", call, value });
     } catch (error) {

@@ -45,6 +45,7 @@ export function createServer(table: CommandTable, keyspace: Keyspace): Server {
     base: isBase,
     branded: isBranded,
     char: (text, index) => text.charAt(index),
+    between: (text, from, to) => text.slice(from, to),
     name: isName,
     holds: (key) => table.run("TYPE", [key]) as Bytes,
     increment: (key, field, amount) => increment(table, [key, field, amount]),

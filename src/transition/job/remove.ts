@@ -12,6 +12,7 @@ import { beginChange, endChange, noteFreeSlot } from "../store/change.ts";
 import { emitRemoved, findAudience, notifyWorkers } from "../store/events.ts";
 import { hasLockKey, jobExists, orEmpty, readFields } from "../store/job.ts";
 import { freeHeldName, heldDedup } from "../store/names.ts";
+import { deleteLeftOutput } from "../store/output.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -27,7 +28,10 @@ export function remove(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (rejection !== "") return s.error(rejection);
   const base = keys[5];
   const fields = readFields(s, keys[0], ["state", "group", "dedup", "lock"]);
-  if (fields[STATE] === false && !jobExists(s, keys[0])) return -1;
+  if (fields[STATE] === false && !jobExists(s, keys[0])) {
+    deleteLeftOutput(s, keys[0]);
+    return -1;
+  }
   const locked = fields[LOCK] !== false || hasLockKey(s, keys[0]);
   if (locked && args.length < 3) return s.error("EMQLOCK job is locked");
   const change = beginChange(s, base);

@@ -19,8 +19,10 @@ import { isUnderLimit } from "../store/lanes/lane-settings.ts";
 import { leaveRing, typeCheckRing } from "../store/lanes/ring.ts";
 import { unlistAllFromState } from "../store/membership.ts";
 import { type Names, readNames, releaseNames } from "../store/name-release.ts";
+import { deleteOutputs } from "../store/output.ts";
 import { notifyWaiters, waitedUntil } from "../store/results.ts";
 import { lastToken, rememberTokens } from "../store/tokens.ts";
+import { announceRemoval } from "../store/watchers.ts";
 
 /** Positions in a job's fields. */
 const STATE = 0;
@@ -56,6 +58,7 @@ export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const tokens: number[] = [];
   const jobNames: Names[] = [];
   const waited: Bytes[] = [];
+  const observed: Bytes[] = [];
   const notices: Notice[] = [];
   const notified = startNotified();
   for (const id of ids) {
@@ -69,6 +72,7 @@ export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
       const names = readNames(s, base, id, fields[DEDUP], true);
       if (names !== false) jobNames[jobNames.length] = names;
       if (waitedUntil(s, fields[WAIT], 0) > 0) waited[waited.length] = id;
+      announceRemoval(s, base, id, fields[WAIT], observed);
     }
   }
   typeCheckDeadlines(s, base);
@@ -78,6 +82,7 @@ export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   laneChanged(s, base, lane);
   unlistDeadlines(s, base, ids);
   for (const id of gone) deleteRow(s, jobKey(base, id));
+  deleteOutputs(s, base, observed);
   rememberTokens(s, base, gone, tokens);
   for (const notice of notices) notifyRemoved(s, base, notice);
   for (const names of jobNames) releaseNames(s, base, names);

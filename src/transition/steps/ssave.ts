@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSsave } from "../check/steps/ssave.generated.ts";
+import { stepHeaders } from "../logic/output/step-headers.ts";
 import { endOfChanges } from "../logic/steps/change-syntax.ts";
 import { forgiveCrashes } from "../logic/steps/clean-up.ts";
 import type { Server, TransitionReply } from "../server.ts";
@@ -19,6 +20,7 @@ import {
   STARTED,
   writeJournal,
 } from "../store/journal.ts";
+import { countNotice, publishNotice } from "../store/watchers.ts";
 
 /** Positions in the job's fields. */
 const ATTEMPTS = 0;
@@ -26,7 +28,7 @@ const STATE = 1;
 const STEPS = 2;
 const CANCEL = 3;
 const STALLED = 4;
-const DEFERRED = 5;
+const WATCH = 5;
 const OWNER = 6;
 
 /** The position of the first change in the arguments. */
@@ -51,6 +53,14 @@ function applyChanges(s: Server, row: Bytes, args: Bytes[], stop: number): void 
   writeJournal(s, row, pairs);
 }
 
+/** Sends the changed steps to the job's watchers. @cold */
+function announceSteps(s: Server, keys: Bytes[], args: Bytes[], stop: number, notices: Bytes): void {
+  let body = "";
+  for (const header of stepHeaders(s, args, CHANGES_AT, stop)) body = `${body}${header}\0`;
+  publishNotice(s, keys[1], args[0], notices, "t", body);
+  countNotice(s, keys[0], notices);
+}
+
 /**
  * Keys: row, base. Arguments: id, token, write number, changes, optional worker. Returns the time and the cancellation
  * reason. If the last change is `unread`, also returns the number of buffered messages.
@@ -59,7 +69,7 @@ export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const rejection = checkSsave(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const row = keys[0];
-  const fields = readFields(s, row, ["attempts", "state", "steps", "cancel", "stalled", "deferred", "owner"]);
+  const fields = readFields(s, row, ["attempts", "state", "steps", "cancel", "stalled", "watch", "owner"]);
   if (fields[ATTEMPTS] === false) return s.error("EMQSTALE job gone");
   if (!isCurrent(fields[ATTEMPTS], args[1])) return s.error("EMQSTALE step token mismatch");
   if (fields[STATE] !== "active") return s.error("EMQSTATE job is not active");
@@ -71,9 +81,11 @@ export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   let buffered = counters[BUFFERED];
   // A write that timed out can arrive after its successors.
   if (wholeOr(s, counters[WRITES], 0) < s.num(args[2])) {
-    forgiveCrashes(s, row, fields[STALLED], fields[DEFERRED]);
+    forgiveCrashes(s, row, fields[STALLED]);
     if (!hasStarted(fields[STEPS])) writeFields(s, row, ["steps", STARTED, "suspended", "1"]);
     applyChanges(s, row, args, stop);
+    const notices = fields[WATCH];
+    if (notices !== false) announceSteps(s, keys, args, stop, notices);
     if (buffered !== false && buffered !== "0") buffered = readJournalFields(s, row, ["buffered"])[0];
   }
   const reply: TransitionReply[] = [s.now(), fields[CANCEL]];

@@ -47,6 +47,8 @@ export type JobField =
   | "ready_at"
   | "wait"
   | "waiters"
+  | "watch"
+  | "output"
   | "suspended"
   | "steps"
   | "clean_up"

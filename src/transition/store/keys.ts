@@ -75,6 +75,14 @@ export function resultKey(job: Bytes): Bytes {
   return `${job}:result`;
 }
 
+export function outputKey(job: Bytes): Bytes {
+  return `${job}:output`;
+}
+
+export function watchKey(job: Bytes): Bytes {
+  return `${job}:watch`;
+}
+
 /** A job's step journal. */
 export function stepsKey(job: Bytes): Bytes {
   return `${job}:steps`;
@@ -271,6 +279,11 @@ export function resultNameKey(base: Bytes, alias: Bytes): Bytes {
   return `${base}de:%rs:${alias}`;
 }
 
+/** Finds the output of a deleted job by its custom ID. */
+export function outputNameKey(base: Bytes, alias: Bytes): Bytes {
+  return `${base}de:%op:${alias}`;
+}
+
 /** The last fencing tokens of removed jobs. */
 export function tokensKey(base: Bytes): Bytes {
   return `${base}tokens`;
@@ -340,6 +353,10 @@ export function eventsChannel(base: Bytes): Bytes {
 /** The channel of awaited results. */
 export function resultsChannel(base: Bytes): Bytes {
   return `${base}results`;
+}
+
+export function watchChannel(base: Bytes, id: Bytes): Bytes {
+  return `${base}watch:${id}`;
 }
 
 /** The channel of cancellations and other notices to workers. */

@@ -26,15 +26,18 @@ import {
 } from "./destination.ts";
 import { aliasOfRow, emitCompleted, emitDead, emitJobEvent } from "./events.ts";
 import { expireAfter, listFinished } from "./finished.ts";
-import { JOB_DEDUP, JOB_TOKEN } from "./holder.ts";
+import { JOB_DEDUP, JOB_TOKEN, JOB_WAIT } from "./holder.ts";
 import { deleteRow, orEmpty, readField, scoreOf, writeField } from "./job.ts";
 import { jobKey, queueKey } from "./keys.ts";
 import { readLanes } from "./lanes/lane.ts";
 import { resumeHolder } from "./lanes/lane-hold.ts";
 import { isAwaitingOrigin, isFirstWrite, isLease, leaveOrigin, type Origin } from "./origin.ts";
+import { endOutput } from "./output.ts";
 import { placeAtLaneFront, placeOne, placePromoted, placeReady, placeReturned, readPlace } from "./ready.ts";
+import { doneOutcome } from "./results.ts";
 import { scheduleJob, typeCheckSchedule } from "./schedule.ts";
 import { lastToken, rememberTokens } from "./tokens.ts";
+import { announceToWatchers, countNotice, WATCH_NOTICES } from "./watchers.ts";
 
 /** Raises `WRONGTYPE` while the job is still in its old set. Retention checks the sets of finished jobs. @inline */
 function typeCheckDestination(s: Server, base: Bytes, lane: Bytes | false, to: Destination): void {
@@ -69,6 +72,13 @@ function announceState(s: Server, change: Change, from: Origin, to: Destination)
         to.outcome,
       );
   }
+}
+
+/** Follows {@link announceToWatchers} once the command may write. @inline */
+function recordForWatchers(s: Server, base: Bytes, id: Bytes, watch: (Bytes | false)[], to: Destination): void {
+  if (to.targetKind === DEAD) endOutput(s, base, id, watch, `k${orEmpty(to.outcome)}`);
+  else if (to.targetKind === COMPLETED) endOutput(s, base, id, watch, doneOutcome(to.outcome));
+  else countNotice(s, jobKey(base, id), watch[WATCH_NOTICES]);
 }
 
 /** @inline */
@@ -132,7 +142,11 @@ export function changeState(s: Server, change: Change, from: Origin, to: Destina
   const id = from.jobId;
   if (isFirstWrite(from)) typeCheckDestination(s, base, from.jobLane, to);
   announceState(s, change, from, to);
+  // Watchers poll for the other changes, because only these can tell at no cost to ordinary jobs whether there are any.
+  const mayBeWatched = isLease(from) ? from.holder[JOB_WAIT] !== false : to.targetKind === DEAD;
+  const watch = mayBeWatched ? announceToWatchers(s, base, id, to.newState) : false;
   leaveOrigin(s, change, from, to.keepMs !== NOT_KEPT);
+  if (watch !== false) recordForWatchers(s, base, id, watch, to);
   if (to.targetKind === COMPLETED || to.targetKind === DEAD) enterFinished(s, base, id, to, fields);
   else if (to.targetKind === IMPORTED) {
     s.call("HSET", jobKey(base, id), "state", to.newState, "finished_at", to.position, ...fields);

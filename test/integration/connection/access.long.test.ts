@@ -20,6 +20,7 @@ import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts
 import { startServer } from "../../server/start-server.ts";
 import { until } from "../../support/until.ts";
 import { DAMAGE, Patient } from "../../unit/features/doctor/damage.ts";
+import { collect, shown } from "../../unit/features/output/watcher.ts";
 import { errorOf, openEngine, recordingPorts } from "../valkey/setup-engine.ts";
 import { accessCommands, PASSWORD } from "./access-lines.ts";
 import { inspectAsOperator, newIds, operate, produce, read, work } from "./whole-api.ts";
@@ -146,6 +147,29 @@ describe("a user with the documented ACL rules", () => {
     expect(await jobs.complete(QUEUE, id, claimed?.attempts ?? 0, "7")).toBe("ok");
     expect(await wait).toBe(7);
     await queue.close();
+  });
+
+  it("can write output as a worker, watch it as a watcher, and remove it as an operator", async () => {
+    const { server, connectionOf } = await setup();
+    for (const rule of BASIC_PRODUCER) await server.command(...rule.with(2, "watcher"));
+    await server.command(...accessCommands(QUEUE).find((rule) => rule[2] === "watcher")!);
+    const watcher = new Queue(QUEUE, { connection: connectionOf("watcher") });
+    const operator = new Queue(QUEUE, { connection: connectionOf("operator") });
+    await watcher.add("flow", {}, { jobId: "mine", backoff: 0 });
+    const watch = watcher.watch("mine");
+    await watch.next();
+    const handler: Handler = async (job, { step, output }) => {
+      await step.run("say", () => output("a"));
+      await output(job.attempt);
+      if (job.attempt === 1) throw new Error("again");
+    };
+    const worker = new Worker(QUEUE, handler, { connection: connectionOf("worker") });
+    onTestFinished(async () => void (await Promise.all([worker, watcher, operator].map((each) => each.close()))));
+    expect(shown(await collect(watch).done)).toEqual(["a", 2]);
+    expect(shown(await collect(watcher.watch("mine")).done)).toEqual(["a", 2]);
+    await operator.remove("mine");
+    expect(await collect(watcher.watch("mine")).done).toMatchObject([{ type: "gone" }]);
+    expect(await server.command("ACL", "LOG")).toEqual([]);
   });
 
   it("can run steps as a worker, send messages as a sender, and read steps as a reader", async () => {

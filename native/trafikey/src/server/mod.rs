@@ -158,6 +158,11 @@ impl<'a> Server<'a> {
         text.slice(at, at + 1)
     }
 
+    /// The bytes from one zero-based index up to another.
+    pub fn between(&self, text: Text<'a>, from: i64, to: i64) -> Text<'a> {
+        text.slice(from, to)
+    }
+
     /// Formats a number in decimal.
     pub fn text(&self, number: i64) -> Text<'a> {
         self.keep(decimal(number, &mut [0; crate::runtime::DECIMAL_MAX]))

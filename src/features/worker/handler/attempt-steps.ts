@@ -318,6 +318,8 @@ export class AttemptSteps implements StepHost {
   async #write(changes: Change[]): Promise<void> {
     const write = { number: ++this.#writeCount, changes };
     const attempt = this.#attempt;
+    // A replay does not write a finished step's output again, so that must be stored first.
+    if (attempt.output?.pending !== undefined) await attempt.output.pending;
     const announced = attempt.announcedMessages;
     const { unread } = await this.#call(() => this.#commands.save(attempt.claimed.token, this.#source.worker, write));
     // A message that was announced meanwhile may have arrived after this write.
@@ -345,6 +347,7 @@ export class AttemptSteps implements StepHost {
   async #release(send: () => Promise<boolean | "lost">): Promise<boolean> {
     const { calls, runner } = this.#source;
     const attempt = this.#attempt;
+    if (attempt.output?.pending !== undefined) await attempt.output.pending;
     if (attempt.phase !== "running") throw leaseLost();
     let mayBeReleased = false;
     const isReleased = await calls.retrying(attempt, async () => {

@@ -8,6 +8,8 @@
 import { runInCleanContext } from "../../../core/engine/context-ports.ts";
 import type { Signal } from "../../../core/support/signal.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
+import { HandlerOutput } from "../../output/handler-output.ts";
+import type { OutputHost } from "../../output/output-host.ts";
 import { handlerSteps } from "../../steps/handler-steps.ts";
 import { RunningStep } from "../../steps/running-step.ts";
 import type { Step } from "../../steps/step.ts";
@@ -15,6 +17,7 @@ import type { StepRun, StepRunSource } from "../../steps/step-run.ts";
 import type { Attempt, AttemptContext } from "../attempt.ts";
 import type { ChildAccess, Children } from "./children.ts";
 import { childrenBesideSteps } from "./children-beside-steps.ts";
+import { safeToIgnore } from "./safe-to-ignore.ts";
 import type { WorkerJob } from "./worker-job.ts";
 
 declare const AbortController: new () => { readonly signal: Signal; abort(reason: unknown): void };
@@ -54,12 +57,22 @@ export interface Context {
   readonly log: (line: string) => Promise<number | "gone">;
   /** Stores and publishes progress (any JSON value) on a best-effort basis. Throws `lease_lost`. */
   readonly progress: (value: unknown) => Promise<"ok" | "gone">;
+  /**
+   * Appends a chunk to the job's output, for `queue.watch`. Chunks keep the order of their calls, and are stored before
+   * their step or job ends, even if you do not await them. Throws `lease_lost`, `invalid_payload`, `payload_too_large`
+   * above 256 KiB, and `full` above 100,000 chunks or 16 MiB per job.
+   */
+  readonly output: (chunk: unknown) => Promise<void>;
 }
+
+/** How a context hears from its steps. */
+export type StepHooks = Pick<StepRunSource, "onCancel" | "onAttempt" | "onAbandon">;
 
 /** Creates the members of a context that reach the server. */
 export interface ContextParts {
   childrenOf(attempt: Attempt): ChildAccess;
-  stepsOf(attempt: Attempt, hooks: Pick<StepRunSource, "onCancel" | "onAbandon">): StepRun;
+  stepsOf(attempt: Attempt, hooks: StepHooks): StepRun;
+  outputOf(attempt: Attempt): OutputHost;
   /** The names of the jobs whose handlers have taken `step`. `undefined` where steps cannot run. */
   readonly workflowNames: Set<string> | undefined;
   /** Reports an error of an `onSuspend` listener. */
@@ -80,6 +93,7 @@ export class JobContext implements Context, AttemptContext {
   #children: Children | undefined;
   #log: Context["log"] | undefined;
   #progress: Context["progress"] | undefined;
+  #output: { readonly parts: HandlerOutput; readonly write: Context["output"] } | undefined;
   #suspendListeners: Set<() => unknown> | undefined;
 
   constructor(job: WorkerJob, attempt: Attempt, parts: ContextParts) {
@@ -184,11 +198,24 @@ export class JobContext implements Context, AttemptContext {
     return this.#progress;
   }
 
+  get output(): Context["output"] {
+    if (this.#output !== undefined) return this.#output.write;
+    const attempt = this.#attempt;
+    const isFirstRun = this.token === 1;
+    // Only the journal tells which of the stored output stays, and the handler may take `step` later.
+    const mayStart = this.#parts.workflowNames !== undefined && this.#stopReason === undefined;
+    if (!isFirstRun && mayStart && attempt.phase === "running") this.#run();
+    const parts = new HandlerOutput({ host: this.#parts.outputOf(attempt), isFirstRun, run: () => attempt.steps });
+    this.#output = { parts, write: (chunk) => safeToIgnore(parts.write(chunk)) };
+    return this.#output.write;
+  }
+
   #run(): StepRun {
     const attempt = this.#attempt;
     if (attempt.steps !== undefined) return attempt.steps;
     const hooks = {
       onCancel: (reason: EchoMQError) => this.#abortSignal(reason),
+      onAttempt: (name: string) => this.#output?.parts.noteAttempt(name),
       onAbandon: () => this.#callSuspendListeners(),
     };
     const start = () => this.#parts.stepsOf(attempt, hooks);

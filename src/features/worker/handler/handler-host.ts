@@ -2,6 +2,7 @@
 
 import type { Logger } from "../../../core/engine/ports.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
+import type { OutputHost } from "../../output/output-host.ts";
 import type { StepHost } from "../../steps/step-host.ts";
 import type { ChildAccess } from "./children.ts";
 import type { Context } from "./context.ts";
@@ -28,6 +29,8 @@ export interface HostedRun {
   readonly claimed: TurnJob;
   /** Returns the worker's side of the job's children. */
   readonly children: () => ChildAccess;
+  /** Returns the worker's side of the job's output. */
+  readonly output: () => OutputHost;
   /** Creates the worker's side of the job's steps. */
   readonly stepHost: () => StepHost;
   /** Whether the job was cancelled and its handler may go on to clean up. */

@@ -19,10 +19,10 @@ import { type StandardSchema, validated } from "../../payload/schema.ts";
 import { CLEAN_UP_MS_DEFAULT } from "../../steps/run-phases.ts";
 import { finalStepError, findError } from "../../steps/step-errors.ts";
 import type { StepHost } from "../../steps/step-host.ts";
-import { StepRun, type StepRunSource } from "../../steps/step-run.ts";
+import { StepRun } from "../../steps/step-run.ts";
 import type { Attempt } from "../attempt.ts";
 import type { ChildAccess } from "./children.ts";
-import { type ContextParts, JobContext } from "./context.ts";
+import { type ContextParts, JobContext, type StepHooks } from "./context.ts";
 import type { HandlerHost } from "./handler-host.ts";
 import { type HandlerTable, unknownDelayMs } from "./handler-table.ts";
 import { OptionCache } from "./option-cache.ts";
@@ -62,6 +62,7 @@ export class HandlerRunner {
     this.#options = options;
     this.#parts = {
       childrenOf: options.childrenOf,
+      outputOf: options.outputOf,
       stepsOf: (attempt, hooks) => this.#stepsOf(attempt, hooks),
       workflowNames: options.allowsSteps && options.handlers.host === undefined ? new Set() : undefined,
       onListenerError: (id, error) =>
@@ -181,7 +182,7 @@ export class HandlerRunner {
     return stepHostOf(attempt, this.#parsed.read(attempt.claimed.opts, settings).overrides);
   }
 
-  #stepsOf(attempt: Attempt, hooks: Pick<StepRunSource, "onCancel" | "onAbandon">): StepRun {
+  #stepsOf(attempt: Attempt, hooks: StepHooks): StepRun {
     const { queue, ports, settings, handlers } = this.#options;
     // Sandboxes run their own steps, so this is a batch. One suspended job would stop its handler for all the others.
     if (handlers.host !== undefined)
@@ -354,9 +355,10 @@ export class HandlerRunner {
       return ownChildren;
     };
     const isCleaningUp = () => attempt.cancelReason !== undefined && attempt.stopReason === undefined;
+    const output = () => this.#options.outputOf(attempt);
     return {
       run: (job, context) =>
-        host.run({ job, context, children, stepHost, isCleaningUp, claimed, onBegin, abortIfExpired }),
+        host.run({ job, context, children, output, stepHost, isCleaningUp, claimed, onBegin, abortIfExpired }),
     };
   }
 
@@ -444,6 +446,7 @@ export class HandlerRunner {
 
   #returned(attempt: Attempt, value: unknown): void {
     if (attempt.phase !== "running") return;
+    if (attempt.output?.deferEnd(() => this.#returned(attempt, value)) === true) return;
     if (attempt.suspend !== undefined) {
       this.#threw(attempt, attempt.stopReason);
       return;
@@ -479,6 +482,12 @@ export class HandlerRunner {
   }
 
   #threw(attempt: Attempt, thrown: unknown, isInvalid = false): void {
+    // A handler that was told to stop does not wait for an unreachable server.
+    const settle = () => this.#settleThrown(attempt, thrown, isInvalid);
+    if (attempt.stopReason !== undefined || attempt.output?.deferEnd(settle) !== true) settle();
+  }
+
+  #settleThrown(attempt: Attempt, thrown: unknown, isInvalid: boolean): void {
     // Shutdown or the grace period has already ended the attempt.
     if (attempt.phase !== "running" || this.#suspendIfAsked(attempt)) return;
     if (attempt.isLost) {

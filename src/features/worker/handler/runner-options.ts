@@ -7,6 +7,7 @@ import type { Ports } from "../../../core/engine/ports.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
 import type { JobOverrides } from "../../job/stored-options.ts";
+import type { OutputHost } from "../../output/output-host.ts";
 import type { StepHost } from "../../steps/step-host.ts";
 import type { Attempt } from "../attempt.ts";
 import type { PrefetchSizer } from "../claim/prefetch-size.ts";
@@ -42,6 +43,8 @@ export interface HandlerRunnerOptions {
   /** Called when the handler starts. */
   readonly onActive: (job: WorkerJob) => void;
   readonly childrenOf: (attempt: Attempt) => ChildAccess;
+  /** Returns the same object for every call with one attempt. */
+  readonly outputOf: (attempt: Attempt) => OutputHost;
   readonly stepHostOf: (attempt: Attempt, overrides: JobOverrides) => StepHost;
   /** Whether the engine can run steps. */
   readonly allowsSteps: boolean;

@@ -1,6 +1,7 @@
 /** The job and context inside a sandbox: the ordinary classes, with their server calls forwarded to the worker. */
 
 import { readOverrides } from "../../../features/job/stored-options.ts";
+import type { OutputHost } from "../../../features/output/output-host.ts";
 import type { StepHost } from "../../../features/steps/step-host.ts";
 import { StepRun, type StepRunSource } from "../../../features/steps/step-run.ts";
 import { Attempt } from "../../../features/worker/attempt.ts";
@@ -35,6 +36,7 @@ export function remoteJob(
   const job = new WorkerJob({ actions, calls }, attempt, data, claimed.opts === "" ? {} : readOverrides(claimed.opts));
   const context = new JobContext(job, attempt, {
     childrenOf: () => remoteChildren(run, forward),
+    outputOf: () => remoteOutput(run, forward),
     stepsOf: (_, hooks) => new StepRun({ ...steps, ...hooks, id: claimed.id, host: remoteStepHost(run, forward) }),
     workflowNames: steps.workflowNames,
     onListenerError: (id, error) => steps.ports.logger.error(`job ${id}: an onSuspend listener failed`, { error }),
@@ -57,6 +59,14 @@ function remoteChildren(run: number, forward: Forward): ChildAccess {
     wait: remote("wait"),
     resultsByKey: remote("resultsByKey"),
   };
+}
+
+function remoteOutput(run: number, forward: Forward): OutputHost {
+  const remote =
+    (method: keyof OutputHost) =>
+    async (...args: unknown[]) =>
+      void (await forward({ run, target: "output", method, args }));
+  return { resume: remote("resume"), discard: remote("discard"), write: remote("write") };
 }
 
 function remoteStepHost(run: number, forward: Forward): StepHost {

@@ -15,9 +15,11 @@ import { hasStarted, isSuspended } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
 import { firstInState, unlistAllFromState } from "../../store/membership.ts";
 import { type Names, readNames, releaseNames } from "../../store/name-release.ts";
+import { deleteOutputs } from "../../store/output.ts";
 import { notifyWaiters, waitedUntil } from "../../store/results.ts";
 import { listScheduled } from "../../store/schedule.ts";
 import { lastToken, rememberTokens } from "../../store/tokens.ts";
+import { announceRemoval } from "../../store/watchers.ts";
 import { type Notice, noteRemoval, notifyRemoved } from "../flow/notify-parents.ts";
 import { startNotified } from "../flow/parent-links.ts";
 import { discard } from "./erase.ts";
@@ -59,6 +61,7 @@ export function drainWaiting(s: Server, base: Bytes, lane: Bytes | false, most: 
   const toDelete: Bytes[] = [];
   const allNames: Names[] = [];
   const waited: Bytes[] = [];
+  const observed: Bytes[] = [];
   const tokens: number[] = [];
   const notices: Notice[] = [];
   const notified = startNotified();
@@ -68,6 +71,7 @@ export function drainWaiting(s: Server, base: Bytes, lane: Bytes | false, most: 
     tokens[tokens.length] = lastToken(s, base, fields[ATTEMPTS]);
     const names = readNames(s, base, id, fields[DEDUP], true);
     if (waitedUntil(s, fields[WAIT], 0) > 0) waited[waited.length] = id;
+    announceRemoval(s, base, id, fields[WAIT], observed);
     const notice = noteRemoval(s, base, id, fields[PARENT], drain.failure, notified);
     if (notice !== false) notices[notices.length] = notice;
     if (drain.audience > 0) emitRemoved(s, base, id, fields[DEDUP], "pending");
@@ -79,6 +83,7 @@ export function drainWaiting(s: Server, base: Bytes, lane: Bytes | false, most: 
   unlistAllFromState(s, base, "pending", lane, ids);
   if (timed > 0) unlistDeadlines(s, base, ids);
   deleteGathered(s, toDelete);
+  deleteOutputs(s, base, observed);
   rememberTokens(s, base, ids, tokens);
   for (const notice of notices) notifyRemoved(s, base, notice);
   for (const names of allNames) releaseNames(s, base, names);

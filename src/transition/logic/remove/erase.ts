@@ -15,10 +15,12 @@ import { leaveLane, readLanes, releaseLane } from "../../store/lanes/lane.ts";
 import { endHold } from "../../store/lanes/lane-hold.ts";
 import { dropLease, typeCheckLeases } from "../../store/leases.ts";
 import { readNames, releaseNames } from "../../store/name-release.ts";
+import { deleteOutput } from "../../store/output.ts";
 import { stopWaiting } from "../../store/ready.ts";
 import { notifyWaiters, waitedUntil } from "../../store/results.ts";
 import { typeCheckSchedule, unscheduleJob } from "../../store/schedule.ts";
 import { lastToken, rememberTokens } from "../../store/tokens.ts";
+import { announceToWatchers } from "../../store/watchers.ts";
 import { noteRemoval, notifyRemoved } from "../flow/notify-parents.ts";
 
 /** Positions in the fields that {@link discard} reads. */
@@ -62,6 +64,7 @@ export function discard(
   if (state === "dead" || state === "completed") fields[PARENT] = false;
   const notice = noteRemoval(s, base, id, fields[PARENT], failure, false);
   if (waitedUntil(s, fields[WAIT], 0) > 0) notifyWaiters(s, base, id);
+  const isObserved = fields[WAIT] !== false && announceToWatchers(s, base, id, "absent") !== false;
   stopWaiting(s, base, id, false);
   const wasActive = dropLease(s, base, id);
   const wasScheduled = unscheduleJob(s, base, id);
@@ -77,6 +80,7 @@ export function discard(
     if (isAwaiting || fields[STEPS] !== false) endHold(s, base, id, lane);
   }
   deleteRow(s, jobKey(base, id));
+  if (isObserved) deleteOutput(s, jobKey(base, id));
   rememberTokens(s, base, [id], [token]);
   notifyRemoved(s, base, notice);
   releaseNames(s, base, names);

@@ -23,14 +23,15 @@ export function hasUndos(s: Server, row: Bytes): boolean {
 
 /** Marks a job that has just been requeued as dying of `error`. Its crashes so far no longer count. @cold */
 export function beginCleanUp(s: Server, row: Bytes, error: Bytes): void {
-  forgiveCrashes(s, row, readField(s, row, "stalled"), readField(s, row, "deferred"));
+  forgiveCrashes(s, row, readField(s, row, "stalled"));
   writeField(s, row, "clean_up", CLEANING_UP);
   markJournal(s, row, "dying", error === "" ? "unknown error" : error);
 }
 
 /** Turns a job's crashes into interruptions, which leaves its number of failures unchanged. */
-export function forgiveCrashes(s: Server, row: Bytes, stalled: Bytes | false, deferred: Bytes | false): void {
-  if (clearField(s, row, "stalled")) writeField(s, row, "deferred", countOf(s, deferred) + countOf(s, stalled));
+export function forgiveCrashes(s: Server, row: Bytes, stalled: Bytes | false): void {
+  if (!clearField(s, row, "stalled")) return;
+  writeField(s, row, "deferred", countOf(s, readField(s, row, "deferred")) + countOf(s, stalled));
 }
 
 /** Returns the attempt limit of a job whose own limit is `max`. */

@@ -1,0 +1,15 @@
+--!df flags=allow-undeclared-keys
+-- EMQ.OWRITE. Generated from src/transition/. Keys, arguments and replies are in spec/.
+local S,T,s=redis.call s={
+function(a,b)local c if#a~=2 then c="ERR EMQ.OWRITE takes 2 keys"elseif#b<2 then c="ERR wrong number of arguments for 'EMQ.OWRITE' command"elseif s[2](b[2],1,2592000000)then local d=#b local e if d-2>2500 then e="entries"else local f=false local g=2 while g<d do if g+5>d or not s[2](b[g+4],1,9007199254740991)then e="entries"f=true break end g=g+5 end if not f then e=""end end if e~=""then c="ERR EMQ.OWRITE bad argument "..e else d=a[2]if string.find(d,"^emq:{[^{}%z]*}:$")==nil or a[1]~=d.."active"then c="ERR EMQ.OWRITE keys do not match the wire-4 layout"else c=""end end else c="ERR EMQ.OWRITE bad argument keep_ms"end if c~=""then return redis.error_reply(c)end a=a[2]local d={nil,nil,nil,nil}c=false for e=3,#b,5 do local f=a.."job:"..b[e]local g=S("HMGET",f,"attempts","state","owner","watch")local h=b[e+1]h=h~="0"and g[1]==h and g[2]=="active"if h then local i=g[3]h=not i or i==""or i==b[1]end if h then if not c then S("HDEL",f,"")end c=true g=g[4]~=false h=b[e+2]local i=b[e+4]local j=b[e+3]+0 if j==1 and S("HGET",f..":watch","generation")~=h then S("DEL",f..":output",f..":watch")end local k=S("RPUSH",f..":output",i)if k>j then S("LTRIM",f..":output",0,-2)d[#d+1]=j else local l=string.sub(i,1,1)if l=="b"or l=="r"then local m=(string.find(i," ",nil,true)or 0)-1 local n=(string.find(i,"\0",nil,true)or 0)-1 if m>=0 and n>m then local o=string.sub(i,m+2,n)if l=="b"then S("HSET",f..":watch","p:"..o,"1")else S("HDEL",f..":watch","p:"..o)end end end if k==1 then l=b[2]S("HSET",f..":watch","generation",h)S("HSET",f,"output",l)S("PEXPIRE",f..":output",31536000000)S("PEXPIRE",f..":watch",31536000000)if not S("HGET",f,"wait")then S("HSET",f,"wait","0")end end if g then S("PUBLISH",a.."watch:"..b[e],"o "..(k==j and b[e+3]or string.format("%.0f",k)).." "..h.." "..i)end d[#d+1]=k end else d[#d+1]=0 end end return d end,
+function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 then return false end if string.find(a,"^[1-9]%d*$")then if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end elseif#a<4 or not string.find(a,"^[1-9]%.?%d*e%+%d%d?$")or a%1e8~=0 then return false end a=a+0 return a>=b and a<=c end}
+local v=redis.REDIS_VERSION_NUM or 0
+if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
+for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end
+if math.type then
+local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
+local function score(v)return string.format("%.17g",v)end
+S=function(c,...)local r=redis.call(c,...)
+if c=="ZSCORE"or c=="ZINCRBY"or type(r)=="table"and string.sub(c,1,1)=="Z"then return map(r,score)end return r end
+return map(s[1](KEYS,ARGV),math.floor)end
+return s[1](KEYS,ARGV)

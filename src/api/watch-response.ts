@@ -1,0 +1,106 @@
+/** Serves `queue.watch` to a browser as server-sent events. */
+
+import { parseCursor } from "../features/output/watch-cursor.ts";
+import type { WatchEvent, WatchOptions } from "../features/output/watch-event.ts";
+import { CONTEXT, type QueueContext } from "../features/queue/queue-context.ts";
+import { bytesFrom } from "../protocol/bytes.ts";
+import { isEchoMQError } from "../protocol/errors.ts";
+import { nodePorts } from "../runtime/platform/node-ports.ts";
+
+/** A comment is sent after this long without an event, so that proxies keep the connection open. */
+const KEEP_ALIVE_MS = 15_000;
+
+/** How soon `EventSource` reconnects. */
+const RECONNECT_MS = 1000;
+
+const HEADERS = {
+  "content-type": "text/event-stream; charset=utf-8",
+  "cache-control": "no-store, no-transform",
+  "x-content-type-options": "nosniff",
+  // Keeps nginx from buffering the events.
+  "x-accel-buffering": "no",
+};
+
+/**
+ * Returns a response that streams the events of `queue.watch(id)` to an `EventSource`, each as a JSON message. It
+ * continues after the request's `Last-Event-ID`, and stops when the client leaves. A dead job's `error` is cut to its
+ * first line.
+ *
+ * It does no authorisation: check first that the caller may see the job.
+ *
+ * @returns status 200; 204 if the client has had the last event, so that it stops reconnecting; or 400 for a malformed
+ *   ID or `Last-Event-ID`.
+ * @throws EchoMQError `closed`.
+ */
+export function watchResponse(
+  queue: { watch(id: string, options?: WatchOptions): AsyncGenerator<WatchEvent, void, undefined> },
+  id: string,
+  request: Pick<Request, "headers" | "signal">,
+): Response {
+  const after = request.headers.get("last-event-id") || undefined;
+  const leaving = new AbortController();
+  let events: AsyncGenerator<WatchEvent, void, undefined>;
+  try {
+    events = queue.watch(id, { after, signal: leaving.signal });
+  } catch (error) {
+    if (!isEchoMQError(error) || !error.code.startsWith("invalid_")) throw error;
+    return new Response("Invalid job ID or Last-Event-ID", { status: 400 });
+  }
+  if (after !== undefined && parseCursor(after).isLast) return new Response(null, { status: 204 });
+  // A queue from another copy of the package has another key.
+  const context = (queue as { [CONTEXT]?: QueueContext })[CONTEXT];
+  const { clock, logger } = context === undefined ? nodePorts() : { ...context.engine.ports, logger: context.logger };
+  const encoder = new TextEncoder();
+  let timer: { cancel(): void } | undefined;
+  let isOpen = true;
+  const leave = (): void => {
+    leaving.abort();
+    timer?.cancel();
+    request.signal.removeEventListener("abort", leave);
+  };
+  const keepAlive = (stream: ReadableStreamDefaultController<Uint8Array>): void => {
+    const send = (): void => {
+      if (stream.desiredSize === 0) stream.enqueue(encoder.encode(":\n\n"));
+      keepAlive(stream);
+    };
+    timer = clock.after(KEEP_ALIVE_MS, send, { background: true });
+  };
+  const source = {
+    start(stream: ReadableStreamDefaultController<Uint8Array>): void {
+      stream.enqueue(encoder.encode(`retry: ${RECONNECT_MS}\n\n`));
+      if (request.signal.aborted) leave();
+      else request.signal.addEventListener("abort", leave);
+    },
+    async pull(stream: ReadableStreamDefaultController<Uint8Array>): Promise<void> {
+      if (timer === undefined) keepAlive(stream);
+      try {
+        const { value } = await events.next();
+        if (value !== undefined && isOpen) return stream.enqueue(encoder.encode(messageOf(value)));
+      } catch (error) {
+        // The client only sees the stream end, and reconnects.
+        if (!isEchoMQError(error, "closed")) logger.error("Could not stream the events of a job", { id, error });
+      }
+      leave();
+      if (isOpen) stream.close();
+    },
+    cancel(): void {
+      isOpen = false;
+      leave();
+    },
+  };
+  // Nothing is read ahead, so a slow client holds back the watch, and a body that is never read starts none.
+  return new Response(new ReadableStream(source, { highWaterMark: 0 }), { headers: HEADERS });
+}
+
+/** JSON escapes line breaks, so a job's text cannot start a field or an event of its own. */
+function messageOf(event: WatchEvent): string {
+  const sent = event.type === "dead" ? { ...event, error: event.error.split(/[\r\n]/, 1)[0] } : event;
+  return `id: ${event.cursor}\ndata: ${JSON.stringify(sent, jsonValue)}\n\n`;
+}
+
+/** Converts values that a codec can return and JSON lacks. `this` has a `Buffer` as it was before its `toJSON`. */
+function jsonValue(this: Record<string, unknown>, key: string, value: unknown): unknown {
+  const original = this[key];
+  if (original instanceof Uint8Array) return btoa(bytesFrom(original));
+  return typeof value === "bigint" ? String(value) : value;
+}

@@ -1,0 +1,18 @@
+/** `OOPEN` scenarios: where output continues. */
+
+import { same } from "../expectation.ts";
+import { write } from "../output-world.ts";
+import type { ScenarioDraft } from "../scenario.ts";
+
+export const oopenScenarios: readonly ScenarioDraft[] = [
+  {
+    name: "oopen_parts",
+    contract: "It returns the end of the output, and the parts that no reset has discarded.",
+    async run(t) {
+      const { id } = await t.active();
+      same(await t.act("OOPEN", [id, "1"]), 0, "a job without output");
+      await write(t, id, [1, "b1 p\0a"], [2, "b2 q\0b"], [3, "r2 p\0"]);
+      same(await t.act("OOPEN", [id, "1"]), ["g", 3, "r2 p\0", ["q"]], "the end");
+    },
+  },
+];

@@ -1,0 +1,32 @@
+/** `OWRITE` scenarios: order, fencing, repeats, and how long output stays. */
+
+import { same } from "../expectation.ts";
+import { outputOf, write } from "../output-world.ts";
+import type { ScenarioDraft } from "../scenario.ts";
+
+export const owriteScenarios: readonly ScenarioDraft[] = [
+  {
+    name: "owrite_idempotent",
+    contract: "A write that is sent again is stored once, and only the token that holds the job can write.",
+    async run(t) {
+      const { id } = await t.active();
+      same(await write(t, id, [1, "b1 p\0a"], [2, "o2 p\0b"]), [1, 2], "the lengths");
+      same(await write(t, id, [1, "b1 p\0a"], [2, "o2 p\0b"], [3, "o3 p\0c"]), [1, 2, 3], "the lengths of a repeat");
+      same(await t.act("OWRITE", ["w", "1000", id, "2", "g", "4", "o4 p\0d"]), [0], "another token");
+      same(await outputOf(t, id), ["b1 p\0a", "o2 p\0b", "o3 p\0c"], "the output");
+    },
+  },
+  {
+    name: "owrite_outlasts_job",
+    contract: "Output expires after its job has been deleted on completion, and `REMOVE` deletes it at once.",
+    async run(t) {
+      const { id } = await t.active();
+      await write(t, id, [1, "b1 p\0a"]);
+      await t.jobs.complete(t.queue, id, 1);
+      const lifeMs = Number(await t.command("PTTL", `${t.row(id)}:output`));
+      same([await t.field(id, "state"), lifeMs > 0 && lifeMs <= 600_000], [null, true], "the job and the expiry");
+      await t.jobs.removeJob(t.queue, id);
+      same(await t.command("EXISTS", `${t.row(id)}:output`, `${t.row(id)}:watch`), 0, "keys after the removal");
+    },
+  },
+];

@@ -1,0 +1,88 @@
+/**
+ * Implements `context.output`: finds the part that a chunk belongs to, and keeps a replay silent.
+ */
+
+import { EchoMQError } from "../../protocol/errors.ts";
+import { counterOf, type Journal } from "../steps/journal.ts";
+import { RunningStep } from "../steps/running-step.ts";
+import type { StepRun } from "../steps/step-run.ts";
+import { handlerPart, stepPart } from "./output-entry.ts";
+import type { FinishedWork, OutputHost } from "./output-host.ts";
+
+/** What {@link HandlerOutput} needs from a handler's context. */
+export interface OutputAccess {
+  readonly host: OutputHost;
+  readonly isFirstRun: boolean;
+  /** Returns the attempt's steps. In a later run, they must have started if the job can have any. */
+  readonly run: () => StepRun | undefined;
+}
+
+/** The output of one attempt, in the thread of its handler. */
+export class HandlerOutput {
+  readonly #access: OutputAccess;
+  /** The parts that have been written to in this run. */
+  readonly #begun = new Set<string>();
+  /** Set until the journal has been read, because only that tells which code has run before. */
+  #resuming: Promise<unknown> | undefined;
+
+  constructor(access: OutputAccess) {
+    this.#access = access;
+    if (access.isFirstRun) return;
+    const run = access.run();
+    const resume = (journal: Journal | undefined): void => {
+      this.#resuming = undefined;
+      // The writes that follow report a failure.
+      access.host.resume(finishedWork(journal)).catch(() => {});
+    };
+    if (run === undefined || run.journal !== undefined) resume(run?.journal);
+    else this.#resuming = run.opening.then(() => run.journal !== undefined && resume(run.journal));
+  }
+
+  /** Resolves once the chunk is stored, or at once in a replay. */
+  write(data: unknown): Promise<void> {
+    if (this.#resuming === undefined) return this.#write(data);
+    return this.#resuming.then(() => {
+      if (this.#resuming === undefined) return this.#write(data);
+      throw new EchoMQError("lease_lost", "The job's steps could not be read, so no output was written");
+    });
+  }
+
+  /** Discards what a step has written before this attempt, even if this one writes nothing. */
+  noteAttempt(journalName: string): void {
+    const part = stepPart(journalName);
+    if (this.#begun.has(part)) this.#begin(part);
+  }
+
+  #write(data: unknown): Promise<void> {
+    const run = this.#access.run();
+    const failed = run && RunningStep.failedCaller(run);
+    if (failed !== undefined) {
+      const message = `This attempt of step ${JSON.stringify(failed.name)} has failed, so no output was written`;
+      return Promise.reject(failed.stopReason ?? new EchoMQError("invalid_step", message));
+    }
+    if (run?.isReplaying === true) return Promise.resolve();
+    const step = run && RunningStep.enclosing(run);
+    const part = step === undefined ? handlerPart(run?.lastOrder ?? 0) : stepPart(step.journalName);
+    if (!this.#begun.has(part)) this.#begin(part);
+    const writing = this.#access.host.write(part, data);
+    return run === undefined || step !== undefined ? writing : run.report(writing);
+  }
+
+  #begin(part: string): void {
+    this.#begun.add(part);
+    this.#access.host.discard(part).catch(() => {});
+  }
+}
+
+/** The handler's code after the last outcome runs again, unless it had gone on to wait for a step. */
+function finishedWork(journal: Journal | undefined): FinishedWork {
+  const parts: string[] = [];
+  let [lastOrder, wasWaiting] = [0, false];
+  for (const [name, { kind, order }] of journal?.entries ?? []) {
+    if (order !== undefined) parts.push(stepPart(name));
+    lastOrder = Math.max(lastOrder, order ?? 0);
+    wasWaiting ||= order === undefined && kind !== "undo";
+  }
+  for (let order = 0; order < lastOrder + Number(wasWaiting); order++) parts.push(handlerPart(order));
+  return { parts, isStartingOver: journal?.entries.size === 0 && counterOf(journal, "epoch") > 0 };
+}

@@ -1,0 +1,32 @@
+/** The public types of `queue.watch`. */
+
+import type { StepKind, StepState } from "../steps/journal.ts";
+import type { TailSignal } from "../stream/stream-tail.ts";
+
+/** Options of `watch`. */
+export interface WatchOptions {
+  /** The `cursor` of the last event that you have handled. The output continues after it. Default: from its start. */
+  readonly after?: string | undefined;
+  /** Ends the watch, without an error. */
+  readonly signal?: TailSignal | undefined;
+}
+
+/** A job's state, as its watchers see it. */
+export type WatchedState = "pending" | "active" | "scheduled" | "awaiting_children" | "completed" | "dead";
+
+/** A {@link WatchEvent} without its cursor. */
+export type JobChange<Chunk = unknown> =
+  | { readonly type: "state"; readonly state: WatchedState }
+  | { readonly type: "step"; readonly name: string; readonly kind: StepKind; readonly state: StepState }
+  | { readonly type: "progress"; readonly progress: unknown }
+  | { readonly type: "output"; readonly data: Chunk; readonly step: string | undefined; readonly part: string }
+  | { readonly type: "reset"; readonly step: string | undefined; readonly part: string | undefined }
+  | { readonly type: "completed"; readonly result: unknown }
+  | { readonly type: "dead"; readonly error: string }
+  | { readonly type: "gone" };
+
+/**
+ * What `watch` yields. An `output` event has one chunk, and the `step` that wrote it, if any. On `reset`, discard the
+ * chunks with the same `part`, or all of them if it is `undefined`. `completed`, `dead` and `gone` end the watch.
+ */
+export type WatchEvent<Chunk = unknown> = JobChange<Chunk> & { readonly cursor: string };

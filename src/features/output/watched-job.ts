@@ -1,0 +1,168 @@
+/**
+ * What one watcher knows of its job. It turns reads and messages into events, and skips what it has already seen.
+ */
+
+import type { Reply } from "../../core/engine/engine.ts";
+import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import { type Outcome, outcomeOf } from "../command/result-outcome.ts";
+import { decodePayload } from "../payload/json-codec.ts";
+import { parseEntry, publicName } from "../steps/journal.ts";
+import { parseOutputEntry, stepOfPart } from "./output-entry.ts";
+import { formatCursor, type Position } from "./watch-cursor.ts";
+import type { JobChange, WatchEvent, WatchedState } from "./watch-event.ts";
+
+/** Entries per read. */
+const PAGE_ENTRIES = 200;
+
+/** Chunks and results in its events are still encoded. */
+export class WatchedJob {
+  /** Whether a read must come before any further message. */
+  isBehind = true;
+  hasEnded = false;
+  #events: WatchEvent[] = [];
+  #position: Position;
+  #state: WatchedState | undefined;
+  /** The number of the latest notice; -1 before the first read. */
+  #notices = -1;
+  #progress: Bytes | undefined;
+  /** The last reported version of each step. */
+  readonly #steps = new Map<string, string>();
+
+  constructor(position: Position) {
+    this.#position = position;
+  }
+
+  /** The arguments of the next `OWATCH`, after the ID. */
+  get readArguments(): Bytes[] {
+    const { generation, length } = this.#position;
+    return [generation, String(length), String(PAGE_ENTRIES), ...(this.#notices < 0 ? [] : [String(this.#notices)])];
+  }
+
+  /** Applies the reply of `OWATCH`. The first reports the job's state before its output, and later ones after it. */
+  applyRead(reply: Reply): WatchEvent[] {
+    const [state, , notices, progress, steps = [], generation, from, length, page = []] = listOf(reply);
+    const outcome = outcomeOf(reply);
+    const entries = listOf(page);
+    const isFirst = this.#notices < 0;
+    const applyState = (): void => {
+      this.#setSteps(listOf(steps).flatMap((step) => bytesReply(step).split("\0")));
+      if (typeof progress === "string") this.#setProgress(progress);
+      if (outcome === undefined) this.#setState(state as WatchedState);
+      this.#notices = numberReply(notices);
+    };
+    if (isFirst) {
+      if (outcome?.kind !== "absent")
+        this.#setState(outcome === undefined ? (state as WatchedState) : stateOf(outcome));
+      applyState();
+    } else if (state === "active") this.#setState(state);
+    if (entries.length > 0) this.#moveTo({ generation: bytesReply(generation), length: numberReply(from) });
+    for (const entry of entries) this.#addEntry(bytesReply(entry));
+    this.isBehind = numberReply(from) + entries.length < numberReply(length);
+    if (!this.isBehind && !isFirst) applyState();
+    if (!this.isBehind && outcome !== undefined) this.#end(outcome);
+    return this.#events.splice(0);
+  }
+
+  /** Applies a message of the job's channel. Any client can publish, so one of another form only causes a read. */
+  applyMessage(message: Bytes): WatchEvent[] {
+    const bodyAt = message.indexOf(" ", 2) + 1;
+    const [letter, number, body] = [message.charAt(0), Number(message.slice(2, bodyAt)), message.slice(bodyAt)];
+    if (letter === "o") this.#applyEntry(number, body);
+    else if (letter === "s" && !UNFINISHED.has(body)) this.isBehind = true;
+    else if (number === this.#notices + 1) this.#applyNotice(letter, body);
+    else this.isBehind = !(number <= this.#notices);
+    return this.#events.splice(0);
+  }
+
+  #applyEntry(length: number, body: Bytes): void {
+    const space = body.indexOf(" ");
+    const generation = body.slice(0, space);
+    const known = this.#position;
+    const isKnown = generation === known.generation;
+    if (isKnown && length <= known.length) return;
+    if ((isKnown || known.generation === "") && length === known.length + 1) {
+      this.#setState("active");
+      if (!isKnown) this.#moveTo({ generation, length: 0 });
+      this.#addEntry(body.slice(space + 1));
+    } else this.isBehind = true;
+  }
+
+  /** Claims are not published, but every notice other than `u` comes from a worker that holds the job. */
+  #applyNotice(letter: string, body: Bytes): void {
+    this.#notices += 1;
+    if (letter !== "u") this.#setState("active");
+    if (letter === "s") this.#setState(body as WatchedState);
+    else if (letter === "t") this.#setSteps(body.split("\0"));
+    else this.#setProgress(body);
+  }
+
+  /** Discards all output if the next entry does not follow the last one. */
+  #moveTo(position: Position): void {
+    const known = this.#position;
+    this.#position = position;
+    if (known.length > 0 && position.length === 0) this.#emit({ type: "reset", step: undefined, part: undefined });
+  }
+
+  #addEntry(stored: Bytes): void {
+    const { kind, part, chunk } = parseOutputEntry(stored);
+    this.#position = { generation: this.#position.generation, length: this.#position.length + 1 };
+    if (kind === "r") this.#emit({ type: "reset", step: stepOfPart(part), part });
+    else if (kind === "b" || kind === "o") this.#emit({ type: "output", data: chunk, step: stepOfPart(part), part });
+  }
+
+  #setState(state: WatchedState): void {
+    if (state !== this.#state) this.#emit({ type: "state", state });
+    this.#state = state;
+  }
+
+  #setProgress(stored: Bytes): void {
+    if (stored !== this.#progress) this.#emit({ type: "progress", progress: progressOf(stored) });
+    this.#progress = stored;
+  }
+
+  /** `pairs` alternates journal fields and step headers. */
+  #setSteps(pairs: readonly Bytes[]): void {
+    const steps = [];
+    for (let at = 0; at + 1 < pairs.length; at += 2) {
+      const name = textOf(bytesReply(pairs[at]).slice(2));
+      steps.push({ name, entry: parseEntry(name, bytesReply(pairs[at + 1])) });
+    }
+    steps.sort(({ entry: a }, { entry: b }) => a.after - b.after || a.index - b.index);
+    for (const { name, entry } of steps) {
+      const state = entry.lost === true ? "cancelled" : entry.state;
+      const version = `${state} ${entry.epoch} ${entry.failed} ${entry.finishedAt}`;
+      if (this.#steps.get(name) !== version)
+        this.#emit({ type: "step", name: publicName(name), kind: entry.kind, state });
+      this.#steps.set(name, version);
+    }
+  }
+
+  #end(outcome: Outcome): void {
+    const { kind } = outcome;
+    if (kind !== "absent" && stateOf(outcome) === "completed" && this.#state !== "completed") this.#setState("active");
+    this.hasEnded = true;
+    if (kind === "absent") this.#emit({ type: "gone" });
+    else if (kind === "dead") this.#emit({ type: "dead", error: textOf(outcome.error) });
+    else this.#emit({ type: "completed", result: kind === "completed" ? outcome.result : undefined });
+  }
+
+  #emit(change: JobChange): void {
+    this.#events.push({ cursor: formatCursor(this.#position, this.hasEnded), ...change });
+  }
+}
+
+const UNFINISHED: ReadonlySet<string> = new Set(["pending", "scheduled", "awaiting_children"]);
+
+function stateOf({ kind }: Outcome): WatchedState {
+  return kind === "dead" ? "dead" : "completed";
+}
+
+/** Other clients may store progress that is not JSON. */
+function progressOf(stored: Bytes): unknown {
+  try {
+    return decodePayload(stored);
+  } catch {
+    return textOf(stored);
+  }
+}

@@ -1,0 +1,233 @@
+/**
+ * The worker's side of an attempt's output: the codec, the limits, and fenced writes in the order of their calls.
+ *
+ * One write is in flight at a time, and takes everything that has queued up behind the previous one.
+ */
+
+import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { causeText } from "../../../protocol/cause-text.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { CALL_BYTES_MAX, CALL_ENTRIES_MAX, type OutputCommands } from "../../output/output-commands.ts";
+import {
+  CHUNK_BYTES_MAX,
+  type EntryKind,
+  formatEntry,
+  OUTPUT_BYTES_MAX,
+  OUTPUT_CHUNKS_MAX,
+  stepOfPart,
+} from "../../output/output-entry.ts";
+import type { FinishedWork } from "../../output/output-host.ts";
+import type { PayloadCodec } from "../../payload/payload-codec.ts";
+import type { Attempt, PendingOutput } from "../attempt.ts";
+import { leaseLost } from "./child-reader.ts";
+import type { HandlerCalls } from "./handler-calls.ts";
+
+/** Dependencies of {@link AttemptOutput}. */
+interface OutputSource {
+  readonly commands: OutputCommands;
+  readonly calls: HandlerCalls;
+  readonly codec: PayloadCodec;
+  readonly log: ThrottledLog;
+  readonly random: () => number;
+}
+
+/** A call of the handler that has not taken effect yet. */
+interface Request {
+  /** Adds its entries. Nothing else is prepared until a returned promise has settled. */
+  readonly prepare: () => void | Promise<void>;
+  readonly resolve: () => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** The output of one attempt. */
+export class AttemptOutput implements PendingOutput {
+  readonly #source: OutputSource;
+  readonly #attempt: Attempt;
+  #requests: Request[] = [];
+  /** The size of the chunks among the requests, where it is known. */
+  #queuedBytes = 0;
+  #latest: Promise<void> | undefined;
+  #isWorking = false;
+  #hasDeferredEnd = false;
+  /** The prepared entries that are not stored yet. The fields below count them, except for the length. */
+  #entries: Bytes[] = [];
+  #generation: Bytes;
+  #length = 0;
+  #totalBytes = 0;
+  #parts = new Set<string>();
+  /** After a failed write, the stored output is unknown, so the run can write no more. */
+  #failure: { readonly error: unknown } | undefined;
+
+  constructor(source: OutputSource, attempt: Attempt) {
+    this.#source = source;
+    this.#attempt = attempt;
+    this.#generation = this.#newGeneration();
+  }
+
+  get pending(): Promise<void> | undefined {
+    return this.#isWorking ? this.#latest : undefined;
+  }
+
+  deferEnd(end: () => void): boolean {
+    const pending = this.#hasDeferredEnd ? undefined : this.pending;
+    this.#hasDeferredEnd = true;
+    void pending?.then(end);
+    return pending !== undefined;
+  }
+
+  resume(finished: FinishedWork): Promise<void> {
+    return this.#request(() =>
+      this.#open(finished).catch((error: unknown) => {
+        this.#failure = { error };
+      }),
+    );
+  }
+
+  discard(part: string): Promise<void> {
+    return this.#request(() => this.#reset(part));
+  }
+
+  async write(part: string, data: unknown): Promise<void> {
+    let storing: Promise<void>;
+    try {
+      // At once, because the handler may change the value afterwards.
+      storing = this.#queue(part, this.#source.codec.encodeResult(data, CHUNK_BYTES_MAX));
+    } catch (error) {
+      this.#warn(error);
+      throw error;
+    }
+    await storing;
+  }
+
+  #queue(part: string, chunk: Bytes | Promise<Bytes>): Promise<void> {
+    if (typeof chunk !== "string") {
+      chunk.catch(() => {});
+      assertRoom(this.#requests.length, 0);
+      return this.#request(() => chunk.then((bytes) => this.#addChunk(part, bytes)));
+    }
+    assertRoom(this.#requests.length, this.#queuedBytes + chunk.length);
+    this.#queuedBytes += chunk.length;
+    return this.#request(() => {
+      this.#queuedBytes -= chunk.length;
+      this.#addChunk(part, chunk);
+    });
+  }
+
+  #request(prepare: Request["prepare"]): Promise<void> {
+    const done = new Promise<void>((resolve, reject) => this.#requests.push({ prepare, resolve, reject }));
+    this.#latest = done.catch((error: unknown) => this.#warn(error));
+    if (!this.#isWorking) void this.#work();
+    return done;
+  }
+
+  async #work(): Promise<void> {
+    this.#isWorking = true;
+    while (this.#requests.length > 0) {
+      const prepared: Request[] = [];
+      for (const request of this.#requests.splice(0)) {
+        try {
+          const preparing = request.prepare();
+          if (preparing !== undefined) await preparing;
+          prepared.push(request);
+        } catch (error) {
+          prepared.push({ ...request, resolve: () => request.reject(error) });
+        }
+      }
+      await this.#store();
+      for (const { resolve, reject } of prepared) {
+        if (this.#failure === undefined) resolve();
+        else reject(this.#failure.error);
+      }
+    }
+    this.#isWorking = false;
+  }
+
+  async #store(): Promise<void> {
+    const all = this.#entries;
+    this.#entries = [];
+    try {
+      for (let from = 0; from < all.length && this.#failure === undefined; ) {
+        const entries = firstCall(all, from);
+        const end = { generation: this.#generation, length: this.#length };
+        this.#length = await this.#call(() => this.#source.commands.append(this.#attempt.claimed, end, entries));
+        from += entries.length;
+      }
+    } catch (error) {
+      this.#failure = { error };
+    }
+  }
+
+  async #open(finished: FinishedWork): Promise<void> {
+    const end = await this.#call(() => this.#source.commands.open(this.#attempt.claimed));
+    if (end === undefined) return;
+    const kept = new Set(finished.parts);
+    // Emptying the output frees its room. Steps get resets of their own, because watchers tell them apart.
+    const isEmptied = finished.isStartingOver || end.parts.every((part) => !kept.has(part) && !stepOfPart(part));
+    if (isEmptied && end.parts.length > 0) return this.#add("c", "", "");
+    this.#generation = end.generation;
+    this.#length = end.length;
+    this.#totalBytes = end.totalBytes;
+    this.#parts = new Set(end.parts);
+    for (const part of [...end.parts].sort()) if (!kept.has(part)) this.#reset(part);
+  }
+
+  #reset(part: string): void {
+    if (this.#parts.delete(part)) this.#add("r", part, "");
+  }
+
+  #addChunk(part: string, chunk: Bytes): void {
+    assertRoom(this.#length + this.#entries.length, this.#totalBytes + chunk.length);
+    this.#add(this.#parts.has(part) ? "o" : "b", part, chunk);
+    this.#parts.add(part);
+  }
+
+  #add(kind: EntryKind, part: string, chunk: Bytes): void {
+    this.#totalBytes += chunk.length;
+    this.#entries.push(formatEntry({ kind, totalBytes: this.#totalBytes, part, chunk }));
+  }
+
+  #call<Reply>(send: () => Promise<Reply | "lost">): Promise<Reply> {
+    const attempt = this.#attempt;
+    if (attempt.phase !== "running") return Promise.reject(leaseLost());
+    return this.#source.calls.retrying(attempt, async () => {
+      const reply = await send();
+      if (reply === "lost") throw leaseLost();
+      return reply;
+    });
+  }
+
+  /** A handler need not await its output, so a failure must not go unnoticed. */
+  #warn(error: unknown): void {
+    if (isEchoMQError(error, "lease_lost")) return;
+    this.#source.log.warn("output", `could not store output of job ${this.#attempt.id}: ${causeText(error)}`, {
+      error,
+    });
+  }
+
+  #newGeneration(): Bytes {
+    return Math.floor(this.#source.random() * 36 ** 8).toString(36);
+  }
+}
+
+/** The entries from `from` on that fit in one call. */
+function firstCall(entries: readonly Bytes[], from: number): Bytes[] {
+  const some: Bytes[] = [];
+  let bytes = 0;
+  for (const entry of entries.slice(from, from + CALL_ENTRIES_MAX)) {
+    if (bytes >= CALL_BYTES_MAX) break;
+    some.push(entry);
+    bytes += entry.length;
+  }
+  return some;
+}
+
+/** Throws `full` unless there is room for one more chunk, with which the output has `bytes`. */
+function assertRoom(chunks: number, bytes: number): void {
+  if (chunks < OUTPUT_CHUNKS_MAX && bytes <= OUTPUT_BYTES_MAX) return;
+  throw new EchoMQError(
+    "full",
+    `A job's output is limited to ${OUTPUT_CHUNKS_MAX} chunks and ${OUTPUT_BYTES_MAX} bytes. Write less, or call step.restart`,
+    { details: { chunks: OUTPUT_CHUNKS_MAX, bytes: OUTPUT_BYTES_MAX } },
+  );
+}

@@ -1,0 +1,31 @@
+/**
+ * `OOPEN`: tells a job's next run where its output continues, and ends the expiry that an earlier death has started.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { checkOopen } from "../check/job/oopen.generated.ts";
+import type { Server, TransitionReply } from "../server.ts";
+import { isCurrent } from "../store/holder.ts";
+import { readFields } from "../store/job.ts";
+import { countEntries, holdOutput, readGeneration, readLastEntry, readParts } from "../store/output.ts";
+
+/** Positions in the job's fields. */
+const ATTEMPTS = 0;
+const STATE = 1;
+const OUTPUT = 2;
+
+/** Keys: row, base. Arguments: id, token. Returns the generation, length, last entry and parts, or 0 without output. */
+export function oopen(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const rejection = checkOopen(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
+  const row = keys[0];
+  const fields = readFields(s, row, ["attempts", "state", "output"]);
+  if (!isCurrent(fields[ATTEMPTS], args[1])) return s.error("EMQSTALE output token mismatch");
+  if (fields[STATE] !== "active") return s.error("EMQSTATE job is not active");
+  if (fields[OUTPUT] === false) return 0;
+  const generation = readGeneration(s, row);
+  const last = readLastEntry(s, row);
+  if (generation === false || last === false) return 0;
+  holdOutput(s, row);
+  return [generation, countEntries(s, row), last, readParts(s, row)];
+}

@@ -1,0 +1,82 @@
+/**
+ * `OWRITE`: appends entries to the output of active jobs, and publishes them to watchers.
+ *
+ * A full server frees memory only when jobs finish, so it deletes before writing and works at `maxmemory`.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { checkOwrite } from "../check/job/owrite.generated.ts";
+import { WRITE_ENTRY, WRITE_GENERATION, WRITE_LENGTH, WRITE_TOKEN, WRITE_WIDTH } from "../logic/output/entry-syntax.ts";
+import type { Server, TransitionReply } from "../server.ts";
+import { hasOtherOwner, isCurrent } from "../store/holder.ts";
+import { allowJobWrites, readField, readFields } from "../store/job.ts";
+import { jobKey } from "../store/keys.ts";
+import { appendEntry, beginOutput, deleteOutput, dropLastEntry, markPart, readGeneration } from "../store/output.ts";
+import { markObserved, publishEntry } from "../store/watchers.ts";
+
+/** Positions in the job's fields. */
+const ATTEMPTS = 0;
+const STATE = 1;
+const OWNER = 2;
+const WATCH = 3;
+
+/** Positions in the arguments. */
+const WORKER = 0;
+const KEEP_MS = 1;
+const WRITES_AT = 2;
+
+/** Records the part of an entry that is its first chunk, or its reset. @cold */
+function notePart(s: Server, row: Bytes, entry: Bytes, kind: Bytes): void {
+  const space = entry.indexOf(" ");
+  const cut = entry.indexOf("\0");
+  if (space >= 0 && cut > space) markPart(s, row, s.between(entry, space + 1, cut), kind === "b");
+}
+
+/** Applies the write at position `at`, and returns the length of the output after it. */
+function append(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number, isWatched: boolean): number {
+  const generation = args[at + WRITE_GENERATION];
+  const entry = args[at + WRITE_ENTRY];
+  const expected = s.num(args[at + WRITE_LENGTH]);
+  if (expected === 1 && readGeneration(s, row) !== generation) deleteOutput(s, row);
+  // Appending first saves a read. Only a write that is sent again after a lost reply has to be reverted.
+  const length = appendEntry(s, row, entry);
+  if (length > expected) {
+    dropLastEntry(s, row);
+    return expected;
+  }
+  const kind = s.char(entry, 0);
+  if (kind === "b" || kind === "r") notePart(s, row, entry, kind);
+  if (length === 1) {
+    beginOutput(s, row, generation, args[KEEP_MS]);
+    markObserved(s, row, readField(s, row, "wait"));
+  }
+  if (isWatched) {
+    publishEntry(s, base, args[at], generation, length === expected ? args[at + WRITE_LENGTH] : s.text(length), entry);
+  }
+  return length;
+}
+
+/**
+ * Keys: active, base. Arguments: worker, keep_ms, writes. Returns the output's length after each write, or 0 if the
+ * token does not hold the job.
+ */
+export function owrite(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const rejection = checkOwrite(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
+  const base = keys[1];
+  const lengths: TransitionReply[] = [];
+  const stop = args.length;
+  let mayGrow = false;
+  for (let at = WRITES_AT; at < stop; at += WRITE_WIDTH) {
+    const row = jobKey(base, args[at]);
+    const fields = readFields(s, row, ["attempts", "state", "owner", "watch"]);
+    const isActive = isCurrent(fields[ATTEMPTS], args[at + WRITE_TOKEN]) && fields[STATE] === "active";
+    if (isActive && !hasOtherOwner(fields[OWNER], args[WORKER])) {
+      if (!mayGrow) allowJobWrites(s, row);
+      mayGrow = true;
+      const length = append(s, base, row, args, at, fields[WATCH] !== false);
+      lengths[lengths.length] = length;
+    } else lengths[lengths.length] = 0;
+  }
+  return lengths;
+}

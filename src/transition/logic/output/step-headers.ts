@@ -1,0 +1,24 @@
+/** Lists steps for watchers, without their results. */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+
+/**
+ * Returns each step among a journal's fields and values from `from` to `stop`, as its field, NUL and its header.
+ *
+ * @cold
+ */
+export function stepHeaders(s: Server, pairs: Bytes[], from: number, stop: number): Bytes[] {
+  const headers: Bytes[] = [];
+  for (let at = from; at < stop; at += 2) {
+    const field = pairs[at];
+    const value = pairs[at + 1];
+    const prefix = field.slice(0, 2);
+    if ((prefix === "s:" || prefix === "i:") && value !== "") {
+      const cut = value.indexOf("\n");
+      const header = cut < 0 ? value : s.between(value, 0, cut);
+      headers[headers.length] = `${field}\0${header}`;
+    }
+  }
+  return headers;
+}

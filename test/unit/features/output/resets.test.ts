@@ -1,0 +1,124 @@
+/** Which output a rerun discards. A live watcher and a late one must end up with the same chunks. */
+
+import { expect, it } from "vitest";
+import type { Handler } from "../../../../src/index.ts";
+import { stepWorld } from "../steps/step-world.ts";
+import { collect, lines, shown } from "./watcher.ts";
+
+/** Runs a job to its end, and returns the output and resets that a live watcher has received. */
+async function watched(handler: Handler, expected: readonly unknown[]): Promise<string[]> {
+  const { world, queue } = stepWorld(handler);
+  const { id } = await queue.add("flow", {}, { delay: "1s" });
+  const { done } = collect(queue.watch(id));
+  await world.drain({ scheduled: true });
+  const live = await done;
+  expect([shown(live), shown(await collect(queue.watch(id)).done)]).toEqual([expected, expected]);
+  return lines(live, "output", "reset");
+}
+
+function failOnFirst(attempt: number): void {
+  if (attempt === 1) throw new Error("again");
+}
+
+it("a new attempt discards the output of the one before", async () => {
+  const handler: Handler = async (job, { output }) => {
+    await output(`try ${job.attempt}`);
+    failOnFirst(job.attempt);
+  };
+  expect(await watched(handler, ["try 2"])).toEqual(["try 1", "reset all", "try 2"]);
+});
+
+it("so does one that writes nothing", async () => {
+  const handler: Handler = async (job, { output }) => {
+    if (job.attempt === 1) await output("partial");
+    failOnFirst(job.attempt);
+  };
+  expect(await watched(handler, [])).toEqual(["partial", "reset all"]);
+});
+
+it.each([0, "1m"] as const)("a step that runs again after %s discards only its own output", async (backoff) => {
+  const handler: Handler = async (_, { step, output }) => {
+    await output("start");
+    await step.run("one", () => output("1"));
+    await output("between");
+    const two = async ({ attempt }: { attempt: number }) => {
+      await output(`2.${attempt}`);
+      failOnFirst(attempt);
+    };
+    await step.run("two", two, { backoff });
+  };
+  const all = await watched(handler, ["start", "1", "between", "2.2"]);
+  expect(all).toEqual(["start", "1", "between", "2.1", "reset two", "2.2"]);
+});
+
+it("a replay adds nothing, even if the handler takes step late", async () => {
+  const handler: Handler = async (_, context) => {
+    for (const part of ["a", "b"]) {
+      await context.output(part);
+      await context.step.sleep(part, "1m");
+    }
+  };
+  expect(await watched(handler, ["a", "b"])).toEqual(["a", "b"]);
+});
+
+it("code after the last step discards what it wrote in an earlier attempt", async () => {
+  const handler: Handler = async (job, { step, output }) => {
+    await output("start");
+    await step.run("one", () => void output("1"));
+    await output(`tail ${job.attempt}`);
+    failOnFirst(job.attempt);
+  };
+  expect(await watched(handler, ["start", "1", "tail 2"])).toEqual(["start", "1", "tail 1", "reset handler", "tail 2"]);
+});
+
+it("an undo does not discard the output of its step", async () => {
+  const handler: Handler = async (_, { step, output }) => {
+    await step.run("book", () => output("booked"), { undo: () => output("undone") });
+    await step.run("pay", () => Promise.reject(new Error("no")), { attempts: 1 });
+  };
+  expect(await watched(handler, ["booked", "undone"])).toEqual(["booked", "undone"]);
+});
+
+it("restart empties the output", async () => {
+  const handler: Handler = async (job, { step, output }) => {
+    const { round = 1 } = job.data as { round?: number };
+    await step.run("say", () => output(round));
+    if (round === 1) await step.restart({ round: 2 });
+  };
+  expect(await watched(handler, [2])).toEqual(["1", "reset all", "2"]);
+});
+
+it("an attempt that has timed out cannot write into the next one", async () => {
+  let resume!: () => void;
+  const { world, queue } = stepWorld(async (_, { step, output }) => {
+    const work = async ({ attempt }: { attempt: number }) => {
+      if (attempt === 1) await new Promise<void>((resolve) => (resume = resolve));
+      else resume();
+      await output(attempt);
+    };
+    await step.run("slow", work, { timeout: "1s", backoff: 0 });
+  });
+  const { id } = await queue.add("flow", {});
+  await world.clock.advance("10s");
+  expect(shown(await collect(queue.watch(id)).done)).toEqual([2]);
+});
+
+it("a manual retry keeps the output of finished steps, also past its expiry", async () => {
+  let isFixed = false;
+  const { world, queue, started, finished } = stepWorld(async (_, { step, output }) => {
+    await step.run("one", () => output("1"));
+    const two = async () => {
+      await output(isFixed ? "good" : "bad");
+      if (!isFixed) throw new Error("no");
+    };
+    await step.run("two", two, { attempts: 1 });
+    await step.sleep("rest", "1h");
+  });
+  const job = await started();
+  await finished(job, "dead");
+  expect(shown(await collect(queue.watch(job.id)).done)).toEqual(["1", "bad"]);
+  isFixed = true;
+  await queue.retry(job.id);
+  await world.drain({ scheduled: true });
+  expect(shown(await collect(queue.watch(job.id)).done)).toEqual(["1", "good"]);
+});
