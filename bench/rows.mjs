@@ -21,6 +21,8 @@ const ENGINES = ["embedded", "serve"];
 const OTHERS = [...ENGINES, "bee-queue"];
 const ON_DISK = ["file", "file-always", "aof", "aof-always", "plainjob", "plainjob-full"];
 
+const BACKLOG = { isBacklog: true, jobs: 3000 };
+
 const JOBS = { unit: "jobs/s", isMoreBetter: true };
 const MICROS = { unit: "µs", isMoreBetter: false };
 const TIME = { unit: "ms", isMoreBetter: false };
@@ -48,19 +50,23 @@ const TIME = { unit: "ms", isMoreBetter: false };
 /** @type {readonly Row[]} */
 export const ROWS = [
   ...[
-    { name: "single", title: "single adds" },
-    { name: "single-kept", title: "single adds, results kept, listener", isKept: true },
-    { name: "backlog-kept", title: "backlog, results kept, listener", isKept: true, isBacklog: true, jobs: 2000 },
+    ...[
+      { name: "single", title: "single adds" },
+      { name: "single-kept", title: "single adds, results kept, listener", isKept: true },
+      { name: "backlog", title: "backlog", ...BACKLOG },
+      { name: "backlog-kept", title: "backlog, results kept, listener", ...BACKLOG, isKept: true },
+      { name: "backlog-limited", title: "backlog, rate limit not reached", ...BACKLOG, isLimited: true },
+    ].map((row) => ({ ...row, work: "deployed" })),
     { name: "workers-40", title: "single adds, 40 workers", workers: 40 },
     { name: "queues-10", title: "single adds, 40 workers on 10 queues", workers: 40, queues: 10 },
     { name: "lanes-100", title: "backlog in 100 ordered lanes", lanes: 100, isBacklog: true, jobs: 2000 },
     { name: "lanes-1000", title: "backlog in 1,000 ordered lanes", lanes: 1000, isBacklog: true, jobs: 2000 },
-  ].map(({ name, title, ...counts }) => ({
+  ].map(({ name, title, work = "ordinary", ...counts }) => ({
     name: `ordinary-${name}`,
     title: `ordinary: ${title}`,
-    work: "ordinary",
+    work,
     columns: ["lua", "native", "lanes" in counts ? "groupmq" : "bullmq"],
-    extraColumns: "isKept" in counts || "lanes" in counts ? [] : ["bee-queue"],
+    extraColumns: "isKept" in counts || "isBacklog" in counts ? [] : ["bee-queue"],
     isDefault: true,
     ...MICROS,
     full: { jobs: 600, ...counts },

@@ -58,8 +58,10 @@ export async function open(url) {
 async function openTraffic(name, settings) {
   const queue = await new BeeQueue(name, { ...settings, isWorker: false }).ready();
   const open = [queue];
+  const jobOf = (data) => queue.createJob(data).retries(2).backoff("exponential", 1000);
   return {
-    add: (data) => queue.createJob(data).retries(2).backoff("exponential", 1000).save(),
+    add: (data) => jobOf(data).save(),
+    addMany: (list) => queue.saveAll(list.map(jobOf)),
     work: async (handler, concurrency, onCompleted) => {
       const worker = new BeeQueue(name, { ...settings, activateDelayedJobs: true }).on("succeeded", onCompleted);
       open.push(worker);

@@ -2,16 +2,21 @@
 
 import { JOB_NAME } from "../rows.mjs";
 
+/** A limit that is never reached. */
+const RATE = { max: 1_000_000, duration: 1000 };
+
 /** Returns the `traffic` call of a driver. */
 export function trafficOf({ Queue, QueueEvents, Worker }, connection) {
-  return async (name, { isKept, lanes }) => {
+  return async (name, { isKept, isLimited, lanes }) => {
     const backoff = { type: "exponential", delay: 1000 };
     const defaultJobOptions = { attempts: 3, backoff, removeOnComplete: isKept ? 200 : true };
     const queue = new Queue(name, { connection, defaultJobOptions });
     const open = isKept ? [queue, new QueueEvents(name, { connection }).on("completed", () => {})] : [queue];
     await Promise.all(open.map((one) => one.waitUntilReady()));
     if (lanes.length > 0) await queue.setLimits({ lanes: { ordered: true } });
+    if (isLimited) await (queue.setLimits?.({ rate: RATE }) ?? queue.setGlobalRateLimit(RATE.max, RATE.duration));
     return {
+      addMany: (list) => queue.addBulk(list.map((data) => ({ name: JOB_NAME, data }))),
       add: (data, lane) => queue.add(JOB_NAME, data, lane === undefined ? undefined : { lane }),
       work: (handler, concurrency, onCompleted) => {
         const worker = new Worker(name, handler, { connection, concurrency }).on("completed", onCompleted);

@@ -8,11 +8,14 @@ import { ROWS } from "../rows.mjs";
 
 export const RESULTS = new URL("../results/", import.meta.url);
 const SECTION = /(?<=<!-- generated from bench\/results -->\n).*(?=<!-- end of figures -->)/s;
+const CLAIM = /BullMQ needs \d.*?as many jobs per second\./s;
 
 const HEADLINES = {
   "ordinary-single": ["serverUs", "clientUs"],
   "ordinary-single-kept": ["serverUs", "clientUs"],
+  "ordinary-backlog": ["serverUs", "clientUs"],
   "ordinary-backlog-kept": ["serverUs", "clientUs"],
+  "ordinary-backlog-limited": ["serverUs", "clientUs"],
   "add-1": ["perSecond"],
   "bulk-1000": ["perSecond"],
   "process-100": ["perSecond"],
@@ -58,7 +61,7 @@ function tableOf(lines, names) {
   return [rows.map((row) => `| ${row.join(" | ")} |`).join("\n"), ...methods].join("\n\n");
 }
 
-/** The README's summary of the `features` suite: the worst feature row, and where bee-queue does better. */
+/** The README's summary of the `features` suite: the worst feature row. */
 function weakestResults() {
   if (!readdirSync(RESULTS).includes("features.txt")) return [];
   const rows = read("features.txt")
@@ -67,24 +70,23 @@ function weakestResults() {
   const [[, feature, mode, , ratio]] = rows
     .filter(([, , jobs]) => jobs === "single" || jobs === "backlog")
     .sort(([, , , , one], [, , , , other]) => Number(one) - Number(other));
-  const worst = `In our worst feature row (${feature}, ${mode}), BullMQ uses ${ratio} times our server CPU with Lua.`;
-  return [[worst, ...beeQueueLead(rows)].join("\n")];
+  return [`In our worst feature row (${feature}, ${mode}), BullMQ uses ${ratio} times our server CPU with Lua.`];
 }
 
-/** One sentence with the measures in which bee-queue beats EchoMQ in some row, if there are any. */
-function beeQueueLead(rows) {
-  const ratios = (name, column) => rows.flatMap((row) => (name.test(row[1]) && row[column] ? [row[column]] : []));
-  const leads = Object.entries({
-    latency: ratios(/^(?:add to start|addAndWait)/, 4),
-    "server CPU": ratios(/^ordinary-/, 4),
-    "client CPU": ratios(/^ordinary-/, 5),
-  })
-    .map(([measure, all]) => [measure, all.toSorted((one, other) => one - other)])
-    .filter(([, all]) => all[0] < 1)
-    .map(([measure, all]) => `${[...new Set([all[0], all.at(-1)])].join(" to ")} times our ${measure}`);
-  if (leads.length === 0) return [];
-  const list = new Intl.ListFormat("en-GB").format(leads);
-  return [`For plain jobs that arrive one at a time, bee-queue needs ${list}.`];
+/** The README's opening claim: BullMQ's cost over that of EchoMQ with Lua, on ordinary jobs and then at peak. */
+function claimOf(lines) {
+  const rangeOf = (rows, figure, power) => {
+    const chosen = lines.filter(({ result, name }) => rows.test(result.name) && name === figure);
+    const ratios = chosen.map(({ cells }) => cells.lua.ratio ** power);
+    return [...new Set([Math.min(...ratios), Math.max(...ratios)].map((ratio) => ratio.toFixed(1)))].join(" to ");
+  };
+  const [server, client] = ["serverUs", "clientUs"].map((figure) => rangeOf(/^ordinary-/, figure, -1));
+  const peak = rangeOf(/^process-/, "perSecond", 1);
+  return [
+    `BullMQ needs ${server} times our server CPU and`,
+    `${client} times our client CPU. At peak, with empty handlers, EchoMQ processes ${peak} times`,
+    "as many jobs per second.",
+  ].join("\n  ");
 }
 
 /** Each page with its up-to-date text. */
@@ -103,7 +105,7 @@ export function pages() {
     const url = new URL(path, import.meta.url);
     const page = readFileSync(url, "utf8");
     if (!SECTION.test(page)) throw new Error(`${path} has no section for the figures.`);
-    return { url, text: page.replace(SECTION, () => `\n${figures}\n\n`) };
+    return { url, text: page.replace(SECTION, () => `\n${figures}\n\n`).replace(CLAIM, () => claimOf(headlines())) };
   });
 }
 

@@ -24,9 +24,9 @@ const ROUNDS = values.quick ? 1 : 3;
 const JOBS = values.quick
   ? { single: 20, backlog: 100, latency: 20, earlier: 20 }
   : { single: 500, backlog: 1500, latency: 300, earlier: 5000 };
-const ORDINARY_ROWS = ROWS.filter(({ work, columns }) => work === "ordinary" && columns.includes("bullmq")).map(
-  ({ name }) => name,
-);
+const ORDINARY_ROWS = ROWS.filter(
+  ({ name, columns }) => name.startsWith("ordinary-") && columns.includes("bullmq"),
+).map(({ name }) => name);
 
 const known = [...Object.keys(FEATURES), "latency", "ordinary"];
 const selected = values.row ?? known;
@@ -112,7 +112,7 @@ async function compareOrdinary() {
     rows.push([row.name, ...ratios(peers[0]), ...ratios(peers[1])]);
   }
   printTable(
-    "The peer's cost over EchoMQ's under ordinary traffic, in one round. bee-queue runs the rows that keep no results.",
+    "The peer's cost over EchoMQ's under ordinary traffic, in one round. bee-queue runs the single adds that keep no results.",
     ["Row", "BullMQ, server CPU", "BullMQ, client CPU", "bee-queue, server CPU", "bee-queue, client CPU"],
     rows,
   );

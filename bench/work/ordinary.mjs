@@ -1,9 +1,9 @@
-/** Ordinary traffic: several workers, handlers that wait 10 to 30 ms, 1 KB payloads and retry options. */
+/** Ordinary traffic in one process: many workers, handlers that wait 10 to 30 ms, 1 KB payloads and retry options. */
 
 import { setTimeout as pause } from "node:timers/promises";
 import { signal, startMeter } from "../meter.mjs";
 
-const DATA = { to: "ada@example.com", body: "x".repeat(980) };
+export const DATA = { to: "ada@example.com", body: "x".repeat(980) };
 const ARRIVAL_GAP_MS = 2;
 
 /** With fewer, much of the measured client CPU is the optimising compiler. */
@@ -17,9 +17,9 @@ export async function ordinary(driver, task) {
   return { serverUs, clientUs };
 }
 
-async function pass(driver, { jobs, queues = 1, workers = 4, lanes = 0, isBacklog, isKept, serverPid }, name) {
+async function pass(driver, { jobs, queues = 1, workers = 4, lanes = 0, isBacklog, serverPid }, name) {
   const laneNames = Array.from({ length: lanes }, (_, at) => `lane-${at}`);
-  const open = await times(queues, (at) => driver.traffic(`${name}-${at}`, { isKept, lanes: laneNames }));
+  const open = await times(queues, (at) => driver.traffic(`${name}-${at}`, { lanes: laneNames }));
   const add = (at) => open[at % queues].add(DATA, laneNames[at % lanes]);
   const end = signal();
   let started = 0;

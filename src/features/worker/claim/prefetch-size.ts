@@ -32,6 +32,12 @@ const RUNS_PER_JOB = 20;
 /** The most runs of slow handlers between two requests for prefetch that bring no job. */
 const RETRY_RUNS_MAX = 63;
 
+/**
+ * Beside a listener or limit, prefetch stops if more slots than this free within {@link START_MS}. So many jobs share
+ * their calls anyway, and reporting each start to listeners would cost more than larger calls save.
+ */
+const EXTENDED_MAX = 32;
+
 /** How long the event loop may be blocked before prefetched jobs count as out of date, in ms. */
 const STALL_MS_MAX = 20;
 
@@ -135,6 +141,7 @@ export class PrefetchSizer {
   #slowSize(busy: number): number {
     const expected = (busy * START_MS) / this.#averageMs;
     if (expected < 1 || this.#runsUntilRetry > 0) return 0;
+    if (this.isDenied && expected > EXTENDED_MAX) return 0;
     // The number of slots that free varies by about its square root. Running out early would cost an extra TURN.
     const wanted = expected < 2 ? 1 : Math.floor(expected + Math.sqrt(expected));
     return Math.min(wanted, Math.floor(this.#runs / RUNS_PER_JOB));

@@ -13,7 +13,7 @@ import { hasBusyLanes } from "../../store/lanes/active-counts.ts";
 import { peekReady } from "../../store/ready.ts";
 import { chargePrefetched, isOnlyLimited, NO_PREFETCH, spareUnderLimits } from "../rate-limit/spare-capacity.ts";
 import { claimFrom, PASS_MAX } from "./claim.ts";
-import { type Claim, JOB_BLOCKED } from "./claim-state.ts";
+import { type Claim, JOB_BLOCKED, RUNNING } from "./claim-state.ts";
 import { deniesPrefetch } from "./feature-hooks.generated.ts";
 
 /** The queue must not be prefetched, and the worker requeues what it has prefetched. */
@@ -44,7 +44,7 @@ function prefetchBeside(s: Server, claim: Claim, pending: Bytes, ahead: number, 
   const spare = features.restrictsClaims ? spareUnderLimits(s, claim, ahead, startMs) : ahead;
   if (spare === NO_PREFETCH) return PREFETCH_DENIED;
   if (ahead === 0 || !claim.hasMore) return PREFETCH_GRANTED;
-  if (spare === 0) return PREFETCH_BLOCKED;
+  if (spare === 0 || claim.stop !== RUNNING) return PREFETCH_BLOCKED;
   if (hasBusyLanes(s, claim.base)) return PREFETCH_DENIED;
   const most = Math.min(spare, PASS_MAX);
   const head = peekReady(s, pending, most);

@@ -31,6 +31,13 @@ test("slow handlers prefetch by how often a busy slot frees", () => {
   expect(after(1000, { concurrency: 100, busy: 100, runs: 10_000 })).toBe(0);
 });
 
+test("beside a listener or limit, a worker whose slots free very often prefetches nothing", () => {
+  const sizer = new PrefetchSizer(PREFETCH_MAX);
+  for (let run = 0; run < 1000; run++) sizer.note(20);
+  sizer.noteState("denied");
+  expect([sizer.size(20, 20), sizer.size(200, 200)]).toEqual([7, 0]);
+});
+
 test("slow handlers earn one prefetched job in 20 runs", () => {
   expect([19, 20, 60].map((runs) => after(20, { concurrency: 20, busy: 20, runs }))).toEqual([0, 1, 3]);
 });
