@@ -55,7 +55,8 @@ async function runWorker({ url, name, options, log }) {
 }
 
 function add(queue, count) {
-  return queue.addBulk(Array(count).fill({ name: JOB_NAME, data: { addedAt: now() } }));
+  const data = { addedAt: now() };
+  return queue.addBulk(Array.from({ length: count }, () => ({ name: JOB_NAME, data })));
 }
 
 /** Runs `work` beside the workers until all its jobs are complete. Returns the times that the workers took. */

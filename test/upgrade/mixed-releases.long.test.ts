@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { beforeAll, describe, expect, it } from "vitest";
 import { nativeModule, whyNoNative } from "../server/native-module.ts";
 import { withReason } from "../support/skip-reason.ts";
@@ -104,6 +105,29 @@ describe(`beside release ${LATEST_RELEASE}`, () => {
     await expectReadable(old, url);
     await expectRunnable(old, url);
   });
+
+  it.each(["Lua", "the old serve"] as const)(
+    "an old listener hears of each start once while old and new workers share a limited backlog on %s",
+    async (server) => {
+      const { url: connection } = await SERVERS[server]();
+      const queue = closing(new old.api.Queue("mail", { connection }));
+      await queue.setLimits({ rate: { max: 1_000_000, duration: 1000 } });
+      await queue.addBulk(Array.from({ length: 600 }, (_, data) => ({ name: "send", data })));
+      const heard = new Map<string, string>();
+      const events = closing(new old.api.QueueEvents("mail", { connection }));
+      for (const name of ["active", "completed"] as const)
+        events.on(name, ({ id }) => heard.set(id, `${heard.get(id) ?? ""} ${name}`));
+      await events.waitUntilReady();
+      const handler = ({ data }: { data: number }) => pause(10 + ((data * 7) % 21));
+      closing(new current.api.Worker("mail", handler, { connection, concurrency: 20 }));
+      closing(new old.api.Worker("mail", handler, { connection, concurrency: 4 }));
+      await expect
+        .poll(() => [...heard.values()].filter((all) => all.endsWith("completed")), PATIENCE)
+        .toHaveLength(600);
+      expect(new Set(heard.values())).toEqual(new Set([" active completed"]));
+      expect((await queue.doctor()).findings).toEqual([]);
+    },
+  );
 
   it.each(["old", "new"])("the other release finishes the jobs of a crashed %s worker", async (crashed) => {
     const [first, second] = crashed === "old" ? [old, current] : [current, old];

@@ -311,6 +311,8 @@ export class TurnLoop {
     this.#held.move(attempt, "settled");
     const isDelayed = this.#delaySettlement(attempt);
     this.#channel.settlements.push(attempt);
+    // The handler has asked the whole queue to back off, so no prefetched job may take its slot.
+    if (attempt.op === "l") this.#buffer.recall();
     if (!isDelayed) ackDelay.cancel();
     else if (this.#held.buffered === 0) return;
     if (this.#held.running === 0 || this.#held.buffered > 0 || engine.kind === "embedded") this.wakeUp();

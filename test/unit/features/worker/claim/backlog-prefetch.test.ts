@@ -3,6 +3,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { QueueEventsCore } from "../../../../../src/features/event/queue-events.ts";
 import { QueueCore } from "../../../../../src/features/queue/queue.ts";
+import { RateLimitError } from "../../../../../src/features/retry/control-error.ts";
 import { ACK_DELAY_MS_MAX } from "../../../../../src/features/worker/claim/ack-delay.ts";
 import type { WorkerJob } from "../../../../../src/features/worker/handler/worker-job.ts";
 import type { WorkerOptions } from "../../../../../src/features/worker/worker-options.ts";
@@ -180,6 +181,19 @@ test("a new tight limit recalls the prefetched jobs", async () => {
   await world.advance(1000);
   expect(world.runs.length).toBeLessThanOrEqual(started + waiting.length + 1);
   expect(await world.counts()).toMatchObject({ active: 0, pending: JOBS - world.runs.length });
+});
+
+test("a handler that asks the queue to back off keeps the prefetched jobs from starting", async () => {
+  await world.addMany(JOBS);
+  let startedBefore = 0;
+  const { worker } = work(async (job) => {
+    await ordinary(job);
+    if (startedBefore > 0 || world.elapsedMs < WARM_MS || worker.health().buffered < 3) return;
+    startedBefore = world.runs.length;
+    throw new RateLimitError(60_000);
+  });
+  await world.advance(3 * WARM_MS);
+  expect(world.runs).toHaveLength(startedBefore);
 });
 
 test("a new lane gets its turn after the prefetched jobs at the latest", async () => {
