@@ -118,7 +118,7 @@ export const fdeliverScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "flow_release_wakes",
-    contract: "Releasing a parent pushes one wake-up token, or none while the queue is paused.",
+    contract: "Releasing a parent pushes one wake-up signal, or none while the queue is paused.",
     async run(t) {
       const world = new FlowWorld(t);
       const failure = { delayMs: 0, maxAttempts: 1, error: "no" };

@@ -193,7 +193,7 @@ export const flowScenarios: readonly ScenarioDraft[] = [
       await t.takeTokens();
       await world.complete(child, "r");
       same(await t.score("g:lane-a:pending", parent), 7, "its place in the lane");
-      same([await t.list("ring"), await t.tokens()], [["lane-a"], 1], "ring and wake-up tokens");
+      same([await t.list("ring"), await t.tokens()], [["lane-a"], 1], "ring and wake-up signals");
       same((await t.lanes.claim(t.queue, 60_000))?.id, parent, "the claim of the lane");
     },
   },

@@ -78,7 +78,7 @@ export const holdScenarios: readonly ScenarioDraft[] = [
       await world.complete(one, "1");
       same([await world.state(parent), await t.members("pending")], ["scheduled", []], "the delayed parent");
       same([await t.members("awaiting"), await t.members("schedule")], [[], [parent]], "its position");
-      same(await t.tokens(), 1, "wake-up tokens for a new head of the schedule");
+      same(await t.tokens(), 1, "wake-up signals for a new head of the schedule");
       await t.advance(1010);
       const turn = await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 1 });
       same(

@@ -79,7 +79,7 @@ export const parkScenarios: readonly ScenarioDraft[] = [
       same((await t.claimed()).id, child, "the child");
       await t.takeTokens();
       same(await world.flows.park(t.queue, parent.id, 1, 1000), "parked", "the reply");
-      same(await t.tokens(), 1, "wake-up tokens for a new head of the schedule");
+      same(await t.tokens(), 1, "wake-up signals for a new head of the schedule");
       same([await t.members("schedule"), await t.members("awaiting")], [[parent.id], [parent.id]], "its position");
       const early = await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 1 });
       const { dueMs = -1 } = early;

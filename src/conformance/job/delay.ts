@@ -67,7 +67,7 @@ export const delayScenarios: readonly ScenarioDraft[] = [
       await t.takeTokens();
       same(await t.jobs.delay(t.queue, first, 1, LEASE_MS), "ok", "delay");
       same([await t.list("ring"), await t.exists(t.key("gactive"))], [["lane-a"], false], "ring and count afterwards");
-      same(await t.tokens(), 1, "wake-up tokens");
+      same(await t.tokens(), 1, "wake-up signals");
     },
   },
 ];

@@ -55,7 +55,7 @@ export const promoteScenarios: readonly ScenarioDraft[] = [
       await t.takeTokens();
       same(await t.jobs.promote(t.queue, 10), 2, "promoted");
       for (const lane of lanes) same((await t.members(`g:${lane}:pending`)).length, 1, `jobs in ${lane}`);
-      same([await t.list("ring"), await t.tokens()], [[], 0], "ring and wake-up tokens");
+      same([await t.list("ring"), await t.tokens()], [[], 0], "ring and wake-up signals");
     },
   },
   {

@@ -32,7 +32,7 @@ export const scheduleScenarios: readonly ScenarioDraft[] = [
       const due = (await t.score("schedule", id)) ?? 0;
       holds(due >= before + 5000 && due <= after + 5000, `the due time ${due} is not the server time plus 5000 ms`);
       same(await t.fields(id), { state: "scheduled", attempts: "0", payload: "later" }, "the job hash");
-      same(await t.tokens(), 0, "wake-up tokens");
+      same(await t.tokens(), 0, "wake-up signals");
     },
   },
   {

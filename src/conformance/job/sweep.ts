@@ -82,7 +82,7 @@ export const sweepScenarios: readonly ScenarioDraft[] = [
         same(recovered.length + dead.length, 1, "swept");
         same(await t.members("g:lane-a:pending"), waiting, "the lane");
         same([await t.list("ring"), await t.exists(t.key("gactive"))], [["lane-a"], false], "ring and count");
-        same(await t.tokens(), 1, "wake-up tokens");
+        same(await t.tokens(), 1, "wake-up signals");
       }
       same(await t.members("dead"), [first], "dead jobs");
     },
@@ -106,13 +106,13 @@ export const sweepScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "sweep_work",
-    contract: "A sweep pushes a missing wake-up token and, with retention arguments, reports whether one is present.",
+    contract: "A sweep pushes a missing wake-up signal and, with retention arguments, reports whether one is present.",
     async run(t) {
       const sweep = async () => ((await t.act("SWEEP", ["3", "100", "9"])) as unknown[]).slice(0, 5);
       same(await sweep(), [[], [], 0, 0, 0], "an empty queue");
       const id = await t.enqueued();
-      same(await sweep(), [[], [], 0, 0, 1], "a job without a wake-up token");
-      same([await sweep(), await t.tokens()], [[[], [], 0, 0, 1], 1], "the same job with a wake-up token");
+      same(await sweep(), [[], [], 0, 0, 1], "a job without a wake-up signal");
+      same([await sweep(), await t.tokens()], [[[], [], 0, 0, 1], 1], "the same job with a wake-up signal");
       await t.takeTokens();
       await t.jobs.pause(t.queue);
       same(await sweep(), [[], [], 0, 0, 0], "a paused queue");

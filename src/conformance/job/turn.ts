@@ -13,13 +13,13 @@ export const turnScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const leave = async () => await t.act("TURN", ["w", String(LEASE_MS), "0", "w", "1", "1000", "0", "null"]);
       await leave();
-      same(await t.tokens(), 0, "wake-up tokens while nothing is scheduled");
+      same(await t.tokens(), 0, "wake-up signals while nothing is scheduled");
       await t.jobs.admit(t.queue, [{ id: t.id(), payload: "p", dueInMs: LEASE_MS }]);
       await t.takeTokens();
       await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 0 });
-      same(await t.tokens(), 0, "wake-up tokens after a turn by a worker that stays");
+      same(await t.tokens(), 0, "wake-up signals after a turn by a worker that stays");
       await leave();
-      same(await t.tokens(), 1, "wake-up tokens after a worker left");
+      same(await t.tokens(), 1, "wake-up signals after a worker left");
     },
   },
   {
@@ -351,7 +351,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       await t.takeTokens();
       const { jobs, exceptions, moved } = await turn(t, 5, [{ op: "c", id: id ?? "", token: 1 }]);
       same([jobs.length, exceptions.size, moved], [0, 0, 1], "jobs, exceptions and moved");
-      same([await t.members("pending"), await t.tokens()], [[flat, due], 0], "pending and wake-up tokens");
+      same([await t.members("pending"), await t.tokens()], [[flat, due], 0], "pending and wake-up signals");
     },
   },
   {
@@ -362,7 +362,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       await t.jobs.admit(t.queue, rows);
       await t.takeTokens();
       const { jobs, moved } = await turn(t, 100);
-      same([moved, jobs.length, await t.tokens()], [60, 50, 1], "promoted jobs, claimed jobs and wake-up tokens");
+      same([moved, jobs.length, await t.tokens()], [60, 50, 1], "promoted jobs, claimed jobs and wake-up signals");
       same((await turn(t, 100)).jobs.length, 10, "the next claim");
     },
   },
@@ -505,7 +505,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       for (const id of ids) await t.jobs.admit(t.queue, [{ id, payload: third }]);
       await t.takeTokens();
       same((await turn(t, 10)).jobs.length, 2, "jobs within 1 MiB");
-      same([await t.members("pending"), await t.tokens()], [ids.slice(2), 1], "pending and wake-up tokens");
+      same([await t.members("pending"), await t.tokens()], [ids.slice(2), 1], "pending and wake-up signals");
       same(await t.field(ids[2] ?? "", "attempts"), "0", "attempts of an unclaimed job");
       same((await t.jobs.claimBatch(t.queue, 10, LEASE_MS)).length, 2, "a batch within 1 MiB");
       const rest = t.ids(3);
@@ -520,7 +520,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "c22_ghost_budget",
-    contract: "One call examines at most 1000 IDs and pushes a wake-up token so that the next call continues.",
+    contract: "One call examines at most 1000 IDs and pushes a wake-up signal so that the next call continues.",
     async run(t) {
       const ghosts = t.ids(1500);
       for (let at = 0; at < ghosts.length; at += 500) {
@@ -528,7 +528,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       }
       const real = await t.enqueued();
       same((await turn(t, 5)).jobs, [], "the first turn");
-      same([await t.jobs.pendingSize(t.queue), await t.tokens()], [501, 1], "pending and wake-up tokens");
+      same([await t.jobs.pendingSize(t.queue), await t.tokens()], [501, 1], "pending and wake-up signals");
       same(
         (await turn(t, 5)).jobs.map(({ id }) => id),
         [real],
@@ -550,7 +550,8 @@ export const turnScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "c22_turn_budget",
-    contract: "Acknowledgements, promotions and claims share a budget of 1000; a wake-up token signals remaining work.",
+    contract:
+      "Acknowledgements, promotions and claims share a budget of 1000; a wake-up signal announces remaining work.",
     async run(t) {
       const due = t.ids(1500);
       const waiting = t.ids(1500);
@@ -569,7 +570,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
         const after = await left();
         holds(before - after <= 700, `one call dropped ${before - after} members in addition to 300 acknowledgements`);
         holds(after < before, "the call dropped no member");
-        if ((await t.members("pending")).length > 0) same(await t.tokens(), 1, `wake-up tokens with ${after} left`);
+        if ((await t.members("pending")).length > 0) same(await t.tokens(), 1, `wake-up signals with ${after} left`);
         before = after;
       }
     },

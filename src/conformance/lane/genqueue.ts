@@ -1,4 +1,4 @@
-/** `GENQUEUE` scenarios: writes one job hash, set member, ring entry and wake-up token. */
+/** `GENQUEUE` scenarios: writes one job hash, set member, ring entry and wake-up signal. */
 
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
@@ -13,11 +13,11 @@ export const genqueueScenarios: readonly ScenarioDraft[] = [
       same(await t.fields(id), { state: "pending", attempts: "0", payload: "p", group: "a" }, "the job hash");
       same(await t.score("g:a:pending", id), 0, "the score");
       same(await t.list("ring"), ["a"], "the ring");
-      same(await t.tokens(), 1, "wake-up tokens");
+      same(await t.tokens(), 1, "wake-up signals");
       same(await t.lanes.enqueue(t.queue, "b", { id, payload: "q" }), "duplicate", "the repeated ID");
       same(await t.exists(t.key("g:b:pending")), false, "the other lane");
       await t.lanes.enqueue(t.queue, "a", { id: next, payload: "p" });
-      same([await t.list("ring"), await t.tokens()], [["a"], 1], "the ring and wake-up tokens after a second job");
+      same([await t.list("ring"), await t.tokens()], [["a"], 1], "the ring and wake-up signals after a second job");
       same(await t.jobs.getState(t.queue, next), "pending", "its state");
       same(
         await t.lanes.enqueue(t.queue, "a", { id: t.port.generateId("ORD"), payload: "p" }),
@@ -36,16 +36,16 @@ export const genqueueScenarios: readonly ScenarioDraft[] = [
       await t.lanes.claim(t.queue, 60_000);
       await t.takeTokens();
       for (const lane of ["a", "b"]) await t.lanes.enqueue(t.queue, lane, { id: t.id(), payload: "p" });
-      same([await t.list("ring"), await t.tokens()], [[], 0], "the ring and wake-up tokens");
+      same([await t.list("ring"), await t.tokens()], [[], 0], "the ring and wake-up signals");
       same(await Promise.all(["a", "b"].map((lane) => t.lanes.depth(t.queue, lane))), [1, 1], "the depths");
     },
   },
   {
     name: "lane_enqueue_tokens",
-    contract: "Each lane that joins the ring pushes a wake-up token, up to 64 in the list.",
+    contract: "Each lane that joins the ring pushes a wake-up signal, up to 64 in the list.",
     async run(t) {
       for (let at = 0; at < 70; at++) await t.lanes.enqueue(t.queue, `lane-${at}`, { id: t.id(), payload: "p" });
-      same(await t.tokens(), 64, "wake-up tokens");
+      same(await t.tokens(), 64, "wake-up signals");
       same((await t.list("ring")).length, 70, "lanes on the ring");
     },
   },

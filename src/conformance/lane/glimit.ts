@@ -39,7 +39,7 @@ export const glimitScenarios: readonly ScenarioDraft[] = [
         same(
           [await t.list("ring"), await t.tokens()],
           isOn ? [["a"], 1] : [[], 0],
-          `ring and wake-up tokens at limit ${limit}`,
+          `ring and wake-up signals at limit ${limit}`,
         );
       }
       await t.lanes.pause(t.queue, "a");

@@ -27,7 +27,7 @@ export const gorderScenarios: readonly ScenarioDraft[] = [
       await t.advance(DELAY_MS + 5);
       await t.takeTokens();
       same(await t.jobs.promote(t.queue, 10), 1, "the promotion");
-      same([await t.list("ring"), await t.tokens()], [["o"], 1], "the ring and wake-up tokens");
+      same([await t.list("ring"), await t.tokens()], [["o"], 1], "the ring and wake-up signals");
       const again = await t.lanes.claim(t.queue, LEASE_MS);
       same([again?.id, again?.attempts], [a, 2], "the claim after it");
       await t.jobs.complete(t.queue, a, 2);
@@ -90,7 +90,7 @@ export const gorderScenarios: readonly ScenarioDraft[] = [
         await t.jobs.retry(t.queue, a, 1, { ...failure, delayMs: LEASE_MS });
         await t.takeTokens();
         await end(a);
-        same(await t.tokens(), 1, `wake-up tokens after ${name}`);
+        same(await t.tokens(), 1, `wake-up signals after ${name}`);
         same((await t.lanes.claim(t.queue, LEASE_MS))?.id, b, `the claim after ${name}`);
         await t.jobs.complete(t.queue, b, 1);
         same(await t.exists(t.key("gactive")), false, `the lane's count after ${name}`);

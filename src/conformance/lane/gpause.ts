@@ -28,7 +28,7 @@ export const gpauseScenarios: readonly ScenarioDraft[] = [
       for (let at = 0; at < 2; at++) await t.lanes.pause(t.queue, "a");
       same(await t.command("SMEMBERS", t.key("paused")), ["a"], "paused lanes");
       await t.lanes.enqueue(t.queue, "a", { id: t.id(), payload: "p" });
-      same([await t.list("ring"), await t.tokens()], [[], 0], "the ring and wake-up tokens");
+      same([await t.list("ring"), await t.tokens()], [[], 0], "the ring and wake-up signals");
     },
   },
 ];

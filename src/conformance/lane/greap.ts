@@ -33,7 +33,7 @@ export const greapScenarios: readonly ScenarioDraft[] = [
         [0, null, null],
         "its set memberships",
       );
-      same([await t.list("ring"), await t.tokens()], [["G"], 1], "the ring and wake-up tokens");
+      same([await t.list("ring"), await t.tokens()], [["G"], 1], "the ring and wake-up signals");
       same((await t.score("active", h)) !== null, true, "whether the other is leased");
       same(await t.exists(t.key("g:H:pending")), false, "the other lane");
       same(await t.command("HMGET", t.key("gactive"), "G", "H"), [null, "1"], "the lanes' counts after it");

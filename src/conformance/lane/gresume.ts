@@ -14,7 +14,7 @@ export const gresumeScenarios: readonly ScenarioDraft[] = [
       same(
         [await t.list("ring"), await t.tokens()],
         [[], 0],
-        "the ring and wake-up tokens after the resume of an empty lane",
+        "the ring and wake-up signals after the resume of an empty lane",
       );
       await t.lanes.limit(t.queue, "full", 1);
       for (let at = 0; at < 2; at++) await t.lanes.enqueue(t.queue, "full", { id: t.id(), payload: "p" });
@@ -25,14 +25,14 @@ export const gresumeScenarios: readonly ScenarioDraft[] = [
       same(
         [await t.list("ring"), await t.tokens()],
         [[], 0],
-        "the ring and wake-up tokens after the resume of a full lane",
+        "the ring and wake-up signals after the resume of a full lane",
       );
       await t.lanes.pause(t.queue, "full");
       await t.jobs.complete(t.queue, job?.id ?? "", 1);
       same(await t.list("ring"), [], "the ring while it is paused and under its limit");
       await t.takeTokens();
       await t.lanes.resume(t.queue, "full");
-      same([await t.list("ring"), await t.tokens()], [["full"], 1], "the ring and wake-up tokens after the resume");
+      same([await t.list("ring"), await t.tokens()], [["full"], 1], "the ring and wake-up signals after the resume");
       await t.lanes.resume(t.queue, "full");
       same(await t.list("ring"), ["full"], "the ring after a second resume");
     },
@@ -46,7 +46,7 @@ export const gresumeScenarios: readonly ScenarioDraft[] = [
       await t.jobs.pause(t.queue);
       await t.takeTokens();
       await t.lanes.resume(t.queue, "a");
-      same([await t.list("ring"), await t.tokens()], [["a"], 0], "the ring and wake-up tokens");
+      same([await t.list("ring"), await t.tokens()], [["a"], 0], "the ring and wake-up signals");
     },
   },
 ];

@@ -16,18 +16,18 @@ export const limitsScenarios: readonly ScenarioDraft[] = [
       await t.takeTokens();
       const { dueMs } = await turn(t, 1);
       holds((dueMs ?? 0) > LEASE_MS / 2 && (dueMs ?? 0) <= LEASE_MS, `TURN reported a wrong delay: ${dueMs} ms`);
-      same(await t.tokens(), 1, "wake-up tokens after the turn that exhausted the rate limit");
+      same(await t.tokens(), 1, "wake-up signals after the turn that exhausted the rate limit");
       await t.takeTokens();
       await t.jobs.admit(t.queue, [{ id: t.id(), payload: "p" }]);
       await turn(t, 0);
       await turn(t, 5);
-      same(await t.tokens(), 0, "wake-up tokens while limited");
+      same(await t.tokens(), 0, "wake-up signals while limited");
       await t.jobs.setLimits(t.queue, { rate: { max: 3, duration: LEASE_MS } });
-      same(await t.tokens(), 1, "wake-up tokens after the rate was raised");
+      same(await t.tokens(), 1, "wake-up signals after the rate was raised");
       same((await turn(t, 9)).jobs.length, 2, "claims after the rate was raised");
       await t.takeTokens();
       await t.jobs.setLimits(t.queue, { rate: null });
-      same(await t.tokens(), 1, "wake-up tokens after the rate was removed");
+      same(await t.tokens(), 1, "wake-up signals after the rate was removed");
     },
   },
   {

@@ -43,9 +43,9 @@ export const rescheduleScenarios: readonly ScenarioDraft[] = [
       await t.jobs.enqueueIn(t.queue, far, "p", LEASE_MS * 2);
       await t.takeTokens();
       same(await t.jobs.changeDelay(t.queue, far, LEASE_MS * 3), "ok", "farther");
-      same(await t.tokens(), 0, "wake-up tokens after a move behind the head");
+      same(await t.tokens(), 0, "wake-up signals after a move behind the head");
       same(await t.jobs.changeDelay(t.queue, far, 5), "ok", "nearer");
-      same(await t.tokens(), 1, "wake-up tokens after a move to the head");
+      same(await t.tokens(), 1, "wake-up signals after a move to the head");
     },
   },
 ];

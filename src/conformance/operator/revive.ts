@@ -22,7 +22,7 @@ export const reviveScenarios: readonly ScenarioDraft[] = [
       same([await t.score("g:lane-a:pending", inLane), await t.list("ring")], [4, ["lane-a"]], "score and ring");
       const { attempts, deferred, last_error } = await t.fields(flat);
       same([attempts, deferred, last_error], ["1", "1", undefined], "attempts, interruptions and error");
-      same(await t.tokens(), 1, "wake-up tokens");
+      same(await t.tokens(), 1, "wake-up signals");
     },
   },
   {

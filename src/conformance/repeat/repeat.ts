@@ -156,7 +156,7 @@ export const repeatScenarios: readonly ScenarioDraft[] = [
       const ids = t.ids(2);
       await t.takeTokens();
       same(await t.repeats.fire(t.queue, "flat", { id: ids[0] ?? "", dueAtMs: now }, "cron"), "fired", "fire");
-      same(await t.tokens(), 1, "wake-up tokens");
+      same(await t.tokens(), 1, "wake-up signals");
       same(
         await t.repeats.fire(t.queue, "laned", { id: ids[1] ?? "", dueAtMs: now }, "cron"),
         "fired",

@@ -377,7 +377,7 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
         same(
           [await t.tokens(), await t.field(second, "follows")],
           [1, null],
-          `wake-up tokens and predecessor after ${how}`,
+          `wake-up signals and predecessor after ${how}`,
         );
         await t.jobs.promote(t.queue, 1);
         same((await t.claimed()).id, second, `the job that runs after ${how}`);

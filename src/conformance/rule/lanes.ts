@@ -285,7 +285,7 @@ async function wakesOnlyForWork(t: Trial, name: string, move: Move, subject: str
     same(
       await t.tokens(),
       isPaused ? 0 : 1,
-      `wake-up tokens after ${name} into a ${isPaused ? "paused" : "free"} lane`,
+      `wake-up signals after ${name} into a ${isPaused ? "paused" : "free"} lane`,
     );
   }
 }

@@ -128,7 +128,7 @@ export const limitScenarios: readonly ScenarioDraft[] = [
           same(await t.members("rest"), ["a"], `throttled lanes after ${command} with ${way}`);
           await t.takeTokens();
           await t.lanes.rate(t.queue, "a", null);
-          same([await t.list("ring"), await t.tokens()], [["a"], 1], `ring and wake-up tokens without the rate`);
+          same([await t.list("ring"), await t.tokens()], [["a"], 1], `ring and wake-up signals without the rate`);
           same(await claim(t), ids.slice(2), `${command} without the ${way} rate`);
           same([await t.exists(t.key("rate")), await t.exists(t.key("rest"))], [false, false], "remaining entries");
           await clear(t);
@@ -309,9 +309,9 @@ export const limitScenarios: readonly ScenarioDraft[] = [
         await turn(t, 5);
         await t.takeTokens();
         await turn(t, 5);
-        same(await t.tokens(), 0, `wake-up tokens at the concurrency limit before ${command}`);
+        same(await t.tokens(), 0, `wake-up signals at the concurrency limit before ${command}`);
         await end(first ?? "");
-        same(await t.tokens(), 1, `wake-up tokens after ${command}`);
+        same(await t.tokens(), 1, `wake-up signals after ${command}`);
         await clear(t);
       }
     },
@@ -338,9 +338,9 @@ export const limitScenarios: readonly ScenarioDraft[] = [
         const stray = t.id();
         await t.command("ZADD", t.key("active"), "1", stray);
         await t.takeTokens();
-        same([(await turn(t, 1)).jobs, await t.tokens()], [[], 0], `claims and wake-up tokens before ${command}`);
+        same([(await turn(t, 1)).jobs, await t.tokens()], [[], 0], `claims and wake-up signals before ${command}`);
         await drop(stray);
-        same([await t.members("active"), await t.tokens()], [[], 1], `leases and wake-up tokens after ${command}`);
+        same([await t.members("active"), await t.tokens()], [[], 1], `leases and wake-up signals after ${command}`);
         await clear(t);
       }
     },
@@ -375,7 +375,7 @@ export const limitScenarios: readonly ScenarioDraft[] = [
         "claims and exceptions of the turn that requests the cooldown",
       );
       holds((reply.dueMs ?? 0) > 0 && (reply.dueMs ?? 99) <= 40, `TURN reported a wrong delay: ${reply.dueMs} ms`);
-      same(await t.tokens(), 1, "wake-up tokens after the cooldown starts");
+      same(await t.tokens(), 1, "wake-up signals after the cooldown starts");
       same(
         await t.fields(ids[0] ?? ""),
         { state: "pending", attempts: "1", payload: "p", deferred: "1" },
@@ -423,7 +423,7 @@ export const limitScenarios: readonly ScenarioDraft[] = [
       for (let round = 0; round < 4; round++) {
         await t.takeTokens();
         claimed.push(...(await turn(t, 5)).jobs.map(({ id }) => id));
-        if (round < 2) same(await t.tokens(), 1, `wake-up tokens after turn ${round + 1}`);
+        if (round < 2) same(await t.tokens(), 1, `wake-up signals after turn ${round + 1}`);
       }
       same(claimed.sort(), [ids[0], last].sort(), "jobs claimed by all turns");
     },

@@ -50,7 +50,7 @@ const MAKES_WORK: Readonly<Record<string, WakeCase>> = {
   RELEASE: { prepare: scheduled, act: async (t, id) => await t.act("RELEASE", [id]) },
   REAP: { prepare: expired, act: async (t) => await t.jobs.reap(t.queue) },
   SWEEP: { prepare: expired, act: async (t) => await t.jobs.sweep(t.queue) },
-  "SWEEP of a job without a wake-up token": {
+  "SWEEP of a job without a wake-up signal": {
     prepare: async (t) => await t.enqueued(),
     act: async (t) => await t.jobs.sweep(t.queue),
   },
@@ -130,33 +130,33 @@ const SCHEDULES: Readonly<Record<string, WakeCase>> = {
 export const wakeScenarios: readonly ScenarioDraft[] = [
   {
     name: "wake_making_work",
-    contract: "Every operation that makes work claimable pushes one wake-up token unless one is present.",
+    contract: "Every operation that makes work claimable pushes one wake-up signal unless one is present.",
     async run(t) {
       for (const [name, one] of Object.entries(MAKES_WORK)) {
-        same(await tokensAfter(t, one), 1, `wake-up tokens after ${name}`);
-        same(await tokensAfter(t, one, ["1"]), 1, `wake-up tokens after ${name} when one is present`);
+        same(await tokensAfter(t, one), 1, `wake-up signals after ${name}`);
+        same(await tokensAfter(t, one, ["1"]), 1, `wake-up signals after ${name} when one is present`);
       }
     },
   },
   {
     name: "wake_taken_by_add",
-    contract: "An ADMIT with the wake key leaves no wake-up token, and the next TURN pushes one if work remains.",
+    contract: "An ADMIT with the wake key leaves no wake-up signal, and the next TURN pushes one if work remains.",
     async run(t) {
       const more = ["wake"];
       same(await t.act("ADMIT", ["", "1", t.id(), "p"], { more }), [], "the reply for a plain job");
-      same(await t.tokens(), 0, "wake-up tokens after a plain job");
+      same(await t.tokens(), 0, "wake-up signals after a plain job");
       await t.act("ADMIT", ["", "1", t.id(), "p"]);
       same(await t.act("ADMIT", ["g", "2", t.id(), "p", "a", t.id(), "p", "b"], { more }), [], "the reply for lanes");
-      same(await t.tokens(), 0, "wake-up tokens after jobs in lanes, when one was present");
-      same([(await turn(t, 1)).jobs.length, await t.tokens()], [1, 1], "claims and wake-up tokens after a turn");
+      same(await t.tokens(), 0, "wake-up signals after jobs in lanes, when one was present");
+      same([(await turn(t, 1)).jobs.length, await t.tokens()], [1, 1], "claims and wake-up signals after a turn");
     },
   },
   {
     name: "wake_no_work",
-    contract: "An operation that makes no work claimable pushes no wake-up token.",
+    contract: "An operation that makes no work claimable pushes no wake-up signal.",
     async run(t) {
       for (const [name, one] of Object.entries(MAKES_NONE))
-        same(await tokensAfter(t, one), 0, `wake-up tokens after ${name}`);
+        same(await tokensAfter(t, one), 0, `wake-up signals after ${name}`);
     },
   },
   {
@@ -167,11 +167,11 @@ export const wakeScenarios: readonly ScenarioDraft[] = [
         // The job becomes the head of the schedule, which always wakes a worker.
         if (name.startsWith("DELAY")) continue;
         const paused = async () => await t.command("HSET", t.key("meta"), "paused", "1");
-        same(await tokensAfter(t, one, [], paused), 0, `wake-up tokens after ${name} while paused`);
+        same(await tokensAfter(t, one, [], paused), 0, `wake-up signals after ${name} while paused`);
         await t.jobs.resume(t.queue);
-        same(await t.tokens(), 1, `wake-up tokens after the resume that follows ${name}`);
+        same(await t.tokens(), 1, `wake-up signals after the resume that follows ${name}`);
         await t.jobs.resume(t.queue);
-        same(await t.tokens(), 1, "wake-up tokens after a second resume");
+        same(await t.tokens(), 1, "wake-up signals after a second resume");
       }
     },
   },
@@ -185,12 +185,12 @@ export const wakeScenarios: readonly ScenarioDraft[] = [
       const unripe = async () =>
         await t.command("ZADD", t.key("schedule"), String((await t.port.serverNow()) + 1000), "JOB00000000000");
       for (const [name, one] of Object.entries(SCHEDULES)) {
-        same(await tokensAfter(t, one), 1, `wake-up tokens after ${name}`);
-        same(await tokensAfter(t, one, [], paused), 1, `wake-up tokens after ${name} while paused`);
+        same(await tokensAfter(t, one), 1, `wake-up signals after ${name}`);
+        same(await tokensAfter(t, one, [], paused), 1, `wake-up signals after ${name} while paused`);
         same(
           await tokensAfter(t, one, [], name.startsWith("TURN") ? unripe : head),
           0,
-          `wake-up tokens after ${name} behind the head`,
+          `wake-up signals after ${name} behind the head`,
         );
       }
     },
@@ -202,7 +202,7 @@ export const wakeScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       for (const member of ["constructor", "__proto__", "JOB"]) {
         const head = async () => await t.command("ZADD", t.key("schedule"), "1", member);
-        same(await tokensAfter(t, SCHEDULES["ADMIT"] as WakeCase, [], head), 0, `wake-up tokens behind ${member}`);
+        same(await tokensAfter(t, SCHEDULES["ADMIT"] as WakeCase, [], head), 0, `wake-up signals behind ${member}`);
       }
     },
   },

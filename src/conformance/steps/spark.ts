@@ -57,7 +57,7 @@ export const sparkScenarios: readonly ScenarioDraft[] = [
         await t.act("SPARK", [id, "1", "0", NEVER, "0", "go"]);
         await t.takeTokens();
         await t.act("SSEND", [id, "go", "", ""]);
-        same([await t.members("resumed"), await t.tokens()], [[id], 1], "the listed jobs, and wake-up tokens");
+        same([await t.members("resumed"), await t.tokens()], [[id], 1], "the listed jobs, and wake-up signals");
         const claimed = (await scene.turn(9)).map((job) => job.id);
         same([claimed, await t.members("g:a:pending"), await t.members("resumed")], [[id], [waiting], []], "the claim");
       },

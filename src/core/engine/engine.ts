@@ -19,23 +19,23 @@ export type EngineState = "connecting" | "ready" | "down" | "closed";
 /** The earlier release whose `echomq serve` this client supports. */
 export type OutdatedRelease = "0.3.0";
 
-/** Receives wake tokens for one queue (docs/protocol/wake.md). */
+/** Receives wake-up signals for one queue (docs/protocol/wake.md). */
 export interface WakeListener {
-  /** A wake token arrived. Send a new `TURN`, even with `want` 0, or available work may be missed. */
+  /** A wake-up signal arrived. Send a new `TURN`, even with `want` 0, or available work may be missed. */
   onToken(): void;
-  /** The blocking connection was lost, possibly with a token. Send a `TURN` once the engine is ready again. */
+  /** The blocking connection was lost, possibly with a signal. Send a `TURN` once the engine is ready again. */
   onLost(): void;
 }
 
 /** A listener's registration on a wake list. */
 export interface WakeHandle {
-  /** True while a server connection can deliver tokens, which lets an idle worker poll less often. */
+  /** True while a server connection can deliver signals, which lets an idle worker poll less often. */
   readonly isConnected?: boolean | undefined;
-  /** Waits for one token. Idempotent. */
+  /** Waits for one signal. Idempotent. */
   arm(): void;
-  /** Stops waiting. A token in flight is still delivered. */
+  /** Stops waiting. A signal in flight is still delivered. */
   disarm(): void;
-  /** Resolves once no more tokens can arrive. Idempotent. */
+  /** Resolves once no more signals can arrive. Idempotent. */
   close(): Promise<void>;
 }
 

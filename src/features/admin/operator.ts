@@ -309,7 +309,7 @@ export class Operator {
   // Obliterating.
 
   /**
-   * Delivers removed jobs' signals to parents in other queues, which would wait forever if the outbox were deleted
+   * Delivers removed jobs' signals to parents in other queues, which would wait forever if the signal list were deleted
    * first.
    */
   async #notifyParents(): Promise<void> {

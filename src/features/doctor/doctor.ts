@@ -32,9 +32,9 @@ export interface InspectOptions {
   readonly findingsMax?: number;
   /** Reports leases that expired more than this many ms ago; default five minutes. */
   readonly overdueMs?: number;
-  /** Assumes that workers are idle and reports claimable jobs without a wake-up token. Default false. */
+  /** Assumes that workers are idle and reports claimable jobs without a wake-up signal. Default false. */
   readonly idle?: boolean;
-  /** Reports multiple wake-up tokens in a queue without lanes, although other clients may push them. Default false. */
+  /** Reports multiple wake-up signals in a queue without lanes, although other clients may push them. Default false. */
   readonly strict?: boolean;
   /** Reads the children of waiting parents, also in other queues. Default true. */
   readonly children?: boolean;

@@ -52,9 +52,9 @@ export interface ExaminationOptions {
   readonly findingsMax: number;
   /** Leases that expired longer ago than this are reported. */
   readonly overdueMs: number;
-  /** Workers are idle, so claimable jobs must have a wake-up token. */
+  /** Workers are idle, so claimable jobs must have a wake-up signal. */
   readonly isIdle: boolean;
-  /** Allows only one wake-up token if there are no lanes. */
+  /** Allows only one wake-up signal if there are no lanes. */
   readonly isStrict: boolean;
   /** Looks for parents that wait in vain. */
   readonly readsChildren: boolean;

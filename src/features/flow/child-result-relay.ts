@@ -1,8 +1,8 @@
 /**
- * The outbox relay: delivers child outcomes to parents in other queues.
+ * The flow relay: delivers child outcomes to parents in other queues.
  *
- * A message wakes it when the outbox becomes non-empty; sweeps or polling cover lost messages. It drains the outbox and
- * backs off during outages. Any number may share a queue.
+ * A message wakes it when the signal list becomes non-empty; sweeps or polling cover lost messages. It drains the
+ * signal list and backs off during outages. Any number may share a queue.
  */
 
 import type { ConnectionStatus, Engine } from "../../core/engine/engine.ts";
@@ -19,7 +19,7 @@ export const PASSES_PER_ROUND_MAX = 100;
 export const RELAY_RETRY_MS_MIN = 50;
 export const RELAY_RETRY_MS_MAX = 5000;
 
-/** Maximum parent outboxes to drain per round. */
+/** Maximum parent signal lists to drain per round. */
 const FURTHER_MAX = 1000;
 
 /** Dependencies of {@link ChildResultRelay}. */
@@ -31,13 +31,13 @@ export interface ChildResultRelayOptions extends PeriodicOptions {
   readonly idleMs?: number;
 }
 
-/** The outbox relay of one queue. */
+/** The flow relay of one queue. */
 export class ChildResultRelay extends PeriodicService {
   readonly #options: ChildResultRelayOptions;
   readonly #status: ConnectionStatus;
   #retryMs = 0;
   #isEnded = false;
-  /** The last round ended before the outbox was empty. */
+  /** The last round ended before the signal list was empty. */
   #isBehind = false;
 
   constructor(options: ChildResultRelayOptions) {
@@ -46,7 +46,7 @@ export class ChildResultRelay extends PeriodicService {
     this.#status = queueStatus(options.engine, options.queue);
   }
 
-  /** For shutdown: resolves when the outbox is empty or blocked, and starts nothing afterwards. */
+  /** For shutdown: resolves when the signal list is empty or blocked, and starts nothing afterwards. */
   async drained(): Promise<void> {
     if (!this.isRunning || this.#status.state !== "ready") return;
     await super.stop();
@@ -78,7 +78,7 @@ export class ChildResultRelay extends PeriodicService {
     this.#retryMs = 0;
   }
 
-  /** Drains this outbox, then those of ancestors that failed as a result. Returns the first error. */
+  /** Drains this signal list, then those of ancestors that failed as a result. Returns the first error. */
   async #relayAll(): Promise<{ readonly error: unknown } | undefined> {
     const queues = new Set([this.#options.queue]);
     let failure: { readonly error: unknown } | undefined;
@@ -94,7 +94,7 @@ export class ChildResultRelay extends PeriodicService {
     return failure;
   }
 
-  /** Delivers from one outbox until it is empty or a pass makes no progress. */
+  /** Delivers from one signal list until it is empty or a pass makes no progress. */
   async #relay(queue: string): Promise<{ further: Set<string>; failure: { readonly error: unknown } | undefined }> {
     const { engine, logger } = this.#options;
     const further = new Set<string>();

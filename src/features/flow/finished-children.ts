@@ -2,7 +2,7 @@
  * Distinguishes finished children from children that were never stored.
  *
  * Both can lack a job hash while the parent lists them as pending, and storing a finished one would rerun it. Deleting
- * the hash and writing the outbox entry are atomic, so delivering the outbox and rereading the parent resolves this.
+ * the hash and writing the signal are atomic, so delivering the signal list and rereading the parent resolves this.
  */
 
 import { isOutage } from "../../core/engine/connection-errors.ts";
@@ -12,8 +12,8 @@ import { deliverSignals } from "./flow-delivery.ts";
 import type { JobPlace } from "./job-place.ts";
 
 /**
- * Delivers the outbox of each queue in which one of these jobs is missing, and returns the jobs' prior states. Entries
- * that the caller may not deliver are left in place.
+ * Delivers the signal list of each queue in which one of these jobs is missing, and returns the jobs' prior states.
+ * Entries that the caller may not deliver are left in place.
  *
  * @throws EchoMQError `disconnected`, `timeout`, `server_busy`, even for one entry, since the outcome is then unknown.
  */

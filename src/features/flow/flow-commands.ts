@@ -255,7 +255,7 @@ export class Flows {
 
   /**
    * Reports a failed child with its policy (`fp` or `id`). `further` means that the parent died and wrote its own
-   * outbox entry.
+   * signal.
    */
   async fail(
     queue: string,
@@ -268,7 +268,7 @@ export class Flows {
     return deliveryOf(await this.#engine.act("FFAIL", places, [child, error, policy, parent]));
   }
 
-  /** Removes 1 to 1000 outbox entries by value and returns the count. Bad entries are kept in a separate list. */
+  /** Removes 1 to 1000 signals by value and returns the count. Bad entries are kept in a separate list. */
   async clear(queue: string, kind: "done" | "bad", entries: readonly Bytes[]): Promise<number> {
     const { base } = new QueueKeys(queue);
     return numberReply(await this.#engine.act("FCLEAR", [`${base}flow:outbox`, base], [kind, ...entries]));

@@ -1,5 +1,5 @@
 /**
- * Delivers child outcomes (signals) from a queue's outbox to parents in other queues.
+ * Delivers child outcomes (signals) from a queue's signal list to parents in other queues.
  *
  * Delivery is idempotent and entries are removed by value afterwards, so crashes and concurrent relays are safe.
  * With `durability`, a delivery resolves only once it is confirmed, so the entry is never the only copy when it goes.
@@ -21,7 +21,7 @@ import { Flows } from "./flow-commands.ts";
 import { type FlowStep, groupsOfSteps, sendSteps } from "./flow-steps.ts";
 import { type OutboxEntry, outboxEntry } from "./outbox-entry.ts";
 
-/** The result of one pass over an outbox. */
+/** The result of one pass over a signal list. */
 export interface DeliveryPass {
   /** Delivered entries, including duplicates. */
   readonly delivered: number;
@@ -31,7 +31,7 @@ export interface DeliveryPass {
   readonly left: number;
   /** The first delivery error, if any. */
   readonly error: Error | undefined;
-  /** Queues that gained outbox entries because this pass failed a parent that has parents of its own. */
+  /** Queues that gained signals because this pass failed a parent that has parents of its own. */
   readonly further: readonly string[];
 }
 
@@ -50,7 +50,7 @@ interface Delivery {
 /**
  * Delivers up to `limit` entries. Entries added meanwhile wait for the next pass.
  *
- * @throws EchoMQError when the outbox itself cannot be read.
+ * @throws EchoMQError when the signal list itself cannot be read.
  */
 export async function deliverSignals(engine: Engine, queue: string, limit: number): Promise<DeliveryPass> {
   const outbox = `${new QueueKeys(queue).base}flow:outbox`;
@@ -72,7 +72,7 @@ export async function deliverSignals(engine: Engine, queue: string, limit: numbe
 }
 
 /**
- * Delivers what an operator's action left in an outbox, and the failures that follow from it, because the queue may
+ * Delivers what an operator's action left in a signal list, and the failures that follow from it, because the queue may
  * have no worker. Never throws: the entries stay for a relay.
  */
 export async function flushSignals(engine: Engine, queue: string): Promise<void> {
@@ -93,7 +93,7 @@ const FLUSH_PASSES_MAX = 1000;
 /** The reply for a failure that killed a parent with parents of its own. */
 const PARENT_SIGNALLED = 2;
 
-/** A pass over an empty outbox. */
+/** A pass over an empty signal list. */
 const NOTHING: DeliveryPass = Object.freeze({ delivered: 0, bad: 0, left: 0, error: undefined, further: [] });
 
 /** Entries per delivery batch. */

@@ -1,8 +1,8 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /**
- * A standalone outbox relay. The public `FlowRelay` adds connection handling.
+ * A standalone flow relay. The public `FlowRelay` adds connection handling.
  *
- * Workers relay their own queue's outbox, so you only need this when low-level commands or other clients finish
+ * Workers relay their own queue's signal list, so you only need this when low-level commands or other clients finish
  * children.
  */
 
@@ -15,7 +15,7 @@ import { ChildResultRelay } from "./child-result-relay.ts";
 
 /** Options of a flow relay. */
 export interface FlowRelayOptions {
-  /** Outbox polling interval, 10 ms to 60 s. Default 1 s. */
+  /** Signal list polling interval, 10 ms to 60 s. Default 1 s. */
   readonly heartbeatInterval?: Duration;
   /** @deprecated Use `heartbeatInterval`. */
   readonly beat?: Duration;

@@ -343,7 +343,7 @@ export class FlowWriter {
 
   /**
    * Finds an existing parent's pending children, and children whose own descendants may be missing. Order matters: a
-   * child was never stored only if it had no hash before the outbox was delivered and is still pending afterwards.
+   * child was never stored only if it had no hash before the signal list was delivered and is still pending afterwards.
    */
   async #awaited(item: FlowItem, children: readonly KnownChild[]): Promise<readonly string[]> {
     const { engine, jobs, ids } = this.#options;
@@ -436,7 +436,7 @@ export class FlowWriter {
   }
 
   /**
-   * Whether to resend a job after a lost reply: it has no hash, and a parent still lists it as pending after outbox
+   * Whether to resend a job after a lost reply: it has no hash, and a parent still lists it as pending after signal
    * delivery. If the parent is gone too, the job is assumed to have finished.
    */
   async #isNeeded(item: FlowItem, links: readonly FlowLink[]): Promise<boolean> {

@@ -17,7 +17,7 @@ export interface PlannedRetry extends JobPlace {
   readonly mode: "wait" | "run";
   /** Required children to count as ignored failures. */
   readonly skipped: readonly Child[];
-  /** Required substitutes, whose outcomes arrive through an outbox. */
+  /** Required substitutes, whose outcomes arrive through a signal list. */
   readonly substitutes: readonly Child[];
 }
 
@@ -97,8 +97,8 @@ export class RetryPlan {
   }
 
   /**
-   * Reads the required children that have not completed. Their outboxes are delivered in between, so that a completed
-   * child is not taken for a missing one, and an old failure cannot arrive after the retry.
+   * Reads the required children that have not completed. Their signal lists are delivered in between, so that a
+   * completed child is not taken for a missing one, and an old failure cannot arrive after the retry.
    */
   async #requiredOf({ id, queueName }: JobPlace): Promise<[Child, Snapshot][]> {
     const read = async () =>

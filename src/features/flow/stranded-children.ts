@@ -2,7 +2,7 @@
  * Finds the children whose outcome will never reach their parent, and delivers one in their place.
  *
  * A job is deleted and its signal written atomically, and a signal is removed only after delivery. Reading the job,
- * then the outbox, then the parent therefore never misses an outcome in transit. A child that is still being added
+ * then the signal list, then the parent therefore never misses an outcome in transit. A child that is still being added
  * looks missing too, so callers must allow for that.
  */
 
@@ -32,7 +32,7 @@ export const CYCLE_ERROR = "dependency cycle: the child job waits for its parent
 
 const MISSING_ERROR = "the child job does not exist";
 
-/** With a longer outbox, a relay is behind, and nothing in that queue counts as stranded. */
+/** With a longer signal list, a relay is behind, and nothing in that queue counts as stranded. */
 const OUTBOX_READ_MAX = 1000;
 
 /** Returns a parent's stranded children, and how many children it has. Reads up to `most` unfinished ones. */
@@ -134,7 +134,7 @@ async function suspicionOf(engine: Engine, parent: JobPlace, child: Child): Prom
   return mayCycle && (await waitsFor(engine, place, parent)) ? [{ child, reason: "cycle" }] : [];
 }
 
-/** The children of a parent that have a signal in a queue's outbox; `undefined` if it is too long to read. */
+/** The children of a parent that have a signal in a queue's signal list; `undefined` if it is too long to read. */
 async function signalled(engine: Engine, queue: string, parent: JobPlace): Promise<Set<string> | undefined> {
   const outbox = `${new QueueKeys(queue).base}flow:outbox`;
   const entries = listOf(await engine.command(["LRANGE", outbox, "0", String(OUTBOX_READ_MAX)]));

@@ -1,5 +1,5 @@
 /**
- * Subscribes a worker to cancellations, pauses, outbox entries and scheduler changes.
+ * Subscribes a worker to cancellations, pauses, signals and scheduler changes.
  *
  * Messages are only hints: renewals and heartbeats read the same state, so a lost message or missing ACL permission
  * only adds latency. A failed subscription is retried on reconnect.
@@ -27,7 +27,7 @@ export interface ControlChannelOptions {
   readonly onRecall: () => void;
   /** Another worker has left jobs whose names it does not handle. */
   readonly onOtherNames: () => void;
-  /** The outbox is no longer empty. */
+  /** The signal list is no longer empty. */
   readonly onSignals: () => void;
   /** A scheduler is now due earlier than all others in the queue. */
   readonly onRepeat: () => void;

@@ -21,9 +21,9 @@ export interface Violation {
 export type Rule = FindingCode;
 
 export interface InvariantOptions {
-  /** Assumes that workers are idle, so claimable jobs must have a wake-up token. Off by default. */
+  /** Assumes that workers are idle, so claimable jobs must have a wake-up signal. Off by default. */
   readonly idle?: boolean;
-  /** Allows multiple wake-up tokens, which other client implementations may push. Off by default. */
+  /** Allows multiple wake-up signals, which other client implementations may push. Off by default. */
   readonly foreign?: boolean;
 }
 

@@ -51,7 +51,7 @@ const CLOSE_MS_MAX = 600_000;
 const FAILURES_MAX = 10_000;
 
 /**
- * The default heartbeat interval in ms. It can be long because wake-up tokens are never lost here; the usual second
+ * The default heartbeat interval in ms. It can be long because wake-up signals are never lost here; the usual second
  * would cost 86,400 operations per simulated day.
  */
 const HEARTBEAT_MS = 60_000;

@@ -1,7 +1,7 @@
 /**
  * Waits for stream entries, like `XREAD` with `BLOCK`.
  *
- * Unlike a wake-up token, an entry notifies every waiter, and each reads it separately. As in Valkey, notification
+ * Unlike a wake-up signal, an entry notifies every waiter, and each reads it separately. As in Valkey, notification
  * follows the operation that added the entry.
  */
 

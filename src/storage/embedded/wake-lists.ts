@@ -1,5 +1,5 @@
 /**
- * Waits for wake-up tokens, like `BLPOP`.
+ * Waits for wake-up signals, like `BLPOP`.
  *
  * Listeners are served in the order they were armed, one item each. As in Valkey, this follows the pushing operation,
  * so it still sees its own items. Between operations, a non-empty list has no armed listener.
@@ -14,7 +14,7 @@ import { ListValue } from "./store/list-value.ts";
 interface Place {
   readonly key: Bytes;
   readonly listener: WakeListener;
-  /** Tokens popped but not yet delivered. */
+  /** Signals popped but not yet delivered. */
   onTheirWay: number;
   closed: boolean;
   /** Called once `closed` is set and no delivery is pending. */

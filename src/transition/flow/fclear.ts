@@ -1,5 +1,5 @@
 /**
- * `FCLEAR`: removes delivered signals from the outbox by value.
+ * `FCLEAR`: removes delivered signals from the signal list by value.
  *
  * Also removes undeliverable signals. Matching by value makes concurrent relays safe.
  */

@@ -13,7 +13,7 @@ import { isOpen } from "../store/settings.ts";
 
 /**
  * Keys: dependencies, failed, unsuccessful, row, base. Arguments: child_id, error, policy, parent_id. Returns 1, 2 if
- * it also wrote to this queue's outbox, or 0 for a no-op.
+ * it also wrote to this queue's signal list, or 0 for a no-op.
  */
 export function ffail(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkFfail(s, keys, args);

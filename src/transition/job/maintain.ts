@@ -16,7 +16,7 @@ const TIMED_MAX = 50;
 const SIGNALS_RETURNED_MAX = 100;
 const SIGNAL_BYTES_MAX = 1048576;
 
-/** Keys: base, pending. Arguments: optionally max_stalled. Returns the oldest signals of the outbox. */
+/** Keys: base, pending. Arguments: optionally max_stalled. Returns the oldest signals of the signal list. */
 export function maintain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkMaintain(s, keys, args);
   if (rejection !== "") return s.error(rejection);

@@ -30,7 +30,7 @@ const ORDER = 1;
 const PAUSED = 2;
 
 /**
- * Runs any groups. Returns 1 if it wrote a signal to the outbox.
+ * Runs any groups. Returns 1 if it wrote a signal to the signal list.
  *
  * @cold
  */

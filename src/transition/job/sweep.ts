@@ -47,7 +47,7 @@ function upkeepOf(s: Server, base: Bytes): number {
  * - whether a wake-up signal is pending, which tells polling clients that there may be work
  * - the IDs of jobs whose TTL expired
  * - the number of `ttl` entries examined
- * - whether the outbox has undelivered signals
+ * - whether the signal list has undelivered signals
  * - the time until the next scheduler is due, or -1
  *
  * With the additional argument horizon_ms, it also returns the time until the next deadline. With `upkeep`, it

@@ -2,8 +2,8 @@
  * `OBLITERATE`: deletes a paused queue's jobs and lanes in batches.
  *
  * Hashes are read only to signal parents in other queues, and a key of the wrong type is tolerated. Each call deletes
- * what it examines, so it always makes progress. The client then delivers the outbox and deletes the remaining keys
- * with `PURGE`. `meta` stays until then because it stores the pause.
+ * what it examines, so it always makes progress. The client then delivers the signal list and deletes the remaining
+ * keys with `PURGE`. `meta` stays until then because it stores the pause.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";

@@ -1,6 +1,6 @@
 /**
  * Reads all of a queue's keys in bounded slices using read-only commands. Results do not depend on the server's
- * internal order. Presence keys (workers, event readers, wake-up tokens) are skipped: they describe the source and are
+ * internal order. Presence keys (workers, event readers, wake-up signals) are skipped: they describe the source and are
  * recreated automatically. Job data comes first, then indexes and flow signals. Writing in this order never exposes an
  * index entry without its job or a signal without its parent.
  */

@@ -308,7 +308,7 @@ export class AttemptChildren implements ChildAccess {
       const { id, queueName } = placeOf(child);
       const state = await this.#jobs.getState(queueName, id);
       if (state === "absent") {
-        // It was never stored, or its result is still in the outbox.
+        // It was never stored, or its result is still in the signal list.
         await flushFinished(engine, this.#jobs, [{ id, queueName }]);
         if ((await read()).some((open) => open.id === child.id)) return true;
       }

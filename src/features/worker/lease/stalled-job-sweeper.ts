@@ -42,7 +42,7 @@ export interface StalledJobSweeperOptions extends PeriodicOptions {
   readonly onSent: () => void;
   /** Receives the client time of the request and whether there may be work. */
   readonly onReplied: (sentAt: number, mayHaveWork: boolean) => void;
-  /** The outbox is not empty. */
+  /** The signal list is not empty. */
   readonly onSignals: () => void;
   /** Parents wait, or lanes are held. */
   readonly onWaiting: () => void;

@@ -167,7 +167,7 @@ export class WorkerLifecycle {
   #onEngineState(state: EngineState): void {
     if (this.#state !== "running" && this.#state !== "paused" && this.#state !== "closing") return;
     if (state === "ready") {
-      // Wake tokens and renewals may have been lost with the connection.
+      // Wake-up signals and renewals may have been lost with the connection.
       this.#parts.wake.requireTurn();
       this.#parts.leases.kick();
       this.#parts.control.start();
@@ -253,7 +253,7 @@ export class WorkerLifecycle {
     loop.abandonRunning();
   }
 
-  /** Sends the last settlements and the TURN for any wake token received during shutdown. */
+  /** Sends the last settlements and the TURN for any wake-up signal received during shutdown. */
   async #flush(until: { readonly deadlineAt: number; readonly endAt: number }): Promise<void> {
     const { clock } = this.#ports;
     // Only wait past the deadline if the server is reachable.

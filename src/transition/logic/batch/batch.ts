@@ -27,7 +27,7 @@ export interface Batch {
   readonly entries: Bytes[][];
   /** The number of changes in them. */
   logged: number;
-  /** 1 once a signal was written to the outbox. */
+  /** 1 once a signal was written to the signal list. */
   signalled: number;
   /** Parents that could not adopt a child in this batch. */
   readonly incomplete: Record<string, boolean>;

@@ -6,8 +6,8 @@
  * are signalled through `flow:outbox`, because no operation touches two queues.
  *
  * A substitute for a deduplicated child uses that child's ID, stored in `parent_as` or after the parent's ID in
- * `parents`. Filling an empty outbox is announced on `control` before the first write, so a missing channel permission
- * loses nothing.
+ * `parents`. Filling an empty signal list is announced on `control` before the first write, so a missing channel
+ * permission loses nothing.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -95,7 +95,7 @@ export function readParentLinks(s: Server, base: Bytes, id: Bytes, parent: Bytes
 
 /** Tracks a call's notifications to avoid duplicates. */
 export interface Notified {
-  /** Whether the outbox relay was notified. */
+  /** Whether the flow relay was notified. */
   outbox: boolean;
   /** By `p:<id>`: whether this call already decided the parent's outcome, which later children cannot change. */
   readonly decided: Record<string, boolean>;
@@ -109,7 +109,7 @@ export function startNotified(): Notified {
 }
 
 /**
- * Announces, once, that an empty outbox is about to be filled. Call before the first write.
+ * Announces, once, that an empty signal list is about to be filled. Call before the first write.
  *
  * @cold
  */
@@ -120,7 +120,7 @@ export function callDeliverer(s: Server, base: Bytes, notified: Notified): void 
 }
 
 /**
- * Writes completion signals to the outbox. `result` is `false` for none.
+ * Writes completion signals to the signal list. `result` is `false` for none.
  *
  * @cold
  */
@@ -139,7 +139,7 @@ function signalOne(s: Server, base: Bytes, far: Bytes[], at: number, policy: Byt
 }
 
 /**
- * Writes failure signals to the outbox.
+ * Writes failure signals to the signal list.
  *
  * @cold
  */
@@ -150,7 +150,7 @@ export function signalFailed(s: Server, base: Bytes, links: ParentLinks, error: 
 }
 
 /**
- * Writes removal signals to the outbox. Unless it is empty, `failure` fails the parents that require the job.
+ * Writes removal signals to the signal list. Unless it is empty, `failure` fails the parents that require the job.
  *
  * @cold
  */

@@ -180,8 +180,8 @@ function releaseParent(s: Server, base: Bytes, parent: Bytes, fields: (Bytes | f
 }
 
 /**
- * Fails a parent because of a child, and returns whether it has parents. They are all signalled through the outbox, so
- * one call fails one level. A `ttl` entry makes the next sweep apply retention.
+ * Fails a parent because of a child, and returns whether it has parents. They are all signalled through the signal
+ * list, so one call fails one level. A `ttl` entry makes the next sweep apply retention.
  *
  * @cold
  */
