@@ -580,6 +580,38 @@ const PROGRAMS: Record<string, Program> = {
     ],
     rounds: [{ actions: [{ afterMs: 200, do: "pause", ms: 2800 }] }],
   },
+  "a step that a deploy has put off is undone before those that ran meanwhile": {
+    seed: 960218,
+    unitMs: 100,
+    code: [
+      {
+        kind: "loop",
+        name: "loop2",
+        count: 3,
+        body: [
+          {
+            kind: "shield",
+            name: "shield3",
+            body: [
+              { kind: "run", name: "run4", usesLimiter: true, undo: {} },
+              { kind: "run", name: "run6", fails: 3 },
+            ],
+          },
+        ],
+        isParallel: true,
+      },
+    ],
+    rounds: [
+      { actions: [] },
+      {
+        retry: { by: "retry" },
+        actions: [
+          { do: "deploy", ms: 200 },
+          { do: "lose a reply", queue: "main", afterCalls: 4 },
+        ],
+      },
+    ],
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

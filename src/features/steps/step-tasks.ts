@@ -137,6 +137,7 @@ export class StepTasks {
   /** Runs a function once. */
   async attempt(call: StepCall, request: RunRequest): Promise<void> {
     const { id, host, ports, opened, waiting, run } = this.#owner;
+    if (undoOf(request) !== undefined) this.#noteStart(call);
     if (needsUndoMark(call) && !(await this.#markUndo(call))) return;
     if (request.kind === "undo" && !(await this.#countCrash(call))) return;
     const { entry } = call;
@@ -264,6 +265,7 @@ export class StepTasks {
   async #addChild(call: StepCall, { job, deadline }: CallRequest): Promise<void> {
     const { host, ledger, ports } = this.#owner;
     call.entry = { ...call.entry, shielded: call.scope.isShielded || undefined };
+    if (undoOf(call.request) !== undefined && call.entry.child === undefined) this.#noteStart(call);
     if (needsUndoMark(call) && !(await this.#markUndo(call))) return;
     try {
       const add = () => host.addChild(call.name, call.entry, job);
@@ -298,10 +300,14 @@ export class StepTasks {
     return mayRun;
   }
 
-  /** Declares an undo before its step starts. Returns whether the step may still start afterwards. */
-  async #markUndo(call: StepCall): Promise<boolean> {
+  /** Undos run in the reverse order of their steps' latest starts. */
+  #noteStart(call: StepCall): void {
     const lastOrder = this.#owner.ledger.nextOrder - 1;
     if (lastOrder !== call.entry.after) call.entry = { ...call.entry, startedAfter: lastOrder };
+  }
+
+  /** Declares an undo before its step starts. Returns whether the step may still start afterwards. */
+  async #markUndo(call: StepCall): Promise<boolean> {
     await this.declareUndo(call);
     if (this.#owner.mayStart(call)) return true;
     this.#owner.onIdle(call);

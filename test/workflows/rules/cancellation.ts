@@ -109,7 +109,10 @@ export const shieldsHold: Rule = function* (facts) {
     // A shield that has thrown can leave steps behind.
     const isOpen = ({ n }: { n: number }) =>
       !place.isParallel ||
-      (!job.steps.some((other) => other.node.kind === "shield" && other.gots.some((got) => got.n < n)) &&
+      (!job.allSteps.some(
+        (other) =>
+          other.generation === step.generation && other.node.kind === "shield" && other.gots.some((got) => got.n < n),
+      ) &&
         !job.runs.some(({ end }) => end !== undefined && end.n < n));
     const isAborted = facts.recent(executions).some(({ finish }) => finish?.abort === "cancelled" && isOpen(finish));
     if (isAborted || facts.recent(gots).some((got) => got.isNew && isCancellation(got) && isOpen(got)))

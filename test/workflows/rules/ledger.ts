@@ -72,7 +72,8 @@ export const effectsAreUndone: Rule = function* (facts) {
   for (const job of settledJobs(facts)) {
     const { state, cleanUp } = job.sighting;
     for (const step of job.steps) {
-      if (!hasEffectToUndo(facts, step) || (state === "completed" && !isGivenUp(step)) || isUndone(step)) continue;
+      if (!hasEffectToUndo(facts, step) || (state === "completed" && !isGivenUp(facts, step)) || isUndone(step))
+        continue;
       if (!mayHaveFailed(facts, step)) yield `${nameOf(step)} was not undone`;
       else if (state === "dead" && cleanUp !== "failed" && !mayBeUndoneEarly(step))
         yield `${nameOf(step)} was not undone, but cleanUp is ${cleanUp}`;
@@ -190,8 +191,8 @@ function mayBeUndoneEarly({ node, place }: Step): boolean {
   return place.races.length > 0 || "deadline" in node;
 }
 
-function isGivenUp(step: Step): boolean {
-  return defeatOf(step) !== undefined || isPastDeadline(step.gots.at(-1));
+function isGivenUp(facts: Facts, step: Step): boolean {
+  return defeatOf(step) !== undefined || isPastDeadline(facts.recent(step.gots).at(-1));
 }
 
 function undoOf({ node }: Step): Script | undefined {
