@@ -156,6 +156,7 @@ export type { CurrentStep } from "./features/steps/current-steps.ts";
 export type { StepError, StepFailure, StepKind, StepState } from "./features/steps/journal.ts";
 export type { StepInfo } from "./features/steps/read-steps.ts";
 export type { RetrySkip, RetrySkipReason } from "./features/steps/retry-skips.ts";
+export type { JobToAdd } from "./features/steps/send-and-add.ts";
 export type { MessageFor, SendArguments, SendOptions } from "./features/steps/send-message.ts";
 export type {
   RaceBranches,

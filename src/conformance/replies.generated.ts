@@ -95,6 +95,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
       },
     ],
   },
+  OVERDUE: { type: "array", prefixItems: [{ type: "array", items: { type: "string" } }, { type: "integer" }] },
   OWATCH: {
     type: "array",
     prefixItems: [
@@ -180,6 +181,23 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
           { type: "integer" },
           { type: "integer" },
           { type: "integer" },
+        ],
+      },
+      {
+        type: "array",
+        prefixItems: [
+          { type: "array", items: { type: "string" } },
+          { type: "array", items: { type: "string" } },
+          { type: "integer" },
+          { type: "integer" },
+          { enum: [0, 1] },
+          { type: "array", items: { type: "string" } },
+          { type: "integer" },
+          { enum: [0, 1] },
+          { type: "integer" },
+          { type: "integer" },
+          { type: "integer" },
+          { enum: [0, 1] },
         ],
       },
     ],
@@ -340,6 +358,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
   SHOW: { type: "array", items: { type: "array", items: { type: "string" } } },
   SKIP: { enum: [1, 0, -1] },
   UNREPEAT: { enum: [1, 0] },
+  SFINISH: { enum: ["completed", "passed_on", "unread", "needs_id", "gone"] },
   SPARK: { enum: [1, 0] },
   SPOLL: {
     anyOf: [
@@ -380,6 +399,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
     ],
   },
   SSEND: { enum: ["sent", "duplicate", "finished", "gone"] },
+  SSTART: { enum: ["sent", "duplicate", "added", "id_taken", "queue_full", "lane_full"] },
   SAPPEND: { type: "array", items: { type: "string" } },
   SLEAVE: { enum: [1, 0] },
 };
@@ -425,6 +445,7 @@ export const REFUSALS: Readonly<Record<Verb, readonly string[]>> = {
   MEASURE: [],
   NACK: ["EMQSTALE job gone", "EMQSTALE retry token mismatch", "EMQSTATE job is not active"],
   OOPEN: ["EMQSTALE output token mismatch", "EMQSTATE job is not active"],
+  OVERDUE: [],
   OWATCH: [],
   OWNED: [],
   OWRITE: [],
@@ -499,6 +520,7 @@ export const REFUSALS: Readonly<Record<Verb, readonly string[]>> = {
   SHOW: [],
   SKIP: [],
   UNREPEAT: [],
+  SFINISH: ["EMQSTALE complete token mismatch", "EMQSTATE job is not active", "EMQKIND job id must be JOB-namespaced"],
   SPARK: [
     "EMQSTALE job gone",
     "EMQSTALE step token mismatch",
@@ -512,6 +534,7 @@ export const REFUSALS: Readonly<Record<Verb, readonly string[]>> = {
   SREWIND: [],
   SSAVE: ["EMQSTALE job gone", "EMQSTALE step token mismatch", "EMQSTATE job is not active"],
   SSEND: ["EMQFULL messages of a job"],
+  SSTART: ["EMQFULL messages of a job", "EMQKIND job id must be JOB-namespaced"],
   SAPPEND: [],
   SLEAVE: [],
 };

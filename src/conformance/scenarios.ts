@@ -33,6 +33,7 @@ import { maintainScenarios } from "./job/maintain.ts";
 import { measureScenarios } from "./job/measure.ts";
 import { nackScenarios } from "./job/nack.ts";
 import { oopenScenarios } from "./job/oopen.ts";
+import { overdueScenarios } from "./job/overdue.ts";
 import { owatchScenarios } from "./job/owatch.ts";
 import { ownedScenarios } from "./job/owned.ts";
 import { owriteScenarios } from "./job/owrite.ts";
@@ -125,6 +126,7 @@ import { tokenScenarios } from "./rule/tokens.ts";
 import { ttlScenarios } from "./rule/ttl.ts";
 import { wakeScenarios } from "./rule/wake.ts";
 import type { Scenario, ScenarioDraft, ScenarioGroup } from "./scenario.ts";
+import { sfinishScenarios } from "./steps/sfinish.ts";
 import { sparkScenarios } from "./steps/spark.ts";
 import { spollScenarios } from "./steps/spoll.ts";
 import { sreadScenarios } from "./steps/sread.ts";
@@ -133,6 +135,7 @@ import { sresumeScenarios } from "./steps/sresume.ts";
 import { srewindScenarios } from "./steps/srewind.ts";
 import { ssaveScenarios } from "./steps/ssave.ts";
 import { ssendScenarios } from "./steps/ssend.ts";
+import { sstartScenarios } from "./steps/sstart.ts";
 import { sappendScenarios } from "./stream/sappend.ts";
 import { sleaveScenarios } from "./stream/sleave.ts";
 
@@ -153,6 +156,7 @@ const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[
     bclaimScenarios,
     turnScenarios,
     ownedScenarios,
+    overdueScenarios,
     completeScenarios,
     retryScenarios,
     delayScenarios,
@@ -236,6 +240,8 @@ const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[
     ssendScenarios,
     sresetScenarios,
     srewindScenarios,
+    sstartScenarios,
+    sfinishScenarios,
     sresumeScenarios,
   ],
   operator: [

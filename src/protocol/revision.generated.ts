@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "6b5c9e7c2f9d640f";
+export const REVISION: string = "c54f55759d4e2553";

@@ -32,6 +32,7 @@ import { maintain } from "./job/maintain.ts";
 import { measure } from "./job/measure.ts";
 import { nack } from "./job/nack.ts";
 import { oopen } from "./job/oopen.ts";
+import { overdue } from "./job/overdue.ts";
 import { owatch } from "./job/owatch.ts";
 import { owned } from "./job/owned.ts";
 import { owrite } from "./job/owrite.ts";
@@ -102,6 +103,7 @@ import { show } from "./repeat/show.ts";
 import { skip } from "./repeat/skip.ts";
 import { unrepeat } from "./repeat/unrepeat.ts";
 import type { Transition } from "./server.ts";
+import { sfinish } from "./steps/sfinish.ts";
 import { spark } from "./steps/spark.ts";
 import { spoll } from "./steps/spoll.ts";
 import { sread } from "./steps/sread.ts";
@@ -110,6 +112,7 @@ import { sresume } from "./steps/sresume.ts";
 import { srewind } from "./steps/srewind.ts";
 import { ssave } from "./steps/ssave.ts";
 import { ssend } from "./steps/ssend.ts";
+import { sstart } from "./steps/sstart.ts";
 import { sappend } from "./stream/sappend.ts";
 import { sleave } from "./stream/sleave.ts";
 
@@ -144,6 +147,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   MEASURE: measure,
   NACK: nack,
   OOPEN: oopen,
+  OVERDUE: overdue,
   OWATCH: owatch,
   OWNED: owned,
   OWRITE: owrite,
@@ -213,6 +217,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   SHOW: show,
   SKIP: skip,
   UNREPEAT: unrepeat,
+  SFINISH: sfinish,
   SPARK: spark,
   SPOLL: spoll,
   SREAD: sread,
@@ -221,6 +226,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   SREWIND: srewind,
   SSAVE: ssave,
   SSEND: ssend,
+  SSTART: sstart,
   SAPPEND: sappend,
   SLEAVE: sleave,
 };

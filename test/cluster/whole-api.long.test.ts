@@ -250,7 +250,9 @@ async function useSearch(queue: Queue): Promise<void> {
   expect(await queue.promoteJobs({ name: "searched" })).toBe(1);
   expect(await queue.removeJobs({ state: "pending", name: "searched" })).toBe(2);
   await queue.add("unwanted", {}, { delay: "1h" });
-  expect(await queue.cancelJobs({ name: "unwanted" })).toBe(1);
+  const add = { name: "unwanted", data: {}, opts: { delay: "1h", deadline: "2h" } } as const;
+  expect(await queue.send("unwanted", "go", 1, { add })).toBe("sent");
+  expect(await queue.cancelJobs({ name: "unwanted" })).toBe(2);
   await queue.setOrder(order);
 }
 

@@ -39,6 +39,7 @@ const MEMBER_SOURCES = [
   "completed",
   "expiry",
   "ttl",
+  "deadlines",
   "awaiting",
   "g:<group>:hold",
   "g:<group>:away",

@@ -485,6 +485,10 @@ export class CommandSource {
       [1, () => this.#act("SSEND", [this.#id(), "g", this.#text(), "", "any"])],
       [1, () => this.#act("CANCEL", [this.#chance(0.5) ? this.#claimed() : this.#id(), this.#text(), "fail", "force"])],
       [0.5, () => this.#act("SREWIND", [this.#id(), "dead", "", "clean_up"])],
+      [2, () => this.#act("SSTART", ["go", this.#text(), this.#one(["", "k"]), ...this.#run(this.#one(["j", "gje"]))])],
+      [3, fenced("SFINISH", () => [this.#chance(0.8) ? this.#id() : "", this.#one(["", "5"]), "0", "0", "r"])],
+      [2, () => this.#act("ADMIT", this.#run(this.#one(["e", "ge", "gie", "de"])))],
+      [2, () => this.#act("OVERDUE", [this.#one(["0", "3"]), "0", ...(this.#chance(0.5) ? this.#someIds() : [])])],
       [1, () => this.#act("SPOLL", [this.#id(), this.#one(["0", "1"]), ...this.#someIds()])],
       [1, () => this.#act("SREWIND", [this.#id(), this.#one(["dead", "completed"]), this.#one(["", "a", "b"])])],
       [1, () => this.#act("DRAIN", ["5", "0", "fail", this.#one(["0", "2"])], { more: ["schedule"] })],
@@ -537,6 +541,11 @@ export class CommandSource {
     shape = shape.replace("ai", "a");
     if (!shape.includes("d")) shape = shape.replace("t", "");
     return [shape, id, this.#text(), ...[...shape].map((letter) => this.#value(letter))];
+  }
+
+  /** A run of `ADMIT` with one job. */
+  #run(shape: string): string[] {
+    return [shape, "1", this.#id(), this.#text(), ...[...shape].map((letter) => this.#value(letter))];
   }
 
   #flow(): Step {
@@ -720,6 +729,8 @@ export class CommandSource {
         return this.#one(["0", "200", "5000"]);
       case "c":
         return this.#one(["1", "2", "5", "1048576"]);
+      case "e":
+        return this.#one(["1", "50", "5000"]);
       case "f":
         return "1";
       case "r":

@@ -99,6 +99,7 @@ export class Caller {
       .map(({ name, data, opts = {} }) => ({ name, data, opts }));
     const { name, data, opts } = items[0]!;
     if (step.do === "addAndWait") return await queue.addAndWait(name, data, { opts, timeout: RESULT_WAIT_MS });
+    if (step.do === "send") return await this.#sendAll(first, step.gapsMs ?? [], { name, data, opts });
     const added = await (step.do === "add"
       ? queue.add(name, data, opts)
       : step.do === "addBulk"
@@ -108,6 +109,18 @@ export class Caller {
       report({ type: "stored", label: (data as JobData).label, id, outcome, call });
     }
     return undefined;
+  }
+
+  /** Returns the messages that were accepted. */
+  async #sendAll({ queue, label }: JobSpec, gapsMs: readonly number[], add: Api.JobToAdd): Promise<string[]> {
+    const sent: string[] = [];
+    for (const [at, ms] of gapsMs.entries()) {
+      await this.#session.sleep(ms);
+      const key = `${label}-${at}`;
+      const sending = this.#session.queues[queue].send(label, "go", key, { key, add });
+      if ((await sending.catch(String)) === "sent") sent.push(key);
+    }
+    return sent;
   }
 
   /** A partly stored flow waits forever, so this resumes it as the guide says. */

@@ -109,6 +109,7 @@ const JOB_OPTIONS: Record<string, Feature> = {
   expiry: option("JobOptions.expireIn JobOptions.ttl", (t) => ({ [t.oneOf("expireIn", "ttl")]: t.ms(1, 15) }), {
     weight: 2,
   }),
+  deadline: option("JobOptions.deadline", ({ ms }) => ({ deadline: ms(1, 30) }), { since: "0.4.0", weight: 2 }),
   cost: option("JobOptions.cost", ({ int }) => ({ cost: int(2, 4) })),
   lane: option("JobOptions.lane JobOptions.concurrencyKey", (t) => ({ [t.oneOf("lane", "concurrencyKey")]: "free" })),
   "keep completed": option("JobOptions.removeOnComplete", (t) => ({
@@ -238,6 +239,15 @@ const QUEUE_SETTINGS: Record<string, Feature> = {
 
 const ADDS: Record<string, Feature> = {
   bulk: { weight: 2, adds: (t) => [{ do: "addBulk", jobs: t.times(2, 5, () => t.job("single")) }] },
+  "send that adds": {
+    since: "0.4.0",
+    covers: "SendOptions.add",
+    adds: (t) => {
+      const workflow = { failures: 0, run: {}, sleepMs: t.ms(0, 3), wait: { for: "go", timeout: t.ms(1, 4) } };
+      // Like a parent, such a job takes no option that makes it unique.
+      return [{ do: "send", jobs: [t.job("parent", { workflow })], gapsMs: t.times(1, 6, () => t.ms(0, 6)) }];
+    },
+  },
   "add and wait": { covers: "AddAndWaitOptions.*", adds: (t) => [{ do: "addAndWait", jobs: [t.job("single")] }] },
   flow: { weight: 4, adds: (t) => [{ do: "flow", jobs: [t.job("parent", { children: t.times(1, 3, t.child) })] }] },
   chain: { adds: (t) => [{ do: "chain", jobs: t.times(2, 4, (at) => t.job(at === 0 ? "leaf" : "parent")) }] },

@@ -8,7 +8,7 @@ import { memoryTarget } from "./target.ts";
 
 /** Programs aimed at the pairs that random ones missed, and the pairs that each aims at. */
 const AIMED_MAX = 300;
-const PAIRS_PER_PROGRAM = 8;
+const PAIRS_PER_PROGRAM = 16;
 
 it("random programs keep the guarantees and exercise every pair of features", { timeout: 7_200_000 }, async () => {
   const target = memoryTarget(currentBuild());

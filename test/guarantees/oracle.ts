@@ -28,6 +28,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
     deadlines.timeoutsStartWithTheHandler,
     deadlines.onlyHandlersUseAttempts,
     deadlines.expiryRunsUntilTheStart,
+    deadlines.deadlinesHold,
     deadlines.stuckHandlersShowInHealth,
   ],
   4: [stopping.stoppedWorkersStartNothing, stopping.workersSurviveTrouble],
@@ -43,7 +44,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
   8: [accounting.streamsAcceptSeveralWriters],
   9: [identity.workHasOneId],
   10: [identity.tokensAreUnique, identity.completedJobsStayCompleted],
-  11: [steps.storedStepsAreFinal, steps.stepKeysAreConstant, steps.messagesArriveOnce],
+  11: [steps.storedStepsAreFinal, steps.stepKeysAreConstant, steps.messagesArriveOnce, steps.addingSendsLoseNothing],
 };
 
 export interface Violation {

@@ -54,8 +54,10 @@ export interface JobSpec {
 }
 
 export interface AddStep {
-  readonly do: "add" | "addBulk" | "addAndWait" | "flow" | "chain" | "graph" | "batch";
+  readonly do: "add" | "addBulk" | "addAndWait" | "flow" | "chain" | "graph" | "batch" | "send";
   readonly jobs: readonly JobSpec[];
+  /** `send` sends one message after each of these pauses, with the job's label as its `jobId`. */
+  readonly gapsMs?: readonly number[];
 }
 
 /** Creates a scheduler whose ID is the label of its template. */

@@ -18,7 +18,7 @@ const PROMOTE_AFTER_POLLS = 6;
 
 /** Keys that belong to one job, deduplication ID, lane or scheduler. */
 const OWNED_KEY =
-  /^(?:job:|de:|g:|cron|repeat|g(?:active|limit|weight|ordered|held|inherited|exempt|cap)$|(?:ttl|awaiting|expiry|ring|flow:outbox)$)/;
+  /^(?:job:|de:|g:|cron|repeat|g(?:active|limit|weight|ordered|held|inherited|exempt|cap)$|(?:ttl|deadlines|awaiting|expiry|ring|flow:outbox)$)/;
 
 export async function runProgram(program: Program, target: Target): Promise<History> {
   const session = new Session(program, target);

@@ -95,6 +95,9 @@ test("send accepts the messages of the queue's workflows", async () => {
   await orders.send("id", "approve", { by: "ada" }, { key: "click" });
   await orders.send("id", "reject");
   await orders.send("id", "stop", 1);
+  await orders.send("id", "stop", 1, { add: { name: "order", data: { id: "1" }, opts: { lane: "a" } } });
+  // @ts-expect-error the added job's data has the wrong type
+  await orders.send("id", "stop", 1, { add: { name: "order", data: { id: 1 } } });
   // @ts-expect-error the name is misspelled
   await orders.send("id", "aprove", { by: "ada" });
   // @ts-expect-error the data has the wrong type

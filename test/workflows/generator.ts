@@ -129,6 +129,7 @@ class Generator {
       ...(hasParent && { hasParent }),
       ...(chance(0.2) && { hasOrderedLane: true }),
       ...(sandbox && { sandbox }),
+      ...(this.#abilities.hasUndo && chance(0.12) && { deadline: ms(2, 40) }),
     };
   }
 
@@ -295,6 +296,7 @@ class Generator {
       case "send":
         return [{ do: kind, messages: times(1, oneOf(1, 1, 3), message) }];
       case "cancel":
+        if (this.#abilities.hasUndo && chance(0.15)) return [{ do: kind, inBulk: true }];
         return [{ do: kind, ...(this.#abilities.hasUndo && chance(0.12) && { force: true }) }];
       case "drain":
         return [{ do: "pause", ms: ms(5, 20) }, { do: "cancel" }, { do: kind }];

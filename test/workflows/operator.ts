@@ -13,6 +13,8 @@ const UNFINISHED: Api.ListedState[] = ["pending", "active", "scheduled", "awaiti
 export class Operator {
   /** The workflow's ID. */
   id = "";
+  /** When the workflow was added or last retried, at the earliest. */
+  #startedAt = 0;
   #parentId: string | undefined;
   readonly #session: Session;
   readonly #options: Api.QueueOptions;
@@ -34,7 +36,13 @@ export class Operator {
   async add(): Promise<void> {
     const { api, program, jobOptions } = this.#session;
     const data: JobData = { code: unrolled(program.code), generation: 0 };
-    const opts = { ...jobOptions, ...(program.hasOrderedLane && { lane: "orders" }) };
+    const { deadline } = program;
+    this.#startedAt = this.#session.stage.now();
+    const opts = {
+      ...jobOptions,
+      ...(deadline !== undefined && { deadline }),
+      ...(program.hasOrderedLane && { lane: "orders" }),
+    };
     if (nodesOf(program.code).some(({ kind }) => kind === "note")) await this.#followProgress();
     if (program.hasOrderedLane) await this.#main.lane("orders").ordered(true);
     if (!program.hasParent) {
@@ -64,6 +72,28 @@ export class Operator {
     );
   }
 
+  cancelInBulk(): Promise<void> {
+    return this.#call({ method: "cancel", job: this.id }, async () => {
+      if ((await this.#main.cancelJobs({ name: "workflow" }, { reason: "by hand" })) === 0) return "gone";
+      return (await this.#main.getState(this.id)) === "absent" ? "removed" : "marked";
+    });
+  }
+
+  /** Records the deadline as a cancellation that begins when it is due, and returns when it has had its effect. */
+  async awaitDeadline(): Promise<void> {
+    const { program, stage } = this.#session;
+    if (program.deadline === undefined) return;
+    await this.#session.sleep(Math.max(0, this.#startedAt + program.deadline - 1 - stage.now()));
+    await this.#call({ method: "cancel", job: this.id }, async () => {
+      for (;;) {
+        const job = await this.#main.getJob(this.id);
+        if (job?.cancelReason === "deadline exceeded") return "marked";
+        if (job === undefined || job.cancelReason !== undefined || FINISHED.has(job.state)) return "gone";
+        await this.#session.sleep(program.unitMs);
+      }
+    });
+  }
+
   drain(): Promise<void> {
     return this.#call({ method: "drain", job: this.id }, () => this.#main.drain({ scheduled: true }));
   }
@@ -76,6 +106,7 @@ export class Operator {
 
   retry({ by }: Retry, fromStep: string | undefined): Promise<void> {
     const options = by === "cleanUp" ? { cleanUp: true } : fromStep === undefined ? {} : { fromStep };
+    this.#startedAt = this.#session.stage.now();
     return this.#call({ method: "retry", job: this.id }, () => {
       if (by === "retryDead") return this.#main.retryDead();
       if (by === "retryJobs") return this.#main.retryJobs({ name: "workflow" });
@@ -106,7 +137,7 @@ export class Operator {
         id,
         state,
         result: returnValue ?? null,
-        deathReason,
+        deathReason: deathReason === "deadline" ? "cancelled" : deathReason,
         lastError,
         cleanUp,
         logs: logs === "gone" ? [] : logs,

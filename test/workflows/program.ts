@@ -58,7 +58,7 @@ export type NodeOf<Kind extends Node["kind"]> = Node & { readonly kind: Kind };
 
 export type Action = { readonly afterMs?: number } /** The messages are sent without waiting for each other. */ & (
   | { readonly do: "send"; readonly messages: readonly Message[] }
-  | { readonly do: "cancel"; readonly force?: boolean }
+  | { readonly do: "cancel"; readonly force?: boolean; readonly inBulk?: boolean }
   | { readonly do: "cancel a child" | "drain" }
   /** Jobs pile up for this long. */
   | { readonly do: "pause"; readonly ms: number }
@@ -97,6 +97,8 @@ export interface Program {
   readonly latencyMs?: number;
   /** The `timeout` of every job. */
   readonly timeout?: number;
+  /** The `deadline` of the workflow. */
+  readonly deadline?: number;
   readonly hasTwoWorkers?: boolean;
   /** The children run in the workflow's own queue. */
   readonly hasOneQueue?: boolean;

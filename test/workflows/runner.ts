@@ -49,7 +49,7 @@ class Runner {
     if (retry === undefined) this.#fleet.start();
     else await this.#operator.retry(retry, fromStep);
     await stage.onSetUp?.();
-    const calls: Promise<unknown>[] = [];
+    const calls: Promise<unknown>[] = [this.#operator.awaitDeadline()];
     for (const action of actions) {
       if (action.afterMs) await this.#session.sleep(action.afterMs);
       report({ type: "action", action });
@@ -71,7 +71,7 @@ class Runner {
       case "send":
         return Promise.all(action.messages.map((message) => operator.send(message)));
       case "cancel":
-        return operator.cancel(operator.id, action.force === true);
+        return action.inBulk ? operator.cancelInBulk() : operator.cancel(operator.id, action.force === true);
       case "cancel a child": {
         const child = this.#jobIds().slice(1).at(-1);
         return child && operator.cancel(child, false);

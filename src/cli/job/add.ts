@@ -48,6 +48,7 @@ interface AddOptions extends ServerOptions, FileFlags {
   readonly file?: string;
   readonly delay?: number;
   readonly expireIn?: number;
+  readonly deadline?: number;
   readonly priority?: number;
   readonly attempts?: number;
   readonly lane?: string;
@@ -92,6 +93,7 @@ export function addCommand(context: CommandContext): Command {
       "mark the job dead if it has not started this long after it is due",
       durationOption("--expire-in"),
     )
+    .option("--deadline <duration>", "end the job if it has not finished after this long", durationOption("--deadline"))
     .option("--timeout <duration>", "how long to wait, such as 30s or 5m (default: 1m)", durationOption("--timeout"))
     .addHelpText("after", ADD_HELP)
     .action(async (queue: string, name: string, data: string | undefined, options: AddOptions) => {
@@ -158,11 +160,11 @@ async function payloadOf(data: string | undefined, host: Host): Promise<unknown>
 
 /** Converts flags to job options, omitting unset ones. */
 function jobOptions(options: AddOptions): JobOptions {
-  const { delay, expireIn, priority, attempts, lane, cost, id, jobId, dedupId, dedupTtl } = options;
+  const { delay, expireIn, deadline, priority, attempts, lane, cost, id, jobId, dedupId, dedupTtl } = options;
   if (dedupTtl !== undefined && dedupId === undefined) throw new CliError("usage", "--dedup-ttl requires --dedup-id");
   const deduplication =
     dedupId === undefined ? undefined : { id: dedupId, ...(dedupTtl === undefined ? {} : { ttl: dedupTtl }) };
-  return withoutAbsent({ delay, expireIn, priority, attempts, lane, cost, id, jobId, deduplication });
+  return withoutAbsent({ delay, expireIn, deadline, priority, attempts, lane, cost, id, jobId, deduplication });
 }
 
 /** Options that apply to a single job. */

@@ -15,6 +15,7 @@ const CONSEQUENCES = {
   removeOnComplete: "they delete every completed job",
   removeOnFail: "they keep every dead job",
   expireIn: "they can run an expired job",
+  deadline: "they can run a job after its deadline",
   priority: "they promote and requeue jobs at priority 0",
   lifo: "they promote and requeue jobs in ID order",
   "deduplication without a ttl": "they leave its key behind, which only echomq doctor --repair deletes",
@@ -30,7 +31,7 @@ const CONSEQUENCES = {
 type Feature = keyof typeof CONSEQUENCES;
 
 /** The features behind the shape letters of `ADMIT`. */
-const FEATURE_OF_LETTER: Readonly<Record<string, Feature>> = { p: "priority", x: "expireIn", f: "lifo" };
+const FEATURE_OF_LETTER: Readonly<Record<string, Feature>> = { p: "priority", x: "expireIn", e: "deadline", f: "lifo" };
 
 const warned = new WeakMap<Logger, Set<Feature>>();
 

@@ -1,6 +1,7 @@
 /** Diagnoses why a job is not running, from facts that were already read. Pure. */
 
 import type { ParentName } from "../flow/flow-parents.ts";
+import { DEADLINE_REASON } from "../job/job-deadline.ts";
 import type { StepInfo } from "../steps/read-steps.ts";
 import { type ExplainState, type Holds, type LaneState, LISTED_NAMES_MAX, type LimitState } from "./explain-state.ts";
 import type { WorkerInfo } from "./worker-registry.ts";
@@ -50,7 +51,7 @@ export type Reason =
     }
   | {
       readonly kind: "dead";
-      readonly cause: "failed" | "crashed" | "cancelled" | "expired";
+      readonly cause: "failed" | "crashed" | "cancelled" | "expired" | "deadline";
       readonly error: string;
       readonly failedChild?: string;
       readonly cleanUp?: "done" | "failed";
@@ -144,7 +145,8 @@ const EXPIRED_ERROR = "expired";
 function deathOf({ lastError = "", crashes, isCancelled, attempts, deferred }: ExplainState): Reason {
   const isCrash = lastError === CRASHED_ERROR && crashes > 0;
   const isLate = lastError === EXPIRED_ERROR && attempts <= deferred;
-  const cause = isCancelled ? "cancelled" : isCrash ? "crashed" : isLate ? "expired" : "failed";
+  const stop = lastError.includes(DEADLINE_REASON) ? "deadline" : "cancelled";
+  const cause = isCancelled ? stop : isCrash ? "crashed" : isLate ? "expired" : "failed";
   return { kind: "dead", cause, error: lastError };
 }
 

@@ -99,6 +99,7 @@ function deathWords({ cause, error, failedChild, cleanUp }: Extract<Reason, { ki
     failed: error === "" ? "no error was recorded" : firstLine(error),
     crashed: "it stalled too many times, so it may be crashing its workers",
     cancelled: "it was cancelled while it ran",
+    deadline: "it did not finish by its deadline",
     expired: "its time to live expired before it started",
   }[cause];
   return `It is dead: ${why}. ${cleanUp === "done" ? "Its work was undone. " : ""}Retry it manually to run it again.`;

@@ -14,7 +14,7 @@ import { bytesReply, listOf, numberReply, unexpected } from "./command-reply.ts"
 export interface AdmitBytesRow {
   readonly id: Bytes;
   readonly payload: Bytes;
-  /** The letters of the values, in the order `n p g o a i d m t w j k l x c f r q u`. */
+  /** The letters of the values, in the order `n p g o a i d m t w j k l x c f e r q u`. */
   readonly shape: Bytes;
   /** One value per shape letter. */
   readonly values: readonly Bytes[];

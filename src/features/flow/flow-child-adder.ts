@@ -184,10 +184,19 @@ export class ChildAdder {
     return planned;
   }
 
+  /** Generates an ID for another job that the worker adds. */
+  async generateId(): Promise<string> {
+    const [id = ""] = await generateIds(this.#openIdSource(), 1);
+    return id;
+  }
+
+  #openIdSource(): IdGeneratorSource {
+    this.#idSource ??= openIdGenerator(this.#options.engine, undefined, this.#options.onError);
+    return this.#idSource;
+  }
+
   async #idsOf(open: readonly Planned[]): Promise<FlowIds> {
-    const { engine, onError } = this.#options;
-    this.#idSource ??= openIdGenerator(engine, undefined, onError);
-    const idSource = this.#idSource;
+    const idSource = this.#openIdSource();
     const ids = new FlowIds(idSource);
     for (const { plan, known } of open) {
       if (known !== undefined) {

@@ -110,8 +110,8 @@ const CALLBACK_RULES: Readonly<Record<BatchCallback, { readonly policy: ChildPol
 };
 
 /** Shape letters allowed on parents and on children (docs/protocol/flows.md). */
-const PARENT_LETTERS = "npgoixcf";
-const CHILD_LETTERS = "npgoaidtjxcf";
+const PARENT_LETTERS = "npgoixcfe";
+const CHILD_LETTERS = "npgoaidtjxcfe";
 
 /** Option names by shape letter, for error messages. */
 const OPTION_OF_LETTER: Readonly<Record<string, string>> = {

@@ -291,7 +291,7 @@ export class JobAdder {
     return add.promise;
   }
 
-  /** Validates and encodes a scheduler's job template. Throws the validation errors of `add`. */
+  /** Validates and encodes a job that a scheduler or `send` stores. Throws the validation errors of `add`. */
   async template(
     name: string,
     data: unknown,
@@ -313,7 +313,7 @@ export class JobAdder {
     return assertValidUpdate({ engine, queue, schemas: this.#schemas }, id, data);
   }
 
-  /** Generates an ID for a job that a scheduler creates. `collisions` is how many IDs for it were already taken. */
+  /** Generates an ID for a job that a scheduler or `send` stores. `collisions` counts its IDs that were taken. */
   async generateId(collisions: number): Promise<string> {
     if (collisions > 0) this.#idSource.noteCollision(collisions);
     return this.#idSource.tryGenerateId("JOB") ?? (await this.#generateLater(0));

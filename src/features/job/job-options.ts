@@ -30,6 +30,7 @@ import { assertKeptByAll, checkedRetention, type Retention, storedRetention } fr
 import { UNIQUENESS_OPTIONS, type UniqueOptions, uniquenessPlan } from "../deduplication/dedup-options.ts";
 import { warnOfBareAge } from "../retention/bare-age-warning.ts";
 import { checkedBackoff, type JobBackoff, storedBackoff } from "../retry/backoff.ts";
+import { deadlineMs } from "./job-deadline.ts";
 import { keepResultMs } from "./stored-options.ts";
 
 /** Job options that can also be queue defaults. */
@@ -53,6 +54,11 @@ export interface SharedJobOptions {
   readonly expireIn?: Duration;
   /** Alias of `expireIn`. Pass only one. */
   readonly ttl?: Duration;
+  /**
+   * Time from the add within which the job must finish, including its delay, waits and retries. After that it is
+   * cancelled, cleans up and is dead, with the `deathReason` `deadline`. A manual retry starts it again. Default: none.
+   */
+  readonly deadline?: Duration;
   /**
    * Units that a claim uses of the queue, lane and name rate limits: 1 (default) to 1048576, capped at each limit's
    * capacity.
@@ -103,7 +109,8 @@ export interface JobPlan {
   readonly retryMs: number;
 }
 
-const SHARED_OPTIONS = [
+/** The names of {@link SharedJobOptions}. */
+export const SHARED_OPTIONS = [
   "priority",
   "lifo",
   "delay",
@@ -112,6 +119,7 @@ const SHARED_OPTIONS = [
   "timeout",
   "expireIn",
   "ttl",
+  "deadline",
   "cost",
   "lane",
   "sizeLimit",
@@ -126,6 +134,7 @@ const OVERRIDES = [
   "attempts",
   "backoff",
   "timeout",
+  "deadline",
   "keepLogs",
   "removeOnComplete",
   "removeOnFail",
@@ -300,6 +309,7 @@ function planOf(options: JobOptions): JobPlan {
   if (expireMs > 0) add("x", String(expireMs));
   if (cost !== 1) add("c", String(cost));
   if (checkedLifo(options.lifo)) add("f", "1");
+  if (options.deadline !== undefined) add("e", String(deadlineMs(options.deadline)));
   const retryMs = retryMsOf(options.retryOnDisconnect);
   return { id, shape, namedShape: `n${shape}`, values, payloadBytesMax: sizeLimit, retryMs };
 }
@@ -353,6 +363,7 @@ function storedOverrides(options: JobOptions, dueInMs: number, isExclusive: bool
     attempts,
     backoff: backoff === undefined ? undefined : storedBackoff(checkedBackoff(backoff)),
     timeout: timeout === undefined ? undefined : durationMs(timeout, "timeout"),
+    deadline: deadlineMs(options.deadline),
     keepLogs,
     removeOnComplete: completed === undefined ? undefined : storedRetention(completed),
     removeOnFail: dead === undefined ? undefined : storedRetention(dead),

@@ -17,6 +17,7 @@ import { decodePayload, encodePayload } from "../payload/json-codec.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import { type CleanUpState, cleanUpOf, isCrashError } from "./clean-up-state.ts";
 import type { RemoveOptions, RetryOptions, RetryOutcome, RetryState } from "./job-arguments.ts";
+import { DEADLINE_REASON } from "./job-deadline.ts";
 import type { JobError } from "./job-error.ts";
 import { type JobAttempt, lastRun, readHistory, readLastError } from "./job-history.ts";
 import type { IfDeclared, ResultOf } from "./result-types.ts";
@@ -294,9 +295,10 @@ export class StoredJob<Data = unknown, Name extends string = string> extends Job
   readonly deferred: number;
   /**
    * Why the job is dead, if it is. `failed`: out of attempts, or unrecoverable. `crashed`: too many expired leases.
-   * `cancelled`: cancelled while running. `expired`: not started within `expireIn`.
+   * `cancelled`: cancelled while running. `expired`: not started within `expireIn`. `deadline`: not finished by
+   * its `deadline`.
    */
-  readonly deathReason: "failed" | "crashed" | "cancelled" | "expired" | undefined;
+  readonly deathReason: "failed" | "crashed" | "cancelled" | "expired" | "deadline" | undefined;
   /** The cancellation reason, if the job was cancelled while running. */
   readonly cancelReason: string | undefined;
   /** How far its clean-up is. `undefined` if none has begun, or if it had no undo and nothing failed. */
@@ -487,7 +489,7 @@ const EXPIRED = "expired";
 
 function deathReason(row: ReadonlyMap<string, Bytes>): StoredJob["deathReason"] {
   if (row.get("state") !== "dead") return undefined;
-  if (row.has("cancel")) return "cancelled";
+  if (row.has("cancel")) return row.get("cancel") === DEADLINE_REASON ? "deadline" : "cancelled";
   // A parent carries the error of the child that ended it.
   if ((row.get("failed_child") ?? "") !== "") return "failed";
   const error = row.get("last_error");

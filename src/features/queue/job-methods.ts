@@ -88,7 +88,8 @@ export abstract class JobMethods<Payloads extends PayloadMap<Payloads>> extends 
   }
 
   /**
-   * Sends a message to a job's `step.wait`. It is kept until a wait takes it.
+   * Sends a message to a job's `step.wait`. It is kept until a wait takes it. With the option `add`, it also adds
+   * the job if there is none, and can throw what `add` throws.
    *
    * @throws EchoMQError `invalid_name`, `invalid_payload`, `payload_too_large`, or `full` if the job has buffered 1000
    *   messages or 16 MiB.
@@ -101,7 +102,12 @@ export abstract class JobMethods<Payloads extends PayloadMap<Payloads>> extends 
   ): Promise<SendOutcome> {
     const context = this[CONTEXT].requireOpen();
     const encode = (data: unknown) => context.codec.encodeResult(data, context.payloadBytesMax);
-    return await context.messages.send({ engine: context.engine, locate: () => context.placeOf(id), encode }, message);
+    const { engine, queue, adder } = context;
+    const locate = () => context.placeOf(id);
+    return await context.messages.send(
+      { engine, locate, encode, addTarget: { engine, queue, adder, jobId: id } },
+      message,
+    );
   }
 
   /**

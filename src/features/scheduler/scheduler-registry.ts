@@ -103,6 +103,7 @@ const WORD_OF: Readonly<Record<string, string>> = {
   x: "expire_ms",
   c: "cost",
   f: "lifo",
+  e: "deadline_ms",
 };
 
 /** The schedulers of one queue. */

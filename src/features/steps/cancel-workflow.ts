@@ -39,7 +39,8 @@ export async function cancelChild(engine: Engine, parent: JobPlace, child: Child
   return false;
 }
 
-async function cancelChildren(engine: Engine, job: JobPlace, reason: string, force: boolean): Promise<void> {
+/** Cancels the children of a cancelled job with steps, except those that must finish. */
+export async function cancelChildren(engine: Engine, job: JobPlace, reason: string, force: boolean): Promise<void> {
   const [steps] = await readFields(engine, job, "steps");
   if (steps === undefined || steps === "messages") return;
   const children = await readChildrenIn(engine, job, "open");

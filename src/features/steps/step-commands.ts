@@ -82,6 +82,13 @@ export interface Suspension {
   readonly messages: readonly string[];
 }
 
+/** An encoded message. `key` is empty for none. */
+export interface SentMessage {
+  readonly name: string;
+  readonly data: Bytes;
+  readonly key: string;
+}
+
 /** The result of `send`. `finished` means that the job is completed or dead, and `gone` that it does not exist. */
 export type SendOutcome = "sent" | "duplicate" | "finished" | "gone";
 
@@ -164,7 +171,7 @@ export class StepCommands {
     await this.#engine.act("SRESUME", [this.#row, this.#base], [this.#id, String(token), String(calls)]);
   }
 
-  async send(message: { readonly name: string; readonly data: Bytes; readonly key: string }): Promise<SendOutcome> {
+  async send(message: SentMessage): Promise<SendOutcome> {
     const args = [this.#id, bytesOf(message.name), message.data, bytesOf(message.key), "any"];
     return (await this.#engine.act("SSEND", [this.#row, this.#base], args)) as SendOutcome;
   }

@@ -44,7 +44,9 @@ import { HandlerCalls } from "./handler/handler-calls.ts";
 import type { HandlerHost } from "./handler/handler-host.ts";
 import { HandlerRunner } from "./handler/handler-runner.ts";
 import type { HandlerTable } from "./handler/handler-table.ts";
+import { completesMailbox, completeWithMailbox } from "./handler/mailbox-completion.ts";
 import { warnOfUnread } from "./handler/unread-messages.ts";
+import { DeadlineKeeper, hasDeadline } from "./lease/deadline-keeper.ts";
 import { LeaseKeeper } from "./lease/lease-keeper.ts";
 import { diesOfCrashes, type PoisonHook, PoisonReporter } from "./lease/poison-reporter.ts";
 import { StalledJobSweeper } from "./lease/stalled-job-sweeper.ts";
@@ -85,6 +87,7 @@ export class WorkerParts {
   readonly loop: TurnLoop;
   readonly leases: LeaseKeeper;
   readonly sweeper: StalledJobSweeper;
+  readonly deadlines: DeadlineKeeper;
   readonly control: ControlChannel;
   readonly flowRelay: ChildResultRelay | undefined;
   readonly flowWatch: FlowWatch;
@@ -120,17 +123,7 @@ export class WorkerParts {
     this.longRuns = this.#createLongRunWatch();
     this.outage = this.#createOutage();
     this.pace = this.#createPollPace();
-    this.wake = new WakeKeeper({
-      engine,
-      key: keys.wake,
-      heartbeatMs: settings.heartbeatMs,
-      onTurnRequired: () => this.loop.wakeUp(),
-      onToken: () => this.loop.onToken(),
-      onHeartbeat: () => {
-        this.sweeper.catchUp();
-        return this.loop.onHeartbeat(settings.heartbeatMs);
-      },
-    });
+    this.wake = this.#createWakeKeeper(keys);
     const jobs = new Jobs(engine);
     const { codec, resultBytesMax: payloadBytesMax } = settings;
     const schemas = schemasForWrites(settings.schemas, codec, payloadBytesMax);
@@ -165,6 +158,7 @@ export class WorkerParts {
     this.leases = this.#createLeaseKeeper(keys, runner);
     this.control = this.#createControlChannel(keys);
     this.sweeper = this.#createSweeper(keys);
+    this.deadlines = this.#createDeadlineKeeper(keys);
     this.repairer = isSharedMode(engine) ? this.#createRepairer(keys) : undefined;
     this.flowRelay = settings.relaysChildResults ? this.#createFlowRelay() : undefined;
     this.flowWatch = new FlowWatch(this.#upkeepOptions("checking waiting parents"));
@@ -180,17 +174,38 @@ export class WorkerParts {
   #acknowledged(attempt: Attempt, verdict: string | undefined): void {
     this.#reporter.acknowledged(attempt, verdict, this.stats);
     if (diesOfCrashes(attempt)) this.poison?.report([attempt.id]);
+    this.deadlines.noteEnd(attempt);
   }
 
   #createStarter(): (attempt: Attempt) => void {
+    const start = (attempt: Attempt, isCancelled: boolean): void => {
+      // Protocol 3 clients retry cancelled jobs.
+      const isRetried = this.repairer !== undefined && attempt.claimed.token > 1;
+      if (isRetried || this.leases.mayHaveMissedCancel(attempt) || isCancelled)
+        void this.#startUnlessCancelled(attempt);
+      else this.runner.start(attempt);
+    };
     return (attempt) => {
       this.longRuns.noteStart();
       if (attempt.claimed.lane !== "") this.#olderWorkers.noteLane();
-      // Protocol 3 clients retry cancelled jobs.
-      const isRetried = this.repairer !== undefined && attempt.claimed.token > 1;
-      if (isRetried || this.leases.mayHaveMissedCancel(attempt)) void this.#startUnlessCancelled(attempt);
-      else this.runner.start(attempt);
+      if (hasDeadline(attempt) || this.deadlines.isChecking) this.deadlines.startInTurn(attempt, start);
+      else start(attempt, false);
     };
+  }
+
+  #createWakeKeeper(keys: QueueKeys): WakeKeeper {
+    const { engine, settings } = this.#options;
+    return new WakeKeeper({
+      engine,
+      key: keys.wake,
+      heartbeatMs: settings.heartbeatMs,
+      onTurnRequired: () => this.loop.wakeUp(),
+      onToken: () => this.loop.onToken(),
+      onHeartbeat: () => {
+        this.sweeper.catchUp();
+        return this.loop.onHeartbeat(settings.heartbeatMs);
+      },
+    });
   }
 
   #createPollPace(): PollPace {
@@ -301,7 +316,20 @@ export class WorkerParts {
   #settle(attempt: Attempt): void {
     if (diesOfCrashes(attempt) && this.poison !== undefined)
       attempt.retention ??= new RetentionPolicy({ completed: undefined, dead: this.#keepStalled() });
-    this.loop.settle(attempt);
+    if (completesMailbox(attempt)) this.#completeMailbox(attempt);
+    else this.loop.settle(attempt);
+  }
+
+  #completeMailbox(attempt: Attempt): void {
+    const source = {
+      engine: this.#engine,
+      keys: new QueueKeys(this.#options.queue),
+      log: this.#reporter.log,
+      retention: new RetentionPolicy({ completed: this.#settings.keepCompleted, dead: this.#settings.keepDead }),
+      generateId: () => this.adder.generateId(),
+      hasStopped: () => !this.leases.isRunning,
+    };
+    void this.loop.settleOutsideTurn(attempt, completeWithMailbox(source, attempt));
   }
 
   #outputsOf({ engine, queue, worker, calls }: ChildrenSource): (attempt: Attempt) => PendingOutput {
@@ -439,6 +467,11 @@ export class WorkerParts {
     });
   }
 
+  #createDeadlineKeeper(keys: QueueKeys): DeadlineKeeper {
+    const { keepDead } = this.#settings;
+    return new DeadlineKeeper({ ...this.#upkeepOptions("checking deadlines"), keys, keepDead });
+  }
+
   #createSweeper(keys: QueueKeys): StalledJobSweeper {
     return new StalledJobSweeper({
       isPoll: true,
@@ -455,6 +488,7 @@ export class WorkerParts {
       onSignals: () => this.flowRelay?.kick(),
       onWaiting: () => this.flowWatch.noteWaiting(),
       onImplicitLanes: () => this.laneCleaner.kick(),
+      onDeadlines: () => this.deadlines.sweep(),
       onRepeatIn: (ms) => this.repeats?.expect(ms),
       onRequeued: (ids) => void this.stats.recordStalls(ids, "requeued"),
       onDead: (ids) => {

@@ -27,13 +27,14 @@ const ADDING: ReadonlySet<Verb> = new Set([
   "HOLD",
   "RELAY",
   "SCHEDULE",
+  "SSTART",
 ] as const);
 
 /** The final state for each acknowledgement letter, used when the job hash was deleted. */
 const ENDS: Readonly<Record<string, "completed" | "dead">> = { c: "completed", r: "completed", f: "dead", k: "dead" };
 
 /** Commands that idle workers send. A `TURN` counts as activity only if it changes something. */
-const IDLE: ReadonlySet<Verb> = new Set(["DUE", "EXTENDM", "OWNED", "SWEEP", "TURN"] as const);
+const IDLE: ReadonlySet<Verb> = new Set(["DUE", "EXTENDM", "OVERDUE", "OWNED", "SWEEP", "TURN"] as const);
 
 /** A snapshot of a job immediately after it was added. */
 export interface AddedRow {
@@ -115,6 +116,7 @@ export class JobBook {
     // A job that is being acknowledged or suspended no longer has a running handler.
     if (command === "TURN") for (const { id } of requestedSettlements(args)) this.#held.delete(id);
     else if (command === "PARK" || command === "COMPLETE") for (const arg of args) this.#held.delete(arg);
+    else if (command === "SFINISH") this.#held.delete(args[0] ?? "");
   }
 
   /** Records an operation's effects in the same tick. */
@@ -122,6 +124,7 @@ export class JobBook {
     const [queue] = keys.flatMap((key) => splitQueueKey(key)?.queue ?? []).map((name) => textOf(name));
     if (queue === undefined) return;
     if (ADDING.has(command)) for (const arg of args) if (isValidId(arg)) this.#noteAdded(queue, arg);
+    if (command === "SFINISH" && isValidId(args[2] ?? "")) this.#noteAdded(queue, args[2] ?? "");
     const isNoted = this.#noteEnds(command, queue, args, reply);
     for (const watch of this.#watches) void this.#check(watch, isNoted);
   }
@@ -190,6 +193,7 @@ export class JobBook {
   async #noteEnds(command: Verb, queue: string, args: readonly Bytes[], reply: Promise<Reply>): Promise<void> {
     const pending = command === "TURN" ? requestedSettlements(args) : [];
     if (command === "COMPLETE") for (const arg of args) if (this.#places.has(arg)) pending.push({ op: "c", id: arg });
+    if (command === "SFINISH") pending.push({ op: "c", id: args[0] ?? "" });
     // Read in this tick. If a job still has a hash, that determines its state.
     const rows = Promise.all(pending.map(({ id }) => this.#fields({ queue, id }, ["state"])));
     let response: Reply;

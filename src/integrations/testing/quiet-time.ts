@@ -13,7 +13,7 @@ import type { WorldEngine } from "./world-engine.ts";
 const QUIET_AFTER_MS = 180_000;
 
 /** The sorted sets whose scores are times at which something happens. */
-const TIMED_SETS = ["schedule", "ttl", "expiry", "rest", "gbackoff", "repeat", "cron"];
+const TIMED_SETS = ["schedule", "ttl", "deadlines", "expiry", "rest", "gbackoff", "repeat", "cron"];
 
 export class QuietTime {
   readonly #engine: WorldEngine;

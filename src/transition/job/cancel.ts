@@ -8,19 +8,18 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkCancel } from "../check/job/cancel.generated.ts";
-import { isSuccessor } from "../logic/deduplication/successor.ts";
+import { markCancelled } from "../logic/finish/cancellation.ts";
 import { defaultPolicy } from "../logic/finish/retention.ts";
 import { DISCARDED_PREFIX } from "../logic/flow/parent.ts";
 import { discard } from "../logic/remove/erase.ts";
 import { kill } from "../logic/retry/requeue.ts";
 import { beginCleanUp, CLEANING_UP, hasUndos } from "../logic/steps/clean-up.ts";
-import { resumeNow } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, endChange } from "../store/change.ts";
-import { emitJobEvent, findAudience, notifyWorkers } from "../store/events.ts";
+import { emitJobEvent, findAudience } from "../store/events.ts";
 import { readHolder } from "../store/holder.ts";
-import { readField, readFields, replaceField } from "../store/job.ts";
-import { hasStarted, noteCancel } from "../store/journal.ts";
+import { readField, readFields } from "../store/job.ts";
+import { hasStarted } from "../store/journal.ts";
 import { jobKey } from "../store/keys.ts";
 import { endHold } from "../store/lanes/lane-hold.ts";
 import { isOpen } from "../store/settings.ts";
@@ -70,13 +69,7 @@ export function cancel(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
     if (fields[LANE] !== false) wakeIfClaimable(s, base, open);
     return 2;
   }
-  if (state === "active") notifyWorkers(s, base, "c", id);
-  replaceField(s, row, "cancel", reason);
-  if (fields[STEPS] !== false) noteCancel(s, row);
-  // A job that waits for its predecessor cannot pass it, so it cleans up in its turn.
-  if (isParked && isSuccessor(s, base, id)) return 1;
-  if (isParked) resumeNow(s, base, id, open);
-  if (args.length < 4) return 1;
+  if (!markCancelled(s, base, id, state, reason, open) || args.length < 4) return 1;
   killAtOnce(s, base, id, reason);
   return 3;
 }

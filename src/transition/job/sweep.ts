@@ -51,7 +51,7 @@ function upkeepOf(s: Server, base: Bytes): number {
  * - the time until the next scheduler is due, or -1
  *
  * With the additional argument horizon_ms, it also returns the time until the next deadline. With `upkeep`, it
- * also returns {@link upkeepOf}.
+ * also returns {@link upkeepOf}, and with `deadlines` whether `OVERDUE` has jobs to watch.
  */
 export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSweep(s, keys, args);
@@ -81,7 +81,9 @@ export function sweepQueue(s: Server, base: Bytes, args: Bytes[], timedMax: numb
   if (args.length === 2) return [expiredLeases.recovered, expiredLeases.dead];
   const scanned = expiredLeases.recovered.length + expiredLeases.dead.length + expiredLeases.dropped;
   const gone = dropExpired(s, base, expired, limit - scanned - entries.ids.length);
-  const found = findSignals(s, base);
+  const signals = findSignals(s, base);
+  const hasJobDeadlines = signals >= 4 ? 1 : 0;
+  const found = signals - hasJobDeadlines * 4;
   const hasFlowSignals = found >= 2 ? 1 : 0;
   const hasWakeSignal = found - hasFlowSignals * 2;
   const scans = entries.ids.length;
@@ -98,5 +100,6 @@ export function sweepQueue(s: Server, base: Bytes, args: Bytes[], timedMax: numb
   ];
   if (args.length > 5) reply[9] = nextDeadlineIn(s, base, s.num(args[5]), args.length > 6);
   if (args.length > 6) reply[10] = upkeep;
+  if (args.length > 7) reply[11] = hasJobDeadlines;
   return reply;
 }

@@ -53,6 +53,7 @@ function contentFields(): Bytes[] {
     "rule",
     "policy",
     "lifo",
+    "deadline_ms",
     "rev",
     "fired",
     "paused",
@@ -60,7 +61,7 @@ function contentFields(): Bytes[] {
 }
 
 /** The number of definition fields, the first field after them, and the positions of single fields. */
-const CONTENT = 20;
+const CONTENT = 21;
 const EVERY_AT = 0;
 const TEMPLATE_AT = 1;
 const LANE_AT = 4;
@@ -68,9 +69,9 @@ const LIMIT_AT = 14;
 const UNTIL_AT = 15;
 const OVERLAP_AT = 16;
 const RULE_AT = 17;
-const REV_AT = 20;
-const FIRED_AT = 21;
-const PAUSED_AT = 22;
+const REV_AT = 21;
+const FIRED_AT = 22;
+const PAUSED_AT = 23;
 
 /** Whether the stored definition equals the call's. */
 function isSame(fields: Bytes[], before: (Bytes | false)[], args: Bytes[]): boolean {

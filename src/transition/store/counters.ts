@@ -41,6 +41,9 @@ export function tally(s: Server, base: Bytes, which: Bytes, count: number): void
   if (s.increment(minutes, minute, count) === count) dropOld(s, minutes, minute);
 }
 
+/** The `cancel` of a job that has missed its deadline. That is a failure, so it does not count as `cancelled`. */
+export const DEADLINE_REASON = "deadline exceeded";
+
 /** Positions in the fields that {@link tallyDeathCauses} reads. */
 const CANCEL = 0;
 const CLEAN_UP = 1;
@@ -48,7 +51,7 @@ const CLEAN_UP = 1;
 /** Before a job becomes dead, counts it in each subset of `failed` to which it belongs. @cold */
 export function tallyDeathCauses(s: Server, base: Bytes, row: Bytes): void {
   const fields = readFields(s, row, ["cancel", "clean_up"]);
-  if (fields[CANCEL] !== false) tally(s, base, "cancelled", 1);
+  if (fields[CANCEL] !== false && fields[CANCEL] !== DEADLINE_REASON) tally(s, base, "cancelled", 1);
   if (fields[CLEAN_UP] !== false && fields[CLEAN_UP] !== "done") tally(s, base, "failed_clean_ups", 1);
 }
 

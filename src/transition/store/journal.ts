@@ -7,7 +7,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { Argument, Server } from "../server.ts";
-import { writePairs } from "./bulk.ts";
+import { addMembers, writePairs } from "./bulk.ts";
 import { ensureOpenCount } from "./flows/children.ts";
 import { clearField, readField, wholeOr, writeField, writeFields } from "./job.ts";
 import { sentKey, stepsKey } from "./keys.ts";
@@ -108,6 +108,38 @@ export function readLastingFields(s: Server, row: Bytes): Bytes[] {
 export function resetJournal(s: Server, row: Bytes, kept: Bytes[]): void {
   s.call("DEL", stepsKey(row));
   writeJournal(s, row, kept);
+}
+
+/** A job's buffered messages and counters, and the scores and members of its message keys. */
+export interface Mailbox {
+  readonly fields: Bytes[];
+  readonly messageKeys: (Bytes | number)[];
+}
+
+export function readMailbox(s: Server, row: Bytes): Mailbox {
+  const ranked = s.call("ZRANGE", sentKey(row), 0, -1, "WITHSCORES");
+  const messageKeys: (Bytes | number)[] = [];
+  const stop = ranked.length;
+  for (let i = 0; i < stop; i += 2) {
+    messageKeys[i] = s.scaled(ranked[i + 1], 1);
+    messageKeys[i + 1] = ranked[i];
+  }
+  return { fields: readLastingFields(s, row), messageKeys };
+}
+
+/** Deletes the messages that {@link readMailbox} has read. */
+export function emptyMailbox(s: Server, row: Bytes, mailbox: Mailbox): void {
+  const fields = mailbox.fields;
+  const stop = fields.length;
+  for (let i = 0; i < stop; i += 2) if (fields[i].slice(0, 2) === "m:") deleteFromJournal(s, row, fields[i]);
+}
+
+/** Gives a new job the mailbox of another. */
+export function writeMailbox(s: Server, row: Bytes, mailbox: Mailbox): void {
+  createJournal(s, row);
+  writeJournal(s, row, mailbox.fields);
+  s.call("HDEL", stepsKey(row), "epoch");
+  addMembers(s, sentKey(row), mailbox.messageKeys);
 }
 
 /** Whether a message with this key is among the latest ones. */

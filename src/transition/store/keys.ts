@@ -48,6 +48,11 @@ export function ttlKey(base: Bytes): Bytes {
   return `${base}ttl`;
 }
 
+/** Jobs that must finish by a deadline. */
+export function deadlinesKey(base: Bytes): Bytes {
+  return `${base}deadlines`;
+}
+
 /** Any of the queue's keys, for code that treats several alike. `type` is its name in `spec/keys.json`. */
 export function queueKey(base: Bytes, type: Bytes): Bytes {
   return `${base}${type}`;

@@ -3,7 +3,16 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import type { Server } from "../server.ts";
-import { awaitingKey, heldLanesKey, implicitLanesKey, queueKey, restKey, signalListKey, wakeKey } from "./keys.ts";
+import {
+  awaitingKey,
+  deadlinesKey,
+  heldLanesKey,
+  implicitLanesKey,
+  queueKey,
+  restKey,
+  signalListKey,
+  wakeKey,
+} from "./keys.ts";
 import { findDueJobs } from "./schedule.ts";
 
 /** Whether a scheduled job or the end of a cooldown is due. */
@@ -24,10 +33,11 @@ export function findUpkeep(s: Server, base: Bytes): number {
   return found < 3 ? Math.min(WAITING_PARENTS, found) : Math.min(WAITING_PARENTS, found - 3) + IMPLICIT_LANES;
 }
 
-/** Returns 1 if a wake-up signal is pending, plus 2 if flow signals wait for delivery. */
+/** Returns 1 if a wake-up signal is pending, plus 2 if flow signals are undelivered, plus 4 if jobs have deadlines. */
 export function findSignals(s: Server, base: Bytes): number {
   const outbox = signalListKey(base);
-  return s.call("EXISTS", wakeKey(base), outbox, outbox);
+  const deadlines = deadlinesKey(base);
+  return s.call("EXISTS", wakeKey(base), outbox, outbox, deadlines, deadlines, deadlines, deadlines);
 }
 
 /**

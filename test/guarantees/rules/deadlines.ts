@@ -95,3 +95,19 @@ export function* stuckHandlersShowInHealth(facts: Facts): Iterable<string> {
     }
   }
 }
+
+/** No handler starts after its job's deadline, except to clean up, and no job is ended before it. */
+export function* deadlinesHold(facts: Facts): Iterable<string> {
+  for (const { job, id, outcome, call } of facts.adds) {
+    const deadline = job.opts?.["deadline"] as number | undefined;
+    if (deadline === undefined || outcome !== "added" || sharedKeyOf(job) !== undefined) continue;
+    const mayBeCancelled = facts.callsTo("cancel cancelJobs").length > 0 || facts.edges.length > 0;
+    for (const run of facts.history.isVirtual ? facts.runsOf(id) : []) {
+      if (run.abort?.code === "cancelled" && run.abort.at < call.begin.at + deadline && !mayBeCancelled)
+        yield `${nameOf(run)} was aborted before its deadline`;
+      const lateMs = Math.min(run.stop.at, facts.history.events.at(-1)!.at) - (call.end.at + deadline);
+      const isExcused = job.workflow !== undefined || facts.hasLostReplies || facts.mayHaveRetried(undefined, run.stop);
+      if (lateMs > 2 * facts.slackMs && !isExcused) yield `${nameOf(run)} ran until ${lateMs} ms after its deadline`;
+    }
+  }
+}

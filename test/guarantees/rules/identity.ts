@@ -10,6 +10,8 @@ export function* workHasOneId(facts: Facts): Iterable<string> {
   for (const { step, error } of facts.history.isDisrupted ? facts.calls : []) {
     if (step.do === "schedule" && error !== undefined) extra.push(step.template.label);
   }
+  // Messages start their job as often as they need to.
+  for (const { step } of facts.callsTo("send")) if (step.do === "send") extra.push(step.jobs[0]?.label);
   for (const run of facts.runs.filter(({ label }) => facts.jobs.has(label) && !extra.includes(label))) {
     const other = facts.runs.find(({ work, id }) => work === run.work && id !== run.id);
     if (other !== undefined && !isAddedAgain(facts, run)) yield `${run.work} ran as ${run.id} and as ${other.id}`;

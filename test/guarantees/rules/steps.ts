@@ -48,3 +48,19 @@ export function* messagesArriveOnce(facts: Facts): Iterable<string> {
     if (later.value === earlier.value && later.value !== "null") yield `${job} received ${later.value} twice`;
   }
 }
+
+/** A message whose send may add its job reaches a wait, unless such a job dies, is removed or skips its steps. */
+export function* addingSendsLoseNothing(facts: Facts): Iterable<string> {
+  const mayLose =
+    facts.history.isDisrupted === true ||
+    /"isBatch":true|"removeOnFail"/.test(JSON.stringify(facts.program)) ||
+    facts.callsTo("remove removeFlow cancel cancelJobs removeJobs drain clean updateData").length > 0;
+  const received = facts.eventsOf("step value").map(({ value }) => value);
+  for (const { step, result = [] } of mayLose ? [] : facts.callsTo("send")) {
+    const job = step.do === "send" ? step.jobs[0] : undefined;
+    if (job === undefined || job.misstep?.does === "hang") continue;
+    if (facts.final.some(({ label, state }) => label === job.label && state !== "completed")) continue;
+    for (const key of result as string[])
+      if (!received.some((value) => value.includes(`"${key}"`))) yield `the message ${key} was lost`;
+  }
+}

@@ -38,6 +38,8 @@ function workflows({ stored }: Difference): KeyDifference[] {
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   "A cancellation has a place in a workflow's journal": (difference) =>
     difference.command === "CANCEL" && workflows(difference).length > 0,
+  "A job can have a deadline, and a message can add its job": ({ command, args }) =>
+    ["OVERDUE", "SSTART", "SFINISH"].includes(command) || (command === "ADMIT" && args[0]?.endsWith("e") === true),
   "The commands of workflows have new arguments": ({ command, args }) =>
     (command === "CANCEL" && args[3] === "force") ||
     (["DRAIN", "GDRAIN", "CLEAN"].includes(command) && args.includes("spare")) ||

@@ -41,7 +41,7 @@ export function programs(count: number, steps: number): Program[] {
   }));
 }
 
-const WORKFLOW_COMMANDS: readonly Verb[] = ["SSAVE", "SPARK", "SSEND", "SRESET", "SRESUME", "SREWIND"];
+const WORKFLOW_COMMANDS: readonly Verb[] = ["SSAVE", "SPARK", "SSEND", "SRESET", "SRESUME", "SREWIND", "SSTART"];
 const SETTINGS: readonly Verb[] = ["LIMITS", "QPAUSE", "GPAUSE", "GRATE", "GLIMIT", "GORDER", "GDEFAULTS", "GCAP"];
 const SETTING_KEYS = ["meta", "paused", "glimit"].map((type) => BASE + type);
 

@@ -329,6 +329,16 @@ export class TurnLoop {
     if (this.#channel.isOpen) this.#sendTurn(0);
   }
 
+  /** Like {@link settle}, for an outcome that another command carries. `verdict` must not reject. */
+  async settleOutsideTurn(attempt: Attempt, verdict: Promise<string | undefined>): Promise<void> {
+    this.#held.move(attempt, "settled");
+    this.wakeUp();
+    const reply = await verdict;
+    this.#held.end(attempt);
+    this.#options.onAcknowledged(attempt, reply);
+    this.wakeUp();
+  }
+
   /** Forgets an attempt whose lease has ended. */
   drop(attempt: Attempt): void {
     // A recovery may find this job again under the fencing token that its handler has used. That includes a suspended

@@ -48,6 +48,8 @@ export interface StalledJobSweeperOptions extends PeriodicOptions {
   readonly onWaiting: () => void;
   /** Implicit lanes are due for a check. */
   readonly onImplicitLanes: () => void;
+  /** Jobs have deadlines. */
+  readonly onDeadlines: () => void;
   /** Receives the ms until the next scheduler run: 0 if one is due, -1 if there is none. */
   readonly onRepeatIn: (ms: number) => void;
   /** Stalled jobs that will run again. */
@@ -122,7 +124,7 @@ export class StalledJobSweeper extends PeriodicService {
     const places = [keys.active, keys.pending, keys.dead, keys.base];
     const args = [String(crashLimit), String(JOBS_PER_SWEEP), ...keepArguments(keepDead)];
     const { horizonMs } = pace;
-    args.push("0", String(horizonMs), "upkeep");
+    args.push("0", String(horizonMs), "upkeep", "deadlines");
     const sentAt = clock.now();
     onSent();
     const reply = listOf(await engine.act("SWEEP", places, args));
@@ -131,6 +133,7 @@ export class StalledJobSweeper extends PeriodicService {
     if (reply[7] === 1) this.#options.onSignals();
     if (reply[10] === 1 || reply[10] === 3) this.#options.onWaiting();
     if (reply[10] === 2 || reply[10] === 3) this.#options.onImplicitLanes();
+    if (reply[11] === 1) this.#options.onDeadlines();
     this.#options.onRepeatIn(numberReply(reply[8]));
     const [recovered, dead, dropped] = [listOf(reply[0] ?? null), listOf(reply[1] ?? null), numberReply(reply[3])];
     this.#logRecovered(recovered, dead, dropped);

@@ -134,6 +134,7 @@ export class WorkerLifecycle {
     this.#parts.loop.start();
     this.#parts.leases.start();
     this.#parts.sweeper.start();
+    this.#parts.deadlines.start();
     this.#parts.control.start();
     this.#parts.flowRelay?.start();
     this.#parts.flowWatch.start();
@@ -230,6 +231,7 @@ export class WorkerLifecycle {
       this.#parts.wake,
       this.#parts.leases,
       this.#parts.sweeper,
+      this.#parts.deadlines,
       this.#parts.control,
       this.#parts.flowRelay,
       this.#parts.flowWatch,

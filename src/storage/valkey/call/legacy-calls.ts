@@ -39,6 +39,7 @@ export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   SREWIND: (args) => (args.length > 3 ? undefined : args),
   SSAVE: withoutNewChanges,
   SSEND: (args) => args.slice(0, 4),
+  SWEEP: (args) => args.slice(0, 7),
   TURN: withoutNewRuns,
 };
 

@@ -18,6 +18,7 @@ import { toUnlisted } from "../../store/destination.ts";
 import { NO_AUDIENCE } from "../../store/events.ts";
 import { typeCheckExpiry } from "../../store/finished.ts";
 import { clearFields, createJob, hasField, readFields, writeField } from "../../store/job.ts";
+import { startJobDeadline } from "../../store/job-deadlines.ts";
 import { jobKey } from "../../store/keys.ts";
 import { storedActiveCount } from "../../store/lanes/active-counts.ts";
 import { endAbsence } from "../../store/lanes/away-jobs.ts";
@@ -580,7 +581,17 @@ function linkPredecessor(s: Server, base: Bytes, entry: Entry): void {
 function resetReplaced(s: Server, base: Bytes, entry: Entry): void {
   // `owner` must go, or the worker of an expired lease could acknowledge the new data with its old fencing token.
   clearFields(s, entry.row, ["owner", "last_error", "progress", "stalled", "deferred", "cancel", "held", "due"]);
-  clearFields(s, entry.row, ["group", "name", "priority", "opts", "cost", "lifo", "follow_at"]);
+  clearFields(s, entry.row, [
+    "group",
+    "name",
+    "priority",
+    "opts",
+    "cost",
+    "lifo",
+    "follow_at",
+    "deadline_ms",
+    "deadline_at",
+  ]);
   unlimitTime(s, base, entry.id);
   const attempts = entry.stored[ATTEMPTS];
   if (attempts !== false && attempts !== "0") writeField(s, entry.row, "deferred", attempts);
@@ -618,6 +629,7 @@ function writeEntry(s: Server, admission: Admission, entry: Entry, args: Bytes[]
   }
   const expire = entry.run.expire;
   if (expire > 0) limitTime(s, admission.base, entry.id, entry.due, args[at + expire]);
+  if (entry.run.deadline > 0) startJobDeadline(s, admission.base, entry.id, args[at + entry.run.deadline]);
   if (stored.length > 0) leaveOldPlace(s, admission.base, entry, args);
 }
 

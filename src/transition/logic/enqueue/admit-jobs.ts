@@ -20,6 +20,7 @@ import {
   readField,
   writeField,
 } from "../../store/job.ts";
+import { countJobDeadlines, startJobDeadline } from "../../store/job-deadlines.ts";
 import { jobKey } from "../../store/keys.ts";
 import { readLanes } from "../../store/lanes/lane.ts";
 import { placeNewJobs, placeNewLaneJobs, typeCheckPending } from "../../store/ready.ts";
@@ -118,6 +119,7 @@ function writeRow(s: Server, admission: Admission, run: Run, key: Bytes, args: B
   const due = admission.dues[id];
   if (due !== undefined) writeField(s, key, "due", due);
   if (run.expire > 0) limitTime(s, admission.base, id, dueOf(s, run, args, at), args[at + run.expire]);
+  if (run.deadline > 0) startJobDeadline(s, admission.base, id, args[at + run.deadline]);
 }
 
 /**
@@ -132,7 +134,7 @@ function writeRows(s: Server, admission: Admission, run: Run, args: Bytes[]): vo
 
 /** Writes the rows of one run. Those with at most a name and options are written without gathering fields. */
 function writeRun(s: Server, admission: Admission, run: Run, args: Bytes[]): void {
-  if (run.priority + run.lane + run.dueAt + run.dueIn + run.expire + run.cost + run.lifo > 0) {
+  if (run.priority + run.lane + run.dueAt + run.dueIn + run.expire + run.cost + run.lifo + run.deadline > 0) {
     writeRows(s, admission, run, args);
     return;
   }
@@ -241,13 +243,18 @@ function countTowardsCaps(s: Server, admission: Admission): void {
   for (let i = 0; i < stop; i += 2) occupyBacklog(s, admission.base, later[i + 1] as Bytes, later[i] as number);
 }
 
+function typeCheckTimeLimits(s: Server, base: Bytes, run: Run): void {
+  if (run.expire > 0) typeCheckDeadlines(s, base);
+  if (run.deadline > 0) countJobDeadlines(s, base);
+}
+
 /** Writes the planned jobs and wakes a worker. */
 function writeRuns(s: Server, admission: Admission, pending: Bytes, args: Bytes[], hasSettings: boolean): void {
   const base = admission.base;
   const named = admission.named !== false;
   if (named) placeNamed(s, admission, args);
   const open = !hasSettings || isOpen(s, base);
-  for (const run of admission.runs) if (run.expire > 0) typeCheckDeadlines(s, base);
+  for (const run of admission.runs) typeCheckTimeLimits(s, base, run);
   if (admission.later.length + admission.lanes.length > 0) readTargets(s, admission);
   if (admission.audience > 0) emitAddEvents(s, admission, args);
   placeNewJobs(s, pending, admission.flat);

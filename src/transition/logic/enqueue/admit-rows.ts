@@ -19,11 +19,11 @@ const NAMED_MAX = 250;
 const PAYLOAD_MAX = 1048576;
 
 /** The letters of a shape in their order; `a` and `i` exclude each other, and so do `j` and `k`. */
-const LETTERS = "npgoaidmtwjklxcfrqu";
+const LETTERS = "npgoaidmtwjklxcferqu";
 
 /** The positions of `o` and `u`. */
 const OPTIONS_AT = 3;
-const LIFETIME_AT = 18;
+const LIFETIME_AT = 19;
 
 /** The space-delimited values of the letter `m`. */
 const MODES = " keep extend replace throttle slide debounce short follow latest ";
@@ -80,6 +80,10 @@ function isWord(words: Bytes, word: Bytes): boolean {
   return word !== "" && word.indexOf(" ") < 0 && words.indexOf(` ${word} `) >= 0;
 }
 
+function badDuration(s: Server, value: Bytes, name: Bytes): Bytes {
+  return s.int(value, 1, NUMBER_MAX) ? "" : name;
+}
+
 /**
  * Validates the value of a less common letter. Returns its argument name if invalid, otherwise an empty string.
  *
@@ -88,12 +92,13 @@ function isWord(words: Bytes, word: Bytes): boolean {
 function badRareValue(s: Server, letter: Bytes, value: Bytes): Bytes {
   if (letter === "d") return s.name(value) ? "" : "dedup";
   if (letter === "m") return isWord(MODES, value) ? "" : "mode";
-  if (letter === "t") return s.int(value, 1, NUMBER_MAX) ? "" : "dedup_ms";
+  if (letter === "t") return badDuration(s, value, "dedup_ms");
   if (letter === "w") return s.int(value, 0, NUMBER_MAX) ? "" : "max_wait_ms";
   if (letter === "l") return s.int(value, 1, LIMIT_MAX) ? "" : "limit";
   if (letter === "r") return s.int(value, 1, WAIT_MS_MAX) ? "" : "wait_ms";
   if (letter === "q") return s.name(value) ? "" : "receipt";
-  if (letter === "u") return s.int(value, 1, NUMBER_MAX) ? "" : "receipt_ms";
+  if (letter === "u") return badDuration(s, value, "receipt_ms");
+  if (letter === "e") return badDuration(s, value, "deadline_ms");
   return s.name(value) ? "" : "alias";
 }
 

@@ -23,6 +23,7 @@ export interface Run {
   expire: number;
   cost: number;
   lifo: number;
+  deadline: number;
   /** The name of a receipt. Its lifetime is the next value. */
   receipt: number;
   /** How many values are of the kinds that only the general path of `ADMIT` supports. */
@@ -46,6 +47,7 @@ function setOtherOffset(run: Run, letter: Bytes, offset: number): void {
   else if (letter === "l") run.limit = offset;
   else if (letter === "c") run.cost = offset;
   else if (letter === "f") run.lifo = offset;
+  else if (letter === "e") run.deadline = offset;
   else if (letter === "q") run.receipt = offset;
 }
 
@@ -81,6 +83,7 @@ export function startRun(s: Server, shape: Bytes, keys: Bytes[]): Run {
     expire: 0,
     cost: 0,
     lifo: 0,
+    deadline: 0,
     receipt: 0,
     otherValues: 0,
     reusesAlias: false,

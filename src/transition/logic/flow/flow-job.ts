@@ -14,6 +14,7 @@ import { limitTime, typeCheckDeadlines } from "../../store/deadlines.ts";
 import { emitEvent } from "../../store/events.ts";
 import { writeOpenCount } from "../../store/flows/children.ts";
 import { createJob, scoreOf, writeField } from "../../store/job.ts";
+import { startJobDeadline } from "../../store/job-deadlines.ts";
 import { jobKey } from "../../store/keys.ts";
 import { isOrdered } from "../../store/lanes/lane.ts";
 import { BY_ID, orderOf, placeAll, placeByIdAtPriority, placeOne, readPlace, sideOf } from "../../store/ready.ts";
@@ -23,13 +24,13 @@ import { hasTenancy, occupyBacklog } from "../enqueue/backlog.ts";
 import { queueOf } from "./parent-links.ts";
 
 /** The shape letters allowed for a parent. */
-export const PARENT_LETTERS = "npgoixcf";
+export const PARENT_LETTERS = "npgoixcfe";
 
 /** The shape letters allowed for a child added with its parent. */
-export const CHILD_LETTERS = "npgoaixcf";
+export const CHILD_LETTERS = "npgoaixcfe";
 
 /** The shape letters allowed for a child added separately, which include deduplication and aliases. */
-export const NAMED_CHILD_LETTERS = "npgoaidtjxcf";
+export const NAMED_CHILD_LETTERS = "npgoaidtjxcfe";
 
 /** Encodes the child at `at` for its parent's list, with its substitute `job` and name `key` (each empty for none). */
 export function childEntry(base: Bytes, args: Bytes[], at: number, job: Bytes, key: Bytes): Bytes {
@@ -151,11 +152,20 @@ function fieldsOf(args: Bytes[], at: number, links: Bytes[]): Bytes[] {
   return fields;
 }
 
+/** Starts the TTL and the deadline of the job at `at`, if it has them. @cold */
+function startTimeLimits(s: Server, base: Bytes, args: Bytes[], at: number): void {
+  const expire = valueOf(args, at, "x");
+  const deadline = valueOf(args, at, "e");
+  if (expire !== "") limitTime(s, base, args[at + 1], dueAt(s, args, at), expire);
+  if (deadline !== "") startJobDeadline(s, base, args[at + 1], deadline);
+}
+
 function writeRow(s: Server, base: Bytes, args: Bytes[], at: number, state: Bytes, links: Bytes[]): void {
   const id = args[at + 1];
   createJob(s, jobKey(base, id), state, args[at + 2], fieldsOf(args, at, links));
-  const expire = valueOf(args, at, "x");
-  if (expire !== "") limitTime(s, base, id, dueAt(s, args, at), expire);
+  const last = args[at] === "" ? "" : s.char(args[at], args[at].length - 1);
+  // Only these letters can follow `x`, so one look rules out both limits.
+  if (last === "x" || last === "c" || last === "f" || last === "e") startTimeLimits(s, base, args, at);
 }
 
 /** Writes the job at `at` as pending or scheduled. */
@@ -178,7 +188,7 @@ export function writeJob(s: Server, change: Change, args: Bytes[], at: number, l
 
 /** Whether jobs of a shape go straight to `pending`, so that {@link writeAlike} can write them. */
 export function isDirectShape(shape: Bytes): boolean {
-  for (const letter of ["g", "a", "i", "x"]) if (shape.indexOf(letter) >= 0) return false;
+  for (const letter of ["g", "a", "i", "x", "e"]) if (shape.indexOf(letter) >= 0) return false;
   return true;
 }
 

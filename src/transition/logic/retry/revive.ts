@@ -30,6 +30,7 @@ import {
   writeOpenCount,
 } from "../../store/flows/children.ts";
 import { clearField, clearFields, readFields, writeField, writeFields } from "../../store/job.ts";
+import { countJobDeadlines, startJobDeadline } from "../../store/job-deadlines.ts";
 import { hasStarted, noteRetry } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
 import { isExclusive } from "../../store/lanes/exclusive-job.ts";
@@ -130,6 +131,7 @@ export const FINISHED_FAILED_CHILD = 5;
 export const FINISHED_DEDUP = 6;
 export const FINISHED_OPTS = 7;
 export const FINISHED_STEPS = 8;
+const FINISHED_DEADLINE = 9;
 
 /** Reads the fields needed to requeue a finished job. */
 export function readFinished(s: Server, row: Bytes): (Bytes | false)[] {
@@ -143,6 +145,7 @@ export function readFinished(s: Server, row: Bytes): (Bytes | false)[] {
     "dedup",
     "opts",
     "steps",
+    "deadline_ms",
   ]);
 }
 
@@ -152,6 +155,8 @@ export function resetFinished(s: Server, base: Bytes, id: Bytes, fields: (Bytes 
   const attempts = fields[FINISHED_ATTEMPTS];
   readPlace(s, base, fields[FINISHED_LANE]);
   typeCheckExpiry(s, base);
+  const deadline = fields[FINISHED_DEADLINE];
+  if (deadline !== false) countJobDeadlines(s, base);
   const parent = fields[FINISHED_PARENT];
   const isParent = fields[FINISHED_FAILED_CHILD] !== false;
   if (isParent || parent !== false) readFamily(s, base, id, parent, isParent);
@@ -165,6 +170,7 @@ export function resetFinished(s: Server, base: Bytes, id: Bytes, fields: (Bytes 
   if (attempts !== false) writeFields(s, row, ["deferred", attempts, "ready_at", s.now()]);
   if (attempts !== false && clearField(s, row, "started_at")) writeField(s, row, "retried_after", attempts);
   if (attempts === "0") clearField(s, row, "deferred");
+  if (deadline !== false) startJobDeadline(s, base, id, deadline);
   if (parent !== false) reopenChild(s, base, id, parent);
 }
 

@@ -84,8 +84,9 @@ function occurrenceRow(
     "expire_ms",
     "cost",
     "lifo",
+    "deadline_ms",
   ]);
-  const letters = "npgoadmtwlxcf";
+  const letters = "npgoadmtwlxcfe";
   const dueIn = has[DUE_IN];
   const dueAt = Math.min(slot + delayMs + (dueIn === false ? 0 : s.num(dueIn)), NUMBER_MAX);
   const opts = occurrenceOpts(s, name, slot, has[OPTS]);

@@ -15,7 +15,7 @@ const TEMPLATE_AT = 3;
 
 /** The space-delimited option names, in order. */
 const WORDS =
-  " name priority group opts due_in dedup mode dedup_ms max_wait_ms lane_limit expire_ms cost lifo limit until overlap rule policy ";
+  " name priority group opts due_in dedup mode dedup_ms max_wait_ms lane_limit expire_ms cost lifo deadline_ms limit until overlap rule policy ";
 
 /** The valid `overlap` values. */
 const OVERLAPS = " allow skip queue ";
@@ -37,6 +37,7 @@ export function letterOf(word: Bytes): Bytes {
   if (word === "lane_limit") return "l";
   if (word === "expire_ms") return "x";
   if (word === "lifo") return "f";
+  if (word === "deadline_ms") return "e";
   return word === "cost" ? "c" : "";
 }
 

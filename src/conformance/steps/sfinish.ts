@@ -1,0 +1,35 @@
+/** `SFINISH` scenarios: a completion that passes unread messages on. */
+
+import { same } from "../expectation.ts";
+import type { ScenarioDraft } from "../scenario.ts";
+import { journalOf } from "../step-world.ts";
+
+export const sfinishScenarios: readonly ScenarioDraft[] = [
+  {
+    name: "sfinish_passes_messages_on",
+    contract: "A successor gets the unread messages, their keys and the alias, but has no successor if it reads none.",
+    async run(t) {
+      const [first, next] = [t.id(), t.id()];
+      const finish = (id: string, successor: string) => t.act("SFINISH", [id, "1", successor, "0", "0", "0", "r"]);
+      await t.act("SSTART", ["go", "d", "k", "nj", "1", first, "p", "chat", "ada"]);
+      await t.jobs.claim(t.queue, 600_000);
+      const rejected = (token: string, successor: string) =>
+        t.rejectionOf("SFINISH", [first, token, successor, "5", "0", "0"]);
+      same(await rejected("2", next), "EMQSTALE complete token mismatch", "another token");
+      same(await rejected("1", "other"), "EMQKIND job id must be JOB-namespaced", "an ID of another kind");
+      same([await finish(first, ""), await finish(first, first)], ["needs_id", "needs_id"], "without a free ID");
+      same(
+        [await finish(first, next), await finish(first, next)],
+        ["passed_on", "gone"],
+        "the completion and its repeat",
+      );
+      same([await t.field(next, "name"), await t.field(next, "payload")], ["chat", "p"], "the successor");
+      same(await journalOf(t, next, "buffered"), ["1"], "its messages");
+      same(await t.act("SSTART", ["go", "d", "k", "j", "1", t.id(), "p", "ada"]), "duplicate", "a known key");
+      await t.jobs.claim(t.queue, 600_000);
+      const retaining = [next, "1", t.id(), "5", "0", "0"];
+      same(await t.act("SFINISH", retaining), "unread", "a successor that has read nothing");
+      same(await t.rejectionOf("SFINISH", retaining), "EMQSTATE job is not active", "a completed job");
+    },
+  },
+];

@@ -1,0 +1,68 @@
+/**
+ * Completes a job that `send` has added, with the command that passes its unread messages to a successor.
+ *
+ * Other completions travel in a `TURN`, which therefore needs no code for mailboxes.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { isServerTrouble } from "../../../core/support/server-trouble.ts";
+import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
+import { causeText } from "../../../protocol/cause-text.ts";
+import { isEchoMQError } from "../../../protocol/errors.ts";
+import { actOrRejection } from "../../command/command-call.ts";
+import type { QueueKeys } from "../../command/queue-keys.ts";
+import type { RetentionPolicy } from "../../command/retention-policy.ts";
+import type { Attempt } from "../attempt.ts";
+import { OUTAGE_DELAY_MS_MAX, OUTAGE_DELAY_MS_MIN } from "../claim/outage.ts";
+
+/** Dependencies of {@link completeWithMailbox}. */
+export interface MailboxCompletion {
+  readonly engine: Engine;
+  readonly keys: QueueKeys;
+  readonly log: ThrottledLog;
+  /** The worker's retention. */
+  readonly retention: RetentionPolicy;
+  readonly generateId: () => Promise<string>;
+  /** Whether the worker has closed, so that an outage is not worth waiting for. */
+  readonly hasStopped: () => boolean;
+}
+
+/** The verdicts that a `TURN` has for the same outcomes. */
+const VERDICTS: Readonly<Record<string, string>> = {
+  gone: "0",
+  stale: "EMQSTALE complete token mismatch",
+  state: "EMQSTATE job is not active",
+};
+
+/** Whether an attempt completes a job that `send` has added. */
+export function completesMailbox({ op, claimed }: Attempt): boolean {
+  return (op === "c" || op === "r") && claimed.opts.includes('"mailbox":1');
+}
+
+/** Resolves to the settlement's verdict, and waits out an outage. Never rejects: the job then stalls and runs again. */
+export async function completeWithMailbox(source: MailboxCompletion, attempt: Attempt): Promise<string | undefined> {
+  const { engine, log, hasStopped } = source;
+  for (let delayMs = OUTAGE_DELAY_MS_MIN; ; delayMs = Math.min(delayMs * 2, OUTAGE_DELAY_MS_MAX)) {
+    try {
+      const reply = await send(source, attempt);
+      const { id } = attempt;
+      if (reply === "unread") log.warn("unread-messages", `job ${id} ended without reading its messages.`, { id });
+      return VERDICTS[reply];
+    } catch (error) {
+      if (hasStopped() || !(isServerTrouble(error) || isEchoMQError(error, "overloaded"))) return causeText(error);
+      attempt.wasSent = true;
+    }
+    await new Promise<void>((resolve) => engine.ports.clock.after(delayMs, resolve, { background: true }));
+  }
+}
+
+/** Generates an ID only once the server asks for one, because most jobs need no successor. */
+async function send({ engine, keys, retention, generateId }: MailboxCompletion, attempt: Attempt): Promise<string> {
+  const [keepCount = "", keepMs = "0", , , resultMs = "0"] = (attempt.retention ?? retention).args;
+  for (let next = ""; ; next = await generateId()) {
+    const args = [attempt.id, String(attempt.claimed.token), next, keepCount, keepMs, resultMs, ...attempt.values];
+    const call = { command: "SFINISH", keys: [keys.row(attempt.id), keys.base], args } as const;
+    const reply = String(await actOrRejection(engine, call, ["stale", "state"]));
+    if (reply !== "needs_id") return reply;
+  }
+}

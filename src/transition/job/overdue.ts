@@ -1,0 +1,124 @@
+/**
+ * `OVERDUE`: ends the jobs whose deadline has passed, and drops the index entries of jobs that no longer have one.
+ *
+ * A job that is active or has started a step is cancelled. Any other is dead at once, where `CANCEL` would delete it.
+ * Its first write is always a deletion, so it works at `maxmemory`.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { checkOverdue } from "../check/job/overdue.generated.ts";
+import { applyOverdue, findOverdue } from "../logic/claim/ttl.ts";
+import { markCancelled } from "../logic/finish/cancellation.ts";
+import { deadPolicy } from "../logic/finish/retention.ts";
+import { jobPolicy, readOptions } from "../logic/options/job-policy.ts";
+import { jsonMember } from "../logic/options/json-member.ts";
+import { CLEANING_UP } from "../logic/steps/clean-up.ts";
+import type { Server, TransitionReply } from "../server.ts";
+import { DEADLINE_REASON } from "../store/counters.ts";
+import { replaceDeadline } from "../store/deadlines.ts";
+import { emitJobEvent, findAudience } from "../store/events.ts";
+import { readFields, wholeOr, writeFields } from "../store/job.ts";
+import {
+  findDueJobDeadlines,
+  listJobDeadline,
+  nextJobDeadlineIn,
+  sampleJobDeadlines,
+  unlistJobDeadline,
+} from "../store/job-deadlines.ts";
+import { hasStarted } from "../store/journal.ts";
+import { jobKey } from "../store/keys.ts";
+import { endHold } from "../store/lanes/lane-hold.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
+
+/** Jobs ended per call. As many in as many lanes block the server for a few milliseconds. */
+const DUE_MAX = 25;
+
+/** Entries per call that are checked for a job that is gone. */
+const SAMPLE_MAX = 100;
+
+/** The number of arguments before the IDs. */
+const FIXED = 2;
+
+/** Positions in the job's fields. */
+const STATE = 0;
+const DEADLINE_AT = 1;
+const CANCEL = 2;
+const CLEAN_UP = 3;
+const STEPS = 4;
+const LANE = 5;
+const DEDUP = 6;
+
+/** What {@link review} finds. */
+const IN_TIME = 0;
+const DROPPED = 1;
+const CANCELLED = 2;
+
+/** Fails a waiting job through a TTL that has expired, which covers every place in which it can wait. */
+function killWaiting(s: Server, base: Bytes, id: Bytes, lane: Bytes | false, args: Bytes[]): void {
+  const row = jobKey(base, id);
+  const opts = readOptions(s, row);
+  const own = jobPolicy(s, opts);
+  const policy = jsonMember(s, opts, "removeOnFail") === "" ? deadPolicy(s, args, 0) : own;
+  policy.resultMs = own.resultMs;
+  replaceDeadline(s, base, id, 0);
+  writeFields(s, row, ["doomed", DEADLINE_REASON, "cancel", DEADLINE_REASON]);
+  applyOverdue(s, base, findOverdue(s, base, 1, policy), policy);
+  if (lane === false) return;
+  endHold(s, base, id, lane);
+  wakeIfClaimable(s, base, isOpen(s, base));
+}
+
+/** Ends a job if its deadline has passed and `mayEnd` is set, and brings its entry up to date. */
+function review(s: Server, base: Bytes, id: Bytes, mayEnd: boolean, args: Bytes[]): number {
+  const row = jobKey(base, id);
+  const job = readFields(s, row, ["state", "deadline_at", "cancel", "clean_up", "steps", "group", "dedup"]);
+  const state = job[STATE];
+  const at = wholeOr(s, job[DEADLINE_AT], -1);
+  const isOver = state === false || state === "dead" || state === "completed";
+  if (isOver || at < 0 || job[CANCEL] !== false || job[CLEAN_UP] === CLEANING_UP) {
+    unlistJobDeadline(s, base, id);
+    return isOver || job[CANCEL] === false ? DROPPED : CANCELLED;
+  }
+  if (!mayEnd) return IN_TIME;
+  if (at > s.now()) {
+    unlistJobDeadline(s, base, id);
+    listJobDeadline(s, base, id, at);
+    return IN_TIME;
+  }
+  if (findAudience(s, base) > 0)
+    emitJobEvent(s, base, "cancelled", id, job[DEDUP], ["state", state, "reason", DEADLINE_REASON]);
+  const isMarked = state === "active" || hasStarted(job[STEPS]);
+  if (isMarked) markCancelled(s, base, id, state, DEADLINE_REASON, isOpen(s, base));
+  else killWaiting(s, base, id, job[LANE], args);
+  unlistJobDeadline(s, base, id);
+  return isMarked ? CANCELLED : DROPPED;
+}
+
+/** Drops the stale entries of one sample. Returns whether that was most of a full one. */
+function dropStale(s: Server, base: Bytes, args: Bytes[]): boolean {
+  let dropped = 0;
+  for (const id of sampleJobDeadlines(s, base, SAMPLE_MAX)) {
+    if (review(s, base, id, false, args) !== IN_TIME) dropped += 1;
+  }
+  return dropped * 2 > SAMPLE_MAX;
+}
+
+/**
+ * Keys: base, deadlines. Arguments: dead_n, dead_ms, then the IDs to check; without any, the due jobs. Returns those of
+ * them that are cancelled and unfinished, and the ms until the next call has work: 0 for now, -1 for never.
+ */
+export function overdue(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const rejection = checkOverdue(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
+  const base = keys[0];
+  const stop = args.length;
+  const named: Bytes[] = [];
+  for (let i = FIXED; i < stop; i += 1) named[i - FIXED] = args[i];
+  const ids = stop > FIXED ? named : findDueJobDeadlines(s, base, DUE_MAX);
+  const terms: Bytes[] = [args[0], args[1]];
+  const cancelled: Bytes[] = [];
+  for (const id of ids) if (review(s, base, id, true, terms) === CANCELLED) cancelled[cancelled.length] = id;
+  const hasMore = stop === FIXED && dropStale(s, base, terms);
+  return [cancelled, hasMore ? 0 : nextJobDeadlineIn(s, base)];
+}

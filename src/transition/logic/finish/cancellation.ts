@@ -1,0 +1,25 @@
+/** Marks a job as cancelled, for `CANCEL` and for a deadline. */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { notifyWorkers } from "../../store/events.ts";
+import { hasField, replaceField } from "../../store/job.ts";
+import { noteCancel } from "../../store/journal.ts";
+import { jobKey } from "../../store/keys.ts";
+import { isSuccessor } from "../deduplication/successor.ts";
+import { resumeNow } from "../steps/resume.ts";
+
+/**
+ * Marks a job that is active or has started a step, and notifies its worker or resumes it. With `open`, a resumed job
+ * wakes a worker. Returns false if it waits for its predecessor, which it cannot pass, so it cleans up in its turn.
+ */
+export function markCancelled(s: Server, base: Bytes, id: Bytes, state: Bytes, reason: Bytes, open: boolean): boolean {
+  const row = jobKey(base, id);
+  if (state === "active") notifyWorkers(s, base, "c", id);
+  replaceField(s, row, "cancel", reason);
+  if (hasField(s, row, "steps")) noteCancel(s, row);
+  if (state === "active" || state === "pending") return true;
+  if (isSuccessor(s, base, id)) return false;
+  resumeNow(s, base, id, open);
+  return true;
+}

@@ -1,0 +1,103 @@
+/** Buffers a message for a job. */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { notifyWorkers } from "../../store/events.ts";
+import { allowAtMaxmemory, readFields, wholeOr, writeField } from "../../store/job.ts";
+import {
+  createJournal,
+  hasMessageKey,
+  MESSAGE_BYTES_MAX,
+  MESSAGES_MAX,
+  ONLY_MESSAGES,
+  readJournalFields,
+  rememberMessageKey,
+  writeJournal,
+} from "../../store/journal.ts";
+import { jobKey } from "../../store/keys.ts";
+import { readPlace } from "../../store/ready.ts";
+import { isOpen } from "../../store/settings.ts";
+import { resumeSoon, resumeSteps } from "./resume.ts";
+
+/** Positions in the job's fields. */
+const STATE = 0;
+const STEPS = 1;
+const LANE = 2;
+
+/** Positions in the journal's fields. */
+const SENT = 0;
+const BUFFERED = 1;
+const BUFFERED_BYTES = 2;
+const VERSION = 3;
+const AWAITS = 4;
+
+/** The error for a job that cannot buffer another message. */
+export const MAILBOX_FULL = "EMQFULL messages of a job";
+
+/** What a message has besides its name and data, at most: its time and two separators. */
+const ENVELOPE_BYTES = 18;
+
+/** Whether an empty mailbox has room for a message. */
+export function fitsMailbox(name: Bytes, data: Bytes): boolean {
+  return ENVELOPE_BYTES + name.length + data.length <= MESSAGE_BYTES_MAX;
+}
+
+/**
+ * Buffers a message, and resumes the job if it waits for that name or, with `resumesAny`, soon. Returns `sent`,
+ * `duplicate`, `finished`, `gone` or {@link MAILBOX_FULL}.
+ *
+ * @cold
+ */
+export function bufferMessage(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  name: Bytes,
+  data: Bytes,
+  key: Bytes,
+  resumesAny: boolean,
+): Bytes {
+  const row = jobKey(base, id);
+  const fields = readFields(s, row, ["state", "steps", "group"]);
+  const state = fields[STATE];
+  if (state === false) return "gone";
+  const isFirst = fields[STEPS] === false;
+  if (!isFirst && key !== "" && hasMessageKey(s, row, key)) return "duplicate";
+  if (state === "dead" || state === "completed") return "finished";
+  const journal: (Bytes | false)[] = isFirst
+    ? [false, false, false, false, false]
+    : readJournalFields(s, row, ["sent", "buffered", "buffered_bytes", "version", "awaits"]);
+  const message = `${s.text(s.now())}\0${name}\0${data}`;
+  const buffered = wholeOr(s, journal[BUFFERED], 0) + 1;
+  const bytes = wholeOr(s, journal[BUFFERED_BYTES], 0) + message.length;
+  if (buffered > MESSAGES_MAX || bytes > MESSAGE_BYTES_MAX) return MAILBOX_FULL;
+  const open = isOpen(s, base);
+  const awaits = journal[AWAITS];
+  const isAwaited = awaits !== false && `\0${awaits}\0`.indexOf(`\0${name}\0`) >= 0;
+  if (isAwaited) readPlace(s, base, fields[LANE]);
+  if (state === "active") notifyWorkers(s, base, "m", id);
+  if (isAwaited && state === "scheduled") allowAtMaxmemory(s, row);
+  if (isFirst) {
+    // This write comes first, so that a full server rejects the message.
+    writeField(s, row, "steps", ONLY_MESSAGES);
+    createJournal(s, row);
+  }
+  const number = wholeOr(s, journal[SENT], 0) + 1;
+  const version = wholeOr(s, journal[VERSION], 0) + 1;
+  writeJournal(s, row, [
+    `m:${s.text(number)}`,
+    message,
+    "sent",
+    s.text(number),
+    "buffered",
+    s.text(buffered),
+    "buffered_bytes",
+    s.text(bytes),
+    "version",
+    s.text(version),
+  ]);
+  if (key !== "") rememberMessageKey(s, row, key, number);
+  if (isAwaited) resumeSteps(s, base, id, open);
+  else if (resumesAny && state === "scheduled") resumeSoon(s, base, id);
+  return "sent";
+}

@@ -1,0 +1,80 @@
+/**
+ * `SSTART`: sends a message to the unfinished job that has an alias, and first adds that job if there is none.
+ *
+ * A finished job that is retained gives up the alias and is otherwise left alone, since callers may still wait for its
+ * result and an operator may want to see why it died.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { checkSstart } from "../check/steps/sstart.generated.ts";
+import { BACKLOG_FULL } from "../logic/enqueue/admission.ts";
+import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
+import { bufferMessage, fitsMailbox, MAILBOX_FULL } from "../logic/steps/mailbox.ts";
+import type { Server, TransitionReply } from "../server.ts";
+import { isJobId, jobExists, NO_JOB_ID, writeField } from "../store/job.ts";
+import { jobKey } from "../store/keys.ts";
+import { assignName, nameOwner } from "../store/names.ts";
+import { waitingKey } from "../store/ready.ts";
+
+/** The position of the job's run in the arguments, and positions in that run. */
+const RUN_AT = 3;
+const SHAPE = 0;
+const COUNT = 1;
+const ID = 2;
+const PAYLOAD = 3;
+const VALUES = 4;
+
+/** The shape letters that the job may have. */
+const LETTERS = "npgoaijxcfe";
+
+/** Whether a valid run is all there is, and has one job with an alias and no other name. */
+function isOneAliasedJob(s: Server, run: Bytes[]): boolean {
+  const shape = run[SHAPE];
+  const stop = shape.length;
+  for (let i = 0; i < stop; i += 1) if (LETTERS.indexOf(s.char(shape, i)) < 0) return false;
+  return run[COUNT] === "1" && run.length === VALUES + stop && shape.indexOf("j") >= 0;
+}
+
+/** Adds the job of a run. Returns an error, a reply of the command, or an empty string if it has added the job. */
+function addJob(s: Server, base: Bytes, run: Bytes[], alias: Bytes, finished: Bytes | false): Bytes {
+  // A name counts only while its job exists, so this frees it. Unlike a deletion, it fails at `maxmemory`.
+  if (finished !== false) assignName(s, base, alias, run[ID]);
+  const admission = startAdmission(base);
+  const verdict = admitRuns(s, admission, waitingKey(base, false), run);
+  if (verdict === "" && admission.exceptions.length === 0) return "";
+  if (finished !== false) assignName(s, base, alias, finished);
+  if (verdict !== "") return verdict;
+  const exception = admission.exceptions[1] as (Bytes | number)[];
+  if (exception[0] !== BACKLOG_FULL) return "id_taken";
+  return exception[1] === "lane" ? "lane_full" : "queue_full";
+}
+
+/**
+ * Keys: base, pending. Arguments: name, data, key, then one run of `ADMIT`. Returns `sent`, `duplicate`, `added`,
+ * `id_taken`, `queue_full` or `lane_full`.
+ */
+export function sstart(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const rejection = checkSstart(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
+  const base = keys[0];
+  const run: Bytes[] = [];
+  const stop = args.length;
+  for (let i = RUN_AT; i < stop; i += 1) run[i - RUN_AT] = args[i];
+  if (!isOneAliasedJob(s, run)) return s.error("ERR EMQ.SSTART bad argument shape");
+  const id = run[ID];
+  if (!isJobId(id)) return s.error(NO_JOB_ID);
+  if (!fitsMailbox(args[0], args[1])) return s.error(MAILBOX_FULL);
+  const alias = run[VALUES + run[SHAPE].indexOf("j")];
+  const owner = nameOwner(s, base, alias);
+  const outcome = owner === false ? "gone" : bufferMessage(s, base, owner, args[0], args[1], args[2], true);
+  if (outcome === MAILBOX_FULL) return s.error(outcome);
+  if (outcome === "sent" || outcome === "duplicate") return outcome;
+  if (jobExists(s, jobKey(base, id))) return "id_taken";
+
+  const failure = addJob(s, base, run, alias, outcome === "finished" ? owner : false);
+  if (failure === "id_taken" || failure === "lane_full" || failure === "queue_full") return failure;
+  if (failure !== "") return s.error(failure);
+  writeField(s, jobKey(base, id), "first_payload", run[PAYLOAD]);
+  bufferMessage(s, base, id, args[0], args[1], args[2], false);
+  return "added";
+}
