@@ -74,7 +74,14 @@ import { lanecountsScenarios } from "./lane/lanecounts.ts";
 import { lanesScenarios } from "./lane/lanes.ts";
 import { lanestatusScenarios } from "./lane/lanestatus.ts";
 import { acquireScenarios } from "./limiter/acquire.ts";
+import { linedueScenarios } from "./limiter/linedue.ts";
+import { linejoinScenarios } from "./limiter/linejoin.ts";
+import { linenextScenarios } from "./limiter/linenext.ts";
+import { padjustScenarios } from "./limiter/padjust.ts";
 import { permitScenarios } from "./limiter/permit.ts";
+import { pofferScenarios } from "./limiter/poffer.ts";
+import { pstatusScenarios } from "./limiter/pstatus.ts";
+import { ptakeScenarios } from "./limiter/ptake.ts";
 import { cleanScenarios } from "./operator/clean.ts";
 import { drainScenarios } from "./operator/drain.ts";
 import { limitsScenarios } from "./operator/limits.ts";
@@ -260,7 +267,17 @@ const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[
   ],
   read: [countsScenarios, maxedScenarios, ratettlScenarios, stateScenarios, explainScenarios, examineScenarios],
   stream: [sappendScenarios, sleaveScenarios],
-  limiter: [acquireScenarios, permitScenarios],
+  limiter: [
+    acquireScenarios,
+    permitScenarios,
+    ptakeScenarios,
+    pofferScenarios,
+    padjustScenarios,
+    pstatusScenarios,
+    linejoinScenarios,
+    linenextScenarios,
+    linedueScenarios,
+  ],
   rule: [
     laneScenarios,
     dedupScenarios,

@@ -73,7 +73,14 @@ import { lanecounts } from "./lane/lanecounts.ts";
 import { lanes } from "./lane/lanes.ts";
 import { lanestatus } from "./lane/lanestatus.ts";
 import { acquire } from "./limiter/acquire.ts";
+import { linedue } from "./limiter/linedue.ts";
+import { linejoin } from "./limiter/linejoin.ts";
+import { linenext } from "./limiter/linenext.ts";
+import { padjust } from "./limiter/padjust.ts";
 import { permit } from "./limiter/permit.ts";
+import { poffer } from "./limiter/poffer.ts";
+import { pstatus } from "./limiter/pstatus.ts";
+import { ptake } from "./limiter/ptake.ts";
 import { clean } from "./operator/clean.ts";
 import { drain } from "./operator/drain.ts";
 import { limits } from "./operator/limits.ts";
@@ -188,7 +195,14 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   LANES: lanes,
   LANESTATUS: lanestatus,
   ACQUIRE: acquire,
+  LINEDUE: linedue,
+  LINEJOIN: linejoin,
+  LINENEXT: linenext,
+  PADJUST: padjust,
   PERMIT: permit,
+  POFFER: poffer,
+  PSTATUS: pstatus,
+  PTAKE: ptake,
   CLEAN: clean,
   DRAIN: drain,
   LIMITS: limits,

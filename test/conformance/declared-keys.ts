@@ -45,6 +45,7 @@ const MEMBER_SOURCES = [
   "g:<group>:away",
   "gimplicit",
   "resumed",
+  "limited:<part>",
   "g:<group>:pending",
   "ring",
   "paused",
@@ -67,7 +68,7 @@ const REPEAT_FIELDS: ReadonlySet<string> = new Set(["group", "dedup", "last"]);
 
 /** The counters, the event streams and the parts of the lane index, which are named in the keys of all queues alike. */
 const COUNT_NAMES = ["completed", "failed", "cancelled", "failed_clean_ups"];
-const COMMON_NAMES = [...COUNT_NAMES, "events", "changes", "depths", "names", "ages", "places"];
+const COMMON_NAMES = [...COUNT_NAMES, "events", "changes", "depths", "names", "ages", "places", "checks"];
 
 /** The values available to one transition that may become part of a key. */
 class Watch {
@@ -99,6 +100,9 @@ class Watch {
       const name = nameIn(type, suffix);
       // PUT numbers the jobs that have no alias.
       if (this.#command === "PUT" && /^de:%id:\d+$/.test(suffix)) return true;
+      // A line's keys end with the line, or with the line and a lane.
+      const [, line = "", lane = ""] = /^limited:(?:started|lanes|jobs):([^:]*:[^:]*)(?::(.*))?$/s.exec(suffix) ?? [];
+      if (type === "limited:<part>" && this.#names.has(line)) return lane === "" || this.#names.has(lane);
       return name !== undefined && (this.#names.has(name) || this.#names.has(name.replace(/^%of:/, "")));
     });
     return isAllowed ? undefined : `${this.#command} touched ${key}, of which it was not given the name`;
@@ -121,6 +125,8 @@ class Watch {
       this.#add(values.filter((_, at) => ROW_FIELDS.has(rest[at] ?? "")));
       // The name under which its alias finds its kept result, and its output.
       this.#add(["%rs:", "%op:"].map((prefix) => String(values[rest.indexOf("alias")]).replace(/^%id:/, prefix)));
+      // The line in which it waits for a limiter.
+      this.#add([/^(?:\d+ ){5}(.*)$/s.exec(String(values[rest.indexOf("limiter_wait")]))?.[1]]);
       // The scheduler that created the job.
       this.#add([/^\{"repeat":"(.*)","slot":/s.exec(String(values[rest.indexOf("opts")]))?.[1]]);
       // The lane of a job name that has a limit.

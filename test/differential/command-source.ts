@@ -373,7 +373,8 @@ export class CommandSource {
       [2, () => this.#act("WPAUSE", [this.#one([...WORKERS, "pruned"]), this.#one(["on", "off"])])],
       [3, () => this.#act("QRESUME", [])],
       [1, () => this.#act("COUNTS", ["completed", "failed"], { more: ["active", "schedule", "dead", "completed"] })],
-      [3, () => this.#acquire()],
+      [3, () => this.#limiterCall()],
+      [3, () => this.#lineCall()],
       [1, () => this.#act("PERMIT", [this.#one(WORKERS), this.#one(["0", "0", "600000"]), this.#one(["0", "40"])])],
       [1, () => this.#act("MAXED", [])],
       [3, () => this.#act("STATE", [this.#id()])],
@@ -404,14 +405,39 @@ export class CommandSource {
     return [this.#one(["0", "1", "3", "20"]), this.#one(["1", "200", "700", "5000"]), way, this.#one(["0", "1", "9"])];
   }
 
-  #acquire() {
+  #limiterCall(): Step {
     const rates = this.#some(2, () =>
       this.#rate()
         .with(0, this.#one(["1", "3"]))
         .with(1, "5000"),
     ).flat();
-    const retention = [this.#one(["0", "1", "2"]), "600000", this.#one(["0", "60000"])];
-    return this.#act("ACQUIRE", [this.#one(WORKERS), this.#one(["", "a", "b"]), ...retention, ...rates]);
+    const [permit, queue, cost] = [this.#one(WORKERS), this.#one(["", "a", "b"]), this.#one(["1", "1", "2"])];
+    const limits = [this.#one(["0", "1", "2"]), "600000", this.#one(["0", "60000"])];
+    const caller = [
+      permit,
+      queue,
+      this.#one(["", "a"]),
+      this.#one(["new", "offered", "started"]),
+      this.#one(["0", "1"]),
+    ];
+    const line = [this.#one(["0", "2", "99"]), this.#one(["0", cost]), this.#one(["0", "1"])];
+    const [command, args] = this.#one<[Verb, string[]]>([
+      ["ACQUIRE", [permit, queue, ...limits]],
+      ["ACQUIRE", [permit, queue, ...limits]],
+      ["PTAKE", [...caller, cost, ...limits, this.#one(["bounded", "patient"])]],
+      ["POFFER", [queue, ...line, ...limits.slice(0, 2)]],
+      ["PADJUST", [this.#one(["0", "0", "5000"]), this.#one(["0", cost]), this.#one(["0", "9007199254740991"])]],
+      ["PSTATUS", []],
+    ]);
+    return this.#act(command, [...args, ...rates]);
+  }
+
+  #lineCall(): Step {
+    const [id, line] = [this.#claimed(), this.#one(["api:", "api:k"])];
+    const wait = [line, "api", this.#one(["0", "0", "1"]), this.#one(["1", "3"]), "9007199254740991"];
+    if (this.#chance(0.6)) return this.#act("LINEJOIN", [id, this.#token(id), ...wait]);
+    if (this.#chance(0.3)) return this.#act("LINEDUE", [this.#one(["0", "500"])]);
+    return this.#act("LINENEXT", [line, this.#one(["0", "1", "3"]), "3", this.#one(["1", "2"]), "200"]);
   }
 
   #part(): string {

@@ -88,7 +88,7 @@ async function killOwnerOf(name: string): Promise<() => Promise<void>> {
 it("uses all three primaries, and keeps each tenant's order and the shared limit", async () => {
   const full = signal();
   let [running, most] = [0, 0];
-  const { queues, shardOf, work, submitAll, expectInOrder } = await setup(async () => {
+  const { queues, shardOf, payments, work, submitAll, expectInOrder } = await setup(async () => {
     most = Math.max(most, ++running);
     await full.promise;
     running -= 1;
@@ -99,11 +99,7 @@ it("uses all three primaries, and keeps each tenant's order and the shared limit
   for (const [at, tenant] of tenants.entries()) shardOf.set(tenant, shards[at % 3]!);
   await submitAll(tenants, upTo(5));
   work();
-  const limiter = await ownerOf("limiter:payments");
-  const countOf = async (key: string) => Number(await limiter.command("ZCARD", `emq:{limiter:payments}:${key}`));
-  await until(
-    async () => running >= 20 && (await countOf("permits:waiting")) + (await countOf("permits:deferred")) > 0,
-  );
+  await until(async () => running >= 20 && (await payments.status()).waiting > 0);
   full.resolve();
   await expectInOrder(tenants, 5);
   expect(most).toBe(20);

@@ -31,6 +31,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["id", "retention", "rate-limit"],
     ["job"],
     ["flow"],
+    ["permits"],
     ["doctor", "event", "lane", "stream", "scheduler"],
     ["steps"],
     ["output"],

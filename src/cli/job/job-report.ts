@@ -69,7 +69,7 @@ const READ_FIELDS: ReadonlySet<string> = new Set(
 const HISTORY_FIELD = /^(?:started_at|worker|retried_after|(?:history|log)(?:_next|:\d+))$/;
 
 /** Job hash fields for which the page shows `activity`. */
-const WORKFLOW_FIELD = /^(?:steps|suspended|held|limiter|clean_up|cancel_\w+)$/;
+const WORKFLOW_FIELD = /^(?:steps|suspended|held|limiter(?:_wait)?|clean_up|cancel_\w+)$/;
 
 /** Builds a job's report. `row` supplies the hash fields that `StoredJob` does not expose. */
 export function jobReport(job: StoredJob, state: string, row?: ReadonlyMap<string, Bytes>): JobReport {

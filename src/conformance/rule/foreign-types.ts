@@ -56,6 +56,12 @@ const PROBES: readonly Probe[] = [
   ["CLAIM", "", () => [LEASE]],
   ["BCLAIM", "", () => [LEASE, "9"]],
   ["ACQUIRE", "", () => ["p", "j", "1", LEASE, "0", "1", LEASE, "window", "0"]],
+  ["PTAKE", "", () => ["p", "q", "", "new", "0", "1", "1", LEASE, "0", "bounded", "1", LEASE, "window", "0"]],
+  ["POFFER", "", () => ["q", "1", "1", "0", "1", LEASE]],
+  ["PADJUST", "", () => [LEASE, "0", "0"]],
+  ["LINEJOIN", "dueLane", (id) => [id, "1", "api:", "api", "0", "1", "1"]],
+  ["LINENEXT", "", () => ["api:", "1", "1", "1", LEASE]],
+  ["LINEDUE", "", () => ["0"]],
   ["PERMIT", "", () => ["p", LEASE, "0"]],
   ["PROMOTE", "", () => ["9"]],
   ["REAP", "", () => ["9"]],
@@ -220,6 +226,7 @@ function targets(command: Verb, scene: Scene): string[] {
     if (type === "g:<group>:pending") return [LANE_SET];
     if (type === "de:<dedup>") return [`de:${DEDUP}`];
     if (type === "stream:<name>") return ["stream:changes"];
+    if (type === "limited:<part>") return ["limited:checks", "limited:lanes:api:", "limited:started:api:"];
     if (!type.startsWith("job:<id>")) return [type];
     return Object.values(scene).map((id) => type.replace("<id>", id));
   });

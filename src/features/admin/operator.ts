@@ -27,6 +27,7 @@ import { listedWordFor } from "../command/state-names.ts";
 import { deliverSignals, flushSignals } from "../flow/flow-delivery.ts";
 import { discardJobs, FAIL_PARENTS, removalWord } from "../flow/job-actions.ts";
 import { drainAroundWorkflows, drainLane } from "../lane/drain-waiting.ts";
+import { drainLines } from "../permits/drain-lines.ts";
 import { BulkRetry, type BulkRetryOptions } from "../steps/bulk-retry.ts";
 import { withoutWorkflows } from "../steps/suspended-jobs.ts";
 import { hiddenJobPages } from "./hidden-jobs.ts";
@@ -142,6 +143,9 @@ export class Operator {
     const names = laneNameSnapshot(this.#engine, this.#keys);
     if (lanes) drained += await this.#drainLanes(names, { spares, most: most - drained }, from(drained));
     else drained += await this.#drainHidden({ spares, delayed: scheduled }, from(drained));
+    // Last, because such a job can block its lane.
+    const lines = { engine: this.#engine, queue: this.#queue, lane: lanes ? undefined : "", spares };
+    drained += await drainLines({ ...lines, onProgress: from(drained) });
     if (drained > 0) await flushSignals(this.#engine, this.#queue);
     return drained;
   }

@@ -3,7 +3,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { THROUGHPUT_MINUTES_DEFAULT, THROUGHPUT_MINUTES_MAX } from "../../core/support/defaults.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
-import type { Bytes } from "../../protocol/bytes.ts";
+import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { type IdPage, readIdPage } from "../command/id-page.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { indexedTopLanes } from "../command/lane-index.ts";
@@ -13,6 +13,7 @@ import { type QueueNamesOptions, readQueueNames } from "../command/queue-names.t
 import { earlier, readOldestReadyTime } from "../command/ready-time.ts";
 import { readServerNow } from "../command/server-clock.ts";
 import { assertListedState, type ListedState } from "../command/state-names.ts";
+import { readOldestLimitedTime } from "../permits/limiter-lines.ts";
 import { badOption, laneKey, listKey } from "./list-key.ts";
 
 /** Default and maximum page size of {@link QueueQueries.listIds}. */
@@ -81,6 +82,8 @@ export class QueueQueries {
   async oldestPendingAge(options: { readonly lane?: string } = {}): Promise<number | undefined> {
     assertKnownOptions(options, { owner: "oldestPendingAge", known: ["lane"] });
     let oldest = await this.#oldestIn(listKey(this.#keys, "pending", options.lane));
+    const lane = options.lane === undefined ? undefined : bytesOf(options.lane);
+    oldest = earlier(oldest, await readOldestLimitedTime(this.#engine, this.#queue, lane));
     if (options.lane === undefined) {
       const indexed = await indexedTopLanes(this.#engine, this.#keys, "ages", OLDEST_LANES);
       for await (const names of indexed === undefined ? laneNamePages(this.#engine, this.#keys) : [indexed]) {

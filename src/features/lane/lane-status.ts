@@ -36,6 +36,8 @@ export interface LaneStatus extends LaneCounts {
    * returned from a delay or a step, it is the age of the job that has been ready longest.
    */
   readonly ageMs: number | undefined;
+  /** How many of the jobs that `depth` counts wait for a `Limiter`; absent if none does. */
+  readonly limited?: number;
   /** How many jobs the lane's limits would let start now. */
   readonly runnable: number;
   readonly rate: Rate | undefined;
@@ -61,6 +63,9 @@ const OWN_FLAGS = 14;
 const EXEMPT_FLAGS = 15;
 const READY_AT = 16;
 const BACKLOG = 17;
+const LIMITED = 18;
+const OLDEST_LIMITED = 19;
+const LIMITED_READY_AT = 20;
 
 /** The flag of each setting, in both sets of flags. */
 const FLAGS = { limit: 1, rate: 2, ordered: 4, maxWaiting: 8 } as const;
@@ -98,7 +103,7 @@ async function withBacklogAge(
 ): Promise<LaneStatus> {
   const status = statusOf(lane, row, now);
   const readyAt = numberReply(row[READY_AT]);
-  if (status.depth < 2 || readyAt === 0 || readyAt > now) return status;
+  if (numberReply(row[0]) < 2 || readyAt === 0 || readyAt > now) return status;
   const oldest = await readOldestReadyTime(engine, keys, `${keys.base}g:${bytesOf(lane)}:pending`);
   return withRateLimitedMs({ ...status, ageMs: Math.max(status.ageMs ?? 0, now - (oldest ?? now)) });
 }
@@ -118,7 +123,16 @@ function statusOf(lane: string, row: readonly Reply[], now: number): LaneStatus 
   const ageMs = ageOf(bytesReply(row[NEXT_JOB]), now, numberReply(row[READY_AT]));
   const backlog = maxWaiting === undefined ? undefined : numberReply(row[BACKLOG]);
   const runnable = numberReply(row[RUNNABLE]);
-  return withRateLimitedMs({ ...counts, ageMs, runnable, rate, maxWaiting, backlog, heldBy, own });
+  const status = { ...counts, ageMs, runnable, rate, maxWaiting, backlog, heldBy, own };
+  if (row.length <= LIMITED) return withRateLimitedMs(status);
+  const limited = numberReply(row[LIMITED]);
+  const limitedMs = ageOf(bytesReply(row[OLDEST_LIMITED]), now, numberReply(row[LIMITED_READY_AT])) ?? 0;
+  return withRateLimitedMs({
+    ...status,
+    limited,
+    depth: counts.depth + limited,
+    ageMs: Math.max(ageMs ?? 0, limitedMs),
+  });
 }
 
 function ageOf(id: string, now: number, readyAt = 0): number | undefined {

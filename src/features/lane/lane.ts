@@ -15,6 +15,7 @@ import type { Rate } from "../../core/support/rate.ts";
 import { progressHook, type SliceOptions } from "../../core/support/slice-options.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import type { LaneCounts, Lanes } from "../command/lane-commands.ts";
+import { drainLines } from "../permits/drain-lines.ts";
 import { NAME_LANE, setLaneRate } from "../rate-limit/limits.ts";
 import { drainLane } from "./drain-waiting.ts";
 import { type LaneStatus, readLaneStatuses } from "./lane-status.ts";
@@ -128,7 +129,10 @@ export class Lane {
     const { suspended = false } = options;
     assertBoolean(suspended, "suspended");
     const most = await lanes.depth(queue, this.name);
-    return await drainLane({ engine, queue, spares: !suspended, most, onProgress }, bytesOf(this.name));
+    const how = { engine, queue, spares: !suspended, lane: bytesOf(this.name) };
+    const drained = await drainLane({ ...how, most, onProgress }, how.lane);
+    // Last, because a job that waits for a limiter can block the lane.
+    return drained + (await drainLines({ ...how, onProgress: (more) => onProgress(drained + more) }));
   }
 
   /** Returns the number of waiting jobs in the lane. */

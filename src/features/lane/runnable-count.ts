@@ -32,6 +32,8 @@ export async function countRunnable(engine: Engine, queue: string): Promise<numb
     due("active"),
     due("cron"),
     due("repeat"),
+    // Only a worker can find out when a limiter has a permit for the jobs that wait for it.
+    engine.command(["EXISTS", `${keys.base}limited`]).then(numberReply),
   ]);
   const [paused, concurrency, max = null, duration = null, burst = null] = listOf(settings).map((part) =>
     part === null ? null : bytesReply(part),

@@ -11,6 +11,7 @@ import { indexedTopLanes } from "../command/lane-index.ts";
 import { laneNamePages } from "../command/lane-names.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readOldestReadyTime, readReadyTime } from "../command/ready-time.ts";
+import { readLimitedLanes } from "../permits/limiter-lines.ts";
 import { type LaneStatus, readLaneStatuses } from "./lane-status.ts";
 
 /** Which lanes to list. */
@@ -49,12 +50,16 @@ export async function readTopLanes(
       details: { option: "by", value: by },
     });
   }
-  const names = await rankLanes(engine, new QueueKeys(queue), by, limit);
+  const ranked = await rankLanes(engine, new QueueKeys(queue), by, limit);
+  // The ranks leave out the jobs that wait for a limiter.
+  const limited = by === "active" ? [] : (await readLimitedLanes(engine, queue)).slice(0, PAGE_LANES_MAX);
+  const names = [...new Set([...ranked, ...limited.flatMap(({ lane }) => lane || [])])];
   const statuses = await readLaneStatuses(engine, queue, names.map(textOf).filter(isName));
   const measure = MEASURES[by];
   return statuses
     .filter((status) => measure(status) !== undefined)
-    .sort((left, right) => Number(measure(right)) - Number(measure(left)) || (left.lane < right.lane ? -1 : 1));
+    .sort((left, right) => Number(measure(right)) - Number(measure(left)) || (left.lane < right.lane ? -1 : 1))
+    .slice(0, limit);
 }
 
 async function rankLanes(engine: Engine, keys: QueueKeys, by: keyof typeof MEASURES, limit: number): Promise<Bytes[]> {

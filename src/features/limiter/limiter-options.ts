@@ -8,6 +8,7 @@ import { type Rate, rateArguments } from "../../core/support/rate.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import type { LimiterLimits } from "../permits/limiter-host.ts";
 
 /** Options of a limiter. Give every process the same limits, because the server stores only their usage. */
 export interface LimiterOptions {
@@ -15,7 +16,10 @@ export interface LimiterOptions {
   readonly concurrency?: number;
   /** A rate limit on starting calls, or up to 8 that all apply. Default: no limit. */
   readonly rate?: Rate | readonly Rate[];
-  /** How long a handler waits for a permit before its job is rescheduled, 0 ms to 1 min. Default 1 s. */
+  /**
+   * How long a handler that has had a permit waits in place for another, 0 ms to 1 min. Default 1 s. A job waits for
+   * its first permit in its queue.
+   */
   readonly maxWait?: Duration;
   /** How long a crashed process keeps its permits, at least 100 ms. Default 30 s. A live process renews them. */
   readonly lease?: Duration;
@@ -23,35 +27,44 @@ export interface LimiterOptions {
   readonly logger?: Logger;
 }
 
-/** Options of one call under a limiter. */
-export interface LimiterRunOptions {
+/** Selects one copy of a limiter. */
+export interface LimiterKeyOptions {
   /** Each key, such as a tenant, has its own copy of the limits. Up to 256 characters. Default: one shared copy. */
   readonly key?: string | number | undefined;
 }
 
+/** Options of one call under a limiter. */
+export interface LimiterRunOptions extends LimiterKeyOptions {
+  /** The units that the call takes from each rate limit, up to the smallest `max` or `burst`. Default 1. */
+  readonly cost?: number | undefined;
+}
+
 /** Validated options. */
-export interface LimiterSettings {
-  /** 0 means no limit. */
-  readonly concurrency: number;
-  /** The trailing arguments of `ACQUIRE`. */
-  readonly rates: readonly Bytes[];
+export interface LimiterSettings extends LimiterLimits {
+  readonly costMax: number;
   readonly waitMs: number;
   readonly leaseMs: number;
   readonly logger: Logger;
 }
 
-/** The bounds of spec/limiter/acquire.json. */
+/** The bounds of spec/limiter/ptake.json and padjust.json. */
 const CONCURRENCY_MAX = 100_000;
 const RATES_MAX = 8;
-const WAIT_MS_MAX = 60_000;
+const COST_MAX = 1_048_576;
+const PAUSE_MS_MAX = 2 ** 31;
 
+const WAIT_MS_MAX = 60_000;
 const WAIT_MS_DEFAULT = 1000;
 const NAME_LENGTH_MAX = 256;
 
 const EXAMPLE = 'new Limiter("stripe", { connection, concurrency: 20 })';
 
 /** @throws EchoMQError `unknown_option`, `invalid_option`, `invalid_rate`. */
-export function limiterSettings(options: LimiterOptions | undefined, defaultLogger: Logger): LimiterSettings {
+export function limiterSettings(
+  name: string,
+  options: LimiterOptions | undefined,
+  defaultLogger: Logger,
+): LimiterSettings {
   assertKnownOptions(options, {
     owner: "Limiter",
     example: EXAMPLE,
@@ -68,7 +81,9 @@ export function limiterSettings(options: LimiterOptions | undefined, defaultLogg
   assertWhole(waitMs, "maxWait", { min: 0, max: WAIT_MS_MAX });
   const leaseMs = durationMs(lease, "lease");
   assertWhole(leaseMs, "lease", { min: LEASE_MS_MIN, max: LEASE_MS_MAX });
-  return { concurrency: concurrency ?? 0, rates, waitMs, leaseMs, logger: checkedLogger(logger, defaultLogger) };
+  const costMax = Math.min(COST_MAX, ...rates.map(([max, , , burst]) => Number(burst) || Number(max)));
+  const limits = { name, concurrency: concurrency ?? 0, rates: rates.flat(), costMax };
+  return { ...limits, waitMs, leaseMs, logger: checkedLogger(logger, defaultLogger) };
 }
 
 /** Throws `invalid_name` unless the value can name a limiter. */
@@ -80,9 +95,22 @@ export function assertLimiterName(name: unknown): void {
   );
 }
 
-/** @throws EchoMQError `unknown_option`, `invalid_option`. */
-export function checkedKey(options: LimiterRunOptions | undefined): string | undefined {
-  assertKnownOptions(options, { owner: "run", known: ["key"], example: "run(context, action, { key: job.lane })" });
+/** Throws `invalid_option` for a cost that the limits could never allow. */
+export function checkedCost(options: LimiterRunOptions | undefined, { costMax }: LimiterSettings): number {
+  const { cost = 1 } = options ?? {};
+  assertWhole(cost, "cost", { min: 1, max: costMax });
+  return cost;
+}
+
+/** @throws EchoMQError `invalid_option`. */
+export function checkedPauseMs(duration: Duration): number {
+  const ms = durationMs(duration, "duration");
+  assertWhole(ms, "duration", { min: 0, max: PAUSE_MS_MAX });
+  return ms;
+}
+
+/** @throws EchoMQError `invalid_option`. */
+export function checkedKey(options: LimiterKeyOptions | undefined): string | undefined {
   const key = Number.isFinite(options?.key) ? String(options?.key) : options?.key;
   if (key === undefined || isUsableName(key)) return key;
   const message = `key must be a number or 1 to ${NAME_LENGTH_MAX} characters, not ${quote(key)}`;
@@ -93,7 +121,7 @@ function isUsableName(name: unknown): name is string {
   return typeof name === "string" && name.length > 0 && name.length <= NAME_LENGTH_MAX;
 }
 
-function checkedRates(option: Rate | readonly Rate[]): Bytes[] {
+function checkedRates(option: Rate | readonly Rate[]): Bytes[][] {
   const rates: readonly Rate[] = Array.isArray(option) ? option : [option];
   if (rates.length > RATES_MAX || rates.includes(null as never)) {
     throw new EchoMQError("invalid_rate", `rate must be { max, duration } or up to ${RATES_MAX} of them`);
@@ -106,5 +134,5 @@ function checkedRates(option: Rate | readonly Rate[]): Bytes[] {
       "Two rate limits have the same duration and algorithm: keep the stricter one",
     );
   }
-  return encoded.flat();
+  return encoded;
 }

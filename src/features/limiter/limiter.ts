@@ -2,25 +2,48 @@
 /**
  * A named limit that handlers of any queue and process share. The public `Limiter` adds connection handling.
  *
- * It needs nothing from the worker but the handler's context, so it also works in a sandbox and in a batch handler.
+ * It reaches the worker only through the handler's context, so it also works in a sandbox and in a batch handler.
  */
 
+import type { Duration } from "../../core/support/duration.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
+import { assertKnownOptions } from "../../core/support/option-check.ts";
 import { ThrottledLog } from "../../core/support/throttled-log.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import { RequeueError } from "../retry/control-error.ts";
+import { limiterKeys, lineOf } from "../permits/limiter-keys.ts";
+import { type LimiterStatus, permitName, readLimiterStatus } from "../permits/limiter-status.ts";
 import type { BatchContext } from "../worker/batch/batch-gatherer.ts";
-import { CALLER_RUN, type CallerRun, type Context, JOB_ID } from "../worker/handler/context.ts";
-import { limiterKeys } from "./limiter-keys.ts";
+import type { Context } from "../worker/handler/context.ts";
+import type { Caller } from "./job-permits.ts";
+import { callerOf, callWithPermits } from "./limited-call.ts";
 import {
   assertLimiterName,
+  checkedCost,
   checkedKey,
+  checkedPauseMs,
+  type LimiterKeyOptions,
   type LimiterOptions,
   type LimiterRunOptions,
   limiterSettings,
 } from "./limiter-options.ts";
-import { type Caller, Permit, type PermitSource } from "./permit.ts";
+import { Permit, type PermitSource } from "./permit.ts";
+
+/** One of the limits that a call needs. */
+export interface LimiterUse extends LimiterRunOptions {
+  readonly limiter: LimiterCore;
+}
+
+/** The most limits that one call takes together. */
+const LIMITS_MAX = 8;
+
+/** A validated {@link LimiterUse}. */
+interface CheckedUse {
+  readonly limiter: LimiterCore;
+  readonly line: Bytes;
+  readonly cost: number;
+}
 
 /** Limits the concurrency and rate of calls across queues and processes. */
 export class LimiterCore implements AsyncDisposable {
@@ -28,8 +51,8 @@ export class LimiterCore implements AsyncDisposable {
   readonly #lease: EngineLease;
   readonly #source: PermitSource;
   readonly #idPrefix: string;
-  /** The permits of the calls in progress by key, oldest first. Bounded by the handlers that run in this process. */
-  readonly #permits = new Map<string | undefined, Set<Permit>>();
+  /** The permits of the calls in progress by line, oldest first. Bounded by the handlers that run in this process. */
+  readonly #permits = new Map<Bytes, Set<Permit>>();
   #count = 0;
   #isClosed = false;
 
@@ -41,60 +64,89 @@ export class LimiterCore implements AsyncDisposable {
     assertLimiterName(name);
     const { engine } = lease;
     const { ports } = engine;
-    const settings = limiterSettings(options, ports.logger);
+    const settings = limiterSettings(name, options, ports.logger);
     this.name = name;
     this.#lease = lease;
     this.#source = {
-      name,
       engine,
       settings,
+      local: { engine, isClosed: () => this.#isClosed, listeners: new Set() },
       log: new ThrottledLog(ports.clock, settings.logger, `limiter ${quote(name)}`),
+      onEnd: (permit, hasFreed) => this.#forget(permit, hasFreed),
     };
     this.#idPrefix = Math.floor(ports.random() * Number.MAX_SAFE_INTEGER).toString(36);
   }
 
   /**
-   * Calls `action` with a permit and returns its result. If no permit is free within `maxWait`, it throws an error that
-   * reschedules the job without using an attempt: let that error leave your handler, which later runs from the start.
+   * Like {@link LimiterCore.run}, with a permit of each of up to 8 limiters. If one refuses, the others are refunded.
+   * The order in which you list them does not matter.
+   *
+   * @example
+   * Limiter.runAll(context, [provider, { limiter: quota, key: job.lane }], () => send(job.data));
+   */
+  static async runAll<Result>(
+    context: Context | BatchContext,
+    limits: readonly (LimiterCore | LimiterUse)[],
+    action: () => Result | PromiseLike<Result>,
+  ): Promise<Result> {
+    const caller = callerOf(context, action);
+    const listed: typeof limits = Array.isArray(limits) && limits.length <= LIMITS_MAX ? limits : [];
+    // One order for all callers, so that no two hold what the other waits for.
+    const uses = listed.map((each) => LimiterCore.#checkedUse(each)).sort((a, b) => (a.line < b.line ? -1 : 1));
+    if (new Set(uses.map(({ line }) => line)).size < uses.length) {
+      throw new EchoMQError(
+        "invalid_option",
+        "runAll lists the same limiter and key twice: add up their costs instead",
+      );
+    }
+    const [first, ...others] = uses.map((use) => use.limiter.#createPermit(use, caller));
+    if (first === undefined) throw new EchoMQError("invalid_option", `runAll needs 1 to ${LIMITS_MAX} limiters`);
+    return await callWithPermits(context, caller, [first, ...others], action);
+  }
+
+  /**
+   * Calls `action` with a permit and returns its result. If no permit is free, it throws an error that makes the job
+   * wait for its turn without using an attempt: let that error leave your handler, which later runs from the start.
+   * Inside `step.run`, only that step waits.
    *
    * @param context the second argument of a handler or a batch handler.
-   * @throws the abort reason if the handler is aborted while it waits; EchoMQError `invalid_option`, `closed`.
+   * @throws the abort reason if the handler is aborted first; EchoMQError `invalid_option`, `closed`.
    */
   async run<Result>(
     context: Context | BatchContext,
     action: () => Result | PromiseLike<Result>,
     options?: LimiterRunOptions,
   ): Promise<Result> {
-    const { caller, run } = callerOf(context, action);
-    const key = checkedKey(options);
-    if (this.#isClosed) throw new EchoMQError("closed", `The limiter ${quote(this.name)} is closed`);
-    // The server orders callers of the same millisecond by ID.
-    const id = `${this.#idPrefix}:${(++this.#count).toString(36).padStart(8, "0")}`;
-    const permit = new Permit(this.#source, limiterKeys(this.name, key), id);
-    const permits = this.#permits.get(key) ?? new Set();
-    this.#permits.set(key, permits.add(permit));
-    const release = async (): Promise<void> => {
-      const wasListed = await permit.release();
-      if (!permits.delete(permit)) return;
-      if (wasListed) wakeFirst(permits);
-      if (permits.size === 0) this.#permits.delete(key);
-      if (this.#isClosed && this.#permits.size === 0) await this.#lease.release();
-    };
-    // A suspended job runs no `finally` block.
-    let isSuspended = false;
-    const forget = run?.onSuspend(() => {
-      isSuspended = true;
-      return release();
-    });
-    try {
-      const granted = permit.acquire(caller);
-      await (run?.during(granted) ?? granted);
-      if (isSuspended) throw new RequeueError();
-      return await action();
-    } finally {
-      forget?.();
-      await release();
-    }
+    const caller = callerOf(context, action);
+    const example = "run(context, action, { key: job.lane })";
+    assertKnownOptions(options, { owner: "run", known: ["key", "cost"], example });
+    const permit = this.#createPermit(this.#checked(options), caller);
+    return await callWithPermits(context, caller, [permit], action);
+  }
+
+  /**
+   * Grants no permit for `duration`, in any queue or process, as an HTTP 429 demands. Running calls continue, and a
+   * longer pause stays in effect.
+   *
+   * @param duration up to 24 days.
+   * @throws EchoMQError `invalid_option`, `closed`.
+   */
+  async pauseFor(duration: Duration, options?: LimiterKeyOptions): Promise<void> {
+    assertKnownOptions(options, { owner: "pauseFor", known: ["key"], example: 'pauseFor("30s", { key: job.lane })' });
+    const args = [String(checkedPauseMs(duration)), "0", "0"];
+    await this.#source.engine.act("PADJUST", limiterKeys(this.#checked(options).line), args);
+  }
+
+  /**
+   * Returns who holds the permits, how many jobs wait, and what is left of each rate limit.
+   *
+   * @throws EchoMQError `invalid_option`, `closed`.
+   */
+  async status(options?: LimiterKeyOptions): Promise<LimiterStatus> {
+    assertKnownOptions(options, { owner: "status", known: ["key"], example: 'status({ key: "acme" })' });
+    this.#assertOpen();
+    const { engine, settings } = this.#source;
+    return await readLimiterStatus(engine, this.name, checkedKey(options), settings.rates);
   }
 
   /** Rejects further calls, and releases the connection once the calls in progress have ended. Idempotent. */
@@ -107,19 +159,53 @@ export class LimiterCore implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
-}
 
-/** Hands a released permit on without waiting for the next poll. */
-function wakeFirst(permits: Iterable<Permit>): void {
-  for (const permit of permits) if (permit.wake()) return;
-}
-
-function callerOf(context: Context | BatchContext, action: unknown): { caller: Caller; run?: CallerRun | undefined } {
-  if (typeof context === "object" && context !== null && typeof action === "function") {
-    if ("of" in context) return { caller: { jobId: "", signal: undefined } };
-    const { [JOB_ID]: jobId = "", [CALLER_RUN]: run } = context as { [JOB_ID]?: string; [CALLER_RUN]?: CallerRun };
-    if ("signal" in context) return { caller: { jobId, signal: (run ?? context).signal }, run };
+  static #checkedUse(limit: LimiterCore | LimiterUse): CheckedUse {
+    if (isObject(limit) && #source in limit) return limit.#checked(undefined);
+    const example = "runAll(context, [provider, { limiter: quota, key: job.lane }], action)";
+    const limiter: unknown = limit?.limiter;
+    if (!isObject(limiter) || !(#source in limiter)) {
+      throw new EchoMQError("invalid_option", `runAll needs limiters, not ${quote(limit)}: write ${example}`);
+    }
+    assertKnownOptions(limit, { owner: "runAll", known: ["limiter", "key", "cost"], example });
+    return limiter.#checked(limit);
   }
-  const example = "(job, context) => limiter.run(context, () => send(job.data))";
-  throw new EchoMQError("invalid_option", `run needs a handler's context and a function: write ${example}`);
+
+  #checked(options: LimiterRunOptions | undefined): CheckedUse {
+    const line = lineOf(this.name, checkedKey(options));
+    const cost = checkedCost(options, this.#source.settings);
+    this.#assertOpen();
+    return { limiter: this, line, cost };
+  }
+
+  #assertOpen(): void {
+    if (this.#isClosed) throw new EchoMQError("closed", `The limiter ${quote(this.name)} is closed`);
+  }
+
+  #createPermit({ line, cost }: CheckedUse, { run }: Caller): Permit {
+    // The server orders callers of the same millisecond by ID.
+    const id = `${this.#idPrefix}:${(++this.#count).toString(36).padStart(8, "0")}`;
+    const permit = new Permit(this.#source, line, cost, permitName(id, run?.host));
+    this.#permits.set(line, (this.#permits.get(line) ?? new Set()).add(permit));
+    return permit;
+  }
+
+  async #forget(permit: Permit, hasFreed: boolean): Promise<void> {
+    const { line } = permit;
+    const permits = this.#permits.get(line) ?? new Set();
+    permits.delete(permit);
+    if (permits.size === 0) this.#permits.delete(line);
+    if (hasFreed && !wakeFirst(permits)) for (const listener of this.#source.local.listeners) listener(line);
+    if (this.#isClosed && this.#permits.size === 0) await this.#lease.release();
+  }
+}
+
+/** Hands a released permit on without waiting for the next poll. Returns whether a caller was waiting. */
+function wakeFirst(permits: Iterable<Permit>): boolean {
+  for (const permit of permits) if (permit.wake()) return true;
+  return false;
+}
+
+function isObject(value: unknown): value is object {
+  return typeof value === "object" && value !== null;
 }

@@ -7,10 +7,12 @@ import { LEASE_MS_MAX } from "../../core/support/defaults.ts";
 import type { SignalLike } from "../../core/support/signal.ts";
 import type { ThrottledLog } from "../../core/support/throttled-log.ts";
 import { within } from "../../core/support/with-deadline.ts";
-import type { Bytes } from "../../protocol/bytes.ts";
+import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
-import { limiterDelay } from "../retry/control-error.ts";
+import type { LimiterHost, LocalLimiter } from "../permits/limiter-host.ts";
+import { limiterKeys, requestKeys } from "../permits/limiter-keys.ts";
 import type { LimiterSettings } from "./limiter-options.ts";
+import { onAbort } from "./on-abort.ts";
 
 /** Renewals per lease period, so that one failure does not lose the permit. */
 const RENEWALS_PER_LEASE = 3;
@@ -18,62 +20,91 @@ const RENEWALS_PER_LEASE = 3;
 /** How long a finished call waits for its release. An unreleased permit expires. */
 const RELEASE_WAIT_MS = 1000;
 
+/** A caller that waits for a release asks again after a quarter of the time that it has waited, within these bounds. */
+const POLL_MS_MIN = 2;
+const POLL_MS_MAX = 100;
+
+/** A caller that waits for a rate limit asks again after at most this long, because a refund may come first. */
+const SLEEP_MS_MAX = 1000;
+
 /** What the permits of one limiter share. */
 export interface PermitSource {
-  readonly name: string;
-  readonly engine: Engine;
   readonly settings: LimiterSettings;
-  readonly log: ThrottledLog<"release" | "renewal" | "expired">;
+  readonly engine: Engine;
+  readonly local: LocalLimiter;
+  readonly log: ThrottledLog<"release" | "renewal" | "expired" | "repeats">;
+  /** Called once when a permit has ended. `hasFreed`: that may let another caller go on. */
+  readonly onEnd: (permit: Permit, hasFreed: boolean) => Promise<void>;
 }
 
-/** The handler that asks for a permit. */
-export interface Caller {
-  /** Empty for a batch. */
-  readonly jobId: string;
+/** Who asks for a permit, and with what claim. The fields follow the arguments of `PTAKE`. */
+export interface PermitRequest {
+  readonly host: LimiterHost | undefined;
+  readonly rank: "new" | "offered" | "started";
+  readonly usesOffer: boolean;
+  readonly waitMs: number;
+  readonly isPatient: boolean;
   readonly signal: SignalLike | undefined;
+  /** Called before each wait in place, with its length. */
+  readonly onWait: ((ms: number) => void) | undefined;
 }
 
 export class Permit {
-  readonly #source: PermitSource;
+  readonly source: PermitSource;
+  readonly line: Bytes;
+  readonly cost: number;
   readonly #keys: readonly Bytes[];
   readonly #id: Bytes;
   /** The server may list this permit as waiting or held. */
   #isListed = false;
-  #grantedAt: number | undefined;
+  /** When it was granted, on the client's clock and on the server's. */
+  #granted: { readonly at: number; readonly serverAt: number } | undefined;
   #renewal: Timer | undefined;
   #wake: (() => void) | undefined;
+  #ending: Promise<void> | undefined;
 
-  constructor(source: PermitSource, keys: readonly Bytes[], id: Bytes) {
-    this.#source = source;
-    this.#keys = keys;
+  constructor(source: PermitSource, line: Bytes, cost: number, id: Bytes) {
+    this.source = source;
+    this.line = line;
+    this.cost = cost;
+    this.#keys = limiterKeys(line);
     this.#id = id;
   }
 
   /**
-   * Resolves when the permit is granted. Call {@link Permit.release} afterwards, even if this rejects.
+   * Resolves to `undefined` when the permit is granted, or to a delay in ms if it is refused. Call {@link Permit.end}
+   * afterwards, even if this rejects.
    *
-   * @throws DelayedError if no permit is free in time; the signal's reason; a connection error.
+   * @throws the signal's reason; a connection error.
    */
-  async acquire({ jobId, signal }: Caller): Promise<void> {
-    const { name, engine, settings } = this.#source;
+  async acquire(request: PermitRequest): Promise<number | undefined> {
+    const { engine, settings } = this.source;
     const { clock } = engine.ports;
-    const limits = [this.#id, jobId, String(settings.concurrency), String(settings.leaseMs)];
-    const deadline = clock.now() + settings.waitMs;
-    for (let waitMs = settings.waitMs; ; ) {
+    const { host, signal } = request;
+    const caller = [this.#id, bytesOf(host?.queue ?? ""), bytesOf(host?.lane ?? ""), request.rank];
+    const limits = [this.cost, settings.concurrency, settings.leaseMs].map(String);
+    const startedAt = clock.now();
+    for (let [waitMs, usesOffer] = [request.waitMs, request.usesOffer]; ; usesOffer = false) {
       signal?.throwIfAborted();
       this.#isListed = true;
-      const reply = listOf(await engine.act("ACQUIRE", this.#keys, [...limits, String(waitMs), ...settings.rates]));
+      const wait = [String(waitMs), request.isPatient ? "patient" : "bounded"];
+      const args = [...caller, usesOffer ? "1" : "0", ...limits, ...wait, ...settings.rates];
+      const reply = listOf(await engine.act("PTAKE", requestKeys(this.line), args));
       const [outcome, ms] = [bytesReply(reply[0] ?? null), numberReply(reply[1] ?? null)];
       this.#isListed = outcome === "wait" || (outcome === "granted" && settings.concurrency > 0);
-      if (outcome === "granted") break;
-      if (outcome === "later") throw limiterDelay(name, ms);
-      await this.#sleep(ms, signal);
+      if (outcome === "later") return ms;
+      if (outcome === "granted") {
+        this.#granted = { at: clock.now(), serverAt: ms };
+        if (this.#isListed) this.#renewLater();
+        return undefined;
+      }
+      const pollMs = Math.min(POLL_MS_MAX, Math.max(POLL_MS_MIN, Math.floor((clock.now() - startedAt) / 4)));
+      const sleepMs = ms > 0 ? Math.min(ms, SLEEP_MS_MAX) : Math.min(pollMs, waitMs);
+      request.onWait?.(sleepMs);
+      await this.#sleep(sleepMs, signal);
       // The clock may have been set back.
-      waitMs = Math.max(0, Math.min(waitMs - 1, Math.floor(deadline - clock.now())));
+      waitMs = Math.max(0, Math.min(waitMs - 1, Math.floor(startedAt + request.waitMs - clock.now())));
     }
-    this.#grantedAt = clock.now();
-    signal?.throwIfAborted();
-    if (this.#isListed) this.#renewLater();
   }
 
   /** Makes a waiting permit ask again at once. Returns whether it was waiting. */
@@ -83,45 +114,63 @@ export class Permit {
     return wake !== undefined;
   }
 
-  /** Releases the permit or its place among the waiters. Returns whether there was one. Never rejects. */
-  async release(): Promise<boolean> {
-    this.#renewal?.cancel();
-    if (!this.#isListed) return false;
-    this.#isListed = false;
-    const { engine, log } = this.#source;
-    const { clock } = engine.ports;
-    const heldMs = Math.min(LEASE_MS_MAX, Math.max(0, Math.round(clock.now() - (this.#grantedAt ?? clock.now()))));
-    const released = engine.act("PERMIT", this.#keys, [this.#id, "0", String(heldMs)]).catch((error: unknown) => {
-      if (this.#grantedAt !== undefined)
-        log.warn("release", "could not release a permit, which will expire.", { error });
-    });
-    if (statusOf(engine, this.#keys[0] ?? "").state === "ready") await within(clock, released, RELEASE_WAIT_MS);
-    return true;
+  /**
+   * Releases the permit or its place among the waiters. An unused one is also refunded. Only the first call counts, and
+   * none rejects.
+   */
+  end(wasUsed: boolean): Promise<void> {
+    this.#ending ??= this.#end(wasUsed);
+    return this.#ending;
   }
 
-  #sleep(ms: number, signal: SignalLike | undefined): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = (): void => {
+  async #end(wasUsed: boolean): Promise<void> {
+    const { engine, settings, log, onEnd } = this.source;
+    const { clock } = engine.ports;
+    const granted = this.#granted;
+    const calls: Promise<unknown>[] = [];
+    this.#renewal?.cancel();
+    if (!wasUsed && granted !== undefined && settings.rates.length > 0 && engine.outdatedServer === undefined) {
+      const args = ["0", String(this.cost), String(granted.serverAt), ...settings.rates];
+      calls.push(engine.act("PADJUST", this.#keys, args));
+    }
+    if (this.#isListed) {
+      const heldMs = Math.min(LEASE_MS_MAX, Math.max(0, Math.round(clock.now() - (granted?.at ?? clock.now()))));
+      calls.push(engine.act("PERMIT", this.#keys, [this.#id, "0", String(heldMs)]));
+    }
+    this.#isListed = false;
+    if (calls.length > 0) {
+      const released = Promise.all(calls).catch((error: unknown) => {
+        if (granted !== undefined) log.warn("release", "could not release a permit, which will expire.", { error });
+      });
+      if (statusOf(engine, this.#keys[0] ?? "").state === "ready") await within(clock, released, RELEASE_WAIT_MS);
+    }
+    await onEnd(this, calls.length > 0);
+  }
+
+  async #sleep(ms: number, signal: SignalLike | undefined): Promise<void> {
+    let wake = (): void => {};
+    const woken = new Promise<void>((resolve) => {
+      wake = () => {
         this.#wake = undefined;
-        timer.cancel();
-        signal?.removeEventListener("abort", wake);
         resolve();
       };
-      const timer = this.#source.engine.ports.clock.after(ms, wake);
-      this.#wake = wake;
-      signal?.addEventListener("abort", wake);
-      if (signal?.aborted === true) wake();
     });
+    this.#wake = wake;
+    const timer = this.source.engine.ports.clock.after(ms, wake);
+    const stopWatching = onAbort(signal, wake);
+    await woken;
+    timer.cancel();
+    stopWatching();
   }
 
   #renewLater(): void {
-    const { engine, settings } = this.#source;
+    const { engine, settings } = this.source;
     const ms = Math.floor(settings.leaseMs / RENEWALS_PER_LEASE);
     this.#renewal = engine.ports.clock.after(ms, () => void this.#renew(), { background: true });
   }
 
   async #renew(): Promise<void> {
-    const { engine, settings, log } = this.#source;
+    const { engine, settings, log } = this.source;
     try {
       const wasHeld = await engine.act("PERMIT", this.#keys, [this.#id, String(settings.leaseMs), "0"]);
       const advice = "Raise lease if your code blocks the event loop.";

@@ -11,11 +11,22 @@ import { quote } from "../../protocol/quote.ts";
 
 const BRAND = Symbol.for("echomq.control");
 
+/** A call for which a limiter had no permit. */
+export interface PermitWait {
+  readonly limiter: string;
+  /** The line in which its job waits, and the level with which it joins (docs/protocol/limiters.md). */
+  readonly line: string;
+  readonly level: number;
+  readonly cost: number;
+  /** Another line, whose offer the job will not use now. */
+  readonly unusedOffer: string | undefined;
+}
+
 /** The action that a control error requests. */
 export type Control =
   | { readonly kind: "unrecoverable" }
-  /** Rerun after `ms`, without using an attempt. `limiter` names the limiter that had no permit, if any. */
-  | { readonly kind: "delay"; readonly ms: number; readonly limiter?: string }
+  /** Rerun after `ms`, without using an attempt. With `permit`, rerun when a limiter offers one instead. */
+  | { readonly kind: "delay"; readonly ms: number; readonly permit?: PermitWait }
   /** Rerun at server time `atMs`, without using an attempt. */
   | { readonly kind: "delayUntil"; readonly atMs: number }
   /** Requeue and rate-limit the queue for `ms`, without using an attempt. */
@@ -50,14 +61,14 @@ export function restoreControl(error: Error, control: Control): void {
 
 function readControl(control: unknown): Control | undefined {
   if (typeof control !== "object" || control === null) return undefined;
-  const { kind, ms, atMs, limiter } = control as Readonly<Record<string, unknown>>;
+  const { kind, ms, atMs, permit } = control as Readonly<Record<string, unknown>>;
   switch (kind) {
     case "unrecoverable":
     case "giveBack":
       return { kind };
     case "delay":
       if (!isTime(ms)) return undefined;
-      return typeof limiter === "string" ? { kind, ms, limiter } : { kind, ms };
+      return isPermitWait(permit) ? { kind, ms, permit } : { kind, ms };
     case "limit":
     case "limitLane":
       return isTime(ms) ? { kind, ms } : undefined;
@@ -66,6 +77,11 @@ function readControl(control: unknown): Control | undefined {
     default:
       return undefined;
   }
+}
+
+function isPermitWait(value: unknown): value is PermitWait {
+  const { limiter, line } = (value ?? {}) as Partial<PermitWait>;
+  return typeof limiter === "string" && typeof line === "string";
 }
 
 function isTime(value: unknown): value is number {
@@ -118,10 +134,10 @@ export class DelayedError extends ControlError {
   }
 }
 
-/** Returns the error by which a limiter reschedules a job. It carries the limiter's name, also out of a sandbox. */
-export function limiterDelay(limiter: string, ms: number): DelayedError {
+/** Returns the error by which a limiter makes a job wait. It carries `permit` also out of a sandbox. */
+export function limiterDelay(ms: number, permit: PermitWait): DelayedError {
   const error = new DelayedError(ms);
-  Object.assign(Reflect.get(error, BRAND) as Control, { limiter });
+  Object.assign(Reflect.get(error, BRAND) as Control, { permit });
   return error;
 }
 

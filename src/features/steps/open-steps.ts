@@ -184,7 +184,9 @@ export class OpenSteps {
     switch (request.kind) {
       case "run":
       case "undo":
-        if (entry.dueAt === undefined) tasks.spawn(tasks.attempt(call, request));
+        // A limiter resumes the job when it has a permit, whatever the step's due time.
+        if (entry.limiter !== undefined && call.permit === undefined) call.entry = { ...entry, dueAt: undefined };
+        if (call.entry.dueAt === undefined) tasks.spawn(tasks.attempt(call, request));
         else waiting.calls.add(call);
         return;
       case "call":

@@ -44,6 +44,7 @@ export class RunningStep {
   /** The client time by which it will have ended or been abandoned. */
   #endsBy: number;
   #timer: Timer | undefined;
+  #excusedMs = 0;
   #resolve: ((ending: Ending) => void) | undefined;
 
   constructor(options: RunningStepOptions) {
@@ -85,13 +86,8 @@ export class RunningStep {
 
   /** Calls the function. Never rejects. */
   run(work: (context: StepContext) => unknown): Promise<Ending> {
-    const { key, attempt, clock, timeoutMs, name } = this.#options;
-    if (timeoutMs > 0) {
-      this.#timer = clock.after(timeoutMs, () => {
-        const message = `The step ran longer than its timeout of ${timeoutMs} ms`;
-        this.stop(new EchoMQError("job_timeout", message, { details: { step: name, timeoutMs } }));
-      });
-    }
+    const { key, attempt, timeoutMs } = this.#options;
+    if (timeoutMs > 0) this.#limit(timeoutMs);
     const signalOf = () => this.signal;
     const context = {
       key,
@@ -122,6 +118,22 @@ export class RunningStep {
     this.#timer?.cancel();
     this.#timer = clock.after(stopGraceMs, () => this.#end({ error: reason }), { background: true });
     this.#controller?.abort(reason);
+  }
+
+  /** Extends the timeout by time spent waiting for a limiter. */
+  excuse(ms: number): void {
+    this.#excusedMs += ms;
+    this.#endsBy += ms;
+  }
+
+  #limit(ms: number): void {
+    const { clock, timeoutMs, name } = this.#options;
+    this.#excusedMs = 0;
+    this.#timer = clock.after(ms, () => {
+      if (this.#excusedMs > 0) return this.#limit(this.#excusedMs);
+      const message = `The step ran longer than its timeout of ${timeoutMs} ms`;
+      this.stop(new EchoMQError("job_timeout", message, { details: { step: name, timeoutMs } }));
+    });
   }
 
   #end(ending: Ending): void {

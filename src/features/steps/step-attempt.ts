@@ -4,7 +4,7 @@
 
 import { isServerTrouble } from "../../core/support/server-trouble.ts";
 import { backoffDelayMs } from "../retry/backoff.ts";
-import { controlOf } from "../retry/control-error.ts";
+import { controlOf, type PermitWait } from "../retry/control-error.ts";
 import type { StepEntry } from "./journal.ts";
 import type { Ending } from "./running-step.ts";
 import { finalStepError, storedError, withFailure } from "./step-errors.ts";
@@ -40,7 +40,12 @@ export interface RetryDefaults {
 export async function judgeAttempt(
   { entry: before, request, ending, startedAt, finishedAt }: EndedAttempt,
   { host, values, attempts, random }: RetryDefaults,
-): Promise<{ readonly entry: StepEntry; readonly deadline?: Deadline; readonly value?: unknown }> {
+): Promise<{
+  readonly entry: StepEntry;
+  readonly deadline?: Deadline;
+  readonly value?: unknown;
+  readonly permit?: PermitWait | undefined;
+}> {
   const entry = { ...before, limiter: undefined };
   const failedWith = (error: unknown) => withFailure(entry, { startedAt, finishedAt, error: storedError(error) });
   if ("value" in ending) {
@@ -55,8 +60,10 @@ export async function judgeAttempt(
   }
   const { error } = ending;
   const control = controlOf(error);
-  if (control?.kind === "delay")
-    return { entry: { ...entry, limiter: control.limiter }, deadline: { inMs: control.ms } };
+  if (control?.kind === "delay") {
+    const { ms, permit } = control;
+    return { entry: { ...entry, limiter: permit?.limiter }, deadline: { inMs: ms }, permit };
+  }
   if (control?.kind === "delayUntil") return { entry, deadline: { atMs: control.atMs } };
   if (control !== undefined && control.kind !== "unrecoverable") throw error;
   if (isServerTrouble(error)) return { entry, deadline: { inMs: TROUBLE_DELAY_MS } };

@@ -2,6 +2,7 @@
  * A step that the handler has called, and the queue that orders outcomes on their way back to it.
  */
 
+import type { PermitWait } from "../retry/control-error.ts";
 import type { StepEntry } from "./journal.ts";
 import type { StepPromise } from "./step-promise.ts";
 import type { StepRequest } from "./step-request.ts";
@@ -30,6 +31,8 @@ export interface StepCall {
   isStopping?: boolean;
   /** It has ended as far as a cancellation lets it, and only waits to throw. */
   isStopped?: boolean;
+  /** Set while a limiter has no permit for its function. */
+  permit?: PermitWait | undefined;
   /** The decoded result of an outcome from this run. */
   decoded?: { readonly value: unknown } | undefined;
   /** Runs a function in the async context of the call. */

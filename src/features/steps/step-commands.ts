@@ -11,6 +11,7 @@ import { QueueKeys } from "../command/queue-keys.ts";
 import { readChildrenIn } from "../flow/child-pages.ts";
 import type { Child } from "../flow/flow-children.ts";
 import type { JobPlace } from "../flow/job-place.ts";
+import type { PermitWait } from "../retry/control-error.ts";
 import { type Change, FROM_CLEAN_UP, isStepChild, type Journal, type Message, parseJournal } from "./journal.ts";
 
 /** Maximum children per `SPOLL`. */
@@ -80,6 +81,9 @@ export interface Suspension {
   readonly dueAt: number;
   readonly hasChildren: boolean;
   readonly messages: readonly string[];
+  /** The limiters that steps wait for, and when the job is due without those steps. */
+  readonly permits: readonly PermitWait[];
+  readonly otherDueAt: number;
 }
 
 /** An encoded message. `key` is empty for none. */

@@ -175,6 +175,7 @@ export class StepTasks {
     const policy = { host, values: this.values, attempts: opened.attempts, random: () => ports.random() };
     const next = await judgeAttempt(ended, policy);
     call.decoded = { value: next.value };
+    call.permit = next.permit;
     if (next.deadline !== undefined) {
       call.entry = next.entry;
       return this.#owner.onWaiting(call, next.deadline);

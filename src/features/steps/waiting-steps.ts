@@ -7,6 +7,7 @@
 
 import type { Clock } from "../../core/engine/ports.ts";
 import { PARKED_AT } from "../../protocol/score.ts";
+import type { PermitWait } from "../retry/control-error.ts";
 import { endedCall } from "./child-outcome.ts";
 import type { Journal, Message, StepEntry } from "./journal.ts";
 import { hasChildren, type StepCall } from "./step-call.ts";
@@ -92,12 +93,17 @@ export class WaitingSteps {
 
   get suspension(): Suspension {
     const names = new Set<string>();
-    let dueAt = PARKED_AT;
+    const permits = new Map<string, PermitWait>();
+    let [dueAt, otherDueAt] = [PARKED_AT, PARKED_AT];
     for (const call of this.calls) {
+      const { permit } = call;
       dueAt = Math.min(dueAt, dueAtOf(call));
+      if (permit === undefined) otherDueAt = Math.min(otherDueAt, dueAtOf(call));
+      else if (!permits.has(permit.line)) permits.set(permit.line, permit);
       if (call.request.kind === "wait") for (const name of call.request.names) names.add(name);
     }
-    return { version: this.#version, dueAt, hasChildren: [...this.calls].some(hasChildren), messages: [...names] };
+    const waits = { messages: [...names], permits: [...permits.values()], otherDueAt };
+    return { version: this.#version, dueAt, hasChildren: [...this.calls].some(hasChildren), ...waits };
   }
 
   update({ now, version, messages, children, ownChildren }: Omit<Signals, "cancel" | "cancelPlace">): void {

@@ -12,6 +12,7 @@ import type { EchoMQError } from "../../protocol/errors.ts";
 import type { RetentionPolicy } from "../command/retention-policy.ts";
 import type { TurnJob } from "../command/turn-call.ts";
 import type { OutputHost } from "../output/output-host.ts";
+import type { PermitWait } from "../retry/control-error.ts";
 import type { StepRun } from "../steps/step-run.ts";
 import type { WorkerJob } from "./handler/worker-job.ts";
 
@@ -83,6 +84,10 @@ export class Attempt {
 
   /** The handler's time limit; 0 for none. */
   timeoutMs = 0;
+  /** Time spent waiting for a limiter, by which the timeout will be extended when it ends. */
+  excusedMs = 0;
+  /** The line that the job joins once its settlement is acknowledged. */
+  permitWait: PermitWait | undefined;
   /** Whether the job has steps, and their run if the handler is in this thread. */
   usesSteps = false;
   steps: StepRun | undefined;

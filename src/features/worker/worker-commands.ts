@@ -6,11 +6,10 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { KEEP_LOGS_DEFAULT, PRIORITY_MAX } from "../../core/support/defaults.ts";
 import { checkedDelayMs, type Duration } from "../../core/support/duration.ts";
 import { assertWhole } from "../../core/support/option-check.ts";
-import { arrayOf, bytesFrom, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { arrayOf, bytesFrom, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { Jobs } from "../command/job-commands.ts";
-import { QueueKeys } from "../command/queue-keys.ts";
 import type { PriorityOptions } from "../command/queue-order.ts";
 import { removeJob } from "../flow/flow-removal.ts";
 import type { JobActions } from "../job/job.ts";
@@ -103,19 +102,6 @@ export class WorkerCommands implements JobActions {
 
   async log(id: string, line: string, keep = KEEP_LOGS_DEFAULT, token?: number): Promise<number | "gone"> {
     return unlessStale(await this.#jobs.addLog(this.#queue, id, line, keep, token));
-  }
-
-  /**
-   * Records which limiter rescheduled a run, for `explain` and rate limits. It may arrive after the settlement. Never
-   * rejects.
-   */
-  async noteLimiter(id: string, token: number, limiter: string): Promise<void> {
-    const { base, pending } = new QueueKeys(this.#queue);
-    const note = `${token} ${bytesOf(limiter)}`;
-    const steps = ["job", id, "equal", "attempts", String(token), "set", "limiter", note];
-    const now = String(Math.floor(this.#engine.ports.clock.now()));
-    // The job does not depend on the note, and a failing server is reported with the settlement.
-    await this.#engine.act("EDIT", [base, pending], [now, ...steps]).catch(() => {});
   }
 }
 

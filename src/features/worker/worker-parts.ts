@@ -50,6 +50,7 @@ import { DeadlineKeeper, hasDeadline } from "./lease/deadline-keeper.ts";
 import { LeaseKeeper } from "./lease/lease-keeper.ts";
 import { diesOfCrashes, type PoisonHook, PoisonReporter } from "./lease/poison-reporter.ts";
 import { StalledJobSweeper } from "./lease/stalled-job-sweeper.ts";
+import { LineKeeper } from "./line-keeper.ts";
 import { SharedModeRepairer } from "./shared-mode/shared-mode-repairer.ts";
 import { WorkerCommands } from "./worker-commands.ts";
 import type { WorkerSettings } from "./worker-options.ts";
@@ -92,6 +93,7 @@ export class WorkerParts {
   readonly flowRelay: ChildResultRelay | undefined;
   readonly flowWatch: FlowWatch;
   readonly laneCleaner: ImplicitLaneCleaner;
+  readonly lines: LineKeeper;
   readonly repeats: SchedulerLoop | undefined;
   readonly repairer: SharedModeRepairer | undefined;
   readonly stats: StatsRecorder;
@@ -163,6 +165,7 @@ export class WorkerParts {
     this.flowRelay = settings.relaysChildResults ? this.#createFlowRelay() : undefined;
     this.flowWatch = new FlowWatch(this.#upkeepOptions("checking waiting parents"));
     this.laneCleaner = new ImplicitLaneCleaner(this.#upkeepOptions("deleting unused lane limits"));
+    this.lines = this.#createLineKeeper(keys);
     this.repeats = settings.runsSchedulers ? this.#createSchedulerLoop() : undefined;
   }
 
@@ -173,6 +176,7 @@ export class WorkerParts {
 
   #acknowledged(attempt: Attempt, verdict: string | undefined): void {
     this.#reporter.acknowledged(attempt, verdict, this.stats);
+    if (attempt.permitWait !== undefined) this.lines.join(attempt, attempt.permitWait);
     if (diesOfCrashes(attempt)) this.poison?.report([attempt.id]);
     this.deadlines.noteEnd(attempt);
   }
@@ -298,10 +302,11 @@ export class WorkerParts {
       onStuck: (attempt, reason) => this.#reporter.stuck(attempt, reason, this.host?.stuckFate ?? "still runs"),
       childrenOf: (attempt) => new AttemptChildren(family, attempt),
       outputOf: this.#outputsOf(family),
+      limiterHostOf: (attempt) => this.lines.hostOf(attempt),
       stepHostOf: (attempt, overrides) => {
         const onOpen = () => this.loop.expectSteps();
         const onUndo = () => this.#olderWorkers.noteUndo();
-        const source = { ...family, settings: this.#settings, schemas, runner, onOpen, onUndo };
+        const source = { ...family, settings: this.#settings, schemas, runner, lines: this.lines, onOpen, onUndo };
         return new AttemptSteps(source, attempt, overrides);
       },
       allowsSteps: !isSharedMode(this.#engine),
@@ -389,6 +394,16 @@ export class WorkerParts {
     const { engine, queue } = this.#options;
     const onError = (error: unknown) => this.#onServiceError(task, error);
     return { engine, queue, clock: this.#ports.clock, logger: this.#settings.logger, onError };
+  }
+
+  #createLineKeeper(keys: QueueKeys): LineKeeper {
+    return new LineKeeper({
+      ...this.#upkeepOptions("checking the jobs that wait for a limiter"),
+      keys,
+      stopGraceMs: this.#settings.stopGraceMs,
+      batchSize: this.host?.batchSize ?? 1,
+      isPaused: () => this.#options.isClosing() || this.#options.isPaused() || this.loop.isPausedRemotely,
+    });
   }
 
   #createFlowRelay(): ChildResultRelay {
@@ -489,6 +504,7 @@ export class WorkerParts {
       onWaiting: () => this.flowWatch.noteWaiting(),
       onImplicitLanes: () => this.laneCleaner.kick(),
       onDeadlines: () => this.deadlines.sweep(),
+      onLines: () => this.lines.noteLines(),
       onRepeatIn: (ms) => this.repeats?.expect(ms),
       onRequeued: (ids) => void this.stats.recordStalls(ids, "requeued"),
       onDead: (ids) => {

@@ -24,14 +24,15 @@ export interface Run {
   readonly data: unknown;
   readonly trace: Record<string, string> | undefined;
   readonly allowsSteps: boolean;
+  readonly stopGraceMs: number;
 }
 
-/** Calls a method of the real job, or of its children, steps or output, in the worker. */
+/** Calls a method of the real job, or of its children, steps, output or limiter host, in the worker. */
 export interface Call {
   readonly emq: "call";
   readonly run: number;
   readonly call: number;
-  readonly target: "job" | "children" | "steps" | "output";
+  readonly target: "job" | "children" | "steps" | "output" | "limiter";
   readonly method: string;
   readonly args: readonly unknown[];
 }

@@ -92,6 +92,7 @@ export class Sandbox {
         data: job.data,
         trace: task.trace,
         allowsSteps: this.#owner.worker.allowsSteps,
+        stopGraceMs: this.#owner.worker.stopGraceMs,
       });
     } catch (cause) {
       task.reject(new EchoMQError("invalid_payload", `Cannot send the job's data to a sandbox: ${causeText(cause)}`));
@@ -168,7 +169,9 @@ export class Sandbox {
       const stepCall = target === "steps" ? this.#steps.serve({ run, method, args }, task?.run) : undefined;
       if (stepCall !== undefined) return this.#child.send({ emq: "reply", call, value: await stepCall });
       if (task === undefined) throw new EchoMQError("lease_lost", `Cannot call ${method} after the handler has ended`);
-      const object = target === "job" ? task.run.job : target === "output" ? task.run.output() : task.run.children();
+      const { job, output, limiterHost, children } = task.run;
+      const object =
+        target === "job" ? job : target === "output" ? output() : target === "limiter" ? limiterHost() : children();
       const value: unknown = await Reflect.apply(Reflect.get(object, method) as () => unknown, object, args);
       this.#child.send({ emq: "reply", call, value });
     } catch (error) {

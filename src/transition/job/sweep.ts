@@ -21,6 +21,7 @@ import { dropExpired, findExpired } from "../store/finished.ts";
 import { hasLaneIndex, reviewIndexExpiry } from "../store/lanes/lane-index.ts";
 import { countExpiredLeases } from "../store/leases.ts";
 import { countThrottled } from "../store/limits/cooldowns.ts";
+import { hasLines } from "../store/limits/lines.ts";
 import { hasSchedulers, repeatIn } from "../store/schedulers.ts";
 import { isOpen } from "../store/settings.ts";
 import { findSignals, findUpkeep, IMPLICIT_LANES, isAnythingDue, nextDeadlineIn } from "../store/upkeep.ts";
@@ -52,6 +53,7 @@ function upkeepOf(s: Server, base: Bytes): number {
  *
  * With the additional argument horizon_ms, it also returns the time until the next deadline. With `upkeep`, it
  * also returns {@link upkeepOf}, and with `deadlines` whether `OVERDUE` has jobs to watch.
+ * A last item, 1, then follows while jobs wait for a named limiter.
  */
 export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSweep(s, keys, args);
@@ -101,5 +103,6 @@ export function sweepQueue(s: Server, base: Bytes, args: Bytes[], timedMax: numb
   if (args.length > 5) reply[9] = nextDeadlineIn(s, base, s.num(args[5]), args.length > 6);
   if (args.length > 6) reply[10] = upkeep;
   if (args.length > 7) reply[11] = hasJobDeadlines;
+  if (args.length > 7 && hasLines(s, base)) reply[12] = 1;
   return reply;
 }

@@ -11,7 +11,7 @@ import { readEffectiveRate } from "../logic/lane/lane-rate.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readField } from "../store/job.ts";
 import { jobKey } from "../store/keys.ts";
-import { countDelayed } from "../store/lanes/away-jobs.ts";
+import { countDelayed, countLimited, firstLimited } from "../store/lanes/away-jobs.ts";
 import { storedInheritedLimit } from "../store/lanes/inherited-limits.ts";
 import { type LaneDefaults, readLaneDefaults, storedFlags } from "../store/lanes/lane-defaults.ts";
 import { hasHoldEntries, isBlockedByHolder } from "../store/lanes/lane-hold.ts";
@@ -19,6 +19,7 @@ import { storedReadyTime } from "../store/lanes/lane-index.ts";
 import { headOfLane } from "../store/lanes/lane-jobs.ts";
 import { hasLaneCap, hasOwnOrder, storedLaneLimit } from "../store/lanes/lane-settings.ts";
 import { isBackingOff, rateLimitedUntil } from "../store/limits/cooldowns.ts";
+import { hasLines } from "../store/limits/lines.ts";
 import type { Rate } from "../store/limits/rate-arithmetic.ts";
 
 /** The flags of the settings that a lane has itself. */
@@ -80,6 +81,15 @@ function statusOf(s: Server, base: Bytes, lane: Bytes, defaults: LaneDefaults, d
   ];
 }
 
+/** Appends the number of a lane's jobs that wait for a limiter, and the ID and ready time of the oldest, if any. */
+function addLimited(s: Server, base: Bytes, lane: Bytes, status: TransitionReply[]): void {
+  for (const id of firstLimited(s, base, lane)) {
+    status[status.length] = countLimited(s, base, lane);
+    status[status.length] = id;
+    status[status.length] = storedReadyTime(s, base, id);
+  }
+}
+
 /** Keys: ring, base. Arguments: lanes. Returns the server time, then one list for each lane. */
 export function lanestatus(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkLanestatus(s, keys, args);
@@ -88,6 +98,11 @@ export function lanestatus(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   const defaults = readLaneDefaults(s, base);
   const defaultCap = readDefaultCap(s, base);
   const out: TransitionReply[] = [s.now()];
-  for (const lane of args) out[out.length] = statusOf(s, base, lane, defaults, defaultCap);
+  const mayBeLimited = hasLines(s, base);
+  for (const lane of args) {
+    const status = statusOf(s, base, lane, defaults, defaultCap);
+    if (mayBeLimited) addLimited(s, base, lane, status);
+    out[out.length] = status;
+  }
   return out;
 }

@@ -1,5 +1,6 @@
 /**
- * `ACQUIRE`: takes a permit of a named limiter, or says when to ask again.
+ * `ACQUIRE`: takes a permit of a named limiter, or says when to ask again. Clients of release 0.3.0 send it. Later
+ * ones send `PTAKE`, which shares its permits and usage.
  *
  * Callers that wait in place are served in order, so a busy process cannot starve a quiet one. Deferred jobs reserve
  * nothing, because they may be cancelled and never return. They are only counted, which gives each its own time.
@@ -144,7 +145,7 @@ export function acquire(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   if (!isFull && windowsAllow(windows, ahead)) {
     leaveLine(s, limiter, permit);
     if (fields[FULL_SINCE] !== false) noteNotFull(s, limiter);
-    chargeWindows(s, limiter, windows);
+    chargeWindows(s, limiter, windows, 1);
     if (concurrency > 0) leasePermit(s, limiter, permit, s.num(args[LEASE_MS]));
     return ["granted", 0];
   }

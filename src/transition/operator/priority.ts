@@ -7,13 +7,15 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPriority } from "../check/operator/priority.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { clearField, readFields, writeField } from "../store/job.ts";
+import { clearField, orEmpty, readFields, writeField } from "../store/job.ts";
+import { moveInLine } from "../store/limits/lines.ts";
 import { scoreInState } from "../store/membership.ts";
 import { FRONT, orderOf, placeOne, sideOf } from "../store/ready.ts";
 
 /** Positions in the fields that {@link priority} reads. */
 const STATE = 0;
 const LANE = 1;
+const LIMITER_WAIT = 2;
 
 /** Keys: row, pending, schedule, base. Arguments: id, priority, optionally lifo. Returns 1, or -1 if it is gone. */
 export function priority(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -22,7 +24,7 @@ export function priority(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const base = keys[3];
   const row = keys[0];
   const id = args[0];
-  const fields = readFields(s, row, ["state", "group"]);
+  const fields = readFields(s, row, ["state", "group", "limiter_wait"]);
   const state = fields[STATE];
   const lane = fields[LANE];
   if (state === false) return -1;
@@ -38,5 +40,7 @@ export function priority(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   if (state === "pending" && score !== "-1") {
     placeOne(s, base, id, lane, s.num(args[1]), isLifo ? FRONT : sideOf(orderOf(s, base, lane), false, false));
   }
+  const wait = fields[LIMITER_WAIT];
+  if (wait !== false) moveInLine(s, base, id, orEmpty(lane), wait);
   return 1;
 }

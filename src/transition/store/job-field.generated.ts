@@ -48,6 +48,7 @@ export type JobField =
   | "due"
   | "claim_expires"
   | "limiter"
+  | "limiter_wait"
   | "ready_at"
   | "wait"
   | "waiters"

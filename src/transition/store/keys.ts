@@ -150,6 +150,31 @@ export function laneHoldKey(base: Bytes, lane: Bytes): Bytes {
   return `${base}g:${lane}:hold`;
 }
 
+/** The lines of jobs that wait for a named limiter, with their lengths. */
+export function linesKey(base: Bytes): Bytes {
+  return `${base}limited`;
+}
+
+/** The same lines, by the time of their next check. */
+export function lineChecksKey(base: Bytes): Bytes {
+  return `${base}limited:checks`;
+}
+
+/** The jobs of a line that have already had a permit. */
+export function lineStartedKey(base: Bytes, line: Bytes): Bytes {
+  return `${base}limited:started:${line}`;
+}
+
+/** The lanes of a line's other jobs, by their turn. */
+export function lineLanesKey(base: Bytes, line: Bytes): Bytes {
+  return `${base}limited:lanes:${line}`;
+}
+
+/** One lane's jobs in a line. `lane` is empty for the jobs without one. */
+export function lineJobsKey(base: Bytes, line: Bytes, lane: Bytes): Bytes {
+  return `${base}limited:jobs:${line}:${lane}`;
+}
+
 /** A lane's jobs that wait in the schedule. */
 export function laneAwayKey(base: Bytes, lane: Bytes): Bytes {
   return `${base}g:${lane}:away`;

@@ -12,6 +12,7 @@ import type { Duration } from "../../../core/support/duration.ts";
 import { isServerTrouble } from "../../../core/support/server-trouble.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
+import { CALLER_RUN, type CallerRun } from "../../permits/limiter-host.ts";
 import type { PoolMember } from "../../pool/pool-member.ts";
 import type { JoinPool } from "../../pool/worker-pool.ts";
 import { DelayedError, RequeueError } from "../../retry/control-error.ts";
@@ -19,6 +20,7 @@ import type { Context } from "../handler/context.ts";
 import { HandlerHost, type HostedRun, type HostedWorker } from "../handler/handler-host.ts";
 import { controlOfThrown } from "../handler/settlement.ts";
 import type { WorkerJob } from "../handler/worker-job.ts";
+import { batchCaller } from "./batch-caller.ts";
 import { decide } from "./batch-policy.ts";
 
 /** The outcome that a batch handler chooses for one job. */
@@ -123,6 +125,7 @@ export class BatchGatherer extends HandlerHost {
       isWaiting: () => this.#isWaitingForPool,
       wake: () => options.ports.later(() => this.#fillSlots()),
     });
+    this.batchSize = options.maxSize;
     if (options.byLane) this.laneBatch = options.maxSize;
   }
 
@@ -274,7 +277,10 @@ export class BatchGatherer extends HandlerHost {
     await this.#holdSlot(members, async () => {
       try {
         const of: BatchContext["of"] = ({ id }) => contextOf(contexts, id);
-        this.#applyVerdicts(members, await this.#track(runInCleanContext(this.#options.handler, jobs, { lane, of })));
+        let caller: CallerRun | undefined;
+        const get = () => (caller ??= batchCaller([...contexts.values()]));
+        const context = Object.defineProperty({ lane, of }, CALLER_RUN, { get });
+        this.#applyVerdicts(members, await this.#track(runInCleanContext(this.#options.handler, jobs, context)));
       } catch (error) {
         for (const { reject } of members) reject(error);
       }

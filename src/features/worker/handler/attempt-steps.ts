@@ -56,6 +56,7 @@ import type { Death, OpenedJournal, StepHost } from "../../steps/step-host.ts";
 import { removeSuperseded, supersededChildren } from "../../steps/superseded-children.ts";
 import type { Attempt } from "../attempt.ts";
 import { inSharedTick } from "../claim/shared-tick.ts";
+import type { LineKeeper } from "../line-keeper.ts";
 import type { WorkerSettings } from "../worker-options.ts";
 import { leaseLost } from "./child-reader.ts";
 import { expectChildren } from "./expect-children.ts";
@@ -86,6 +87,7 @@ export interface StepsSource {
   /** The codec of a child's queue. */
   readonly codecOf: (queue: string) => PayloadCodec;
   readonly runner: Pick<HandlerRunner, "cancel" | "park" | "extendTimeout">;
+  readonly lines: Pick<LineKeeper, "join">;
   /** Called when a handler starts to use steps. */
   readonly onOpen: () => void;
   /** Called when a job declares an undo. */
@@ -180,6 +182,8 @@ export class AttemptSteps implements StepHost {
     return await this.#release(async () => {
       const reply = await this.#commands.suspend(claimed.token, suspension);
       // Before the run ends, because a worker that is closing does not wait for what follows.
+      const { permits, otherDueAt } = suspension;
+      if (reply === true) for (const permit of permits) this.#source.lines.join(this.#attempt, permit, otherDueAt);
       if (reply === true && suspension.hasChildren) await markIfHolding(engine, { id, queueName }).catch(() => {});
       return reply;
     });

@@ -10,6 +10,7 @@ import type { Signal } from "../../../core/support/signal.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
 import { HandlerOutput } from "../../output/handler-output.ts";
 import type { OutputHost } from "../../output/output-host.ts";
+import { CALLER_RUN, type CallerRun, type LimiterHost } from "../../permits/limiter-host.ts";
 import { handlerSteps } from "../../steps/handler-steps.ts";
 import { RunningStep } from "../../steps/running-step.ts";
 import type { Step } from "../../steps/step.ts";
@@ -22,23 +23,8 @@ import type { WorkerJob } from "./worker-job.ts";
 
 declare const AbortController: new () => { readonly signal: Signal; abort(reason: unknown): void };
 
-/** The key under which a limiter, which may come from another copy of the package, reads the ID of a context's job. */
-export const JOB_ID: unique symbol = Symbol.for("echomq.jobId");
-
-/** The key under which it reads the {@link CallerRun}. */
-export const CALLER_RUN: unique symbol = Symbol.for("echomq.callerRun");
-
 /** How many job names are remembered to use steps. */
 const WORKFLOW_NAMES_MAX = 1000;
-
-/** What a limiter needs to know of the code that calls it. */
-export interface CallerRun {
-  /** Aborted when that code should stop. Clean-up after a cancellation has none, unless it is a step's function. */
-  readonly signal: Signal | undefined;
-  /** Keeps the job from being suspended until `call` settles. */
-  readonly during: <Result>(call: Promise<Result>) => Promise<Result>;
-  readonly onSuspend: Step["onSuspend"];
-}
 
 /** The second argument of a handler. */
 export interface Context {
@@ -73,6 +59,7 @@ export interface ContextParts {
   childrenOf(attempt: Attempt): ChildAccess;
   stepsOf(attempt: Attempt, hooks: StepHooks): StepRun;
   outputOf(attempt: Attempt): OutputHost;
+  limiterHostOf(attempt: Attempt): LimiterHost;
   /** The names of the jobs whose handlers have taken `step`. `undefined` where steps cannot run. */
   readonly workflowNames: Set<string> | undefined;
   /** Reports an error of an `onSuspend` listener. */
@@ -103,15 +90,21 @@ export class JobContext implements Context, AttemptContext {
     this.#parts = parts;
   }
 
-  get [JOB_ID](): string {
-    return this.#job.id;
-  }
-
   get [CALLER_RUN](): CallerRun {
     const run = this.#attempt.steps;
     const isCleaningUp = run?.hasThrownCancel === true && this.#stopReason === undefined;
+    const step = run && RunningStep.enclosing(run);
+    const host = this.#parts.limiterHostOf(this.#attempt);
     return {
-      signal: (run && RunningStep.enclosing(run)?.signal) ?? (isCleaningUp ? undefined : this.signal),
+      host,
+      scope: step ?? this,
+      signal: step?.signal ?? (isCleaningUp ? undefined : this.signal),
+      // A closing worker has already waited for its handlers.
+      graceMs: () => (this.#stopReason?.code === "closing" ? 0 : host.stopGraceMs),
+      excuse: (ms) => {
+        step?.excuse(ms);
+        host.excuse(ms);
+      },
       during: (call) => run?.during(call) ?? call,
       onSuspend: (listener) => this.#onSuspend(listener),
     };

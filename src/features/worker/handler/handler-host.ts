@@ -3,6 +3,7 @@
 import type { Logger } from "../../../core/engine/ports.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import type { OutputHost } from "../../output/output-host.ts";
+import type { LimiterHost } from "../../permits/limiter-host.ts";
 import type { StepHost } from "../../steps/step-host.ts";
 import type { ChildAccess } from "./children.ts";
 import type { Context } from "./context.ts";
@@ -33,6 +34,7 @@ export interface HostedRun {
   readonly output: () => OutputHost;
   /** Creates the worker's side of the job's steps. */
   readonly stepHost: () => StepHost;
+  readonly limiterHost: () => LimiterHost;
   /** Whether the job was cancelled and its handler may go on to clean up. */
   readonly isCleaningUp: () => boolean;
   /** Starts the job's timeout, which excludes the time that the host needs to get ready. */
@@ -47,6 +49,8 @@ export abstract class HandlerHost {
   names: readonly string[] | undefined;
   /** How many jobs of one lane it wants at a time; 0 if it has no preference. */
   laneBatch = 0;
+  /** The most jobs that one call of a handler receives. */
+  batchSize = 1;
   /** What happens to a handler that ignores its abort signal. */
   abstract readonly stuckFate: "still runs" | "is being killed";
   /** Called once, before any other method. Starts nothing. */

@@ -63,6 +63,7 @@ export class HandlerRunner {
     this.#parts = {
       childrenOf: options.childrenOf,
       outputOf: options.outputOf,
+      limiterHostOf: options.limiterHostOf,
       stepsOf: (attempt, hooks) => this.#stepsOf(attempt, hooks),
       workflowNames: options.allowsSteps && options.handlers.host === undefined ? new Set() : undefined,
       onListenerError: (id, error) =>
@@ -348,6 +349,7 @@ export class HandlerRunner {
       return hasExpired;
     };
     const onBegin = () => this.#noteStart(attempt, timeoutMs);
+    const limiterHost = () => this.#options.limiterHostOf(attempt);
     const stepHost = () => this.#stepHostOf(attempt);
     let ownChildren: ChildAccess | undefined;
     const children = () => {
@@ -358,7 +360,18 @@ export class HandlerRunner {
     const output = () => this.#options.outputOf(attempt);
     return {
       run: (job, context) =>
-        host.run({ job, context, children, output, stepHost, isCleaningUp, claimed, onBegin, abortIfExpired }),
+        host.run({
+          job,
+          context,
+          children,
+          output,
+          stepHost,
+          limiterHost,
+          isCleaningUp,
+          claimed,
+          onBegin,
+          abortIfExpired,
+        }),
     };
   }
 
@@ -413,9 +426,12 @@ export class HandlerRunner {
     return { queue, worker, id: job.id, name: job.name, attempt: job.attempt, carrier: trace };
   }
 
-  #limit(attempt: Attempt, timeoutMs: number): void {
+  #limit(attempt: Attempt, timeoutMs: number, leftMs = timeoutMs): void {
     const { clock } = this.#options.ports;
-    attempt.timer = clock.after(timeoutMs, () => {
+    attempt.timer = clock.after(leftMs, () => {
+      const { excusedMs } = attempt;
+      attempt.excusedMs = 0;
+      if (excusedMs > 0) return this.#limit(attempt, timeoutMs, excusedMs);
       const error = new EchoMQError("job_timeout", `The handler ran longer than its timeout of ${timeoutMs} ms`, {
         details: { timeoutMs },
       });
@@ -509,9 +525,7 @@ export class HandlerRunner {
     const isFinal = isInvalid || (attempt.usesSteps && finalStepError(thrown) !== undefined);
     const control = timedOut ? undefined : isFinal ? UNRECOVERABLE : controlOfThrown(thrown);
     if (control !== undefined) {
-      if (control.kind === "delay" && control.limiter !== undefined) {
-        void this.#options.actions.noteLimiter(attempt.id, attempt.claimed.token, control.limiter);
-      }
+      if (control.kind === "delay") attempt.permitWait = control.permit;
       settleControlled(attempt, thrown, control);
       this.#end(attempt);
       return;

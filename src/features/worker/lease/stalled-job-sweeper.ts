@@ -50,6 +50,8 @@ export interface StalledJobSweeperOptions extends PeriodicOptions {
   readonly onImplicitLanes: () => void;
   /** Jobs have deadlines. */
   readonly onDeadlines: () => void;
+  /** Jobs wait for a limiter. */
+  readonly onLines: () => void;
   /** Receives the ms until the next scheduler run: 0 if one is due, -1 if there is none. */
   readonly onRepeatIn: (ms: number) => void;
   /** Stalled jobs that will run again. */
@@ -134,6 +136,7 @@ export class StalledJobSweeper extends PeriodicService {
     if (reply[10] === 1 || reply[10] === 3) this.#options.onWaiting();
     if (reply[10] === 2 || reply[10] === 3) this.#options.onImplicitLanes();
     if (reply[11] === 1) this.#options.onDeadlines();
+    if (reply[12] === 1) this.#options.onLines();
     this.#options.onRepeatIn(numberReply(reply[8]));
     const [recovered, dead, dropped] = [listOf(reply[0] ?? null), listOf(reply[1] ?? null), numberReply(reply[3])];
     this.#logRecovered(recovered, dead, dropped);

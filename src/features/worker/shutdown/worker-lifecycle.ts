@@ -139,6 +139,7 @@ export class WorkerLifecycle {
     this.#parts.flowRelay?.start();
     this.#parts.flowWatch.start();
     this.#parts.laneCleaner.start();
+    this.#parts.lines.start();
     this.#parts.repeats?.start();
     this.#parts.repairer?.start();
     this.#parts.registerQueue();
@@ -236,6 +237,7 @@ export class WorkerLifecycle {
       this.#parts.flowRelay,
       this.#parts.flowWatch,
       this.#parts.laneCleaner,
+      this.#parts.lines,
       this.#parts.repeats,
       this.#parts.repairer,
       this.#parts.stats,

@@ -2,6 +2,7 @@
 
 import { readOverrides } from "../../../features/job/stored-options.ts";
 import type { OutputHost } from "../../../features/output/output-host.ts";
+import type { LimiterHost, LinePlace } from "../../../features/permits/limiter-host.ts";
 import type { StepHost } from "../../../features/steps/step-host.ts";
 import { StepRun, type StepRunSource } from "../../../features/steps/step-run.ts";
 import { Attempt } from "../../../features/worker/attempt.ts";
@@ -19,9 +20,12 @@ export type Forward = (call: Omit<Call, "emq" | "call">) => Promise<unknown>;
 const once = <Reply>(_attempt: unknown, call: () => Promise<Reply>) => call();
 const calls = { bestEffort: once, retrying: once };
 
+/** Permits are released after this share of the grace period, because its end kills the sandbox. */
+const GRACE_SHARE = 0.8;
+
 /** Builds a handler's arguments. */
 export function remoteJob(
-  { run, claimed, data }: Run,
+  { run, claimed, data, queue, stopGraceMs }: Run,
   forward: Forward,
   steps: Pick<StepRunSource, "ports" | "beginStep" | "onExit"> & Pick<ContextParts, "workflowNames">,
 ): { job: WorkerJob; context: JobContext; attempt: Attempt } {
@@ -37,6 +41,7 @@ export function remoteJob(
   const context = new JobContext(job, attempt, {
     childrenOf: () => remoteChildren(run, forward),
     outputOf: () => remoteOutput(run, forward),
+    limiterHostOf: () => remoteLimiterHost({ run, queue, stopGraceMs }, job, forward),
     stepsOf: (_, hooks) => new StepRun({ ...steps, ...hooks, id: claimed.id, host: remoteStepHost(run, forward) }),
     workflowNames: steps.workflowNames,
     onListenerError: (id, error) => steps.ports.logger.error(`job ${id}: an onSuspend listener failed`, { error }),
@@ -67,6 +72,24 @@ function remoteOutput(run: number, forward: Forward): OutputHost {
     async (...args: unknown[]) =>
       void (await forward({ run, target: "output", method, args }));
   return { resume: remote("resume"), discard: remote("discard"), write: remote("write") };
+}
+
+function remoteLimiterHost(
+  { run, queue, stopGraceMs }: Pick<Run, "run" | "queue" | "stopGraceMs">,
+  job: WorkerJob,
+  forward: Forward,
+): LimiterHost {
+  const call = async (method: keyof LimiterHost, ...args: unknown[]) =>
+    await forward({ run, target: "limiter", method, args });
+  return {
+    queue,
+    jobId: job.id,
+    lane: job.lane,
+    stopGraceMs: Math.floor(stopGraceMs * GRACE_SHARE),
+    introduce: ({ name, concurrency, rates }) => void call("introduce", { name, concurrency, rates }).catch(() => {}),
+    readPlace: () => call("readPlace") as Promise<LinePlace | undefined>,
+    excuse: (ms) => void call("excuse", ms).catch(() => {}),
+  };
 }
 
 function remoteStepHost(run: number, forward: Forward): StepHost {

@@ -36,6 +36,7 @@ export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   FADD: (args) => (args[0] === "call" ? args.with(0, "child") : args),
   GDRAIN: (args) => withoutSparing(args, 2),
   PARK: (args) => args.slice(0, 7),
+  PTAKE: asAcquire,
   SREWIND: (args) => (args.length > 3 ? undefined : args),
   SSAVE: withoutNewChanges,
   SSEND: (args) => args.slice(0, 4),
@@ -46,6 +47,15 @@ export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
 /** The released commands keep only the workflows that are suspended in the schedule. */
 function withoutSparing(args: readonly Bytes[], at: number): readonly Bytes[] {
   return args[at] === "spare" ? args.with(at, "fail") : args;
+}
+
+/** The released limiter has no lines and no costs. It gives each refused job its own delay. */
+function asAcquire(args: readonly Bytes[], keys: readonly Bytes[]): Partial<Operation> | undefined {
+  const [permit = "", , , , , cost, concurrency = "", leaseMs = "", waitMs, , ...rates] = args;
+  const wait = String(Math.min(Number(waitMs), 60_000));
+  return cost === "1"
+    ? { command: "ACQUIRE", keys: keys.slice(0, 4), args: [permit, "", concurrency, leaseMs, wait, ...rates] }
+    : undefined;
 }
 
 /** The position of the first change in the arguments of `SSAVE`. */

@@ -36,15 +36,36 @@ function lifetimeOf(s: Server, rate: Rate): number {
   return rate.at - s.now() + (rate.burst === 0 ? 2 * rate.duration : 0);
 }
 
-/** Charges one permit to every limit. */
-export function chargeWindows(s: Server, limiter: Limiter, windows: Rate[]): void {
+/** Charges a call's cost to every limit. */
+export function chargeWindows(s: Server, limiter: Limiter, windows: Rate[], cost: number): void {
   let keepMs = 0;
   for (const rate of windows) {
-    rate.level += rate.burst > 0 ? rate.duration : 1;
+    rate.level += rate.burst > 0 ? cost * rate.duration : cost;
     writeLimiterUsage(s, limiter, rate);
     keepMs = Math.max(keepMs, lifetimeOf(s, rate));
   }
   if (keepMs > 0) keepLimiterUsage(s, limiter, keepMs);
+}
+
+/** Returns what is left of a charge that was made at the server time `chargedAt`. Other calls' usage stays. */
+export function refundWindows(s: Server, limiter: Limiter, windows: Rate[], cost: number, chargedAt: number): void {
+  for (const rate of windows) {
+    const level = rate.level;
+    const before = rate.before;
+    const refilled = Math.min(Math.max(0, s.now() - chargedAt), cost * rate.duration);
+    if (rate.burst > 0) rate.level = Math.max(0, level - Math.max(0, cost * rate.duration - refilled * rate.max));
+    else if (chargedAt >= (rate.burst === 0 ? rate.at : rate.at - rate.duration))
+      rate.level = Math.max(0, level - cost);
+    else if (rate.burst === 0 && chargedAt >= rate.at - rate.duration) rate.before = Math.max(0, before - cost);
+    if (rate.level !== level || rate.before !== before) writeLimiterUsage(s, limiter, rate);
+  }
+}
+
+/** Caps a cost at what every limit can ever allow. A job may have joined its line under higher limits. */
+export function affordable(windows: Rate[], cost: number): number {
+  let most = cost;
+  for (const rate of windows) most = Math.min(most, rate.burst > 0 ? rate.burst : rate.max);
+  return most;
 }
 
 /**

@@ -2,7 +2,8 @@
  * `g:<lane>:away` lists jobs that belong to a lane while they wait outside it.
  *
  * An exclusive job has the score 0 (implicit-lanes.ts). A delayed job that counts towards the lane's cap
- * is scored with its due time, so the entries that older scripts leave behind collect at the start.
+ * is scored with its due time, so the entries that older scripts leave behind collect at the start. A job that waits
+ * for a named limiter has the score 1, which sorts those jobs by ID.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -18,6 +19,20 @@ export function listDelayed(s: Server, base: Bytes, id: Bytes, lane: Bytes, due:
   const key = laneAwayKey(base, lane);
   const type = s.holds(key);
   if (type === "zset" || type === "none") s.call("ZADD", key, Math.max(1, due), id);
+}
+
+/** Lists a job that waits for a limiter, unless it is listed as exclusive. */
+export function listLimited(s: Server, base: Bytes, id: Bytes, lane: Bytes): void {
+  if (s.call("ZSCORE", laneAwayKey(base, lane), id) !== "0") s.call("ZADD", laneAwayKey(base, lane), 1, id);
+}
+
+export function countLimited(s: Server, base: Bytes, lane: Bytes): number {
+  return s.call("ZCOUNT", laneAwayKey(base, lane), 1, 1);
+}
+
+/** Returns a lane's oldest job that waits for a limiter, or an empty list. */
+export function firstLimited(s: Server, base: Bytes, lane: Bytes): Bytes[] {
+  return s.call("ZRANGE", laneAwayKey(base, lane), 1, 1, "BYSCORE", "LIMIT", 0, 1);
 }
 
 /** Counts a lane's listed jobs. An outdated list counts as empty, because it could keep the lane full for good. */

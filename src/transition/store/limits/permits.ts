@@ -168,3 +168,59 @@ export function writeLimiterUsage(s: Server, limiter: Limiter, rate: Rate): void
 export function keepLimiterUsage(s: Server, limiter: Limiter, ms: number): void {
   keepFor(s, limiter.usage, ms);
 }
+
+/** Positions in the fields that {@link readContention} returns. */
+export const QUEUE_COUNT = 0;
+export const PAUSED_UNTIL = 1;
+export const WAITER_COST = 2;
+
+/** Reads what can keep a caller from a permit, apart from the limits. */
+export function readContention(s: Server, limiter: Limiter): (Bytes | false)[] {
+  return s.call("HMGET", limiter.usage, "queues", "paused", "cost");
+}
+
+/** Grants no permit for `ms`. Works at `maxmemory`. */
+export function pauseLimiter(s: Server, limiter: Limiter, ms: number): void {
+  s.call("HDEL", limiter.usage, "paused");
+  s.call("HSET", limiter.usage, "paused", s.now() + ms);
+  keepFor(s, limiter.usage, ms);
+}
+
+/** Records the highest cost among the callers that wait in place, for at least `ms`. */
+export function writeWaiterCost(s: Server, limiter: Limiter, cost: number, ms: number): void {
+  s.call("HSET", limiter.usage, "cost", cost);
+  keepFor(s, limiter.usage, ms);
+}
+
+export function clearWaiterCost(s: Server, limiter: Limiter): void {
+  s.call("HDEL", limiter.usage, "cost");
+}
+
+/** Makes the writes that follow work at `maxmemory`. */
+export function allowLimiterWrites(s: Server, limiter: Limiter): void {
+  s.call("HDEL", limiter.usage, "");
+}
+
+/** How long a lane is remembered to have waited, and how many lanes at most. */
+const LANE_KEPT_MS = 60000;
+const LANES_MAX = 100000;
+
+/** Whether a lane may have waiting jobs. `key` is `permits:lanes`. */
+export function hasLaneWaited(s: Server, key: Bytes, member: Bytes): boolean {
+  const until = s.call("ZSCORE", key, member);
+  return until === false ? s.call("ZCARD", key) >= LANES_MAX : s.scaled(until, 1) > s.now();
+}
+
+export function noteLaneWaited(s: Server, key: Bytes, member: Bytes): void {
+  trimUntil(s, key, s.now());
+  if (s.call("ZCARD", key) < LANES_MAX) s.call("ZADD", key, s.now() + LANE_KEPT_MS, member);
+  keepFor(s, key, LANE_KEPT_MS);
+}
+
+export function typeCheckWaitedLanes(s: Server, key: Bytes): void {
+  s.call("ZCARD", key);
+}
+
+export function forgetWaitedLanes(s: Server, key: Bytes): void {
+  s.call("UNLINK", key);
+}

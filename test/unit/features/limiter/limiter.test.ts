@@ -1,57 +1,25 @@
 /** A limiter shared by workers of several queues and processes, on virtual time. */
 
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
 import { borrowed } from "../../../../src/core/support/engine-lease.ts";
 import { readQueueNames } from "../../../../src/features/command/queue-names.ts";
 import { LimiterCore } from "../../../../src/features/limiter/limiter.ts";
-import type { LimiterOptions } from "../../../../src/features/limiter/limiter-options.ts";
-import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { snooze } from "../../../../src/features/retry/control-error.ts";
 import { type BatchHandler, BatchWorkerCore } from "../../../../src/features/worker/batch/batch-worker.ts";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import type { Handler } from "../../../../src/features/worker/worker-events.ts";
 import { VirtualWorld } from "../worker/virtual-world.ts";
-
-function setup(limits: LimiterOptions) {
-  const world = new VirtualWorld();
-  onTestFinished(() => world.closeAll());
-  const calls: { name: string | number; at: number }[] = [];
-  const seen = { runs: 0, running: 0, peak: 0, failures: 0 };
-  const call = async (name: string | number, ms: number) => {
-    calls.push({ name, at: world.elapsedMs });
-    seen.peak = Math.max(seen.peak, ++seen.running);
-    if (ms > 0) await world.pause(ms);
-    seen.running -= 1;
-  };
-  /** A process with one worker, whose jobs hold a permit for `data` ms. */
-  const start = (name: string, options = {}) => {
-    const engine = world.otherEngine();
-    const limiter = new LimiterCore("api", borrowed(engine), limits);
-    const handler: Handler = (job, context) => {
-      seen.runs += 1;
-      return limiter.run(context, () => call(job.lane ?? name, Number(job.data)), { key: job.lane });
-    };
-    const worker = new WorkerCore(name, handler, borrowed(engine), { concurrency: 50, attempts: 1, ...options });
-    worker.on("failed", () => seen.failures++);
-    world.workers.push(worker);
-    return { engine, limiter, worker };
-  };
-  const queue = (name: string) => new QueueCore(name, borrowed(world.engine.store));
-  const add = (name: string, count: number, ms: number, opts = {}) =>
-    queue(name).addBulk(Array.from({ length: count }, () => ({ name: "call", data: ms, opts })));
-  const keys = () => world.engine.store.command(["KEYS", "*limiter:*"]);
-  return { world, calls, seen, call, start, queue, add, keys };
-}
+import { setup } from "./limited-world.ts";
 
 describe("concurrency", () => {
   it("holds across queues and processes, and keeps the permits busy", async () => {
     const { world, calls, seen, start, add } = setup({ concurrency: 3 });
-    await Promise.all([add("a", 150, 100), add("b", 150, 100)]);
+    await Promise.all([add("a", 45, 100), add("b", 45, 100)]);
     start("a");
     start("b");
-    await world.advance(11_000);
-    expect([calls.length, seen.peak, seen.failures]).toEqual([300, 3, 0]);
-    expect(seen.runs).toBeLessThan(3 * 300);
+    await world.advance(3300);
+    expect([calls.length, seen.peak, seen.failures]).toEqual([90, 3, 0]);
+    expect(seen.runs).toBeLessThan(2.2 * 90);
   });
 
   it("serves a quiet process beside one that always has a caller waiting", async () => {
@@ -138,12 +106,12 @@ describe("rate", () => {
     expect(seen.runs).toBeLessThan(2.3 * 60);
   });
 
-  it("waits in place when a permit is near", async () => {
+  it("starts each waiting job when its permit is free", async () => {
     const { world, calls, seen, start, add } = setup({ rate: { max: 1, duration: 200 } });
     await add("a", 4, 0);
     start("a");
     await world.advance(1000);
-    expect([calls.map(({ at }) => at), seen.runs]).toEqual([[0, 200, 400, 600], 4]);
+    expect([calls.map(({ at }) => at), seen.runs]).toEqual([[0, 200, 400, 600], 1 + 3 * 2]);
   });
 
   it("stops counting rescheduled jobs that were removed", async () => {

@@ -1,0 +1,34 @@
+/** `LINEJOIN` scenarios. */
+
+import { holds, same } from "../expectation.ts";
+import type { ScenarioDraft } from "../scenario.ts";
+import { LEASE_MS, type Trial } from "../trial.ts";
+
+export const LINE = "api:";
+const NEVER = String(Number.MAX_SAFE_INTEGER);
+
+/** Adds a job, claims it, and lets it wait in {@link LINE}. No other job may be ready. */
+export async function limitedJob(t: Trial, { lane = "", priority = 0, level = 0 } = {}): Promise<string> {
+  const id = t.id();
+  await t.act("ADMIT", [lane === "" ? "p" : "pg", "1", id, "work", String(priority), ...(lane === "" ? [] : [lane])]);
+  await t.act("TURN", ["w", String(LEASE_MS), "1"]);
+  await t.act("TURN", ["w", String(LEASE_MS), "0", "d", "1", id, "1", String(LEASE_MS)]);
+  same(await t.act("LINEJOIN", [id, "1", LINE, "api", String(level), "1", NEVER]), 1, "joining the line");
+  return id;
+}
+
+export const linejoinScenarios: readonly ScenarioDraft[] = [
+  {
+    name: "linejoin_waits",
+    contract:
+      "A job in a line stays scheduled and counts in its lane. Joining twice, or with an old token, adds nothing.",
+    async run(t) {
+      const id = await limitedJob(t, { lane: "acme" });
+      const join = (token: string) => t.act("LINEJOIN", [id, token, LINE, "api", "0", "1", NEVER]);
+      same([await join("1"), await join("2"), await t.score("limited", LINE)], [1, 0, 1], "two more calls");
+      same([await t.field(id, "state"), await t.field(id, "limiter")], ["scheduled", "1 api"], "the job");
+      same(await t.score("g:acme:away", id), 1, "its entry in the lane");
+      holds(Number(await t.score("schedule", id)) > (await t.port.serverNow()) + 3_000_000, "it is due too early");
+    },
+  },
+];

@@ -1,0 +1,42 @@
+/** `POFFER` scenarios: turns among queues, and offers that are returned. */
+
+import { same } from "../expectation.ts";
+import type { ScenarioDraft } from "../scenario.ts";
+import { LEASE_MS, type Trial } from "../trial.ts";
+import { hourly, outcomeOf } from "./ptake.ts";
+
+/** Asks for a queue's share of `max` permits an hour, and returns how many it got. */
+async function offered(t: Trial, queue: string, max: number, waiting: number, unused = 0): Promise<number> {
+  const args = [waiting, Math.min(waiting, 1), unused, 0, LEASE_MS].map(String);
+  return ((await t.act("POFFER", [queue, ...args, ...hourly(max)])) as number[])[0] ?? -1;
+}
+
+export const pofferScenarios: readonly ScenarioDraft[] = [
+  {
+    name: "poffer_turns",
+    contract: "Queues share the free permits equally, whichever asks first, and none gets more than it has jobs.",
+    async run(t) {
+      await outcomeOf(t, "first", { rates: hourly(1) });
+      same(
+        [await offered(t, "a", 1, 50), await offered(t, "b", 1, 50), await offered(t, "c", 1, 1)],
+        [0, 0, 0],
+        "at the limit",
+      );
+      same(
+        [await offered(t, "b", 10, 50), await offered(t, "a", 10, 50), await offered(t, "c", 10, 1)],
+        [4, 4, 1],
+        "under a higher one",
+      );
+    },
+  },
+  {
+    name: "poffer_returned",
+    contract: "A returned offer is free again, and a limiter without waiting jobs stores nothing.",
+    async run(t) {
+      same(await offered(t, "a", 2, 2), 2, "the first queue's offers");
+      same(await offered(t, "a", 2, 0, 2), 0, "returning them");
+      same((await t.snapshot()).size, 0, "the number of keys");
+      same(await offered(t, "b", 2, 5), 2, "the second queue's offers");
+    },
+  },
+];

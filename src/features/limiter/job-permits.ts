@@ -1,0 +1,133 @@
+/**
+ * The permits of one run of a handler, across all limiters. They decide the claim that its next call has.
+ *
+ * A job that has had no permit never waits in place, where it would hold a worker's slot and escape its queue's order.
+ * One that has had a permit does, because a restart would repeat its calls.
+ */
+
+import type { SignalLike } from "../../core/support/signal.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import type { CallerRun, LinePlace } from "../permits/limiter-host.ts";
+import { limiterDelay } from "../retry/control-error.ts";
+import type { Permit, PermitRequest } from "./permit.ts";
+
+/** From this level on, a job has been restarted after a call. Each further restart multiplies its wait. */
+const REPEATED_LEVEL = 2;
+const LEVEL_MAX = 8;
+const WAIT_GROWTH = 4;
+const LONG_WAIT_MS_MIN = 1000;
+const LONG_WAIT_MS_MAX = 3_600_000;
+
+/** The code that calls a limiter. `run` is `undefined` if it is not a handler. */
+export interface Caller {
+  readonly run: CallerRun | undefined;
+  readonly signal: SignalLike | undefined;
+}
+
+/** What a call's job had done before it. */
+interface History {
+  readonly isStarted: boolean;
+  /** Whether a restart would repeat a call. */
+  readonly repeats: boolean;
+}
+
+/** Permits whose action has just been called. A limiter that it calls at once is part of the same request. */
+export interface Grant {
+  readonly permits: readonly Permit[];
+  readonly history: History;
+  /** Set if that inner call threw before its own action began. */
+  innerFailure?: { readonly error: unknown };
+}
+
+const byContext = new WeakMap<object, JobPermits>();
+
+export class JobPermits {
+  #place: Promise<LinePlace | undefined> | undefined;
+  #hasUsedOffer = false;
+  #hasHadPermit = false;
+  readonly #scopesWithPermit = new WeakSet<object>();
+  /** Settles when the latest request that may be the first has ended. */
+  #firstRequest: Promise<unknown> = Promise.resolve();
+  #opening: Grant | undefined;
+
+  static of(context: object): JobPermits {
+    const permits = byContext.get(context) ?? new JobPermits();
+    byContext.set(context, permits);
+    return permits;
+  }
+
+  /** Returns the grant whose action is calling for these other permits before its first `await`, if any. */
+  takeOuter(permits: readonly Permit[]): Grant | undefined {
+    const outer = this.#opening;
+    this.#opening = undefined;
+    return outer?.permits.some((held) => permits.some(({ line }) => line === held.line)) ? undefined : outer;
+  }
+
+  open<Result>(grant: Grant, action: () => Result): Result {
+    this.#opening = grant;
+    try {
+      return action();
+    } finally {
+      this.#opening = undefined;
+    }
+  }
+
+  /**
+   * Takes permits in order.
+   *
+   * @throws DelayedError if one is refused; the signal's reason; a connection error.
+   */
+  acquire(permits: readonly Permit[], caller: Caller, outer: Grant | undefined): Promise<Grant> {
+    const { run } = caller;
+    // Of parallel calls, only the first is new. If each were, a job could keep refusing itself.
+    const granted = this.#firstRequest.then(() => this.#acquire(permits, caller, outer));
+    if (run !== undefined && !(outer?.history.isStarted ?? this.#hasHadPermit)) {
+      this.#firstRequest = granted.catch(() => {});
+    }
+    return granted;
+  }
+
+  async #acquire(permits: readonly Permit[], { run, signal }: Caller, outer: Grant | undefined): Promise<Grant> {
+    for (const { source } of permits) run?.host.introduce(source.settings, source.local);
+    this.#place ??= run?.host.readPlace().catch(() => undefined);
+    const place = await this.#place;
+    const level = place?.level ?? 0;
+    const history = outer?.history ?? {
+      isStarted: run === undefined || this.#hasHadPermit || level > 0,
+      repeats: run !== undefined && this.#scopesWithPermit.has(run.scope),
+    };
+    const rank = history.isStarted ? "started" : place?.isOffered === true ? "offered" : "new";
+    for (const permit of permits) {
+      const usesOffer = this.#unusedOffer(place) === permit.line;
+      this.#hasUsedOffer ||= usesOffer;
+      const wait = waitOf(permit, history, level);
+      const ms = await permit.acquire({ ...wait, host: run?.host, rank, usesOffer, signal, onWait: run?.excuse });
+      if (ms === undefined) continue;
+      const { line, cost, source } = permit;
+      const next = history.repeats ? Math.min(Math.max(level, 1) + 1, LEVEL_MAX) : Math.max(level, +history.isStarted);
+      if (history.repeats) {
+        const advice = "Put each call in its own step.run, or raise maxWait.";
+        source.log.warn("repeats", `job ${run?.host.jobId} got no permit in time and will repeat its calls. ${advice}`);
+      }
+      const unusedOffer = this.#unusedOffer(place);
+      this.#hasUsedOffer = true;
+      throw limiterDelay(ms, { limiter: source.settings.name, line, cost, level: next, unusedOffer });
+    }
+    this.#hasHadPermit = true;
+    if (run !== undefined) this.#scopesWithPermit.add(run.scope);
+    return { permits, history };
+  }
+
+  #unusedOffer(place: LinePlace | undefined): Bytes | undefined {
+    return place?.isOffered === true && !this.#hasUsedOffer ? place.line : undefined;
+  }
+}
+
+/** How long a call waits in place. Without the longer waits, a job whose calls never fit would restart for ever. */
+function waitOf({ source }: Permit, history: History, level: number): Pick<PermitRequest, "waitMs" | "isPatient"> {
+  const { waitMs } = source.settings;
+  if (!history.repeats || level < REPEATED_LEVEL) return { waitMs: history.isStarted ? waitMs : 0, isPatient: false };
+  const longMs = Math.min(LONG_WAIT_MS_MAX, Math.max(waitMs, LONG_WAIT_MS_MIN) * WAIT_GROWTH ** (level - 1));
+  // Two jobs that hold each other's permits must not give up at the same moment.
+  return { waitMs: Math.floor(longMs * (1 - source.engine.ports.random() / 4)), isPatient: true };
+}

@@ -1,0 +1,65 @@
+/** Calls a function under permits, and ends them with the function or with its run. */
+
+import type { Timer } from "../../core/engine/ports.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { CALLER_RUN, type CallerRun } from "../permits/limiter-host.ts";
+import { RequeueError } from "../retry/control-error.ts";
+import { type Caller, type Grant, JobPermits } from "./job-permits.ts";
+import { onAbort } from "./on-abort.ts";
+import type { Permit } from "./permit.ts";
+
+/** @throws EchoMQError `invalid_option` unless these are a handler's context and a function. */
+export function callerOf(context: unknown, action: unknown): Caller {
+  if (typeof context === "object" && context !== null && typeof action === "function") {
+    const { [CALLER_RUN]: run } = context as { [CALLER_RUN]?: CallerRun };
+    if (run !== undefined) return { run, signal: run.signal };
+    if ("signal" in context || "of" in context) return { run, signal: (context as Partial<Caller>).signal };
+  }
+  const example = "(job, context) => limiter.run(context, () => send(job.data))";
+  throw new EchoMQError("invalid_option", `A limiter needs a handler's context and a function: write ${example}`);
+}
+
+/** Takes the permits in order and calls `action`. If that is never called, the permits are refunded. */
+export async function callWithPermits<Result>(
+  context: object,
+  caller: Caller,
+  permits: readonly [Permit, ...Permit[]],
+  action: () => Result | PromiseLike<Result>,
+): Promise<Result> {
+  const { run, signal } = caller;
+  const job = JobPermits.of(context);
+  const outer = job.takeOuter(permits);
+  let grant: Grant | undefined;
+  let wasCalled = false;
+  let isSuspended = false;
+  const end = () => Promise.all(permits.map((permit) => permit.end(wasCalled)));
+  // A suspended job runs no `finally` block.
+  const forget = run?.onSuspend(() => {
+    isSuspended = true;
+    return wasCalled ? end() : undefined;
+  });
+  let grace: Timer | undefined;
+  let stopWatching: (() => void) | undefined;
+  try {
+    const granted = job.acquire(permits, caller, outer);
+    grant = await (run?.during(granted) ?? granted);
+    signal?.throwIfAborted();
+    if (isSuspended) throw new RequeueError();
+    wasCalled = true;
+    stopWatching = onAbort(run?.signal, () => {
+      const ms = run?.graceMs() ?? 0;
+      if (ms === 0) void end();
+      else grace = permits[0].source.engine.ports.clock.after(ms, () => void end(), { background: true });
+    });
+    return await job.open(grant, action);
+  } catch (error) {
+    if (grant?.innerFailure !== undefined && grant.innerFailure.error === error) wasCalled = false;
+    if (outer !== undefined && !wasCalled) outer.innerFailure = { error };
+    throw error;
+  } finally {
+    forget?.();
+    stopWatching?.();
+    grace?.cancel();
+    await end();
+  }
+}

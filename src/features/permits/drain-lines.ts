@@ -1,0 +1,58 @@
+/** Drains the jobs that wait for a limiter and have had no permit. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { bytesReply, listOf } from "../command/command-reply.ts";
+import { OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { discardJobs } from "../flow/job-actions.ts";
+import { readEach } from "../flow/job-place.ts";
+import { readWait } from "../permits/limiter-lines.ts";
+
+/** What to drain. */
+export interface LineDrain {
+  readonly engine: Engine;
+  readonly queue: string;
+  /** One lane, the empty string for the jobs without one, or `undefined` for all. */
+  readonly lane: Bytes | undefined;
+  /** Whether to keep the jobs that have started a step. */
+  readonly spares: boolean;
+  readonly onProgress: (done: number) => void;
+}
+
+/** Returns the number of jobs removed. Their entries stay until a worker reaches them. */
+export async function drainLines(drain: LineDrain): Promise<number> {
+  const { engine, queue, lane, spares, onProgress } = drain;
+  const key = `${new QueueKeys(queue).base}limited`;
+  let drained = 0;
+  for await (const line of membersOf(engine, key)) {
+    for await (const each of lane === undefined ? membersOf(engine, `${key}:lanes:${line}`) : [lane]) {
+      for await (const page of pagesOf(engine, `${key}:jobs:${line}:${each}`)) {
+        const waits = await readEach(page, (id) => readWait(engine, queue, id));
+        const ids = page.filter((_, at) => waits[at]?.level === 0);
+        if (ids.length === 0) continue;
+        drained += await discardJobs(engine, queue, "scheduled", ids, spares);
+        onProgress(drained);
+      }
+    }
+  }
+  return drained;
+}
+
+/** Reads a sorted set from its end, so that no member is skipped when a worker takes those at its front. */
+async function* pagesOf(engine: Engine, key: Bytes): AsyncIterable<Bytes[]> {
+  const size = Number(await engine.command(["ZCARD", key]));
+  for (let read = 0; read < size; read += OPERATOR_BUDGET_DEFAULT) {
+    const range = [String(read), String(read + OPERATOR_BUDGET_DEFAULT - 1)];
+    const page = listOf(await engine.command(["ZRANGE", key, ...range, "REV"])).map(bytesReply);
+    if (page.length === 0) return;
+    yield page;
+  }
+}
+
+/** Reads all members before the first is used, because draining changes the set. */
+async function* membersOf(engine: Engine, key: Bytes): AsyncIterable<Bytes> {
+  const members = new Set<Bytes>();
+  for await (const page of pagesOf(engine, key)) for (const member of page) members.add(member);
+  yield* members;
+}

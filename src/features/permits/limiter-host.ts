@@ -1,0 +1,65 @@
+/** The port through which a limiter reaches the worker whose handler calls it, also from a sandbox. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Signal } from "../../core/support/signal.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+
+/** The key of a context's {@link CallerRun}. The limiter may come from another copy of the package. */
+export const CALLER_RUN: unique symbol = Symbol.for("echomq.callerRun");
+
+/** What a worker needs in order to ask a limiter for its queue's share of the permits. It can be cloned. */
+export interface LimiterLimits {
+  readonly name: string;
+  /** 0 means no limit. */
+  readonly concurrency: number;
+  /** The trailing arguments of the limiter commands. */
+  readonly rates: readonly Bytes[];
+}
+
+/** A limiter in the worker's own thread. */
+export interface LocalLimiter {
+  readonly engine: Engine;
+  readonly isClosed: () => boolean;
+  /** Each is called with a line whose permit was released or refunded. */
+  readonly listeners: Set<(line: Bytes) => void>;
+}
+
+/** How a job left a line. */
+export interface LinePlace {
+  readonly line: Bytes;
+  /** 0: it had had no permit. 1: it had. Each further level is a restart that repeated a call. */
+  readonly level: number;
+  readonly isOffered: boolean;
+}
+
+/** One attempt's access to its worker. */
+export interface LimiterHost {
+  readonly queue: string;
+  readonly jobId: string;
+  readonly lane: string | undefined;
+  /** How long a handler may ignore its signal. */
+  readonly stopGraceMs: number;
+  /** Lets the worker check this limiter's lines without starting a handler. */
+  introduce(limits: LimiterLimits, local?: LocalLimiter): void;
+  /** Returns the place that the job had in a line before this run, if any. */
+  readPlace(): Promise<LinePlace | undefined>;
+  /** Extends the job's timeout. */
+  excuse(ms: number): void;
+}
+
+/** What a limiter needs to know of the code that calls it. */
+export interface CallerRun {
+  readonly host: LimiterHost;
+  /** Identifies the code that runs again after a refusal: a step's function, or else the handler. */
+  readonly scope: object;
+  /** Aborted when that code should stop. Clean-up after a cancellation has none, unless it is a step's function. */
+  readonly signal: Signal | undefined;
+  /** How long after that abort the code is abandoned. */
+  readonly graceMs: () => number;
+  /** Extends its timeout. */
+  readonly excuse: (ms: number) => void;
+  /** Keeps the job from being suspended until `call` settles. */
+  readonly during: <Result>(call: Promise<Result>) => Promise<Result>;
+  /** Calls `listener` if the job is suspended, unless the returned function was called. */
+  readonly onSuspend: (listener: () => unknown) => () => void;
+}

@@ -1,0 +1,90 @@
+/** Reads a queue's lines: the jobs that wait for each limiter and key (docs/protocol/limiters.md). */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { isValidId } from "../../protocol/id.ts";
+import { bytesReply, listOf } from "../command/command-reply.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { earlier, readReadyTime } from "../command/ready-time.ts";
+import { readEach, readFields } from "../flow/job-place.ts";
+import { lineOf, parseLine } from "../permits/limiter-keys.ts";
+import type { LinePlace } from "./limiter-host.ts";
+
+/** The jobs of one queue that wait for one copy of a limiter. A removed job counts until its turn comes. */
+export interface LimiterLine {
+  readonly limiter: string;
+  readonly key: string | undefined;
+  readonly waiting: number;
+}
+
+/** A job's field `limiter_wait`. It describes the job while `token` equals its `attempts`. */
+export interface LimiterWait extends LinePlace, Omit<LimiterLine, "waiting"> {
+  readonly token: number;
+  readonly dueAt: number;
+}
+
+/** Reports read this many lines, this many lanes of each, and this many entries to find one that is not outdated. */
+const LINES_MAX = 100;
+const LANES_MAX = 100;
+const ENTRIES_MAX = 10;
+
+/** Returns the 100 longest lines, longest first. */
+export async function readLimiterLines(engine: Engine, queue: string): Promise<LimiterLine[]> {
+  const key = `${new QueueKeys(queue).base}limited`;
+  const items = listOf(await engine.command(["ZRANGE", key, "0", String(LINES_MAX - 1), "REV", "WITHSCORES"]));
+  return items.flatMap((line, at) =>
+    at % 2 === 0 ? { ...parseLine(bytesReply(line)), waiting: Number(items[at + 1]) } : [],
+  );
+}
+
+/** Returns the lanes that are next in the longest lines. The empty name stands for the jobs without a lane. */
+export async function readLimitedLanes(engine: Engine, queue: string): Promise<{ line: Bytes; lane: Bytes }[]> {
+  const { base } = new QueueKeys(queue);
+  const lines = (await readLimiterLines(engine, queue)).map(({ limiter, key }) => lineOf(limiter, key));
+  const lanesOf = async (line: Bytes) => {
+    const lanes = await engine.command(["ZRANGE", `${base}limited:lanes:${line}`, "0", String(LANES_MAX - 1)]);
+    return listOf(lanes).map((lane) => ({ line, lane: bytesReply(lane) }));
+  };
+  return (await Promise.all(lines.map(lanesOf))).flat();
+}
+
+/** Returns when the oldest job that waits for a limiter became ready: in one lane, or in {@link readLimitedLanes}. */
+export async function readOldestLimitedTime(engine: Engine, queue: string, lane?: Bytes): Promise<number | undefined> {
+  const keys = new QueueKeys(queue);
+  const oldestIn = async (key: Bytes, ...range: string[]): Promise<number | undefined> => {
+    const ids = await engine.command([
+      "ZRANGE",
+      keys.base + key,
+      ...range,
+      "BYSCORE",
+      "LIMIT",
+      "0",
+      String(ENTRIES_MAX),
+    ]);
+    for (const id of listOf(ids).map(bytesReply)) {
+      if ((await readWait(engine, queue, id)) !== undefined) return (await readReadyTime(engine, keys, id))?.readyAt;
+    }
+    return undefined;
+  };
+  const sets = lane === undefined ? await readLimitedLanes(engine, queue) : [{ line: "", lane }];
+  const times = await readEach(sets, (set) =>
+    set.lane === "" ? oldestIn(`limited:jobs:${set.line}:`, "-inf", "+inf") : oldestIn(`g:${set.lane}:away`, "1", "1"),
+  );
+  return times.reduce(earlier, undefined);
+}
+
+/** Returns a job's wait, unless the job is gone or has run since. A line's entry may be outdated in that way. */
+export async function readWait(engine: Engine, queue: string, id: string): Promise<LimiterWait | undefined> {
+  if (!isValidId(id)) return undefined;
+  const [field, attempts] = await readFields(engine, { id, queueName: queue }, "limiter_wait", "attempts");
+  const wait = parseLimiterWait(field);
+  return String(wait?.token) === attempts ? wait : undefined;
+}
+
+/** Returns `undefined` for a missing or malformed field. */
+export function parseLimiterWait(field: Bytes | undefined): LimiterWait | undefined {
+  const [, token, offered, level, dueAt, line] = /^(\d+) ([01]) (\d+) \d+ (\d+) (.*)$/s.exec(field ?? "") ?? [];
+  if (line === undefined) return undefined;
+  const place = { line, level: Number(level), isOffered: offered === "1" };
+  return { ...place, ...parseLine(line), token: Number(token), dueAt: Number(dueAt) };
+}

@@ -1,0 +1,267 @@
+/**
+ * A worker's side of limiters: it adds refused jobs to their lines, and releases them when a limiter offers permits.
+ *
+ * A limiter's keys may be on another cluster node or server than the queue's, so the worker carries the figures between
+ * the two. Only a `Limiter` knows its limits. A worker that has not met one yet releases a job, whose handler then
+ * introduces it. The service sends nothing until it has refused a job, or a sweep has found a line.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { statusOf } from "../../core/engine/node-status.ts";
+import { MS_MAX } from "../../core/support/defaults.ts";
+import { isServerTrouble } from "../../core/support/server-trouble.ts";
+import { type PeriodicOptions, PeriodicService } from "../../core/support/service.ts";
+import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import type { QueueKeys } from "../command/queue-keys.ts";
+import type { LimiterHost, LimiterLimits, LinePlace, LocalLimiter } from "../permits/limiter-host.ts";
+import { parseLine, requestKeys } from "../permits/limiter-keys.ts";
+import { parseLimiterWait } from "../permits/limiter-lines.ts";
+import type { PermitWait } from "../retry/control-error.ts";
+import type { Attempt } from "./attempt.ts";
+
+/** A line is checked at least this often, or less if there are so many that it would exceed 100 checks a second. */
+const CHECK_MS = 1000;
+const CHECK_MS_PER_LINE = 10;
+
+/** The bound of spec/limiter/linenext.json. */
+const RELEASE_MAX = 32;
+
+/** The most offers that one check asks for in a row, because it could not use the earlier ones. */
+const OFFERS_PER_CHECK_MAX = 4;
+
+/** Bounds on what a worker remembers. Forgetting only delays a line. */
+const LIMITERS_MAX = 1000;
+const LINES_MAX = 10_000;
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** Dependencies of {@link LineKeeper}. */
+export interface LineKeeperOptions extends PeriodicOptions {
+  readonly engine: Engine;
+  readonly queue: string;
+  readonly keys: QueueKeys;
+  readonly stopGraceMs: number;
+  /** How many jobs share one permit. */
+  readonly batchSize: number;
+  readonly isPaused: () => boolean;
+}
+
+/** A limiter that a handler has introduced. `local` is `undefined` if it is in a sandbox. */
+interface KnownLimiter {
+  readonly limits: LimiterLimits;
+  readonly local: LocalLimiter | undefined;
+}
+
+/** The reply of `LINENEXT`. */
+interface LineState {
+  readonly released: number;
+  readonly length: number;
+  readonly nextCost: number;
+  readonly isCutShort: boolean;
+}
+
+/** The lines of one worker's queue. */
+export class LineKeeper extends PeriodicService {
+  readonly #options: LineKeeperOptions;
+  readonly #limiters = new Map<string, KnownLimiter>();
+  /** For each unknown limiter, when jobs were last released for it, how many, and the length that this left. */
+  readonly #probes = new Map<string, { readonly at: number; readonly count: number; readonly length: number }>();
+  /** The lines that had jobs at their last check. */
+  readonly #busy = new Set<Bytes>();
+  /** The lines to check at once, each with the number of its offers that will not be used. */
+  #woken = new Map<Bytes, number>();
+  readonly #joining = new Set<Promise<unknown>>();
+  #lineCount = 0;
+  #nextAt = NEVER;
+
+  constructor(options: LineKeeperOptions) {
+    super(options);
+    this.#options = options;
+  }
+
+  hostOf(attempt: Attempt): LimiterHost {
+    const { queue, stopGraceMs } = this.#options;
+    return {
+      queue,
+      jobId: attempt.id,
+      lane: attempt.job?.lane,
+      stopGraceMs,
+      introduce: (limits, local) => this.#introduce(limits, local),
+      readPlace: () => this.#readPlace(attempt),
+      excuse: (ms) => {
+        attempt.excusedMs += ms;
+      },
+    };
+  }
+
+  /** Adds a job that has been delayed or suspended to a line. `latest` is when it is due for another reason. */
+  join({ id, claimed }: Attempt, wait: PermitWait, latest: number = MS_MAX): void {
+    const { engine, keys, onError } = this.#options;
+    if (engine.outdatedServer !== undefined) return;
+    const { limiter, line, level, cost, unusedOffer } = wait;
+    if (unusedOffer !== undefined) this.#wake(unusedOffer, 1);
+    const args = [id, String(claimed.token), line, bytesOf(limiter), ...[level, cost, latest].map(String)];
+    const joined = engine
+      .act("LINEJOIN", [keys.row(id), keys.base], args)
+      .then(() => this.#wake(line, 0), onError)
+      .finally(() => this.#joining.delete(joined));
+    this.#joining.add(joined);
+  }
+
+  /** A sweep has found lines. */
+  noteLines(): void {
+    if (this.#nextAt === NEVER) this.kick();
+  }
+
+  override async stop(): Promise<void> {
+    for (const name of this.#limiters.keys()) this.#forget(name);
+    await Promise.all([super.stop(), ...this.#joining]);
+  }
+
+  protected override firstDelayMs(): number {
+    return NEVER;
+  }
+
+  protected override nextDelayMs(): number {
+    const ms = this.#nextAt - this.#options.clock.now();
+    return ms === NEVER ? NEVER : Math.max(0, Math.min(ms, this.#checkMs));
+  }
+
+  protected override async round(): Promise<void> {
+    const { engine, keys, clock, isPaused } = this.#options;
+    // Stays if the round fails.
+    this.#nextAt = clock.now() + CHECK_MS;
+    if (isPaused() || statusOf(engine, keys.base).state !== "ready") return;
+    const woken = this.#woken;
+    this.#woken = new Map();
+    const checks = [...woken].map(([line, unused]) => this.#check(line, unused));
+    // Workers that know a limiter go first, because they need no handler to check its lines.
+    const overdueMs = this.#limiters.size === 0 ? CHECK_MS : 0;
+    const reply = listOf(await engine.act("LINEDUE", [`${keys.base}limited`, keys.base], [String(overdueMs)]));
+    const dueMs = numberReply(reply[0] ?? null);
+    const dueAt = dueMs < 0 ? NEVER : clock.now() + dueMs;
+    this.#lineCount = numberReply(reply[1] ?? null);
+    const due = listOf(reply[2] ?? null).map(bytesReply);
+    checks.push(...due.filter((line) => !woken.has(line)).map((line) => this.#check(line, 0)));
+    this.#nextAt = (await Promise.all(checks)).reduce((first, at) => Math.min(first, at), dueAt);
+  }
+
+  get #checkMs(): number {
+    return Math.max(CHECK_MS, this.#lineCount * CHECK_MS_PER_LINE);
+  }
+
+  readonly #onFreed = (line: Bytes): void => {
+    if (this.#busy.has(line)) this.#wake(line, 0);
+  };
+
+  #wake(line: Bytes, unused: number): void {
+    if (this.#woken.size < LINES_MAX) this.#woken.set(line, (this.#woken.get(line) ?? 0) + unused);
+    this.kick();
+  }
+
+  #introduce(limits: LimiterLimits, local: LocalLimiter | undefined): void {
+    const { name } = limits;
+    if (!this.isRunning || this.#limiters.get(name)?.limits === limits) return;
+    this.#forget(this.#limiters.has(name) || this.#limiters.size < LIMITERS_MAX ? name : firstKey(this.#limiters));
+    this.#limiters.set(name, { limits, local });
+    local?.listeners.add(this.#onFreed);
+    if (this.#probes.delete(name)) this.kick();
+  }
+
+  #forget(name: string): void {
+    this.#limiters.get(name)?.local?.listeners.delete(this.#onFreed);
+    this.#limiters.delete(name);
+  }
+
+  async #readPlace({ id, claimed }: Attempt): Promise<LinePlace | undefined> {
+    if (claimed.deferred === 0) return undefined;
+    const { engine, keys } = this.#options;
+    const field = await engine.command(["HGET", keys.row(id), "limiter_wait"]);
+    const wait = parseLimiterWait(field === null ? undefined : bytesReply(field));
+    if (wait?.token !== claimed.token - 1) return undefined;
+    // This worker may have been unable to check the line so far.
+    if (!this.#busy.has(wait.line)) this.#wake(wait.line, 0);
+    return wait;
+  }
+
+  /** Returns the client time of the line's next check. Never rejects. */
+  async #check(line: Bytes, unused: number): Promise<number> {
+    const { clock, onError } = this.#options;
+    const { limiter: name } = parseLine(line);
+    if (this.#limiters.get(name)?.local?.isClosed() === true) this.#forget(name);
+    const known = this.#limiters.get(name);
+    try {
+      return (await (known === undefined ? this.#probe(name, line) : this.#serve(known, line, unused))) + clock.now();
+    } catch (error) {
+      // A sandbox's limiter may use an account that the worker lacks.
+      if (!isServerTrouble(error)) this.#forget(name);
+      onError(error);
+      return clock.now() + CHECK_MS;
+    }
+  }
+
+  /** Asks a limiter for permits, and releases a job for each. Returns the ms until the next check. */
+  async #serve({ limits, local }: KnownLimiter, line: Bytes, unusedBefore: number): Promise<number> {
+    const { queue, batchSize } = this.#options;
+    const { engine } = local ?? this.#options;
+    const keys = requestKeys(line);
+    if (statusOf(engine, keys[0] ?? "").state === "down") return CHECK_MS;
+    let state = await this.#release(line, 0, 0, CHECK_MS);
+    let unused = unusedBefore;
+    for (let offers = 0; offers < OFFERS_PER_CHECK_MAX; offers++) {
+      if (state.isCutShort && unused === 0) break;
+      const { nextCost } = state;
+      const waiting = Math.ceil(state.length / batchSize);
+      const args = [waiting, nextCost, unused, limits.concurrency, this.#checkMs].map(String);
+      const reply = await engine.act("POFFER", keys, [bytesOf(queue), ...args, ...limits.rates]);
+      const [count = 0, ms = CHECK_MS] = listOf(reply).map(numberReply);
+      if (waiting === 0) return NEVER;
+      state = await this.#release(line, count * batchSize, nextCost, ms);
+      unused = count - Math.ceil(state.released / batchSize);
+      // Otherwise the limiter would keep permits for other jobs than those that are coming.
+      const isAsReported = count === waiting ? state.length === 0 : state.nextCost === nextCost;
+      if (unused === 0 && isAsReported) return state.length === 0 ? NEVER : ms;
+    }
+    this.#wake(line, unused);
+    return 0;
+  }
+
+  /** Releases jobs without an offer: one at first, and twice as many each time that none of them has come back. */
+  async #probe(name: string, line: Bytes): Promise<number> {
+    const { clock, batchSize } = this.#options;
+    const last = this.#probes.get(name);
+    if (last !== undefined && Math.abs(clock.now() - last.at) < CHECK_MS) return CHECK_MS;
+    const probe = { at: clock.now(), count: 1, length: 0 };
+    if (this.#probes.size >= LIMITERS_MAX) this.#probes.clear();
+    this.#probes.set(name, probe);
+    const before = await this.#release(line, 0, 0, 0);
+    if (last !== undefined && before.length <= last.length) probe.count = Math.min(2 * last.count, RELEASE_MAX);
+    const after = await this.#release(line, probe.count * batchSize, before.nextCost, 0);
+    probe.length = after.length;
+    if (after.isCutShort) this.#probes.delete(name);
+    return after.isCutShort ? 0 : CHECK_MS;
+  }
+
+  /** Releases up to `count` jobs that cost `cost` on average, and sets the time of the line's next check. */
+  async #release(line: Bytes, count: number, cost: number, checkMs: number): Promise<LineState> {
+    const { engine, keys, batchSize } = this.#options;
+    for (let released = 0; ; ) {
+      const most = Math.min(count - released, RELEASE_MAX);
+      const args = [line, ...[most, most * cost, batchSize, checkMs].map(String)];
+      const reply = listOf(await engine.act("LINENEXT", [`${keys.base}limited`, keys.base], args)).map(numberReply);
+      const [more = 0, length = 0, nextCost = 0, isCutShort] = reply;
+      released += more;
+      if (more === most && released < count) continue;
+      if (this.#busy.size >= LINES_MAX) this.#busy.clear();
+      if (length > 0) this.#busy.add(line);
+      else this.#busy.delete(line);
+      return { released, length, nextCost, isCutShort: isCutShort === 1 };
+    }
+  }
+}
+
+function firstKey(map: ReadonlyMap<string, unknown>): string {
+  const [key = ""] = map.keys();
+  return key;
+}

@@ -1,0 +1,78 @@
+/**
+ * `LINEJOIN`: adds a job that a named limiter has refused to the queue's line for it.
+ *
+ * The worker first delays or suspends the job in the usual way. If it fails in between, the job asks again after that
+ * delay.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../bound.ts";
+import { checkLinejoin } from "../check/limiter/linejoin.generated.ts";
+import type { Server, TransitionReply } from "../server.ts";
+import { replaceDeadline, typeCheckDeadlines } from "../store/deadlines.ts";
+import { orEmpty, readFields, replaceField } from "../store/job.ts";
+import { hasStarted } from "../store/journal.ts";
+import { listLimited, typeCheckAway } from "../store/lanes/away-jobs.ts";
+import { enterLine, type LimiterWait, planCheck, typeCheckLine, writeLimiterWait } from "../store/limits/lines.ts";
+import { parseWords } from "../store/limits/words.ts";
+import { readDueTime, scheduleJob } from "../store/schedule.ts";
+
+/** Positions in the arguments. */
+const ID = 0;
+const TOKEN = 1;
+const LINE = 2;
+const LIMITER = 3;
+const LEVEL = 4;
+const COST = 5;
+const LATEST = 6;
+
+/** Positions in the job's fields. */
+const ATTEMPTS = 0;
+const STATE = 1;
+const LANE = 2;
+const STEPS = 3;
+const CANCEL = 4;
+const CLAIM_EXPIRES = 5;
+
+/** A job in a line asks again after this long, in case no worker that knows of lines is left. */
+const FALLBACK_MS = 3600000;
+
+/** Restores the TTL that the claim with this token ended. */
+function restoreTtl(s: Server, base: Bytes, id: Bytes, token: number, claimed: Bytes | false): void {
+  const words = parseWords(s, claimed, 1);
+  if (words !== false && words.numbers[0] === token && s.int(words.tail, 0, NUMBER_MAX))
+    replaceDeadline(s, base, id, words.tail);
+}
+
+/** Keys: row, base. Arguments: id, token, line, limiter, level, cost, latest. Returns 1 if the job joined. */
+export function linejoin(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const rejection = checkLinejoin(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
+  const base = keys[1];
+  const id = args[ID];
+  const job = readFields(s, keys[0], ["attempts", "state", "group", "steps", "cancel", "claim_expires"]);
+  const lane = job[LANE];
+  if (job[ATTEMPTS] !== args[TOKEN] || (job[STATE] !== "scheduled" && job[STATE] !== "pending")) return 0;
+  const isScheduled = job[STATE] === "scheduled" && readDueTime(s, base, id) !== false;
+  const hasSteps = hasStarted(job[STEPS]);
+  typeCheckLine(s, base, args[LINE]);
+  typeCheckDeadlines(s, base);
+  if (lane !== false) typeCheckAway(s, base, lane);
+  replaceField(s, keys[0], "limiter", `${args[TOKEN]} ${args[LIMITER]}`);
+  if (!isScheduled || (job[CANCEL] !== false && !hasSteps)) return 0;
+  const wait: LimiterWait = {
+    waitToken: s.num(args[TOKEN]),
+    isOffered: false,
+    waitLevel: s.num(args[LEVEL]),
+    waitCost: s.num(args[COST]),
+    waitDue: Math.min(s.num(args[LATEST]), s.now() + FALLBACK_MS),
+    line: args[LINE],
+  };
+  enterLine(s, base, id, orEmpty(lane), wait);
+  planCheck(s, base, wait.line, s.now());
+  writeLimiterWait(s, base, id, wait);
+  scheduleJob(s, base, id, wait.waitDue);
+  if (lane !== false) listLimited(s, base, id, lane);
+  if (wait.waitLevel === 0 && !hasSteps) restoreTtl(s, base, id, wait.waitToken, job[CLAIM_EXPIRES]);
+  return 1;
+}

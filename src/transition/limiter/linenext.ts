@@ -1,0 +1,171 @@
+/**
+ * `LINENEXT`: makes the next jobs of a limiter's line ready, so that they can take the permits offered to their queue.
+ *
+ * Jobs that have had a permit go first. Then lanes take turns by weight, each with its jobs in priority order.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { checkLinenext } from "../check/limiter/linenext.generated.ts";
+import { laneWeight } from "../logic/lane/serve-lane.ts";
+import { resumeNow } from "../logic/steps/resume.ts";
+import type { Server, TransitionReply } from "../server.ts";
+import { readField, readFields, wholeOr } from "../store/job.ts";
+import { jobKey } from "../store/keys.ts";
+import { isLanePaused } from "../store/lanes/lane-settings.ts";
+import {
+  countLineLanes,
+  endLaneTurn,
+  firstLineLane,
+  firstOfLane,
+  firstStarted,
+  isStillWaiting,
+  type LimiterWait,
+  leaveLimiterLine,
+  lineLength,
+  moveLaneBack,
+  planCheck,
+  readLimiterWait,
+  typeCheckLine,
+  writeLimiterWait,
+} from "../store/limits/lines.ts";
+import { peekReady, placeReturned, restoreOrder, waitingKey } from "../store/ready.ts";
+import { isOpen } from "../store/settings.ts";
+import { wakeIfClaimable } from "../store/wake.ts";
+
+/** Positions in the arguments. */
+const LINE = 0;
+const COUNT = 1;
+const UNITS = 2;
+const BATCH = 3;
+const CHECK_MS = 4;
+
+/** Positions in a job's fields. */
+const LANE = 0;
+const PRIORITY = 1;
+const HELD = 2;
+
+/** The most outdated entries and blocked lanes that one call passes. */
+const SKIPS_MAX = 100;
+
+/** A lane gets no further offer while a job that got one has been ready for this long. */
+const UNCLAIMED_MS = 100;
+
+/** What one turn adds to a lane of weight 1. */
+const TURN_STEP = 720720;
+
+/** A search through one line. */
+interface LineSearch {
+  readonly base: Bytes;
+  readonly line: Bytes;
+  dropped: number;
+  /** The blocked lanes that were moved back. */
+  blocked: number;
+}
+
+/** A job that is next in its line. `turnLane` is `false` if it has had a permit. */
+interface NextJob {
+  readonly jobId: Bytes;
+  readonly turnLane: Bytes | false;
+  readonly limiterWait: LimiterWait;
+}
+
+/** Whether a job of this lane would leave its permit unused, because the lane is paused or its workers are busy. */
+function isBlocked(s: Server, base: Bytes, lane: Bytes): boolean {
+  if (lane !== "" && isLanePaused(s, base, lane)) return true;
+  const head = peekReady(s, waitingKey(base, lane === "" ? false : lane), 0);
+  if (head.length === 0) return false;
+  const wait = readLimiterWait(s, base, head[0]);
+  if (wait === false || !wait.isOffered) return false;
+  return wholeOr(s, readField(s, jobKey(base, head[0]), "ready_at"), 0) + UNCLAIMED_MS < s.now();
+}
+
+/** Returns an entry's job, or drops the entry if it is outdated. */
+function verify(s: Server, search: LineSearch, lane: Bytes | false, id: Bytes): NextJob | false {
+  const wait = readLimiterWait(s, search.base, id);
+  if (wait !== false && isStillWaiting(s, search.base, id, wait))
+    return { jobId: id, turnLane: lane, limiterWait: wait };
+  leaveLimiterLine(s, search.base, search.line, lane, id);
+  search.dropped += 1;
+  return false;
+}
+
+function findNext(s: Server, search: LineSearch, isQueueOpen: boolean): NextJob | false {
+  const base = search.base;
+  const line = search.line;
+  let blockedInRow = 0;
+  while (search.dropped + search.blocked < SKIPS_MAX) {
+    const started = firstStarted(s, base, line);
+    const lanes = firstLineLane(s, base, line);
+    if (started.length + lanes.length === 0) return false;
+    const lane = started.length > 0 ? false : lanes[0];
+    const next = verify(s, search, lane, lane === false ? started[0] : firstOfLane(s, base, line, lane));
+    if (next !== false) {
+      if (!isQueueOpen) return false;
+      if (lane === false || !isBlocked(s, base, lane)) return next;
+      moveLaneBack(s, base, line, lane);
+      search.blocked += 1;
+      blockedInRow += 1;
+      if (blockedInRow >= countLineLanes(s, base, line)) return false;
+    }
+  }
+  return false;
+}
+
+/** Returns a job to the place from which it was claimed, ahead of the jobs that have not asked yet. */
+function offerTo(s: Server, search: LineSearch, next: NextJob): void {
+  const base = search.base;
+  const id = next.jobId;
+  const wait = next.limiterWait;
+  resumeNow(s, base, id, false);
+  const fields = readFields(s, jobKey(base, id), ["group", "priority", "held"]);
+  if (fields[HELD] === false) placeReturned(s, base, id, fields[LANE], fields[PRIORITY]);
+  leaveLimiterLine(s, base, search.line, next.turnLane, id);
+  // A job whose steps wait for several limiters names only one of their lines.
+  const offered: LimiterWait = {
+    waitToken: wait.waitToken,
+    isOffered: true,
+    waitLevel: wait.waitLevel,
+    waitCost: wait.waitCost,
+    waitDue: wait.waitDue,
+    line: search.line,
+  };
+  writeLimiterWait(s, base, id, offered);
+}
+
+/** Keys: lines, base. Arguments: line, count, units, batch, check. Returns released, length, cost, and 1 for more. */
+export function linenext(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const rejection = checkLinenext(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
+  const base = keys[1];
+  const line = args[LINE];
+  const count = s.num(args[COUNT]);
+  const batch = s.num(args[BATCH]);
+  const checkAt = s.now() + s.num(args[CHECK_MS]);
+  const isQueueOpen = isOpen(s, base);
+  typeCheckLine(s, base, line);
+  // Its first write is a deletion, so that the line also moves at `maxmemory`.
+  planCheck(s, base, line, checkAt);
+  const search: LineSearch = { base, line, dropped: 0, blocked: 0 };
+  const released: Bytes[] = [];
+  let units = s.num(args[UNITS]);
+  let inTurn = 0;
+  let next = findNext(s, search, isQueueOpen);
+  while (next !== false && released.length < count && (released.length === 0 || next.limiterWait.waitCost <= units)) {
+    const lane = next.turnLane;
+    offerTo(s, search, next);
+    released[released.length] = next.jobId;
+    units -= next.limiterWait.waitCost;
+    inTurn += 1;
+    if (lane !== false && (inTurn >= batch || released.length === count)) {
+      endLaneTurn(s, base, line, lane, Math.ceil(TURN_STEP / (lane === "" ? 1 : laneWeight(s, base, lane))));
+      inTurn = 0;
+    }
+    next = findNext(s, search, isQueueOpen);
+  }
+  if (released.length > 1) restoreOrder(s, base, released);
+  if (released.length > 0) wakeIfClaimable(s, base, true);
+  if (next !== false) return [released.length, Math.max(1, lineLength(s, base, line)), next.limiterWait.waitCost, 0];
+  const isCutShort = search.dropped > 0 && search.dropped + search.blocked >= SKIPS_MAX;
+  const length = planCheck(s, base, line, checkAt) ? Math.max(1, lineLength(s, base, line)) : 0;
+  return [released.length, length, 0, isCutShort ? 1 : 0];
+}

@@ -1,0 +1,22 @@
+/** `PSTATUS`: reads a named limiter's usage. */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { checkPstatus } from "../check/limiter/pstatus.generated.ts";
+import { readSupply } from "../logic/limiter/supply.ts";
+import type { Server, TransitionReply } from "../server.ts";
+import { limiterOf } from "../store/limits/permits.ts";
+
+/** Keys: permits, waiting, deferred, usage. Arguments: rate limits. */
+export function pstatus(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const rejection = checkPstatus(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
+  const supply = readSupply(s, limiterOf(keys), 0, args, 0);
+  const left: TransitionReply[] = [];
+  for (const rate of supply.windows) left[left.length] = rate.left;
+  const queues: TransitionReply[] = [];
+  for (const queue of supply.queues.live) {
+    queues[queues.length] = queue.queueName;
+    queues[queues.length] = queue.waitingJobs;
+  }
+  return [supply.heldPermits, supply.waiters, supply.pausedMs, left, queues];
+}

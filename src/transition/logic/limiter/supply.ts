@@ -1,0 +1,90 @@
+/** What a named limiter can grant at the moment, and who has a claim to it. */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX, numberIn } from "../../bound.ts";
+import type { Server } from "../../server.ts";
+import {
+  countHeldPermits,
+  countPermitWaiters,
+  type Limiter,
+  PAUSED_UNTIL,
+  QUEUE_COUNT,
+  readContention,
+  WAITER_COST,
+} from "../../store/limits/permits.ts";
+import { RATE_MAX, type Rate } from "../../store/limits/rate-arithmetic.ts";
+import { readWaitingQueues, type WaitingQueue, type WaitingQueues } from "../../store/limits/waiting-queues.ts";
+import { readWindows, windowsAllow, windowsWaitMs } from "./windows.ts";
+
+/** How long an offer reserves a permit, and how late a queue's worker may be before the queue loses its turn. */
+export const LAPSE_MS = 1000;
+
+export interface PermitSupply {
+  readonly windows: Rate[];
+  readonly heldPermits: number;
+  /** The permits that nobody holds. */
+  readonly freePermits: number;
+  readonly pausedMs: number;
+  /** The callers that wait in place, and the highest cost among them. */
+  readonly waiters: number;
+  readonly waiterCost: number;
+  readonly queues: WaitingQueues;
+}
+
+/** A number of calls, and their total cost. */
+export interface Demand {
+  calls: number;
+  units: number;
+}
+
+/** Reads and type-checks a limiter. Its rate limits are in `args`, from position `from` on. */
+export function readSupply(
+  s: Server,
+  limiter: Limiter,
+  concurrency: number,
+  args: Bytes[],
+  from: number,
+): PermitSupply {
+  const heldPermits = countHeldPermits(s, limiter);
+  const waiters = countPermitWaiters(s, limiter);
+  const fields = readContention(s, limiter);
+  const windows = readWindows(s, limiter, args, from);
+  const queues = readWaitingQueues(s, limiter, fields[QUEUE_COUNT]);
+  const pausedMs = Math.max(0, numberIn(s, fields[PAUSED_UNTIL], NUMBER_MAX, 0) - s.now());
+  const waiterCost = numberIn(s, fields[WAITER_COST], RATE_MAX, 1);
+  const freePermits = concurrency === 0 ? NUMBER_MAX : concurrency - heldPermits;
+  return { windows, heldPermits, freePermits, pausedMs, waiters, waiterCost, queues };
+}
+
+export function addDemand(demand: Demand, calls: number, cost: number): void {
+  demand.calls += calls;
+  demand.units += calls * cost;
+}
+
+export function addOffers(demand: Demand, queue: WaitingQueue): void {
+  demand.calls += queue.offers;
+  demand.units += queue.offeredUnits;
+}
+
+/** Ends the reservations of offers that were taken or returned. */
+export function endOffers(queue: WaitingQueue, count: number, cost: number): void {
+  queue.offers = Math.max(0, queue.offers - count);
+  queue.offeredUnits =
+    queue.offers === 0 ? 0 : Math.max(queue.offers, queue.offeredUnits - Math.min(count, RATE_MAX) * cost);
+}
+
+export function covers(supply: PermitSupply, demand: Demand): boolean {
+  return supply.pausedMs === 0 && demand.calls <= supply.freePermits && windowsAllow(supply.windows, demand.units - 1);
+}
+
+/** The ms until the pause and the rate limits allow a demand. When a held permit is released is unknown. */
+export function knownWaitMs(s: Server, supply: PermitSupply, demand: Demand): number {
+  return Math.max(supply.pausedMs, windowsWaitMs(s, supply.windows, Math.min(demand.units, RATE_MAX * 2) - 1, 0, 0));
+}
+
+/** Puts a queue whose jobs have become ready behind the others. */
+export function joinTurns(supply: PermitSupply, queue: WaitingQueue): void {
+  if (queue.isReady) return;
+  for (const other of supply.queues.live) if (other.isReady) queue.turn = Math.max(queue.turn, other.turn + 1);
+  queue.isReady = true;
+}

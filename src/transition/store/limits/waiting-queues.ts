@@ -1,0 +1,147 @@
+/**
+ * The queues that have jobs waiting for a named limiter. The jobs themselves are in each queue's line (lines.ts),
+ * which may be on another cluster node.
+ *
+ * The entries are the fields `q0`, `q1` and so on of the limiter's usage, and `queues` counts them. They are numbered
+ * because a limiter's ACL has no command that lists fields or members.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { numberIn } from "../../bound.ts";
+import type { Server } from "../../server.ts";
+import { keepLimiterUsage, type Limiter } from "./permits.ts";
+import { joinWords, parseWords } from "./words.ts";
+
+/** The most queues that take turns. Further ones get the permits that these leave. */
+const QUEUES_MAX = 100;
+
+/** Positions in a stored entry. */
+const LIVE_UNTIL = 0;
+const WAITING = 1;
+const IS_READY = 2;
+const COST = 3;
+const TURN = 4;
+const OFFERS = 5;
+const OFFERED_AT = 6;
+const OFFERS_UNTIL = 7;
+const NEXT_OFFER_AT = 8;
+const OFFERED_UNITS = 9;
+const WIDTH = 10;
+
+export interface WaitingQueue {
+  readonly queueName: Bytes;
+  /** The number of its field. */
+  readonly position: number;
+  /** When it is forgotten, unless one of its workers asks again. */
+  liveUntil: number;
+  waitingJobs: number;
+  /** Whether one of those jobs could start now. */
+  isReady: boolean;
+  /** The cost of the next one. */
+  nextCost: number;
+  /** The queue with the lowest turn gets the next permit. */
+  turn: number;
+  /** The permits that are reserved for its jobs, their cost, when the latest was offered, and when they all lapse. */
+  offers: number;
+  offeredUnits: number;
+  offeredAt: number;
+  offersUntil: number;
+  /** It gets no offer before this time. */
+  nextOfferAt: number;
+}
+
+export interface WaitingQueues {
+  /** The entries that have not expired. */
+  readonly live: WaitingQueue[];
+  /** All stored fields, and the first position that a new entry can take. */
+  readonly fieldNames: Bytes[];
+  readonly freePosition: number;
+}
+
+function parseQueue(s: Server, value: Bytes | false, position: number): WaitingQueue | false {
+  const words = parseWords(s, value, WIDTH);
+  if (words === false || words.numbers[LIVE_UNTIL] <= s.now()) return false;
+  const numbers = words.numbers;
+  return {
+    queueName: words.tail,
+    position,
+    liveUntil: numbers[LIVE_UNTIL],
+    waitingJobs: numbers[WAITING],
+    isReady: numbers[IS_READY] === 1,
+    nextCost: numbers[COST],
+    turn: numbers[TURN],
+    offers: numbers[OFFERS_UNTIL] > s.now() ? numbers[OFFERS] : 0,
+    offeredUnits: numbers[OFFERS_UNTIL] > s.now() ? numbers[OFFERED_UNITS] : 0,
+    offeredAt: numbers[OFFERED_AT],
+    offersUntil: numbers[OFFERS_UNTIL],
+    nextOfferAt: numbers[NEXT_OFFER_AT],
+  };
+}
+
+/** `stored` is the field `queues`. */
+export function readWaitingQueues(s: Server, limiter: Limiter, stored: Bytes | false): WaitingQueues {
+  const count = numberIn(s, stored, QUEUES_MAX, 0);
+  const live: WaitingQueue[] = [];
+  const fieldNames: Bytes[] = [];
+  for (let i = 0; i < count; i += 1) fieldNames[i] = `q${s.text(i)}`;
+  let freePosition = count;
+  if (count > 0) {
+    const values = s.call("HMGET", limiter.usage, ...fieldNames);
+    for (let i = 0; i < count; i += 1) {
+      const queue = parseQueue(s, values[i], i);
+      if (queue !== false) live[live.length] = queue;
+      else freePosition = Math.min(freePosition, i);
+    }
+  }
+  return { live, fieldNames, freePosition };
+}
+
+/** Returns a queue's entry, or a new one without jobs that is not stored yet. */
+export function entryOf(s: Server, queues: WaitingQueues, queueName: Bytes): WaitingQueue {
+  for (const queue of queues.live) if (queue.queueName === queueName) return queue;
+  return {
+    queueName,
+    position: queues.freePosition,
+    liveUntil: 0,
+    waitingJobs: 0,
+    isReady: false,
+    nextCost: 1,
+    turn: 0,
+    offers: 0,
+    offeredUnits: 0,
+    offeredAt: s.now(),
+    offersUntil: 0,
+    nextOfferAt: 0,
+  };
+}
+
+/** Stores an entry. One without jobs and offers is dropped, and the last one takes all fields with it. */
+export function saveWaitingQueue(s: Server, limiter: Limiter, queues: WaitingQueues, queue: WaitingQueue): void {
+  const count = queues.fieldNames.length;
+  const field = `q${s.text(queue.position)}`;
+  if (queue.waitingJobs + queue.offers === 0) {
+    let others = 0;
+    for (const other of queues.live) if (other.position !== queue.position) others += 1;
+    if (others > 0) s.call("HDEL", limiter.usage, field);
+    else if (count > 0) s.call("HDEL", limiter.usage, "queues", ...queues.fieldNames);
+    return;
+  }
+  if (queue.position >= QUEUES_MAX) return;
+  const numbers = [
+    queue.liveUntil,
+    queue.waitingJobs,
+    queue.isReady ? 1 : 0,
+    queue.nextCost,
+    queue.turn,
+    queue.offers,
+    queue.offeredAt,
+    queue.offersUntil,
+    queue.nextOfferAt,
+    queue.offeredUnits,
+  ];
+  // A deletion comes first, so that jobs can still finish at `maxmemory`.
+  s.call("HDEL", limiter.usage, field);
+  const value = joinWords(s, numbers, queue.queueName);
+  s.call("HSET", limiter.usage, field, value, "queues", Math.max(count, queue.position + 1));
+  keepLimiterUsage(s, limiter, Math.max(1, queue.liveUntil - s.now()));
+}

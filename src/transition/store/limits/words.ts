@@ -1,0 +1,48 @@
+/** Parses the stored values of limiters that pack several numbers and a name. */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
+import type { Server } from "../../server.ts";
+
+const DIGITS = "0123456789 ";
+const SPACE = 10;
+
+/** Whole numbers, and the text after them. */
+export interface Words {
+  readonly numbers: number[];
+  readonly tail: Bytes;
+}
+
+/** Returns the text from a position on. The Lua build can slice only at constant positions. */
+function textFrom(value: Bytes, from: number): Bytes {
+  let tail = value;
+  const eights = Math.floor(from / 8);
+  for (let i = 0; i < eights; i += 1) tail = tail.slice(8);
+  for (let i = eights * 8; i < from; i += 1) tail = tail.slice(1);
+  return tail;
+}
+
+/** Parses `count` numbers that are each followed by a space. Returns `false` for a missing or malformed value. */
+export function parseWords(s: Server, value: Bytes | false, count: number): Words | false {
+  if (value === false) return false;
+  const numbers: number[] = [];
+  const stop = value.length;
+  let current = 0;
+  for (let at = 0; at < stop; at += 1) {
+    const digit = DIGITS.indexOf(s.char(value, at));
+    if (digit < 0 || current > NUMBER_MAX) return false;
+    if (digit < SPACE) current = current * 10 + digit;
+    else {
+      numbers[numbers.length] = current;
+      current = 0;
+      if (numbers.length === count) return { numbers, tail: textFrom(value, at + 1) };
+    }
+  }
+  return false;
+}
+
+export function joinWords(s: Server, numbers: number[], tail: Bytes): Bytes {
+  let value: Bytes = "";
+  for (const each of numbers) value = `${value}${s.text(each)} `;
+  return `${value}${tail}`;
+}

@@ -1,0 +1,225 @@
+/** Jobs that wait for a permit: their order, and what they remain to their queue. */
+
+import { describe, expect, it } from "vitest";
+import { borrowed } from "../../../../src/core/support/engine-lease.ts";
+import { countRunnable } from "../../../../src/features/lane/runnable-count.ts";
+import type { LimiterOptions } from "../../../../src/features/limiter/limiter-options.ts";
+import { type BatchHandler, BatchWorkerCore } from "../../../../src/features/worker/batch/batch-worker.ts";
+import type { Handler } from "../../../../src/features/worker/worker-events.ts";
+import { setup } from "./limited-world.ts";
+
+const ONE_A_SECOND = { rate: { max: 1, duration: "1s" } } as const;
+
+/** Every job but those named `free` makes one call under one shared limit, which is recorded under the job's name. */
+function shared(limits: LimiterOptions) {
+  const tools = setup(limits);
+  const serve = (queue: string, options = {}, limiter = tools.limiterOf()) => {
+    const handler: Handler = ({ name }, context) =>
+      name === "free" ? tools.call(name) : limiter.run(context, () => tools.call(name));
+    return tools.work(queue, handler, options);
+  };
+  const put = (names: string, opts = {}, queue = "a") =>
+    tools.queue(queue).addBulk(names.split(" ").map((name) => ({ name, data: 0, opts })));
+  return { ...tools, serve, put };
+}
+
+describe("order", () => {
+  it("follows priorities, also those that change during the wait", async () => {
+    const { world, names, serve, put, queue } = shared(ONE_A_SECOND);
+    const jobs = await put("a b c d", { priority: 9 });
+    serve("a");
+    await world.advance(100);
+    await put("urgent", { priority: 1 });
+    await queue("a").changePriority(jobs[3]!.id, 5);
+    await world.advance(4500);
+    expect(names()).toEqual(["a", "urgent", "d", "b", "c"]);
+  });
+
+  it("follows a queue that runs its newest job first", async () => {
+    const { world, names, serve, put } = shared(ONE_A_SECOND);
+    await put("a b c d", { lifo: true });
+    serve("a");
+    await world.advance(3500);
+    expect(names()).toEqual(["d", "c", "b", "a"]);
+  });
+
+  it("lets lanes take turns by weight, and queues in equal shares", async () => {
+    const { world, names, serve, put, queue } = shared(ONE_A_SECOND);
+    await queue("a").lane("x").weight(2);
+    await put("x x x x x x x x x", { lane: "x" });
+    serve("a");
+    serve("b");
+    await world.advance(100);
+    await put("y y y y", { lane: "y" });
+    await put("b b b b b b b", {}, "b");
+    await world.advance(12_400);
+    const count = (name: string) => names().filter((each) => each === name).length;
+    expect([count("x"), count("y"), count("b")]).toEqual([1 + 4, 2, 6]);
+  });
+
+  it("serves a second tenant within six permits of a large backlog in three queues", async () => {
+    const { world, names, seen, serve, put } = shared({ rate: { max: 60, duration: "1s" } });
+    for (const queue of ["a", "b", "c"]) {
+      await put(Array(100).fill("big").join(" "), { lane: "big" }, queue);
+      serve(queue);
+    }
+    await world.advance(500);
+    await put("small", { lane: "small" }, "c");
+    await world.advance(1000);
+    expect(names()).toHaveLength(120);
+    expect(names().indexOf("small")).toBeGreaterThanOrEqual(60);
+    expect(names().indexOf("small")).toBeLessThan(66);
+    expect(seen.runs).toBe(301 + 60);
+  });
+
+  it("holds up no job that needs no permit", async () => {
+    const { world, calls, serve, put } = shared({ ...ONE_A_SECOND, maxWait: "1m" });
+    await put("a b c free");
+    serve("a", { concurrency: 1 });
+    await world.advance(10);
+    expect(calls.map(({ name }) => name)).toEqual(["a", "free"]);
+  });
+
+  it("gives the permits of a paused lane, a paused queue and a crashed worker's queue to others", async () => {
+    const { world, calls, start, add, queue } = setup({ rate: { max: 1, duration: "5s" } });
+    await add("paused", 3, 0);
+    start("paused");
+    await world.advance(10);
+    await Promise.all([add("crashed", 3, 0), add("running", 3, 0)]);
+    const crashing = start("crashed");
+    start("running");
+    await world.advance(10);
+    await queue("paused").pause();
+    crashing.engine.goDown();
+    await world.advance(15_000);
+    expect(calls.map(({ name, at }) => `${name} ${at}`)).toEqual([
+      "paused 0",
+      "running 5000",
+      "running 10000",
+      "running 15000",
+    ]);
+  });
+
+  it("passes a paused lane", async () => {
+    const { world, names, serve, put, queue } = shared(ONE_A_SECOND);
+    await put("x x x", { lane: "x" });
+    serve("a");
+    await world.advance(10);
+    await put("y y", { lane: "y" });
+    await queue("a").lane("x").pause();
+    await world.advance(2500);
+    expect(names()).toEqual(["x", "y", "y"]);
+  });
+
+  it("uses a raised limit at once after a deploy", async () => {
+    const { world, names, serve, put, limiterOf, keys } = shared({ rate: { max: 1, duration: "1h" } });
+    await put("a b c d");
+    const old = serve("a");
+    await world.advance(100);
+    await Promise.all([old.close(), world.advance(100)]);
+    serve("a", {}, limiterOf("api", { rate: { max: 9, duration: "1h" } }));
+    await world.advance(4000);
+    expect([names(), await keys()]).toEqual([["a", "b", "c", "d"], ["emq:{limiter:api}:permits:usage"]]);
+  });
+
+  it("releases whole batches", async () => {
+    const { world, names, call, add, limiterOf } = setup(ONE_A_SECOND);
+    const limiter = limiterOf();
+    const handler: BatchHandler = (jobs, context) => limiter.run(context, () => call(jobs.length));
+    await add("a", 120, 0);
+    world.workers.push(new BatchWorkerCore("a", handler, borrowed(world.engine), { maxSize: 40, minSize: 40 }));
+    await world.advance(2500);
+    expect(names()).toEqual([40, 40, 40]);
+  });
+});
+
+describe("a waiting job", () => {
+  it("counts towards its lane's cap", async () => {
+    const { world, serve, put, queue } = shared(ONE_A_SECOND);
+    await queue("a").setLimits({ lanes: { maxWaiting: 3 } });
+    serve("a");
+    for (const name of "abcd") await Promise.all([put(name, { lane: "acme" }), world.advance(10)]);
+    await expect(put("e", { lane: "acme" })).rejects.toMatchObject({ code: "backlog_full" });
+    expect(await queue("a").lane("acme").status()).toMatchObject({ backlog: 3 });
+  });
+
+  it("counts in its lane's depth and age, and in its queue's age and demand", async () => {
+    const { world, serve, put, queue } = shared({ rate: { max: 1, duration: "1h" } });
+    await put("a b");
+    await world.advance(1000);
+    await put("c d", { lane: "acme" });
+    serve("a");
+    await world.advance(4000);
+    const a = queue("a");
+    const ages = [await a.oldestPendingAge(), await a.oldestPendingAge({ lane: "acme" })];
+    expect(ages.map((ms) => Math.round(Number(ms) / 1000))).toEqual([5, 4]);
+    const [top, ...others] = await a.topLanes();
+    expect([top?.lane, top?.depth, top?.limited, Math.round(Number(top?.ageMs) / 1000), others]).toEqual([
+      "acme",
+      1,
+      1,
+      4,
+      [],
+    ]);
+    expect(await countRunnable(world.engine, "a")).toBe(1);
+  });
+
+  it("delays nobody once it is cancelled, removed or drained", async () => {
+    const { world, calls, serve, put, queue } = shared(ONE_A_SECOND);
+    const [, cancelled, removed] = await put("a cancelled removed drained");
+    serve("a");
+    await world.advance(10);
+    await Promise.all([put("x x", { lane: "x" }), put("y y", { lane: "y" }), world.advance(10)]);
+    await queue("a").cancel(cancelled!.id);
+    await queue("a").remove(removed!.id);
+    const drained = [
+      await queue("a").drain(),
+      await queue("a").lane("x").drain(),
+      await queue("a").drain({ lanes: true }),
+    ];
+    await put("last", { lane: "y" });
+    await world.advance(3000);
+    expect([drained, calls]).toEqual([
+      [1, 2, 2],
+      [
+        { name: "a", at: 0 },
+        { name: "last", at: 1000 },
+      ],
+    ]);
+    expect((await queue("a").doctor()).findings).toEqual([]);
+  });
+
+  it("expires at its TTL", async () => {
+    const { world, names, serve, put, queue } = shared({ rate: { max: 1, duration: "1m" } });
+    await put("a b", { ttl: "5s" });
+    serve("a");
+    await world.advance(70_000);
+    expect([names(), (await queue("a").getJobCounts()).dead]).toEqual([["a"], 1]);
+  });
+
+  it("keeps its ordered lane", async () => {
+    const { world, names, serve, put, queue } = shared(ONE_A_SECOND);
+    await queue("a").setLimits({ lanes: { ordered: true } });
+    await put("a b free c", { lane: "acme" });
+    serve("a");
+    await world.advance(2500);
+    expect(names()).toEqual(["a", "b", "free", "c"]);
+  });
+
+  it("still ends a parallel sleep in time", async () => {
+    const { world, calls, call, work, add, limiterOf } = setup({ rate: { max: 1, duration: "1m" } });
+    const limiter = limiterOf();
+    await limiter.pauseFor("1m");
+    await add("a", 1, 0);
+    work("a", (_, context) => {
+      const { step } = context;
+      const limited = step.run("charge", () => limiter.run(context, () => call("charge")));
+      return Promise.all([limited, step.sleep("nap", "5s").then(() => step.run("mail", () => call("mail")))]);
+    });
+    await world.advance(61_000);
+    expect(calls).toEqual([
+      { name: "mail", at: 5000 },
+      { name: "charge", at: 60_000 },
+    ]);
+  });
+});
