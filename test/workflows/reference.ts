@@ -104,9 +104,12 @@ class Interpreter {
     }
   }
 
-  /** A step that a deploy adds to a parallel branch can change which branch ends first. */
-  get #hasDelayedBranch(): boolean {
-    return this.#job.steps.some(({ node, place }) => place.isParallel && "only" in node && node.only === 2);
+  /** A step that a deploy adds to a parallel branch, or that a retry reopens in `Promise.race`, delays its branch. */
+  get #mayHaveOtherWinner(): boolean {
+    return this.#job.steps.some(({ node, place, gots }) => {
+      const wasReopened = errorIn(gots.findLast(({ n }) => n < this.#facts.round.n)) === "step_failed";
+      return (place.isParallel && "only" in node && node.only === 2) || (place.isInPromiseRace && wasReopened);
+    });
   }
 
   #find(node: Node): Step | undefined {
@@ -138,7 +141,7 @@ class Interpreter {
       return { is: "error", code: got.outcome.error, source: step, since };
     }
     const last = step.executions.at(-1);
-    if (last !== undefined && last.n < position.since && !this.#hasDelayedBranch) {
+    if (last !== undefined && last.n < position.since && !this.#mayHaveOtherWinner) {
       this.objections.push([
         "laterStepsRunAgain",
         `${node.name} returned a result that is older than the steps before it`,

@@ -612,6 +612,39 @@ const PROGRAMS: Record<string, Program> = {
       },
     ],
   },
+  "one retry reopens two parallel failures before an error of the handler's own": {
+    seed: 970243,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try3",
+        body: [
+          {
+            kind: "Promise.all",
+            name: "all4",
+            branches: [
+              [
+                { kind: "wait", name: "wait6", for: ["b"], timeout: 600 },
+                { kind: "run", name: "run7", fails: 1 },
+              ],
+              [
+                {
+                  kind: "try",
+                  name: "try13",
+                  body: [{ kind: "run", name: "run15", fails: 1 }],
+                  finally: [{ kind: "wait", name: "wait16", for: ["a"], timeout: 700 }],
+                },
+              ],
+            ],
+          },
+        ],
+        catch: [{ kind: "run", name: "run19", ms: 600 }],
+        ends: "own error",
+      },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [] }],
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

@@ -16,6 +16,7 @@ import { canReopenCaught, mayReopenCaught, NEXT_RETRY, reopenCaught } from "./re
 import type { RunParts } from "./run-parts.ts";
 import { CLEAN_UP_MS_DEFAULT, enterPhase, isQuiet } from "./run-phases.ts";
 import type { Ending } from "./running-step.ts";
+import { hasStale } from "./stale-steps.ts";
 import { finalStepError, findError, isInterruption, stepFailed } from "./step-errors.ts";
 
 /** How much longer a replay that collects undos gets once it waits at a step, for its parallel branches. */
@@ -86,7 +87,9 @@ export async function resumeCleanUp(run: RunParts, handlerEnding: () => Ending |
  */
 function failureToReopen({ ledger: { journal }, state }: RunParts, escaped: string | undefined): number | undefined {
   if (escaped === undefined) {
-    return mayReopenCaught(journal) && !state.position.ahead.hasOutcome ? Math.max(...state.endCauses) : undefined;
+    // A parallel failure can end the handler before a reopened step has run at all.
+    const isStuck = mayReopenCaught(journal) || (hasStale(journal) && journal.fields.has("w:caught"));
+    return isStuck && !state.position.ahead.hasOutcome ? Math.max(...state.endCauses) : undefined;
   }
   const order = journal.entries.get(escaped)?.order;
   return order !== undefined && order <= counterOf(journal, "w:caught") ? order : undefined;

@@ -10,12 +10,18 @@ import { type Change, type Journal, lastOrderOf, type StepEntry } from "./journa
 
 /** The mark for the steps that were called after outcome `order`. */
 export function staleMark(journal: Journal, order: number): Change {
-  return ["w:stale", `${order} ${lastOrderOf(journal)}`];
+  const [first = order] = rangeOf(journal);
+  return ["w:stale", `${Math.min(first, order)} ${lastOrderOf(journal)}`];
+}
+
+/** Whether a retry has left stale steps, and no step has had an outcome since. */
+export function hasStale({ fields }: Journal): boolean {
+  return fields.has("w:stale");
 }
 
 /** Whether this new state of a step discards the stale ones. */
-export function dropsStale({ fields }: Journal, { state }: StepEntry): boolean {
-  return fields.has("w:stale") && state !== "waiting";
+export function dropsStale(journal: Journal, { state }: StepEntry): boolean {
+  return hasStale(journal) && state !== "waiting";
 }
 
 /**
@@ -23,8 +29,12 @@ export function dropsStale({ fields }: Journal, { state }: StepEntry): boolean {
  * its losers stay cancelled and undone.
  */
 export function isStale(journal: Journal, entry: StepEntry): boolean {
-  const [first = Number.NaN, last = Number.NaN] = journal.fields.get("w:stale")?.split(" ").map(Number) ?? [];
+  const [first = Number.NaN, last = Number.NaN] = rangeOf(journal);
   const owner = entry.lostTo === undefined ? entry : journal.entries.get(entry.lostTo);
   const calledAfter = owner?.kind === "race" ? owner.startedAfter : owner?.after;
   return calledAfter !== undefined && calledAfter >= first && (entry.order ?? entry.after) <= last;
+}
+
+function rangeOf({ fields }: Journal): number[] {
+  return fields.get("w:stale")?.split(" ").map(Number) ?? [];
 }
