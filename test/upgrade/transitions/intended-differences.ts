@@ -95,6 +95,11 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
         ["rest", "limiter"].includes(name) && changed.every((member) => current[member] === before[member]),
     ),
   "A resumed workflow passes an exhausted rate": ({ stored }) => stored.some(({ name }) => name === "resumed"),
+  "Undoing the claim of a drained job emits `removed`": ({ command, args, outcomes, stored }) =>
+    command === "TURN" &&
+    args.includes("u") &&
+    outcomes.join() === "messages" &&
+    stored.every(({ name }) => name === "stream:events"),
   "A retry does not go forward over a workflow's clean-up": (difference) =>
     ["REPROCESS", "REVIVE", "FEDIT", "SREWIND"].includes(difference.command) && workflows(difference).length > 0,
 };

@@ -83,11 +83,10 @@ function withoutNewRuns(args: readonly Bytes[]): readonly Bytes[] {
   while (at < kept.length) {
     const letter = kept[at] ?? "";
     const length = 2 + Number(kept[at + 1]) * (letter === "w" ? PRESENCE_VALUES : widthOf(letter));
-    // The server rejects a malformed run.
-    if (!(length > 2)) break;
     if (letter === "e") kept = kept.with(at, "s");
-    if (letter === "i") kept = kept.toSpliced(at, length);
-    else at += length;
+    if (letter === "i") kept = kept.toSpliced(at, 2 + widthOf(letter));
+    // The server rejects a malformed run, so the rest does not matter.
+    else at = length > 2 ? at + length : kept.length;
   }
   return kept;
 }

@@ -157,7 +157,7 @@ it("a downgrade of TURN changes the letters of new runs, and no value that looks
   expect(turn("e 9 1 w 1 9 1 null e 1 i 1 r 1 e 1 i h 1 3 2 i 1 5")).toBe(
     "e 9 1 w 1 9 1 null s 1 i 1 r 1 e 1 i h 1 3 2",
   );
-  expect(turn("w 9 1 c many")).toBe("w 9 1 c many");
+  expect(turn("w 9 1 i -1 5 e many")).toBe("w 9 1 s many");
 });
 
 it("a downgrade can replace the keys and the command", () => {
