@@ -1,7 +1,12 @@
 /** The generator names a bad entry of the list of claim-time features, and says what is wrong with it. */
 
 import { expect, it } from "vitest";
-import { CLAIM_FEATURES, JOB_FIELDS, PREFETCH_FIELDS } from "../../../src/transition/logic/claim/feature-list.ts";
+import {
+  CLAIM_FEATURES,
+  JOB_FIELDS,
+  PREFETCH_FIELDS,
+  RATED_PREFETCH_FIELDS,
+} from "../../../src/transition/logic/claim/feature-list.ts";
 import { resolveFeatures } from "../../../tools/claim/read-list.mjs";
 import { readJson } from "../../tidy/repository.ts";
 
@@ -11,7 +16,9 @@ const withEntry = (change: object) => () => resolveFeatures([...CLAIM_FEATURES, 
 
 it("reads only described fields of every job", () => {
   const described = (spec.record as { fields: { name: string }[] }).fields.map(({ name }) => name);
-  expect(described).toEqual(expect.arrayContaining(Object.values({ ...JOB_FIELDS, ...PREFETCH_FIELDS })));
+  expect(described).toEqual(
+    expect.arrayContaining(Object.values({ ...JOB_FIELDS, ...PREFETCH_FIELDS, ...RATED_PREFETCH_FIELDS })),
+  );
 });
 
 it("accepts a new entry", () => {
