@@ -1,4 +1,4 @@
-/** Runs the worker of an ordinary row in a process of its own. It is both the child's program and the parent's handle. */
+/** Runs the worker of an ordinary row in its own process. This file is the child's program and the parent's handle. */
 
 import { fork } from "node:child_process";
 import { once } from "node:events";
