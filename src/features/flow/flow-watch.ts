@@ -1,5 +1,5 @@
 /**
- * A worker's slow patrol of waiting parents: it repairs lane holds, fails what is left of an abandoned add, and warns
+ * A worker's slow patrol of waiting parents: it repairs lane holds, ends what is left of an abandoned add, and warns
  * of other parents that wait in vain.
  *
  * A round runs only when a sweep has found waiting parents. It examines one page, and the more it reads, the longer it
@@ -15,6 +15,7 @@ import { isEchoMQError } from "../../protocol/errors.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { heldLanesKey, repairHolds } from "./held-lanes.ts";
+import { cancelJob } from "./job-actions.ts";
 import { describeStranded, findStranded, isAbandoned, resolveStranded } from "./stranded-children.ts";
 
 /** The rest after a round, for each started {@link JOBS_PER_REST} jobs that it examined, and its maximum. */
@@ -37,7 +38,7 @@ export interface FlowWatchOptions extends PeriodicOptions {
 /** Watches the waiting parents of one queue. */
 export class FlowWatch extends PeriodicService {
   readonly #options: FlowWatchOptions;
-  readonly #log: ThrottledLog<"stranded">;
+  readonly #log: ThrottledLog<"stranded" | "abandoned">;
   /** The next rank to read, by key. */
   readonly #ranks = new Map<Bytes, number>();
   /** Parents that looked stranded in the last round, when their flow may still have been on its way. */
@@ -88,15 +89,23 @@ export class FlowWatch extends PeriodicService {
   async #examineParent(id: string, isSuspect: boolean): Promise<number> {
     const { engine, queue: queueName } = this.#options;
     const { stranded, childCount } = await findStranded(engine, { id, queueName }, CHILDREN_PER_PARENT);
-    // Failing an optional child would let the job run without it.
     const required = stranded.filter(({ child }) => child.policy === "fail-parent");
-    if (required.length > 0 && isSuspect && (await isAbandoned(engine, { id, queueName }))) {
-      await resolveStranded(engine, { id, queueName }, required);
+    const canEnd = required.length > 0 || stranded.some(({ reason }) => reason === "missing");
+    if (canEnd && isSuspect && (await isAbandoned(engine, { id, queueName }))) {
+      if (required.length > 0) await resolveStranded(engine, { id, queueName }, required);
+      else await this.#remove(id, describeStranded(stranded));
     } else if (stranded.length > 0 && isSuspect) {
       const message = `job ${id} ${describeStranded(stranded)}. Run echomq doctor --repair on this queue.`;
       this.#log.warn("stranded", message, { id });
     } else if (stranded.length > 0) this.#suspects = [...this.#suspects, id];
     return childCount;
+  }
+
+  /** Removes an abandoned job that lacks only optional children. Failing those would let it run without them. */
+  async #remove(id: string, problem: string): Promise<void> {
+    const { engine, queue: queueName } = this.#options;
+    await cancelJob(engine, { id, queueName }, `it ${problem}`);
+    this.#log.warn("abandoned", `removed job ${id}. It ${problem}, and the job that was adding them is gone.`, { id });
   }
 
   /** Reads the next members of a sorted set, and starts over at its end. */

@@ -86,22 +86,27 @@ it("a worker warns of a stranded parent unasked, and not of one that waits by de
   ]);
 });
 
-it("a worker fails a half-stored nested child once the job that added it is gone, but not while that can be retried", async () => {
+it.each([
+  ["fails", "fail-parent", 1],
+  ["removes", "ignore", 0],
+] as const)("a worker %s a half-stored child (%s) once its adder cannot be retried", async (_, onFailure, dead) => {
   const { world, send, loseChild, logger } = setup();
   world.worker("top", async (_, { children }) => {
-    await children.add({ a: { name: "a", queueName: "p", children: [{ name: "b", queueName: "c" }] } });
+    const b = { name: "b", queueName: "c", opts: { onFailure } };
+    await children.add({ a: { name: "a", queueName: "p", children: [b] } });
     throw new Error("interrupted");
   });
   const { id } = await world.queue("top").add("top", {}, { attempts: 1 });
   await world.advance(100);
   await loseChild();
-  world.worker("p", async () => {}, { logger });
+  let runs = 0;
+  world.worker("p", async () => void runs++, { logger });
   await world.advance(6 * WATCH_REST_MS);
   expect(await send("ZCARD", "emq:{p}:awaiting")).toBe(1);
   await world.queue("top").clean({ state: "dead" });
   expect(await world.queue("top").getState(id)).toBe("absent");
   await world.advance(6 * WATCH_REST_MS);
-  expect([await send("ZCARD", "emq:{p}:awaiting"), await send("ZCARD", "emq:{p}:dead")]).toEqual([0, 1]);
+  expect([await send("ZCARD", "emq:{p}:awaiting"), await send("ZCARD", "emq:{p}:dead"), runs]).toEqual([0, dead, 0]);
 });
 
 it("a running parent whose job was claimed again gets lease_lost from every children call", async () => {
