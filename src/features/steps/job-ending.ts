@@ -43,7 +43,7 @@ export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
   }
   if (escaped !== undefined) await tasks.save(escapeMarks(run, escaped));
   const isCancel = cancel.reason !== undefined && findError(error, ["cancelled"]) !== undefined;
-  if (!isCancel && !isFinal(error) && !opened.isLastAttempt) return { error };
+  if (!isCancel && !isFinal(error) && !opened.isLastAttempt && !wasCancelledBetweenAttempts(run)) return { error };
   if (cancel.reason === undefined) return hasUndos(run) ? await beginCleanUp(run, error, errorBytes(error)) : { error };
   const ownError = isCancel || final !== undefined ? "" : `\nThe handler then threw ${errorText(error)}`;
   const problem = problemAfterCancel(run, error, isCancel);
@@ -57,15 +57,16 @@ export async function resumeCleanUp(run: RunParts, handlerEnding: () => Ending |
   const { position, cancel } = state;
   const text = ledger.journal.fields.get("dying") ?? "";
   // The code after the last outcome may be what crashes the process, so a second try stops short of it.
-  const spare = Number(
-    text === "stalled" ? opened.hasCrashed : opened.hasCleanUpFailed && text.includes("sandbox_crashed"),
-  );
+  const hasSandboxCrashed = ledger.journal.fields.has("w:crashed");
+  const spare = Number(hasSandboxCrashed || (text === "stalled" && opened.hasCrashed));
+  if (!hasSandboxCrashed) host.saveOnCrash("w:crashed", "1");
   const isComplete = () => !position.lacksUndo && position.outcomesLeft <= spare;
   const isOver = () => isComplete() || (handlerEnding() !== undefined && isQuiet(run));
   const limitMs = opened.timeoutMs || CLEAN_UP_MS_DEFAULT;
   host.extendTimeout(limitMs + BRANCHES_MS);
   const isInTime = await conditions.until(() => isOver() || (isQuiet(run) && run.open.hasHeld), limitMs);
   if (isInTime) await conditions.until(isOver, BRANCHES_MS);
+  host.saveOnCrash("w:crashed", undefined);
   const ending = handlerEnding() ?? (isInTime ? { value: undefined } : { error: tooSlow(limitMs) });
   if (position.lacksUndo && "error" in ending) {
     const mayPass = !isFinal(ending.error) && findError(ending.error, ["cancelled"]) === undefined;
@@ -93,6 +94,15 @@ function failureToReopen({ ledger: { journal }, state }: RunParts, escaped: stri
   }
   const order = journal.entries.get(escaped)?.order;
   return order !== undefined && order <= counterOf(journal, "w:caught") ? order : undefined;
+}
+
+/**
+ * Whether a cancelled job with undos has failed where it was, past all its steps. Its undos then need not wait for its
+ * other attempts and their backoff. After a crash, it may have been at a step that the journal lacks.
+ */
+function wasCancelledBetweenAttempts(run: RunParts): boolean {
+  const { cancel, position } = run.state;
+  return cancel.isPending && position.uncalled.size === 0 && !run.opened.hasCrashed && hasUndos(run);
 }
 
 /** Records the failure that ends the job, and whether its step ran without an earlier failure leading to it. */

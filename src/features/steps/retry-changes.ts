@@ -40,6 +40,7 @@ const MARKS = [
   "was_cancelled",
   "w:failed",
   "w:unclean",
+  "w:crashed",
   "w:first",
   "w:caught",
   "w:reopen",

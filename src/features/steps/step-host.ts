@@ -18,8 +18,6 @@ export interface OpenedJournal {
   readonly isLastAttempt: boolean;
   /** Whether a run has crashed since the journal was last written. */
   readonly hasCrashed: boolean;
-  /** Whether a run of the clean-up has failed, as it does if its sandbox dies. */
-  readonly hasCleanUpFailed: boolean;
   /** The job's settings, which are the defaults of its steps. */
   readonly attempts: number;
   readonly timeoutMs: number;
@@ -61,6 +59,11 @@ export interface StepHost {
   hasFailedCleanUp(child: StepChild): Promise<boolean>;
   /** Makes the error with which the run ends next the job's death. */
   die(death: Death): Promise<void>;
+  /**
+   * Sets the value that a journal field gets if the run's sandbox dies or times out; `undefined` takes that back. The
+   * job is then requeued without using an attempt, so the caller must bound how often it asks.
+   */
+  saveOnCrash(field: Bytes, value: Bytes | undefined): void;
   /** Records that the handler has called a step. */
   noteUse(): void;
   /** Restarts the job's timeout, extended by the time for which running steps may still run; 0 if there are none. */

@@ -10,7 +10,7 @@ import { within } from "../../core/support/with-deadline.ts";
 import { type EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { isCodecError, withCodecRetries } from "../payload/codec-retries.ts";
 import type { Conditions } from "./conditions.ts";
-import { type Change, publicName, type StepEntry } from "./journal.ts";
+import { type Change, entryChange, entryField, publicName, type StepEntry } from "./journal.ts";
 import { RunningStep } from "./running-step.ts";
 import { judgeAttempt } from "./step-attempt.ts";
 import type { StepCall } from "./step-call.ts";
@@ -161,7 +161,10 @@ export class StepTasks {
     this.#markStartedSoon(call);
     this.#owner.onAttempt(call.name);
     const work = traceWork(this.#beginStep, { name, kind: request.kind, attempt }, request.work);
+    const isUndo = request.kind === "undo";
+    if (isUndo) host.saveOnCrash(...entryChange(call.name, { ...entry, crashes: (entry.crashes ?? 0) + 1 }));
     const ending = await call.inContext(() => step.run(work));
+    if (isUndo) host.saveOnCrash(entryField(call.name), undefined);
     this.#running.delete(call);
     if (!step.hasEnded && entry.undo === true) this.#abandoned.set(call, [...(this.#abandoned.get(call) ?? []), step]);
     this.extendTimeout();
@@ -290,13 +293,17 @@ export class StepTasks {
     await Promise.race([stopped, conditions.until(() => waiting.isSettledUpTo(at), CHILD_CHECK_MS_MAX)]);
   }
 
-  /** Charges the previous run's crash to the first undo that this one starts. Returns whether it may run again. */
+  /**
+   * Charges a crash of the previous run's worker to the first undo that this one starts. The crashes of sandboxes are
+   * already stored. Returns whether the undo may run again.
+   */
   async #countCrash(call: StepCall): Promise<boolean> {
-    if (this.#hasCountedCrash || !this.#owner.opened.hasCrashed) return true;
+    const isCharged = !this.#hasCountedCrash && this.#owner.opened.hasCrashed;
     this.#hasCountedCrash = true;
-    const crashes = (call.entry.crashes ?? 0) + 1;
+    const crashes = (call.entry.crashes ?? 0) + Number(isCharged);
     const mayRun = crashes < UNDO_CRASHES_MAX;
-    const error = new Error(`Its worker crashed ${crashes} times`);
+    if (mayRun && !isCharged) return true;
+    const error = new Error(`Its worker or sandbox crashed ${crashes} times`);
     await this.record(call, mayRun ? { ...call.entry, crashes } : this.#failed(call.entry, error));
     return mayRun;
   }

@@ -99,6 +99,8 @@ export class Attempt {
   deathText: Bytes | undefined;
   /** Whether the job is cleaning up before it dies. */
   isDying = false;
+  /** Records in the journal what was running when the sandbox died. Set while there is something to record. */
+  saveCrash: (() => Promise<void>) | undefined;
   /** A manual retry has left the dead children of `context.children` for the handler to retry when it adds them. */
   retriesOwnChildren = false;
   /** Whether the job may have messages that no wait has taken. */

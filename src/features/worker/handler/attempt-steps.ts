@@ -105,6 +105,7 @@ export class AttemptSteps implements StepHost {
     (changes) => this.#write(changes),
     (flush) => gatherWrites(this.#source.engine, flush),
   );
+  readonly #crashChanges = new Map<Bytes, Bytes>();
   #writeCount = 0;
   #childCount = 0;
   #refusedCalls = 0;
@@ -139,7 +140,6 @@ export class AttemptSteps implements StepHost {
       isLastAttempt:
         attempt.failureNumber >= attempts + (attempt.isDying ? Math.max(attempts, CLEAN_UP_ATTEMPTS_MIN) : 0),
       hasCrashed: attempt.claimed.stalled > 0,
-      hasCleanUpFailed: attempt.failureNumber > attempts + 1,
     };
   }
 
@@ -170,6 +170,13 @@ export class AttemptSteps implements StepHost {
   save(changes: readonly Change[]): Promise<void> {
     if (changes.some(([field, value]) => field === "clean_up" && value === "declared")) this.#source.onUndo();
     return this.#writer.save(changes);
+  }
+
+  saveOnCrash(field: Bytes, value: Bytes | undefined): void {
+    const changes = this.#crashChanges;
+    if (value === undefined) changes.delete(field);
+    else changes.set(field, value);
+    this.#attempt.saveCrash = changes.size === 0 ? undefined : () => this.save([...changes]);
   }
 
   poll(request: PollRequest): Promise<Signals> {

@@ -505,7 +505,8 @@ export class HandlerRunner {
 
   #settleThrown(attempt: Attempt, thrown: unknown, isInvalid: boolean): void {
     // Shutdown or the grace period has already ended the attempt.
-    if (attempt.phase !== "running" || this.#suspendIfAsked(attempt)) return;
+    if (attempt.phase !== "running" || this.#suspendIfAsked(attempt) || this.#requeueAfterCrash(attempt, thrown))
+      return;
     if (attempt.isLost) {
       this.#clear(attempt);
       this.#options.onDropped(attempt);
@@ -533,6 +534,33 @@ export class HandlerRunner {
     const error = timedOut ? stopReason : thrown;
     if (timedOut ? attempt.hasWaitedForServer : isServerTrouble(thrown)) this.#rerunLater(attempt, error);
     else this.#fail(attempt, error);
+  }
+
+  /**
+   * Requeues a job whose sandbox has died in a clean-up, and returns whether it is one. The clean-up counts such
+   * crashes itself, so that one undo cannot use up the attempts that the others need.
+   */
+  #requeueAfterCrash(attempt: Attempt, error: unknown): boolean {
+    const { saveCrash, stopReason } = attempt;
+    if (saveCrash === undefined || this.#options.handlers.host === undefined) return false;
+    if (stopReason === undefined ? !isEchoMQError(error, "sandbox_crashed") : stopReason.code !== "job_timeout")
+      return false;
+    this.#cancelTimer(attempt);
+    this.#options.log.warn("interrupted", `the sandbox of job ${attempt.id} died. Its clean-up continues.`, { error });
+    saveCrash().then(
+      () => this.#endCrashed(attempt),
+      () => {
+        attempt.saveCrash = undefined;
+        this.#threw(attempt, error);
+      },
+    );
+    return true;
+  }
+
+  #endCrashed(attempt: Attempt): void {
+    if (attempt.phase !== "running") return;
+    settleGivenBack(attempt);
+    this.#end(attempt);
   }
 
   /** Delays the job without using an attempt, because a server failure interrupted its handler. */

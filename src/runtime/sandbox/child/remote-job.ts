@@ -111,6 +111,7 @@ function remoteStepHost(run: number, forward: Forward): StepHost {
     cancelChildren: remote("cancelChildren"),
     hasFailedCleanUp: remote("hasFailedCleanUp"),
     die: remote("die"),
+    saveOnCrash: (field, value) => void remote("saveOnCrash")(field, value).catch(() => {}),
     noteUse: () => void remote("noteUse")().catch(() => {}),
     extendTimeout: (ms) => void remote("extendTimeout")(ms).catch(() => {}),
   };
