@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "c211e4aaef89ef09";
+export const REVISION: string = "a1accbbc4f317b5e";

@@ -2,6 +2,7 @@
  * `SSEND`: buffers a message for an unfinished job, and resumes the job if it waits for that name.
  *
  * With `any`, a job that waits for something else resumes within a second, because new code may wait for other names.
+ * One whose handler has started a step and waits only for children resumes at once.
  *
  * A full server accepts the message that a suspended job waits for, since only finished jobs free memory. That is one
  * message for each suspension.

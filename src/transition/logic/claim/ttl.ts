@@ -28,7 +28,7 @@ import { lastToken, rememberTokens } from "../../store/tokens.ts";
 import type { RetentionPolicy } from "../finish/retention.ts";
 import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { type Notified, startNotified } from "../flow/parent-links.ts";
-import { deadLetter, readDeaths } from "../retry/dead-letter.ts";
+import { deadKeepMs, deadLetter, readDeaths } from "../retry/dead-letter.ts";
 
 /** The error for a job whose TTL expired. */
 export const EXPIRED_ERROR = "expired";
@@ -147,7 +147,7 @@ export function endOverdue(s: Server, base: Bytes, job: Overdue, names: Names | 
   }
   if (job.state === "awaiting_children" || job.error === CHILD_ERROR)
     writeField(s, jobKey(base, job.id), "failed_child", "");
-  deadLetter(s, base, job.id, job.error, policy, job.until);
+  deadLetter(s, base, job.id, job.error, deadKeepMs(policy, false), job.until);
   notifyDead(s, base, job.notice, job.error);
   releaseNames(s, base, names);
 }

@@ -13,6 +13,7 @@ import { leaveOutcome } from "../../store/results.ts";
 import { changeState } from "../../store/state.ts";
 import { typeCheckTokens } from "../../store/tokens.ts";
 import type { RetentionPolicy } from "../finish/retention.ts";
+import { CLEANING_UP } from "../steps/clean-up.ts";
 
 /**
  * Type-checks keys for `deaths` failures and returns the dead jobs to evict. A job is never evicted by the call that
@@ -23,23 +24,19 @@ export function readDeaths(s: Server, base: Bytes, policy: RetentionPolicy, deat
   return findOldest(s, base, "dead", policy.deadCount === 0 ? ALL : policy.deadCount, deaths, 0);
 }
 
-/** Returns how a policy retains a dead job, in the form that `toDead` takes. */
-export function deadKeepMs(policy: RetentionPolicy): number {
-  return policy.deadCount === 0 ? NOT_KEPT : policy.deadMs;
+/**
+ * Returns how a policy retains a dead job, in the form that `toDead` takes. `cleanUp` is the job's field of that name.
+ * A job whose clean-up is cut short is always kept, because it is the only record of what is left to undo.
+ */
+export function deadKeepMs(policy: RetentionPolicy, cleanUp: Bytes | false): number {
+  return policy.deadCount === 0 && cleanUp !== CLEANING_UP ? NOT_KEPT : policy.deadMs;
 }
 
 /**
  * Fails a job that has left its set, and whose event was emitted before the first write. `until` is when its stored
  * outcome expires; 0 if not requested.
  */
-export function deadLetter(
-  s: Server,
-  base: Bytes,
-  id: Bytes,
-  error: Bytes,
-  policy: RetentionPolicy,
-  until: number,
-): void {
-  changeState(s, nestedChange(base, NO_AUDIENCE), fromNoSet(id, false, false), toDead(error, deadKeepMs(policy)), []);
+export function deadLetter(s: Server, base: Bytes, id: Bytes, error: Bytes, keepMs: number, until: number): void {
+  changeState(s, nestedChange(base, NO_AUDIENCE), fromNoSet(id, false, false), toDead(error, keepMs), []);
   if (until > 0) leaveOutcome(s, base, id, `k${error}`, until);
 }

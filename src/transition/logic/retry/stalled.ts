@@ -9,7 +9,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { nestedChange } from "../../store/change.ts";
-import { toReadyAgain } from "../../store/destination.ts";
+import { NOT_KEPT, toReadyAgain } from "../../store/destination.ts";
 import { emitDead, emitJobEvent, findAudience, NO_AUDIENCE } from "../../store/events.ts";
 import { dropOldest } from "../../store/finished.ts";
 import { recordAttempt } from "../../store/history.ts";
@@ -28,7 +28,7 @@ import type { RetentionPolicy } from "../finish/retention.ts";
 import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { startNotified } from "../flow/parent-links.ts";
 import { beginCleanUp, DECLARED, deathError } from "../steps/clean-up.ts";
-import { deadLetter, readDeaths } from "./dead-letter.ts";
+import { deadKeepMs, deadLetter, readDeaths } from "./dead-letter.ts";
 
 /** A sweep's results. */
 export interface StalledJobs {
@@ -45,14 +45,14 @@ function killStalled(
   id: Bytes,
   stalled: number,
   error: Bytes,
-  policy: RetentionPolicy,
+  keepMs: number,
   until: number,
 ): void {
   const row = jobKey(base, id);
   recordAttempt(s, row, readField(s, row, "owner"), false);
   clearFields(s, row, ["owner", "held"]);
   writeField(s, row, "stalled", stalled);
-  deadLetter(s, base, id, error, policy, until);
+  deadLetter(s, base, id, error, keepMs, until);
 }
 
 /** Positions in a stalled job's fields. */
@@ -69,6 +69,8 @@ const RESERVED = 9;
 const ATTEMPTS = 10;
 const CLEAN_UP = 11;
 const KEEPS_LANE = 12;
+/** Set if this stall fails the job. One with undos cleans up first. */
+const IS_FATAL = 13;
 
 /** Whether the expired claim was only reserved. */
 function isReserved(fields: (Bytes | false)[]): boolean {
@@ -81,15 +83,10 @@ function isLast(s: Server, fields: (Bytes | false)[], maxStalled: number): boole
   return (!isReserved(fields) && countOf(s, fields[STALLED]) + 1 >= maxStalled) || fields[CANCEL] !== false;
 }
 
-/** Whether this stall fails the job. One with undos cleans up first. */
-function isFatal(s: Server, fields: (Bytes | false)[], maxStalled: number): boolean {
-  return fields[CLEAN_UP] !== DECLARED && isLast(s, fields, maxStalled);
-}
-
 /** Counts the stalls that fail their jobs. */
-function countFatal(s: Server, rows: (Bytes | false)[][], maxStalled: number): number {
+function countFatal(rows: (Bytes | false)[][]): number {
   let count = 0;
-  for (const fields of rows) if (isFatal(s, fields, maxStalled)) count += 1;
+  for (const fields of rows) if (fields[IS_FATAL] !== false) count += 1;
   return count;
 }
 
@@ -113,8 +110,8 @@ function recover(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[], s
   ]);
 }
 
-/** Reads stalled jobs and type-checks the keys needed to recover them. */
-function readStalled(s: Server, base: Bytes, ids: Bytes[]): (Bytes | false)[][] {
+/** Reads stalled jobs and type-checks the keys needed to recover them. A `maxStalled` of -1 fails no job. */
+function readStalled(s: Server, base: Bytes, ids: Bytes[], maxStalled: number): (Bytes | false)[][] {
   const rows: (Bytes | false)[][] = [];
   const groups: Bytes[] = [];
   for (const id of ids) {
@@ -137,6 +134,7 @@ function readStalled(s: Server, base: Bytes, ids: Bytes[]): (Bytes | false)[][] 
     const group = fields[GROUP];
     if (group !== false) groups[groups.length] = group;
     fields[KEEPS_LANE] = keepsLane(s, base, id, group) ? "1" : false;
+    fields[IS_FATAL] = fields[CLEAN_UP] !== DECLARED && isLast(s, fields, maxStalled) ? "1" : false;
     rows[rows.length] = fields;
   }
   typeCheckPending(s, base);
@@ -150,15 +148,14 @@ function readNamesOfDead(
   base: Bytes,
   ids: Bytes[],
   rows: (Bytes | false)[][],
-  maxStalled: number,
   policy: RetentionPolicy,
 ): (Names | false)[] {
   const names: (Names | false)[] = [];
   const stop = ids.length;
   for (let i = 0; i < stop; i += 1) {
     const fields = rows[i];
-    const dedup = isFatal(s, fields, maxStalled) ? fields[DEDUP] : false;
-    names[i] = readNames(s, base, ids[i], dedup, policy.deadCount === 0);
+    const dedup = fields[IS_FATAL] !== false ? fields[DEDUP] : false;
+    names[i] = readNames(s, base, ids[i], dedup, deadKeepMs(policy, fields[CLEAN_UP]) === NOT_KEPT);
   }
   return names;
 }
@@ -169,14 +166,13 @@ function notifyOfDeaths(
   base: Bytes,
   ids: Bytes[],
   rows: (Bytes | false)[][],
-  maxStalled: number,
   policy: RetentionPolicy,
 ): number[] {
   const untils: number[] = [];
   const stop = ids.length;
   for (let i = 0; i < stop; i += 1) {
     const fields = rows[i];
-    const until = isFatal(s, fields, maxStalled) ? waitedUntil(s, fields[WAIT], policy.resultMs) : 0;
+    const until = fields[IS_FATAL] !== false ? waitedUntil(s, fields[WAIT], policy.resultMs) : 0;
     if (until > 0) notifyWaiters(s, base, ids[i]);
     untils[i] = until;
   }
@@ -189,37 +185,31 @@ function lastError(fields: (Bytes | false)[]): Bytes {
 }
 
 /** Prepares parent notifications for failing jobs; `false` for the others. */
-function noteDeaths(
-  s: Server,
-  base: Bytes,
-  ids: Bytes[],
-  rows: (Bytes | false)[][],
-  maxStalled: number,
-): (Notice | false)[] {
+function noteDeaths(s: Server, base: Bytes, ids: Bytes[], rows: (Bytes | false)[][]): (Notice | false)[] {
   const notices: (Notice | false)[] = [];
   const notified = startNotified();
   const stop = ids.length;
   for (let i = 0; i < stop; i += 1) {
     const fields = rows[i];
-    const parent = isFatal(s, fields, maxStalled) ? fields[PARENT] : false;
+    const parent = fields[IS_FATAL] !== false ? fields[PARENT] : false;
     notices[i] = noteEnd(s, base, ids[i], parent, "failed", lastError(fields), true, notified);
   }
   return notices;
 }
 
 /**
- * Emits stall events before the first write. A `maxStalled` of -1 fails no job.
+ * Emits stall events before the first write.
  *
  * @cold
  */
-function emitStalled(s: Server, base: Bytes, ids: Bytes[], rows: (Bytes | false)[][], maxStalled: number): void {
+function emitStalled(s: Server, base: Bytes, ids: Bytes[], rows: (Bytes | false)[][]): void {
   const stop = ids.length;
   for (let i = 0; i < stop; i += 1) {
     const fields = rows[i];
     if (fields[STATE] === "active") {
       const stalled = countOf(s, fields[STALLED]) + (isReserved(fields) ? 0 : 1);
       emitJobEvent(s, base, "stalled", ids[i], fields[DEDUP], ["stalled", s.text(stalled)]);
-      if (isFatal(s, fields, maxStalled)) emitDead(s, base, ids[i], fields[DEDUP], lastError(fields));
+      if (fields[IS_FATAL] !== false) emitDead(s, base, ids[i], fields[DEDUP], lastError(fields));
     }
   }
 }
@@ -241,13 +231,13 @@ export function takeBack(
   const ids = findExpiredLeases(s, base, limit);
   const stop = ids.length;
   if (stop === 0) return expiredLeases;
-  const rows = readStalled(s, base, ids);
-  const names = readNamesOfDead(s, base, ids, rows, maxStalled, policy);
-  const untils = notifyOfDeaths(s, base, ids, rows, maxStalled, policy);
-  const notices = noteDeaths(s, base, ids, rows, maxStalled);
+  const rows = readStalled(s, base, ids, maxStalled);
+  const names = readNamesOfDead(s, base, ids, rows, policy);
+  const untils = notifyOfDeaths(s, base, ids, rows, policy);
+  const notices = noteDeaths(s, base, ids, rows);
   const audience = findAudience(s, base);
-  const oldest = maxStalled >= 0 ? readDeaths(s, base, policy, countFatal(s, rows, maxStalled)) : false;
-  if (audience > 0) emitStalled(s, base, ids, rows, maxStalled);
+  const oldest = maxStalled >= 0 ? readDeaths(s, base, policy, countFatal(rows)) : false;
+  if (audience > 0) emitStalled(s, base, ids, rows);
   dropLeases(s, base, ids);
   for (let i = 0; i < stop; i += 1) {
     const id = ids[i];
@@ -256,8 +246,8 @@ export function takeBack(
       const group = fields[GROUP];
       const stalled = countOf(s, fields[STALLED]) + 1;
       if (group !== false) releaseLane(s, base, group);
-      if (isFatal(s, fields, maxStalled)) {
-        killStalled(s, base, id, stalled, lastError(fields), policy, untils[i]);
+      if (fields[IS_FATAL] !== false) {
+        killStalled(s, base, id, stalled, lastError(fields), deadKeepMs(policy, fields[CLEAN_UP]), untils[i]);
         notifyDead(s, base, notices[i], lastError(fields));
         releaseNames(s, base, names[i]);
         expiredLeases.dead[expiredLeases.dead.length] = id;
@@ -287,8 +277,8 @@ export function takeBackLane(s: Server, base: Bytes, lane: Bytes, limit: number)
     if (ids.length < limit && readField(s, jobKey(base, id), "group") === lane) ids[ids.length] = id;
   }
   if (ids.length === 0) return 0;
-  const rows = readStalled(s, base, ids);
-  if (findAudience(s, base) > 0) emitStalled(s, base, ids, rows, -1);
+  const rows = readStalled(s, base, ids, -1);
+  if (findAudience(s, base) > 0) emitStalled(s, base, ids, rows);
   dropLeases(s, base, ids);
   const stop = ids.length;
   const taken: Bytes[] = [];

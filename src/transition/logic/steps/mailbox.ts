@@ -7,6 +7,7 @@ import { allowAtMaxmemory, readFields, wholeOr, writeField } from "../../store/j
 import {
   createJournal,
   hasMessageKey,
+  hasStarted,
   MESSAGE_BYTES_MAX,
   MESSAGES_MAX,
   ONLY_MESSAGES,
@@ -17,7 +18,7 @@ import {
 import { jobKey } from "../../store/keys.ts";
 import { readPlace } from "../../store/ready.ts";
 import { isOpen } from "../../store/settings.ts";
-import { resumeSoon, resumeSteps } from "./resume.ts";
+import { resumeNow, resumeSoon, resumeSteps } from "./resume.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -30,6 +31,7 @@ const BUFFERED = 1;
 const BUFFERED_BYTES = 2;
 const VERSION = 3;
 const AWAITS = 4;
+const RETRY = 5;
 
 /** The error for a job that cannot buffer another message. */
 export const MAILBOX_FULL = "EMQFULL messages of a job";
@@ -65,8 +67,8 @@ export function bufferMessage(
   if (!isFirst && key !== "" && hasMessageKey(s, row, key)) return "duplicate";
   if (state === "dead" || state === "completed") return "finished";
   const journal: (Bytes | false)[] = isFirst
-    ? [false, false, false, false, false]
-    : readJournalFields(s, row, ["sent", "buffered", "buffered_bytes", "version", "awaits"]);
+    ? [false, false, false, false, false, false]
+    : readJournalFields(s, row, ["sent", "buffered", "buffered_bytes", "version", "awaits", "retry"]);
   const message = `${s.text(s.now())}\0${name}\0${data}`;
   const buffered = wholeOr(s, journal[BUFFERED], 0) + 1;
   const bytes = wholeOr(s, journal[BUFFERED_BYTES], 0) + message.length;
@@ -74,7 +76,10 @@ export function bufferMessage(
   const open = isOpen(s, base);
   const awaits = journal[AWAITS];
   const isAwaited = awaits !== false && `\0${awaits}\0`.indexOf(`\0${name}\0`) >= 0;
-  if (isAwaited) readPlace(s, base, fields[LANE]);
+  // After a manual retry the job waits for its children before it may run at all.
+  const resumesParent =
+    resumesAny && state === "awaiting_children" && hasStarted(fields[STEPS]) && journal[RETRY] === false;
+  if (isAwaited || resumesParent) readPlace(s, base, fields[LANE]);
   if (state === "active") notifyWorkers(s, base, "m", id);
   if (isAwaited && state === "scheduled") allowAtMaxmemory(s, row);
   if (isFirst) {
@@ -97,7 +102,8 @@ export function bufferMessage(
     s.text(version),
   ]);
   if (key !== "") rememberMessageKey(s, row, key, number);
-  if (isAwaited) resumeSteps(s, base, id, open);
+  if (resumesParent) resumeNow(s, base, id, open);
+  else if (isAwaited) resumeSteps(s, base, id, open);
   else if (resumesAny && state === "scheduled") resumeSoon(s, base, id);
   return "sent";
 }

@@ -124,3 +124,19 @@ it.each([
   await world.drain();
   expect(onPoison.mock.calls).toMatchObject([[{ id, deathReason: "crashed", cleanUp }, { crashes: 1 }]]);
 });
+
+it("keeps a job whose clean-up reaches the crash limit, in spite of `removeOnFail`", async () => {
+  const options = { crashLimit: 1, removeOnFail: true };
+  const { world, queue, worker, start, started } = stepWorld(order(failing("unreached")), { worker: options });
+  const { id } = await started();
+  await worker.close();
+  await queue.cancel(id, "stuck", { force: true });
+  await queue.retry(id, { cleanUp: true });
+  await world.connection.command(["HSET", `emq:{q}:job:${id}`, "clean_up", "running"]);
+  // A worker that claims the job and crashes.
+  await queue.jobs.claim("q", 1000);
+  await world.clock.advance("2s");
+  start();
+  await world.clock.advance("10m");
+  expect(await queue.getJob(id)).toMatchObject({ state: "dead", cleanUp: "failed", deathReason: "crashed" });
+});

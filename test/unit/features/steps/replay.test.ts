@@ -33,6 +33,20 @@ it("onSuspend is called at each suspension, but not when the handler ends", asyn
   expect(done).toEqual(["close", "close"]);
 });
 
+it("a lock that is taken inside a step is free while that step waits for its retry", async () => {
+  let tail: Promise<unknown> = Promise.resolve();
+  const locked = (work: () => unknown): Promise<unknown> => {
+    const turn = tail.then(work);
+    tail = turn.catch(() => {});
+    return turn;
+  };
+  const { started, result } = stepWorld((_, { step }) =>
+    step.run("write", ({ attempt }) => locked(() => (attempt === 1 ? Promise.reject(new Error("busy")) : attempt))),
+  );
+  const jobs = [await started({ backoff: "1m" }), await started({ backoff: "1m" })];
+  for (const job of jobs) expect(await result(job)).toBe(2);
+});
+
 it("a suspension releases a limiter's permit", async () => {
   const { world, queue, started, result } = stepWorld((job, context) =>
     limiter.run(context, () => (job.name === "flow" ? context.step.wait("go") : "done")),
@@ -54,6 +68,25 @@ it("a message that only new code waits for resumes the job", async () => {
   start(version(["approve", "reject"]));
   await queue.send(job.id, "reject");
   expect(await result(job)).toBe("reject");
+});
+
+it("a message that only new code waits for resumes a job that waits for its children", async () => {
+  const version =
+    (isNew: boolean): Handler =>
+    async (_, { step, children }) => {
+      await step.run("charge", () => {});
+      const shipped = children.run({ ship: { queueName: "elsewhere", name: "ship" } });
+      return await Promise.race(isNew ? [shipped, step.wait("abort")] : [shipped]);
+    };
+  const { world, queue, worker, start, started, result } = timedWorld("1s", version(false));
+  const job = await started();
+  await queue.send(job.id, "note");
+  await world.clock.advance("2s");
+  expect(await job.getState()).toBe("awaiting_children");
+  await worker.close();
+  start(version(true));
+  await queue.send(job.id, "abort", 1);
+  expect(await result(job)).toEqual({ name: "abort", data: 1 });
 });
 
 describe("a function that returned is stored, although beside it", () => {

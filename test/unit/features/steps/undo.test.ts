@@ -104,6 +104,32 @@ describe("undos run, latest first, before a job dies of", () => {
   });
 });
 
+it("a job that is cancelled between its attempts is undone without waiting for the others", async () => {
+  const { done, handler } = order(failing("the warehouse is down"));
+  const { world, queue, started } = stepWorld(handler);
+  const job = await started({ attempts: 25, backoff: "1h" });
+  await queue.cancel(job.id);
+  await world.drain();
+  expect([await queue.getJob(job.id), done]).toMatchObject([{ state: "dead", cleanUp: "done" }, UNDONE]);
+});
+
+it("a job whose clean-up cannot start is kept in spite of `removeOnFail`, and can repeat it", async () => {
+  const { done, handler } = order(({ step }) => step.wait("paid"));
+  let isValid = true;
+  const validate = (value: unknown) => (isValid ? { value } : { issues: [{ message: "a deploy broke it" }] });
+  const schemas = { flow: { "~standard": { version: 1, vendor: "test", validate } } } as const;
+  const { world, queue, started } = stepWorld(handler, { worker: { schemas, removeOnFail: true } });
+  const job = await started({ jobId: "order-1" });
+  isValid = false;
+  await queue.cancel(job.id);
+  await world.drain();
+  expect(await queue.getJob("order-1")).toMatchObject({ state: "dead", cleanUp: "failed" });
+  isValid = true;
+  await queue.retry(job.id, { cleanUp: true });
+  await world.drain();
+  expect(done).toEqual(UNDONE);
+});
+
 it("a completed job runs no undo", async () => {
   const { done, handler } = order(() => "shipped");
   const { started, finished } = stepWorld(handler);
