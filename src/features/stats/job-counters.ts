@@ -11,6 +11,8 @@ export interface JobStats {
   readonly stalled: number;
   /** Failed attempts and stalls that left the job dead. */
   readonly dead: number;
+  /** The part of `dead` in which a cancellation ended the attempt. A missed `deadline` is not counted. */
+  readonly cancelled: number;
   /** From a job's creation plus its delay until its first start. */
   readonly wait: Timing | undefined;
   /** The handler time of completed and failed attempts. */
@@ -23,6 +25,7 @@ export class JobCounters {
   failed = 0;
   stalled = 0;
   dead = 0;
+  cancelled = 0;
   readonly wait = new Histogram();
   readonly run = new Histogram();
 
@@ -32,6 +35,7 @@ export class JobCounters {
     yield ["fai", this.failed];
     yield ["sta", this.stalled];
     yield ["dea", this.dead];
+    yield ["can", this.cancelled];
     for (const [code, amount] of this.wait.entries()) yield [`w${code}`, amount];
     for (const [code, amount] of this.run.entries()) yield [`r${code}`, amount];
   }
@@ -42,13 +46,14 @@ export class JobCounters {
     else if (code === "fai") this.failed += amount;
     else if (code === "sta") this.stalled += amount;
     else if (code === "dea") this.dead += amount;
+    else if (code === "can") this.cancelled += amount;
     else if (code.startsWith("w")) this.wait.merge(code.slice(1), amount);
     else if (code.startsWith("r")) this.run.merge(code.slice(1), amount);
   }
 
   stats(): JobStats {
-    const { completed, failed, stalled, dead } = this;
-    return { completed, failed, stalled, dead, wait: this.wait.timing(), run: this.run.timing() };
+    const { completed, failed, stalled, dead, cancelled } = this;
+    return { completed, failed, stalled, dead, cancelled, wait: this.wait.timing(), run: this.run.timing() };
   }
 }
 

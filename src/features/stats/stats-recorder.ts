@@ -10,8 +10,10 @@ import type { Logger, Timer } from "../../core/engine/ports.ts";
 import { NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { fromBase62 } from "../../protocol/base62.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import type { EchoMQError } from "../../protocol/errors.ts";
 import { ID_EPOCH_MS, NODE_BITS, SEQUENCE_BITS } from "../../protocol/id.ts";
 import { listOf } from "../command/command-reply.ts";
+import { DEADLINE_REASON } from "../job/job-deadline.ts";
 import { countersOf, type JobCounters } from "./job-counters.ts";
 import { sendMeasure } from "./measure-call.ts";
 
@@ -36,6 +38,12 @@ interface StartedJob {
 interface MeasuredRun {
   readonly job: { readonly name: string } | undefined;
   readonly runMs: number;
+  readonly cancelReason?: EchoMQError | undefined;
+  readonly stopReason?: EchoMQError | undefined;
+}
+
+function wasCancelled({ stopReason, cancelReason = stopReason }: MeasuredRun): boolean {
+  return cancelReason?.code === "cancelled" && cancelReason.details["reason"] !== DEADLINE_REASON;
 }
 
 /** An ID's timestamp, to within 1 ms. It avoids the BigInt arithmetic of `idTime`, since it runs for every job. */
@@ -69,6 +77,7 @@ export class StatsRecorder {
     if (outcome === "completed") counters.completed++;
     else counters.failed++;
     if (outcome === "dead") counters.dead++;
+    if (outcome === "dead" && wasCancelled(run)) counters.cancelled++;
     counters.run.record(run.runMs);
   }
 

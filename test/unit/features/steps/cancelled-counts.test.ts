@@ -20,5 +20,7 @@ it.each([false, true])("counts cancelled workflows as a part of failed (removeOn
   expect(await queue.getJobCounts("cancelled")).toEqual({ cancelled: 2 });
   expect(await queue.getOverview()).toMatchObject({ deadTotal: 3, cancelledTotal: 2, failedCleanUpTotal: 0 });
   expect(await queue.throughput({ minutes: 1 })).toMatchObject([{ failed: 3, cancelled: 2, failedCleanUps: 0 }]);
+  await world.clock.advance("1m");
+  expect((await queue.getStats()).total).toMatchObject({ dead: 3, cancelled: 2 });
   expect((await queue.doctor()).findings).toEqual([]);
 });
