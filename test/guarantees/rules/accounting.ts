@@ -55,7 +55,14 @@ function mayBeDeleted(facts: Facts, job: JobSpec, id: string, added: Call): bool
   const calls = facts.callsTo("remove removeFlow cancel cancelJobs removeJobs drain clean", added.begin);
   const isReplaceable =
     job.opts?.["jobId"] !== undefined && [...facts.jobs.values()].some(({ opts }) => opts?.["replaceFinished"]);
-  return isReplaceable || calls.some((call) => mayDelete(facts, call, job, id));
+  // A cancelled workflow cancels its children, which deletes those that wait.
+  const isCancelledWithParent = [...facts.jobs.values()].some(
+    (parent) =>
+      parent.workflow !== undefined &&
+      (parent.opts?.["deadline"] !== undefined || calls.some(({ method }) => method === "cancelJobs")) &&
+      facts.descendantsOf(parent).has(job),
+  );
+  return isReplaceable || isCancelledWithParent || calls.some((call) => mayDelete(facts, call, job, id));
 }
 
 function mayForgetDeadJobs(facts: Facts): boolean {
