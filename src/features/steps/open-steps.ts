@@ -77,7 +77,7 @@ export class OpenSteps {
     return true;
   }
 
-  /** Starts or cancels the idle steps. With `all`, also stops others that may not go on. Returns whether any changed. */
+  /** Starts or cancels idle steps. With `all`, also stops others that may not go on. Returns whether any changed. */
   review(all: boolean): boolean {
     let hasChanged = all && this.#recall();
     for (const call of this.#idle.splice(0)) {
