@@ -60,6 +60,24 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       return { ...controls(page), page, open, queue, connection, own, count, fail, server };
     }
 
+    it("shows a job's output as it is written", async () => {
+      const { page, open, see, queue, connection, own } = await setup();
+      let goOn!: () => void;
+      const handler: Handler = (_, { step, output }) =>
+        step.run("draft", async () => {
+          await output(HOSTILE);
+          await new Promise<void>((resolve) => (goOn = resolve));
+          await output(" and more");
+        });
+      own(new Worker(NAME, handler, { connection }));
+      await open("job", { id: (await queue.add("ask", {})).id });
+      await see(HOSTILE);
+      if (kind === "embedded") await expectAccessible(page);
+      goOn();
+      await see(`${HOSTILE} and more`);
+      expect(await page.locator("body img, body script").count()).toBe(0);
+    });
+
     it("shows hostile text as text in every view, accessibly", async () => {
       const { page, open, see, press, queue, connection, own, fail } = await setup();
       const [id] = await fail([HOSTILE]);

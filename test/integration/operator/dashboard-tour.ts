@@ -57,6 +57,7 @@ export async function tourDashboard(connection: string): Promise<void> {
     content: [{ id, field: "payload" }, { preview: { kind: "json", bytes: 7 } }],
     progress: [{ id, field: "progress" }],
     steps: [{ queue: "c", id: napping }, { rows: [{ name: "nap" }, { name: "go" }] }],
+    output: [{ id }, { rows: [] }],
     failures: [{}, { groups: [{ cause: "Error: no" }] }],
     flows: [all, { roots: some({ id: parent }) }],
     flow: [{ id: parent }, { nodes: [{ queue: "a" }, { queue: "b" }] }],

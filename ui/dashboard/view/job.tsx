@@ -10,6 +10,7 @@ import { href } from "../route.ts";
 import { FlowGraph } from "./flow-graph.tsx";
 import { Content } from "./job-content.tsx";
 import { Logs, Timeline } from "./job-history.tsx";
+import { JobOutput } from "./job-output.tsx";
 import { Steps } from "./job-steps.tsx";
 import { NotKeptNotice } from "./retention.tsx";
 
@@ -246,6 +247,7 @@ export function JobPage(place: Place) {
             </Heading>
             {job.state !== "completed" && <Explanation queue={queue} job={job} />}
             {job.state === "absent" && <RetentionHint queue={queue} />}
+            <JobOutput {...place} isRunning={job.state === "active"} />
             {job.isInFlow && !job.isWorkflow && <FlowGraph {...place} />}
             {job.details && (
               <div class="split">

@@ -10,6 +10,7 @@ import { addJob, changeJob, editJob } from "./job-actions.ts";
 import { content, job } from "./job-details.ts";
 import { bulk, cancelCount, cancelJobs, count, jobs, stepCounts } from "./job-lists.ts";
 import { lanes, setLane, setLimits } from "./limits.ts";
+import { output } from "./output.ts";
 import { overview } from "./overview.ts";
 import { changeQueue, doctor, keepCompleted, queue, repair, stats } from "./queues.ts";
 import { changeScheduler, schedulers } from "./schedulers.ts";
@@ -34,6 +35,8 @@ export const READS = {
   content: { ...content, isFresh: true },
   progress: content,
   steps,
+  // Each poll of a running job must show its latest chunks.
+  output: { ...output, isFresh: true },
   stepCounts,
   failures,
   flows,

@@ -196,3 +196,32 @@ it("counts workflows by step, forces a cancellation, reports the skip and repeat
   expect((await finished({ id }, "dead")).cleanUp).toBe("done");
   expect(await get("job", { id })).toMatchObject({ cleanUp: "done", isCancelled: true });
 });
+
+const talk: Handler = async (_, { step, output }) => {
+  const draft = async ({ attempt }: { attempt: number }) => {
+    for (const chunk of ["try ", String(attempt), { card: "secret" }]) await output(chunk);
+    if (attempt === 1) throw new Error("again");
+  };
+  await step.run("draft", draft, { backoff: 0 });
+};
+
+it.each([
+  [{}, 'try 2\n{ "card": "secret" }'],
+  [{ redact: ["card"] }, '[redacted]\n{ "card": "[redacted]" }'],
+  [{ redact: true }, "[redacted]"],
+])("shows the output that no reset has discarded, with the options %j", async (options, text) => {
+  const { get, started, finished } = setup(talk, options);
+  const { id } = await finished(await started());
+  expect(await get("output", { id })).toEqual({ rows: [{ step: "draft", text }], isCut: false });
+});
+
+it("shows only the end of a long output", async () => {
+  const { get, started } = setup(async (_, { output }) => {
+    for (const letter of "abcd") await output(letter.repeat(50_000));
+  });
+  const { id } = await started();
+  expect(await get("output", { id })).toEqual({
+    rows: [{ text: "c".repeat(50_000) + "d".repeat(50_000) }],
+    isCut: true,
+  });
+});
