@@ -1,15 +1,14 @@
 /** One process of the output suite: the writers or the readers, of EchoMQ or of plain streams. */
 
 import { setTimeout as pause } from "node:timers/promises";
-import { Queue, Worker } from "echomq";
 import { Redis as Valkey } from "iovalkey";
+import { Queue, Worker } from "../../dist/index.js";
 import { percentile } from "../meter.mjs";
 
 /** The same clock in every process, in ms. */
 const now = () => Number(process.hrtime.bigint()) / 1e6;
 
 export function open({ url, jobs, chunks, intervalMs }) {
-  const keys = Array.from({ length: jobs }, (_, at) => `answer-${at}`);
   const delays = [];
   const { promise: started, resolve: start } = withResolvers();
   let work;
@@ -24,7 +23,28 @@ export function open({ url, jobs, chunks, intervalMs }) {
     }
   }
 
-  const roles = {
+  const roles = rolesOf({ url, jobs, chunks, delays, produce });
+  return {
+    async prepare(role) {
+      work = await roles[role]();
+    },
+    start() {
+      before = process.cpuUsage();
+      start(now());
+    },
+    async finish() {
+      await Promise.all(work);
+      const { user, system } = process.cpuUsage(before);
+      const [median, p99] = [0.5, 0.99].map((share) => (delays.length > 0 ? percentile(delays, share) : 0));
+      return { cpuUs: user + system, received: delays.length, median, p99, rss: process.memoryUsage.rss() };
+    },
+  };
+}
+
+/** Each role gets ready, and returns the promises of its work. */
+function rolesOf({ url, jobs, chunks, delays, produce }) {
+  const keys = Array.from({ length: jobs }, (_, at) => `answer-${at}`);
+  return {
     async "echomq writers"() {
       const { promise: allActive, resolve } = withResolvers();
       const all = [];
@@ -73,22 +93,6 @@ export function open({ url, jobs, chunks, intervalMs }) {
           [count, last] = [count + entries.length, entries.at(-1)[0]];
         }
       });
-    },
-  };
-
-  return {
-    async prepare(role) {
-      work = await roles[role]();
-    },
-    start() {
-      before = process.cpuUsage();
-      start(now());
-    },
-    async finish() {
-      await Promise.all(work);
-      const { user, system } = process.cpuUsage(before);
-      const [median, p99] = [0.5, 0.99].map((share) => (delays.length > 0 ? percentile(delays, share) : 0));
-      return { cpuUs: user + system, received: delays.length, median, p99, rss: process.memoryUsage.rss() };
     },
   };
 }

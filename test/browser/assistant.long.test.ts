@@ -56,11 +56,15 @@ describe.skipIf(whyNoChromium())(withReason("the assistant example", whyNoChromi
     await see(/You asked: <img/);
     await Promise.all([worker.kill(), web.kill()]);
     start("worker.mjs", env);
-    await startWeb({ ...env, PORT: web.url.port });
+    const secondWeb = await startWeb({ ...env, PORT: web.url.port });
     await see("Approve");
     await expect.poll(answer, { timeout: 60_000 }).toBe(ANSWER);
 
     await page.reload();
+    await expect.poll(answer, { timeout: 60_000 }).toBe(ANSWER);
+    // No reset follows this time, so a repeat would stay on the page.
+    await secondWeb.kill();
+    await startWeb({ ...env, PORT: web.url.port });
     await press("Approve");
     await expect.poll(() => statuses.at(-1), { timeout: 60_000 }).toBe(204);
     expect([await answer(), await page.locator("img").count()]).toEqual([`${ANSWER}The refund is on its way.`, 0]);

@@ -167,6 +167,13 @@ const HANDLERS: Record<string, Feature> = {
     }),
     job: (t) => ({ ms: t.ms(1, 8), permit: t.oneOf({}, {}, { key: "tenant" }) }),
   },
+  output: {
+    since: "0.4.0",
+    covers: "WorkerOptions.keepOutput",
+    job: () => ({ writes: true }),
+    worker: () => ({ options: { keepOutput: "1h" } }),
+    isSingleOnly: true,
+  },
   checkpoint: { job: () => ({ checkpoints: true }) },
 };
 

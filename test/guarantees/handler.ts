@@ -129,6 +129,7 @@ async function perform(current: Run): Promise<Ending> {
     const ids = (await context.children.results()).map(({ result }) => String(result));
     host.report({ type: "results", run, of: "children", ids });
   }
+  if (job.data.writes) await Promise.all([0, 1, 2].map((at) => context.output(`${run} ${at}`)));
   if (checkpoints) await job.updateData({ ...job.data });
   if (job.data.permit !== undefined && host.limiter !== undefined) await underPermit(current, host.limiter, ms);
   else if (ms > 0) await sleep(current, ms);

@@ -8,11 +8,15 @@ import * as deadlines from "./rules/deadlines.ts";
 import * as dependencies from "./rules/dependencies.ts";
 import * as exclusivity from "./rules/exclusivity.ts";
 import * as identity from "./rules/identity.ts";
+import * as output from "./rules/output.ts";
 import * as sharing from "./rules/sharing.ts";
 import * as steps from "./rules/steps.ts";
 import * as stopping from "./rules/stopping.ts";
 
-/** The rules of each guarantee, by its number on the page. 9 and 10 are in fencing.md, and 11 in steps.md. */
+/**
+ * The rules of each guarantee, by its number on the page. 9 and 10 are in fencing.md, 11 in steps.md, and 12 in
+ * live-output.md.
+ */
 const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
   1: [dependencies.requiredChildrenCompleteFirst, dependencies.everyJobFinishes],
   2: [
@@ -45,6 +49,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
   9: [identity.workHasOneId],
   10: [identity.tokensAreUnique, identity.completedJobsStayCompleted],
   11: [steps.storedStepsAreFinal, steps.stepKeysAreConstant, steps.messagesArriveOnce, steps.addingSendsLoseNothing],
+  12: [output.outputHasNoGapOrRepeat],
 };
 
 export interface Violation {

@@ -31,6 +31,8 @@ export interface JobSpec {
   readonly misstep?: Misstep;
   /** The handler saves its data with `job.updateData`. */
   readonly checkpoints?: boolean;
+  /** The handler writes three chunks of output. */
+  readonly writes?: boolean;
   /** The handler works under a permit of the program's limiter, optionally of one key's copy. */
   readonly permit?: { readonly key?: string };
   /** The data violates the queue's schema. */

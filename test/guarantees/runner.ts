@@ -16,6 +16,9 @@ const POLL_UNITS = 10;
 /** After this many polls without progress, delayed jobs are promoted: some delays are as long as a minute. */
 const PROMOTE_AFTER_POLLS = 6;
 
+/** The longest `keepOutput` that programs set. */
+const KEEP_OUTPUT_MS_MAX = 3_600_000;
+
 /** Keys that belong to one job, deduplication ID, lane or scheduler. */
 const OWNED_KEY =
   /^(?:job:|de:|g:|cron|repeat|g(?:active|limit|weight|ordered|held|inherited|exempt|cap)$|(?:ttl|deadlines|awaiting|expiry|ring|flow:outbox)$)/;
@@ -72,6 +75,7 @@ class Run {
     // Callers poll for a result at least every 10 s.
     if (isIdle) await this.#within(12_000, Promise.all(waits));
     this.#session.report({ type: "final", jobs: await this.#patiently(() => this.#finalJobs()) });
+    if (isIdle) await this.#patiently(() => this.#watchOutput());
     if (isIdle) this.#session.report({ type: "leftovers", names: await this.#patiently(() => this.#leftovers()) });
   }
 
@@ -137,6 +141,27 @@ class Run {
     return (await Promise.all(sightings)).flat();
   }
 
+  async #watchOutput(): Promise<void> {
+    if (!this.#session.program.steps.some((step) => JSON.stringify(step).includes('"writes":true'))) return;
+    for (const [id, queue] of this.#knownJobs()) {
+      let chunks: { data: string; part: string }[] = [];
+      for await (const event of this.#session.observers[queue].watch<string>(id)) {
+        if (event.type === "output") chunks.push(event);
+        if (event.type === "reset")
+          chunks = chunks.filter(({ part }) => event.part !== undefined && part !== event.part);
+        // A late retry can revive a job.
+        if (event.type === "state" && UNFINISHED.includes(event.state)) break;
+      }
+      this.#session.report({ type: "output", id, chunks: chunks.map(({ data }) => data) });
+    }
+  }
+
+  /** Output that the end of its job has missed keeps an expiry of a year. */
+  async #outlastsKeepOutput(key: string): Promise<boolean> {
+    if (!/:job:\w+:(?:output|watch)$/.test(key)) return false;
+    return Number(await this.#session.stage.engine.command(["PTTL", key])) > KEEP_OUTPUT_MS_MAX;
+  }
+
   async #leftovers(): Promise<string[]> {
     const { program, observers, stage, target } = this.#session;
     for (const step of program.setup) await undoSetting(step, this.#session);
@@ -151,6 +176,7 @@ class Run {
       for (const queue of this.#queues) {
         const keys = await target.build.testing.dumpQueue(stage.engine, observers[queue].name);
         names.push(...keys.filter((key) => !key.isExpiring && OWNED_KEY.test(key.suffix)).map(({ key }) => key));
+        for (const { key } of keys) if (await this.#outlastsKeepOutput(key)) names.push(key);
         names.push(...(await observers[queue].lanes()).lanes.map(({ lane }) => `lane ${lane}`));
       }
       if (names.length === 0) break;
