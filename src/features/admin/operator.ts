@@ -20,6 +20,7 @@ import type { Jobs } from "../command/job-commands.ts";
 import { keyPages, namePages } from "../command/key-pages.ts";
 import { laneNameSnapshot } from "../command/lane-names.ts";
 import { CLEANED_STATES, type CleanedState, OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
+import { recallPrefetched, requestRecall } from "../command/prefetch-recall.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { QUEUES_KEY } from "../command/queue-names.ts";
 import { readServerNow } from "../command/server-clock.ts";
@@ -32,7 +33,6 @@ import { BulkRetry, type BulkRetryOptions } from "../steps/bulk-retry.ts";
 import { withoutWorkflows } from "../steps/suspended-jobs.ts";
 import { hiddenJobPages } from "./hidden-jobs.ts";
 import { laneKey, listKey } from "./list-key.ts";
-import { recallPrefetched } from "./prefetch-recall.ts";
 
 /** Maximum key scans before {@link Operator.obliterate} gives up on keys that producers keep writing. */
 const PASSES_MAX = 10;
@@ -136,6 +136,8 @@ export class Operator {
       onProgress(drained);
       if (removed < OPERATOR_BUDGET_DEFAULT) break;
     }
+    // A marked job is deleted when its worker undoes the claim.
+    await requestRecall(this.#engine, this.#keys);
     if (spares) {
       const rest = { engine: this.#engine, queue: this.#queue, most: Math.min(counts.pending, most - drained) };
       drained += await drainAroundWorkflows({ ...rest, onProgress: from(drained) }, this.#keys.pending);

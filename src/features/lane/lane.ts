@@ -15,6 +15,8 @@ import type { Rate } from "../../core/support/rate.ts";
 import { progressHook, type SliceOptions } from "../../core/support/slice-options.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import type { LaneCounts, Lanes } from "../command/lane-commands.ts";
+import { requestRecall } from "../command/prefetch-recall.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
 import { drainLines } from "../permits/drain-lines.ts";
 import { NAME_LANE, setLaneRate } from "../rate-limit/limits.ts";
 import { drainLane } from "./drain-waiting.ts";
@@ -167,6 +169,7 @@ export class Lane {
     const { engine, lanes, queue } = this.#place;
     if (!this.name.startsWith(NAME_LANE) || isSharedMode(engine)) return;
     await lanes.route(queue, this.name);
+    await requestRecall(engine, new QueueKeys(queue));
   }
 
   get #lanes(): Lanes {

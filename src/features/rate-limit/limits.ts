@@ -17,6 +17,7 @@ import { bytesReply, listOf } from "../command/command-reply.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import type { Lanes } from "../command/lane-commands.ts";
 import { ratedLanePages } from "../command/lane-names.ts";
+import { requestRecall } from "../command/prefetch-recall.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import {
   readTenantLimits,
@@ -91,6 +92,7 @@ export async function setQueueLimits({ engine, jobs, lanes, queue }: LimitsPlace
   if (tenancy !== undefined) await setTenantLimits(engine, new QueueKeys(queue), tenancy);
   const queueWide = { ...(concurrency === undefined ? {} : { concurrency }), ...(rate === undefined ? {} : { rate }) };
   await jobs.setLimits(queue, queueWide);
+  if ((concurrency ?? rate ?? null) !== null) await requestRecall(engine, new QueueKeys(queue));
   for (const [name, named] of rates) await setLaneRate({ engine, lanes, queue }, NAME_LANE + name, named);
 }
 
@@ -132,6 +134,8 @@ export async function setLaneRate(
     if (stored === undefined && isExempt === (rate === false)) return;
   }
   await lanes.rate(queue, lane, rate);
+  // Prefetched jobs have no lane yet, so only the limit of a job name can apply to them.
+  if (lane.startsWith(NAME_LANE)) await requestRecall(engine, new QueueKeys(queue));
 }
 
 /** Reads a lane's rate limit, if any. */

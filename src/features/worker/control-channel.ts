@@ -25,6 +25,8 @@ export interface ControlChannelOptions {
   readonly onPause: () => void;
   /** Prefetched jobs must not start. */
   readonly onRecall: () => void;
+  /** The queue was paused. */
+  readonly onQueuePause: () => void;
   /** Another worker has left jobs whose names it does not handle. */
   readonly onOtherNames: () => void;
   /** The signal list is no longer empty. */
@@ -73,7 +75,8 @@ export class ControlChannel {
     const name = message.slice(1);
     if (message === "f") this.#options.onSignals();
     else if (message === "n") this.#options.onOtherNames();
-    else if (message === "p") this.#options.onRecall();
+    else if (message === "p") this.#options.onQueuePause();
+    else if (message === "u") this.#options.onRecall();
     else if (message === "r") this.#options.onRepeat();
     else if (message.startsWith("c")) this.#options.onCancel(name);
     else if (message.startsWith("m")) this.#options.onMessage(name);

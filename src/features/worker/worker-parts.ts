@@ -469,7 +469,8 @@ export class WorkerParts {
       onMessage: (id) => this.loop.heldUnder(id)?.noteMessage(),
       onSubscribed: () => this.leases.noteSubscribed(),
       onOtherNames: () => this.pace.alert(),
-      onRecall: () => {
+      onRecall: () => this.loop.recall(),
+      onQueuePause: () => {
         this.loop.recall();
         this.#options.onPause();
       },

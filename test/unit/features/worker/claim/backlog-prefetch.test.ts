@@ -183,6 +183,25 @@ test("a new tight limit recalls the prefetched jobs", async () => {
   expect(await world.counts()).toMatchObject({ active: 0, pending: JOBS - world.runs.length });
 });
 
+test.each<[string, () => Promise<unknown>, number]>([
+  ["drain()", () => world.queue.drain(), 0],
+  ["a pause of their name", () => world.queue.lane("@job").pause(), 0],
+  ["a rate for their name", () => world.queue.setLimits({ names: { job: { max: 1, duration: "1m" } } }), 1],
+  ["a rate for the queue", () => world.queue.setLimits({ rate: { max: 1, duration: "1m" } }), 1],
+])("prefetched jobs do not start after %s", async (call, act, allowed) => {
+  await world.queue.addBulk(upTo(JOBS).map((data) => ({ name: "job", data })));
+  const { worker } = work();
+  await world.advance(WARM_MS);
+  for (let left = 20; left > 0 && worker.health().buffered < 3; left--) await world.advance(1);
+  expect(worker.health().buffered).toBeGreaterThanOrEqual(3);
+  const started = world.runs.length;
+  await act();
+  await world.advance(1000);
+  expect(world.runs).toHaveLength(started + allowed);
+  const { pending, lanes, active } = await world.queue.getJobCounts();
+  expect([pending + lanes, active]).toEqual([call === "drain()" ? 0 : JOBS - world.runs.length, 0]);
+});
+
 test("a handler that asks the queue to back off keeps the prefetched jobs from starting", async () => {
   await world.addMany(JOBS);
   let startedBefore = 0;
@@ -292,7 +311,7 @@ describe("a listener", () => {
   test.each([
     ["cancelled", (id: string) => world.queue.cancel(id)],
     ["removed", (id: string) => world.queue.remove(id)],
-    ["removed", () => world.queue.drain().then(() => world.queue.pause())],
+    ["removed", () => world.queue.drain()],
   ])("hears only %s of a prefetched job that never starts", async (expected, act) => {
     const ids = await world.addMany(JOBS);
     const { of } = await listen();
