@@ -1,6 +1,6 @@
 /**
  * The shortcut of `FADD` for siblings: consecutive `child` steps that have the same single parent, and differ only in
- * ID and payload. They share one validation and one set of reads, which saves 45% of the server's instructions for a
+ * ID and payload. They share one validation and one set of reads, which saves 43% of the server's instructions for a
  * parent with nine children in another queue.
  */
 
