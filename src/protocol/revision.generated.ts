@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "a1accbbc4f317b5e";
+export const REVISION: string = "616fdd3a5df95f1d";

@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkAdmit } from "../check/job/admit.generated.ts";
 import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
+import { hasFreeNames } from "../logic/enqueue/free-names.ts";
 import { plainAdmit } from "../logic/plain/plain-admit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { takeSignal } from "../store/wake.ts";
@@ -16,6 +17,7 @@ import { takeSignal } from "../store/wake.ts";
  */
 export function generalAdmit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const admission = startAdmission(keys[0]);
+  admission.hasFreeNames = args[1] !== "1" && hasFreeNames(s, keys[0], args);
   const verdict = admitRuns(s, admission, keys[1], args);
   if (verdict !== "") return s.error(verdict);
   if (keys.length > 2) takeSignal(s, keys[2]);

@@ -113,6 +113,8 @@ export interface Admission {
   isLastOrdered: boolean;
   /** The deduplication state; `false` until the first named row. */
   named: Named | false;
+  /** Whether the caller has found all names free, so that they need no planning (free-names.ts). */
+  hasFreeNames: boolean;
   /** Whether the queue has lane defaults or caps. */
   hasTenancy: boolean;
   /** The room under the caps; `false` for none, or if the caller has set `ignoresCaps`. */

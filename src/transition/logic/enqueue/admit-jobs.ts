@@ -33,7 +33,7 @@ import { emitAddEvents } from "./admit-event.ts";
 import { placeArrivals } from "./admit-order.ts";
 import { markAwaited } from "./admit-waiters.ts";
 import { hasTenancy, occupyBacklog, readBacklog } from "./backlog.ts";
-import { addNameFields, assignFreeNames, hasFreeNames } from "./free-names.ts";
+import { takeFreeNames } from "./free-names.ts";
 import { type Run, startRun } from "./run.ts";
 
 /**
@@ -71,7 +71,7 @@ function judgeRows(
     const key = keys[index];
     if (admitted[id] !== undefined || (mixed && jobExists(s, key))) {
       exceptDuplicate(s, admission, id, key, position + index);
-    } else if (run.isNamed) {
+    } else if (run.isNamed && !admission.hasFreeNames) {
       const rejection = judgeNamed(s, admission, run, args, row, position + index);
       if (rejection !== "") return rejection;
     } else if (admission.backlog === false || passCaps(s, admission, run, args, row, position + index)) {
@@ -103,8 +103,6 @@ function judgeRun(s: Server, admission: Admission, args: Bytes[], at: number, po
   }
   const existing = countJobs(s, keys);
   const run = startRun(s, shape, keys);
-  const isOnlyRun = at === 0 && past === args.length;
-  if (run.isNamed && isOnlyRun && hasFreeNames(s, admission.base, run, args, first)) run.isNamed = false;
   admission.runs[admission.runs.length] = run;
   return judgeRows(s, admission, run, args, first, position, existing > 0);
 }
@@ -114,7 +112,7 @@ function writeRow(s: Server, admission: Admission, run: Run, key: Bytes, args: B
   const id = args[at];
   const fields: Bytes[] = [];
   addLetters(fields, run, args, at);
-  if (run.dedup + run.alias > 0) addNameFields(fields, run, args, at);
+  if (run.isNamed) takeFreeNames(s, admission.base, fields, run, args, at);
   createJob(s, key, stateOf(admission, id), args[at + 1], fields);
   const due = admission.dues[id];
   if (due !== undefined) writeField(s, key, "due", due);
@@ -134,7 +132,10 @@ function writeRows(s: Server, admission: Admission, run: Run, args: Bytes[]): vo
 
 /** Writes the rows of one run. Those with at most a name and options are written without gathering fields. */
 function writeRun(s: Server, admission: Admission, run: Run, args: Bytes[]): void {
-  if (run.priority + run.lane + run.dueAt + run.dueIn + run.expire + run.cost + run.lifo + run.deadline > 0) {
+  if (
+    run.isNamed ||
+    run.priority + run.lane + run.dueAt + run.dueIn + run.expire + run.cost + run.lifo + run.deadline > 0
+  ) {
     writeRows(s, admission, run, args);
     return;
   }
@@ -204,6 +205,7 @@ export function startAdmission(base: Bytes): Admission {
     isLastOrdered: false,
     dues: {},
     named: false,
+    hasFreeNames: false,
     hasTenancy: false,
     backlog: false,
     ignoresCaps: false,
@@ -259,12 +261,7 @@ function writeRuns(s: Server, admission: Admission, pending: Bytes, args: Bytes[
   if (admission.audience > 0) emitAddEvents(s, admission, args);
   placeNewJobs(s, pending, admission.flat);
   if (admission.later.length > 0) scheduleJobs(s, base, admission.later);
-  for (const run of admission.runs) {
-    if (run.dedup + run.alias > 0) {
-      writeRows(s, admission, run, args);
-      assignFreeNames(s, base, run, args);
-    } else writeRun(s, admission, run, args);
-  }
+  for (const run of admission.runs) writeRun(s, admission, run, args);
   if (admission.lanes.length > 0) placeNewLaneJobs(s, base, admission.lanes, admission.laneScores);
   if (admission.arrivals.length > 0) placeArrivals(s, admission, args);
   if (named) writeNamed(s, admission, args);

@@ -8,42 +8,37 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { areDistinct } from "../../store/bulk.ts";
 import { areNamesFree, assignName } from "../../store/names.ts";
-import type { Run } from "./run.ts";
+import { type Run, startRun } from "./run.ts";
 
 /**
- * Whether the shortcut applies to a named run, which must be the call's only one. Its rows start at `first`.
+ * Whether `args` is one run of rows with names, all of which are distinct and free.
  *
  * @cold
  */
-export function hasFreeNames(s: Server, base: Bytes, run: Run, args: Bytes[], first: number): boolean {
-  // Modes, lifetimes, lane limits and receipts all need the planning.
-  if (run.otherValues > 0) return false;
-  const names: Bytes[] = [];
+export function hasFreeNames(s: Server, base: Bytes, args: Bytes[]): boolean {
+  const run = startRun(s, args[0], []);
   const width = 2 + run.shape.length;
   const stop = args.length;
-  for (let at = first; at < stop; at += width) {
+  // Modes, lifetimes, lane limits and receipts all need the planning.
+  if (!run.isNamed || run.otherValues > 0 || stop !== 2 + s.num(args[1]) * width) return false;
+  const names: Bytes[] = [];
+  for (let at = 2; at < stop; at += width) {
     if (run.dedup > 0) names[names.length] = args[at + run.dedup];
     if (run.alias > 0) names[names.length] = args[at + run.alias];
   }
   return areDistinct(names) && areNamesFree(s, base, names);
 }
 
-/** Appends the hash fields for the names of the row at `at`. */
-export function addNameFields(fields: Bytes[], run: Run, args: Bytes[], at: number): void {
+/** Points the free names of the row at `at` at its job, and appends them to the job's hash fields. */
+export function takeFreeNames(s: Server, base: Bytes, fields: Bytes[], run: Run, args: Bytes[], at: number): void {
   const size = fields.length;
   // A job with an alias needs this field, even if empty, because finishing a job checks only this one.
   fields[size] = "dedup";
   fields[size + 1] = run.dedup > 0 ? args[at + run.dedup] : "";
+  if (run.dedup > 0) assignName(s, base, args[at + run.dedup], args[at]);
   if (run.alias > 0) {
     fields[size + 2] = "alias";
     fields[size + 3] = args[at + run.alias];
-  }
-}
-
-/** Points the names of a run's new rows at their jobs. @cold */
-export function assignFreeNames(s: Server, base: Bytes, run: Run, args: Bytes[]): void {
-  for (const at of run.fresh) {
-    if (run.dedup > 0) assignName(s, base, args[at + run.dedup], args[at]);
-    if (run.alias > 0) assignName(s, base, args[at + run.alias], args[at]);
+    assignName(s, base, args[at + run.alias], args[at]);
   }
 }

@@ -30,7 +30,7 @@ export interface Run {
   otherValues: number;
   /** Whether an alias may be taken from a finished job. */
   reusesAlias: boolean;
-  /** Whether the rows have a deduplication ID, an alias or a lane limit. free-names.ts can clear it. */
+  /** Whether the rows have a deduplication ID, an alias or a lane limit. */
   isNamed: boolean;
   /** The position in `args` and the key of each new unnamed row. `keys` may have extra trailing entries. */
   readonly fresh: number[];
