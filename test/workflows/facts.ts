@@ -336,7 +336,7 @@ function isSkipped(step: Step, { outcome, at }: Seen<"got">, round: Seen<"round"
   // A retry can discard a step, so only this round shows whether old code has started it.
   const recent = asks.filter(({ n }) => n > round.n);
   const hasReturnedNothing = "returns" in node && node.returns === "nothing" && executions.length + children.length > 0;
-  const isUnrecorded = node.kind === "run" && !("undo" in node) && gots.length === 0;
+  const isUnrecorded = node.kind === "run" && gots.length === 0 && (!("undo" in node) || executions.length === 0);
   if ((recent[0]!.run.version === 1 && !isUnrecorded) || hasReturnedNothing) return false;
   return nodesOf(job.code).some((each) => "only" in each && each.only === 1) && !isDue(node, at - asks[0]!.at);
 }

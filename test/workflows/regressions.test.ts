@@ -645,6 +645,17 @@ const PROGRAMS: Record<string, Program> = {
     ],
     rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [] }],
   },
+  "a replay that collects undos repeats no log line": {
+    seed: 981857,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run1", undo: {} },
+      { kind: "note", name: "note2" },
+      { kind: "stall", name: "stall3" },
+    ],
+    rounds: [{ actions: [] }],
+    timeout: 3000,
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

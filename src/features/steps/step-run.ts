@@ -82,6 +82,8 @@ export class StepRun {
   #parts: RunParts | undefined;
   readonly #causes = new FailureCauses();
   #hasLosers = false;
+  /** The handler runs only to declare its undos, so even the code after its last step is a replay. */
+  #isCollecting = false;
   readonly #sideCalls = new SideCalls(() => this.#noteChange());
   #mustYield = true;
   #driver: StepDriver | undefined;
@@ -109,7 +111,7 @@ export class StepRun {
 
   /** Whether the calling code has run before. `undefined` until the journal has been read. */
   get isReplaying(): boolean | undefined {
-    return RunningStep.enclosing(this) === undefined && this.#parts?.state.position.isReplaying;
+    return RunningStep.enclosing(this) === undefined && (this.#isCollecting || this.#parts?.state.position.isReplaying);
   }
 
   /** `undefined` until it has been read. */
@@ -288,6 +290,7 @@ export class StepRun {
     }
     if (journal.fields.has("dying")) {
       parts.state.phase = "collecting";
+      this.#isCollecting = true;
       resumeCleanUp(parts, () => this.#handlerEnding).then(
         (ending) => this.#finish(ending),
         (error: unknown) => this.halt(error),
