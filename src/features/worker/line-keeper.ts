@@ -180,8 +180,8 @@ export class LineKeeper extends PeriodicService {
     const field = await engine.command(["HGET", keys.row(id), "limiter_wait"]);
     const wait = parseLimiterWait(field === null ? undefined : bytesReply(field));
     if (wait?.token !== claimed.token - 1) return undefined;
-    // This worker may have been unable to check the line so far.
-    if (!this.#busy.has(wait.line)) this.#wake(wait.line, 0);
+    // Another worker may have released this job because it cannot check the line itself.
+    this.noteLines();
     return wait;
   }
 

@@ -13,7 +13,15 @@ import { replaceDeadline, typeCheckDeadlines } from "../store/deadlines.ts";
 import { orEmpty, readFields, replaceField } from "../store/job.ts";
 import { hasStarted } from "../store/journal.ts";
 import { listLimited, typeCheckAway } from "../store/lanes/away-jobs.ts";
-import { enterLine, type LimiterWait, planCheck, typeCheckLine, writeLimiterWait } from "../store/limits/lines.ts";
+import {
+  enterLine,
+  hadOffer,
+  type LimiterWait,
+  moveLaneForward,
+  planCheck,
+  typeCheckLine,
+  writeLimiterWait,
+} from "../store/limits/lines.ts";
 import { parseWords } from "../store/limits/words.ts";
 import { readDueTime, scheduleJob } from "../store/schedule.ts";
 
@@ -33,6 +41,7 @@ const LANE = 2;
 const STEPS = 3;
 const CANCEL = 4;
 const CLAIM_EXPIRES = 5;
+const LIMITER_WAIT = 6;
 
 /** A job in a line asks again after this long, in case no worker that knows of lines is left. */
 const FALLBACK_MS = 3600000;
@@ -50,7 +59,15 @@ export function linejoin(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   if (rejection !== "") return s.error(rejection);
   const base = keys[1];
   const id = args[ID];
-  const job = readFields(s, keys[0], ["attempts", "state", "group", "steps", "cancel", "claim_expires"]);
+  const job = readFields(s, keys[0], [
+    "attempts",
+    "state",
+    "group",
+    "steps",
+    "cancel",
+    "claim_expires",
+    "limiter_wait",
+  ]);
   const lane = job[LANE];
   if (job[ATTEMPTS] !== args[TOKEN] || (job[STATE] !== "scheduled" && job[STATE] !== "pending")) return 0;
   const isScheduled = job[STATE] === "scheduled" && readDueTime(s, base, id) !== false;
@@ -69,6 +86,8 @@ export function linejoin(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
     line: args[LINE],
   };
   enterLine(s, base, id, orEmpty(lane), wait);
+  // A started job took the permit that this one was offered, so its lane has not had its turn.
+  if (wait.waitLevel === 0 && hadOffer(s, job[LIMITER_WAIT], wait)) moveLaneForward(s, base, wait.line, orEmpty(lane));
   planCheck(s, base, wait.line, s.now());
   writeLimiterWait(s, base, id, wait);
   scheduleJob(s, base, id, wait.waitDue);

@@ -18,21 +18,22 @@ import {
   LAPSE_MS,
   type PermitSupply,
   readSupply,
+  restoreTurn,
 } from "../logic/limiter/supply.ts";
 import { affordable, chargeWindows } from "../logic/limiter/windows.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   allowLimiterWrites,
   clearWaiterCost,
+  countRefused,
   dropExpiredPermits,
   findPlaceInLine,
-  hasLaneWaited,
   joinLine,
   type Limiter,
   leasePermit,
   leaveLine,
   limiterOf,
-  noteLaneWaited,
+  writeRefused,
   writeWaiterCost,
 } from "../store/limits/permits.ts";
 import { RATE_MAX } from "../store/limits/rate-arithmetic.ts";
@@ -64,28 +65,38 @@ const WAITING_MAX = 10000;
 const DELAY_MS_MIN = 1000;
 const DELAY_MS_MAX = 900000;
 
-/** The first job of a lane takes a permit ahead of other lanes only if this many are left for them. */
-const SPARE_PERMITS = 8;
+/** The only job of a lane takes a permit ahead of its queue's line only if this many are left. */
+const SPARE_PERMITS = 3;
 
 /** Adds the jobs that come before a new one of the queue `own`. */
-function addWaitingJobs(supply: PermitSupply, own: WaitingQueue, isLaneNew: boolean, demand: Demand): void {
-  // While a long line is being served, hundreds of permits would go out before this job had joined it and come back.
-  const isNext = isLaneNew && own.offers > 0;
+function addWaitingJobs(supply: PermitSupply, own: WaitingQueue, demand: Demand): void {
   for (const queue of supply.queues.live) {
-    const waiting = queue.isReady || queue.position === own.position ? queue.waitingJobs : 0;
     addOffers(demand, queue);
-    addDemand(demand, Math.min(waiting, isNext ? SPARE_PERMITS : RATE_MAX), queue.nextCost);
+    if (queue.isReady || queue.position === own.position)
+      addDemand(demand, Math.min(queue.waitingJobs, RATE_MAX), queue.nextCost);
   }
 }
 
+/**
+ * Whether a new job whose lane has no waiting job may pass the line. Its lane would be next, but hundreds of permits can
+ * go out before the job has joined the line and come back. Such jobs alternate with those of the line.
+ */
+function mayPass(supply: PermitSupply, own: WaitingQueue, cost: number): boolean {
+  const demand: Demand = { calls: 1, units: cost };
+  addDemand(demand, supply.waiters, supply.waiterCost);
+  addDemand(demand, SPARE_PERMITS, own.nextCost);
+  return own.waitingJobs + own.offers > SPARE_PERMITS && !own.wasPassed && covers(supply, demand);
+}
+
 /** Counts a refused job as waiting, so that no new job overtakes it on its way to the line. */
-function noteRefusal(s: Server, supply: PermitSupply, own: WaitingQueue, cost: number): void {
+function noteRefusal(s: Server, supply: PermitSupply, own: WaitingQueue, cost: number, hadOffer: boolean): void {
   if (own.waitingJobs === 0) {
     joinTurns(supply, own);
     own.nextCost = cost;
     own.liveUntil = Math.max(own.liveUntil, s.now() + LAPSE_MS);
   }
   own.waitingJobs += 1;
+  if (hadOffer) restoreTurn(supply, own);
 }
 
 /** Lets a caller wait in place if it can wait long enough, and returns whether it does. */
@@ -119,21 +130,26 @@ export function ptake(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const cost = affordable(supply.windows, s.num(args[COST]));
   const own = entryOf(s, supply.queues, args[QUEUE]);
   const lane = `${args[QUEUE]}\0${args[LANE]}`;
-  const isLaneNew = !hasLaneWaited(s, keys[LANES], lane);
+  const refused = countRefused(s, keys[LANES], lane);
+  const usesOffer = args[OFFER] === "1";
   allowLimiterWrites(s, limiter);
   dropExpiredPermits(s, limiter);
   if (supply.waiters === 0 && supply.waiterCost > 1) clearWaiterCost(s, limiter);
   const place = findPlaceInLine(s, limiter, permit);
   const demand: Demand = { calls: 1, units: cost };
   addDemand(demand, place < 0 ? supply.waiters : place, supply.waiterCost);
-  if (args[RANK] === "new") addWaitingJobs(supply, own, isLaneNew, demand);
-  if (args[OFFER] === "1" && own.offers > 0) {
+  if (args[RANK] === "new") addWaitingJobs(supply, own, demand);
+  const isCovered = covers(supply, demand);
+  const passes = !isCovered && args[RANK] === "new" && refused === 0 && mayPass(supply, own, cost);
+  if (usesOffer) {
     endOffers(own, 1, cost);
+    writeRefused(s, keys[LANES], lane, refused - 1);
+  }
+  if (usesOffer || passes) {
+    own.wasPassed = passes;
     saveWaitingQueue(s, limiter, supply.queues, own);
   }
-  const isGranted = covers(supply, demand);
-  if (args[QUEUE] !== "" && (own.waitingJobs > 0 || !isGranted)) noteLaneWaited(s, keys[LANES], lane);
-  if (isGranted) {
+  if (isCovered || passes) {
     if (place >= 0) leaveLine(s, limiter, permit);
     chargeWindows(s, limiter, supply.windows, cost);
     if (concurrency > 0) leasePermit(s, limiter, permit, s.num(args[LEASE_MS]));
@@ -144,7 +160,8 @@ export function ptake(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (waitInPlace(s, limiter, supply, args, place, knownMs)) return ["wait", knownMs];
   if (place >= 0) leaveLine(s, limiter, permit);
   if (args[QUEUE] !== "") {
-    noteRefusal(s, supply, own, cost);
+    noteRefusal(s, supply, own, cost, usesOffer);
+    writeRefused(s, keys[LANES], lane, countRefused(s, keys[LANES], lane) + 1);
     saveWaitingQueue(s, limiter, supply.queues, own);
   }
   return ["later", Math.max(DELAY_MS_MIN, Math.min(knownMs, DELAY_MS_MAX))];

@@ -88,3 +88,11 @@ export function joinTurns(supply: PermitSupply, queue: WaitingQueue): void {
   for (const other of supply.queues.live) if (other.isReady) queue.turn = Math.max(queue.turn, other.turn + 1);
   queue.isReady = true;
 }
+
+/** Puts a queue ahead of the others, because its job did not get the permit that it was offered. */
+export function restoreTurn(supply: PermitSupply, queue: WaitingQueue): void {
+  for (const other of supply.queues.live) {
+    if (other.isReady && other.position !== queue.position)
+      queue.turn = Math.min(queue.turn, Math.max(0, other.turn - 1));
+  }
+}

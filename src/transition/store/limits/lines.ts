@@ -25,6 +25,9 @@ export interface LimiterWait {
   readonly line: Bytes;
 }
 
+/** The turn of a line's first lane. It leaves room for others to go ahead of it. */
+const FIRST_TURN = 1024;
+
 /** Positions in `limiter_wait`. */
 const TOKEN = 0;
 const OFFERED = 1;
@@ -53,6 +56,13 @@ export function readLimiterWait(s: Server, base: Bytes, id: Bytes): LimiterWait 
     waitDue: numbers[DUE],
     line: words.tail,
   };
+}
+
+/** Whether the run of `wait` began with an offer from the same line. `field` is the job's `limiter_wait` from before. */
+export function hadOffer(s: Server, field: Bytes | false, wait: LimiterWait): boolean {
+  const words = parseWords(s, field, WIDTH);
+  if (words === false) return false;
+  return words.numbers[TOKEN] === wait.waitToken - 1 && words.numbers[OFFERED] === 1 && words.tail === wait.line;
 }
 
 export function writeLimiterWait(s: Server, base: Bytes, id: Bytes, wait: LimiterWait): void {
@@ -129,7 +139,14 @@ function scoreInLine(s: Server, base: Bytes, id: Bytes, lane: Bytes): number {
 export function moveLaneBack(s: Server, base: Bytes, line: Bytes, lane: Bytes): void {
   const key = lineLanesKey(base, line);
   const last = s.call("ZRANGE", key, "-1", "-1", "WITHSCORES");
-  s.call("ZADD", key, last.length === 0 ? 0 : s.scaled(last[1], 1) + 1, lane);
+  s.call("ZADD", key, last.length === 0 ? FIRST_TURN : s.scaled(last[1], 1) + 1, lane);
+}
+
+/** Makes a lane that has jobs in a line the next to have its turn. */
+export function moveLaneForward(s: Server, base: Bytes, line: Bytes, lane: Bytes): void {
+  const key = lineLanesKey(base, line);
+  const first = s.call("ZRANGE", key, 0, 0, "WITHSCORES");
+  if (first[0] !== lane) s.call("ZADD", key, Math.max(0, s.scaled(first[1], 1) - 1), lane);
 }
 
 /** Postpones a lane's next turn, if it still has jobs. */

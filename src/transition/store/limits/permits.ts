@@ -201,20 +201,22 @@ export function allowLimiterWrites(s: Server, limiter: Limiter): void {
   s.call("HDEL", limiter.usage, "");
 }
 
-/** How long a lane is remembered to have waited, and how many lanes at most. */
-const LANE_KEPT_MS = 60000;
+/** How long the counts of waiting jobs by lane outlive their last change, and for how many lanes at most. */
+const LANES_KEPT_MS = 60000;
 const LANES_MAX = 100000;
 
-/** Whether a lane may have waiting jobs. `key` is `permits:lanes`. */
-export function hasLaneWaited(s: Server, key: Bytes, member: Bytes): boolean {
-  const until = s.call("ZSCORE", key, member);
-  return until === false ? s.call("ZCARD", key) >= LANES_MAX : s.scaled(until, 1) > s.now();
+/** Returns how many of a lane's jobs were refused and have not come back. `key` is `permits:lanes`. */
+export function countRefused(s: Server, key: Bytes, member: Bytes): number {
+  const count = s.call("ZSCORE", key, member);
+  if (count !== false) return s.scaled(count, 1);
+  return s.call("ZCARD", key) >= LANES_MAX ? 1 : 0;
 }
 
-export function noteLaneWaited(s: Server, key: Bytes, member: Bytes): void {
-  trimUntil(s, key, s.now());
-  if (s.call("ZCARD", key) < LANES_MAX) s.call("ZADD", key, s.now() + LANE_KEPT_MS, member);
-  keepFor(s, key, LANE_KEPT_MS);
+export function writeRefused(s: Server, key: Bytes, member: Bytes, count: number): void {
+  s.call("ZREM", key, member);
+  if (count <= 0 || s.call("ZCARD", key) >= LANES_MAX) return;
+  s.call("ZADD", key, count, member);
+  keepFor(s, key, LANES_KEPT_MS);
 }
 
 export function typeCheckWaitedLanes(s: Server, key: Bytes): void {

@@ -15,6 +15,9 @@ import { joinWords, parseWords } from "./words.ts";
 /** The most queues that take turns. Further ones get the permits that these leave. */
 const QUEUES_MAX = 100;
 
+/** The turn of the first queue that waits. It leaves room for others to go ahead of it. */
+const FIRST_TURN = 1024;
+
 /** Positions in a stored entry. */
 const LIVE_UNTIL = 0;
 const WAITING = 1;
@@ -26,7 +29,8 @@ const OFFERED_AT = 6;
 const OFFERS_UNTIL = 7;
 const NEXT_OFFER_AT = 8;
 const OFFERED_UNITS = 9;
-const WIDTH = 10;
+const WAS_PASSED = 10;
+const WIDTH = 11;
 
 export interface WaitingQueue {
   readonly queueName: Bytes;
@@ -48,6 +52,8 @@ export interface WaitingQueue {
   offersUntil: number;
   /** It gets no offer before this time. */
   nextOfferAt: number;
+  /** Whether a new job has passed its line since one of the line last got a permit. */
+  wasPassed: boolean;
 }
 
 export interface WaitingQueues {
@@ -75,6 +81,7 @@ function parseQueue(s: Server, value: Bytes | false, position: number): WaitingQ
     offeredAt: numbers[OFFERED_AT],
     offersUntil: numbers[OFFERS_UNTIL],
     nextOfferAt: numbers[NEXT_OFFER_AT],
+    wasPassed: numbers[WAS_PASSED] === 1,
   };
 }
 
@@ -106,12 +113,13 @@ export function entryOf(s: Server, queues: WaitingQueues, queueName: Bytes): Wai
     waitingJobs: 0,
     isReady: false,
     nextCost: 1,
-    turn: 0,
+    turn: FIRST_TURN,
     offers: 0,
     offeredUnits: 0,
     offeredAt: s.now(),
     offersUntil: 0,
     nextOfferAt: 0,
+    wasPassed: false,
   };
 }
 
@@ -138,6 +146,7 @@ export function saveWaitingQueue(s: Server, limiter: Limiter, queues: WaitingQue
     queue.offersUntil,
     queue.nextOfferAt,
     queue.offeredUnits,
+    queue.wasPassed ? 1 : 0,
   ];
   // A deletion comes first, so that jobs can still finish at `maxmemory`.
   s.call("HDEL", limiter.usage, field);

@@ -72,6 +72,39 @@ describe("order", () => {
     expect(seen.runs).toBe(301 + 60);
   });
 
+  it("lets a second tenant's jobs pass while a backlog is being served", async () => {
+    const { world, names, call, work, put, limiterOf } = shared({ rate: { max: 100, duration: "1m" } });
+    const limiter = limiterOf();
+    await limiter.pauseFor("1s");
+    await put(Array(90).fill("big").join(" "), { lane: "big" });
+    const runs: string[] = [];
+    const handler: Handler = ({ name }, context) => {
+      runs.push(name);
+      return limiter.run(context, () => call(name, 10));
+    };
+    work("a", handler, { concurrency: 2 });
+    await world.advance(1100);
+    for (const name of ["first", "second"]) await Promise.all([put(name, { lane: "small" }), world.advance(50)]);
+    expect(names().length).toBeLessThan(90);
+    expect(runs.filter((name) => name !== "big")).toEqual(["first", "second"]);
+    expect(names().filter((name) => name !== "big")).toEqual(["first", "second"]);
+  });
+
+  it.each(["lane", "queue"])("keeps the turn of a %s whose offer a started job has taken", async (kind) => {
+    const { world, names, call, work, put, limiterOf } = shared({ concurrency: 1 });
+    const limiter = limiterOf();
+    const handler: Handler = async ({ name }, context) => {
+      await limiter.run(context, () => call(name, 400));
+      if (name !== "late") await limiter.run(context, () => call(name, 400));
+    };
+    await put("a b c d e", { lane: "big" });
+    for (const queue of ["a", "b"]) work(queue, handler);
+    await world.advance(700);
+    await put("late", { lane: "small" }, kind === "lane" ? "a" : "b");
+    await world.advance(3000);
+    expect(names().slice(0, 5)).toContain("late");
+  });
+
   it("holds up no job that needs no permit", async () => {
     const { world, calls, serve, put } = shared({ ...ONE_A_SECOND, maxWait: "1m" });
     await put("a b c free");
