@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "616fdd3a5df95f1d";
+export const REVISION: string = "0318d8738281fffa";

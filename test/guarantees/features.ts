@@ -90,6 +90,12 @@ const rate = ({ int, ms, oneOf }: Tools): Options => ({
   ...oneOf({ way: "window" }, { way: "sliding" }, { way: "bucket", burst: 1 }),
 });
 
+/** Its rate allows a call that costs 2. */
+function withLimiter(t: Tools): Pick<Program, "limiter"> {
+  const rates = t.chance() ? [{ ...rate(t), max: t.int(2, 3), burst: undefined }] : [];
+  return { limiter: { concurrency: t.int(1, 2), rate: rates, maxWait: t.ms(0, 6), lease: t.ms(40) } };
+}
+
 /** Jobs in two lanes that have no settings of their own, under a setting of the queue. */
 const tenants = (covers: string, limits: (tools: Tools) => Options): Feature =>
   option(covers, ({ int }) => ({ lane: `tenant-${int(1, 2)}` }), {
@@ -161,10 +167,8 @@ const HANDLERS: Record<string, Feature> = {
   hang: { job: ({ ms }) => ({ misstep: { does: "hang", times: 1, ms: ms(15) }, opts: { timeout: ms(2, 6) } }) },
   limiter: {
     since: "0.3.0",
-    covers: "LimiterOptions.* LimiterRunOptions.key",
-    program: (t) => ({
-      limiter: { concurrency: t.int(1, 2), rate: t.chance() ? [rate(t)] : [], maxWait: t.ms(0, 6), lease: t.ms(40) },
-    }),
+    covers: "LimiterOptions.* LimiterRunOptions.key LimiterKeyOptions.key",
+    program: withLimiter,
     job: (t) => ({ ms: t.ms(1, 8), permit: t.oneOf({}, {}, { key: "tenant" }) }),
   },
   output: {
@@ -173,6 +177,12 @@ const HANDLERS: Record<string, Feature> = {
     job: () => ({ writes: true }),
     worker: () => ({ options: { keepOutput: "1h" } }),
     isSingleOnly: true,
+  },
+  limiterCost: {
+    since: "0.4.0",
+    covers: "LimiterRunOptions.cost",
+    program: withLimiter,
+    job: (t) => ({ ms: t.ms(1, 8), permit: { cost: t.int(1, 2) } }),
   },
   checkpoint: { job: () => ({ checkpoints: true }) },
 };

@@ -148,7 +148,7 @@ function underPermit(current: Run, limiter: Api.Limiter, ms: number): Promise<vo
     await sleep(current, ms);
     host.report({ type: "release", run, key: key ?? "" });
   };
-  return limiter.run(context, work, { key });
+  return limiter.run(context, work, job.data.permit);
 }
 
 /** A handler never learns that a step suspended it, so its run counts as suspended until it reports another end. */

@@ -34,7 +34,7 @@ export interface JobSpec {
   /** The handler writes three chunks of output. */
   readonly writes?: boolean;
   /** The handler works under a permit of the program's limiter, optionally of one key's copy. */
-  readonly permit?: { readonly key?: string };
+  readonly permit?: { readonly key?: string; readonly cost?: number };
   /** The data violates the queue's schema. */
   readonly isInvalid?: boolean;
   /** Children that are added with the job. */
