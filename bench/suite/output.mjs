@@ -1,6 +1,6 @@
 /**
- * Live output beside plain `XADD` and `XREAD`: delay, CPU time per chunk and memory. Each job writes 20 chunks a second,
- * and has a watcher in another process.
+ * Live output beside plain `XADD` and `XREAD`: delay, CPU time per chunk and memory. Each job writes 20 chunks a
+ * second, and has a watcher in another process.
  *
  * Usage: `node bench/suite/output.mjs [--quick]`.
  */

@@ -12,7 +12,8 @@ const KEY_TYPES = `gindex:<part>
   gimplicit g:<group>:away g:<group>:pending de:<dedup> limiter rate rest cursor repeat repeat:<name> cron
   cron:<name> flow:outbox flow:outbox:bad stream:<name> stream:<name>:archived workers metrics:completed metrics:failed
   metrics:<which>:data metrics:<which>:minutes listeners events expiry results tokens control ttl deadlines
-  awaiting job:<id>:children job:<id>:states metrics:<which>:points readers series series:records`;
+  awaiting job:<id>:children job:<id>:states metrics:<which>:points readers series series:records
+  job:<id>:output job:<id>:watch watch:<id>`;
 
 const words = (text: string) => text.split(/\s+/);
 
