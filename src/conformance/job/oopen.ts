@@ -15,4 +15,15 @@ export const oopenScenarios: readonly ScenarioDraft[] = [
       same(await t.act("OOPEN", [id, "1"]), ["g", 3, "r2 p\0", ["q"]], "the end");
     },
   },
+  {
+    name: "oopen_fenced",
+    contract: "Only the token that holds the job can open its output.",
+    async run(t) {
+      const { id } = await t.active();
+      const open = (token: string) => t.rejection("OOPEN", [t.row(id), t.base], [id, token]);
+      same(await open("2"), "EMQSTALE output token mismatch", "another token");
+      await t.act("GIVEBACK", [id, "1"]);
+      same(await open("1"), "EMQSTATE job is not active", "a job that was released");
+    },
+  },
 ];
