@@ -427,6 +427,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "cron:<name>",
       "de:<dedup>",
       "dead",
+      "deadlines",
       "events",
       "expiry",
       "flow:outbox",
