@@ -30,6 +30,9 @@ const RELEASE_MAX = 32;
 /** The most offers that one check asks for in a row, because it could not use the earlier ones. */
 const OFFERS_PER_CHECK_MAX = 4;
 
+/** The most lines of an unknown limiter that release jobs between two checks. */
+const PROBED_LINES_MAX = 32;
+
 /** Bounds on what a worker remembers. Forgetting only delays a line. */
 const LIMITERS_MAX = 1000;
 const LINES_MAX = 10_000;
@@ -53,6 +56,13 @@ interface KnownLimiter {
   readonly local: LocalLimiter | undefined;
 }
 
+/** When a line of an unknown limiter was last read, how many jobs it released, and the length that this left. */
+interface Probe {
+  readonly at: number;
+  count: number;
+  length: number;
+}
+
 /** The reply of `LINENEXT`. */
 interface LineState {
   readonly released: number;
@@ -65,8 +75,9 @@ interface LineState {
 export class LineKeeper extends PeriodicService {
   readonly #options: LineKeeperOptions;
   readonly #limiters = new Map<string, KnownLimiter>();
-  /** For each unknown limiter, when jobs were last released for it, how many, and the length that this left. */
-  readonly #probes = new Map<string, { readonly at: number; readonly count: number; readonly length: number }>();
+  readonly #probes = new Map<Bytes, Probe>();
+  /** For each unknown limiter, how many of its lines have released jobs since `at`. */
+  readonly #unknown = new Map<string, { readonly at: number; lines: number }>();
   /** The lines that had jobs at their last check. */
   readonly #busy = new Set<Bytes>();
   /** The lines to check at once, each with the number of its offers that will not be used. */
@@ -166,7 +177,7 @@ export class LineKeeper extends PeriodicService {
     this.#forget(this.#limiters.has(name) || this.#limiters.size < LIMITERS_MAX ? name : firstKey(this.#limiters));
     this.#limiters.set(name, { limits, local });
     local?.listeners.add(this.#onFreed);
-    if (this.#probes.delete(name)) this.kick();
+    if (this.#unknown.delete(name)) this.kick();
   }
 
   #forget(name: string): void {
@@ -230,16 +241,26 @@ export class LineKeeper extends PeriodicService {
   /** Releases jobs without an offer: one at first, and twice as many each time that none of them has come back. */
   async #probe(name: string, line: Bytes): Promise<number> {
     const { clock, batchSize } = this.#options;
-    const last = this.#probes.get(name);
-    if (last !== undefined && Math.abs(clock.now() - last.at) < CHECK_MS) return CHECK_MS;
-    const probe = { at: clock.now(), count: 1, length: 0 };
-    if (this.#probes.size >= LIMITERS_MAX) this.#probes.clear();
-    this.#probes.set(name, probe);
+    const at = clock.now();
+    const isRecent = (time: number) => Math.abs(at - time) < CHECK_MS;
+    const earlier = this.#unknown.get(name);
+    const probed = earlier !== undefined && isRecent(earlier.at) ? earlier : { at, lines: 0 };
+    const last = this.#probes.get(line);
+    if (this.#unknown.size >= LIMITERS_MAX) this.#unknown.clear();
+    this.#unknown.set(name, probed);
+    if (probed.lines >= PROBED_LINES_MAX || (last !== undefined && isRecent(last.at))) return CHECK_MS;
+    const probe = { at, count: 1, length: 0 };
+    if (this.#probes.size >= LINES_MAX) this.#probes.clear();
+    this.#probes.set(line, probe);
     const before = await this.#release(line, 0, 0, 0);
+    if (before.isCutShort) this.#probes.delete(line);
+    // A line that has no job to release, such as a paused lane's, must not use up the turns of the others.
+    if (before.nextCost === 0 || probed.lines >= PROBED_LINES_MAX) return before.isCutShort ? 0 : CHECK_MS;
+    probed.lines += 1;
     if (last !== undefined && before.length <= last.length) probe.count = Math.min(2 * last.count, RELEASE_MAX);
     const after = await this.#release(line, probe.count * batchSize, before.nextCost, 0);
     probe.length = after.length;
-    if (after.isCutShort) this.#probes.delete(name);
+    if (after.isCutShort) this.#probes.delete(line);
     return after.isCutShort ? 0 : CHECK_MS;
   }
 
