@@ -125,7 +125,7 @@ export class JobPermits {
 
 /** How long a call waits in place. Without the longer waits, a job whose calls never fit would restart for ever. */
 function waitOf({ source }: Permit, history: History, level: number): Pick<PermitRequest, "waitMs" | "isPatient"> {
-  const { waitMs } = source.settings;
+  const waitMs = history.repeats ? source.settings.repeatWaitMs : source.settings.waitMs;
   if (!history.repeats || level < REPEATED_LEVEL) return { waitMs: history.isStarted ? waitMs : 0, isPatient: false };
   const longMs = Math.min(LONG_WAIT_MS_MAX, Math.max(waitMs, LONG_WAIT_MS_MIN) * WAIT_GROWTH ** (level - 1));
   // Two jobs that hold each other's permits must not give up at the same moment.

@@ -17,8 +17,8 @@ export interface LimiterOptions {
   /** A rate limit on starting calls, or up to 8 that all apply. Default: no limit. */
   readonly rate?: Rate | readonly Rate[];
   /**
-   * How long a handler that has had a permit waits in place for another, 0 ms to 1 min. Default 1 s. A job waits for
-   * its first permit in its queue.
+   * How long a handler that has had a permit waits in place for another, 0 ms to 1 min. Default 10 s if a restart
+   * would repeat a call, and otherwise 1 s. A job waits for its first permit in its queue.
    */
   readonly maxWait?: Duration;
   /** How long a crashed process keeps its permits, at least 100 ms. Default 30 s. A live process renews them. */
@@ -43,6 +43,8 @@ export interface LimiterRunOptions extends LimiterKeyOptions {
 export interface LimiterSettings extends LimiterLimits {
   readonly costMax: number;
   readonly waitMs: number;
+  /** Replaces `waitMs` if a restart would repeat a call. */
+  readonly repeatWaitMs: number;
   readonly leaseMs: number;
   readonly logger: Logger;
 }
@@ -55,6 +57,7 @@ const PAUSE_MS_MAX = 2 ** 31;
 
 const WAIT_MS_MAX = 60_000;
 const WAIT_MS_DEFAULT = 1000;
+const REPEAT_WAIT_MS_DEFAULT = 10_000;
 const NAME_LENGTH_MAX = 256;
 
 const EXAMPLE = 'new Limiter("stripe", { connection, concurrency: 20 })';
@@ -83,7 +86,8 @@ export function limiterSettings(
   assertWhole(leaseMs, "lease", { min: LEASE_MS_MIN, max: LEASE_MS_MAX });
   const costMax = Math.min(COST_MAX, ...rates.map(([max, , , burst]) => Number(burst) || Number(max)));
   const limits = { name, concurrency: concurrency ?? 0, rates: rates.flat(), costMax };
-  return { ...limits, waitMs, leaseMs, logger: checkedLogger(logger, defaultLogger) };
+  const repeatWaitMs = options?.maxWait === undefined ? REPEAT_WAIT_MS_DEFAULT : waitMs;
+  return { ...limits, waitMs, repeatWaitMs, leaseMs, logger: checkedLogger(logger, defaultLogger) };
 }
 
 /** Throws `invalid_name` unless the value can name a limiter. */

@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { LimiterCore } from "../../../../src/features/limiter/limiter.ts";
+import type { LimiterOptions } from "../../../../src/features/limiter/limiter-options.ts";
 import type { Context } from "../../../../src/features/worker/handler/context.ts";
 import { setup } from "./limited-world.ts";
 
@@ -42,6 +43,22 @@ describe("a handler that has had a permit", () => {
     await world.advance(121_000);
     expect([names(), seen.completed]).toEqual([["first", "first", "second"], 1]);
   });
+
+  it.each<LimiterOptions>([{ concurrency: 2 }, { rate: { max: 30, duration: "1m", algorithm: "bucket", burst: 1 } }])(
+    "repeats no call when permits are seconds apart, under %j",
+    async (limits) => {
+      const { world, names, seen, call, work, add, limiterOf } = setup(limits);
+      const limiter = limiterOf();
+      await add("a", 4, 0);
+      work("a", async (_, context) => {
+        await limiter.run(context, () => call("first", 3000));
+        await world.pause(50);
+        await limiter.run(context, () => call("second", 3000));
+      });
+      await world.advance(30_000);
+      expect([names().length, seen.completed]).toEqual([8, 4]);
+    },
+  );
 
   it("makes parallel calls one after the other", async () => {
     const { world, names, seen, call, work, add, limiterOf } = setup({ concurrency: 1 });
