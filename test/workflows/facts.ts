@@ -114,6 +114,7 @@ export class Facts {
   readonly #byType = new Map<string, Event[]>();
   readonly #nodes = new Map<string, { node: Node; place: Place }>();
   readonly #runs = new Map<string, Run>();
+  readonly #skipping = new Set<Run>();
   readonly #executions = new Map<string, Execution>();
 
   constructor(program: Program, history: History, before?: Facts) {
@@ -252,13 +253,19 @@ export class Facts {
       const execution = { ...event, run };
       this.#executions.set(event.execution, execution);
       (event.undoes === undefined ? step.executions : step.undos).push(execution);
-    } else if (!isSkipped(step, event, this.#roundOf(event)) && !this.#isLeftBehind(run, event)) {
+    } else if (isSkipped(step, event, this.#roundOf(event))) this.#skipping.add(run);
+    else if (!this.#isLeftBehind(run, event) && !this.#endsBySkip(run, step)) {
       const last = step.gots.at(-1);
       const got = { ...event, run, isNew: last === undefined || gist(step, last) !== gist(step, event) };
       step.gots.push(got);
       run.gots.push(got);
       if (got.isNew && step.node.kind === "wait") this.#messageIn(got, step)?.takers.push({ step, got });
     }
+  }
+
+  /** A skipped step also ends its group. That means nothing once the handler has ended. */
+  #endsBySkip(run: Run, { node }: Step): boolean {
+    return "branches" in node && run.end !== undefined && this.#skipping.has(run);
   }
 
   #roundOf(event: { readonly n: number }): Seen<"round"> {
