@@ -107,6 +107,7 @@ export type { WatchEvent, WatchOptions } from "./features/output/watch-event.ts"
 export type { Codec, CodecOption, Layer, LayerContext, LayeredBytes } from "./features/payload/payload-codec.ts";
 export type { SchemaIssue, SchemaResult, StandardSchema } from "./features/payload/schema.ts";
 export type { LimiterStatus } from "./features/permits/limiter-status.ts";
+export type { AwaitedLimiter, QueueLimiter } from "./features/permits/queue-limiters.ts";
 export { WorkerPool, type WorkerPoolOptions } from "./features/pool/worker-pool.ts";
 export type { AddedBatch, AddedFlow, AddedGraph, JobRef } from "./features/queue/flow-producer.ts";
 export type { LocalQueueEvents } from "./features/queue/queue-reporter.ts";

@@ -43,6 +43,7 @@ function detailsOf(step: StepReport): string[] {
     step.winner !== undefined && `won by ${quote(step.winner)}`,
     child && `job ${child.id} of ${child.queueName}`,
     state === "waiting" && step.for && `for ${step.for.map((name) => quote(name)).join(" or ")}`,
+    step.limiter !== undefined && `for limiter ${quote(step.limiter)}`,
     dueAt !== undefined && `${isFunction ? "retries at" : "until"} ${timeText(dueAt)}`,
     (attempts > 1 || (error && isFunction)) && `attempts ${attempts}`,
     error && `${error.name}: ${error.message}`,

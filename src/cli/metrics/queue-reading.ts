@@ -11,6 +11,7 @@ import { ALL_COUNT_WORDS } from "../../features/command/state-names.ts";
 import type { LaneStatus } from "../../features/lane/lane-status.ts";
 import { countRunnable } from "../../features/lane/runnable-count.ts";
 import { readTopLanes } from "../../features/lane/top-lanes.ts";
+import { type QueueLimiter, readQueueLimiters } from "../../features/permits/queue-limiters.ts";
 
 /** The document for an autoscaler. */
 export interface QueueDemand {
@@ -38,19 +39,21 @@ export interface QueueReading {
   readonly isPaused: boolean;
   readonly workerCount: number;
   readonly lanes: readonly LaneStatus[];
+  readonly limiters: readonly QueueLimiter[];
 }
 
 export async function readQueue(engine: Engine, queue: string, laneCount: number): Promise<QueueReading> {
   const jobs = new Jobs(engine);
-  const [counts, runnable, oldestMs, isPaused, workers, lanes] = await Promise.all([
+  const [counts, runnable, oldestMs, isPaused, workers, lanes, limiters] = await Promise.all([
     jobs.getCounts(queue, ALL_COUNT_WORDS),
     countRunnable(engine, queue),
     new QueueQueries(engine, jobs, queue).oldestPendingAge(),
     jobs.isPaused(queue),
     readWorkers({ engine, keys: new QueueKeys(queue) }),
     readBusiestLanes(engine, queue, laneCount),
+    readQueueLimiters(engine, queue),
   ]);
-  return { counts, runnable, oldestMs, isPaused, workerCount: workers.length, lanes };
+  return { counts, runnable, oldestMs, isPaused, workerCount: workers.length, lanes, limiters };
 }
 
 /** The deepest lanes, then those with the most active jobs. */

@@ -114,7 +114,7 @@ function laneLine(status: LaneStatus, out: Output): string {
   return `${paint(out, "strong", printable(lane))}  ${info.join("  ")}`;
 }
 
-function obstacleText({ heldBy, rateLimitedMs }: LaneStatus): string | undefined {
+function obstacleText({ heldBy, rateLimitedMs, limited }: LaneStatus): string | undefined {
   const left = `${Math.ceil(rateLimitedMs / 1000)}s`;
   const texts = {
     paused: "paused",
@@ -123,5 +123,6 @@ function obstacleText({ heldBy, rateLimitedMs }: LaneStatus): string | undefined
     concurrency: "at its concurrency limit",
     order: "waiting for an earlier job",
   };
-  return heldBy && texts[heldBy];
+  if (heldBy !== undefined) return texts[heldBy];
+  return limited === undefined ? undefined : `${limited} waiting for a permit`;
 }

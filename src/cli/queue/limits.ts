@@ -3,6 +3,7 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { LANE_LIMIT_MAX } from "../../core/support/defaults.ts";
 import { RATE_CLAIMS_MAX, RATE_LIMIT_ALGORITHMS, type Rate, type RateLimitAlgorithm } from "../../core/support/rate.ts";
+import type { QueueLimiter } from "../../features/permits/queue-limiters.ts";
 import type { LimitsChange, QueueLimits } from "../../features/rate-limit/limits.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
@@ -24,7 +25,7 @@ const LIMITS: ServerCommandSpec = {
   description:
     "Show or set a queue's limits across all workers, and the defaults of its lanes. Use --lane to set one lane's " +
     "rate or cap, or --job-name for a job name's rate. Omitted limits are unchanged. Use none to remove a limit, " +
-    "and unlimited to exempt a lane from a default.",
+    "and unlimited to exempt a lane from a default. It also lists the limiters that the queue's jobs wait for.",
   example: "limits mail --concurrency 10 --rate 100/1s",
   memory: "blind",
   isReadonly: false,
@@ -33,6 +34,9 @@ const LIMITS: ServerCommandSpec = {
 /** The words that clear a limit and that exempt a lane. Option parsers cannot return null, which means no value. */
 const NONE = "none";
 const UNLIMITED = "unlimited";
+
+/** The most holders of a limiter that are named without `--json`. */
+const HOLDERS_MAX = 3;
 
 type Word = typeof NONE | typeof UNLIMITED;
 
@@ -76,7 +80,7 @@ export function limitsCommand(context: CommandContext): Command {
       const change = changeOf(options);
       const isChange = lane !== undefined || Object.keys(change).length > 0;
       const spec = { ...LIMITS, mayBeAbsent: isChange };
-      const limits = await withQueue({ context, spec, options, queue }, async (core) => {
+      const [limits, limiters] = await withQueue({ context, spec, options, queue }, async (core) => {
         if (lane !== undefined && rate !== undefined) {
           await core.lane(lane).rate(rate !== UNLIMITED && (rateOf(rate, options) ?? null));
         }
@@ -84,10 +88,11 @@ export function limitsCommand(context: CommandContext): Command {
           await core.lane(lane).maxWaiting(maxWaiting !== UNLIMITED && (countOf(maxWaiting) ?? null));
         }
         if (Object.keys(change).length > 0) await core.setLimits(change);
-        return await core.limits();
+        return await Promise.all([core.limits(), core.limiters()]);
       });
-      if (options.json === true) writeJson(context.host, { queue, ...jsonOf(limits) });
-      else context.host.out.write(`${linesOf(limits).join("\n")}\n`);
+      if (options.json === true)
+        writeJson(context.host, { queue, ...jsonOf(limits), ...(limiters.length > 0 && { limiters }) });
+      else context.host.out.write(`${[...linesOf(limits), ...limiters.map(limiterLine)].join("\n")}\n`);
     });
 }
 
@@ -175,6 +180,18 @@ function linesOf({
     ...Object.entries(names).map(([name, named]) => `${printable(JSON.stringify(name))}  ${wordsOf(named)}`),
   ];
   return rateLimitedUntil === 0 ? lines : [...lines, `rate-limited until ${new Date(rateLimitedUntil).toISOString()}`];
+}
+
+function limiterLine({ name, key, waiting, status }: QueueLimiter): string {
+  const { held = 0, holders = [], pausedMs = 0, waiting: inAll = 0 } = status ?? {};
+  const names = holders.slice(0, HOLDERS_MAX).map(({ jobId, queue }) => `${jobId} of ${JSON.stringify(queue)}`);
+  const parts = [
+    `${waiting} waiting${inAll > waiting ? ` (${inAll} in all queues)` : ""}`,
+    pausedMs > 0 && `paused for ${pausedMs} ms`,
+    held > 0 && `${held} held${names.length > 0 ? ` by ${names.join(", ")}` : ""}`,
+  ];
+  const copy = key === undefined ? "" : ` key ${JSON.stringify(key)}`;
+  return printable(`limiter  ${JSON.stringify(name)}${copy}: ${parts.filter(Boolean).join("; ")}`);
 }
 
 function wordsOf({ max, duration, algorithm = "window", burst }: Rate): string {

@@ -8,6 +8,7 @@ import { readWorkers } from "../../features/admin/worker-registry.ts";
 import { Jobs } from "../../features/command/job-commands.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
 import type { CountWord } from "../../features/command/state-names.ts";
+import { readQueueLimiters } from "../../features/permits/queue-limiters.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { type PrometheusMetrics, prometheusMetrics } from "../../runtime/telemetry/prometheus.ts";
 
@@ -22,6 +23,7 @@ export function queueMetrics(engine: Engine, queue: string): PrometheusMetrics |
     oldestPendingAge: () => queries.oldestPendingAge(),
     isPaused: () => jobs.isPaused(queue),
     workers: () => readWorkers({ engine, keys }),
+    limiters: () => readQueueLimiters(engine, queue),
   };
   try {
     return prometheusMetrics({ queues: [measured] });

@@ -2,6 +2,7 @@
 
 import type { ParentName } from "../flow/flow-parents.ts";
 import { DEADLINE_REASON } from "../job/job-deadline.ts";
+import type { AwaitedLimiter } from "../permits/queue-limiters.ts";
 import type { StepInfo } from "../steps/read-steps.ts";
 import { type ExplainState, type Holds, type LaneState, LISTED_NAMES_MAX, type LimitState } from "./explain-state.ts";
 import type { WorkerInfo } from "./worker-registry.ts";
@@ -20,7 +21,8 @@ import type { WorkerInfo } from "./worker-registry.ts";
  *   `isCancelled` means that cancellation was requested.
  * - `paused`: the queue is paused. Only active jobs continue.
  * - `delayed`: it is scheduled. If `inMs` is 0 or less, it is promoted when a worker next polls.
- * - `limiter`: the `Limiter` called `name` had no permit for its last run. `delayed` or `steps` follows.
+ * - `limiter`: it, or one of its steps, waits for a permit of the `Limiter` called `name`. `status` says who holds the
+ *   permits and how many jobs wait. `delayed` follows if a worker of 0.3.0 rescheduled it.
  * - `follows`: it runs after job `id`, which has the same deduplication ID.
  * - `lane-paused`, `lane-full`: its lane is paused or at its concurrency limit. In an ordered lane (`isOrdered`), a
  *   job waiting for a retry counts as active.
@@ -72,9 +74,9 @@ export type Reason =
       readonly at?: string;
       /** Present while its undos run. */
       readonly cleanUp?: "running";
-      readonly waiting: readonly Pick<StepInfo, "name" | "kind" | "dueAt" | "for" | "child">[];
+      readonly waiting: readonly Pick<StepInfo, "name" | "kind" | "dueAt" | "for" | "child" | "limiter">[];
     }
-  | { readonly kind: "limiter"; readonly name: string }
+  | ({ readonly kind: "limiter" } & AwaitedLimiter)
   | { readonly kind: "follows"; readonly id: string }
   | { readonly kind: "lane-paused"; readonly lane: string }
   | { readonly kind: "lane-held"; readonly lane: string; readonly id: string }

@@ -32,7 +32,7 @@ export function wordsOf(reason: Reason): string {
     case "delayed":
       return delayWords(reason);
     case "limiter":
-      return `The limiter ${quote(reason.name)} had no permit for its last run, and rescheduled it.`;
+      return limiterWords(reason);
     case "steps":
       return stepWords(reason);
     case "follows":
@@ -113,8 +113,27 @@ function activeWords({ worker, token, leaseLeftMs, isCancelled }: Extract<Reason
   return `${held}, but the lease expired ${-leaseLeftMs} ms ago: a running worker will recover it.${cancelNote}`;
 }
 
+/** The most holders of a limiter that are named. */
+const HOLDERS_MAX = 3;
+
+function limiterWords({ name, key, status }: Extract<Reason, { kind: "limiter" }>): string {
+  const wait = `It waits for a permit of the limiter ${quote(name)}${key === undefined ? "" : ` for the key ${quote(key)}`}.`;
+  if (status === undefined) return wait;
+  const { held, holders, waiting, pausedMs } = status;
+  const names = holders.slice(0, HOLDERS_MAX).map(({ jobId, queue }) => `${jobId} of ${quote(queue)}`);
+  const by = names.length === 0 ? "" : `, by ${names.join(", ")}${held > names.length ? " and others" : ""}`;
+  const sentences = [
+    wait,
+    pausedMs > 0 && `The limiter is paused for another ${spanOf(pausedMs)}.`,
+    waiting > 0 && `${countOf(waiting, "job")} waiting for it in all queues.`,
+    held > 0 && `${countOf(held, "permit")} held${by}.`,
+  ];
+  return sentences.filter(Boolean).join(" ");
+}
+
 function stepWords({ completed, waiting, at, cleanUp }: Extract<Reason, { kind: "steps" }>): string {
-  const sentences = waiting.map(({ name, kind, dueAt, child, for: names = [] }) => {
+  const sentences = waiting.map(({ name, kind, dueAt, child, limiter, for: names = [] }) => {
+    if (limiter !== undefined) return `Step ${quote(name)} waits for the limiter ${quote(limiter)}.`;
     const action = {
       run: "waits to retry",
       sleep: "sleeps",

@@ -15,6 +15,8 @@ import { type ParentName, readParents } from "../flow/flow-parents.ts";
 import { readHolders } from "../flow/held-lanes.ts";
 import { type JobPlace, readFields } from "../flow/job-place.ts";
 import { cleanUpOf, isCrashError } from "../job/clean-up-state.ts";
+import { type LimiterWait, parseLimiterWait } from "../permits/limiter-lines.ts";
+import { readAwaitedLimiter } from "../permits/queue-limiters.ts";
 import { currentSteps } from "../steps/current-steps.ts";
 import { listSteps } from "../steps/read-steps.ts";
 import { StepCommands } from "../steps/step-commands.ts";
@@ -76,14 +78,17 @@ async function withFlowReasons(
   reasons: Reason[],
 ): Promise<Reason[]> {
   if (info.state === "scheduled" && (await withoutSuspended(engine, job.queueName, [job.id])).length === 0) {
-    const atSteps = await stepsReasons(engine, job);
+    const atSteps = await stepsReasons(engine, job, info);
     return reasons.flatMap((reason) => (reason.kind === "delayed" ? atSteps : reason));
   }
   if (reasons[0]?.kind === "delayed" && info.state === "scheduled") {
     const [note] = await readFields(engine, job, "limiter");
     const ofLastRun = `${info.attempts} `;
     if (note?.startsWith(ofLastRun) !== true) return reasons;
-    return [{ kind: "limiter", name: textOf(note.slice(ofLastRun.length)) }, ...reasons];
+    const wait = await readLimiterWait(engine, job, info);
+    const limiter = await limiterReason(engine, textOf(note.slice(ofLastRun.length)), wait);
+    // The due time of a job in a limiter's line is only a fallback.
+    return [limiter, ...(wait?.dueAt === info.score ? reasons.slice(1) : reasons)];
   }
   if (info.state === "dead") {
     const [failedChild] = await readFields(engine, job, "failed_child");
@@ -96,6 +101,18 @@ async function withFlowReasons(
   const [awaitedBy] = id === undefined ? [] : await readFields(engine, job, "awaited_by");
   if (id === undefined || awaitedBy !== undefined) return reasons;
   return [{ kind: "lane-held", lane, id }, ...reasons.filter(({ kind }) => kind !== "next")];
+}
+
+/** Returns the job's place in a limiter's line, if its last run left it there. */
+async function readLimiterWait(engine: Engine, job: JobPlace, info: ExplainState): Promise<LimiterWait | undefined> {
+  const wait = parseLimiterWait((await readFields(engine, job, "limiter_wait"))[0]);
+  return wait?.token === info.attempts ? wait : undefined;
+}
+
+/** Only `wait` knows the key. Without it, the status might describe another copy of the limiter, so there is none. */
+async function limiterReason(engine: Engine, name: string, wait: LimiterWait | undefined): Promise<Reason> {
+  if (wait?.limiter !== name) return { kind: "limiter", name, key: undefined, status: undefined };
+  return { kind: "limiter", ...(await readAwaitedLimiter(engine, name, wait.key)) };
 }
 
 /** Adds how far a workflow and its clean-up are. */
@@ -129,18 +146,26 @@ async function progressReasons(engine: Engine, job: JobPlace): Promise<Reason[]>
 }
 
 /** Returns the limiters that steps wait for, and then the steps. */
-async function stepsReasons(engine: Engine, job: JobPlace): Promise<Reason[]> {
+async function stepsReasons(engine: Engine, job: JobPlace, info: ExplainState): Promise<Reason[]> {
   const read = await new StepCommands(engine, job).read();
   if (read === "gone") return [{ kind: "steps", completed: 0, waiting: [] }];
   const steps = listSteps(read.journal);
   const waiting = steps.filter(({ state }) => state === "waiting").slice(0, LISTED_NAMES_MAX);
-  const limiters = new Set(currentSteps(read.journal, false).flatMap(({ limiter }) => limiter ?? []));
+  const limiters = new Set(waiting.flatMap(({ limiter }) => limiter ?? []));
+  const wait = limiters.size > 0 ? await readLimiterWait(engine, job, info) : undefined;
   return [
-    ...[...limiters].map((name) => ({ kind: "limiter", name }) as const),
+    ...(await Promise.all([...limiters].map((name) => limiterReason(engine, name, wait)))),
     {
       kind: "steps",
       completed: steps.filter(({ state }) => state === "completed").length,
-      waiting: waiting.map(({ name, kind, dueAt, child, for: names }) => ({ name, kind, dueAt, child, for: names })),
+      waiting: waiting.map(({ name, kind, dueAt, child, limiter, for: names }) => ({
+        name,
+        kind,
+        dueAt,
+        child,
+        limiter,
+        for: names,
+      })),
     },
   ];
 }

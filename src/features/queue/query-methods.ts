@@ -12,6 +12,7 @@ import { type LanePage, type LanePageOptions, readLanePage } from "../lane/lane-
 import type { LaneStatus } from "../lane/lane-status.ts";
 import { countRunnable } from "../lane/runnable-count.ts";
 import { readTopLanes, type TopLanesOptions } from "../lane/top-lanes.ts";
+import { type QueueLimiter, readQueueLimiters } from "../permits/queue-limiters.ts";
 import type { JobFilter } from "../search/job-filter.ts";
 import { type SearchOptions, type SearchPage, searchJobs } from "../search/search-jobs.ts";
 import { type QueueOverview, readOverview } from "../stats/queue-overview.ts";
@@ -149,6 +150,15 @@ export abstract class QueryMethods<Payloads extends PayloadMap<Payloads>> extend
   async topLanes(options: TopLanesOptions = {}): Promise<LaneStatus[]> {
     const context = this[CONTEXT].requireOpen();
     return await readTopLanes(context.engine, context.queue, options);
+  }
+
+  /**
+   * Returns up to 100 limiters that the queue's jobs wait for, one entry per key, the longest line first. The first ten
+   * also say who holds their permits.
+   */
+  async limiters(): Promise<QueueLimiter[]> {
+    const context = this[CONTEXT].requireOpen();
+    return await readQueueLimiters(context.engine, context.queue);
   }
 
   /** Returns up to 1000 workers, most recently seen first. A killed worker stays listed for ten heartbeats. */

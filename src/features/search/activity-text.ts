@@ -10,10 +10,11 @@ export function activityText(job: JobSummary, hasTime: boolean): string | undefi
   if (state === "completed") return undefined;
   if (state === "dead") return deathText(job);
   const more = others.length > 0 ? ` and ${others.length} more` : "";
-  const until = hasTime && job.isSuspended && step?.dueAt !== undefined ? ` until ${timeText(step.dueAt)}` : "";
+  const dueAt = hasTime && job.isSuspended && step?.limiter === undefined ? step?.dueAt : undefined;
+  const until = dueAt === undefined ? "" : ` until ${timeText(dueAt)}`;
   const parts = [
     cleanUp === "running" ? "cleaning up" : job.isCancelled && job.isWorkflow && "cancelled",
-    limiter !== undefined && `waits for limiter ${quote(limiter)}`,
+    limiter !== undefined && limiter !== step?.limiter && `waits for limiter ${quote(limiter)}`,
     step === undefined ? job.isSuspended && "suspended" : `${stepText(step, job)}${until}${more}`,
   ];
   return parts.filter(Boolean).join(", ") || undefined;

@@ -36,7 +36,7 @@ export interface JobSummary {
    * page has read 4 MiB of stored steps.
    */
   readonly steps?: readonly CurrentStep[];
-  /** The `Limiter` that has rescheduled it outside a step. */
+  /** The `Limiter` whose permit it waits for. It then has no `dueAt`. */
   readonly limiter?: string;
   readonly jobId: string | undefined;
   readonly lane: string | undefined;
@@ -117,7 +117,7 @@ function workflowFields(row: ReadonlyMap<string, Bytes>, state: ListedState): Pa
 
 /** Adds the due time to a scheduled job. */
 export async function withDueTime(engine: Engine, keys: QueueKeys, job: JobSummary): Promise<JobSummary> {
-  if (job.state !== "scheduled") return job;
+  if (job.state !== "scheduled" || job.limiter !== undefined) return job;
   const score = await engine.command(["ZSCORE", keys.schedule, job.id]);
   return score === null || numberReply(score) === PARKED_AT ? job : { ...job, dueAt: numberReply(score) };
 }

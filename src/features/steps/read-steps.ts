@@ -27,6 +27,8 @@ export interface StepInfo<Result = unknown> {
   readonly finishedAt: number | undefined;
   /** While it is `waiting`: when its sleep, timeout or backoff ends. */
   readonly dueAt: number | undefined;
+  /** While it is `waiting`: the `Limiter` whose permit it waits for. It then has no `dueAt`. */
+  readonly limiter?: string | undefined;
   /** How many attempts have ended since the last manual retry. */
   readonly attempts: number;
   /** Its latest five failed attempts, oldest first. */
@@ -79,7 +81,8 @@ function infoOf(name: string, entry: StepEntry): StepInfo<Bytes> {
     state,
     startedAt,
     finishedAt,
-    dueAt: state === "waiting" ? entry.dueAt : undefined,
+    dueAt: state === "waiting" && entry.limiter === undefined ? entry.dueAt : undefined,
+    ...(state === "waiting" && entry.limiter !== undefined && { limiter: entry.limiter }),
     attempts: failed + Number(state === "completed" || state === "timed_out"),
     failures,
     result: entry.result,

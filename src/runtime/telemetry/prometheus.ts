@@ -10,11 +10,13 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Counter, Gauge, Histogram, Registry } from "prom-client";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { ALL_COUNT_WORDS, type CountName, type CountWord, type DeathWord } from "../../features/command/state-names.ts";
+import type { QueueLimiter } from "../../features/permits/queue-limiters.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { nodePorts } from "../platform/node-ports.ts";
 import { peerPackage } from "../platform/peer-package.ts";
 import { ClosedQueues } from "./closed-queues.ts";
+import { LIMITER_GAUGES } from "./limiter-samples.ts";
 import { countConnectionsDown, type DiagnosticsMessages } from "./node-diagnostics.ts";
 import { QUEUE_STATES } from "./queue-states.ts";
 
@@ -27,6 +29,7 @@ export interface MeasuredQueue {
   oldestPendingAge(): Promise<number | undefined>;
   isPaused(): Promise<boolean>;
   workers(): Promise<readonly unknown[]>;
+  limiters?(): Promise<readonly QueueLimiter[]>;
 }
 
 /** Options of {@link prometheusMetrics}. */
@@ -93,6 +96,7 @@ export function prometheusMetrics(options: PrometheusOptions = {}): PrometheusMe
     stop: () => {
       stopCounting();
       for (const name of [...PROCESS_NAMES, CONNECTIONS_NAME, ...QUEUE_NAMES]) registry.removeSingleMetric(name);
+      for (const { name } of LIMITER_GAUGES) registry.removeSingleMetric(name);
     },
   };
 }
@@ -235,6 +239,7 @@ interface QueueReading {
         readonly oldestMs: number | undefined;
         readonly isPaused: boolean;
         readonly workerCount: number;
+        readonly limiters: readonly QueueLimiter[];
       }
     | undefined;
 }
@@ -246,10 +251,10 @@ interface Measuring {
   readonly timeoutMs: number;
 }
 
-function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void {
-  // A scrape collects its metrics concurrently, so they share one read.
+/** A scrape collects its metrics concurrently, so they share one read. */
+function sharedRead(queues: readonly MeasuredQueue[], timeoutMs: number): () => Promise<readonly QueueReading[]> {
   let reading: Promise<readonly QueueReading[]> | undefined;
-  const read = () => {
+  return () => {
     reading ??= Promise.all(queues.map((queue) => readQueue(queue, timeoutMs)))
       .then((readings) => readings.filter((one) => one !== undefined))
       .finally(() => {
@@ -257,13 +262,16 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
       });
     return reading;
   };
+}
+
+function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void {
+  const read = sharedRead(queues, timeoutMs);
   type Fill = (gauge: Gauge, reading: QueueReading) => void;
-  const gauge = (name: string, help: string, fill: Fill): void => {
-    const labelNames = name === "echomq_queue_jobs" ? ["queue", "state"] : ["queue"];
+  const gauge = (name: string, help: string, fill: Fill, labels: readonly string[] = []): void => {
     const made: Gauge = new client.Gauge({
       name,
       help,
-      labelNames,
+      labelNames: ["queue", ...labels],
       aggregator: "max",
       registers: [registry],
       collect: async () => {
@@ -284,7 +292,14 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
     (made, { queue, found }) => {
       if (found !== undefined) for (const [state, word] of QUEUE_STATES) made.set({ queue, state }, found.counts[word]);
     },
+    ["state"],
   );
+  for (const { name, help, labelNames, samplesOf } of LIMITER_GAUGES) {
+    const fill: Fill = (made, { queue, found }) => {
+      for (const [value, labels] of samplesOf(found?.limiters ?? [])) made.set({ queue, ...labels }, value);
+    };
+    gauge(name, help, fill, labelNames);
+  }
   const single = (name: string, help: string, valueOf: (found: NonNullable<QueueReading["found"]>) => number) =>
     gauge(name, help, (made, { queue, found }) => {
       if (found !== undefined) made.set({ queue }, valueOf(found));
@@ -322,13 +337,14 @@ async function readQueue(queue: MeasuredQueue, timeoutMs: number): Promise<Queue
   });
   const timer = nodePorts().clock.after(timeoutMs, giveUp);
   const found = (async () => {
-    const [counts, oldestMs, isPaused, workers] = await Promise.all([
+    const [counts, oldestMs, isPaused, workers, limiters = []] = await Promise.all([
       queue.getJobCounts(...ALL_COUNT_WORDS),
       queue.oldestPendingAge(),
       queue.isPaused(),
       queue.workers(),
+      queue.limiters?.(),
     ]);
-    return { counts, oldestMs, isPaused, workerCount: workers.length };
+    return { counts, oldestMs, isPaused, workerCount: workers.length, limiters };
   })();
   try {
     return { queue: queue.name, found: await Promise.race([found, late]) };

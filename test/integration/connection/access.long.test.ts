@@ -132,6 +132,7 @@ describe("a user with the documented ACL rules", () => {
     await until(async () => (await operator.getJobCounts("completed")).completed === 1039);
     expect((await reader.topLanes()).map(({ heldBy }) => heldBy)).toEqual(["backoff", "paused"]);
     expect(await reader.getRunnableCount()).toBe(0);
+    expect(await reader.limiters()).toEqual([]);
   });
 
   it("can wait for a result as a producer with the extra permissions", async () => {

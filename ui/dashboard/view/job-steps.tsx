@@ -38,6 +38,7 @@ function statusOf({ step, state }: StepProps): readonly [label: string, tone: st
   if (step.state !== "waiting") return ENDS[step.state];
   // The handler ended without it, as after a race that it lost.
   if (isFinished(state)) return ["Unfinished", ""];
+  if (step.limiter !== undefined) return ["Waiting for a permit", "warn"];
   // A step with an undo is stored when it starts.
   if (isFunction(step) && step.dueAt === undefined) return ["Started", "active"];
   return [WAITS[step.kind] ?? "Waiting", "warn"];
@@ -54,7 +55,7 @@ function titleOf({ name, kind }: Step): string {
 }
 
 /** What the step waits for, or what ended it. */
-function Subject({ step: { kind, dueAt, child, message, winner, for: names = [] }, state }: StepProps) {
+function Subject({ step: { kind, dueAt, child, message, winner, limiter, for: names = [] }, state }: StepProps) {
   const due = dueAt !== undefined && !isFinished(state) && <Time at={dueAt} />;
   if (winner !== undefined)
     return (
@@ -66,6 +67,12 @@ function Subject({ step: { kind, dueAt, child, message, winner, for: names = [] 
     return (
       <p class="muted">
         Received <code>{message}</code>.
+      </p>
+    );
+  if (limiter !== undefined)
+    return (
+      <p class="muted">
+        Limiter <code>{limiter}</code>.
       </p>
     );
   if (kind === "wait")
@@ -139,7 +146,7 @@ function StepAction({ queue, id, step, state }: StepProps) {
         Retry from here
       </Action>
     ) : null;
-  if (step.state !== "waiting") return null;
+  if (step.state !== "waiting" || step.limiter !== undefined) return null;
   if (step.kind === "wait")
     return (
       <Action class="small primary" opens={<SendForm queue={queue} id={id} names={step.for ?? []} />}>

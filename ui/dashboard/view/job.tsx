@@ -27,18 +27,20 @@ const HEADLINES: Record<string, string> = {
 
 /** The view that deals with each kind of obstacle. */
 const REMEDIES: [kinds: RegExp, view: string, label: string][] = [
-  [/^lane-|^queue-full$|^rate$/, "lanes", "View limits"],
+  [/^lane-|^queue-full$|^rate$|^limiter$/, "lanes", "View limits"],
   [/worker|^busy$|^unknown-name$/, "workers", "View workers"],
   [/^stray$/, "doctor", "Open the doctor"],
   [/^paused$/, "jobs", "View the queue"],
   [/^dead$/, "failures", "View all failures"],
 ];
 
-/** A workflow that waits for a retry or a limiter outside its steps has a delay instead. */
+/** A workflow that waits for a retry outside its steps has a delay instead. */
 const isSuspended = ({ state, reasons }: Job) =>
   state === "scheduled" &&
   reasons.some(({ kind }) => kind === "steps") &&
   !reasons.some(({ kind }) => kind === "delayed");
+
+const waitsForPermit = ({ reasons }: Job) => reasons.some(({ kind }) => kind === "limiter");
 
 const CLEAN_UPS = {
   running: ["Cleaning up", "warn"],
@@ -49,6 +51,7 @@ const CLEAN_UPS = {
 function headlineOf(job: Job): string {
   if (job.cleanUp === "failed") return "This workflow may have left work behind";
   if (job.cleanUp === "running") return "This workflow is cleaning up";
+  if (waitsForPermit(job)) return "This job waits for a permit";
   return isSuspended(job) ? "This workflow is suspended" : (HEADLINES[job.state] ?? "Why this job is not running");
 }
 
@@ -142,7 +145,7 @@ function Actions({ job, ...place }: Place & { job: Job }) {
           Retry flow
         </Action>
       )}
-      {state === "scheduled" && !isSuspended(job) && (
+      {state === "scheduled" && !isSuspended(job) && !waitsForPermit(job) && (
         <Action class="primary" run={run("promote")} done="The job was promoted.">
           Run now
         </Action>
@@ -161,8 +164,8 @@ function Explanation({ queue, job }: { queue: string; job: Job }) {
   ));
   return (
     <Notice tone={state} title={headlineOf(job)} tools={links}>
-      {reasons.map(({ kind, text, blockers }) => (
-        <p key={kind} class="row">
+      {reasons.map(({ text, blockers }) => (
+        <p key={text} class="row">
           {text}
           {blockers.map(({ id, queueName }) => (
             <a key={id + queueName} class="link" href={href("job", { queue: queueName, id })}>

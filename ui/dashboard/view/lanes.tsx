@@ -8,6 +8,7 @@ import { duration, exactDuration, number, optionalDuration } from "../format.ts"
 import { Loaded, Pager, SearchBox, skewMs } from "../parts.tsx";
 import { go, href, hrefWith, useView } from "../route.ts";
 import { FAIRNESS, type Lane, LaneDefaultsForm, LaneForm, LimitsForm, NameRateForm } from "./limit-forms.tsx";
+import { Limiters } from "./limiters.tsx";
 import { RetentionForm, retentionText } from "./retention.tsx";
 
 interface Props {
@@ -23,7 +24,7 @@ type Sort = NonNullable<Input<"lanes">["sort"]>;
 
 const SORTS: Record<Sort, string> = { depth: "Largest backlog", age: "Oldest", active: "Most active", turn: "All" };
 
-function Obstacle({ heldBy, restMs, active, depth, queueHold }: Lane & { queueHold: string | undefined }) {
+function Obstacle({ heldBy, restMs, active, depth, limited, queueHold }: Lane & { queueHold: string | undefined }) {
   if (heldBy === "paused") return <Badge tone="pending">Paused</Badge>;
   const held = {
     backoff: `Backing off for ${duration(restMs)}`,
@@ -33,6 +34,7 @@ function Obstacle({ heldBy, restMs, active, depth, queueHold }: Lane & { queueHo
   };
   const hold = heldBy ? held[heldBy] : depth > 0 && queueHold;
   if (hold) return <Badge tone="warn">{hold}</Badge>;
+  if (limited === depth) return <Badge tone="warn">Waiting for a permit</Badge>;
   if (depth > 0) return <Badge>Waiting for a worker</Badge>;
   return active > 0 ? <Badge tone="good">Running</Badge> : <Badge>Idle</Badge>;
 }
@@ -176,6 +178,7 @@ export function Lanes({ queue, status }: Props) {
   return (
     <>
       <Limits queue={queue} status={status} />
+      <Limiters queue={queue} />
       <Card
         title="Lanes"
         tools={

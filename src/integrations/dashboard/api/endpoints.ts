@@ -9,7 +9,7 @@ import { flows } from "./flow-list.ts";
 import { addJob, changeJob, editJob } from "./job-actions.ts";
 import { content, job } from "./job-details.ts";
 import { bulk, cancelCount, cancelJobs, count, jobs, stepCounts } from "./job-lists.ts";
-import { lanes, setLane, setLimits } from "./limits.ts";
+import { lanes, limiters, setLane, setLimits } from "./limits.ts";
 import { output } from "./output.ts";
 import { overview } from "./overview.ts";
 import { changeQueue, doctor, keepCompleted, queue, repair, stats } from "./queues.ts";
@@ -42,6 +42,7 @@ export const READS = {
   flows,
   flow,
   lanes,
+  limiters,
   schedulers,
   workers,
   streams,

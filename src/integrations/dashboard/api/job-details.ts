@@ -172,17 +172,23 @@ function shortened(line: string): string {
 /** The jobs that this one waits for. */
 function blockersOf(reason: Reason, queueName: string): readonly ParentName[] {
   if (reason.kind === "follows" || reason.kind === "lane-held") return [{ id: reason.id, queueName }];
+  if (reason.kind === "limiter") {
+    return (reason.status?.holders ?? [])
+      .slice(0, BLOCKERS_MAX)
+      .map(({ queue, jobId }) => ({ id: jobId, queueName: queue }));
+  }
   if (reason.kind === "steps") return reason.waiting.flatMap(({ child }) => child ?? []).slice(0, BLOCKERS_MAX);
   return reason.kind === "awaiting_children" ? reason.children.slice(0, BLOCKERS_MAX) : [];
 }
 
-/** The timeline shows errors in full, and children become links. */
+/** The timeline shows errors in full, and children and the holders of permits become links. */
 function abridged(reason: Reason, { redactor, directory }: Services): Reason {
   if (reason.kind === "steps") {
     const waiting = reason.waiting.filter(({ child }) => child === undefined || directory.isShown(child.queueName));
     return { ...reason, waiting: waiting.slice(0, BLOCKERS_MAX) };
   }
   if (reason.kind === "awaiting_children") return { ...reason, children: [] };
+  if (reason.kind === "limiter") return { ...reason, status: reason.status && { ...reason.status, holders: [] } };
   if (reason.kind === "dead") return { ...reason, error: redactor.errorText(reason.error) };
   if (reason.kind !== "delayed" || !reason.lastError) return reason;
   return { ...reason, lastError: redactor.errorText(reason.lastError) };

@@ -4,11 +4,15 @@ import * as v from "valibot";
 import { LANE_LIMIT_MAX } from "../../../core/support/defaults.ts";
 import { RATE_LIMIT_ALGORITHMS, type Rate, rateArguments } from "../../../core/support/rate.ts";
 import { LANE_ORDERS, listLanes } from "../../../features/lane/lane-listing.ts";
+import type { AwaitedLimiter } from "../../../features/permits/queue-limiters.ts";
 import type { LimitsChange } from "../../../features/rate-limit/limits.ts";
-import { DURATION, OPTIONAL_TEXT, queueEndpoint, TEXT, WHOLE } from "./endpoint.ts";
+import { DURATION, OPTIONAL_TEXT, queueEndpoint, type Services, TEXT, WHOLE } from "./endpoint.ts";
 
 const PAGE_LANES = 50;
 const LANE_READS_MAX = 12;
+const HOLDERS_MAX = 3;
+
+type Status = NonNullable<AwaitedLimiter["status"]>;
 
 const COUNT = v.message(v.pipe(WHOLE, v.minValue(1)), "Enter a whole number of at least 1, or leave the field empty.");
 const RATE = v.nullable(
@@ -34,6 +38,20 @@ export const lanes = queueEndpoint(
       : { lanes: [await core.lane(lane).status()], cursor: undefined, isTruncated: false },
 );
 
+/** The limiters that the queue's jobs wait for. */
+export const limiters = queueEndpoint({}, async (core, _, { directory }) =>
+  (await core.limiters()).map((limiter) => ({
+    ...limiter,
+    status: limiter.status && shownStatus(limiter.status, directory),
+  })),
+);
+
+/** A limiter's status without the names of queues that the dashboard hides, and with its first few holders. */
+function shownStatus(status: Status, directory: Services["directory"]): Status {
+  const holders = status.holders.filter(({ queue }) => directory.isShown(queue)).slice(0, HOLDERS_MAX);
+  return { ...status, holders, queues: status.queues.filter(({ name }) => directory.isShown(name)) };
+}
+
 /** Sets the limits of the queue or, with `name`, the rate of one job name. `null` removes a limit. */
 export const setLimits = queueEndpoint(
   {
@@ -48,7 +66,7 @@ export const setLimits = queueEndpoint(
     core.setLimits((name === undefined ? limits : { names: { [name]: limits.rate } }) as LimitsChange),
 );
 
-/** Sets a lane's own settings. Unchanged ones are not written, because writing a rate ends a back-off. */
+/** Sets a lane's own settings. Unchanged ones are not written. */
 export const setLane = queueEndpoint(
   {
     lane: TEXT,

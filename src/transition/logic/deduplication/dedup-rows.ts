@@ -36,6 +36,7 @@ import {
   writeLaneLimit,
 } from "../../store/lanes/lane-settings.ts";
 import { leaveRing, typeCheckRing } from "../../store/lanes/ring.ts";
+import { waitsForFirstPermit } from "../../store/limits/lines.ts";
 import { PARKED_AT, readNames } from "../../store/name-release.ts";
 import { assignName, assignNameFor, extendName, freeName, nameOwner } from "../../store/names.ts";
 import { fromNoSet } from "../../store/origin.ts";
@@ -112,11 +113,16 @@ function ownerState(s: Server, slot: Slot, args: Bytes[]): Bytes | false {
   return entry === false ? slot.fields[STATE] : plannedState(s, entry, args);
 }
 
-/** Whether a slot's owner counts as running. A delayed job also blocks its ordered lane, but has never been claimed. */
-function hasBegun(slot: Slot, state: Bytes | false): boolean {
+/**
+ * Whether a slot's owner counts as running. A job that is delayed, or waits for its first permit, also blocks its
+ * ordered lane, but has done no work.
+ */
+function hasBegun(s: Server, base: Bytes, slot: Slot, state: Bytes | false): boolean {
   if (state === "active") return true;
   if (slot.entry !== false || state === false || state === "dead" || state === "completed") return false;
-  return slot.fields[SUSPENDED] === "1" || (slot.fields[HELD] === "1" && slot.fields[ATTEMPTS] !== "0");
+  if (slot.fields[SUSPENDED] === "1") return true;
+  if (slot.fields[HELD] !== "1" || slot.fields[ATTEMPTS] === "0") return false;
+  return !waitsForFirstPermit(s, base, slot.id);
 }
 
 /** Chooses a row's action from its mode and the owner's `state`. */
@@ -124,7 +130,7 @@ function decide(s: Server, base: Bytes, slot: Slot, mode: Bytes, state: Bytes | 
   if (mode === "throttle" || mode === "slide") return slot.id === "" ? FRESH : SUPPRESS;
   if (state === false || state === "dead" || state === "completed") return FRESH;
   const replaces = mode === "replace" || mode === "debounce" || mode === "latest";
-  const begun = hasBegun(slot, state);
+  const begun = hasBegun(s, base, slot, state);
   // A successor runs last, so it takes the newest data, also while the owner waits to run again.
   const updatesSuccessor = mode === "replace" ? !begun : replaces || mode === "follow";
   if (updatesSuccessor && hasSuccessor(s, base, slot)) return FOLLOW;
@@ -141,7 +147,7 @@ function decide(s: Server, base: Bytes, slot: Slot, mode: Bytes, state: Bytes | 
  * older data last. An ordered lane that has both jobs already keeps them in order.
  */
 function predecessorOfBurst(s: Server, base: Bytes, slot: Slot, lane: Bytes | false): Bytes {
-  if (slot.entry !== false || !hasBegun(slot, slot.fields[STATE])) return "";
+  if (slot.entry !== false || !hasBegun(s, base, slot, slot.fields[STATE])) return "";
   return lane === slot.fields[LANE] && isOrdered(s, base, lane) ? "" : slot.id;
 }
 
@@ -591,6 +597,7 @@ function resetReplaced(s: Server, base: Bytes, entry: Entry): void {
     "follow_at",
     "deadline_ms",
     "deadline_at",
+    "limiter",
   ]);
   unlimitTime(s, base, entry.id);
   const attempts = entry.stored[ATTEMPTS];

@@ -1,7 +1,7 @@
 /** Under every mode that promises the latest data, the newest add runs last, wherever the older job waits. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { JobOptions } from "../../../../src/index.ts";
+import { type JobOptions, Limiter } from "../../../../src/index.ts";
 import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
 
 const DEBOUNCE = { debounce: { id: "document", wait: "2s" } };
@@ -63,6 +63,24 @@ describe("a delayed job that blocks its ordered lane", () => {
 });
 
 describe.each([false, true])("with ordered lanes: %s", (ordered) => {
+  it.each([DEBOUNCE, LATEST, { deduplication: { id: "document", replace: true } }])(
+    "a job that waits for its first permit is replaced under %j",
+    async (opts) => {
+      const { world, ran, add, finish } = await setup({ ordered });
+      const limiter = new Limiter("api", { connection: world.connection, rate: { max: 1, duration: "1m" } });
+      onTestFinished(() => limiter.close());
+      world.worker("q", ({ data }, context) => limiter.run(context, () => void ran.push(data)));
+      await add("other");
+      await add(1, opts);
+      await world.clock.advance("5s");
+      for (const edit of [2, 3, 4]) {
+        expect((await add(edit, opts)).outcome).toBe("replaced");
+        await world.clock.advance("1s");
+      }
+      expect(await finish()).toEqual(["other", 4]);
+    },
+  );
+
   describe.each(Object.entries({ DEBOUNCE, LATEST, FOLLOW }))("%s", (_, opts) => {
     it.each(["a retry", "a shutdown"])("runs the newest add last across %s", async (interruption) => {
       const { world, ran, add, work, finish } = await setup({ ordered });

@@ -237,8 +237,8 @@ describe("explain", () => {
     const [first = "", second = ""] = (await add("a", 2, 0)).map(({ id }) => id);
     const kindsOf = async (id: string) => (await queue("a").explain(id)).reasons.map(({ kind }) => kind);
     await world.advance(100);
-    expect([await kindsOf(first), await kindsOf(second)]).toEqual([["delayed"], ["limiter", "delayed"]]);
-    expect((await queue("a").explain(second)).text).toContain('The limiter "the café" had no permit');
+    expect([await kindsOf(first), await kindsOf(second)]).toEqual([["delayed"], ["limiter"]]);
+    expect((await queue("a").explain(second)).text).toContain('It waits for a permit of the limiter "the café"');
     expect((await queue("a").doctor()).findings).toEqual([]);
     await world.advance(61_000);
     expect(await kindsOf(second)).toEqual(["delayed"]);

@@ -73,7 +73,7 @@ it("explains the steps of a workflow that a pause or a limiter holds", async () 
   expect((await queue.explain(id)).text).toContain('It has completed 1 step, and has reached step "go".');
   await queue.resume();
   await world.drain();
-  expect((await queue.explain(id)).reasons.map(({ kind }) => kind)).toEqual(["limiter", "delayed", "steps"]);
+  expect((await queue.explain(id)).reasons.map(({ kind }) => kind)).toEqual(["limiter", "steps"]);
   expect((await queue.searchJobs({ waitsFor: "api" })).jobs).toMatchObject([{ id, limiter: "api" }]);
   await limiter.close();
 });
