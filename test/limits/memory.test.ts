@@ -1,0 +1,22 @@
+/** Generated programs keep the limiter's rules on the embedded engine. */
+
+import { expect, it } from "vitest";
+import { randomSeeds } from "../guarantees/current-build.ts";
+import { memoryTarget } from "../guarantees/target.ts";
+import { currentBuild } from "../upgrade/release.ts";
+import { check, programFor, reportOf, shrunk } from "./checker.ts";
+
+/** Without these, the rules would pass by having nothing to judge. */
+const SITUATIONS = ["permit", "completed", "dead", "refused", "withdrawn", "paused", "deployed"];
+
+it("jobs get their permits in order and in time", { timeout: 7_200_000 }, async () => {
+  const target = memoryTarget(currentBuild());
+  const seeds = [...randomSeeds(40)];
+  const seen = new Set<string>();
+  for (const seed of seeds) {
+    const result = await check(programFor(target, seed), target);
+    if (result.violations.length > 0) throw new Error(reportOf(await shrunk(result, target)));
+    for (const { type } of result.history) seen.add(type);
+  }
+  if (seeds.length >= 40) expect([...seen]).toEqual(expect.arrayContaining(SITUATIONS));
+});
