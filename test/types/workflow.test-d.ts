@@ -8,6 +8,8 @@ import {
   type Handlers,
   type Limiter,
   type Queue,
+  type SendArguments,
+  type SendOptions,
   type Step,
   type WithResult,
   Worker,
@@ -110,6 +112,27 @@ test("send accepts the messages of the queue's workflows", async () => {
   await orders.send("id", "stop", { by: "ada" });
   // @ts-expect-error a Date is not a string
   await orders.send("id", "approve", { by: "ada", note: new Date() });
+});
+
+test("the job that send adds is checked against a map without workflows too", async () => {
+  const carts = value<Queue<{ cart: { customer: string }; sweep: { limit?: number } }>>();
+  await carts.send("id", "item", 1, { add: { name: "cart", data: { customer: "ada" }, opts: { lane: "a" } } });
+  await carts.send("id", "item", 1, { add: { name: "sweep" } });
+  await value<Queue>().send("id", "item", 1, { add: { name: value<string>() } });
+  // @ts-expect-error the name is misspelled
+  await carts.send("id", "item", 1, { add: { name: "crat", data: { customer: "ada" } } });
+  // @ts-expect-error the data has the wrong type
+  await carts.send<{ item: number }>("id", "item", 1, { add: { name: "cart", data: { customer: 1 } } });
+  // @ts-expect-error the data is missing
+  await carts.send("id", "item", 1, { add: { name: "cart" } });
+});
+
+test("options and arguments that are declared without a job map fit every queue", async () => {
+  const carts = value<Queue<{ cart: { customer: string } }>>();
+  await carts.send("id", "item", 1, value<SendOptions>());
+  await orders.send("id", "stop", 1, value<SendOptions>());
+  const forward = <Messages>(...message: SendArguments<Messages>) => carts.send<Messages>("id", ...message);
+  await forward<Review>("reject");
 });
 
 test("a call is checked against the declared queues", async () => {

@@ -13,15 +13,15 @@ import { type AddTarget, type JobToAdd, prepareAdd, sendAndAdd } from "./send-an
 import { type SendOutcome, type SentMessage, StepCommands } from "./step-commands.ts";
 import type { IfWorkflow, MessagesOf } from "./workflow-types.ts";
 
-/** Options of `send`. */
-export interface SendOptions {
+/** Options of `send`. `Job` is what `add` accepts. The default has no `add`, so that it fits every queue. */
+export interface SendOptions<Job = never> {
   /** Identifies the message, so that sending it again has no effect. A job remembers its latest 10,000 keys. */
   readonly key?: string | undefined;
   /**
    * Adds this job under the `jobId`, together with the message, unless an unfinished job has that ID. If it completes
    * with unread messages, it is added again and holds them.
    */
-  readonly add?: JobToAdd | undefined;
+  readonly add?: Job | undefined;
 }
 
 /** The name, data and options of a message. The data may be omitted if its type allows `undefined`. */
@@ -31,19 +31,18 @@ export type SendArguments<Messages, Options = SendOptions> = {
     : [name: Name, data: Messages[Name], options?: Options];
 }[keyof Messages & string];
 
-/** A job that the job map declares. */
+/** A job that the job map declares. As in `add`, its data may be omitted if its type accepts the default `{}`. */
 type TypedJobToAdd<Payloads> = {
-  [Name in keyof Payloads & string]: { readonly name: Name; readonly data: Payloads[Name] };
+  [Name in keyof Payloads & string]: Record<string, never> extends Payloads[Name]
+    ? { readonly name: Name; readonly data?: Payloads[Name]; readonly opts?: JobToAdd["opts"] }
+    : { readonly name: Name; readonly data: Payloads[Name]; readonly opts?: JobToAdd["opts"] };
 }[keyof Payloads & string];
 
 /** The arguments of `send` after the ID: a message of the job map's workflows or, without any, of `Messages`. */
 export type MessageFor<Payloads, Messages> = IfWorkflow<
   Payloads[keyof Payloads],
-  SendArguments<
-    MessagesOf<Payloads[keyof Payloads]>,
-    SendOptions & { readonly add?: TypedJobToAdd<Payloads> | undefined }
-  >,
-  SendArguments<Messages>
+  SendArguments<MessagesOf<Payloads[keyof Payloads]>, SendOptions<TypedJobToAdd<Payloads>>>,
+  SendArguments<Messages, SendOptions<TypedJobToAdd<Payloads>>>
 >;
 
 /** Where a message goes, and how its data is encoded. */
@@ -70,7 +69,7 @@ export class MessageSender {
   /** Validates and sends a message. */
   async send(
     target: MessageTarget,
-    [name, value, options = {}]: SendArguments<Record<string, unknown>>,
+    [name, value, options = {}]: SendArguments<Record<string, unknown>, SendOptions<JobToAdd>>,
   ): Promise<SendOutcome> {
     const { engine, locate, encode, addTarget } = target;
     assertName(name, "message name", { mayBeEmpty: false });
