@@ -81,7 +81,7 @@ export abstract class AdminMethods<Payloads extends PayloadMap<Payloads>> extend
    * state meanwhile is neither missed nor counted twice. It does not wait for clean-ups, and skips the jobs that are
    * already cancelled or cleaning up.
    *
-   * @throws EchoMQError `invalid_option` for a filter without a condition.
+   * @throws EchoMQError `invalid_option` for a filter without a condition, or with one that is `undefined`.
    * @example
    * await queue.cancelJobs({ lane: "tenant-7" }, { reason: "account closed" });
    */

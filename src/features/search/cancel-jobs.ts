@@ -70,8 +70,12 @@ export async function cancelJobs(source: ScanSource, filter: JobFilter, options:
 
 function statesOf(filter: JobFilter): ListedState[] {
   const states = checkFilter(filter);
-  // A lane or name that is undefined by mistake must not cancel the whole queue.
-  if (Object.values(filter).every((condition) => condition === undefined))
+  // A tenant that is missing by mistake must not cancel the jobs of all the others.
+  for (const [name, value] of Object.entries(filter)) {
+    if (value === undefined || (name === "payload" && value === ""))
+      throw badOption(name, value, "would match every job; give it a value, or leave it out of the filter");
+  }
+  if (Object.keys(filter).length === 0)
     throw badOption("filter", filter, "needs a condition; to cancel every job, pass { since: new Date(0) }");
   const finished = filter.state === undefined ? undefined : states.find((state) => !isUnfinished(state));
   if (finished === undefined) return states.filter(isUnfinished);

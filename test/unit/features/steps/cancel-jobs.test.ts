@@ -93,3 +93,15 @@ it("applies a limit, an ID and a state, and rejects a filter that is empty or fo
   expect(await queue.cancelJobs({ since: new Date(0) }, { limit: 2 })).toBe(2);
   expect((await queue.getOverview()).counts.scheduled).toBe(1);
 });
+
+it("rejects a condition without a value, also beside others", async () => {
+  const { queue, started } = stepWorld(() => {});
+  await started({ lane: "other-tenant", delay: "1h" });
+  for (const filter of [
+    { name: "flow", lane: undefined },
+    { state: "scheduled", id: undefined },
+    { payload: "" },
+  ] as const)
+    await expect(queue.cancelJobs(filter)).rejects.toMatchObject({ code: "invalid_option" });
+  expect(await queue.cancelJobs({ name: "flow" })).toBe(1);
+});
