@@ -23,8 +23,8 @@ import type { WorkerJob } from "./worker-job.ts";
 
 declare const AbortController: new () => { readonly signal: Signal; abort(reason: unknown): void };
 
-/** How many job names are remembered to use steps. */
-const WORKFLOW_NAMES_MAX = 1000;
+/** How many job names are remembered to use steps, and how many to write output. */
+const NAMES_MAX = 1000;
 
 /** The second argument of a handler. */
 export interface Context {
@@ -62,6 +62,8 @@ export interface ContextParts {
   limiterHostOf(attempt: Attempt): LimiterHost;
   /** The names of the jobs whose handlers have taken `step`. `undefined` where steps cannot run. */
   readonly workflowNames: Set<string> | undefined;
+  /** The names of the jobs whose handlers have taken `output`. */
+  readonly outputNames: Set<string>;
   /** Reports an error of an `onSuspend` listener. */
   readonly onListenerError: (id: string, error: unknown) => void;
 }
@@ -119,7 +121,7 @@ export class JobContext implements Context, AttemptContext {
   get step(): Step {
     if (this.#step !== undefined) return this.#step;
     const names = this.#parts.workflowNames;
-    if (names !== undefined && names.size < WORKFLOW_NAMES_MAX) names.add(this.#job.name);
+    if (names !== undefined && names.size < NAMES_MAX) names.add(this.#job.name);
     this.#step = handlerSteps({
       run: () => {
         const run = this.#run();
@@ -192,7 +194,17 @@ export class JobContext implements Context, AttemptContext {
   }
 
   get output(): Context["output"] {
-    if (this.#output !== undefined) return this.#output.write;
+    return this.#output?.write ?? this.#openOutput();
+  }
+
+  /** Discards what an earlier run has left unfinished, because this one may end without taking `output`. */
+  resumeOutputIfAny(): void {
+    if (this.token > 1 && this.#parts.outputNames.has(this.#job.name)) this.#openOutput();
+  }
+
+  #openOutput(): Context["output"] {
+    const { outputNames } = this.#parts;
+    if (outputNames.size < NAMES_MAX) outputNames.add(this.#job.name);
     const attempt = this.#attempt;
     const isFirstRun = this.token === 1;
     // Only the journal tells which of the stored output stays, and the handler may take `step` later.

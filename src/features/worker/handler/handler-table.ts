@@ -8,7 +8,7 @@
 import { NAME_BYTES_MAX, NAME_DEFAULT } from "../../../core/support/defaults.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
-import type { Context } from "./context.ts";
+import type { Context, JobContext } from "./context.ts";
 import { HandlerHost } from "./handler-host.ts";
 import type { WorkerJob } from "./worker-job.ts";
 
@@ -60,9 +60,10 @@ export class HandlerTable {
   }
 
   /** Calls the job's handler, which must exist. */
-  run(job: WorkerJob, context: Context): unknown {
+  run(job: WorkerJob, context: JobContext): unknown {
     const handler = this.#all ?? this.#byName.get(job.name);
     if (handler === undefined) throw new EchoMQError("internal", `There is no handler for ${quote(job.name)}`);
+    context.resumeOutputIfAny();
     return handler(job, context);
   }
 }

@@ -36,6 +36,26 @@ it("so does one that writes nothing", async () => {
   expect(await watched(handler, [])).toEqual(["partial", "reset all"]);
 });
 
+it("and one that returns before it takes `output` from its context", async () => {
+  const handler: Handler = async (job, context) => {
+    if (job.attempt === 1) await context.output("partial");
+    failOnFirst(job.attempt);
+  };
+  expect(await watched(handler, [])).toEqual(["partial", "reset all"]);
+});
+
+it("a step's next attempt discards its output even if only a later step takes `output`", async () => {
+  const handler: Handler = async (_, context) => {
+    const draft = async ({ attempt }: { attempt: number }) => {
+      if (attempt === 1) await context.output("partial");
+      failOnFirst(attempt);
+    };
+    await context.step.run("draft", draft, { backoff: "1m" });
+    await context.step.run("sign", () => context.output("signed"));
+  };
+  expect(await watched(handler, ["signed"])).toEqual(["partial", "reset draft", "signed"]);
+});
+
 it.each([0, "1m"] as const)("a step that runs again after %s discards only its own output", async (backoff) => {
   const handler: Handler = async (_, { step, output }) => {
     await output("start");
