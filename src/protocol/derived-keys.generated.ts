@@ -1307,7 +1307,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
   ],
   ACQUIRE: [],
   LINEDUE: [],
-  LINEJOIN: ["limited", "meta", "schedule", "ttl"],
+  LINEJOIN: ["gexempt", "glimit", "gordered", "limited", "meta", "schedule", "ttl"],
   LINENEXT: [
     "meta",
     "gexempt",

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "d1486c4a739bc38b";
+export const REVISION: string = "b3a7868e93577b5b";

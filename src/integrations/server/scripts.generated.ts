@@ -77,7 +77,7 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["5c7739ee4fc532304302400e5d68c9ddcd3e8ee2", "LANESTATUS"],
   ["677c3b83f0d5158b6721990bcc9d7c8cdfdab67c", "ACQUIRE"],
   ["b78580c68e79255f0860bdcb89aa2a3d23d0743b", "LINEDUE"],
-  ["e65cb6f2ffe6504f517d5dc230b646fb7355ca3a", "LINEJOIN"],
+  ["733057f728bebd0edfc6b5f9ff34df5a2a92ce0a", "LINEJOIN"],
   ["1275c67d7b7153cd4e1377801d64b66e073d9b03", "LINENEXT"],
   ["9d7c9ddbe44d99437751396448f56b4e7d5d72f9", "PADJUST"],
   ["e8c832effd1efcd08241398e203dd0f4d0c89a4f", "PERMIT"],

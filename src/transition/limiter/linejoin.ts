@@ -13,6 +13,7 @@ import { replaceDeadline, typeCheckDeadlines } from "../store/deadlines.ts";
 import { orEmpty, readFields, replaceField } from "../store/job.ts";
 import { hasStarted } from "../store/journal.ts";
 import { listLimited, typeCheckAway } from "../store/lanes/away-jobs.ts";
+import { keepsLane } from "../store/lanes/lane-hold.ts";
 import {
   enterLine,
   hadOffer,
@@ -74,6 +75,8 @@ export function linejoin(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const hasSteps = hasStarted(job[STEPS]);
   typeCheckLine(s, base, args[LINE]);
   typeCheckDeadlines(s, base);
+  // A job that blocks its lane counts as active there, and does not leave `away` when it returns.
+  const isInBacklog = !keepsLane(s, base, id, lane);
   if (lane !== false) typeCheckAway(s, base, lane);
   replaceField(s, keys[0], "limiter", `${args[TOKEN]} ${args[LIMITER]}`);
   if (!isScheduled || (job[CANCEL] !== false && !hasSteps)) return 0;
@@ -91,7 +94,7 @@ export function linejoin(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   planCheck(s, base, wait.line, s.now());
   writeLimiterWait(s, base, id, wait);
   scheduleJob(s, base, id, wait.waitDue);
-  if (lane !== false) listLimited(s, base, id, lane);
+  if (lane !== false && isInBacklog) listLimited(s, base, id, lane);
   if (wait.waitLevel === 0 && !hasSteps) restoreTtl(s, base, id, wait.waitToken, job[CLAIM_EXPIRES]);
   return 1;
 }
