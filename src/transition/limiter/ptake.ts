@@ -78,8 +78,8 @@ function addWaitingJobs(supply: PermitSupply, own: WaitingQueue, demand: Demand)
 }
 
 /**
- * Whether a new job whose lane has no waiting job may pass the line. Its lane would be next, but hundreds of permits can
- * go out before the job has joined the line and come back. Such jobs alternate with those of the line.
+ * Whether a new job whose lane has no waiting job may pass the line. Its lane would be next, but hundreds of permits
+ * can go out before the job has joined the line and come back. Such jobs alternate with those of the line.
  */
 function mayPass(supply: PermitSupply, own: WaitingQueue, cost: number): boolean {
   const demand: Demand = { calls: 1, units: cost };

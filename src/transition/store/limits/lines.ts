@@ -58,7 +58,7 @@ export function readLimiterWait(s: Server, base: Bytes, id: Bytes): LimiterWait 
   };
 }
 
-/** Whether the run of `wait` began with an offer from the same line. `field` is the job's `limiter_wait` from before. */
+/** Whether the run of `wait` began with an offer from the same line. `field` is the job's old `limiter_wait`. */
 export function hadOffer(s: Server, field: Bytes | false, wait: LimiterWait): boolean {
   const words = parseWords(s, field, WIDTH);
   if (words === false) return false;
