@@ -71,6 +71,9 @@ const HISTORY_FIELD = /^(?:started_at|worker|retried_after|(?:history|log)(?:_ne
 /** Job hash fields for which the page shows `activity`. */
 const WORKFLOW_FIELD = /^(?:steps|suspended|held|limiter(?:_wait)?|clean_up|cancel_\w+)$/;
 
+/** Job hash fields that only the JSON report has, because they say nothing to an operator. */
+const BOOKKEEPING_FIELD = /^(?:deadline_ms|first_payload|inherited|wait|watch|output)$/;
+
 /** Builds a job's report. `row` supplies the hash fields that `StoredJob` does not expose. */
 export function jobReport(job: StoredJob, state: string, row?: ReadonlyMap<string, Bytes>): JobReport {
   const { id, name, attempts, priority, lane, stalled, deferred, owner, options, lastError, progress } = job;
@@ -145,7 +148,7 @@ export function jobPage(report: JobReport, out: Output, options: { readonly isFu
     ["result", report.result === undefined ? undefined : (report.resultText ?? JSON.stringify(report.result))],
     ["progress", progress === undefined ? undefined : JSON.stringify(progress)],
     ...(report.history ?? []).map((run) => [`run ${run.attempt}`, runText(run)] as const),
-    ...Object.entries(report.fields ?? {}).filter(([field]) => !(report.isWorkflow && WORKFLOW_FIELD.test(field))),
+    ...fieldRows(report),
     ["data", dataText(report)],
   ];
   const lines = rows.flatMap(([label, value]) => {
@@ -154,6 +157,14 @@ export function jobPage(report: JobReport, out: Output, options: { readonly isFu
     return [options.isFull ? line : cut(line, out.columns)];
   });
   return `${paint(out, "strong", report.id)}  ${printable(report.name)}\n${lines.join("\n")}\n`;
+}
+
+function fieldRows({ fields = {}, isWorkflow }: JobReport): [label: string, value: string][] {
+  return Object.entries(fields)
+    .filter(([field]) => !BOOKKEEPING_FIELD.test(field) && !(isWorkflow && WORKFLOW_FIELD.test(field)))
+    .map(([field, value]) =>
+      field === "deadline_at" ? ["deadline", new Date(Number(value)).toJSON() ?? value] : [field, value],
+    );
 }
 
 /** The stack and the causes take many lines, so only full output has them. */

@@ -128,6 +128,16 @@ it("job, jobs, search and steps say what a workflow is doing", async () => {
   expect((await run(["steps", "mail"])).out).toBe("1  flow  review  (wait)\n");
 });
 
+it("job shows a deadline as a date, and no bookkeeping of a job that send added or that is watched", async () => {
+  const { run, queue } = await workflow("review", async (_, { step }) => await step.wait("review"));
+  const add = { name: "cart", data: { customer: "ada" }, opts: { deadline: "2h", delay: "1h" } } as const;
+  await queue.send("cart-ada", "item", 1, { add });
+  for await (const _ of queue.watch("cart-ada")) break;
+  const { out } = await run(["job", "mail", "cart-ada", "--full"]);
+  expect(out).toMatch(/^ +deadline +\d{4}-\d\d-\d\dT/m);
+  expect(out).not.toMatch(/^ +(?:deadline_\w+|first_payload|watch|wait) /m);
+});
+
 it("shows a failed clean-up after cancel --force, skips it in bulk, and repeats it", async () => {
   const undo = vi.fn();
   const { run, runJson, queue, id } = await workflow("review", async (_, { step }) => {
