@@ -82,7 +82,8 @@ function(a,b,c,d)local e=S("HMGET",a.."job:"..b,"attempts","lifo","awaited_by")l
 f=function(a,b,c,d,e)S("RPUSH",a.."flow:outbox","\0fail\0"..b[c+1].."\0"..b[c+2].."\0"..b[c+3].."\0"..d.."\0"..e)end else if k<=51 then
 f=function(a,b,c,d)local e=S("HMGET",a.."job:"..b,"attempts","lifo","deferred","awaited_by")local f=s[62](s[32](a,c),e[1]=="0",e[2]~=false)local g=e[3]and e[3]~="1";s[33](a,b,c,not d and 0 or tonumber(d),f==0 and g and 3 or f)if c then d=e[4];s[28](a,b,c)if d then s[63](a,b,c,d)end elseif e[3]then s[53](a,b,false)end end else
 f=function(a,b,c)if not s[25](a,b,c)then return false end S("HSET",a.."job:"..b,"held","1");s[31](a,c,b,-1)return true end end end end else if k<=55 then if k<=53 then
-f=function(a,b,c)if S("HEXISTS",a.."meta","max")==1 or c and(S("HEXISTS",a.."meta","lane_max")==1 or redis.call("TYPE",a.."rate").ok=="hash"and S("HEXISTS",a.."rate","d"..c)==1)then local d=S("HMGET",a.."job:"..b,"state","steps","attempts")if d[1]=="pending"then c=d[2]if not c or c~=d[3]then return end else return end else return end S("ZADD",a.."resumed",T or s[5](),b)if S("ZCARD",a.."rest")>0 then s[17](a.."wake")end end else if k<=54 then
+f=function(a,b,c)if (
+function(a,b)return S("HEXISTS",a.."meta","max")==1 or b and(S("HEXISTS",a.."meta","lane_max")==1 or redis.call("TYPE",a.."rate").ok=="hash"and S("HEXISTS",a.."rate","d"..b)==1)end)(a,c)then local d=S("HMGET",a.."job:"..b,"state","steps","attempts")if d[1]=="pending"then c=d[2]if not c or c~=d[3]then return end else return end else return end S("ZADD",a.."resumed",T or s[5](),b)if S("ZCARD",a.."rest")>0 then s[17](a.."wake")end end else if k<=54 then
 f=function(a,b)return s[19](a,b)and not S("ZSCORE",a.."rest",b)end else
 f=function(a,b)local c=(
 function(a,b,c)local d=string.sub(b,1,1)if d=="@"or d=="r"and string.sub(b,1,7)=="repeat:"then return 15 end c=c and (

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "b3a7868e93577b5b";
+export const REVISION: string = "92628f5720d31233";

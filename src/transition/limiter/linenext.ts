@@ -28,6 +28,7 @@ import {
   typeCheckLine,
   writeLimiterWait,
 } from "../store/limits/lines.ts";
+import { noteReleased } from "../store/limits/resumed.ts";
 import { peekReady, placeReturned, restoreOrder, waitingKey } from "../store/ready.ts";
 import { isOpen } from "../store/settings.ts";
 import { wakeIfClaimable } from "../store/wake.ts";
@@ -119,6 +120,7 @@ function offerTo(s: Server, search: LineSearch, next: NextJob): void {
   resumeNow(s, base, id, false);
   const fields = readFields(s, jobKey(base, id), ["group", "priority", "held"]);
   if (fields[HELD] === false) placeReturned(s, base, id, fields[LANE], fields[PRIORITY]);
+  noteReleased(s, base, id, fields[LANE]);
   leaveLimiterLine(s, base, search.line, next.turnLane, id);
   // A job whose steps wait for several limiters names only one of their lines.
   const offered: LimiterWait = {

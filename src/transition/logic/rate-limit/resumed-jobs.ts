@@ -1,5 +1,6 @@
 /**
- * Claims resumed workflows past an exhausted rate limit, which charged them when they first started.
+ * Claims resumed workflows, and jobs that a named limiter has released, past an exhausted rate limit. It charged them
+ * when they first started.
  *
  * This follows the ordinary claim and uses only the room that it left, so the order is unchanged while a rate has
  * capacity. Pauses, back-offs, concurrency limits and ordered lanes still apply.
@@ -7,7 +8,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { readField } from "../../store/job.ts";
+import { readField, readFields } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { countActiveInLane } from "../../store/lanes/active-counts.ts";
 import { isOrdered, readLanes } from "../../store/lanes/lane.ts";
@@ -16,26 +17,27 @@ import { hasHoldEntries, isLaneHeld } from "../../store/lanes/lane-hold.ts";
 import { isLanePaused, storedLaneLimit } from "../../store/lanes/lane-settings.ts";
 import { ringLength } from "../../store/lanes/ring.ts";
 import { backoffEnd, rateLimitedUntil } from "../../store/limits/cooldowns.ts";
-import {
-  countResumed,
-  dueResumed,
-  isResumed,
-  listResumed,
-  nextResumedIn,
-  unlistResumed,
-} from "../../store/limits/resumed.ts";
+import { countResumed, dueResumed, listResumed, nextResumedIn, unlistResumed } from "../../store/limits/resumed.ts";
 import { peekReady, stopWaiting, waitingKey } from "../../store/ready.ts";
 import { hasSetting } from "../../store/settings.ts";
 import { wakeWorker } from "../../store/wake.ts";
 import { claimFrom, NO_SET } from "../claim/claim.ts";
 import { BUDGET_SPENT, CLAIMED_WIDTH, type Claim, RUNNING } from "../claim/claim-state.ts";
 import { roomUnderCeiling } from "./concurrency-limit.ts";
+import { isContinued } from "./continued-job.ts";
 
 /** Entries examined per call. */
 const PAGE = 25;
 
 /** The shortest time for which a blocked job makes way for the entries behind it. */
 const RECHECK_MS = 100;
+
+/** Whether a job is pending, and its next claim is not charged. */
+function continues(s: Server, base: Bytes, id: Bytes): boolean {
+  const row = jobKey(base, id);
+  const fields = readFields(s, row, ["state", "attempts"]);
+  return fields[0] === "pending" && isContinued(s, row, fields[1]);
+}
 
 /** Returns a lane's own or default concurrency limit; 0 for none. */
 function limitOf(s: Server, claim: Claim, lane: Bytes): number {
@@ -69,7 +71,7 @@ function claimOne(s: Server, claim: Claim, id: Bytes, lane: Bytes | false): void
 function tryResumed(s: Server, claim: Claim, id: Bytes, recheckMs: number): void {
   const base = claim.base;
   const lane = readField(s, jobKey(base, id), "group");
-  if (!isResumed(s, base, id)) {
+  if (!continues(s, base, id)) {
     unlistResumed(s, base, id);
     return;
   }
@@ -119,11 +121,11 @@ export function claimResumed(s: Server, claim: Claim, want: number, waitMs: numb
   return ms >= 0 && (waitMs < 0 || ms < waitMs) ? ms : waitMs;
 }
 
-/** Drops a page of outdated entries. Returns whether a resumed job is due for a claim. */
+/** Drops a page of entries whose jobs are not pending. Returns whether another is due for a claim. */
 export function pruneResumed(s: Server, base: Bytes): boolean {
   let isDue = false;
   for (const id of dueResumed(s, base, PAGE)) {
-    if (isResumed(s, base, id)) isDue = true;
+    if (readField(s, jobKey(base, id), "state") === "pending") isDue = true;
     else unlistResumed(s, base, id);
   }
   return isDue;

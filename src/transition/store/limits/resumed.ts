@@ -1,5 +1,6 @@
 /**
- * `resumed` lists the pending workflows that a rate limit could hold up although it does not charge them.
+ * `resumed` lists the pending jobs that a rate limit could hold up although it does not charge them: workflows, and jobs
+ * that a named limiter has released.
  *
  * The score is the time from which a claim looks at the job. The job also stays in its waiting set, and most commands
  * that take it from there leave its entry behind, so an entry is verified before use.
@@ -21,7 +22,7 @@ const STEPS = 1;
 const ATTEMPTS = 2;
 
 /** Whether a job is pending after a suspension at a step. */
-export function isResumed(s: Server, base: Bytes, id: Bytes): boolean {
+function isResumed(s: Server, base: Bytes, id: Bytes): boolean {
   const fields = readFields(s, jobKey(base, id), ["state", "steps", "attempts"]);
   return fields[STATE] === "pending" && isSuspended(fields[STEPS], fields[ATTEMPTS]);
 }
@@ -38,6 +39,13 @@ export function noteResumed(s: Server, base: Bytes, id: Bytes, lane: Bytes | fal
   if (!mayBeRated(s, base, lane) || !isResumed(s, base, id)) return;
   listResumed(s, base, id, s.now());
   // During a cooldown, the command's own wake-up is skipped.
+  if (countThrottled(s, base) > 0) wakeWorker(s, base);
+}
+
+/** Lists a job that has left a limiter's line, if it is under a rate limit. */
+export function noteReleased(s: Server, base: Bytes, id: Bytes, lane: Bytes | false): void {
+  if (!mayBeRated(s, base, lane)) return;
+  listResumed(s, base, id, s.now());
   if (countThrottled(s, base) > 0) wakeWorker(s, base);
 }
 

@@ -222,6 +222,17 @@ describe("a waiting job", () => {
     expect((await queue("a").doctor()).findings).toEqual([]);
   });
 
+  it.each([undefined, "acme"])("does not wait for a rate that has already charged it, in lane %s", async (lane) => {
+    const { world, names, serve, put, queue } = shared(ONE_A_SECOND);
+    const rate = { max: 4, duration: "1h" } as const;
+    await queue("a").setLimits(lane === undefined ? { rate } : { lanes: { rate } });
+    await put("a b c d e", { lane });
+    serve("a");
+    await world.advance(5500);
+    expect(names()).toEqual(["a", "b", "c", "d"]);
+    expect((await queue("a").doctor()).findings).toEqual([]);
+  });
+
   it("expires at its TTL", async () => {
     const { world, names, serve, put, queue } = shared({ rate: { max: 1, duration: "1m" } });
     await put("a b", { ttl: "5s" });
