@@ -656,6 +656,89 @@ const PROGRAMS: Record<string, Program> = {
     rounds: [{ actions: [] }],
     timeout: 3000,
   },
+  "a deadline after a restart ends a job that waits for children": {
+    seed: 1008852,
+    unitMs: 100,
+    code: [
+      {
+        kind: "children",
+        name: "children1",
+        count: 1,
+        body: [{ kind: "shield", name: "shield8", body: [{ kind: "run", name: "run9", ms: 500 }] }],
+      },
+      { kind: "restart", name: "restart10" },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "retryDead" }, actions: [] }],
+    deadline: 200,
+  },
+  "an undo runs although a cancellation was thrown at a step that a deploy has added": {
+    seed: 1008638,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run2", only: 2 },
+      {
+        kind: "try",
+        name: "try5",
+        body: [
+          { kind: "run", name: "run9", undo: {} },
+          { kind: "run", name: "run10", fails: 1 },
+        ],
+        catch: [{ kind: "run", name: "run12", ms: 500 }],
+        ends: "own error",
+      },
+    ],
+    rounds: [
+      {
+        actions: [
+          { afterMs: 401, do: "deploy", ms: 3000 },
+          { do: "pause", ms: 900 },
+          { afterMs: 901, do: "cancel" },
+        ],
+      },
+    ],
+    latencyMs: 2,
+  },
+  "a cancelled job does not go forward after a deploy has removed the cancelled step": {
+    seed: 1002524,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try1",
+        body: [
+          {
+            kind: "try",
+            name: "try2",
+            body: [
+              { kind: "run", name: "run3", only: 1 },
+              { kind: "run", name: "run5" },
+            ],
+            catch: [{ kind: "sleep", name: "sleep6", ms: 600 }],
+            ends: "own error",
+          },
+        ],
+        catch: [{ kind: "run", name: "run7", ms: 800 }],
+      },
+    ],
+    rounds: [{ actions: [{ do: "cancel" }, { do: "deploy", ms: 0, afterMs: 1401 }] }],
+  },
+  "a log line is not repeated after children that ended before the first step": {
+    seed: 1006488,
+    unitMs: 100,
+    code: [
+      { kind: "children", name: "children1", count: 1, body: [{ kind: "sleep", name: "sleep11", ms: 400 }] },
+      {
+        kind: "try",
+        name: "try12",
+        body: [
+          { kind: "note", name: "note14" },
+          { kind: "run", name: "run16", fails: 1 },
+        ],
+        catch: [{ kind: "sleep", name: "sleep20", ms: 1000 }],
+      },
+    ],
+    rounds: [{ actions: [] }],
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

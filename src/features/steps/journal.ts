@@ -146,6 +146,11 @@ export function endedByCancel({ state, lostTo }: StepEntry): boolean {
   return state === "cancelled" && lostTo === undefined;
 }
 
+/** Whether a job has stored a step. A restart deletes the steps, and leaves only a higher epoch. */
+export function hasUsedSteps({ fields }: Journal): boolean {
+  return fields.has("writes") || fields.has("epoch");
+}
+
 /** The highest `order` that a journal mentions. A retry can reopen the step that had it. */
 export function lastOrderOf({ entries }: Journal): number {
   let last = 0;

@@ -151,9 +151,9 @@ export class OpenSteps {
 
   /** Ends a wait for the children of `context.children`. */
   endChildren(call: StepCall, entry: StepEntry): void {
-    const { tasks, onPass } = this.#source;
+    const { tasks, onPass, state } = this.#source;
     const isNamed = call.request.kind === "children" && call.request.add !== undefined;
-    if (isNamed || call.isStored) tasks.spawn(tasks.record(call, entry));
+    if ((isNamed && !state.position.isBeforeStoredSteps) || call.isStored) tasks.spawn(tasks.record(call, entry));
     else onPass(call);
   }
 
@@ -176,8 +176,7 @@ export class OpenSteps {
 
   #start(call: StepCall): void {
     const { tasks, waiting, state } = this.#source;
-    if (!call.isStored && call.entry.kind !== "undo" && state.position.seeksUndo)
-      call.entry = { ...call.entry, inserted: true };
+    this.#noteInserted(call);
     const { request, entry } = call;
     const mayAdd = !state.cancel.isPending || call.scope.isShielded || call.isSpared === true;
     call.hasStarted = true;
@@ -217,8 +216,14 @@ export class OpenSteps {
     }
   }
 
+  #noteInserted(call: StepCall): void {
+    if (call.isStored || call.entry.kind === "undo" || !this.#source.state.position.seeksUndo) return;
+    call.entry = { ...call.entry, inserted: true };
+  }
+
   #cancel(call: StepCall): void {
     const { tasks, ledger, state } = this.#source;
+    this.#noteInserted(call);
     const reason = String(this.#reasonFor(call).details["reason"]);
     const lostTo = call.scope.lostBranch?.lostRace;
     if (hasChildren(call) && call.isStopped !== true) {

@@ -4,14 +4,14 @@
  * New code may have removed some of them, so every answer has to stay useful if they are never called.
  */
 
-import { endedByCancel, type Journal, mayNeedUndo, type StepEntry } from "./journal.ts";
+import { cancelOrderOf, endedByCancel, type Journal, mayNeedUndo, type StepEntry } from "./journal.ts";
 import { isStale } from "./stale-steps.ts";
 
 /** What the replay has yet to reach. */
 export interface Ahead {
   /** A step with an outcome. */
   readonly hasOutcome: boolean;
-  /** A step at which the job was waiting, or was cancelled. */
+  /** A step at which the job was waiting or was cancelled, or one of the clean-up after that. */
   readonly hasWait: boolean;
 }
 
@@ -26,6 +26,7 @@ export class ReplayPosition {
   /** How many stored outcomes the handler has not received. */
   outcomesLeft = 0;
   readonly #journal: Journal;
+  readonly #cancelOrder: number;
   /** The number of uncalled steps by the outcome after which they were first called. */
   readonly #followers = new Map<number, number>();
   #storedOrders = 0;
@@ -38,6 +39,7 @@ export class ReplayPosition {
 
   constructor(journal: Journal) {
     this.#journal = journal;
+    this.#cancelOrder = cancelOrderOf(journal);
     this.uncalled = new Map(journal.entries);
     this.isReplaying = journal.entries.size > 0;
     for (const entry of journal.entries.values()) {
@@ -54,10 +56,19 @@ export class ReplayPosition {
     let [hasOutcome, hasWait] = [false, false];
     for (const entry of this.uncalled.values()) {
       if (entry.lost === true || !isCalledByHandler(this.#journal, entry)) continue;
-      if (entry.state === "waiting" || endedByCancel(entry)) hasWait ||= entry.after >= this.#passed;
+      if (entry.state === "waiting" || endedByCancel(entry) || entry.after >= this.#cancelOrder)
+        hasWait ||= entry.after >= this.#passed;
       else hasOutcome ||= (entry.order ?? 0) > this.#passed;
     }
     return { hasOutcome, hasWait };
+  }
+
+  /**
+   * Whether the replay has received no outcome, and has stored steps ahead. Children that ended before a job's first
+   * step have no entry, and their replay must not get one, because it would count as a new outcome.
+   */
+  get isBeforeStoredSteps(): boolean {
+    return this.lastOrder === 0 && this.uncalled.size > 0;
   }
 
   /** Whether a step that may need its undo is still uncalled. */

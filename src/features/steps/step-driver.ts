@@ -168,7 +168,7 @@ export class StepDriver {
 
   /** Restarts the job, or lets it wait for its children on the server. */
   async #release(call: StepCall): Promise<void> {
-    const { tasks, open, host, ledger } = this.#parts;
+    const { tasks, open, host, ledger, state } = this.#parts;
     const { request } = call;
     if (request.kind === "restart") tasks.abortRunning(() => new EchoMQError("cancelled", "The job is restarting"));
     if (tasks.count > 0) return await this.#owner.idle(NEVER);
@@ -181,7 +181,8 @@ export class StepDriver {
     }
     await this.#acceptCancel();
     // The entry tells a replay that the code before this wait has run.
-    if (!call.isStored && ledger.journal.entries.size > 0) await tasks.record(call, call.entry);
+    const needsEntry = !call.isStored && ledger.journal.entries.size > 0 && !state.position.isBeforeStoredSteps;
+    if (needsEntry) await tasks.record(call, call.entry);
     try {
       if (request.kind === "children") await request.park();
       open.endChildren(call, { ...call.entry, state: "completed" });

@@ -16,7 +16,7 @@ import { Cancellation } from "./cancellation.ts";
 import { Conditions } from "./conditions.ts";
 import { FailureCauses } from "./failure-causes.ts";
 import { endJob, resumeCleanUp } from "./job-ending.ts";
-import { counterOf, endedByCancel, internalName, publicName, type StepEntry } from "./journal.ts";
+import { counterOf, endedByCancel, hasUsedSteps, internalName, publicName, type StepEntry } from "./journal.ts";
 import { OpenSteps } from "./open-steps.ts";
 import { ReplayPosition } from "./replay-position.ts";
 import type { RunParts } from "./run-parts.ts";
@@ -130,7 +130,8 @@ export class StepRun {
 
   /** Whether the job has called a step, in this run or an earlier one. */
   get hasSteps(): boolean {
-    return this.#names.size > 0 || this.#parts?.ledger.hasStarted === true;
+    const ledger = this.#parts?.ledger;
+    return this.#names.size > 0 || (ledger !== undefined && (ledger.hasStarted || hasUsedSteps(ledger.journal)));
   }
 
   /** @throws EchoMQError `invalid_step` if the name is taken, or the caller is a step's function. */

@@ -104,6 +104,8 @@ export const shieldsHold: Rule = function* (facts) {
   for (const step of facts.steps) {
     const { node, place, job, gots, executions } = step;
     if (!place.isShielded || place.races.length > 0 || node.kind === "shield") continue;
+    // A required child that dies ends its parent, in a shield too.
+    if (node.kind === "children" && step.children.some(({ sighting }) => sighting.deathReason === "failed")) continue;
     // `force` ends shields too, and a later retry of the clean-up replays that.
     if (facts.calls.some((call) => call.method === "force" && call.job === job.id)) continue;
     // A shield that has thrown can leave steps behind.

@@ -237,6 +237,11 @@ function mayHaveFailed(facts: Facts, step: Step): boolean {
     "attempts" in step.node ? (step.node.attempts ?? 1) : step.node.kind === "run" ? 1 : JOB_ATTEMPTS,
   );
   if (failures.length >= (undo.how === "give up" ? 1 : attempts)) return true;
+  // Only a retry of the clean-up repeats an undo that an earlier round's crashes have failed.
+  const earlier = facts.before?.jobs.get(step.job.id)?.find(step.node.name, step.generation);
+  const isUntouched =
+    facts.round.retry?.by !== "cleanUp" && facts.recent([...step.executions, ...step.undos]).length === 0;
+  if (earlier !== undefined && isUntouched && mayHaveFailed(facts.before!, earlier)) return true;
   const isDropped = undo.only === 1 || ("only" in step.node && step.node.only === 1);
   if (isDropped && step.job.runs.at(-1)!.version === 2) return true;
   return (

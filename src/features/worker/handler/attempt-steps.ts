@@ -32,7 +32,7 @@ import {
   type Change,
   counterOf,
   entryChange,
-  type Journal,
+  hasUsedSteps,
   parseJournal,
   type StepChild,
   type StepEntry,
@@ -381,11 +381,6 @@ export class AttemptSteps implements StepHost {
 function gatherWrites(engine: Engine, flush: () => void): void {
   if (engine.kind === "embedded") void Promise.resolve().then(flush);
   else inSharedTick(engine.ports, flush);
-}
-
-/** A restart deletes the steps, and leaves only a higher epoch. */
-function hasUsedSteps({ fields }: Journal): boolean {
-  return fields.has("writes") || fields.has("epoch");
 }
 
 function openChild({ id, queueName, key, substituteId }: StepChild): Child {
