@@ -1,8 +1,8 @@
 /**
  * The permits of one run of a handler, across all limiters. They decide the claim that its next call has.
  *
- * A job that has had no permit never waits in place, where it would hold a worker's slot and escape its queue's order.
- * One that has had a permit does, because a restart would repeat its calls.
+ * Unless `maxWait` is set, a job that has had no permit does not wait in place, where it would hold a worker's slot and
+ * escape its queue's order. One that has had a permit does, because a restart would repeat its calls.
  */
 
 import type { SignalLike } from "../../core/support/signal.ts";
@@ -100,7 +100,7 @@ export class JobPermits {
     for (const permit of permits) {
       const usesOffer = this.#unusedOffer(place) === permit.line;
       this.#hasUsedOffer ||= usesOffer;
-      const wait = waitOf(permit, history, level);
+      const wait = waitOf(permit, rank, history, level);
       const ms = await permit.acquire({ ...wait, host: run?.host, rank, usesOffer, signal, onWait: run?.excuse });
       if (ms === undefined) continue;
       const { line, cost, source } = permit;
@@ -124,9 +124,15 @@ export class JobPermits {
 }
 
 /** How long a call waits in place. Without the longer waits, a job whose calls never fit would restart for ever. */
-function waitOf({ source }: Permit, history: History, level: number): Pick<PermitRequest, "waitMs" | "isPatient"> {
+function waitOf(
+  { source }: Permit,
+  rank: PermitRequest["rank"],
+  history: History,
+  level: number,
+): Pick<PermitRequest, "waitMs" | "isPatient"> {
+  if (rank !== "started") return { waitMs: rank === "new" ? source.settings.firstWaitMs : 0, isPatient: false };
   const waitMs = history.repeats ? source.settings.repeatWaitMs : source.settings.waitMs;
-  if (!history.repeats || level < REPEATED_LEVEL) return { waitMs: history.isStarted ? waitMs : 0, isPatient: false };
+  if (!history.repeats || level < REPEATED_LEVEL) return { waitMs, isPatient: false };
   const longMs = Math.min(LONG_WAIT_MS_MAX, Math.max(waitMs, LONG_WAIT_MS_MIN) * WAIT_GROWTH ** (level - 1));
   // Two jobs that hold each other's permits must not give up at the same moment.
   return { waitMs: Math.floor(longMs * (1 - source.engine.ports.random() / 4)), isPatient: true };

@@ -17,8 +17,8 @@ export interface LimiterOptions {
   /** A rate limit on starting calls, or up to 8 that all apply. Default: no limit. */
   readonly rate?: Rate | readonly Rate[];
   /**
-   * How long a handler that has had a permit waits in place for another, 0 ms to 1 min. Default 10 s if a restart
-   * would repeat a call, and otherwise 1 s. A job waits for its first permit in its queue.
+   * How long a handler waits in place for a permit, holding its worker slot, 0 ms to 1 min. By default, a job waits for
+   * its first permit in its queue. For a later one it waits 10 s if a restart would repeat a call, and otherwise 1 s.
    */
   readonly maxWait?: Duration;
   /** How long a crashed process keeps its permits, at least 100 ms. Default 30 s. A live process renews them. */
@@ -43,6 +43,8 @@ export interface LimiterRunOptions extends LimiterKeyOptions {
 export interface LimiterSettings extends LimiterLimits {
   readonly costMax: number;
   readonly waitMs: number;
+  /** Replaces `waitMs` for a job's first permit. */
+  readonly firstWaitMs: number;
   /** Replaces `waitMs` if a restart would repeat a call. */
   readonly repeatWaitMs: number;
   readonly leaseMs: number;
@@ -86,8 +88,8 @@ export function limiterSettings(
   assertWhole(leaseMs, "lease", { min: LEASE_MS_MIN, max: LEASE_MS_MAX });
   const costMax = Math.min(COST_MAX, ...rates.map(([max, , , burst]) => Number(burst) || Number(max)));
   const limits = { name, concurrency: concurrency ?? 0, rates: rates.flat(), costMax };
-  const repeatWaitMs = options?.maxWait === undefined ? REPEAT_WAIT_MS_DEFAULT : waitMs;
-  return { ...limits, waitMs, repeatWaitMs, leaseMs, logger: checkedLogger(logger, defaultLogger) };
+  const [firstWaitMs, repeatWaitMs] = options?.maxWait === undefined ? [0, REPEAT_WAIT_MS_DEFAULT] : [waitMs, waitMs];
+  return { ...limits, waitMs, firstWaitMs, repeatWaitMs, leaseMs, logger: checkedLogger(logger, defaultLogger) };
 }
 
 /** Throws `invalid_name` unless the value can name a limiter. */

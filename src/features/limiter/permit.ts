@@ -10,7 +10,8 @@ import { within } from "../../core/support/with-deadline.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import type { LimiterHost, LocalLimiter } from "../permits/limiter-host.ts";
-import { limiterKeys, requestKeys } from "../permits/limiter-keys.ts";
+import { limiterKeys, parseLine, requestKeys } from "../permits/limiter-keys.ts";
+import { readLimiterStatus } from "../permits/limiter-status.ts";
 import type { LimiterSettings } from "./limiter-options.ts";
 import { onAbort } from "./on-abort.ts";
 
@@ -81,14 +82,16 @@ export class Permit {
     const { engine, settings } = this.source;
     const { clock } = engine.ports;
     const { host, signal } = request;
-    const caller = [this.#id, bytesOf(host?.queue ?? ""), bytesOf(host?.lane ?? ""), request.rank];
+    const caller = [this.#id, bytesOf(host?.queue ?? ""), bytesOf(host?.lane ?? "")];
     const limits = [this.cost, settings.concurrency, settings.leaseMs].map(String);
     const startedAt = clock.now();
+    let { rank } = request;
+    let reportedUntil = startedAt;
     for (let [waitMs, usesOffer] = [request.waitMs, request.usesOffer]; ; usesOffer = false) {
       signal?.throwIfAborted();
       this.#isListed = true;
       const wait = [String(waitMs), request.isPatient ? "patient" : "bounded"];
-      const args = [...caller, usesOffer ? "1" : "0", ...limits, ...wait, ...settings.rates];
+      const args = [...caller, rank, usesOffer ? "1" : "0", ...limits, ...wait, ...settings.rates];
       const reply = listOf(await engine.act("PTAKE", requestKeys(this.line), args));
       const [outcome, ms] = [bytesReply(reply[0] ?? null), numberReply(reply[1] ?? null)];
       this.#isListed = outcome === "wait" || (outcome === "granted" && settings.concurrency > 0);
@@ -98,9 +101,20 @@ export class Permit {
         if (this.#isListed) this.#renewLater();
         return undefined;
       }
+      if (rank === "new") {
+        // Callers that wait in place go first, so a new job may join them only while no job waits in a queue.
+        if (await this.#hasQueuedJobs()) {
+          waitMs = 0;
+          continue;
+        }
+        rank = "started";
+      }
       const pollMs = Math.min(POLL_MS_MAX, Math.max(POLL_MS_MIN, Math.floor((clock.now() - startedAt) / 4)));
       const sleepMs = ms > 0 ? Math.min(ms, SLEEP_MS_MAX) : Math.min(pollMs, waitMs);
-      request.onWait?.(sleepMs);
+      // After an early wake-up, the rest of the previous sleep has already been reported.
+      const wakesAt = clock.now() + sleepMs;
+      request.onWait?.(Math.max(0, Math.min(sleepMs, wakesAt - reportedUntil)));
+      reportedUntil = Math.max(reportedUntil, wakesAt);
       await this.#sleep(sleepMs, signal);
       // The clock may have been set back.
       waitMs = Math.max(0, Math.min(waitMs - 1, Math.floor(startedAt + request.waitMs - clock.now())));
@@ -145,6 +159,13 @@ export class Permit {
       if (statusOf(engine, this.#keys[0] ?? "").state === "ready") await within(clock, released, RELEASE_WAIT_MS);
     }
     await onEnd(this, calls.length > 0);
+  }
+
+  async #hasQueuedJobs(): Promise<boolean> {
+    const { engine } = this.source;
+    if (engine.outdatedServer !== undefined) return false;
+    const { limiter, key } = parseLine(this.line);
+    return (await readLimiterStatus(engine, limiter, key)).queues.length > 0;
   }
 
   async #sleep(ms: number, signal: SignalLike | undefined): Promise<void> {

@@ -29,7 +29,10 @@ export function* timeoutsStartWithTheHandler(facts: Facts): Iterable<string> {
     }
     // A handler learns that its job is suspended only after the lanes that wait for it have been told.
     const slackMs = facts.slackMs * (run.outcome === "suspended" ? 4 : 1);
-    if (ranMs > timeoutMs + slackMs) yield `${nameOf(run)} ran for ${ranMs} ms with a timeout of ${timeoutMs} ms`;
+    // Waiting in place for a permit uses none of the timeout.
+    const waitMs = facts.jobs.get(run.label)?.permit === undefined ? 0 : Number(facts.program.limiter?.maxWait ?? 0);
+    if (ranMs > timeoutMs + waitMs + slackMs)
+      yield `${nameOf(run)} ran for ${ranMs} ms with a timeout of ${timeoutMs} ms`;
   }
 }
 

@@ -19,6 +19,19 @@ describe("a handler that has had a permit", () => {
     expect([names().length, seen.completed, seen.failures]).toEqual([12, 6, 0]);
   });
 
+  it("still times out if releases have woken it many times", async () => {
+    const { world, seen, call, work, queue, limiterOf } = setup({ concurrency: 9, rate: { max: 9, duration: "1s" } });
+    const limiter = limiterOf();
+    await queue("a").addBulk([0, 1, 2, 3, 4, 5, 6, 7, 8].map((data) => ({ name: "call", data })));
+    const handler = async ({ data }: { data: unknown }, context: Context) => {
+      await limiter.run(context, () => call("first", 10 * Number(data)));
+      if (data === 0) await limiter.run(context, () => call("second", 1000));
+    };
+    work("a", handler, { timeout: 500 });
+    await world.advance(2500);
+    expect([seen.completed, seen.failures]).toEqual([8, 1]);
+  });
+
   it("waits in a step without using the step's timeout", async () => {
     const { world, seen, call, work, add, limiterOf } = setup({ rate: { max: 1, duration: 900 } });
     const limiter = limiterOf();

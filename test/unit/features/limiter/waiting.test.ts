@@ -106,7 +106,7 @@ describe("order", () => {
   });
 
   it("holds up no job that needs no permit", async () => {
-    const { world, calls, serve, put } = shared({ ...ONE_A_SECOND, maxWait: "1m" });
+    const { world, calls, serve, put } = shared(ONE_A_SECOND);
     await put("a b c free");
     serve("a", { concurrency: 1 });
     await world.advance(10);
@@ -163,6 +163,30 @@ describe("order", () => {
     world.workers.push(new BatchWorkerCore("a", handler, borrowed(world.engine), { maxSize: 40, minSize: 40 }));
     await world.advance(2500);
     expect(names()).toEqual([40, 40, 40]);
+  });
+});
+
+describe("with maxWait", () => {
+  it.each([ONE_A_SECOND, { concurrency: 1 }])("a first call waits in place under %j", async (limits) => {
+    const { world, calls, seen, start, add } = setup({ ...limits, maxWait: "10s" });
+    await add("a", 20, 1000);
+    start("a", { concurrency: 5, timeout: 1500 });
+    await world.advance(21_000);
+    expect([calls.length, seen.runs, seen.completed]).toEqual([20, 20, 20]);
+  });
+
+  it("a new job does not pass those that wait in a queue", async () => {
+    const { world, names, call, work, queue, limiterOf } = setup({ concurrency: 1, maxWait: "2s" });
+    const limiter = limiterOf();
+    for (const name of ["a", "b"]) {
+      work(name, (job, context) => limiter.run(context, () => call(job.name, Number(job.data))));
+    }
+    await queue("a").add("slow", 3000);
+    await queue("a").add("queued", 10);
+    await world.advance(2500);
+    await queue("b").add("new", 10);
+    await world.advance(2000);
+    expect(names()).toEqual(["slow", "queued", "new"]);
   });
 });
 
