@@ -73,8 +73,8 @@ export function writeLimiterWait(s: Server, base: Bytes, id: Bytes, wait: Limite
 /** Whether a job's last run ended for want of its first permit. It reads the field's text, to keep `ADMIT` small. */
 export function waitsForFirstPermit(s: Server, base: Bytes, id: Bytes): boolean {
   const fields = readFields(s, jobKey(base, id), ["limiter_wait", "attempts"]);
-  const wait = fields[0];
-  const token = fields[1];
+  const wait = fields[WAIT];
+  const token = fields[ATTEMPTS];
   if (wait === false || token === false) return false;
   return wait.indexOf(`${token} 0 0 `) === 0 || wait.indexOf(`${token} 1 0 `) === 0;
 }

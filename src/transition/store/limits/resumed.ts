@@ -1,6 +1,6 @@
 /**
- * `resumed` lists the pending jobs that a rate limit could hold up although it does not charge them: workflows, and jobs
- * that a named limiter has released.
+ * `resumed` lists the pending jobs that a rate limit could hold up although it does not charge them: workflows, and
+ * jobs that a named limiter has released.
  *
  * The score is the time from which a claim looks at the job. The job also stays in its waiting set, and most commands
  * that take it from there leave its entry behind, so an entry is verified before use.
