@@ -136,13 +136,14 @@ ${rows.join("\n")}
 }
 
 /** Shortens a definition for the package. The linker expands it again. */
-function abbreviated(text, abbreviations) {
-  if (/@[A-Z]/.test(text)) throw new Error(`An @ before a capital would be read as an abbreviation: ${text}`);
-  return abbreviations.reduce((short, long, at) => short.replaceAll(long, `@${String.fromCharCode(65 + at)}`), text);
+function abbreviated(text, { ABBREVIATIONS, MARKS }) {
+  if (text.includes("&")) throw new Error(`An & would be read as an abbreviation: ${text}`);
+  const pattern = new RegExp(ABBREVIATIONS.map((long) => long.replace(/\W/g, "\\$&")).join("|"), "g");
+  return text.replace(pattern, (long) => `&${MARKS[ABBREVIATIONS.indexOf(long)]}`);
 }
 
 async function buildScripts() {
-  const { ABBREVIATIONS, linkScript } = await loadLinker();
+  const linker = await loadLinker();
   const specs = readSpecs();
   const modules = compile(specs.map((spec) => join(source, "transition", `${pathOf(spec)}.ts`)));
   for (const file of readdirSync(preludes))
@@ -150,10 +151,10 @@ async function buildScripts() {
   const table = new DefinitionTable(modules);
   const entries = specs.map((spec) => table.add(pathOf(spec), functionName(spec)));
   const definitions = inlined(table.definitions, entries);
-  for (const [name, text] of Object.entries(definitions)) definitions[name] = abbreviated(text, ABBREVIATIONS);
+  for (const [name, text] of Object.entries(definitions)) definitions[name] = abbreviated(text, linker);
   const scripts = specs.map((spec, at) => {
     const entry = entries[at];
-    const text = linkScript(spec.verb, entry, definitions);
+    const text = linker.linkScript(spec.verb, entry, definitions);
     return { spec, entry, text, sha: createHash("sha1").update(text).digest("hex") };
   });
   return { scripts, definitions };

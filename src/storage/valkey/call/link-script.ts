@@ -11,35 +11,64 @@
  */
 export type Definitions = Readonly<Record<string, string>>;
 
-/** Frequent text that the shipped definitions write as `@A`, `@B` and so on. Longer entries come first. */
+/** Frequent text that the shipped definitions write as `&` and a letter of {@link MARKS}. Longer entries come first. */
 export const ABBREVIATIONS: readonly string[] = [
   "ERR wrong number of arguments for 'EMQ",
   " keys do not match the wire-4 layout",
-  "redis.error_reply(",
+  ',"^emq:{[^{}%z]*}:$")==nil or ',
+  "return redis.error_reply(",
+  'string.format("%.0f",',
+  'awaiting_children"',
   "{nil,nil,nil,nil}",
   "9007199254740991",
   " bad argument ",
-  "=true break ",
-  "in ipairs(",
+  'S("HEXISTS",',
+  "string.find(",
+  "string.sub(",
+  "' command\"",
   '.."job:"..',
-  "tonumber(",
+  'S("HMGET",',
+  'S("ZCARD",',
+  "T or `now(",
+  "in ipairs(",
   '"ERR EMQ.',
+  'S("HGET",',
+  'S("HSET",',
+  "tonumber(",
+  "end end ",
   'pending"',
-  "string.",
+  "schedule",
+  "end if ",
+  " then ",
   '",a.."',
-  "return",
+  "active",
+  "break ",
+  "elseif",
   "local ",
-  "false",
-  "then ",
+  "return",
+  "`int(",
   "else ",
-  "end ",
+  "false",
+  "math.",
+  "then ",
+  "(a,b",
+  "+1]=",
   "and ",
+  "end ",
   "not ",
-  'S("',
-  '.."',
+  "true",
   '","',
+  '.."',
+  '=="',
+  'S("',
+  "[1]",
+  "[2]",
   "if ",
+  "or ",
 ];
+
+/** The letter of each abbreviation. */
+export const MARKS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
 const REFERENCE = /(`+)(\w+)/g;
 
@@ -96,7 +125,7 @@ export function linkScript(command: string, entry: string, shipped: Definitions)
 /** Returns the definitions that `entry` reaches, without abbreviations. */
 function expanded(entry: string, shipped: Definitions): Definitions {
   const expand = (text = ""): string =>
-    text.replace(/@[A-Z]/g, (mark) => ABBREVIATIONS[mark.charCodeAt(1) - 65] ?? mark);
+    text.replace(/&(\w)/g, (mark, letter: string) => ABBREVIATIONS[MARKS.indexOf(letter)] ?? mark);
   const texts = new Map([[entry, expand(shipped[entry])]]);
   for (const text of texts.values()) {
     for (const [, , name = ""] of text.matchAll(REFERENCE))
