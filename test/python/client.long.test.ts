@@ -487,8 +487,9 @@ describe("trouble on the server's side", { ...PATIENT, concurrent: true }, () =>
   });
 
   it("an add that valkey-py resends is stored once", async (context) => {
-    const { proxy, name, queue, call } = await behindProxy(context);
-    await call(["add", ["first", 0], {}]);
+    const { proxy, name, queue } = await behindProxy(context);
+    // This loads the script, so that the reply which is lost is that of an add that was stored.
+    await queue.add("first", 0, { attempts: 2 });
     const fault = proxy.inject({ does: "lose-reply", to: { script: "ADMIT" }, leaves: "silence", times: 1 });
     const url = `${proxy.url}?retry_on_timeout=true&socket_timeout=2`;
     await run(PYTHON, ["-c", `from echomq import Queue; Queue("${name}", "${url}").add("second", 0)`]);

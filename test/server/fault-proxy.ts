@@ -9,6 +9,7 @@
  * than {@link DELAYED_BYTES_MAX} of delayed data in one direction, closes the connection.
  */
 
+import { createHash } from "node:crypto";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import type { Verb } from "../../src/protocol/verbs.generated.ts";
 import { SCRIPTS } from "../../src/storage/valkey/scripts.generated.ts";
@@ -81,9 +82,11 @@ interface Counted {
   struck: number;
 }
 
-/** EchoMQ commands by their script's digest. */
+/** EchoMQ commands by their script's digest, and by that of the copy which the Python client loads. */
 const SCRIPT_NAMES: ReadonlyMap<string, Verb> = new Map(
-  Object.entries(SCRIPTS).map(([script, { sha }]) => [sha, script as Verb] as const),
+  Object.entries(SCRIPTS).flatMap(([script, { sha, text }]) =>
+    [sha, createHash("sha1").update(`${text}-- Python\n`).digest("hex")].map((each) => [each, script as Verb] as const),
+  ),
 );
 
 /** Starts a proxy in front of a server; the caller closes it. */
