@@ -1,11 +1,15 @@
 /** Serves `queue.watch` to a browser as server-sent events. */
 
+import type { Signal } from "../core/support/signal.ts";
 import { parseCursor } from "../features/output/watch-cursor.ts";
 import type { WatchEvent, WatchOptions } from "../features/output/watch-event.ts";
 import { CONTEXT, type QueueContext } from "../features/queue/queue-context.ts";
 import { bytesFrom } from "../protocol/bytes.ts";
 import { isEchoMQError } from "../protocol/errors.ts";
 import { nodePorts } from "../runtime/platform/node-ports.ts";
+
+/** The consumer's `Response` type. It is inferred, so that programs without platform typings still compile. */
+type PlatformResponse = typeof globalThis extends { Response: { prototype: infer Instance } } ? Instance : unknown;
 
 /** A comment is sent after this long without an event, so that proxies keep the connection open. */
 const KEEP_ALIVE_MS = 15_000;
@@ -35,8 +39,8 @@ const HEADERS = {
 export function watchResponse(
   queue: { watch(id: string, options?: WatchOptions): AsyncGenerator<WatchEvent, void, undefined> },
   id: string,
-  request: Pick<Request, "headers" | "signal">,
-): Response {
+  request: { readonly headers: { get(name: string): string | null }; readonly signal: Signal },
+): PlatformResponse {
   const after = request.headers.get("last-event-id") || undefined;
   const leaving = new AbortController();
   let events: AsyncGenerator<WatchEvent, void, undefined>;

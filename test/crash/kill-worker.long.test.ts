@@ -36,11 +36,11 @@ async function setup(name: string, jobs: number) {
   await lease.engine.ready();
   const added = await queue.addBulk(Array.from({ length: jobs }, () => ({ name: "step", data: { ms: JOB_MS } })));
   const lines: ChildLine[] = [];
-  const start = (onLine: (line: ChildLine, worker: WorkerProcess) => void = () => {}) => {
+  const start = (onLine: (line: ChildLine, worker: WorkerProcess) => void = () => {}, options = {}) => {
     const worker = new WorkerProcess({
       url,
       queue: name,
-      worker: { lease: LEASE_MS },
+      worker: { lease: LEASE_MS, ...options },
       onLine: (line, from) => {
         lines.push(line);
         onLine(line, from);
@@ -122,9 +122,8 @@ describe("a worker process that is killed", () => {
 
   it("cannot complete a job that another worker took over while it was frozen", async () => {
     const test = await setup("frozen", 200);
-    const frozen = test.start(({ event }, worker) => {
-      if (event === "start" && idsOf(test.lines, "start").length === 25) worker.signal("SIGSTOP");
-    });
+    // It stops itself, because a signal from here could arrive after its last job.
+    const frozen = test.start(undefined, { freezesAt: 25 });
     await until(() => idsOf(test.lines, "start").length >= 25);
     const other = test.start();
     await untilEmpty(test);

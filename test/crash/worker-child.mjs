@@ -11,8 +11,8 @@
  * - `poison <job> <token>`: the hook was called for a job that reached the crash limit
  *
  * A job's data controls its handler: wait for `ms` (ignoring `signal` unless `heed` is set), then `exit` the process,
- * `throw` or return. With the option `holdsJobs`, handlers first wait until the process has received SIGUSR2. SIGTERM
- * closes the worker.
+ * `throw` or return. With the option `holdsJobs`, handlers first wait until the process has received SIGUSR2. With
+ * `freezesAt`, it stops itself at that start, until SIGCONT. SIGTERM closes the worker.
  */
 
 import { writeSync } from "node:fs";
@@ -20,13 +20,16 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Queue, Worker } from "../../dist/index.js";
 
 const [url, queue, optionsText] = process.argv.slice(2);
-const { names, poisonQueue, holdsJobs, ...options } = JSON.parse(optionsText);
+const { names, poisonQueue, holdsJobs, freezesAt, ...options } = JSON.parse(optionsText);
 const print = (...words) => writeSync(1, `${words.join(" ")}\n`);
 const released = holdsJobs ? new Promise((resolve) => process.on("SIGUSR2", resolve)) : undefined;
+
+let starts = 0;
 
 const run = async (job, { token, signal }) => {
   signal.addEventListener("abort", () => print("aborted", job.id, token, signal.reason.code));
   print("start", job.id, token);
+  if (++starts === freezesAt) process.kill(process.pid, "SIGSTOP");
   if (holdsJobs) await released;
   await pause(job.data.ms ?? 0, undefined, job.data.does === "heed" ? { signal } : {});
   if (job.data.does === "exit") process.exit(1);
