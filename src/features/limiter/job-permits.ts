@@ -123,7 +123,7 @@ export class JobPermits {
   }
 }
 
-/** How long a call waits in place. Without the longer waits, a job whose calls never fit would restart for ever. */
+/** How long a call waits in place. Without the longer waits, a job whose calls never fit would restart forever. */
 function waitOf(
   { source }: Permit,
   rank: PermitRequest["rank"],
