@@ -1,5 +1,6 @@
 /** Ten thousand random steps on the embedded engine and on Valkey by Lua, every reply and every key compared. */
 
+import { setTimeout as pause } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { errorFromReply } from "../../src/core/engine/rejection.ts";
 import { BATCH_RUNS, OUTPUT_RUNS, play, type RunOptions, type ServerSide } from "./driver.ts";
@@ -21,57 +22,42 @@ describe("the embedded engine and Valkey by Lua", () => {
   }
 });
 
-/** The parts of an engine that the driver leaves alone. */
-const unused = {
-  ready: async () => {},
-  close: async () => {},
-  onState: () => () => {},
-  listenForWake: () => expect.fail("the driver waits for nothing"),
-  listenForEntries: () => expect.fail("the driver waits for nothing"),
-  subscribe: () => expect.fail("the driver listens by an engine of its own"),
-};
-
 describe("the driver", () => {
   const side = useServerSide();
 
-  /** The server side with one command replaced. */
-  function broken(replaced: string, instead: (server: ServerSide["server"]) => Promise<unknown>): ServerSide {
+  type Server = ServerSide["server"];
+
+  /** The server side, which also runs `after` after each call of one command. An error that it returns is the reply. */
+  function altered(name: string, after: (server: Server) => Promise<unknown>): ServerSide {
     const { server, listener } = side();
-    const act: ServerSide["server"]["act"] = async (name, keys, args) => {
-      const reply = await server.act(name, keys, args);
-      if (name === replaced) await instead(server);
-      return reply;
+    const actWithoutShortTtls: Server["actWithoutShortTtls"] = async (command, keys, args) => {
+      const outcome = await server.actWithoutShortTtls(command, keys, args);
+      const result = command === name ? await after(server) : undefined;
+      return result instanceof Error ? { ...outcome, reply: result } : outcome;
     };
-    const command: ServerSide["server"]["command"] = async (parts) => await server.command(parts);
-    const setClock = async (now: number) => await server.setClock(now);
-    return {
-      server: {
-        ...unused,
-        kind: server.kind,
-        wireVersion: server.wireVersion,
-        state: server.state,
-        ports: server.ports,
-        act,
-        command,
-        setClock,
-      },
-      listener,
-    };
+    const rest = { command: server.command.bind(server), setClock: server.setClock.bind(server) };
+    return { server: { ...rest, actWithoutShortTtls } as Server, listener };
   }
 
+  it("finds no difference when the machine stalls for longer than a key's time to live", async () => {
+    // At step 198, `PTAKE` gives the limiter's usage 201 ms to live.
+    const stalling = altered("PTAKE", () => pause(300));
+    expect(await play(stalling, { seed: 999_999, steps: 200, mode: "foreign" })).toBeUndefined();
+  });
+
   it("detects a key that only one engine wrote, and names the step", async () => {
-    const write = async (server: ServerSide["server"]) => await server.command(["SADD", "emq:{twin}:paused", "odd"]);
-    const report = await play(broken("CANCEL", write), { seed: 7, steps: 5000, mode: "clean" });
+    const write = async (server: Server) => await server.command(["SADD", "emq:{twin}:paused", "odd"]);
+    const report = await play(altered("CANCEL", write), { seed: 7, steps: 5000, mode: "clean" });
     expect(report).toMatch(/^seed 7 \(clean\), step \d+: keys differ\npaused\n/);
     expect(report?.split("\n").at(-1)).toContain('"command":"CANCEL"');
   });
 
   it("detects differing replies and messages", async () => {
-    const lie = async () => await Promise.reject(errorFromReply("EMQLOCK job is locked"));
-    const reply = await play(broken("STATE", lie), { seed: 7, steps: 5000, mode: "clean" });
+    const lie = () => Promise.resolve(errorFromReply("EMQLOCK job is locked"));
+    const reply = await play(altered("STATE", lie), { seed: 7, steps: 5000, mode: "clean" });
     expect(reply).toMatch(/step \d+: answers differ\n.*\n {2}server {3}\{"refused":"EMQLOCK job is locked"\}/);
-    const shout = async (server: ServerSide["server"]) => await server.command(["PUBLISH", "emq:{twin}:events", "odd"]);
-    const message = await play(broken("CLAIM", shout), { seed: 7, steps: 5000, mode: "clean" });
+    const shout = async (server: Server) => await server.command(["PUBLISH", "emq:{twin}:events", "odd"]);
+    const message = await play(altered("CLAIM", shout), { seed: 7, steps: 5000, mode: "clean" });
     expect(message).toMatch(/step \d+: messages differ/);
   });
 });

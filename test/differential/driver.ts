@@ -104,6 +104,7 @@ class Run {
   readonly #source: CommandSource;
   readonly #history: string[] = [];
   readonly #received = { embedded: [] as string[], server: [] as string[] };
+  #ttlDifference: string | undefined;
 
   constructor(side: ServerSide, options: RunOptions) {
     const { transitions, faults } = watchedTransitions();
@@ -159,6 +160,7 @@ class Run {
     if (!isDeepStrictEqual(embedded, server)) {
       return `answers differ\n  embedded ${JSON.stringify(embedded)}\n  server   ${JSON.stringify(server)}`;
     }
+    if (this.#ttlDifference !== undefined) return this.#ttlDifference;
     if (isRejected(embedded)) return undefined;
     this.#source.learn(step, embedded);
     if (step.kind !== "act" || step.command !== "GDEFAULTS" || this.#options.mode !== "clean") return undefined;
@@ -170,24 +172,29 @@ class Run {
     const { server } = this.#side;
     switch (step.kind) {
       case "clock":
-        if (this.#options.hasOutput === true) await Promise.all([this.#embedded, server].map(persistOutput));
         this.#ports.clock.shift(step.ms);
         await server.setClock(this.#ports.clock.now());
         return [null, null];
       case "command":
-        return await this.#send((engine) => engine.command(step.parts));
+        return await Promise.all([replyOf(this.#embedded.command(step.parts)), replyOf(server.command(step.parts))]);
       case "act":
-        return await this.#send(async (engine) => {
-          const reply = orderless(step.command, await engine.act(step.command, step.keys, step.args));
-          // A limiter's keys expire after a relative time, which the server measures by its real clock.
-          for (const key of step.keys) if (key.includes("}:permits")) await engine.command(["PERSIST", key]);
-          return reply;
-        });
+        return await this.#act(step);
     }
   }
 
-  async #send(call: (engine: Engine) => Promise<Reply>): Promise<[CommandReply, CommandReply]> {
-    return await Promise.all([replyOf(call(this.#embedded)), replyOf(call(this.#side.server))]);
+  /** Runs a transition. Each short time to live that it sets must be equal on both sides, and is then removed. */
+  async #act({ command, keys, args }: Step & { kind: "act" }): Promise<[CommandReply, CommandReply]> {
+    const comparable = (call: Promise<Reply>) => replyOf(call.then((reply) => orderless(command, reply)));
+    const [embedded, { reply, removedTtls }] = await Promise.all([
+      comparable(this.#embedded.act(command, keys, args)),
+      this.#side.server.actWithoutShortTtls(command, keys, args),
+    ]);
+    for (const [key, serverMs] of removedTtls) {
+      const ms = Number(await this.#embedded.command(["PTTL", key]));
+      if (ms !== serverMs) this.#ttlDifference ??= `times to live differ\n${key}: embedded ${ms}, server ${serverMs}`;
+      await this.#embedded.command(["PERSIST", key]);
+    }
+    return [embedded, await comparable(reply instanceof Error ? Promise.reject(reply) : Promise.resolve(reply))];
   }
 
   /** Compares keys and messages, and checks the invariants of a clean run. */
@@ -212,14 +219,6 @@ class Run {
     while (server.length < embedded.length && performance.now() < end) await pause(1);
     if (isDeepStrictEqual(embedded, server)) return undefined;
     return `messages differ\n  embedded ${JSON.stringify(embedded)}\n  server   ${JSON.stringify(server)}`;
-  }
-}
-
-/** Output expires after a relative time, which the server measures by its real clock. */
-async function persistOutput(engine: Engine): Promise<void> {
-  for (const ending of ["output", "watch"]) {
-    const keys = (await engine.command(["KEYS", `emq:*:${ending}`])) as readonly string[];
-    for (const key of keys) await engine.command(["PERSIST", key]);
   }
 }
 

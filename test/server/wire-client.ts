@@ -12,13 +12,15 @@ import { commandFrame } from "./wire-frame.ts";
 export type ReplyValue = number | string | null | ReplyValue[];
 
 interface Waiting {
-  resolve(value: ReplyValue): void;
+  resolve(reply: Parsed): void;
   reject(error: Error): void;
 }
 
 /** What was read of a reply, and where it ended. `undefined` as a whole means that bytes are missing. */
 interface Parsed {
   readonly value: ReplyValue | Error;
+  /** A list's items. In `value`, an error among them is only its message. */
+  readonly items?: readonly (ReplyValue | Error)[];
   readonly end: number;
 }
 
@@ -49,7 +51,17 @@ export class WireClient {
   }
 
   /** Sends one command and resolves to its reply; commands may be sent without waiting. An error reply is thrown. */
-  command(...parts: readonly string[]): Promise<ReplyValue> {
+  async command(...parts: readonly string[]): Promise<ReplyValue> {
+    return (await this.#send(parts)).value as ReplyValue;
+  }
+
+  /** Runs the commands in one transaction, and resolves to the reply or error of each. */
+  async transaction(...commands: readonly (readonly string[])[]): Promise<readonly (ReplyValue | Error)[]> {
+    const replies = await Promise.all([["MULTI"], ...commands, ["EXEC"]].map((parts) => this.#send(parts)));
+    return replies.at(-1)?.items ?? [];
+  }
+
+  #send(parts: readonly string[]): Promise<Parsed> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     return new Promise((resolve, reject) => {
       this.#queue.push({ resolve, reject });
@@ -67,7 +79,7 @@ export class WireClient {
       this.#input = this.#input.slice(parsed.end);
       const waiting = this.#queue.shift();
       if (parsed.value instanceof Error) waiting?.reject(parsed.value);
-      else waiting?.resolve(parsed.value);
+      else waiting?.resolve(parsed);
     }
   }
 
@@ -106,13 +118,13 @@ function parseBulk(text: string, length: number, start: number): Parsed | undefi
 
 function parseList(text: string, length: number, start: number): Parsed | undefined {
   if (length < 0) return { value: null, end: start };
-  const list: ReplyValue[] = [];
+  const items: (ReplyValue | Error)[] = [];
   let end = start;
-  while (list.length < length) {
+  while (items.length < length) {
     const parsed = parse(text, end);
     if (parsed === undefined) return undefined;
-    list.push(parsed.value instanceof Error ? parsed.value.message : parsed.value);
+    items.push(parsed.value);
     end = parsed.end;
   }
-  return { value: list, end };
+  return { value: items.map((item) => (item instanceof Error ? item.message : item)), items, end };
 }

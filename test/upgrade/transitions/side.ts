@@ -12,7 +12,7 @@ import type { Operation } from "../../../src/storage/valkey/call/pending-call.ts
 import type { SCRIPTS } from "../../../src/storage/valkey/scripts.generated.ts";
 import type { Argument, Command, Server, Transition } from "../../../src/transition/server.ts";
 import { type CommandReply, orderless, replyOf, START_AT } from "../../differential/driver.ts";
-import { ScriptServer } from "../../differential/script-server.ts";
+import { ScriptServer, withLongTtls } from "../../differential/script-server.ts";
 import { closing, startValkey } from "../resources.ts";
 
 /** What a call did, apart from the values that it stored. */
@@ -92,7 +92,7 @@ const END_OF_CALL = "end-of-call";
 /** Starts a server. `isFull` is asked before each call whether the server is at `maxmemory`. */
 export async function luaSide(scripts: typeof SCRIPTS, isFull: () => boolean): Promise<Side> {
   const server = await startValkey({ args: ["--notify-keyspace-events", "KA"] });
-  const engine = closing(await ScriptServer.open(server, nodePorts(), scripts));
+  const engine = closing(await ScriptServer.open(server, nodePorts(), withLongTtls(scripts)));
   const listener = new Redis({ path: server.socketPath });
   onTestFinished(() => listener.disconnect());
   let received: [channel: string, payload: string][] = [];
@@ -112,8 +112,6 @@ export async function luaSide(scripts: typeof SCRIPTS, isFull: () => boolean): P
         engine.command(["CONFIG", "SET", "maxmemory", isFull() ? "1" : "0"]),
         call(engine, operation),
         engine.command(["CONFIG", "SET", "maxmemory", "0"]),
-        // A limiter's keys expire after a relative time, which the server measures by its real clock.
-        ...operation.keys.filter((key) => key.includes("}:permits")).map((key) => engine.command(["PERSIST", key])),
         engine.command(["PUBLISH", END_OF_CALL, ""]),
         ended,
       ]);
