@@ -146,7 +146,7 @@ export class TurnChannel {
 
   /** Sends a TURN with the waiting settlements and starts. Releases `request` from the budget when it ends. */
   send(request: ClaimRequest): void {
-    const { engine, held, buffer, budget, prefetchSizer, times, wake } = this.#options;
+    const { engine, buffer, budget, prefetchSizer, times, wake } = this.#options;
     const args: Bytes[] = [this.#workerBytes, this.#leaseText, String(request.want)];
     const hasPresence = this.#appendPresence(args, request);
     const announcements = this.starts.takeAnnouncements(args);
@@ -173,9 +173,7 @@ export class TurnChannel {
     };
     this.#inFlight += 1;
     this.#settlementsInFlight += settlements.length;
-    // While handlers run, other workers may send in this tick too, and the TURN waits to share their socket write.
-    const isLast = wakeUps.forToken || held.running === 0;
-    engine.act("TURN", this.#keys, args, isLast).then(
+    engine.act("TURN", this.#keys, args).then(
       (reply) => this.#onReply(turn, reply),
       (error) => this.#onFailure(turn, error),
     );

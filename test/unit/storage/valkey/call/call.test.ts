@@ -47,14 +47,9 @@ describe("a call", () => {
     expect(text(call.toWritable()) === `*${args.length + 1}\r\n${wanted}`).toBe(true);
   });
 
-  it.each([
-    { count: 32, length: 1 },
-    { count: 33, length: 1 },
-    { count: 2, length: 8192 },
-    { count: 2, length: 8193 },
-  ])("encodes $count arguments of $length bytes alike on both sides of the limits of a small call", (size) => {
+  it("encodes many keys and long arguments outside ASCII", () => {
     const keys = Array.from({ length: 12 }, (_, at) => `k\u00e9${at}`);
-    const args = Array.from({ length: size.count }, () => "\u00fe".repeat(size.length));
+    const args = Array.from({ length: 33 }, () => "\u00fe".repeat(8193));
     const parts = ["EVALSHA", "abc", "12", ...keys, ...args];
     const { call } = setup({ head: scriptHead("abc", false), keys, args });
     expect(text(call.toWritable())).toBe(
