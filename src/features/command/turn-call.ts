@@ -202,7 +202,7 @@ export function turnReply(reply: Reply): TurnReply {
 }
 
 /** The reply of `SREAD` for the only claimed job, if a `j` run added it to the reply of a `TURN`. */
-export function turnJournal(reply: Reply): Reply | undefined {
+export function turnStepJournal(reply: Reply): Reply | undefined {
   return listOf(reply)[7];
 }
 

@@ -24,7 +24,7 @@ export const ALONE_MS = 1000;
 
 /** A worker on the producer's connection. */
 export interface LocalWorker {
-  readonly holdsNothing: boolean;
+  readonly hasNoJobs: boolean;
   /** Whether it has a free slot and can send a `TURN` now. */
   readonly canClaim: boolean;
   /** Sends the `TURN` for a signal that the add just sent has taken. */
@@ -32,7 +32,7 @@ export interface LocalWorker {
   /** Claims directly behind an add if the worker is idle. Returns whether it did. */
   claimAfterAdd(): boolean;
   /** Takes over a wake-up signal if the worker can claim. Returns whether it did. */
-  adoptToken(): boolean;
+  adoptSignal(): boolean;
 }
 
 /** What the workers of one queue on one connection share, so that no job has to visit each of them. */
@@ -125,12 +125,12 @@ export function claimAfterAdd(engine: Engine, wakeKey: Bytes): void {
   const workers = GROUPS.get(engine)?.get(wakeKey)?.workers;
   if (workers === undefined) return;
   // The signal still requires a TURN of its own, so under steady traffic most jobs would cost an extra call.
-  for (const worker of workers) if (!worker.holdsNothing) return;
+  for (const worker of workers) if (!worker.hasNoJobs) return;
   for (const worker of workers) if (worker.claimAfterAdd()) return rotate(workers, worker);
 }
 
 /** Offers a wake-up signal to the workers on this connection. Returns whether one of them handles it. */
-export function passToken(engine: Engine, wakeKey: Bytes): boolean {
+export function passSignal(engine: Engine, wakeKey: Bytes): boolean {
   const group = GROUPS.get(engine)?.get(wakeKey);
   if (group === undefined) return false;
   if (group.isSignalOut) {
@@ -138,6 +138,6 @@ export function passToken(engine: Engine, wakeKey: Bytes): boolean {
     group.returnedCount += 1;
     group.returnedAt = engine.ports.clock.now();
   }
-  for (const worker of group.delaying) if (worker.adoptToken()) return true;
+  for (const worker of group.delaying) if (worker.adoptSignal()) return true;
   return false;
 }

@@ -92,7 +92,7 @@ export class Attempt {
   usesSteps = false;
   steps: StepRun | undefined;
   /** The reply of `SREAD`, if it came with the claim, and the client time at which that was sent. */
-  journal: { readonly reply: Reply; readonly sentAt: number } | undefined;
+  stepJournal: { readonly reply: Reply; readonly sentAt: number } | undefined;
   /** Why a job with steps was cancelled. Unlike a stop, that lets the handler go on to clean up. */
   cancelReason: EchoMQError | undefined;
   /** The `lastError` of a job whose steps have decided that it dies. */
@@ -142,7 +142,7 @@ export class Attempt {
 
   /** A message has arrived, which a journal that was read earlier lacks. */
   noteMessage(): void {
-    this.journal = undefined;
+    this.stepJournal = undefined;
     this.mayHaveUnread = true;
     this.announcedMessages += 1;
     this.steps?.notify();

@@ -204,7 +204,7 @@ export class WorkerParts {
       key: keys.wake,
       heartbeatMs: settings.heartbeatMs,
       onTurnRequired: () => this.loop.wakeUp(),
-      onToken: () => this.loop.onToken(),
+      onSignal: () => this.loop.onSignal(),
       onHeartbeat: () => {
         this.sweeper.catchUp();
         return this.loop.onHeartbeat(settings.heartbeatMs);
@@ -214,7 +214,7 @@ export class WorkerParts {
 
   #createPollPace(): PollPace {
     const { heartbeatMs, idleMs } = this.#settings;
-    const isIdle = (): boolean => this.loop.holdsNothing && !this.outage.isOn && this.wake.isConnected;
+    const isIdle = (): boolean => this.loop.hasNoJobs && !this.outage.isOn && this.wake.isConnected;
     return new PollPace({ clock: this.#ports.clock, heartbeatMs, idleMs, isIdle });
   }
 
@@ -369,7 +369,7 @@ export class WorkerParts {
     return new LongRunWatch({
       clock: this.#ports.clock,
       warnAfterMs: this.#settings.warnAfterMs,
-      running: () => [...this.loop.held()].filter(({ phase, timer }) => phase === "running" && timer === undefined),
+      running: () => [...this.loop.leased()].filter(({ phase, timer }) => phase === "running" && timer === undefined),
       onLongRun: (attempt, runningMs) => this.#reporter.longRun(attempt, runningMs),
     });
   }
@@ -448,8 +448,8 @@ export class WorkerParts {
       clock: this.#ports.clock,
       keys,
       leaseMs: this.#settings.leaseMs,
-      held: () => this.loop.held(),
-      heldUnder: (id) => this.loop.heldUnder(id),
+      leased: () => this.loop.leased(),
+      leasedUnder: (id) => this.loop.leasedUnder(id),
       onLost: (attempt, why) => this.#loseLease(attempt, why),
       onCancelled: (attempt, error) => runner.cancel(attempt, error),
       onError: (error) => this.#onServiceError("renewing leases", error),
@@ -466,7 +466,7 @@ export class WorkerParts {
         this.loop.recallJob(id);
         void this.leases.checkCancelled(id);
       },
-      onMessage: (id) => this.loop.heldUnder(id)?.noteMessage(),
+      onMessage: (id) => this.loop.leasedUnder(id)?.noteMessage(),
       onSubscribed: () => this.leases.noteSubscribed(),
       onOtherNames: () => this.pace.alert(),
       onRecall: () => this.loop.recall(),

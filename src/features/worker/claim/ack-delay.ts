@@ -42,7 +42,9 @@ export class AckDelay {
     return this.#timer !== undefined;
   }
 
-  /** Records that a wake token brought a job. A queue at its concurrency limit sends none, so it is never delayed. */
+  /**
+   * Records that a wake-up signal brought a job. A queue at its concurrency limit sends none, so it is never delayed.
+   */
   noteArrival(now: number): void {
     if (this.traffic !== undefined) this.traffic.arrivedAt = now;
   }

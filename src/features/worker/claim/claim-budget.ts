@@ -7,7 +7,7 @@
 
 import type { PoolMember, SlotUser } from "../../pool/pool-member.ts";
 import type { JoinPool } from "../../pool/worker-pool.ts";
-import type { HeldAttempts } from "../lease/held-attempts.ts";
+import type { LeasedAttempts } from "../lease/leased-attempts.ts";
 import type { BacklogEstimate } from "./backlog-estimate.ts";
 import type { CrashSuspects } from "./crash-suspects.ts";
 import type { PrefetchSizer } from "./prefetch-size.ts";
@@ -22,7 +22,7 @@ export interface ClaimBudgetOptions {
   /** A pool further limits the claims. Prefetch must be off. */
   readonly joinPool: JoinPool | undefined;
   readonly prefetchSizer: PrefetchSizer;
-  readonly held: HeldAttempts;
+  readonly leased: LeasedAttempts;
   readonly backlog: BacklogEstimate;
   readonly suspects: CrashSuspects;
   /** How the pool learns that the worker wants a slot, and offers it one. */
@@ -85,11 +85,11 @@ export class ClaimBudget {
 
   /** Concurrency plus prefetch. */
   get capacity(): number {
-    const { crashLimit, prefetchSizer, held, backlog } = this.#options;
+    const { crashLimit, prefetchSizer, leased, backlog } = this.#options;
     // The first crash of a prefetched job is not counted, so it would run again although the limit forbids that.
     if (crashLimit === 1) return this.concurrency;
     // Without a backlog, another worker may be idle, and would start a new job sooner.
-    const busy = backlog.mayHaveJobs ? Math.min(held.running + held.buffered, this.concurrency) : 0;
+    const busy = backlog.mayHaveJobs ? Math.min(leased.running + leased.buffered, this.concurrency) : 0;
     return this.concurrency + prefetchSizer.size(this.concurrency, busy);
   }
 
@@ -123,7 +123,7 @@ export class ClaimBudget {
   }
 
   #used(): number {
-    return this.#options.held.running + this.#options.held.buffered + this.#requested;
+    return this.#options.leased.running + this.#options.leased.buffered + this.#requested;
   }
 
   #freeSlots(): number {

@@ -5,7 +5,7 @@
 
 import type { TurnJob } from "../../command/turn-call.ts";
 import { Attempt } from "../attempt.ts";
-import type { HeldAttempts } from "../lease/held-attempts.ts";
+import type { LeasedAttempts } from "../lease/leased-attempts.ts";
 import type { BacklogEstimate } from "./backlog-estimate.ts";
 import type { ClaimBudget } from "./claim-budget.ts";
 import type { ClaimRecovery, RecoveredJob } from "./claim-recovery.ts";
@@ -20,7 +20,7 @@ import type { SentTurn, TurnOutcome } from "./turn-channel.ts";
 export interface ClaimIntakeOptions {
   readonly leaseMs: number;
   readonly state: LoopState;
-  readonly held: HeldAttempts;
+  readonly leased: LeasedAttempts;
   readonly buffer: StartBuffer;
   readonly budget: ClaimBudget;
   readonly backlog: BacklogEstimate;
@@ -28,14 +28,14 @@ export interface ClaimIntakeOptions {
   readonly recovery: ClaimRecovery;
   readonly prefetchSizer: PrefetchSizer;
   readonly times: RequestTimes;
-  /** A held job was claimed again, so its first lease must have expired. */
+  /** A leased job was claimed again, so its first lease must have expired. */
   readonly onSuperseded: (attempt: Attempt) => void;
 }
 
 /** Receives the jobs of one worker. */
 export class ClaimIntake {
   readonly #options: ClaimIntakeOptions;
-  /** Whether a job was ever prefetched beside a listener, so that a lost reply may have held such jobs. */
+  /** Whether a job was ever prefetched beside a listener, so that a lost reply may have contained such jobs. */
   #hasMetListener = false;
 
   constructor(options: ClaimIntakeOptions) {
@@ -43,7 +43,7 @@ export class ClaimIntake {
   }
 
   /** Takes the jobs that a TURN has claimed. */
-  takeClaimed(turn: SentTurn, { result, journal }: TurnOutcome): void {
+  takeClaimed(turn: SentTurn, { result, stepJournal }: TurnOutcome): void {
     const { buffer, backlog, prefetchSizer, times } = this.#options;
     const { jobs, prefetch = "denied", isUnannounced = false, deadlines } = result;
     const { want, ahead } = turn.request;
@@ -59,7 +59,7 @@ export class ClaimIntake {
       attempt.isPrefetched = position >= want && attempt.phase === "buffered";
       attempt.isUnannounced = isUnannounced && attempt.isPrefetched;
       attempt.startBy = turn.startBy;
-      if (journal !== undefined) attempt.journal = { reply: journal, sentAt: turn.sentAt };
+      if (stepJournal !== undefined) attempt.stepJournal = { reply: stepJournal, sentAt: turn.sentAt };
       const deadline = deadlines?.get(job.id);
       if (deadline !== undefined) attempt.expiry = { serverAt: deadline.at, at: turn.sentAt + deadline.leftMs };
       position += 1;
@@ -93,15 +93,15 @@ export class ClaimIntake {
   }
 
   #adopt(job: TurnJob, sentAt: number): Attempt {
-    const { held, buffer, suspects, times, leaseMs, onSuperseded } = this.#options;
-    const older = held.under(job.id);
+    const { leased, buffer, suspects, times, leaseMs, onSuperseded } = this.#options;
+    const older = leased.under(job.id);
     // If a failover lost the claim of a running job, the server hands out its fencing token again. Requeuing the new
-    // claim uses up that token, so that the server rejects the writes of the old run.
+    // claim uses up that fencing token, so that the server rejects the writes of the old run.
     const isTokenInUse = older?.phase === "running" && older.claimed.token === job.token;
     // A job has one claim at a time, so the older attempt has lost its lease, unless the worker undid its claim.
     if (older !== undefined && older.op !== "u") onSuperseded(older);
     const attempt = new Attempt(job, times.repliedAt, sentAt + leaseMs);
-    held.add(attempt, older);
+    leased.add(attempt, older);
     if (isTokenInUse) buffer.requeue(attempt);
     else if (suspects.matches(job)) suspects.add(attempt);
     else buffer.push(attempt);

@@ -60,7 +60,7 @@ export class ClaimRecovery {
   #isNeeded = false;
   #isRunning = false;
   #mayStartJobs = true;
-  /** The latest claims that were dropped after their handlers had started, as ID and token. */
+  /** The latest claims that were dropped after their handlers had started, as ID and fencing token. */
   readonly #startedClaims = new Set<string>();
 
   constructor(options: ClaimRecoveryOptions) {
@@ -80,7 +80,7 @@ export class ClaimRecovery {
     return this.#mayStartJobs;
   }
 
-  /** A started run was dropped, so a recovered job may carry a token that a handler has already used. */
+  /** A started run was dropped, so a recovered job may carry a fencing token that a handler has already used. */
   noteAbandonedRun({ id, token }: TurnJob): void {
     this.#mayStartJobs = false;
     const started = this.#startedClaims.add(`${id} ${token}`);

@@ -10,7 +10,7 @@ import type { Clock } from "../../../core/engine/ports.ts";
 import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import type { Attempt } from "../attempt.ts";
-import type { HeldAttempts } from "../lease/held-attempts.ts";
+import type { LeasedAttempts } from "../lease/leased-attempts.ts";
 
 /**
  * How long a running handler keeps others from starting, in ms. Without a limit, one endless job would idle the whole
@@ -21,13 +21,13 @@ export const ISOLATION_MS_MAX = 30_000;
 /** Dependencies of {@link CrashSuspects}. */
 export interface CrashSuspectsOptions {
   readonly clock: Clock;
-  readonly held: HeldAttempts;
+  readonly leased: LeasedAttempts;
   readonly crashLimit: number;
   /** The job names that the worker handles; `undefined` for all. */
   readonly names: () => readonly string[] | undefined;
 }
 
-/** The crash suspects that one worker holds. */
+/** The crash suspects that one worker has leased. */
 export class CrashSuspects {
   /** The number of crashes that makes a job a suspect; 0 if the first crash is already fatal. */
   readonly threshold: number;
@@ -65,7 +65,7 @@ export class CrashSuspects {
     if (this.#current !== undefined && this.#current.phase !== "over" && !this.#current.isLost) return undefined;
     this.#current = undefined;
     for (const attempt of this.#waiting) if (attempt.phase !== "buffered") this.#waiting.delete(attempt);
-    for (const other of this.#options.held) {
+    for (const other of this.#options.leased) {
       if (!this.#waiting.has(other) && !this.#isLongRunning(other)) return undefined;
     }
     [this.#current] = this.#waiting;

@@ -6,7 +6,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import { addLocalWorker, type LocalWorker, removeLocalWorker } from "../../job/local-workers.ts";
-import type { HeldAttempts } from "../lease/held-attempts.ts";
+import type { LeasedAttempts } from "../lease/leased-attempts.ts";
 import { AckDelay } from "./ack-delay.ts";
 import type { BacklogEstimate } from "./backlog-estimate.ts";
 import type { ClaimBudget } from "./claim-budget.ts";
@@ -21,7 +21,7 @@ export interface LocalClaimsOptions {
   readonly engine: Engine;
   readonly keys: QueueKeys;
   readonly state: LoopState;
-  readonly held: HeldAttempts;
+  readonly leased: LeasedAttempts;
   readonly channel: TurnChannel;
   readonly budget: ClaimBudget;
   readonly backlog: BacklogEstimate;
@@ -44,8 +44,8 @@ export class LocalClaims implements LocalWorker {
     this.ackDelay = new AckDelay(options.engine.ports.clock, this, options.onTurnDue);
   }
 
-  get holdsNothing(): boolean {
-    return this.#options.held.size === 0;
+  get hasNoJobs(): boolean {
+    return this.#options.leased.size === 0;
   }
 
   get canClaim(): boolean {
@@ -73,9 +73,9 @@ export class LocalClaims implements LocalWorker {
    */
   claimAfterAdd(): boolean {
     const { state, backlog, channel, recovery, wake, claim } = this.#options;
-    if (backlog.mayHaveJobs || state.isPaused || !this.holdsNothing || channel.isBusy) return false;
-    if (wake.isTurnRequired || wake.isTokenMissing || recovery.isNeeded || !channel.canSend) return false;
-    wake.expectToken();
+    if (backlog.mayHaveJobs || state.isPaused || !this.hasNoJobs || channel.isBusy) return false;
+    if (wake.isTurnRequired || wake.isSignalMissing || recovery.isNeeded || !channel.canSend) return false;
+    wake.expectSignal();
     claim();
     wake.defer();
     return true;
@@ -92,11 +92,11 @@ export class LocalClaims implements LocalWorker {
   }
 
   claimForAdd(): void {
-    this.#options.wake.holdToken();
+    this.#options.wake.keepSignal();
     this.#options.claim();
   }
 
-  adoptToken(): boolean {
+  adoptSignal(): boolean {
     if (!this.#canSendClaim()) return false;
     this.#options.wake.requireTurn();
     return true;

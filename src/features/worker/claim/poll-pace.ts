@@ -1,8 +1,8 @@
 /**
  * Slows an idle worker's polling, because some services bill per request (docs/operate/tuning.md, "Idle workers").
  *
- * Polling is only a fallback for wake tokens. The worker polls every heartbeat when tokens may be missing or a deadline
- * has passed, and otherwise at the idle interval.
+ * Polling is only a fallback for wake-up signals. The worker polls every heartbeat when signals may be missing or a
+ * deadline has passed, and otherwise at the idle interval.
  */
 
 import type { Clock } from "../../../core/engine/ports.ts";
@@ -13,7 +13,7 @@ const IDLE_MS_MAX = 6000;
 /** Idle polls per lease. Every second one is a sweep, which therefore sees each lease before it can expire. */
 const POLLS_PER_LEASE = 5;
 
-/** How long polling stays fast after work appeared without a token, in ms. */
+/** How long polling stays fast after work appeared without a signal, in ms. */
 const ALERT_MS = 60_000;
 
 /** The idle polling interval of a worker whose `heartbeatInterval` is not set. */
@@ -27,7 +27,7 @@ export interface PollPaceOptions {
   readonly heartbeatMs: number;
   /** Equal to `heartbeatMs` if the worker never slows down. */
   readonly idleMs: number;
-  /** Whether the worker holds no job, its requests succeed, and tokens reach it. */
+  /** Whether the worker has no job, its requests succeed, and signals reach it. */
   readonly isIdle: () => boolean;
 }
 
@@ -63,7 +63,7 @@ export class PollPace {
     return idleMs;
   }
 
-  /** Speeds up polling after a job arrived without a wake token, because more may follow. */
+  /** Speeds up polling after a job arrived without a wake-up signal, because more may follow. */
   alert(): void {
     this.#alertAt = this.#options.clock.now();
   }

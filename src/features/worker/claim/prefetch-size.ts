@@ -84,7 +84,7 @@ export class PrefetchSizer {
   }
 
   /** How long a leased job may wait for its handler before it is requeued, in ms. */
-  get holdMs(): number {
+  get startWindowMs(): number {
     return this.isQuick ? START_MS : SLOW_HOLD_MS;
   }
 

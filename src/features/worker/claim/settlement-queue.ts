@@ -1,7 +1,7 @@
 /**
  * Queues settlements, in order, for the next TURN.
  *
- * They are run-length encoded by letter. The number of attempts that the turn loop holds bounds the queue.
+ * They are run-length encoded by letter. The number of attempts that the turn loop tracks bounds the queue.
  */
 
 import { Ring } from "../../../core/support/ring-buffer.ts";

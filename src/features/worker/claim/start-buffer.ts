@@ -1,18 +1,18 @@
 /**
- * Holds claimed jobs until a concurrency slot is free, then starts them. Jobs that wait too long are requeued.
+ * Keeps claimed jobs until a concurrency slot is free, then starts them. Jobs that wait too long are requeued.
  *
  * A prefetched job has a deadline that is checked right before it starts, because no timer fires and no message
  * arrives while handlers block the event loop. Prefetched jobs are always requeued together, which keeps their order.
  *
  * Handlers start in bursts with their microtasks drained in between, so that a thousand quick handlers do not all
- * finish at once. The buffer holds at most concurrency + prefetch jobs.
+ * finish at once. The buffer has at most concurrency + prefetch jobs.
  */
 
 import type { Ports, Timer } from "../../../core/engine/ports.ts";
 import { Ring } from "../../../core/support/ring-buffer.ts";
 import type { Attempt } from "../attempt.ts";
 import { settleGivenBack } from "../handler/settlement.ts";
-import type { HeldAttempts } from "../lease/held-attempts.ts";
+import type { LeasedAttempts } from "../lease/leased-attempts.ts";
 import { type PrefetchSizer, START_MS } from "./prefetch-size.ts";
 
 /** Maximum handlers started before their microtasks are drained. */
@@ -21,7 +21,7 @@ export const BURST_MAX = 64;
 /** Dependencies and callbacks of a {@link StartBuffer}. */
 export interface StartBufferOptions {
   readonly ports: Ports;
-  readonly held: HeldAttempts;
+  readonly leased: LeasedAttempts;
   readonly prefetchSizer: PrefetchSizer;
   readonly concurrency: () => number;
   readonly onStart: (attempt: Attempt) => void;
@@ -60,9 +60,9 @@ export class StartBuffer {
   /** Starts one burst of handlers in the free slots. */
   startHandlers(): void {
     if (this.#isBetweenBursts) return;
-    const { held, ports, concurrency, onStart } = this.#options;
+    const { leased, ports, concurrency, onStart } = this.#options;
     let started = 0;
-    while (held.running < concurrency() && started < BURST_MAX) {
+    while (leased.running < concurrency() && started < BURST_MAX) {
       const attempt = this.#waiting.shift();
       if (attempt === undefined) break;
       // It lost its lease or was requeued while it waited.
@@ -79,7 +79,7 @@ export class StartBuffer {
         this.requeue(attempt);
         continue;
       }
-      held.move(attempt, "running");
+      leased.move(attempt, "running");
       attempt.startedAt = now;
       started += 1;
       onStart(attempt);
@@ -91,7 +91,7 @@ export class StartBuffer {
   /** Requeues every job that has not started. */
   requeueAll(): void {
     this.recall();
-    for (const attempt of this.#options.held) this.requeue(attempt);
+    for (const attempt of this.#options.leased) this.requeue(attempt);
   }
 
   /** Requeues the prefetched jobs that have not started. */
@@ -135,8 +135,8 @@ export class StartBuffer {
       // A late timer means that the process was stalled, not that the handlers are slow.
       const isOnTime = clock.now() - dueAt < START_MS;
       const oldest = this.#waiting.peek();
-      const { holdMs } = this.#options.prefetchSizer;
-      if (isOnTime && oldest !== undefined && clock.now() - oldest.receivedAt >= holdMs) this.#requeueStuck();
+      const { startWindowMs } = this.#options.prefetchSizer;
+      if (isOnTime && oldest !== undefined && clock.now() - oldest.receivedAt >= startWindowMs) this.#requeueStuck();
       this.#watch();
     };
     this.#timer = clock.after(START_MS, check, { background: true });

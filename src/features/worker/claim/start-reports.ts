@@ -2,7 +2,7 @@
  * Reports to the server that reserved jobs have started, after which a crash counts against them.
  *
  * Most prefetched jobs are never reported, because their settlement follows before the next heartbeat. Those that were
- * prefetched beside a listener always are, because the report emits their `active` event. Holds at most one entry for
+ * prefetched beside a listener always are, because the report emits their `active` event. Keeps at most one entry for
  * each attempt.
  */
 
@@ -50,8 +50,8 @@ export class StartReports {
   }
 
   /** Adds every prefetched job that is running. */
-  addRunning(held: Iterable<Attempt>): void {
-    for (const attempt of held) if (attempt.isPrefetched && attempt.phase === "running") this.add(attempt);
+  addRunning(leased: Iterable<Attempt>): void {
+    for (const attempt of leased) if (attempt.isPrefetched && attempt.phase === "running") this.add(attempt);
   }
 
   /** Appends the `s` run to the arguments of a TURN and returns the attempts in it. */

@@ -10,9 +10,9 @@ import type { ConnectionStatus, Engine, Reply } from "../../../core/engine/engin
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import type { RetentionPolicy } from "../../command/retention-policy.ts";
-import { type TurnReply, turnJournal, turnReply } from "../../command/turn-call.ts";
+import { type TurnReply, turnReply, turnStepJournal } from "../../command/turn-call.ts";
 import type { Attempt, SettlementOp } from "../attempt.ts";
-import type { HeldAttempts } from "../lease/held-attempts.ts";
+import type { LeasedAttempts } from "../lease/leased-attempts.ts";
 import type { Presence } from "../presence.ts";
 import type { ClaimBudget, ClaimRequest } from "./claim-budget.ts";
 import type { ClaimRecovery } from "./claim-recovery.ts";
@@ -26,11 +26,11 @@ import type { StartBuffer } from "./start-buffer.ts";
 import { StartReports } from "./start-reports.ts";
 import type { WakeKeeper, WakeUps } from "./wake-keeper.ts";
 
-/** With two, the server works on one batch while the worker runs the other. */
+/** With two, the server works on one TURN while the worker runs the jobs of the other. */
 const TURNS_IN_FLIGHT_MAX = 2;
 
 /** The largest step journal to receive with a claim, in fields. Replaying a longer one outweighs a round trip. */
-const JOURNAL_FIELDS_MAX = "200";
+const STEP_JOURNAL_FIELDS_MAX = "200";
 
 /** The worker's settings that go into each TURN. */
 export interface TurnSettings {
@@ -49,10 +49,10 @@ export interface TurnSettings {
 
 /** Dependencies and callbacks of a {@link TurnChannel}. */
 export interface TurnChannelOptions extends TurnSettings {
-  /** The status of the server that holds the queue. */
+  /** The status of the server that stores the queue. */
   readonly status: ConnectionStatus;
   readonly state: LoopState;
-  readonly held: HeldAttempts;
+  readonly leased: LeasedAttempts;
   readonly buffer: StartBuffer;
   readonly budget: ClaimBudget;
   readonly suspects: CrashSuspects;
@@ -91,7 +91,7 @@ export interface SentTurn {
 export interface TurnOutcome {
   readonly result: TurnReply;
   /** The step journals of the claimed jobs, if any were sent. */
-  readonly journal: Reply | undefined;
+  readonly stepJournal: Reply | undefined;
   /** Whether a settlement has delayed its job or the queue, which needs a timer. */
   readonly hasScheduled: boolean;
 }
@@ -108,7 +108,7 @@ export class TurnChannel {
   readonly #leaseText: Bytes;
   #inFlight = 0;
   #settlementsInFlight = 0;
-  #wantsJournals = false;
+  #wantsStepJournals = false;
 
   constructor(options: TurnChannelOptions) {
     this.#options = options;
@@ -140,8 +140,8 @@ export class TurnChannel {
   }
 
   /** From now on, asks for the step journal of a resumed job with its claim. Workers without steps never do. */
-  requestJournals(): void {
-    this.#wantsJournals = true;
+  requestStepJournals(): void {
+    this.#wantsStepJournals = true;
   }
 
   /** Sends a TURN with the waiting settlements and starts. Releases `request` from the budget when it ends. */
@@ -180,10 +180,10 @@ export class TurnChannel {
   }
 
   #appendPresence(args: Bytes[], { lacksPoolSlot }: ClaimRequest): boolean {
-    const { presence, state, budget, held } = this.#options;
+    const { presence, state, budget, leased } = this.#options;
     const concurrency = state.isLeaving ? 0 : budget.concurrency;
     const obstacle = state.isPausedLocally ? "pause" : lacksPoolSlot && budget.isPoolFull ? "pool" : undefined;
-    return presence.appendTo(args, concurrency, held.running, obstacle);
+    return presence.appendTo(args, concurrency, leased.running, obstacle);
   }
 
   /** The letters are those of `spec/job/turn.json`. */
@@ -191,7 +191,7 @@ export class TurnChannel {
     const { names, suspects, laneBatch } = this.#options;
     args.push(names() === undefined ? "h" : "q", "1", String(ahead), String(suspects.threshold));
     if (laneBatch > 1) args.push("o", "1", String(laneBatch));
-    if (this.#wantsJournals && want > 0) args.push("j", "1", JOURNAL_FIELDS_MAX);
+    if (this.#wantsStepJournals && want > 0) args.push("j", "1", STEP_JOURNAL_FIELDS_MAX);
   }
 
   #onReply(turn: SentTurn, reply: Reply): void {
@@ -208,12 +208,12 @@ export class TurnChannel {
     outage.ended();
     if (state.isStopped) return;
     const hasScheduled = this.#acknowledge(turn.settlements, result.exceptions);
-    onReply(turn, { result, journal: turnJournal(reply), hasScheduled });
+    onReply(turn, { result, stepJournal: turnStepJournal(reply), hasScheduled });
   }
 
   /** Ends the settled attempts. Returns whether one of them has scheduled something. */
   #acknowledge(settlements: readonly Attempt[], verdicts: TurnReply["exceptions"]): boolean {
-    const { held, recovery, onAcknowledged } = this.#options;
+    const { leased, recovery, onAcknowledged } = this.#options;
     let hasScheduled = false;
     let position = 0;
     for (const attempt of settlements) {
@@ -222,14 +222,14 @@ export class TurnChannel {
       if (verdict === undefined && schedules(attempt.op)) hasScheduled = true;
       // An earlier TURN, whose reply was lost, has settled this job. It may also have claimed it again for this worker.
       if (attempt.wasSent && verdict?.startsWith("EMQSTALE") === true) recovery.request();
-      held.end(attempt);
+      leased.end(attempt);
       onAcknowledged(attempt, verdict);
     }
     return hasScheduled;
   }
 
   #onFailure(turn: SentTurn, error: unknown): void {
-    const { presence, held, recovery, wake, state, outage } = this.#options;
+    const { presence, leased, recovery, wake, state, outage } = this.#options;
     this.#end(turn);
     const mayHaveRun = isUncertain(error);
     if (turn.hasPresence) presence.failed();
@@ -238,7 +238,7 @@ export class TurnChannel {
       if (attempt.op === "u" && mayHaveRun) {
         // Undoing a claim frees its fencing token for the next claim, which a second undo would then cancel. If the
         // first one did not run, the recovery finds the job.
-        held.end(attempt);
+        leased.end(attempt);
         recovery.request();
       } else this.settlements.push(attempt);
     }

@@ -2,8 +2,8 @@
  * Runs a worker's claim cycle: decides when to send a TURN, start handlers or wait for a wake-up signal.
  *
  * A TURN acknowledges finished jobs and claims new ones atomically. At most two are in flight. The second waits until
- * enough jobs have finished or none is left to start, so client and server work in parallel on large batches. An
- * attempt is held until it is acknowledged or loses its lease.
+ * enough jobs have finished or none is left to start, so client and server work in parallel on many jobs per TURN. An
+ * attempt is tracked until it is acknowledged or loses its lease.
  *
  *     ClaimBudget ─how many→ TurnChannel ─jobs→ ClaimIntake → StartBuffer → handlers ─outcomes→ TurnChannel
  *
@@ -15,7 +15,7 @@ import { Waits } from "../../../core/support/condition-waits.ts";
 import type { JoinPool } from "../../pool/worker-pool.ts";
 import type { Attempt } from "../attempt.ts";
 import { settleGivenBack } from "../handler/settlement.ts";
-import { HeldAttempts } from "../lease/held-attempts.ts";
+import { LeasedAttempts } from "../lease/leased-attempts.ts";
 import { Presence } from "../presence.ts";
 import { BacklogEstimate } from "./backlog-estimate.ts";
 import { ClaimBudget } from "./claim-budget.ts";
@@ -44,7 +44,7 @@ const SECOND_TURN_SHARE = 0.4;
 
 /** Dependencies of {@link TurnLoop}. */
 export interface TurnLoopOptions extends TurnSettings {
-  /** The status of the server that holds the queue. */
+  /** The status of the server that stores the queue. */
   readonly status: ConnectionStatus;
   readonly concurrency: number;
   readonly crashLimit: number;
@@ -60,7 +60,7 @@ export interface TurnLoopOptions extends TurnSettings {
   readonly onStart: (attempt: Attempt) => void;
   /** Called with the server's verdict, which is absent on plain success. */
   readonly onAcknowledged: (attempt: Attempt, verdict: string | undefined) => void;
-  /** A held job was claimed again, so its first lease must have expired. */
+  /** A leased job was claimed again, so its first lease must have expired. */
   readonly onSuperseded: (attempt: Attempt) => void;
   /** Called when no job is running, buffered or available to claim. */
   readonly onIdle: () => void;
@@ -71,7 +71,7 @@ export class TurnLoop {
   /** Also receives the results of sweeps. */
   readonly poller: IdlePoller;
   readonly #options: TurnLoopOptions;
-  readonly #held: HeldAttempts = new HeldAttempts();
+  readonly #leased: LeasedAttempts = new LeasedAttempts();
   readonly #backlog: BacklogEstimate = new BacklogEstimate();
   readonly #waits: Waits = new Waits();
   readonly #buffer: StartBuffer;
@@ -93,11 +93,11 @@ export class TurnLoop {
     const { engine, wake, pace, names } = options;
     const { ports } = engine;
     const { clock } = ports;
-    const held = this.#held;
+    const leased = this.#leased;
     this.#options = options;
     this.#buffer = new StartBuffer({
       ports,
-      held,
+      leased,
       concurrency: () => this.#budget.concurrency,
       prefetchSizer: options.prefetchSizer,
       onStart: (attempt) => {
@@ -112,7 +112,7 @@ export class TurnLoop {
     this.#state = new LoopState(this.#remotePause);
     this.#times = new RequestTimes(clock);
     this.#presence = new Presence({ clock, names, heartbeatMs: wake.heartbeatMs, pollMs: () => pace.intervalMs() });
-    this.#suspects = new CrashSuspects({ clock, held, names, crashLimit: options.crashLimit });
+    this.#suspects = new CrashSuspects({ clock, leased, names, crashLimit: options.crashLimit });
     this.#recovery = new ClaimRecovery({
       ...options,
       onFound: (jobs, sentAt) => this.#onRecovered(jobs, sentAt),
@@ -126,12 +126,12 @@ export class TurnLoop {
         if (this.#channel.canSend) this.wakeUp();
       },
     };
-    this.#budget = new ClaimBudget({ ...options, held, backlog: this.#backlog, suspects: this.#suspects, demand });
+    this.#budget = new ClaimBudget({ ...options, leased, backlog: this.#backlog, suspects: this.#suspects, demand });
     // Each of the remaining parts declares which of these it uses.
     const parts = {
       ...options,
       clock,
-      held,
+      leased,
       backlog: this.#backlog,
       buffer: this.#buffer,
       state: this.#state,
@@ -150,20 +150,20 @@ export class TurnLoop {
   }
 
   get running(): number {
-    return this.#held.running;
+    return this.#leased.running;
   }
 
   /** Handlers still running after an abort. */
   get stuck(): number {
-    return this.#held.stuck;
+    return this.#leased.stuck;
   }
 
-  get holdsNothing(): boolean {
-    return this.#held.size === 0;
+  get hasNoJobs(): boolean {
+    return this.#leased.size === 0;
   }
 
   get buffered(): number {
-    return this.#held.buffered;
+    return this.#leased.buffered;
   }
 
   /** Settlements that are not acknowledged yet. */
@@ -189,12 +189,12 @@ export class TurnLoop {
     return this.#state.isPausedRemotely;
   }
 
-  held(): Iterable<Attempt> {
-    return this.#held;
+  leased(): Iterable<Attempt> {
+    return this.#leased;
   }
 
-  heldUnder(id: string): Attempt | undefined {
-    return this.#held.under(id);
+  leasedUnder(id: string): Attempt | undefined {
+    return this.#leased.under(id);
   }
 
   /** Starts claiming. Idempotent. */
@@ -239,7 +239,7 @@ export class TurnLoop {
     this.#local.ackDelay.cancel();
     this.#local.leave();
     this.#buffer.stop();
-    for (const attempt of this.#held.atWork()) attempt.timer?.cancel();
+    for (const attempt of this.#leased.atWork()) attempt.timer?.cancel();
     this.#waits.end();
   }
 
@@ -251,7 +251,7 @@ export class TurnLoop {
 
   /** A handler has used steps, so claims should bring the step journal of a resumed job. */
   expectSteps(): void {
-    this.#channel.requestJournals();
+    this.#channel.requestStepJournals();
   }
 
   /**
@@ -276,7 +276,7 @@ export class TurnLoop {
 
   /** Keeps a job that was cancelled or removed from starting, if it is prefetched here or may be in flight. */
   recallJob(id: string): void {
-    const attempt = this.#held.under(id);
+    const attempt = this.#leased.under(id);
     if (attempt === undefined ? this.#budget.isAwaitingJobs : attempt.phase === "buffered") this.#buffer.recall();
   }
 
@@ -291,7 +291,7 @@ export class TurnLoop {
   }
 
   /** Handles a wake-up signal. One from a server arrives in a callback of its own, so there is nothing to wait for. */
-  onToken(): void {
+  onSignal(): void {
     if (this.#options.engine.kind === "embedded") this.wakeUp();
     else this.#step();
   }
@@ -299,7 +299,7 @@ export class TurnLoop {
   /** Reports the start of slow prefetched jobs, and polls if that is due. Returns the ms until the next check. */
   onHeartbeat(heartbeatMs: number): number {
     const { starts } = this.#channel;
-    starts.addRunning(this.#held);
+    starts.addRunning(this.#leased);
     if (!starts.isEmpty || !this.#suspects.isEmpty) this.wakeUp();
     return this.poller.onHeartbeat(heartbeatMs);
   }
@@ -308,14 +308,14 @@ export class TurnLoop {
   settle(attempt: Attempt): void {
     const { engine } = this.#options;
     const { ackDelay } = this.#local;
-    this.#held.move(attempt, "settled");
+    this.#leased.move(attempt, "settled");
     const isDelayed = this.#delaySettlement(attempt);
     this.#channel.settlements.push(attempt);
     // The handler has asked the whole queue to back off, so no prefetched job may take its slot.
     if (attempt.op === "l") this.#buffer.recall();
     if (!isDelayed) ackDelay.cancel();
-    else if (this.#held.buffered === 0) return;
-    if (this.#held.running === 0 || this.#held.buffered > 0 || engine.kind === "embedded") this.wakeUp();
+    else if (this.#leased.buffered === 0) return;
+    if (this.#leased.running === 0 || this.#leased.buffered > 0 || engine.kind === "embedded") this.wakeUp();
     // Handlers that finish in the same turn of the event loop share one TURN.
     else inSharedTick(engine.ports, this.#step);
   }
@@ -331,10 +331,10 @@ export class TurnLoop {
 
   /** Like {@link settle}, for an outcome that another command carries. `verdict` must not reject. */
   async settleOutsideTurn(attempt: Attempt, verdict: Promise<string | undefined>): Promise<void> {
-    this.#held.move(attempt, "settled");
+    this.#leased.move(attempt, "settled");
     this.wakeUp();
     const reply = await verdict;
-    this.#held.end(attempt);
+    this.#leased.end(attempt);
     this.#options.onAcknowledged(attempt, reply);
     this.wakeUp();
   }
@@ -344,13 +344,13 @@ export class TurnLoop {
     // A recovery may find this job again under the fencing token that its handler has used. That includes a suspended
     // workflow, because a failover can undo the suspension.
     if (attempt.phase === "running") this.#recovery.noteAbandonedRun(attempt.claimed);
-    this.#held.end(attempt);
+    this.#leased.end(attempt);
     this.wakeUp();
   }
 
   /** Requeues running jobs without waiting for their handlers, except those that `spares` selects. */
   abandonRunning(spares?: (attempt: Attempt) => boolean): void {
-    for (const attempt of this.#held.atWork()) {
+    for (const attempt of this.#leased.atWork()) {
       if (spares?.(attempt) === true) continue;
       attempt.timer?.cancel();
       if (attempt.isLost) {
@@ -372,7 +372,7 @@ export class TurnLoop {
 
   /** Resolves when no handler is running or about to start. */
   handlersEnded(): Promise<void> {
-    return this.#waits.until(() => this.#held.running === 0 && this.#held.buffered === 0);
+    return this.#waits.until(() => this.#leased.running === 0 && this.#leased.buffered === 0);
   }
 
   readonly #step = (): void => {
@@ -392,7 +392,7 @@ export class TurnLoop {
     if (!channel.canSend) return;
     if (this.#recovery.isNeeded) {
       // Wait for TURNs in flight, or their jobs would look lost.
-      if (!channel.isBusy) this.#recovery.run(this.#held.ids());
+      if (!channel.isBusy) this.#recovery.run(this.#leased.ids());
       return;
     }
     const suspect = this.#budget.isAwaitingJobs ? undefined : this.#suspects.next();
@@ -418,7 +418,7 @@ export class TurnLoop {
     const { jobs, isPaused, moved, dueMs } = outcome.result;
     if (!this.#state.isPausedLocally && this.#remotePause.update(isPaused)) this.#backlog.reset();
     this.poller.onTurnReply(jobs.length > 0);
-    if (turn.wakeUps.forToken && jobs.length > 0) this.#local.ackDelay.noteArrival(this.#times.repliedAt);
+    if (turn.wakeUps.forSignal && jobs.length > 0) this.#local.ackDelay.noteArrival(this.#times.repliedAt);
     this.#intake.takeClaimed(turn, outcome);
     this.#options.wake.keepTime(turn.wakeUps, { moved, dueMs, scheduled: outcome.hasScheduled });
     this.wakeUp();
@@ -439,7 +439,7 @@ export class TurnLoop {
     if (this.#backlog.mayHaveJobs || !this.#budget.hasFreeSlot) return;
     if (wake.isTurnRequired || this.#hasDueReports()) return;
     wake.arm();
-    if (this.#hasWorked && this.#held.size === 0) {
+    if (this.#hasWorked && this.#leased.size === 0) {
       this.#hasWorked = false;
       onIdle();
     }
@@ -462,9 +462,9 @@ export class TurnLoop {
     const { prefetchSizer } = this.#options;
     const { ackDelay } = this.#local;
     if (!prefetchSizer.isEnabled || this.#state.isPaused || this.#hasDueReports()) return false;
-    const hasSuccessor = this.#budget.isFull && (this.#held.buffered > 0 || this.#budget.isAwaitingJobs);
+    const hasSuccessor = this.#budget.isFull && (this.#leased.buffered > 0 || this.#budget.isAwaitingJobs);
     if (hasSuccessor && !prefetchSizer.isQuick) return ackDelay.add(attempt);
-    return !this.#backlog.mayHaveJobs && this.#held.buffered === 0 && ackDelay.addIfSteady(attempt);
+    return !this.#backlog.mayHaveJobs && this.#leased.buffered === 0 && ackDelay.addIfSteady(attempt);
   }
 
   /** Lets the report of a start wait for the next TURN, as long as a settlement would. */
@@ -484,13 +484,13 @@ export class TurnLoop {
    * busy.
    */
   #waitsForMoreSettlements(): boolean {
-    if (!this.#channel.isBusy || this.#held.buffered === 0 || !this.#options.prefetchSizer.isQuick) return false;
+    if (!this.#channel.isBusy || this.#leased.buffered === 0 || !this.#options.prefetchSizer.isQuick) return false;
     return this.#channel.settlements.length < Math.min(BURST_MAX, this.#budget.capacity * SECOND_TURN_SHARE);
   }
 
   #isQuiet(): boolean {
     const { status, wake } = this.#options;
-    if (this.#held.size > 0 || this.#held.running > 0 || this.#channel.settlements.length > 0) return false;
+    if (this.#leased.size > 0 || this.#leased.running > 0 || this.#channel.settlements.length > 0) return false;
     if (!this.#state.isActive || status.state !== "ready") return true;
     return !this.#channel.isBusy && !this.#recovery.isRunning && !this.#recovery.isNeeded && !wake.isTurnRequired;
   }

@@ -48,7 +48,7 @@ export function judgeSettlement(attempt: Attempt, verdict: string | undefined, n
       if (attempt.context !== undefined && !isOurOwn && verdict !== undefined && NOT_HELD.test(verdict)) {
         return lost(attempt, verdict);
       }
-      // Either way, this worker no longer holds the job.
+      // Either way, this worker no longer has the lease.
       return { kind: "returned" };
   }
 }

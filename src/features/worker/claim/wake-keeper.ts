@@ -1,9 +1,9 @@
 /**
- * Wakes a worker on wake tokens, due jobs and heartbeats (docs/protocol/wake.md).
+ * Wakes a worker on wake-up signals, due jobs and heartbeats (docs/protocol/wake.md).
  *
- * Rule 3: a worker that takes a token must send a TURN, even when full. Rule 4: a worker with a free slot waits for a
- * token and polls after one heartbeat interval. Rule 5: a worker becomes the schedule's timekeeper when its TURN
- * handles a token, promotes jobs or schedules one. It steps down only when its timer's TURN promotes nothing and the
+ * Rule 3: a worker that takes a signal must send a TURN, even when full. Rule 4: a worker with a free slot waits for a
+ * signal and polls after one heartbeat interval. Rule 5: a worker becomes the schedule's timekeeper when its TURN
+ * handles a signal, promotes jobs or schedules one. It steps down only when its timer's TURN promotes nothing and the
  * next due job has changed.
  *
  * Timers are numbered so that a reply can detect that its timer was replaced.
@@ -12,7 +12,7 @@
 import type { Engine, WakeHandle } from "../../../core/engine/engine.ts";
 import type { Clock, Timer } from "../../../core/engine/ports.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { passToken } from "../../job/local-workers.ts";
+import { passSignal } from "../../job/local-workers.ts";
 
 /** A job due this soon after the timer fired is the one that the timer was set for. */
 const EARLY_MS = 2;
@@ -22,7 +22,7 @@ const SAME_TIME_MS = 1;
 
 /** The wake-ups that a TURN handles. They are restored if it fails. */
 export interface WakeUps {
-  readonly forToken: boolean;
+  readonly forSignal: boolean;
   /** The number of the triggering timer; 0 for none. */
   readonly timer: number;
 }
@@ -44,8 +44,8 @@ export interface WakeKeeperOptions {
   readonly heartbeatMs: number;
   /** Requests a TURN as soon as possible. */
   readonly onTurnRequired: () => void;
-  /** Requests the TURN for a token that has just arrived. */
-  readonly onToken: () => void;
+  /** Requests the TURN for a signal that has just arrived. */
+  readonly onSignal: () => void;
   /** Polls if due. Returns the ms until the next check. */
   readonly onHeartbeat: () => number;
 }
@@ -61,9 +61,9 @@ export class WakeKeeper {
   #scheduleAt = 0;
   #timerNumber = 0;
   #keepsTime = false;
-  #hasToken = false;
+  #hasSignal = false;
   #isTurnRequested = false;
-  #isTokenExpected = false;
+  #isSignalExpected = false;
   #isDeferred = false;
   #firedTimer = 0;
   #isStopped = false;
@@ -73,16 +73,16 @@ export class WakeKeeper {
     this.#clock = options.engine.ports.clock;
     this.#handle = options.engine.listenForWake(options.key, {
       onToken: () => {
-        this.#isTokenExpected = false;
-        if (passToken(options.engine, options.key)) return options.onTurnRequired();
-        this.#hasToken = true;
-        options.onToken();
+        this.#isSignalExpected = false;
+        if (passSignal(options.engine, options.key)) return options.onTurnRequired();
+        this.#hasSignal = true;
+        options.onSignal();
       },
       onLost: () => this.requireTurn(),
     });
   }
 
-  /** Whether tokens reach this worker over a server connection. */
+  /** Whether signals reach this worker over a server connection. */
   get isConnected(): boolean {
     return this.#handle.isConnected === true;
   }
@@ -98,7 +98,7 @@ export class WakeKeeper {
 
   /** Whether a TURN is required even if no slot is free. */
   get isTurnRequired(): boolean {
-    return this.#hasToken || this.#isTurnRequested || this.#firedTimer > 0;
+    return this.#hasSignal || this.#isTurnRequested || this.#firedTimer > 0;
   }
 
   /** Starts the heartbeat timer, which keeps the process alive. */
@@ -107,14 +107,14 @@ export class WakeKeeper {
     this.#setHeartbeat(this.#options.heartbeatMs);
   }
 
-  /** Whether an expected token is missing. Another worker may have taken it. */
-  get isTokenMissing(): boolean {
-    return this.#isTokenExpected;
+  /** Whether an expected signal is missing. Another worker may have taken it. */
+  get isSignalMissing(): boolean {
+    return this.#isSignalExpected;
   }
 
-  /** Expects a wake token from a command that was just sent. */
-  expectToken(): void {
-    this.#isTokenExpected = true;
+  /** Expects a wake-up signal from a command that was just sent. */
+  expectSignal(): void {
+    this.#isSignalExpected = true;
   }
 
   /** Whether the required TURN waits until the job that was claimed after a local add has started. */
@@ -131,14 +131,14 @@ export class WakeKeeper {
     this.#isDeferred = false;
   }
 
-  /** Records a token for which the caller sends a TURN at once. */
-  holdToken(): void {
-    this.#hasToken = true;
+  /** Records a signal for which the caller sends a TURN at once. */
+  keepSignal(): void {
+    this.#hasSignal = true;
   }
 
-  /** Requires a TURN for a token that was taken or possibly lost. */
+  /** Requires a TURN for a signal that was taken or possibly lost. */
   requireTurn(): void {
-    this.#hasToken = true;
+    this.#hasSignal = true;
     this.#options.onTurnRequired();
   }
 
@@ -148,35 +148,35 @@ export class WakeKeeper {
     this.#options.onTurnRequired();
   }
 
-  /** Waits for a token. */
+  /** Waits for a signal. */
   arm(): void {
     this.#handle.arm();
   }
 
-  /** Stops waiting. A token in flight still requires a TURN. */
+  /** Stops waiting. A signal in flight still requires a TURN. */
   disarm(): void {
     this.#handle.disarm();
   }
 
   /** Assigns the pending wake-ups to a TURN. */
   takeWakeUps(): WakeUps {
-    const wakeUps = { forToken: this.#hasToken, timer: this.#firedTimer };
-    this.#hasToken = false;
+    const wakeUps = { forSignal: this.#hasSignal, timer: this.#firedTimer };
+    this.#hasSignal = false;
     this.#isTurnRequested = false;
     this.#firedTimer = 0;
     this.#isDeferred = false;
     return wakeUps;
   }
 
-  /** Restores a failed TURN's wake-ups as a token, so that the retry also keeps time. */
+  /** Restores a failed TURN's wake-ups as a signal, so that the retry also keeps time. */
   restoreWakeUps(): void {
     this.#isDeferred = false;
-    this.#hasToken = true;
+    this.#hasSignal = true;
   }
 
   /** Takes, keeps or gives up the timekeeper role, based on a reply. */
   keepTime(wakeUps: WakeUps, schedule: ScheduleState): void {
-    const called = wakeUps.forToken || schedule.moved > 0 || schedule.scheduled;
+    const called = wakeUps.forSignal || schedule.moved > 0 || schedule.scheduled;
     const ownTimer = wakeUps.timer > 0 && wakeUps.timer === this.#timerNumber;
     const isEarly = schedule.dueMs !== undefined && schedule.dueMs <= EARLY_MS;
     const stepsDown = ownTimer && schedule.moved === 0 && !isEarly;
@@ -185,7 +185,7 @@ export class WakeKeeper {
     else this.#dropScheduleTimer();
   }
 
-  /** Stops timers and waits until no token can arrive. A received token still requires a TURN. */
+  /** Stops timers and waits until no signal can arrive. A received signal still requires a TURN. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#heartbeatTimer?.cancel();

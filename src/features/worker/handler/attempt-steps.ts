@@ -319,8 +319,8 @@ export class AttemptSteps implements StepHost {
   }
 
   async #read(): Promise<StoredJournal | "gone"> {
-    const { journal } = this.#attempt;
-    this.#attempt.journal = undefined;
+    const journal = this.#attempt.stepJournal;
+    this.#attempt.stepJournal = undefined;
     const isRecent =
       journal !== undefined && this.#source.engine.ports.clock.now() - journal.sentAt <= JOURNAL_AGE_MS_MAX;
     return isRecent ? storedJournalOf(journal.reply) : await this.#commands.read();

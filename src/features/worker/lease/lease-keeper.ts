@@ -23,7 +23,7 @@ export const LEASES_PER_CALL_MAX = 1000;
 /** Maximum retry delay after a failed renewal, in ms. */
 const RETRY_MS_MAX = 1000;
 
-/** Maximum remembered cancellations of jobs that this worker did not hold. */
+/** Maximum remembered cancellations of jobs that this worker had not leased. */
 const EARLY_CANCELS_MAX = 1000;
 
 /** Dependencies of {@link LeaseKeeper}. */
@@ -32,12 +32,12 @@ export interface LeaseKeeperOptions extends PeriodicOptions {
   readonly keys: QueueKeys;
   readonly leaseMs: number;
   /** Returns the worker's current attempts. */
-  readonly held: () => Iterable<Attempt>;
+  readonly leased: () => Iterable<Attempt>;
   /** The current attempt for a job ID, to detect stale replies. */
-  readonly heldUnder: (id: string) => Attempt | undefined;
+  readonly leasedUnder: (id: string) => Attempt | undefined;
   /** Called when a buffered or running attempt loses its lease. */
   readonly onLost: (attempt: Attempt, why: string) => void;
-  /** A held job was cancelled. May be called more than once. */
+  /** A leased job was cancelled. May be called more than once. */
   readonly onCancelled: (attempt: Attempt, error: EchoMQError) => void;
 }
 
@@ -57,9 +57,9 @@ export class LeaseKeeper extends PeriodicService {
     this.#options = options;
   }
 
-  /** Checks now whether a held job was cancelled or removed. */
+  /** Checks now whether a leased job was cancelled or removed. */
   async checkCancelled(id: string): Promise<void> {
-    const attempt = this.#options.heldUnder(id);
+    const attempt = this.#options.leasedUnder(id);
     if (attempt === undefined || !this.#isAtWork(attempt)) return this.#rememberCancel(id);
     if (!this.isRunning) return;
     try {
@@ -70,7 +70,7 @@ export class LeaseKeeper extends PeriodicService {
     }
   }
 
-  /** Reads the cancellations of all held jobs, because messages have only now begun to arrive. */
+  /** Reads the cancellations of all leased jobs, because messages have only now begun to arrive. */
   noteSubscribed(): void {
     this.#subscribedAt = this.#options.engine.ports.clock.now();
     this.kick();
@@ -99,7 +99,7 @@ export class LeaseKeeper extends PeriodicService {
 
   protected override async round(): Promise<void> {
     const attempts: Attempt[] = [];
-    for (const attempt of this.#options.held()) if (!attempt.isLost) attempts.push(attempt);
+    for (const attempt of this.#options.leased()) if (!attempt.isLost) attempts.push(attempt);
     this.#hasFailed = true;
     if (attempts.length > 0) this.#watchExpiry();
     try {
@@ -121,7 +121,7 @@ export class LeaseKeeper extends PeriodicService {
     const { ports } = this.#options.engine;
     const check = (): void => {
       if (this.#watchdog !== timer || !this.isRunning) return;
-      this.#dropStalled([...this.#options.held()]);
+      this.#dropStalled([...this.#options.leased()]);
       this.#watchExpiry();
     };
     // After a blocked event loop the reply may be waiting in the socket, so input is read first.
@@ -178,7 +178,7 @@ export class LeaseKeeper extends PeriodicService {
 
   #isAtWork(attempt: Attempt): boolean {
     const isOpen = attempt.phase === "buffered" || attempt.phase === "running";
-    return isOpen && this.#options.heldUnder(attempt.id) === attempt;
+    return isOpen && this.#options.leasedUnder(attempt.id) === attempt;
   }
 }
 

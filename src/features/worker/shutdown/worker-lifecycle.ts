@@ -152,7 +152,7 @@ export class WorkerLifecycle {
     const reason = new EchoMQError("lease_lost", "The server rejected this worker, so the lease will expire", {
       cause: error,
     });
-    for (const attempt of this.#parts.loop.held()) if (attempt.phase === "running") attempt.stop(reason);
+    for (const attempt of this.#parts.loop.leased()) if (attempt.phase === "running") attempt.stop(reason);
     this.#parts.outage.stop();
     this.#parts.loop.stop();
     // Stop renewing, so that other workers can recover the jobs.
@@ -249,11 +249,11 @@ export class WorkerLifecycle {
   /** Aborts running handlers and requeues their jobs. Steps get a moment to store the results that they have. */
   async #stopHandlers(): Promise<void> {
     const reason = new EchoMQError("closing", "The worker is closing and will requeue the job");
-    for (const attempt of this.#parts.loop.held()) if (attempt.phase === "running") attempt.stop(reason);
+    for (const attempt of this.#parts.loop.leased()) if (attempt.phase === "running") attempt.stop(reason);
     const { loop } = this.#parts;
     const hasSteps = ({ phase, usesSteps }: Attempt): boolean => phase === "running" && usesSteps;
     loop.abandonRunning(hasSteps);
-    if ([...loop.held()].some(hasSteps)) await within(this.#ports.clock, loop.handlersEnded(), STEPS_STORE_MS_MAX);
+    if ([...loop.leased()].some(hasSteps)) await within(this.#ports.clock, loop.handlersEnded(), STEPS_STORE_MS_MAX);
     loop.abandonRunning();
   }
 

@@ -98,7 +98,7 @@ describe("an idle worker in a producer's process", () => {
   test("stops pipelining after a signal went to another process, until it receives one again", async () => {
     const { world, queue, startedAt, run, turns, turnsOf } = await setup();
     const elsewhere = world.otherEngine();
-    // The worker here waits again after this one, so that the next token is not its own.
+    // The worker here waits again after this one, so that the next signal is not its own.
     world.workerOn(elsewhere, run);
     elsewhere.latencyMs = ONE_WAY_MS;
     await world.advance(200);
@@ -112,9 +112,9 @@ describe("an idle worker in a producer's process", () => {
       await world.advance(QUIET_MS);
       return [turns(), theirs()];
     };
-    // Behind the add, and the settlement; the other one took the token for nothing.
+    // Behind the add, and the settlement; the other one took the signal for nothing.
     expect(await addOne()).toEqual([2, 1]);
-    // The token is here, and so is the only turn that claims.
+    // The signal is here, and so is the only turn that claims.
     expect((await addOne()).reduce((sum, count) => sum + count)).toBe(2);
     expect(startedAt).toHaveLength(3);
     await world.closeAll();

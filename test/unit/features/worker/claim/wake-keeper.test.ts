@@ -14,7 +14,7 @@ function setup() {
     key: KEY,
     heartbeatMs: 1000,
     onTurnRequired: () => debts++,
-    onToken: () => debts++,
+    onSignal: () => debts++,
     onHeartbeat: () => 1000,
   });
   const push = async () => await engine.command(["LPUSH", KEY, "1"]);
@@ -27,8 +27,8 @@ function setup() {
   return { clock: ports.clock, engine, keeper, push, news, debts: () => debts };
 }
 
-const NOTHING: WakeUps = { forToken: false, timer: 0 };
-const TOKEN: WakeUps = { forToken: true, timer: 0 };
+const NOTHING: WakeUps = { forSignal: false, timer: 0 };
+const SIGNAL: WakeUps = { forSignal: true, timer: 0 };
 
 describe("the wake keeper", () => {
   test("records a wake-up signal once, and passes it to the next TURN", async () => {
@@ -38,7 +38,7 @@ describe("the wake keeper", () => {
     await clock.settle();
     expect(keeper.isTurnRequired).toBe(true);
     expect(debts()).toBe(1);
-    expect(keeper.takeWakeUps()).toEqual({ forToken: true, timer: 0 });
+    expect(keeper.takeWakeUps()).toEqual({ forSignal: true, timer: 0 });
     expect(keeper.isTurnRequired).toBe(false);
     keeper.restoreWakeUps();
     expect(keeper.isTurnRequired).toBe(true);
@@ -53,7 +53,7 @@ describe("the wake keeper", () => {
   });
 
   test.each<[string, WakeUps, Partial<ScheduleState>]>([
-    ["answered a token", TOKEN, {}],
+    ["answered a signal", SIGNAL, {}],
     ["moved due jobs", NOTHING, { moved: 1 }],
     ["scheduled a job itself", NOTHING, { scheduled: true }],
   ])("sets the schedule timer if it %s", async (_name, wakeUps, more) => {
@@ -70,13 +70,13 @@ describe("the wake keeper", () => {
 
   test("sets no schedule timer without scheduled jobs", () => {
     const { keeper, news } = setup();
-    keeper.keepTime(TOKEN, news(undefined));
+    keeper.keepTime(SIGNAL, news(undefined));
     expect(keeper.keepsTime).toBe(false);
   });
 
   test("drops the schedule timer if it promoted nothing and another job is due first", async () => {
     const { keeper, news, clock } = setup();
-    keeper.keepTime(TOKEN, news(50));
+    keeper.keepTime(SIGNAL, news(50));
     await clock.advance(50);
     keeper.keepTime(keeper.takeWakeUps(), news(700));
     expect(keeper.keepsTime).toBe(false);
@@ -85,7 +85,7 @@ describe("the wake keeper", () => {
 
   test("treats a job that is almost due as its own timer firing early", async () => {
     const { keeper, news, clock } = setup();
-    keeper.keepTime(TOKEN, news(50));
+    keeper.keepTime(SIGNAL, news(50));
     await clock.advance(50);
     keeper.keepTime(keeper.takeWakeUps(), news(2));
     expect(keeper.keepsTime).toBe(true);
@@ -96,7 +96,7 @@ describe("the wake keeper", () => {
 
   test("keeps a timer that was reset while its TURN was in flight", async () => {
     const { keeper, news, clock } = setup();
-    keeper.keepTime(TOKEN, news(50));
+    keeper.keepTime(SIGNAL, news(50));
     await clock.advance(50);
     const own = keeper.takeWakeUps();
     // The reply to another TURN comes first, and knows a later head.
@@ -110,7 +110,7 @@ describe("the wake keeper", () => {
 
   test("keeps one schedule timer across the replies to other TURNs", async () => {
     const { keeper, news, clock } = setup();
-    keeper.keepTime(TOKEN, news(100));
+    keeper.keepTime(SIGNAL, news(100));
     for (let elapsed = 10; elapsed < 100; elapsed += 10) {
       await clock.advance(10);
       keeper.keepTime(NOTHING, news(100 - elapsed));

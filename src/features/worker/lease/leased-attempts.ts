@@ -7,7 +7,7 @@
 import type { Attempt } from "../attempt.ts";
 
 /** The attempts of one worker. */
-export class HeldAttempts implements Iterable<Attempt> {
+export class LeasedAttempts implements Iterable<Attempt> {
   readonly #byId: Map<string, Attempt> = new Map();
   /** Attempts that are still running after a newer claim of the same job replaced them. */
   readonly #strays: Set<Attempt> = new Set();
