@@ -23,6 +23,9 @@ const STEP_MS = 300_000;
 /** The maximum number of names listed per category in the summary. */
 const LISTED_MAX = 20;
 
+/** The characters that the listed failures share, because a truncated log may keep only its last 8 KB. */
+const FAILURES_LENGTH_MAX = 6000;
+
 const bin = (name) => join(root, "node_modules", ...name.split("/"));
 
 /** Each step's name, description, and Node.js program with arguments. */
@@ -72,8 +75,8 @@ async function main(args) {
   if (seed !== undefined) add(total, await explore(seed));
   else if (only === undefined || only.includes("vitest")) add(total, await runVitest({ root, isLong, env }));
   for (const result of await native.results) add(total, result);
-  for (const line of listed("skip", total.skips)) console.log(line);
-  for (const line of listed("FAIL", total.failures)) console.log(line);
+  const lines = total.failed === 0 ? listed("skip", total.skips) : listed("FAIL", shortened(total.failures));
+  for (const line of lines) console.log(line);
   console.log(closingLine(total));
   return total.failed === 0 ? 0 : 1;
 }
@@ -105,6 +108,11 @@ function add(total, { passed, failed, skipped, failures, skips }) {
 function listed(word, names) {
   const lines = names.slice(0, LISTED_MAX).map((name) => `${word} ${name}`);
   return names.length > LISTED_MAX ? [...lines, `${word} … and ${names.length - LISTED_MAX} more`] : lines;
+}
+
+function shortened(failures) {
+  const length = Math.floor(FAILURES_LENGTH_MAX / Math.min(failures.length, LISTED_MAX));
+  return failures.map((failure) => failure.slice(0, length));
 }
 
 function closingLine({ passed, failed, skipped }) {
