@@ -57,6 +57,10 @@ it(`loses no job and runs none twice in ${MOVES} moves`, async () => {
     () => new Worker(QUEUE, handler, { connection, concurrency: 10, heartbeatInterval: "1s" }),
   );
   onTestFinished(async () => void (await Promise.all([...workers, queue].map((each) => each.close()))));
+  // These jobs stay, so that each move takes several steps however well the workers keep up.
+  await queue.addBulk(
+    Array.from({ length: KEYS_PER_MIGRATE }, () => ({ name: "job", data: {}, opts: { delay: "1d" } })),
+  );
   const added: string[] = [];
   const flow = { isOn: true };
   const produce = async () => {
@@ -68,6 +72,9 @@ it(`loses no job and runs none twice in ${MOVES} moves`, async () => {
   };
   const producers = [produce(), produce(), produce()];
   for (let count = 0; count < MOVES; count++) {
+    // Each move starts under load.
+    const ranBefore = runs.size;
+    await expect.poll(() => runs.size, { timeout: 60_000, interval: 5 }).toBeGreaterThan(ranBefore);
     const from = await holder();
     const others = cluster.primaries.filter((node) => node !== from);
     await move(from, others[count % others.length] as TestServer);
@@ -75,8 +82,7 @@ it(`loses no job and runs none twice in ${MOVES} moves`, async () => {
   flow.isOn = false;
   await Promise.all(producers);
   await expect.poll(() => runs.size, { timeout: 120_000 }).toBe(added.length);
-  // More keys than moves: the queue was loaded while it moved.
-  expect(movedCount).toBeGreaterThan(MOVES * 10);
+  expect(movedCount).toBeGreaterThan(MOVES * KEYS_PER_MIGRATE);
   expect([...runs.values()].filter((count) => count !== 1)).toEqual([]);
   await Promise.all(workers.map((worker) => worker.close()));
   expect(await checkInvariants(openEngine({ connection: cluster.url }), QUEUE)).toEqual([]);

@@ -14,7 +14,8 @@ import { until } from "../support/until.ts";
 let cluster: TestCluster;
 beforeAll(async () => {
   const server = { config: { "cluster-require-full-coverage": "no" } };
-  cluster = await startCluster({ primaries: 2, hasReplicas: false, server });
+  // One of two primaries is no majority, so it stops serving once it has missed the other for the node timeout.
+  cluster = await startCluster({ primaries: 2, hasReplicas: false, server, nodeTimeoutMs: 1_200_000 });
 });
 afterAll(() => cluster.stop());
 

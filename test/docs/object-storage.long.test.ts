@@ -102,7 +102,9 @@ it("keeps results in the queue while uploads fail", async () => {
   failRequests("PUT");
   const rendered = large();
   work((_, { step }) => step.run("render", () => rendered));
-  expect([await queue.addAndWait("a", {}), warn.mock.calls.length]).toEqual([rendered, 2]);
+  expect(await queue.addAndWait("a", {})).toBe(rendered);
+  // Connections that earlier test files left in this thread warn on the same console.
+  expect(warn.mock.calls.filter(([text]) => String(text).startsWith("The upload failed"))).toHaveLength(2);
 });
 
 it.for(["data", "step result"])("retries a job whose %s could not be downloaded, and repeats no step", async (what) => {
