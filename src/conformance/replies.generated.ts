@@ -413,7 +413,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
   SHOW: { type: "array", items: { type: "array", items: { type: "string" } } },
   SKIP: { enum: [1, 0, -1] },
   UNREPEAT: { enum: [1, 0] },
-  SFINISH: { enum: ["completed", "passed_on", "unread", "needs_id", "gone"] },
+  SFINISH: { enum: ["completed", "dead", "scheduled", "clean_up", "passed_on", "unread", "needs_id", "gone"] },
   SPARK: { enum: [1, 0] },
   SPOLL: {
     anyOf: [

@@ -3,6 +3,7 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type Handler, Queue, Worker } from "../../src/index.ts";
 import { RecordingLogger } from "../../src/integrations/testing/test-ports.ts";
+import { liveWorkflows } from "../integration/worker/live-workflows.ts";
 import { useCluster } from "../server/use-server.ts";
 import { until } from "../support/until.ts";
 import { collect, shown } from "../unit/features/output/watcher.ts";
@@ -21,10 +22,15 @@ const handler: Handler = async (_, { step, output }) => {
 describe("output on a cluster", () => {
   const cluster = useCluster();
 
+  const seeds = () => ({
+    cluster: cluster().primaries.map(({ port }) => ({ host: "127.0.0.1", port: port as number })),
+  });
+
+  it("watches, cancels and restarts workflows", () => liveWorkflows(seeds()));
+
   it("reaches its watchers without a gap or a repeat", async () => {
     const { primaries } = cluster();
-    const connection = { cluster: primaries.map(({ port }) => ({ host: "127.0.0.1", port: port as number })) };
-    const options = { connection, logger: new RecordingLogger() };
+    const options = { connection: seeds(), logger: new RecordingLogger() };
     // Each of these queues is on another primary.
     const jobs = ["a", "b", "c"].map(async (name) => {
       const [queue, worker] = [new Queue(name, options), new Worker(name, handler, options)];

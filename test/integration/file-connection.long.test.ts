@@ -7,8 +7,11 @@ import { describe, expect, it } from "vitest";
 import { Queue, Worker } from "../../src/index.ts";
 import { tempFolder } from "../support/temp-folder.ts";
 import { errorOf } from "../unit/features/queue/scripted-engine.ts";
+import { liveWorkflows } from "./worker/live-workflows.ts";
 
 describe("file:", () => {
+  it("watches, cancels and restarts workflows", () => liveWorkflows(`file:${tempFolder()}`));
+
   it("keeps jobs across reopening, under any path to the folder", async () => {
     const folder = tempFolder();
     const link = join(tempFolder(), "link");

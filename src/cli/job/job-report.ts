@@ -72,7 +72,7 @@ const HISTORY_FIELD = /^(?:started_at|worker|retried_after|(?:history|log)(?:_ne
 const WORKFLOW_FIELD = /^(?:steps|suspended|held|limiter(?:_wait)?|clean_up|cancel_\w+)$/;
 
 /** Job hash fields that only the JSON report has, because they say nothing to an operator. */
-const BOOKKEEPING_FIELD = /^(?:deadline_ms|first_payload|inherited|wait|watch|output)$/;
+const BOOKKEEPING_FIELD = /^(?:deadline_ms|first_payload|inherited|wait|waiters|watch|output)$/;
 
 /** Builds a job's report. `row` supplies the hash fields that `StoredJob` does not expose. */
 export function jobReport(job: StoredJob, state: string, row?: ReadonlyMap<string, Bytes>): JobReport {

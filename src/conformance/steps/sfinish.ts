@@ -1,4 +1,4 @@
-/** `SFINISH` scenarios: a completion that passes unread messages on. */
+/** `SFINISH` scenarios: an end that passes unread messages on. */
 
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
@@ -30,6 +30,26 @@ export const sfinishScenarios: readonly ScenarioDraft[] = [
       const retaining = [next, "1", t.id(), "5", "0", "0"];
       same(await t.act("SFINISH", retaining), "unread", "a successor that has read nothing");
       same(await t.rejectionOf("SFINISH", retaining), "EMQSTATE job is not active", "a completed job");
+    },
+  },
+  {
+    name: "sfinish_fails_a_job",
+    contract:
+      "Only a job's last failure passes its messages on. Without a successor, the next `SSTART` takes them over.",
+    async run(t) {
+      const [first, next, last] = [t.id(), t.id(), t.id()];
+      const send = (id: string) => t.act("SSTART", ["go", "d", "", "j", "1", id, "p", "ada"]);
+      const fail = async (id: string, token: string, successor: string, attempts: string) => {
+        await t.jobs.claim(t.queue, 600_000);
+        return await t.act("SFINISH", [id, token, successor, "", "0", "0", "no", attempts, "0"]);
+      };
+      same([await send(first), await send(next)], ["added", "sent"], "two messages");
+      same(await fail(first, "1", next, "2"), "scheduled", "the first failure");
+      await t.act("RELEASE", [first]);
+      same(await fail(first, "2", next, "2"), "passed_on", "the last failure");
+      same([await t.field(first, "last_error"), await journalOf(t, first, "buffered")], ["no", ["0"]], "the dead job");
+      same(await fail(next, "1", last, "0"), "unread", "a successor that has read nothing");
+      same([await send(last), await journalOf(t, last, "buffered")], ["added", ["3"]], "the next job");
     },
   },
 ];

@@ -19,7 +19,7 @@ export interface SendOptions<Job = never> {
   readonly key?: string | undefined;
   /**
    * Adds this job under the `jobId`, together with the message, unless an unfinished job has that ID. If it completes
-   * with unread messages, it is added again and holds them.
+   * or dies with unread messages, it is added again and holds them.
    */
   readonly add?: Job | undefined;
 }

@@ -44,7 +44,7 @@ import { HandlerCalls } from "./handler/handler-calls.ts";
 import type { HandlerHost } from "./handler/handler-host.ts";
 import { HandlerRunner } from "./handler/handler-runner.ts";
 import type { HandlerTable } from "./handler/handler-table.ts";
-import { completesMailbox, completeWithMailbox } from "./handler/mailbox-completion.ts";
+import { mayEndMailbox, settleWithMailbox } from "./handler/mailbox-settlement.ts";
 import { warnOfUnread } from "./handler/unread-messages.ts";
 import { DeadlineKeeper, hasDeadline } from "./lease/deadline-keeper.ts";
 import { LeaseKeeper } from "./lease/lease-keeper.ts";
@@ -321,11 +321,11 @@ export class WorkerParts {
   #settle(attempt: Attempt): void {
     if (diesOfCrashes(attempt) && this.poison !== undefined)
       attempt.retention ??= new RetentionPolicy({ completed: undefined, dead: this.#keepStalled() });
-    if (completesMailbox(attempt)) this.#completeMailbox(attempt);
+    if (mayEndMailbox(attempt)) this.#settleMailbox(attempt);
     else this.loop.settle(attempt);
   }
 
-  #completeMailbox(attempt: Attempt): void {
+  #settleMailbox(attempt: Attempt): void {
     const source = {
       engine: this.#engine,
       keys: new QueueKeys(this.#options.queue),
@@ -334,7 +334,7 @@ export class WorkerParts {
       generateId: () => this.adder.generateId(),
       hasStopped: () => !this.leases.isRunning,
     };
-    void this.loop.settleOutsideTurn(attempt, completeWithMailbox(source, attempt));
+    void this.loop.settleOutsideTurn(attempt, settleWithMailbox(source, attempt));
   }
 
   #outputsOf({ engine, queue, worker, calls }: ChildrenSource): (attempt: Attempt) => PendingOutput {

@@ -1,5 +1,5 @@
 /**
- * `OOPEN`: tells a job's next run where its output continues, and ends the expiry that an earlier death has started.
+ * `OOPEN`: tells a job's next run where its output continues, and renews its expiry.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";

@@ -1,9 +1,10 @@
 /**
- * `SFINISH`: completes a job that `SSTART` has added. If the job has unread messages, a successor gets them.
+ * `SFINISH`: completes or fails a job that `SSTART` has added. If it ends with unread messages, a successor gets them.
  *
- * The successor is the job as it was added, so it makes no difference whether a message arrives just before the
- * completion or just after it. One that neither takes nor receives a message has no successor itself, or a message that
- * the handler never reads would start jobs forever.
+ * The successor is the job as it was added, so it makes no difference whether a message arrives just before the end or
+ * just after it. One that neither takes nor receives a message has no successor itself, or a message that the handler
+ * never reads would start jobs forever. Nor has a job that dies with nothing but its first message, which would only
+ * double its attempts.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -11,12 +12,15 @@ import { NUMBER_MAX } from "../bound.ts";
 import { checkSfinish } from "../check/steps/sfinish.generated.ts";
 import { completeWith } from "../job/complete.ts";
 import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
-import { completedPolicy } from "../logic/finish/retention.ts";
+import { completedPolicy, deadPolicy } from "../logic/finish/retention.ts";
 import { integerMember } from "../logic/options/json-member.ts";
+import { fail } from "../logic/retry/requeue.ts";
+import { FIRST_MARK, hasUnread, mailboxMark, readLeftMessages } from "../logic/steps/unread-messages.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginChange, endChange } from "../store/change.ts";
 import { judge, readHolder } from "../store/holder.ts";
-import { isJobId, jobExists, NO_JOB_ID, orEmpty, readField, readFields, wholeOr, writeFields } from "../store/job.ts";
-import { emptyMailbox, ONLY_MESSAGES, readJournalFields, readMailbox, writeMailbox } from "../store/journal.ts";
+import { isJobId, jobExists, NO_JOB_ID, orEmpty, readField, readFields, writeFields } from "../store/job.ts";
+import { moveMailbox } from "../store/journal.ts";
 import { jobKey } from "../store/keys.ts";
 import { freeName, nameOwner } from "../store/names.ts";
 import { waitingKey } from "../store/ready.ts";
@@ -32,9 +36,12 @@ const STEPS = 0;
 const FIRST_PAYLOAD = 1;
 const INHERITED = 2;
 
-/** Positions in the journal's fields. */
-const SENT = 0;
-const BUFFERED = 1;
+/** Positions in the arguments. */
+const NEXT_ID = 2;
+const RETENTION_AT = 3;
+const OUTCOME = 6;
+const MAX_ATTEMPTS = 7;
+const DELAY_MS = 8;
 
 /** Builds the `ADMIT` run of a successor. It has no alias if another job has taken that over. */
 function successorRun(s: Server, base: Bytes, id: Bytes, next: Bytes, payload: Bytes): Bytes[] {
@@ -57,44 +64,55 @@ function successorRun(s: Server, base: Bytes, id: Bytes, next: Bytes, payload: B
   return run;
 }
 
+/** Ends the attempt. Returns `completed`, or the reply of {@link fail}. */
+function endAttempt(s: Server, base: Bytes, row: Bytes, args: Bytes[]): Bytes {
+  if (args.length <= MAX_ATTEMPTS) {
+    const completion: Bytes[] = [args[0], args[1]];
+    if (args.length > OUTCOME) completion[2] = args[OUTCOME];
+    completeWith(s, base, row, completion, completedPolicy(s, args, RETENTION_AT));
+    return "completed";
+  }
+  const delay = args.length > DELAY_MS ? s.num(args[DELAY_MS]) : 0;
+  const policy = deadPolicy(s, args, RETENTION_AT);
+  const change = beginChange(s, base);
+  const state = fail(s, change, args[0], readHolder(s, row), delay, s.num(args[MAX_ATTEMPTS]), args[OUTCOME], policy);
+  endChange(s, change);
+  return state;
+}
+
 /**
- * Keys: row, base. Arguments: id, token, the successor's ID or empty, keep_n, keep_ms, result_ms, optionally a result.
- * Returns `completed`, `passed_on`, `unread`, `needs_id` or `gone`.
+ * Keys: row, base. Arguments: id, token, the successor's ID or empty, keep_n, keep_ms, result_ms, optionally the result
+ * or error, max_attempts and delay_ms. The spec describes the reply.
  */
 export function sfinish(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSfinish(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const row = keys[0];
   const base = keys[1];
-  const next = args[2];
+  const next = args[NEXT_ID];
   const verdict = judge(readHolder(s, row), args[1], "gone", "EMQSTALE complete token mismatch");
   if (verdict !== "") return verdict === "gone" ? verdict : s.error(verdict);
-  const completion: Bytes[] = [args[0], args[1]];
-  if (args.length > 6) completion[2] = args[6];
   const job = readFields(s, row, ["steps", "first_payload", "inherited"]);
-  const counts = readJournalFields(s, row, ["sent", "buffered"]);
-  const hasUnread = job[STEPS] !== false && wholeOr(s, counts[BUFFERED], 0) > 0;
-  const mark = `${orEmpty(counts[SENT])} ${orEmpty(counts[BUFFERED])}`;
-  const payload = job[FIRST_PAYLOAD];
-  if (!hasUnread || payload === false || job[INHERITED] === mark) {
-    completeWith(s, base, row, completion, completedPolicy(s, args, 3));
-    return hasUnread ? "unread" : "completed";
-  }
-  if (next !== "" && !(s.branded(next) && isJobId(next))) return s.error(NO_JOB_ID);
+  const isUnread = job[STEPS] !== false && hasUnread(s, row);
+  const mark = isUnread ? mailboxMark(s, row) : "";
+  const isStuck = job[INHERITED] === mark || (args.length > MAX_ATTEMPTS && mark === FIRST_MARK);
+  const mailbox = isUnread && !isStuck && job[FIRST_PAYLOAD] !== false ? readLeftMessages(s, row) : false;
+  const payload = orEmpty(job[FIRST_PAYLOAD]);
   const nextRow = jobKey(base, next);
-  if (next === "" || jobExists(s, nextRow)) return "needs_id";
-  const run = successorRun(s, base, args[0], next, payload);
+  if (mailbox !== false && next !== "" && !(s.branded(next) && isJobId(next))) return s.error(NO_JOB_ID);
+  if (mailbox !== false && (next === "" || jobExists(s, nextRow))) return "needs_id";
+  const run: Bytes[] = mailbox === false ? [""] : successorRun(s, base, args[0], next, payload);
   const alias = run[0].indexOf("j") >= 0 ? readField(s, row, "alias") : false;
-  const mailbox = readMailbox(s, row);
 
-  completeWith(s, base, row, completion, completedPolicy(s, args, 3));
-  if (jobExists(s, row)) emptyMailbox(s, row, mailbox);
+  const state = endAttempt(s, base, row, args);
+  if (state !== "completed" && state !== "dead") return state;
+  if (mailbox === false) return isUnread ? "unread" : state;
   if (alias !== false) freeName(s, base, alias);
   const admission = startAdmission(base);
   // The messages were accepted, so a backlog cap must not lose them.
   admission.ignoresCaps = true;
   admitRuns(s, admission, waitingKey(base, false), run);
-  writeFields(s, nextRow, ["first_payload", payload, "inherited", mark, "steps", ONLY_MESSAGES]);
-  writeMailbox(s, nextRow, mailbox);
+  moveMailbox(s, row, nextRow, mailbox);
+  writeFields(s, nextRow, ["first_payload", payload, "inherited", mailboxMark(s, nextRow)]);
   return "passed_on";
 }

@@ -1,17 +1,20 @@
 /**
  * `SSTART`: sends a message to the unfinished job that has an alias, and first adds that job if there is none.
  *
- * A finished job that is retained gives up the alias and is otherwise left alone, since callers may still wait for its
- * result and an operator may want to see why it died.
+ * A finished job that is retained gives up the alias but stays, since callers may still wait for its result and an
+ * operator may want to see why it died. If it died without a successor, the new job takes over its unread messages.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSstart } from "../check/steps/sstart.generated.ts";
+import { EXPIRED_ERROR } from "../logic/claim/ttl.ts";
 import { BACKLOG_FULL } from "../logic/enqueue/admission.ts";
 import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
 import { bufferMessage, fitsMailbox, MAILBOX_FULL } from "../logic/steps/mailbox.ts";
+import { mailboxMark, noteWantedJob, readLeftMessages } from "../logic/steps/unread-messages.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isJobId, jobExists, NO_JOB_ID, writeField } from "../store/job.ts";
+import { isJobId, jobExists, NO_JOB_ID, orEmpty, readFields, writeField } from "../store/job.ts";
+import { type Mailbox, moveMailbox } from "../store/journal.ts";
 import { jobKey } from "../store/keys.ts";
 import { assignName, nameOwner } from "../store/names.ts";
 import { waitingKey } from "../store/ready.ts";
@@ -24,6 +27,11 @@ const ID = 2;
 const PAYLOAD = 3;
 const VALUES = 4;
 
+/** Positions in the fields of a finished job. */
+const STATE = 0;
+const STEPS = 1;
+const LAST_ERROR = 2;
+
 /** The shape letters that the job may have. */
 const LETTERS = "npgoaijxcfe";
 
@@ -33,6 +41,14 @@ function isOneAliasedJob(s: Server, run: Bytes[]): boolean {
   const stop = shape.length;
   for (let i = 0; i < stop; i += 1) if (LETTERS.indexOf(s.char(shape, i)) < 0) return false;
   return run[COUNT] === "1" && run.length === VALUES + stop && shape.indexOf("j") >= 0;
+}
+
+/** Returns the messages of a dead job, unless it has expired or they leave no room for a new message. */
+function readLeftByDead(s: Server, row: Bytes, name: Bytes, data: Bytes): Mailbox | false {
+  const job = readFields(s, row, ["state", "steps", "last_error"]);
+  if (job[STATE] !== "dead" || job[STEPS] === false || job[LAST_ERROR] === EXPIRED_ERROR) return false;
+  const left = readLeftMessages(s, row);
+  return left !== false && fitsMailbox(left.count, left.bytes, name, data) ? left : false;
 }
 
 /** Adds the job of a run. Returns an error, a reply of the command, or an empty string if it has added the job. */
@@ -63,18 +79,24 @@ export function sstart(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (!isOneAliasedJob(s, run)) return s.error("ERR EMQ.SSTART bad argument shape");
   const id = run[ID];
   if (!isJobId(id)) return s.error(NO_JOB_ID);
-  if (!fitsMailbox(args[0], args[1])) return s.error(MAILBOX_FULL);
+  if (!fitsMailbox(0, 0, args[0], args[1])) return s.error(MAILBOX_FULL);
   const alias = run[VALUES + run[SHAPE].indexOf("j")];
   const owner = nameOwner(s, base, alias);
   const outcome = owner === false ? "gone" : bufferMessage(s, base, owner, args[0], args[1], args[2], true);
   if (outcome === MAILBOX_FULL) return s.error(outcome);
+  const ownerRow = jobKey(base, orEmpty(owner));
+  if (outcome === "sent") noteWantedJob(s, ownerRow);
   if (outcome === "sent" || outcome === "duplicate") return outcome;
-  if (jobExists(s, jobKey(base, id))) return "id_taken";
+  const row = jobKey(base, id);
+  if (jobExists(s, row)) return "id_taken";
+  const left = outcome === "finished" ? readLeftByDead(s, ownerRow, args[0], args[1]) : false;
 
   const failure = addJob(s, base, run, alias, outcome === "finished" ? owner : false);
   if (failure === "id_taken" || failure === "lane_full" || failure === "queue_full") return failure;
   if (failure !== "") return s.error(failure);
-  writeField(s, jobKey(base, id), "first_payload", run[PAYLOAD]);
+  writeField(s, row, "first_payload", run[PAYLOAD]);
+  if (left !== false) moveMailbox(s, ownerRow, row, left);
   bufferMessage(s, base, id, args[0], args[1], args[2], false);
+  if (left !== false) writeField(s, row, "inherited", mailboxMark(s, row));
   return "added";
 }

@@ -9,7 +9,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import type { Argument, Server } from "../server.ts";
 import { addMembers, writePairs } from "./bulk.ts";
 import { ensureOpenCount } from "./flows/children.ts";
-import { clearField, readField, wholeOr, writeField, writeFields } from "./job.ts";
+import { clearField, orEmpty, readField, wholeOr, writeField, writeFields } from "./job.ts";
 import { sentKey, stepsKey } from "./keys.ts";
 
 /** Values of the field `steps`. While the job is suspended, the value is its fencing token instead. */
@@ -110,13 +110,33 @@ export function resetJournal(s: Server, row: Bytes, kept: Bytes[]): void {
   writeJournal(s, row, kept);
 }
 
-/** A job's buffered messages and counters, and the scores and members of its message keys. */
+/** Buffered messages of a job, with what another job needs to continue after them. */
 export interface Mailbox {
-  readonly fields: Bytes[];
+  /** Alternating journal fields and values. */
+  readonly messages: Bytes[];
+  readonly count: number;
+  readonly bytes: number;
+  /** The latest message number. */
+  readonly sent: Bytes;
+  /** The scores and members of all message keys. */
   readonly messageKeys: (Bytes | number)[];
 }
 
-export function readMailbox(s: Server, row: Bytes): Mailbox {
+/** Returns the buffered messages from number `first` on, or `false` if there are none. */
+export function readMailbox(s: Server, row: Bytes, first: number): Mailbox | false {
+  const journal = stepsKey(row);
+  const messages: Bytes[] = [];
+  let bytes = 0;
+  for (const field of s.call("HKEYS", journal)) {
+    const isWanted = field.slice(0, 2) === "m:" && wholeOr(s, field.slice(2), 0) >= first;
+    const message = isWanted ? s.call("HGET", journal, field) : false;
+    if (message !== false) {
+      messages[messages.length] = field;
+      messages[messages.length] = message;
+      bytes += message.length;
+    }
+  }
+  if (messages.length === 0) return false;
   const ranked = s.call("ZRANGE", sentKey(row), 0, -1, "WITHSCORES");
   const messageKeys: (Bytes | number)[] = [];
   const stop = ranked.length;
@@ -124,22 +144,22 @@ export function readMailbox(s: Server, row: Bytes): Mailbox {
     messageKeys[i] = s.scaled(ranked[i + 1], 1);
     messageKeys[i + 1] = ranked[i];
   }
-  return { fields: readLastingFields(s, row), messageKeys };
+  const sent = orEmpty(s.call("HGET", journal, "sent"));
+  return { messages, count: messages.length / 2, bytes, sent, messageKeys };
 }
 
-/** Deletes the messages that {@link readMailbox} has read. */
-export function emptyMailbox(s: Server, row: Bytes, mailbox: Mailbox): void {
-  const fields = mailbox.fields;
-  const stop = fields.length;
-  for (let i = 0; i < stop; i += 2) if (fields[i].slice(0, 2) === "m:") deleteFromJournal(s, row, fields[i]);
-}
-
-/** Gives a new job the mailbox of another. */
-export function writeMailbox(s: Server, row: Bytes, mailbox: Mailbox): void {
-  createJournal(s, row);
-  writeJournal(s, row, mailbox.fields);
-  s.call("HDEL", stepsKey(row), "epoch");
-  addMembers(s, sentKey(row), mailbox.messageKeys);
+/** Moves the messages that {@link readMailbox} has read to a new job. Their old job may have been deleted since. */
+export function moveMailbox(s: Server, from: Bytes, to: Bytes, mailbox: Mailbox): void {
+  writeField(s, to, "steps", ONLY_MESSAGES);
+  createJournal(s, to);
+  const messages = mailbox.messages;
+  const stop = messages.length;
+  for (let i = 0; i < stop; i += 2) {
+    deleteFromJournal(s, from, messages[i]);
+    s.call("HSET", stepsKey(to), messages[i], messages[i + 1]);
+  }
+  s.call("HSET", stepsKey(to), "sent", mailbox.sent, "buffered", mailbox.count, "buffered_bytes", mailbox.bytes);
+  addMembers(s, sentKey(to), mailbox.messageKeys);
 }
 
 /** Whether a message with this key is among the latest ones. */
@@ -182,8 +202,14 @@ const SENT = 1;
 const THROWN = 0;
 const SEEN = 1;
 
-/** Gives a job's first cancellation its place among the timers and messages. @cold */
+/**
+ * Gives a job's first cancellation its place among the timers and messages. Every cancellation keeps the messages so
+ * far from a successor.
+ *
+ * @cold
+ */
 export function noteCancel(s: Server, row: Bytes): void {
+  s.call("HDEL", stepsKey(row), "next_from");
   const fields = readJournalFields(s, row, ["cancel_at", "sent"]);
   if (fields[CANCEL_AT] === false) {
     markJournal(s, row, "cancel_at", `${s.text(s.now())} ${s.text(wholeOr(s, fields[SENT], 0))}`);

@@ -7,7 +7,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { Server } from "../server.ts";
-import { wholeOr, writeField } from "./job.ts";
+import { orEmpty, readField, wholeOr, writeField } from "./job.ts";
 import { jobKey, outputKey, outputNameKey, watchKey } from "./keys.ts";
 import { WATCH_ALIAS, WATCH_KEEP_MS, WATCH_NOTICES } from "./watchers.ts";
 
@@ -16,6 +16,9 @@ const UNFINISHED_MS = 31536000000;
 
 /** How long the outcome of a watched job stays at least, for a watcher that is reconnecting. */
 const OUTCOME_MS_MIN = 60000;
+
+/** The member that a job's options get with its first output. */
+const HAS_OUTPUT = '"output":1';
 
 /** Returns the ID of the present output, which changes when it is emptied. */
 export function readGeneration(s: Server, row: Bytes): Bytes | false {
@@ -69,10 +72,26 @@ export function holdOutput(s: Server, row: Bytes): void {
   s.call("PEXPIRE", watchKey(row), UNFINISHED_MS);
 }
 
+/** Reverts {@link endOutput} for a job that is retried. @cold */
+export function reviveOutput(s: Server, row: Bytes): void {
+  s.call("HDEL", watchKey(row), "end");
+  holdOutput(s, row);
+}
+
+/** Tells the job's later runs that it has output. Every claim returns the options, so other jobs pay nothing. */
+function noteInOptions(s: Server, row: Bytes): void {
+  const opts = orEmpty(readField(s, row, "opts"));
+  const last = opts.length - 1;
+  if (opts === "" || opts === "{}") writeField(s, row, "opts", `{${HAS_OUTPUT}}`);
+  else if (s.char(opts, last) === "}" && opts.indexOf(HAS_OUTPUT) < 0)
+    writeField(s, row, "opts", `${s.between(opts, 0, last)},${HAS_OUTPUT}}`);
+}
+
 /** Describes an output that has just got its first entry. It stays for `keepMs` after its job ends. */
 export function beginOutput(s: Server, row: Bytes, generation: Bytes, keepMs: Bytes): void {
   s.call("HSET", watchKey(row), "generation", generation);
   writeField(s, row, "output", keepMs);
+  noteInOptions(s, row);
   holdOutput(s, row);
 }
 

@@ -12,6 +12,7 @@ import { NUMBER_MAX } from "../bound.ts";
 import type { Server } from "../server.ts";
 import { readField, writeFields } from "./job.ts";
 import { jobKey, resultKey, resultNameKey, resultsChannel } from "./keys.ts";
+import { OBSERVED_DIGITS } from "./watchers.ts";
 
 /** Maximum stored result size. Larger results are recorded only as too large. */
 export const RESULT_BYTES_MAX = 1048576;
@@ -42,14 +43,18 @@ export function addWaiter(s: Server, row: Bytes, wait: Bytes | false, waiters: B
   writeFields(s, row, ["wait", waitedUntil(s, wait, ms), "waiters", count + 1]);
 }
 
-/** Notifies waiting callers that a job completed. Call it before the job's hash is deleted. */
-export function notifyResult(s: Server, base: Bytes, id: Bytes, result: Bytes | false, resultMs: number): void {
+/**
+ * Notifies waiting callers that a job completed. Call it before the job's hash is deleted. Returns whether the job is
+ * watched or has output.
+ */
+export function notifyResult(s: Server, base: Bytes, id: Bytes, result: Bytes | false, resultMs: number): boolean {
   const waiters = readField(s, jobKey(base, id), "waiters");
   if (waiters !== false) {
     const outcome = result !== false && result.length > PUBLISHED_BYTES_MAX ? "" : doneOutcome(result);
     s.call("PUBLISH", resultsChannel(base), `${id} ${waiters} ${s.text(resultMs)} ${outcome}`);
   }
   notifyWaiters(s, base, id);
+  return waiters !== false && waiters.length >= OBSERVED_DIGITS;
 }
 
 /** The outcome of a completed job: `c` without a result, `r` and the result, `l` for a result that is too large. */

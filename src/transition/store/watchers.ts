@@ -3,7 +3,8 @@
  *
  * A watched job has the field `watch`, which counts its notices so that a watcher can detect a lost one. A job that is
  * watched or has output also has the field `wait`. Acknowledgements and removals read that anyway, so they need no
- * further read for other jobs.
+ * further read for other jobs. A job whose result is awaited has `wait` too. Its completion reads `waiters`, so that
+ * field tells the two apart.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -16,9 +17,14 @@ export const WATCH_NOTICES = 0;
 export const WATCH_KEEP_MS = 1;
 export const WATCH_ALIAS = 2;
 
+/** The `waiters` of a job that is watched or has output: more than callers can reach, and its number of digits. */
+const OBSERVED_WAITERS = "1000000000";
+export const OBSERVED_DIGITS = 10;
+
 /** Makes acknowledgements and removals look for watchers and output. `wait` is the job's stored field. */
 export function markObserved(s: Server, row: Bytes, wait: Bytes | false): void {
   if (wait === false) writeField(s, row, "wait", "0");
+  writeField(s, row, "waiters", OBSERVED_WAITERS);
 }
 
 /** Starts the notices of an unfinished job. The deletion comes first, so it works at `maxmemory`. */

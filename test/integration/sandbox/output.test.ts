@@ -2,6 +2,7 @@
 
 import { expect, it } from "vitest";
 import { collect, lines, shown } from "../../unit/features/output/watcher.ts";
+import { chat, chatWith } from "../worker/live-workflows.ts";
 import { MODES, sandboxed, writeModule } from "./sandboxed.ts";
 
 const HANDLER = `
@@ -23,4 +24,8 @@ it.each(MODES)("a %s writes output, resets a step and replays silently", async (
   const events = await collect(queue.watch(id)).done;
   expect(lines(events, "output", "reset")).toEqual(["start", "try 1", "reset draft", "try 2", "invalid_payload"]);
   expect(shown(events)).toHaveLength(3);
+});
+
+it.each(MODES)("a %s watches, cancels and restarts workflows", async (sandbox) => {
+  await chatWith(sandboxed(writeModule(`export default ${String(chat)}`), { sandbox }).queue);
 });

@@ -14,6 +14,7 @@ import { type Served, type ServedOptions, startServed } from "../../server/start
 import { withReason } from "../../support/skip-reason.ts";
 import { run, runJson } from "../../unit/cli/run.ts";
 import { inspectAsOperator, operate, produce, read, runClasses, work } from "../connection/whole-api.ts";
+import { liveWorkflows } from "../worker/live-workflows.ts";
 
 const PATIENCE = { timeout: 60_000, interval: 10 };
 
@@ -54,6 +55,10 @@ describe("the EchoMQ client", () => {
     await Promise.all(queues.map((queue) => queue.add("job", {})));
     await expect.poll(() => seen.size, PATIENCE).toBe(names.length);
     expect(server.clientCount).toBeLessThanOrEqual(3);
+  });
+
+  it("watches, cancels and restarts workflows", async () => {
+    await liveWorkflows((await setup({ port: 0 })).server.url);
   });
 
   it("runs flows, events and streams with no doctor findings", async () => {

@@ -5,6 +5,7 @@ import type { Lane } from "../../../src/features/lane/lane.ts";
 import { FlowProducer, type Handler, Queue, Worker } from "../../../src/index.ts";
 import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts";
 import { until } from "../../support/until.ts";
+import { liveWorkflows } from "./live-workflows.ts";
 
 let queueCount = 0;
 
@@ -33,6 +34,8 @@ async function countLanes(queue: Queue, options = {}): Promise<number> {
 }
 
 export function operations(connection: () => string): void {
+  it("watches, cancels and restarts workflows", () => liveWorkflows(connection()));
+
   it("keeps earlier checkpoints across updateData calls", async () => {
     const { queue } = setup(connection());
     const added = await queue.add("a", {});

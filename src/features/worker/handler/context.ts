@@ -23,7 +23,7 @@ import type { WorkerJob } from "./worker-job.ts";
 
 declare const AbortController: new () => { readonly signal: Signal; abort(reason: unknown): void };
 
-/** How many job names are remembered to use steps, and how many to write output. */
+/** How many job names are remembered to use steps. */
 const NAMES_MAX = 1000;
 
 /** The second argument of a handler. */
@@ -62,8 +62,6 @@ export interface ContextParts {
   limiterHostOf(attempt: Attempt): LimiterHost;
   /** The names of the jobs whose handlers have taken `step`. `undefined` where steps cannot run. */
   readonly workflowNames: Set<string> | undefined;
-  /** The names of the jobs whose handlers have taken `output`. */
-  readonly outputNames: Set<string>;
   /** Reports an error of an `onSuspend` listener. */
   readonly onListenerError: (id: string, error: unknown) => void;
 }
@@ -199,12 +197,10 @@ export class JobContext implements Context, AttemptContext {
 
   /** Discards what an earlier run has left unfinished, because this one may end without taking `output`. */
   resumeOutputIfAny(): void {
-    if (this.token > 1 && this.#parts.outputNames.has(this.#job.name)) this.#openOutput();
+    if (this.token > 1 && this.#attempt.claimed.opts.includes('"output":1')) this.#openOutput();
   }
 
   #openOutput(): Context["output"] {
-    const { outputNames } = this.#parts;
-    if (outputNames.size < NAMES_MAX) outputNames.add(this.#job.name);
     const attempt = this.#attempt;
     const isFirstRun = this.token === 1;
     // Only the journal tells which of the stored output stays, and the handler may take `step` later.

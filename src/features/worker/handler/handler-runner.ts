@@ -66,7 +66,6 @@ export class HandlerRunner {
       limiterHostOf: options.limiterHostOf,
       stepsOf: (attempt, hooks) => this.#stepsOf(attempt, hooks),
       workflowNames: options.allowsSteps && options.handlers.host === undefined ? new Set() : undefined,
-      outputNames: new Set(),
       onListenerError: (id, error) =>
         options.settings.logger.error(`job ${id}: an onSuspend listener failed`, { error }),
     };

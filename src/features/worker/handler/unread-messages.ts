@@ -6,13 +6,13 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import { StepCommands } from "../../steps/step-commands.ts";
 import type { Attempt } from "../attempt.ts";
-import { completesMailbox } from "./mailbox-completion.ts";
+import { mayEndMailbox } from "./mailbox-settlement.ts";
 
 /** Call it before the settlement is sent, which may delete the messages. It does not delay that. */
 export function warnOfUnread(engine: Engine, queueName: string, attempt: Attempt, log: ThrottledLog): void {
   const { id, op, values, failureNumber } = attempt;
   const isLast = op === "c" || op === "r" || op === "k" || (op === "f" && failureNumber >= Number(values[1]));
-  if (!isLast || completesMailbox(attempt)) return;
+  if (!isLast || mayEndMailbox(attempt)) return;
   const warn = (count: number): void => {
     if (count > 0) log.warn("unread-messages", `job ${id} ended with ${count} unread message(s).`, { id, count });
   };

@@ -25,7 +25,6 @@ export class JobRunner {
   readonly #calls = new WorkerCalls(this.#ports.clock, (call) => this.#sendCall(call));
   readonly #origin = new AsyncLocalStorage<number>();
   readonly #workflowNames = new Set<string>();
-  readonly #outputNames = new Set<string>();
   #latestRun = 0;
   #context: JobContext | undefined;
 
@@ -63,7 +62,6 @@ export class JobRunner {
       beginStep: stepTracer(run),
       onExit: finish,
       workflowNames: run.allowsSteps ? this.#workflowNames : undefined,
-      outputNames: this.#outputNames,
     });
     this.#context = context;
     const runHandler = () => {

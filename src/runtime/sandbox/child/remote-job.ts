@@ -27,7 +27,7 @@ const GRACE_SHARE = 0.8;
 export function remoteJob(
   { run, claimed, data, queue, stopGraceMs }: Run,
   forward: Forward,
-  steps: Pick<StepRunSource, "ports" | "beginStep" | "onExit"> & Pick<ContextParts, "workflowNames" | "outputNames">,
+  steps: Pick<StepRunSource, "ports" | "beginStep" | "onExit"> & Pick<ContextParts, "workflowNames">,
 ): { job: WorkerJob; context: JobContext; attempt: Attempt } {
   // Each command takes the job's ID, then the arguments of the job method with the same name.
   const actions = new Proxy({} as WorkerCommands, {
@@ -44,7 +44,6 @@ export function remoteJob(
     limiterHostOf: () => remoteLimiterHost({ run, queue, stopGraceMs }, job, forward),
     stepsOf: (_, hooks) => new StepRun({ ...steps, ...hooks, id: claimed.id, host: remoteStepHost(run, forward) }),
     workflowNames: steps.workflowNames,
-    outputNames: steps.outputNames,
     onListenerError: (id, error) => steps.ports.logger.error(`job ${id}: an onSuspend listener failed`, { error }),
   });
   attempt.context = context;

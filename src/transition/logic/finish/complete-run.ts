@@ -82,7 +82,8 @@ export function completeOne(
     typeCheckExpiry(s, base);
   }
   const until = waitedUntil(s, holder[JOB_WAIT], policy.resultMs);
-  if (until > 0) notifyResult(s, base, id, result, policy.resultMs);
+  // Without `wait`, the change of state does not look for watchers and output.
+  if (until > 0 && !notifyResult(s, base, id, result, policy.resultMs)) holder[JOB_WAIT] = false;
   const finder = policy.resultMs > 0 && holder[JOB_DEDUP] !== false ? resultAliasKey(s, base, id) : "";
   const notice = noteEnd(s, base, id, holder[JOB_PARENT], "done", "", policy.wakes, false);
   const owner = holder[JOB_OWNER];

@@ -35,6 +35,7 @@ import { hasStarted, noteRetry } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
 import { isExclusive } from "../../store/lanes/exclusive-job.ts";
 import { fromNoSet, leaveFinished } from "../../store/origin.ts";
+import { reviveOutput } from "../../store/output.ts";
 import { readPlace } from "../../store/ready.ts";
 import { changeState } from "../../store/state.ts";
 import { restoreExclusive } from "../deduplication/exclusive-lane.ts";
@@ -132,6 +133,7 @@ export const FINISHED_DEDUP = 6;
 export const FINISHED_OPTS = 7;
 export const FINISHED_STEPS = 8;
 const FINISHED_DEADLINE = 9;
+const FINISHED_OUTPUT = 10;
 
 /** Reads the fields needed to requeue a finished job. */
 export function readFinished(s: Server, row: Bytes): (Bytes | false)[] {
@@ -146,6 +148,7 @@ export function readFinished(s: Server, row: Bytes): (Bytes | false)[] {
     "opts",
     "steps",
     "deadline_ms",
+    "output",
   ]);
 }
 
@@ -171,6 +174,7 @@ export function resetFinished(s: Server, base: Bytes, id: Bytes, fields: (Bytes 
   if (attempts !== false && clearField(s, row, "started_at")) writeField(s, row, "retried_after", attempts);
   if (attempts === "0") clearField(s, row, "deferred");
   if (deadline !== false) startJobDeadline(s, base, id, deadline);
+  if (fields[FINISHED_OUTPUT] !== false) reviveOutput(s, row);
   if (parent !== false) reopenChild(s, base, id, parent);
 }
 

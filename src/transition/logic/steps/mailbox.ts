@@ -39,9 +39,9 @@ export const MAILBOX_FULL = "EMQFULL messages of a job";
 /** What a message has besides its name and data, at most: its time and two separators. */
 const ENVELOPE_BYTES = 18;
 
-/** Whether an empty mailbox has room for a message. */
-export function fitsMailbox(name: Bytes, data: Bytes): boolean {
-  return ENVELOPE_BYTES + name.length + data.length <= MESSAGE_BYTES_MAX;
+/** Whether a mailbox with `count` messages of `bytes` in all has room for another. */
+export function fitsMailbox(count: number, bytes: number, name: Bytes, data: Bytes): boolean {
+  return count < MESSAGES_MAX && bytes + ENVELOPE_BYTES + name.length + data.length <= MESSAGE_BYTES_MAX;
 }
 
 /**

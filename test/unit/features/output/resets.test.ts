@@ -142,3 +142,55 @@ it("a manual retry keeps the output of finished steps, also past its expiry", as
   await world.drain({ scheduled: true });
   expect(shown(await collect(queue.watch(job.id)).done)).toEqual(["1", "good"]);
 });
+
+it.each([
+  ["no options", {}],
+  ["options", { attempts: 2 }],
+])("a fresh worker that never takes `output` discards that of a job with %s", async (_, options) => {
+  const { world, queue, worker, start, started } = stepWorld(async (_job, { output }) => {
+    await output("partial");
+    throw new Error("again");
+  });
+  const { id } = await started(options);
+  const { done } = collect(queue.watch(id));
+  await worker.close();
+  start(() => "done");
+  await world.drain({ scheduled: true });
+  expect(lines(await done, "output", "reset")).toEqual(["partial", "reset all"]);
+});
+
+it("a manual retry stops the expiry while the job waits for its next run", async () => {
+  const { world, queue, started, finished } = stepWorld(async (job, { step, output }) => {
+    await step.run("one", () => output("1"));
+    if (job.token === 1) throw new Error("no");
+  });
+  const job = await started({ attempts: 1 });
+  await finished(job, "dead");
+  await queue.pause();
+  await queue.retry(job.id);
+  await world.clock.advance("1h");
+  await queue.resume();
+  await finished(job);
+  expect(shown(await collect(queue.watch(job.id)).done)).toEqual(["1"]);
+});
+
+it.each(["before", "after"])(
+  "output expires if a caller began to wait for the result %s it was written",
+  async (when) => {
+    const { world, queue } = stepWorld(
+      async (_, { step, output }) => {
+        await output("1");
+        await step.sleep("rest", "1s");
+        return "done";
+      },
+      { worker: { removeOnComplete: true } },
+    );
+    const job = await queue.add("flow", {}, { delay: "1s" });
+    if (when === "after") await world.clock.advance(1500);
+    const result = job.result();
+    await world.clock.advance("3s");
+    expect([await result, shown(await collect(queue.watch(job.id)).done)]).toEqual(["done", ["1"]]);
+    await world.clock.advance("11m");
+    expect(await collect(queue.watch(job.id)).done).toMatchObject([{ type: "gone" }]);
+  },
+);

@@ -1,7 +1,7 @@
 /** `send` with `add`: one workflow per key, which loses no message as it ends. */
 
 import { expect, it, vi } from "vitest";
-import type { Handler } from "../../../../src/index.ts";
+import { type Handler, type Queue, UnrecoverableError } from "../../../../src/index.ts";
 import { stepWorld, timedWorld } from "./step-world.ts";
 
 const add = { name: "flow", data: { plan: "free" } };
@@ -75,6 +75,107 @@ it("starts a new job beside a dead one, which keeps its error", async () => {
   await queue.send("ada", "event", "good", { add });
   await world.drain();
   expect([await dead.getState(), await queue.getState("ada")]).toEqual(["dead", "completed"]);
+});
+
+/** Reads messages forever, and fails on `bad`. Its clean-up takes 10 s. */
+function undoing() {
+  const seen: unknown[] = [];
+  const handler: Handler = async (_, { step }) => {
+    await step.run("open", () => void seen.push("open"), { undo: () => void seen.push("undo") });
+    try {
+      for (let i = 0; ; i++) {
+        const { data } = await step.wait(`next-${i}`, { for: "event" });
+        if (data === "bad") throw new UnrecoverableError("no");
+        await step.run(`note-${i}`, () => void seen.push(data));
+      }
+    } finally {
+      await step.sleep("linger", "10s");
+    }
+  };
+  return { seen, handler };
+}
+
+it.each([
+  ["a failure", true, (queue: Queue) => queue.send("ada", "event", "bad")],
+  ["a failure", false, (queue: Queue) => queue.send("ada", "event", "bad")],
+  ["a cancellation", false, (queue: Queue) => queue.cancel("ada")],
+  ["the deadline", false, async () => {}],
+])("a message sent in the clean-up after %s waits for it, with removeOnFail %s", async (cause, removeOnFail, end) => {
+  const { handler, seen } = undoing();
+  const { queue, world, worker } = stepWorld(handler, { worker: { removeOnFail } });
+  const failed = vi.fn();
+  worker.on("failed", (_job, _error, outcome) => failed(outcome));
+  await queue.send("ada", "event", 1, { add: { ...add, opts: { deadline: "1m" } } });
+  await world.clock.advance(cause === "the deadline" ? "60s" : "1s");
+  await end(queue);
+  await world.clock.advance("5s");
+  await queue.send("ada", "event", 2, { add });
+  await queue.send("ada", "event", 3);
+  await world.clock.advance("10s");
+  expect(seen).toEqual(["open", 1, "undo", "open", 2, 3]);
+  expect(failed.mock.calls).toEqual([["dead"]]);
+});
+
+it("a cancelled job keeps its messages, unless one with add follows the last cancellation", async () => {
+  const { handler, seen } = undoing();
+  const { queue, world } = stepWorld(handler);
+  await queue.send("ada", "event", 1, { add });
+  await world.drain();
+  await queue.cancel("ada");
+  await world.drain();
+  await queue.send("ada", "event", "cancelled again", { add });
+  await queue.cancel("ada");
+  await queue.send("ada", "event", "plain");
+  await world.clock.advance("1m");
+  expect(await queue.getState("ada")).toBe("dead");
+  await queue.send("ada", "event", 2, { add });
+  await world.drain();
+  expect(seen).toEqual(["open", 1, "undo", "open", 2]);
+});
+
+it("passes messages on only after the last attempt", async () => {
+  const seen: unknown[] = [];
+  const { queue, world, worker } = stepWorld(async (_, { step }) => {
+    const { data } = await step.wait("event");
+    seen.push(data);
+    if (data === "bad") throw new Error("no");
+  });
+  worker.on("failed", (_job, _error, outcome) => seen.push(outcome));
+  const opts = { attempts: 2, backoff: 1000 };
+  await Promise.all(["bad", "good"].map((data) => queue.send("ada", "event", data, { add: { ...add, opts } })));
+  await world.clock.advance("5s");
+  expect(seen).toEqual(["bad", "scheduled", "bad", "dead", "good"]);
+});
+
+it("a handler that fails before it reads starts one job per message, and the next job gets them all", async () => {
+  const { handler, data } = reader();
+  let isBroken = true;
+  const { queue, world } = stepWorld((job, context) => {
+    if (isBroken) throw new UnrecoverableError("no");
+    return handler(job, context);
+  });
+  for (const n of [1, 2, 3]) {
+    isBroken = n < 3;
+    await queue.send("ada", "event", n, { add });
+    await world.drain();
+  }
+  expect([data(), (await queue.getJobCounts()).dead]).toEqual([[1, 2, 3], 2]);
+});
+
+it.each([
+  ["deadline", [1, 2]],
+  ["expireIn", [2]],
+])("the next job gets the messages of one that its %s ends unstarted: %j", async (option, expected) => {
+  const { handler, data } = reader();
+  const { queue, world } = stepWorld(handler);
+  await queue.pause();
+  await queue.send("ada", "event", 1, { add: { ...add, opts: { [option]: "1s" } } });
+  await world.clock.advance("5m");
+  await queue.resume();
+  await world.drain();
+  await queue.send("ada", "event", 2, { add });
+  await world.drain();
+  expect(data()).toEqual(expected);
 });
 
 it("completes through an outage, once", async () => {

@@ -1,12 +1,13 @@
 /**
- * Completes a job that `send` has added, with the command that passes its unread messages to a successor.
+ * Completes or fails a job that `send` has added, with the command that passes its unread messages to a successor.
  *
- * Other completions travel in a `TURN`, which therefore needs no code for mailboxes.
+ * Other settlements travel in a `TURN`, which therefore needs no code for mailboxes.
  */
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { isServerTrouble } from "../../../core/support/server-trouble.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import { actOrRejection } from "../../command/command-call.ts";
@@ -15,8 +16,8 @@ import type { RetentionPolicy } from "../../command/retention-policy.ts";
 import type { Attempt } from "../attempt.ts";
 import { OUTAGE_DELAY_MS_MAX, OUTAGE_DELAY_MS_MIN } from "../claim/outage.ts";
 
-/** Dependencies of {@link completeWithMailbox}. */
-export interface MailboxCompletion {
+/** Dependencies of {@link settleWithMailbox}. */
+export interface MailboxSettlement {
   readonly engine: Engine;
   readonly keys: QueueKeys;
   readonly log: ThrottledLog;
@@ -32,22 +33,23 @@ const VERDICTS: Readonly<Record<string, string>> = {
   gone: "0",
   stale: "EMQSTALE complete token mismatch",
   state: "EMQSTATE job is not active",
+  clean_up: "clean_up",
 };
 
-/** Whether an attempt completes a job that `send` has added. */
-export function completesMailbox({ op, claimed }: Attempt): boolean {
-  return (op === "c" || op === "r") && claimed.opts.includes('"mailbox":1');
+/** Whether an attempt completes or fails a job that `send` has added. */
+export function mayEndMailbox({ op, claimed }: Attempt): boolean {
+  return (op === "c" || op === "r" || op === "f" || op === "k") && claimed.opts.includes('"mailbox":1');
 }
 
 /** Resolves to the settlement's verdict, and waits out an outage. Never rejects: the job then stalls and runs again. */
-export async function completeWithMailbox(source: MailboxCompletion, attempt: Attempt): Promise<string | undefined> {
+export async function settleWithMailbox(source: MailboxSettlement, attempt: Attempt): Promise<string | undefined> {
   const { engine, log, hasStopped } = source;
   for (let delayMs = OUTAGE_DELAY_MS_MIN; ; delayMs = Math.min(delayMs * 2, OUTAGE_DELAY_MS_MAX)) {
     try {
       const reply = await send(source, attempt);
       const { id } = attempt;
       if (reply === "unread") log.warn("unread-messages", `job ${id} ended without reading its messages.`, { id });
-      return VERDICTS[reply];
+      return VERDICTS[reply] ?? (attempt.op === "f" && reply !== "scheduled" ? "dead" : undefined);
     } catch (error) {
       if (hasStopped() || !(isServerTrouble(error) || isEchoMQError(error, "overloaded"))) return causeText(error);
       attempt.wasSent = true;
@@ -57,12 +59,20 @@ export async function completeWithMailbox(source: MailboxCompletion, attempt: At
 }
 
 /** Generates an ID only once the server asks for one, because most jobs need no successor. */
-async function send({ engine, keys, retention, generateId }: MailboxCompletion, attempt: Attempt): Promise<string> {
-  const [keepCount = "", keepMs = "0", , , resultMs = "0"] = (attempt.retention ?? retention).args;
+async function send({ engine, keys, retention, generateId }: MailboxSettlement, attempt: Attempt): Promise<string> {
+  const rest = outcomeArguments(attempt, attempt.retention ?? retention);
   for (let next = ""; ; next = await generateId()) {
-    const args = [attempt.id, String(attempt.claimed.token), next, keepCount, keepMs, resultMs, ...attempt.values];
+    const args = [attempt.id, String(attempt.claimed.token), next, ...rest];
     const call = { command: "SFINISH", keys: [keys.row(attempt.id), keys.base], args } as const;
     const reply = String(await actOrRejection(engine, call, ["stale", "state"]));
     if (reply !== "needs_id") return reply;
   }
+}
+
+/** The arguments of `SFINISH` from the retention on. */
+function outcomeArguments({ op, values }: Attempt, retention: RetentionPolicy): Bytes[] {
+  const [keepCount = "", keepMs = "0", deadCount = "", deadMs = "0", resultMs = "0"] = retention.args;
+  if (op === "c" || op === "r") return [keepCount, keepMs, resultMs, ...values];
+  const [delayMs = "0", attempts = "0", error = ""] = op === "f" ? values : ["0", "0", ...values];
+  return [deadCount, deadMs, resultMs, error, attempts, delayMs];
 }

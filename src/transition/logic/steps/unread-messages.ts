@@ -1,0 +1,54 @@
+/**
+ * Decides which unread messages of a job that ends go to the next job with its alias.
+ *
+ * A cancellation is meant to stop the work, so it keeps the messages until `SSTART` sends another. That one asks for a
+ * job, and the journal's field `next_from` has its number. A deadline is a failure like any other.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { DEADLINE_REASON } from "../../store/counters.ts";
+import { orEmpty, readField, wholeOr } from "../../store/job.ts";
+import { type Mailbox, markJournal, readJournalFields, readMailbox } from "../../store/journal.ts";
+
+/** Positions in the journal's fields. */
+const SENT = 0;
+const BUFFERED = 1;
+const NEXT_FROM = 2;
+
+/** The {@link mailboxMark} of a job that has only the message with which it was added. */
+export const FIRST_MARK = "1 1";
+
+function readCounters(s: Server, row: Bytes): (Bytes | false)[] {
+  return readJournalFields(s, row, ["sent", "buffered", "next_from"]);
+}
+
+function isCancelled(s: Server, row: Bytes): boolean {
+  const reason = readField(s, row, "cancel");
+  return reason !== false && reason !== DEADLINE_REASON;
+}
+
+/** Whether a job that has a journal has buffered messages. */
+export function hasUnread(s: Server, row: Bytes): boolean {
+  return wholeOr(s, readCounters(s, row)[BUFFERED], 0) > 0;
+}
+
+/** Returns a text that changes whenever the job takes or receives a message. */
+export function mailboxMark(s: Server, row: Bytes): Bytes {
+  const counters = readCounters(s, row);
+  return `${orEmpty(counters[SENT])} ${orEmpty(counters[BUFFERED])}`;
+}
+
+/** Records that the job's latest message came with a job to add. */
+export function noteWantedJob(s: Server, row: Bytes): void {
+  if (!isCancelled(s, row)) return;
+  const counters = readCounters(s, row);
+  if (counters[NEXT_FROM] === false) markJournal(s, row, "next_from", orEmpty(counters[SENT]));
+}
+
+/** Returns the messages that a job with a journal leaves to the next one, or `false` if there are none. */
+export function readLeftMessages(s: Server, row: Bytes): Mailbox | false {
+  if (!isCancelled(s, row)) return readMailbox(s, row, 0);
+  const first = readCounters(s, row)[NEXT_FROM];
+  return first === false ? false : readMailbox(s, row, wholeOr(s, first, 0));
+}
