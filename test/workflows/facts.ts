@@ -114,7 +114,7 @@ export class Facts {
   readonly #byType = new Map<string, Event[]>();
   readonly #nodes = new Map<string, { node: Node; place: Place }>();
   readonly #runs = new Map<string, Run>();
-  readonly #skipping = new Set<Run>();
+  readonly #skipped = new Map<Run, Node[]>();
   readonly #executions = new Map<string, Execution>();
 
   constructor(program: Program, history: History, before?: Facts) {
@@ -178,11 +178,13 @@ export class Facts {
    * failure and threw, after which that step ran again.
    */
   reopenings(job: Job): number[] {
-    return job.steps.flatMap(({ node, gots, executions, children }) => {
+    return job.steps.flatMap(({ node, asks, gots, executions, children }) => {
       const [first] = this.recent(gots);
       if (first === undefined || first.isNew || errorIn(first) !== "step_failed" || "branches" in node) return [];
       const work = [...gots.filter(({ isNew }) => isNew), ...executions, ...children.flatMap(({ runs }) => runs)];
-      const againAt = Math.min(...work.filter(({ n }) => n > first.n).map(({ n }) => n));
+      // A parallel failure can end the handler before the reopened step runs.
+      const unanswered = asks.filter(({ run }) => run.end !== undefined && !gots.some((got) => got.run === run));
+      const againAt = Math.min(...[...work, ...unanswered].filter(({ n }) => n > first.n).map(({ n }) => n));
       const { end } = gots.findLast(({ n }) => n < againAt)!.run;
       return Number.isFinite(againAt) && end !== undefined && !isValue(end) ? [end.n] : [];
     });
@@ -253,7 +255,8 @@ export class Facts {
       const execution = { ...event, run };
       this.#executions.set(event.execution, execution);
       (event.undoes === undefined ? step.executions : step.undos).push(execution);
-    } else if (isSkipped(step, event, this.#roundOf(event))) this.#skipping.add(run);
+    } else if (isSkipped(step, event, this.#roundOf(event)))
+      this.#skipped.set(run, [...(this.#skipped.get(run) ?? []), step.node]);
     else if (!this.#isLeftBehind(run, event) && !this.#endsBySkip(run, step)) {
       const last = step.gots.at(-1);
       const got = { ...event, run, isNew: last === undefined || gist(step, last) !== gist(step, event) };
@@ -263,9 +266,12 @@ export class Facts {
     }
   }
 
-  /** A skipped step also ends its group. That means nothing once the handler has ended. */
-  #endsBySkip(run: Run, { node }: Step): boolean {
-    return "branches" in node && run.end !== undefined && this.#skipping.has(run);
+  /** A skipped step also ends its group. That means nothing once the handler or the group has ended. */
+  #endsBySkip(run: Run, { node, gots }: Step): boolean {
+    const skipped = this.#skipped.get(run);
+    if (skipped === undefined || !("branches" in node || node.kind === "shield")) return false;
+    const hasEnded = gots.some(({ n }) => n > this.#roundOf(run).n);
+    return run.end !== undefined || (hasEnded && nodesOf([node]).some((each) => skipped.includes(each)));
   }
 
   #roundOf(event: { readonly n: number }): Seen<"round"> {
@@ -338,14 +344,25 @@ function gist({ node }: Step, { outcome }: { readonly outcome: Outcome }): strin
  */
 function isSkipped(step: Step, { outcome, at }: Seen<"got">, round: Seen<"round">): boolean {
   const { node, job, asks, gots, executions, children } = step;
-  if (!("value" in outcome) || outcome.value !== null) return false;
+  if (!("value" in outcome)) return false;
+  const values = node.kind === "children" ? (outcome.value as unknown[]) : [outcome.value];
+  if (values.some((value) => value !== null)) return false;
   if ("only" in node) return true;
+  if (!nodesOf(job.code).some((each) => "only" in each)) return false;
+  // In search of an undo, a replay also goes past an error that new code has received first.
+  const last = gots.at(-1);
+  const isNewError =
+    last !== undefined &&
+    (last.n > round.n || round.retry?.by === "cleanUp") &&
+    !isValue(last) &&
+    gots.findLast(({ isNew }) => isNew)!.run.version === 2;
+  if (isNewError && !executions.some(({ n }) => n > last.n) && !("branches" in node)) return true;
   // A retry can discard a step, so only this round shows whether old code has started it.
   const recent = asks.filter(({ n }) => n > round.n);
   const hasReturnedNothing = "returns" in node && node.returns === "nothing" && executions.length + children.length > 0;
   const isUnrecorded = node.kind === "run" && gots.length === 0 && (!("undo" in node) || executions.length === 0);
   if ((recent[0]!.run.version === 1 && !isUnrecorded) || hasReturnedNothing) return false;
-  return nodesOf(job.code).some((each) => "only" in each && each.only === 1) && !isDue(node, at - asks[0]!.at);
+  return !isDue(node, at - asks[0]!.at);
 }
 
 function isDue(node: Node, elapsedMs: number): boolean {

@@ -54,6 +54,8 @@ class Interpreter {
   readonly #reopenedAt: number;
   readonly #generation: number;
   readonly #version: Version;
+  /** When the code left the path of an earlier run, as at a new step that failed. Older results may lie ahead. */
+  #divertedAt = 0;
 
   constructor(facts: Facts, job: Job, version: Version) {
     this.#facts = facts;
@@ -71,6 +73,7 @@ class Interpreter {
       if (only !== undefined && only !== this.#version) continue;
       if (only !== undefined && this.#job.sighting.state === "dead" && this.#isSkipped(node)) continue;
       const ending = this.#node(node, { ...position, since });
+      if (ending.is === "error" && only !== undefined) this.#divertedAt = this.#find(node)!.asks[0]!.n;
       if (ending.is !== "value") return ending;
       values.push(ending.value);
       // A step that a deploy added runs after the stored steps below it.
@@ -141,7 +144,7 @@ class Interpreter {
       return { is: "error", code: got.outcome.error, source: step, since };
     }
     const last = step.executions.at(-1);
-    if (last !== undefined && last.n < position.since && !this.#mayHaveOtherWinner) {
+    if (last !== undefined && last.n < position.since && last.n > this.#divertedAt && !this.#mayHaveOtherWinner) {
       this.objections.push([
         "laterStepsRunAgain",
         `${node.name} returned a result that is older than the steps before it`,
@@ -186,7 +189,10 @@ class Interpreter {
   #all(node: Node & { readonly branches: readonly Code[] }, position: Position): Ending {
     const endings = node.branches.map((branch) => this.sequence(branch, position));
     const failed = this.#firstFailure(node, endings);
-    if (failed !== undefined) return failed;
+    // While a retry repeats the branch that failed first, the old failure of another takes its place.
+    const old = this.#find(node)?.gots.findLast(({ n, isNew }) => isNew && n < this.#facts.round.n);
+    const isOld = failed !== undefined && failed.since < this.#facts.round.n && errorIn(old) !== undefined;
+    if (failed !== undefined) return isOld ? { ...failed, since: Math.min(failed.since, old!.n) } : failed;
     const values = endings.map((ending) => (ending.is === "value" ? ending.value : undefined));
     const since = Math.max(...endings.map((ending) => ending.since));
     return endings.find((ending) => ending.is === "unfinished") ?? { is: "value", value: values, since };
@@ -196,6 +202,15 @@ class Interpreter {
     const got = this.#got(node);
     if (isValue(got)) {
       const winner = winnerIn(got)!;
+      // A retry that repeats a loser's failed undo keeps the results of the steps that followed.
+      const { undos } =
+        this.#job.steps.find(
+          (step) =>
+            step.place.races.some(({ name }) => name === node.name) &&
+            step.undos.some(({ finish }) => !isValue(finish)),
+        ) ?? {};
+      if (undos !== undefined && undos[0]!.n < this.#facts.round.n)
+        this.#divertedAt = Math.max(this.#divertedAt, undos.at(-1)!.n);
       const ending = this.sequence(node.branches[Number(winner.slice(1))]!, position);
       if (ending.is === "value") return { ...ending, value: { winner, value: ending.value } };
       this.objections.push(["winnersHaveFinished", `${winner} won ${node.name} without returning`]);

@@ -739,6 +739,341 @@ const PROGRAMS: Record<string, Program> = {
     ],
     rounds: [{ actions: [] }],
   },
+  "a retry of the clean-up ignores the step of an earlier retry that was never applied": {
+    seed: 1003024,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try12",
+        body: [{ kind: "run", name: "run13" }],
+        finally: [{ kind: "run", name: "run16", fails: 99 }],
+      },
+    ],
+    rounds: [
+      { actions: [{ do: "cancel" }] },
+      { retry: { by: "fromStep", pick: 10 }, actions: [{ do: "cancel", force: true }] },
+      { retry: { by: "retry" }, actions: [] },
+    ],
+  },
+  "a closing worker calls onSuspend for a job that waits for its children": {
+    seed: 1005031,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run1", ms: 500, undo: {} },
+      { kind: "children", name: "children2", count: 1, body: [{ kind: "run", name: "run5", fails: 99 }] },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [{ afterMs: 209, do: "deploy", ms: 3000 }] }],
+    latencyMs: 3,
+    hasOrderedLane: true,
+  },
+  "a replay does not retry a child that has died since the manual retry": {
+    seed: 1007471,
+    unitMs: 100,
+    code: [
+      {
+        kind: "shield",
+        name: "shield1",
+        body: [
+          { kind: "run", name: "run2", undo: {} },
+          {
+            kind: "children",
+            name: "children3",
+            count: 2,
+            body: [{ kind: "run", name: "run4", returns: "bigint", undo: {} }],
+          },
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [{ do: "cancel" }] }],
+    latencyMs: 1,
+  },
+  "a cancellation is thrown at children.run if a deploy has removed the other step": {
+    seed: 1010790,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.all",
+        name: "all1",
+        branches: [
+          [{ kind: "children", name: "children2", count: 1, body: [{ kind: "run", name: "run3" }] }],
+          [{ kind: "run", name: "run5", only: 1 }],
+        ],
+      },
+    ],
+    rounds: [
+      { actions: [{ do: "cancel" }, { afterMs: 1, do: "deploy", ms: 3000 }] },
+      { retry: { by: "retry" }, actions: [{ do: "cancel" }] },
+    ],
+  },
+  "a function does not overtake a message that is being decoded": {
+    seed: 1011723,
+    unitMs: 100,
+    code: [
+      {
+        kind: "step.race",
+        name: "race2",
+        branches: [[{ kind: "run", name: "run3", ms: 700 }], [{ kind: "wait", name: "wait4", for: ["a"] }]],
+      },
+    ],
+    rounds: [{ actions: [{ do: "send", messages: [{ name: "a", data: "unreadable" }, { name: "a" }] }] }],
+  },
+  "a retried call that is cancelled again does not throw its child's old failure": {
+    seed: 1014797,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run2", ms: 300 },
+      { kind: "call", name: "call3", body: [{ kind: "run", name: "run5" }] },
+    ],
+    rounds: [
+      { actions: [{ afterMs: 209, do: "pause", ms: 2100 }] },
+      { retry: { by: "retry" }, actions: [{ do: "cancel" }] },
+    ],
+    hasOneQueue: true,
+    deadline: 1300,
+  },
+  "a retry gives a new key to a failed loser that was undone": {
+    seed: 1016266,
+    unitMs: 100,
+    code: [
+      {
+        kind: "step.race",
+        name: "race1",
+        branches: [
+          [{ kind: "run", name: "run2", fails: 3 }],
+          [{ kind: "shield", name: "shield4", body: [{ kind: "run", name: "run5", returns: "bigint", undo: {} }] }],
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "retryDead of the parent" }, actions: [] }],
+    hasParent: true,
+  },
+  "a cancellation waits for a log line that a replay would skip": {
+    seed: 1019539,
+    unitMs: 100,
+    code: [
+      {
+        kind: "step.race",
+        name: "race1",
+        branches: [
+          [
+            {
+              kind: "step.race",
+              name: "race6",
+              branches: [[{ kind: "run", name: "run7", ms: 400 }], [{ kind: "sleep", name: "sleep8", ms: 700 }]],
+            },
+            {
+              kind: "step.race",
+              name: "race9",
+              branches: [
+                [
+                  {
+                    kind: "step.race",
+                    name: "race10",
+                    branches: [
+                      [{ kind: "run", name: "run11" }],
+                      [
+                        { kind: "sleep", name: "sleep12", ms: 100 },
+                        { kind: "note", name: "note13" },
+                      ],
+                    ],
+                  },
+                ],
+                [{ kind: "run", name: "run14", ms: 500, isDeaf: true }],
+              ],
+            },
+          ],
+          [
+            {
+              kind: "Promise.all",
+              name: "all18",
+              branches: [[{ kind: "run", name: "run19" }], [{ kind: "run", name: "run21", ms: 700 }]],
+            },
+          ],
+          [
+            {
+              kind: "try",
+              name: "try23",
+              body: [{ kind: "sleep", name: "sleep24", ms: 1100 }],
+              catch: [{ kind: "sleep", name: "sleep25", ms: 200 }],
+            },
+          ],
+        ],
+      },
+    ],
+    rounds: [
+      { actions: [{ afterMs: 600, do: "crash", queue: "main", afterCalls: 2 }, { do: "cancel" }] },
+      { retry: { by: "fromStep", pick: 5 }, actions: [{ do: "cancel" }] },
+    ],
+    latencyMs: 3,
+  },
+  "a catch block after a race finishes when a parallel branch fails": {
+    seed: 1021083,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.all",
+        name: "all1",
+        branches: [
+          [
+            {
+              kind: "try",
+              name: "try2",
+              body: [
+                {
+                  kind: "step.race",
+                  name: "race3",
+                  branches: [[{ kind: "run", name: "run4", fails: 4 }], [{ kind: "wait", name: "wait6", for: ["a"] }]],
+                },
+              ],
+              catch: [{ kind: "run", name: "run8", ms: 500 }],
+            },
+          ],
+          [{ kind: "run", name: "run12", ms: 500, fails: 2 }],
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }],
+  },
+  "a passing error after children does not move the cancellation": {
+    seed: 1022178,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try1",
+        body: [
+          {
+            kind: "children",
+            name: "children2",
+            count: 1,
+            body: [{ kind: "wait", name: "wait3", for: ["a", "b"], timeout: 100 }],
+          },
+          { kind: "run", name: "run4", fails: 2 },
+        ],
+        catch: [{ kind: "wait", name: "wait5", for: ["a", "b"] }],
+      },
+    ],
+    rounds: [
+      {
+        actions: [
+          { afterMs: 700, do: "blip", in: "decode" },
+          { do: "cancel", inBulk: true },
+        ],
+      },
+    ],
+    hasParent: true,
+  },
+  "a retry reopens a caught failure although a parallel branch got further": {
+    seed: 1024493,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.all",
+        name: "all3",
+        branches: [
+          [
+            {
+              kind: "try",
+              name: "try4",
+              body: [{ kind: "wait", name: "wait5", for: ["a"] }],
+              finally: [{ kind: "run", name: "run7", fails: 1 }],
+            },
+          ],
+          [
+            {
+              kind: "try",
+              name: "try8",
+              body: [{ kind: "run", name: "run10", fails: 2 }],
+              catch: [{ kind: "note", name: "note11" }],
+              ends: "own error",
+            },
+          ],
+        ],
+      },
+    ],
+    rounds: [
+      { actions: [{ do: "send", messages: [{ name: "a", data: "unreadable" }] }] },
+      { retry: { by: "retry" }, actions: [] },
+    ],
+  },
+  "a cancellation is thrown at a skipped step after the code behind it has timed out": {
+    seed: 1028795,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run1", only: 1 },
+      { kind: "run", name: "run3", fails: 3, how: "crash" },
+      { kind: "stall", name: "stall12" },
+    ],
+    rounds: [{ actions: [{ afterMs: 104, do: "deploy", ms: 3000 }, { do: "cancel" }] }],
+    timeout: 3000,
+  },
+  "a retry reopens the losers of a race that had itself lost": {
+    seed: 1029218,
+    unitMs: 100,
+    code: [
+      {
+        kind: "step.race",
+        name: "race1",
+        branches: [
+          [
+            {
+              kind: "step.race",
+              name: "race2",
+              branches: [[{ kind: "sleep", name: "sleep3", ms: 1100 }], [{ kind: "run", name: "run4", undo: {} }]],
+            },
+          ],
+          [{ kind: "run", name: "run6", undo: {} }],
+        ],
+      },
+      { kind: "run", name: "run15", fails: 2 },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [] }],
+  },
+  "a retry reopens a caught failure although a parallel branch suspended the job": {
+    seed: 1028986,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try3",
+        body: [
+          {
+            kind: "Promise.all",
+            name: "all4",
+            branches: [
+              [
+                {
+                  kind: "try",
+                  name: "try5",
+                  body: [{ kind: "run", name: "run7", fails: 1 }],
+                  catch: [{ kind: "wait", name: "wait8", for: ["a"] }],
+                  finally: [{ kind: "run", name: "run9", ms: 100 }],
+                },
+              ],
+              [
+                {
+                  kind: "try",
+                  name: "try10",
+                  body: [
+                    { kind: "run", name: "run12", ms: 800, isDeaf: true, fails: 3, how: "crash", returns: "bigint" },
+                  ],
+                  catch: [{ kind: "run", name: "run13", fails: 3, attempts: 2 }],
+                },
+              ],
+            ],
+          },
+        ],
+        catch: [{ kind: "run", name: "run17", ms: 100 }],
+        ends: "own error",
+        finally: [
+          { kind: "wait", name: "wait21", for: ["a"], timeout: 600 },
+          { kind: "wait", name: "wait22", for: ["a", "b"], timeout: 800 },
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [] }],
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

@@ -137,6 +137,7 @@ class Runner {
       if (
         cancel !== undefined &&
         facts.recent(asks).some(({ n }) => n < cancel.n) &&
+        !asks.at(-1)!.run.gots.some((got) => got.n < asks.at(-1)!.n && got.abort === "cancelled") &&
         !place.isShielded &&
         !place.isCleanUp
       )

@@ -12,8 +12,8 @@ import { deliverSignals } from "./flow-delivery.ts";
 import type { JobPlace } from "./job-place.ts";
 
 /**
- * Delivers the signal list of each queue in which one of these jobs is missing, and returns the jobs' prior states.
- * Entries that the caller may not deliver are left in place.
+ * Delivers the signal list of each queue in which one of these jobs is in `state`, and returns the jobs' prior
+ * states. Entries that the caller may not deliver are left in place.
  *
  * @throws EchoMQError `disconnected`, `timeout`, `server_busy`, even for one entry, since the outcome is then unknown.
  */
@@ -21,13 +21,14 @@ export async function flushFinished(
   engine: Engine,
   jobs: Jobs,
   places: readonly JobPlace[],
+  state: "absent" | "dead" = "absent",
 ): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>();
   for (const queue of new Set(places.map(({ queueName }) => queueName))) {
     const ids = places.filter(({ queueName }) => queueName === queue).map(({ id }) => id);
     const states = await jobs.getStates(queue, ids);
     for (const id of ids) found.set(id, states.get(id) ?? "absent");
-    if (ids.every((id) => found.get(id) !== "absent")) continue;
+    if (ids.every((id) => found.get(id) !== state)) continue;
     try {
       // Deliver everything: the relevant entry may be the last.
       const { error } = await deliverSignals(engine, queue, Number.MAX_SAFE_INTEGER);

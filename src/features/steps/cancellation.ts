@@ -25,7 +25,7 @@ export class Cancellation {
   /** The `order` of the first step that throws it. */
   order: number | undefined;
   /** Whether a step that new code has added was skipped on the way to its place. */
-  hasSkippedNew = false;
+  #hasSkippedNew = false;
   #skipped = 0;
   /** Whether the replay must look for its place. Otherwise the job is wherever the handler is now. */
   #isSeeking = false;
@@ -48,7 +48,12 @@ export class Cancellation {
   /** A wait for children is not stored if it ends before the job's first step, so it need not be new. */
   noteSkipped({ entry }: StepCall): void {
     this.#skipped += 1;
-    this.hasSkippedNew ||= entry.kind !== "children";
+    this.#hasSkippedNew ||= entry.kind !== "children" || entry.after > 0;
+  }
+
+  /** Whether a handler that has ended skipped steps in vain, because a deploy has removed the place. */
+  hasMissedPlace({ lastOrder }: ReplayPosition, hasReturned: boolean): boolean {
+    return this.isPending && (this.#hasSkippedNew || (hasReturned && this.#skipped > 0 && lastOrder === 0));
   }
 
   /** Reads what an earlier run has stored. */

@@ -8,11 +8,11 @@
 import { errorBytes, errorText } from "../../core/support/error-text.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
-import { EchoMQError } from "../../protocol/errors.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { controlOf, RequeueError } from "../retry/control-error.ts";
 import { type Change, counterOf, publicName } from "./journal.ts";
-import { canReopenCaught, mayReopenCaught, NEXT_RETRY, reopenCaught } from "./retry-changes.ts";
+import { mayReopenCaught, NEXT_RETRY, reopenCaught } from "./retry-changes.ts";
 import type { RunParts } from "./run-parts.ts";
 import { CLEAN_UP_MS_DEFAULT, enterPhase, isQuiet } from "./run-phases.ts";
 import type { Ending } from "./running-step.ts";
@@ -29,7 +29,9 @@ const FAILURES_LISTED = 3;
 export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
   const { state, ledger, tasks, opened } = run;
   const { cancel } = state;
-  if (cancel.hasSkippedNew && cancel.isPending) return await runAgain(run, [[ledger.mark("w:moved", "1")]]);
+  if (cancel.hasMissedPlace(state.position, "value" in ending))
+    return await runAgain(run, [[ledger.mark("w:moved", "1")]]);
+  ledger.noteHandlerEnded();
   // Not even a handler that has returned interrupts a shield, or the undos of a race's losers.
   if ("error" in ending || cancel.reason !== undefined || state.root.shields > 0) await enterPhase(run, "ending");
   if ("value" in ending && cancel.reason === undefined) return ending;
@@ -38,7 +40,8 @@ export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
   const escaped = final?.code === "step_failed" ? String(final.details["step"]) : undefined;
   const stuckAt = cancel.reason === undefined ? failureToReopen(run, escaped) : undefined;
   if (stuckAt !== undefined) {
-    if (canReopenCaught(ledger.journal, stuckAt)) return await runAgain(run, reopenCaught(ledger.journal, stuckAt));
+    const reopening = reopenCaught(ledger.journal, stuckAt);
+    if (reopening !== undefined) return await runAgain(run, reopening);
     await tasks.save([ledger.mark("w:reopen", NEXT_RETRY)]);
   }
   if (escaped !== undefined) await tasks.save(escapeMarks(run, escaped));
@@ -49,6 +52,13 @@ export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
   const problem = problemAfterCancel(run, error, isCancel);
   if (problem !== undefined) await tasks.save([ledger.mark("w:unclean", errorBytes(problem))]);
   return await beginCleanUp(run, cancel.error, errorBytes(`${String(cancel.error.details["reason"])}${ownError}`));
+}
+
+/** If a handler has timed out behind a step that was skipped, its next run throws the cancellation at that step. */
+export async function noteTimeout({ state, ledger, tasks }: RunParts, error: unknown): Promise<void> {
+  if (!isEchoMQError(error, "job_timeout") || !state.cancel.hasMissedPlace(state.position, false)) return;
+  // If this write fails, the next run skips the step again.
+  await tasks.save([ledger.mark("w:moved", "1")]).catch(() => {});
 }
 
 /** Replays the handler of a dying job until it has declared its undos, runs them, and returns how the run ends. */

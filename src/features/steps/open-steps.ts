@@ -192,8 +192,8 @@ export class OpenSteps {
       case "children":
         call.isTimedFromRun = !call.isStored;
         if (mayAdd && entry.stopBy === undefined) tasks.spawn(tasks.addChildren(call, request));
-        else if (request.kind === "call") tasks.watchChildren(call, undefined);
-        // The children may never have been added, so that none is left says nothing.
+        else if (request.kind === "call" && entry.failures === undefined) tasks.watchChildren(call, undefined);
+        // The children may never have been added or retried, so that none is running says nothing.
         else tasks.spawn(tasks.stopChildren(call, state.cancel.reason ?? ""));
         return;
       case "race":

@@ -83,18 +83,15 @@ export function applyRetry(journal: Journal): Change[][] {
 /**
  * Reopens a failure that the handler caught, and those beside it, after a replay has shown that the job gets no
  * further. `cause` is the `order` of the failure that led to the handler's end, or 0 for the latest.
+ *
+ * Returns `undefined` if that is not safe. It discards the steps after the failure, so none may be left to undo.
  */
-export function reopenCaught(journal: Journal, cause: number): Change[][] {
-  const { caught, first } = caughtFailures(journal, cause);
-  const updates: Updates = new Map(caught.map(([name, entry]) => [name, reopened(entry)]));
-  return apply(journal, updates, [["w:reopen", ""]], first);
-}
-
-/** Whether {@link reopenCaught} is safe. It discards the steps after the failure, so none may be left to undo. */
-export function canReopenCaught(journal: Journal, cause: number): boolean {
+export function reopenCaught(journal: Journal, cause: number): Change[][] | undefined {
   const { caught, first } = caughtFailures(journal, cause);
   const isOwed = ([name, entry]: Named) => entry.after >= first && owesUndo(journal, name);
-  return caught.length > 0 && ![...journal.entries].some(isOwed);
+  if (caught.length === 0 || [...journal.entries].some(isOwed)) return undefined;
+  const updates: Updates = new Map(caught.map(([name, entry]) => [name, reopened(journal, name, entry)]));
+  return apply(journal, updates, [["w:reopen", ""]], first);
 }
 
 /** A failure and those beside it, with their lowest `order`. Only failures from before the retry count. */
@@ -142,9 +139,9 @@ function retryForward(journal: Journal, target: StepEntry | undefined): Change[]
     if (updates.has(name) || entry.kind === "undo") continue;
     if (endedByCancel(entry) || (isFailure(entry) && order >= fatalFrom)) {
       first = Math.min(first, order);
-      updates.set(name, reopened(entry));
+      updates.set(name, reopened(journal, name, entry));
     } else if (entry.state === "waiting" && entry.child !== undefined && mayBeCancelled(entry))
-      updates.set(name, reopened(entry));
+      updates.set(name, reopened(journal, name, entry));
   }
   reopenLosers(journal, updates);
   for (const [name, entry] of entries) {
@@ -177,9 +174,8 @@ function retryCleanUp(journal: Journal): Change[][] {
   for (const [name, entry] of journal.entries) {
     const isCleanUpStep = isFailure(entry) && entry.after >= cancelOrder;
     if (isCleanUpStep) first = Math.min(first, entry.order ?? NEVER);
-    // A step that has been undone must not run again with the same key.
-    if (isCleanUpStep && isUndone(journal, name)) updates.set(name, undefined);
-    else if (isCleanUpStep || (entry.kind === "undo" && entry.state === "failed")) updates.set(name, reopened(entry));
+    if (isCleanUpStep || (entry.kind === "undo" && entry.state === "failed"))
+      updates.set(name, reopened(journal, name, entry));
     else if (entry.abandoned === true) {
       const open = { state: "waiting", order: undefined, lostTo: undefined } as const;
       updates.set(name, { ...entry, ...open, abandoned: undefined, stopBy: undefined, dueAt: undefined });
@@ -203,10 +199,19 @@ function discarded(journal: Journal, isStart: (entry: StepEntry, name: string) =
 
 /** A race that is discarded is open again, and a call that is reopened has a new deadline. Their losers run again. */
 function reopenLosers(journal: Journal, updates: Updates): void {
-  for (const [name, entry] of journal.entries) {
-    if (entry.lostTo === undefined || !updates.has(entry.lostTo) || updates.has(name)) continue;
-    if (entry.kind === "undo") updates.set(publicName(name), undefined);
-    else updates.set(name, isUndone(journal, name) ? undefined : reopened(entry));
+  const losers = new Map<string | undefined, Named[]>();
+  for (const named of journal.entries) {
+    const { lostTo } = named[1];
+    if (!losers.has(lostTo)) losers.set(lostTo, []);
+    losers.get(lostTo)?.push(named);
+  }
+  // The loop also visits the names that it adds, because a loser can be a race itself.
+  for (const owner of updates.keys()) {
+    for (const [name, entry] of losers.get(owner) ?? []) {
+      if (updates.has(name)) continue;
+      if (entry.kind === "undo") updates.set(publicName(name), undefined);
+      else updates.set(name, reopened(journal, name, entry));
+    }
   }
   // In its own branch, what followed an undone step depends on it.
   const undone = [...journal.entries].filter(
@@ -235,8 +240,9 @@ function firstFatalOrder(journal: Journal, undone: Updates): number {
   return Math.min(latestSeen + 1, escaped?.order ?? NEVER, stuckAt);
 }
 
-/** A function keeps its idempotency key, a timer its deadline, and a call its child. */
-function reopened(entry: StepEntry): StepEntry | undefined {
+/** A function keeps its idempotency key, a timer its deadline, and a call its child. An undone step starts anew. */
+function reopened(journal: Journal, name: string, entry: StepEntry): StepEntry | undefined {
+  if (isUndone(journal, name)) return undefined;
   const ending = {
     order: undefined,
     finishedAt: undefined,

@@ -18,8 +18,9 @@ import { invalidStep } from "./step-errors.ts";
 export async function retryFromStep(engine: Engine, job: JobPlace, request: RetryRequest): Promise<RetryOutcome> {
   const { state, fromStep, cleanUp = false } = request;
   const commands = new StepCommands(engine, job);
-  if (fromStep === undefined && state === "dead") await assertFitsCleanUp(engine, job, cleanUp);
-  const from = cleanUp ? FROM_CLEAN_UP : fromStep;
+  const isPlain = fromStep === undefined && state === "dead";
+  // This also replaces the step of an earlier retry that no worker has applied.
+  const from = (isPlain && (await repeatsCleanUp(engine, job, cleanUp))) || cleanUp ? FROM_CLEAN_UP : fromStep;
   if (from === undefined) return await retryJob(engine, job, request);
   const marked = await commands.rewind(state, from);
   if (marked === "no_step") throw invalidStep(from, `is not a step of job ${job.id}. List them with getSteps.`);
@@ -34,18 +35,19 @@ export async function retryFromStep(engine: Engine, job: JobPlace, request: Retr
   }
 }
 
-async function assertFitsCleanUp(engine: Engine, job: JobPlace, wantsCleanUp: boolean): Promise<void> {
+/** Whether a retry without a step repeats a failed clean-up. Throws if the request does not fit the job. */
+async function repeatsCleanUp(engine: Engine, job: JobPlace, wantsCleanUp: boolean): Promise<boolean> {
   const [state, cleanUp] = await readFields(engine, job, "state", "clean_up");
-  if (state !== "dead") return;
+  if (state !== "dead") return false;
   const hasFailed = cleanUp !== undefined && cleanUp !== "done";
   if (wantsCleanUp && !hasFailed) {
     throw new EchoMQError("invalid_option", `Job ${job.id} has no failed clean-up. Retry it without cleanUp.`);
   }
-  if (wantsCleanUp || !hasFailed) return;
+  if (wantsCleanUp || !hasFailed) return wantsCleanUp;
   const read = await new StepCommands(engine, job).read();
-  if (read === "gone") return;
+  if (read === "gone") return false;
   // Without undos, the step that failed is the clean-up step, and a plain retry repeats that.
-  if (read.journal.fields.has("w:unclean") && ![...read.journal.entries.values()].some(mayNeedUndo)) return;
+  if (read.journal.fields.has("w:unclean") && ![...read.journal.entries.values()].some(mayNeedUndo)) return true;
   const message = `The clean-up of job ${job.id} failed. Retry with { cleanUp: true } to repeat it, or with fromStep to run the job again.`;
   throw new EchoMQError("clean_up_failed", message, { details: { id: job.id } });
 }

@@ -130,11 +130,13 @@ export class StepDriver {
 
   /** Moves a pending cancellation on. It is thrown once no shield is open and all work has stopped. */
   #throwCancel(): boolean {
-    const { tasks, open, ledger, state } = this.#parts;
+    const { tasks, open, ledger, state, sideCalls } = this.#parts;
     if (tasks.count === 0 && open.stopWaits()) return true;
     if (this.#parts.state.root.shields > 0) return false;
     const isStill = tasks.count + this.#waiting.calls.size === 0;
     if (isStill && open.hasHeld) {
+      // A replay skips the report, so its branch would get further than it did now.
+      if (sideCalls.holdsOutcome()) return false;
       this.#cancel.order = ledger.nextOrder;
       return true;
     }

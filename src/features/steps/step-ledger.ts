@@ -35,7 +35,7 @@ export class StepLedger {
   hasStarted: boolean;
   readonly #position: ReplayPosition;
   /** While a caught failure may yet be reopened: the state in which each step was stored. */
-  readonly #mayReopen: ReadonlyMap<string, StepState> | undefined;
+  #mayReopen: ReadonlyMap<string, StepState> | undefined;
   #count: number;
   #bytes: number;
   #lastOrder: number;
@@ -65,6 +65,11 @@ export class StepLedger {
   /** Lets the steps that are called from now on use the room that is kept for clean-up. */
   allowCleanUp(): void {
     this.#isCleaningUp = true;
+  }
+
+  /** What parallel branches do from now on gets a retry no further. */
+  noteHandlerEnded(): void {
+    this.#mayReopen = undefined;
   }
 
   /**

@@ -41,24 +41,26 @@ export async function runRace(run: StepRun, { name, scope, branches }: Race): Pr
   const runners = [...branches].map(([key, work]) => {
     const own = new Scope(scope, `{${name}}${key}`);
     const result = own.run(() => work(own));
-    const noteEnd = (): string => key;
+    const noteEnd = () => ({ key, cause: run.causes.current });
     return { key, scope: own, result, ended: result.then(noteEnd, noteEnd) };
   });
   const { ledger, conditions, undos } = await run.parts;
   const stored = ledger.journal.entries.get(name)?.winner;
-  const key = stored ?? (await Promise.race(runners.map(({ ended }) => ended)));
+  const key = stored ?? (await Promise.race(runners.map(({ ended }) => ended))).key;
   const winner = runners.find((runner) => runner.key === key);
   if (winner === undefined) throw invalidStep(name, `was won by the branch ${quote(key)}, which it no longer has`);
   // The job's cancellation has ended every branch, and a retry must find the race open.
   if (stored === undefined && run.hasThrownCancel && !wasCancelled) return { winner: key, value: await winner.result };
   const losers = runners.filter((runner) => runner !== winner).map((runner) => runner.scope);
   run.lose(losers, name);
-  await winner.ended;
+  const { cause } = await winner.ended;
   const [error] = await run.shield(scope, async () => {
     await run.call(name, { kind: "race", winner: key, startedAfter }, scope);
     await conditions.until(() => losers.every(({ steps, shields }) => steps + shields === 0));
     return await undos.run(undos.within(losers), name);
   });
   if (error !== undefined) throw error as Error;
+  // The code that follows reacts to the winner, not to the losers that ended after it.
+  run.causes.current = cause;
   return { winner: key, value: await winner.result };
 }

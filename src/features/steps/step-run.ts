@@ -15,7 +15,7 @@ import { ParkedError } from "../retry/control-error.ts";
 import { Cancellation } from "./cancellation.ts";
 import { Conditions } from "./conditions.ts";
 import { FailureCauses } from "./failure-causes.ts";
-import { endJob, resumeCleanUp } from "./job-ending.ts";
+import { endJob, noteTimeout, resumeCleanUp } from "./job-ending.ts";
 import { counterOf, endedByCancel, hasUsedSteps, internalName, publicName, type StepEntry } from "./journal.ts";
 import { OpenSteps } from "./open-steps.ts";
 import { ReplayPosition } from "./replay-position.ts";
@@ -68,6 +68,7 @@ export interface StepRunSource {
 /** The steps of one attempt. */
 export class StepRun {
   readonly root: Scope = new Scope();
+  readonly causes: FailureCauses = new FailureCauses();
   /** Resolves once the journal has been read. Stays pending if that fails. */
   readonly parts: Promise<RunParts>;
   /** Resolves once the journal has been read, or that has failed. */
@@ -80,7 +81,6 @@ export class StepRun {
   readonly #waiting: WaitingSteps;
   readonly #cancel = new Cancellation();
   #parts: RunParts | undefined;
-  readonly #causes = new FailureCauses();
   #hasLosers = false;
   /** The handler runs only to declare its undos, so even the code after its last step is a replay. */
   #isCollecting = false;
@@ -173,7 +173,7 @@ export class StepRun {
       () => this.#parts?.open.revive(call) === true && this.#noteActivity(),
     );
     const { resolve, reject } = settle;
-    const cause = this.#causes.current;
+    const cause = this.causes.current;
     const inContext = captureContext();
     const call: StepCall = { name, request, entry, isStored: false, outcome, scope, cause, inContext, resolve, reject };
     this.#called.push(call);
@@ -272,6 +272,7 @@ export class StepRun {
       (isEchoMQError(error, "job_timeout") || error instanceof ParkedError);
     const mustWait = (): boolean => "error" in stop && ((this.#parts?.tasks.count ?? 0) > 0 || isBusy(stop.error));
     while (mustWait()) await this.#idle(NEVER);
+    if (this.#parts !== undefined && "error" in stop) await noteTimeout(this.#parts, stop.error);
     if (this.#handlerEnding === undefined || this.root.steps > 0) this.#source.onAbandon();
     this.#source.onExit(stop);
   }
@@ -352,7 +353,7 @@ export class StepRun {
       open,
       undos,
       conditions,
-      causes: this.#causes,
+      causes: this.causes,
       waiting,
       outcomes: this.#outcomes,
       sideCalls: this.#sideCalls,
@@ -402,7 +403,7 @@ export class StepRun {
       }
       const { state, failed, child } = call.entry;
       undos.declare(call);
-      this.#causes.noteCalled(call);
+      this.causes.noteCalled(call);
       // A deploy has given an undo to a step that had started without one.
       const hasRun = state === "completed" || failed !== undefined || child !== undefined;
       if (hasRun && needsUndoMark(call)) tasks.spawn(tasks.declareUndo(call));
@@ -422,7 +423,7 @@ export class StepRun {
     if (this.#stop !== undefined) return;
     call.decoded = undefined;
     state.position.noteDelivered(entry);
-    this.#causes.noteDelivered(call);
+    this.causes.noteDelivered(call);
     if (endedByCancel(entry)) ledger.allowCleanUp();
     // The handler must get past a step that a deploy has put before one that has an undo.
     const isInTheWay = !isValue && entry.inserted === true && state.phase === "collecting";

@@ -80,6 +80,8 @@ export class StepTasks {
   /** The abandoned attempts of the steps with an undo. */
   readonly #abandoned = new Map<StepCall, RunningStep[]>();
   #hasCountedCrash = false;
+  /** Set while the value of a wait that has ended is decoded. A function that ends meanwhile must not overtake it. */
+  #decodingWait: Promise<void> | undefined;
   /** Spans start in the context of the run. One that the handler has open would never end after a suspension. */
   readonly #beginStep: BeginStep | undefined;
 
@@ -184,6 +186,7 @@ export class StepTasks {
       return this.#owner.onWaiting(call, next.deadline);
     }
     if (waiting.hasChildren) await this.#letChildrenEnd(ended.finishedAt);
+    if (this.#decodingWait !== undefined) await this.#decodingWait;
     await this.record(call, next.entry);
   }
 
@@ -220,14 +223,13 @@ export class StepTasks {
   }
 
   /** Returns the outcome of a wait, or a failure if its value cannot be read. That value is then dropped. */
-  async readable({ call, entry }: EndedWait): Promise<StepEntry> {
-    try {
-      call.decoded = { value: await this.values.decode(entry) };
-      return entry;
-    } catch (error) {
-      const childCompleted = entry.kind === "call" || undefined;
-      return this.#failed({ ...entry, result: undefined, childCompleted }, error);
-    }
+  readable(wait: EndedWait): Promise<StepEntry> {
+    const decoding = this.#decodeWait(wait);
+    // A derived promise settles later, so the caller records this outcome first.
+    this.#decodingWait = decoding.then(() => {
+      this.#decodingWait = undefined;
+    });
+    return decoding;
   }
 
   /** Stores a step's new state, and queues it for delivery if that is an outcome. */
@@ -264,6 +266,16 @@ export class StepTasks {
       if (ms === Number.POSITIVE_INFINITY) break;
     }
     this.#owner.host.extendTimeout(ms);
+  }
+
+  async #decodeWait({ call, entry }: EndedWait): Promise<StepEntry> {
+    try {
+      call.decoded = { value: await this.values.decode(entry) };
+      return entry;
+    } catch (error) {
+      const childCompleted = entry.kind === "call" || undefined;
+      return this.#failed({ ...entry, result: undefined, childCompleted }, error);
+    }
   }
 
   async #addChild(call: StepCall, { job, deadline }: CallRequest): Promise<void> {

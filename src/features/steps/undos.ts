@@ -6,7 +6,7 @@ import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { UnrecoverableError } from "../retry/control-error.ts";
-import { internalName, type Journal, mayNeedUndo, needsUndo, type StepEntry } from "./journal.ts";
+import { internalName, type Journal, needsUndo, owesUndo, type StepEntry } from "./journal.ts";
 import type { StepContext } from "./step.ts";
 import type { StepCall } from "./step-call.ts";
 import { invalidStep } from "./step-errors.ts";
@@ -65,11 +65,10 @@ export class Undos {
   /** Undoes every step. An undo that the journal needs and the handler has not declared counts as an error. */
   async runAll(replayError: unknown): Promise<unknown[]> {
     const errors = await this.run(this.#declared.values());
-    const { entries } = this.#source.journal;
-    for (const [name, entry] of entries) {
+    const { journal } = this.#source;
+    for (const name of journal.entries.keys()) {
       const request = this.#declared.get(name)?.request;
-      if (!mayNeedUndo(entry) || (request !== undefined && undoOf(request) !== undefined)) continue;
-      if (entries.get(internalName("undo", name))?.state === "completed") continue;
+      if (!owesUndo(journal, name) || (request !== undefined && undoOf(request) !== undefined)) continue;
       const why = replayError === undefined ? "" : ` (its replay threw: ${causeText(replayError)})`;
       errors.push(invalidStep(name, `was not undone, because the handler no longer declares its undo${why}`));
     }

@@ -192,7 +192,10 @@ function mayBeUndoneEarly({ node, place }: Step): boolean {
 }
 
 function isGivenUp(facts: Facts, step: Step): boolean {
-  return defeatOf(step) !== undefined || isPastDeadline(facts.recent(step.gots).at(-1));
+  // A retry can discard a race, and run its losers again.
+  const defeat = defeatOf(step);
+  const isCurrent = defeat !== undefined && (defeat.n > facts.round.n || facts.recent(step.executions).length === 0);
+  return isCurrent || isPastDeadline(facts.recent(step.gots).at(-1));
 }
 
 function undoOf({ node }: Step): Script | undefined {

@@ -45,7 +45,9 @@ export const attemptsAreBounded: Rule = function* (facts) {
       .filter(({ finish, run }) => errorIn(finish) && !finish?.abort && !facts.isLost(run));
     if (step.executions.length > 100) yield `${nameOf(step)} ran ${step.executions.length} times`;
     const allowed = step.node.how === "give up" ? 1 : (step.node.attempts ?? 1);
-    if (facts.isSteady && failures.length > allowed) yield `${nameOf(step)} failed ${failures.length} times`;
+    // A step that a retry discards starts again, with a new key.
+    const most = Math.max(...failures.map(({ key }) => failures.filter((other) => other.key === key).length));
+    if (facts.isSteady && most > allowed) yield `${nameOf(step)} failed ${most} times`;
   }
 };
 

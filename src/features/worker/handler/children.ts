@@ -23,7 +23,7 @@ import { markIfHolding } from "../../flow/awaited-jobs.ts";
 import { readChildrenIn } from "../../flow/child-pages.ts";
 import { flushFinished } from "../../flow/finished-children.ts";
 import type { ChildAdder } from "../../flow/flow-child-adder.ts";
-import { byKey, type Child, childResult, openChildren, placeOf } from "../../flow/flow-children.ts";
+import { byKey, type Child, childResult, openChildren, placeOf, rereadChildren } from "../../flow/flow-children.ts";
 import type { Flows, KnownChild } from "../../flow/flow-commands.ts";
 import { LINKS_PER_CALL } from "../../flow/flow-commands.ts";
 import type { ChildPolicy, FlowJob } from "../../flow/flow-literal.ts";
@@ -182,17 +182,29 @@ export class AttemptChildren implements ChildAccess {
   }
 
   async #add(children: Readonly<Record<string, FlowJob>>): Promise<void> {
-    const { adder, engine, queue } = this.#source;
+    const { adder, queue } = this.#source;
     // The adder rejects anything but an object.
     const keys = Object.keys(children ?? {});
     const known = byKey((await this.#reader.beforeAdding(keys)).filter((child) => !isStepChild(child)));
     const { id, lane } = this.#attempt.claimed;
     await adder.add({ id, queue, lane, children, known, expect: (links) => this.#expect(links) });
-    if (this.#attempt.retriesOwnChildren) {
-      const open = [...known.values()].filter(({ state, key = "" }) => state === "open" && keys.includes(key));
-      await readEach(open, (child) => retryJob(engine, placeOf(child), { state: "dead", skipFailedChildren: false }));
-    }
+    if (this.#attempt.retriesOwnChildren) await this.#retryDead([...known.values()]);
     for (const key of keys) this.#added.add(key);
+  }
+
+  /** Retries the children that a manual retry has left dead. One that has died since must report that instead. */
+  async #retryDead(children: readonly Child[]): Promise<void> {
+    const { engine, queue } = this.#source;
+    const open = children.filter(({ state }) => state === "open");
+    const states = await flushFinished(engine, this.#jobs, open.map(placeOf), "dead");
+    const dead = open.filter((child) => states.get(placeOf(child).id) === "dead");
+    if (dead.length === 0) return;
+    const ids = dead.map(({ id }) => id);
+    const current = await rereadChildren(engine, { id: this.#attempt.id, queueName: queue }, ids);
+    await readEach(
+      current.filter(({ state }) => state === "open"),
+      (child) => retryJob(engine, placeOf(child), { state: "dead", skipFailedChildren: false }),
+    );
   }
 
   async wait(options: WaitOptions = {}): Promise<void> {
@@ -231,8 +243,6 @@ export class AttemptChildren implements ChildAccess {
     const reply = await this.#retrying(() => this.#park(wait));
     if (reply === "open") return false;
     this.#source.onParked(this.#attempt, reply);
-    const { engine, queue } = this.#source;
-    if (reply === "parked") await markIfHolding(engine, { id: this.#attempt.id, queueName: queue }).catch(() => {});
     return true;
   }
 
@@ -337,7 +347,11 @@ export class AttemptChildren implements ChildAccess {
     if (attempt.isLost || attempt.phase !== "running") throw leaseLost();
     attempt.isParking = true;
     try {
-      return await this.#withRetriesOnPark(wait);
+      const reply = await this.#withRetriesOnPark(wait);
+      // Before the run ends, because a worker that is closing does not wait for what follows.
+      const { engine, queue: queueName } = this.#source;
+      if (reply === "parked") await markIfHolding(engine, { id: attempt.id, queueName }).catch(() => {});
+      return reply;
     } finally {
       attempt.isParking = false;
     }
