@@ -56,7 +56,9 @@ export class WatchedJob {
         this.#setState(outcome === undefined ? (state as WatchedState) : stateOf(outcome));
       applyState();
     } else if (state === "active") this.#setState(state);
-    if (entries.length > 0) this.#moveTo({ generation: bytesReply(generation), length: numberReply(from) });
+    // An unfinished job without output has none of the chunks before the cursor. Those of a finished one have expired.
+    if (entries.length > 0 || (generation === "" && outcome === undefined))
+      this.#moveTo({ generation: bytesReply(generation), length: numberReply(from) });
     for (const entry of entries) this.#addEntry(bytesReply(entry));
     this.isBehind = numberReply(from) + entries.length < numberReply(length);
     if (!this.isBehind && !isFirst) applyState();

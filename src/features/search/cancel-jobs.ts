@@ -13,11 +13,13 @@ import { textOf } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { assertReason } from "../admin/control-arguments.ts";
 import { badOption } from "../admin/list-key.ts";
+import { listOf } from "../command/command-reply.ts";
 import { findId } from "../command/id-lookup.ts";
 import { keyPages } from "../command/key-pages.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import type { ListedState } from "../command/state-names.ts";
 import { isUnfinished, type JobPlace, keyOf, readEach, readFields } from "../flow/job-place.ts";
+import { DEADLINE_REASON } from "../job/job-deadline.ts";
 import { cancelWorkflow } from "../steps/cancel-workflow.ts";
 import type { BulkOptions } from "./bulk-actions.ts";
 import { checkFilter, type JobFilter } from "./job-filter.ts";
@@ -82,7 +84,16 @@ function statesOf(filter: JobFilter): ListedState[] {
   throw badOption("state", finished, `is not valid for cancelJobs: use ${CANCELLED_STATES.join(", ")}`);
 }
 
-/** Leaves out the jobs that are already ending, and the children that clean up for them. */
+/** Whether a job that is ending would pass messages to a successor, which a cancellation prevents. */
+async function mayGetSuccessor(engine: Engine, job: JobPlace): Promise<boolean> {
+  const [opts, reason] = await readFields(engine, job, "opts", "cancel");
+  if (opts?.includes('"mailbox":1') !== true) return false;
+  const journal = `${new QueueKeys(job.queueName).row(job.id)}:steps`;
+  const [buffered, first] = listOf(await engine.command(["HMGET", journal, "buffered", "next_from"]));
+  return Number(buffered) > 0 && (reason === undefined || reason === DEADLINE_REASON || first !== null);
+}
+
+/** Leaves out the jobs whose work is already ending, and the children that clean up for them. */
 async function findMatches(
   source: ScanSource,
   filter: JobFilter,
@@ -98,7 +109,8 @@ async function findMatches(
     for (let at = 0; at < ids.length; at += size) {
       const found = await scan.select(ids.slice(at, at + size), states);
       await readEach(found, async ({ id, state, isCancelled, cleanUp }) => {
-        if (isCancelled || cleanUp !== undefined) return;
+        const isEnding = isCancelled || cleanUp !== undefined;
+        if (isEnding && !(await mayGetSuccessor(engine, { id, queueName }))) return;
         const ancestors = await ancestorsOf(engine, { id, queueName });
         const rank = CANCELLED_STATES.indexOf(state);
         if (!(await hasEndingWorkflow(engine, ancestors))) matches.set(id, { id, queueName, rank, ancestors });

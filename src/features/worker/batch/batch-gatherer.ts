@@ -16,7 +16,7 @@ import { CALLER_RUN, type CallerRun } from "../../permits/limiter-host.ts";
 import type { PoolMember } from "../../pool/pool-member.ts";
 import type { JoinPool } from "../../pool/worker-pool.ts";
 import { DelayedError, RequeueError } from "../../retry/control-error.ts";
-import type { Context } from "../handler/context.ts";
+import type { Context, JobContext } from "../handler/context.ts";
 import { HandlerHost, type HostedRun, type HostedWorker } from "../handler/handler-host.ts";
 import { controlOfThrown } from "../handler/settlement.ts";
 import type { WorkerJob } from "../handler/worker-job.ts";
@@ -72,7 +72,7 @@ export interface BatchGathererOptions {
 /** A job waiting for its batch to start or finish. */
 interface Member {
   readonly job: WorkerJob;
-  readonly context: Context;
+  readonly context: JobContext;
   readonly onBegin: () => void;
   readonly abortIfExpired: () => boolean;
   readonly resolve: (result: unknown) => void;
@@ -273,7 +273,10 @@ export class BatchGatherer extends HandlerHost {
     for (const { job } of members) this.#batches.set(job, batch);
     const contexts = new Map(members.map(({ job, context }) => [job.id, context]));
     const jobs = members.map(({ job }) => job);
-    for (const { onBegin } of members) onBegin();
+    for (const { onBegin, context } of members) {
+      onBegin();
+      context.resumeOutputIfAny();
+    }
     await this.#holdSlot(members, async () => {
       try {
         const of: BatchContext["of"] = ({ id }) => contextOf(contexts, id);

@@ -6,7 +6,7 @@ import type { OutputHost } from "../../output/output-host.ts";
 import type { LimiterHost } from "../../permits/limiter-host.ts";
 import type { StepHost } from "../../steps/step-host.ts";
 import type { ChildAccess } from "./children.ts";
-import type { Context } from "./context.ts";
+import type { JobContext } from "./context.ts";
 import type { WorkerJob } from "./worker-job.ts";
 
 /** The worker details that a handler host needs. */
@@ -26,7 +26,7 @@ export interface HostedWorker {
 /** One call of a hosted handler. */
 export interface HostedRun {
   readonly job: WorkerJob;
-  readonly context: Context;
+  readonly context: JobContext;
   readonly claimed: TurnJob;
   /** Returns the worker's side of the job's children. */
   readonly children: () => ChildAccess;

@@ -1,7 +1,7 @@
 /** Which output a rerun discards. A live watcher and a late one must end up with the same chunks. */
 
-import { expect, it } from "vitest";
-import type { Handler } from "../../../../src/index.ts";
+import { expect, it, onTestFinished } from "vitest";
+import { BatchWorker, type Handler } from "../../../../src/index.ts";
 import { stepWorld } from "../steps/step-world.ts";
 import { collect, lines, shown } from "./watcher.ts";
 
@@ -159,6 +159,20 @@ it.each([
   expect(lines(await done, "output", "reset")).toEqual(["partial", "reset all"]);
 });
 
+it("so does a BatchWorker", async () => {
+  const { world, queue, worker, started } = stepWorld(async (_, { output }) => {
+    await output("partial");
+    throw new Error("again");
+  });
+  const { id } = await started();
+  const { done } = collect(queue.watch(id));
+  await worker.close();
+  const batches = new BatchWorker("q", () => {}, { connection: world.connection, maxSize: 1 });
+  onTestFinished(() => batches.close());
+  await world.clock.advance("1m");
+  expect(lines(await done, "output", "reset")).toEqual(["partial", "reset all"]);
+});
+
 it("a manual retry stops the expiry while the job waits for its next run", async () => {
   const { world, queue, started, finished } = stepWorld(async (job, { step, output }) => {
     await step.run("one", () => output("1"));
@@ -194,3 +208,15 @@ it.each(["before", "after"])(
     expect(await collect(queue.watch(job.id)).done).toMatchObject([{ type: "gone" }]);
   },
 );
+
+it("a cursor of an earlier job resets the page even if the next job with its jobId writes nothing", async () => {
+  const { world, queue, started } = stepWorld((job, { output }) => (job.name === "flow" ? output("old") : undefined), {
+    worker: { removeOnComplete: true },
+  });
+  await started({ jobId: "mine" });
+  const { cursor } = (await collect(queue.watch("mine")).done).find(({ type }) => type === "output")!;
+  await queue.add("silent", {}, { jobId: "mine", delay: "1m" });
+  const { done } = collect(queue.watch("mine", { after: cursor }));
+  await world.drain({ scheduled: true });
+  expect(lines(await done, "output", "reset")).toEqual(["reset all"]);
+});

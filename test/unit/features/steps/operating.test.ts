@@ -78,6 +78,19 @@ it("explains the steps of a workflow that a pause or a limiter holds", async () 
   await limiter.close();
 });
 
+it("explains the steps of a workflow whose next attempt waits for the queue's rate", async () => {
+  const { world, queue, started } = stepWorld(async (_, { step }) => {
+    await step.run("charge", () => 1);
+    throw new Error("again");
+  });
+  await queue.setLimits({ rate: { max: 1, duration: "1h" } });
+  const { id } = await started();
+  await world.clock.advance("1m");
+  const { reasons, text } = await queue.explain(id);
+  expect(reasons.map(({ kind }) => kind)).toEqual(["rate", "steps"]);
+  expect(text).toContain("It has completed 1 step");
+});
+
 it("explains that the only worker has paused itself, until it closes", async () => {
   const { world, queue, worker } = stepWorld(() => {});
   await world.drain();

@@ -133,6 +133,31 @@ it("a cancelled job keeps its messages, unless one with add follows the last can
   expect(seen).toEqual(["open", 1, "undo", "open", 2]);
 });
 
+it.each([
+  ["a failure", (queue: Queue) => queue.send("ada", "event", "bad")],
+  ["a cancellation", (queue: Queue) => queue.cancel("ada")],
+  ["the deadline", async () => {}],
+])("cancelJobs prevents the successor of a job that cleans up after %s", async (cause, end) => {
+  const undone = vi.fn();
+  const undo = ({ attempt }: { attempt: number }) =>
+    attempt === 1 ? Promise.reject(new Error("later")) : void undone();
+  const { queue, world } = stepWorld(async (_, { step }) => {
+    await step.run("open", () => 1, { undo, backoff: 10_000 });
+    for (let i = 0; ; i++) {
+      if ((await step.wait(`next-${i}`, { for: "event" })).data === "bad") throw new UnrecoverableError("no");
+    }
+  });
+  await queue.send("ada", "event", 1, { add: { ...add, opts: { deadline: "1m" } } });
+  await world.clock.advance(cause === "the deadline" ? "60s" : "1s");
+  await end(queue);
+  await world.clock.advance("5s");
+  await queue.send("ada", "event", 2, { add });
+  expect([await queue.cancelJobs({ name: "flow" }), await queue.cancelJobs({ name: "flow" })]).toEqual([1, 0]);
+  await world.clock.advance("10s");
+  expect(await queue.getJob("ada")).toMatchObject({ state: "dead", cleanUp: "done" });
+  expect(undone).toHaveBeenCalledOnce();
+});
+
 it("passes messages on only after the last attempt", async () => {
   const seen: unknown[] = [];
   const { queue, world, worker } = stepWorld(async (_, { step }) => {
