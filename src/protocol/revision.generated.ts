@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "ad84e17b8da797b0";
+export const REVISION: string = "66dbdfc28a8ab79b";

@@ -1074,6 +1074,46 @@ const PROGRAMS: Record<string, Program> = {
     ],
     rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [] }],
   },
+  "a passing error after a crash does not hide why the clean-up failed": {
+    seed: 1033773,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.all",
+        name: "all1",
+        branches: [
+          [{ kind: "run", name: "run15", undo: { ms: 600 } }],
+          [
+            {
+              kind: "try",
+              name: "try16",
+              body: [{ kind: "throw", name: "throw17" }],
+              finally: [{ kind: "run", name: "run20" }],
+            },
+          ],
+          [
+            {
+              kind: "step.race",
+              name: "race22",
+              branches: [
+                [{ kind: "run", name: "run23", undo: { fails: 1 } }],
+                [{ kind: "run", name: "run24", ms: 700, isDeaf: true }],
+              ],
+            },
+          ],
+        ],
+      },
+    ],
+    rounds: [
+      {
+        actions: [
+          { afterMs: 1205, do: "crash", queue: "main", afterCalls: 4 },
+          { do: "blip", in: "decode" },
+        ],
+      },
+    ],
+    timeout: 3000,
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

@@ -183,7 +183,9 @@ function certainCancel({ cancels }: Job): Call | undefined {
   return cancels.find(({ reply }) => reply!.reply === "marked");
 }
 
-/** The functions and undos of a step's children. */
+/** The functions and undos of a step's children. One that has completed may have left a loser of `Promise.race` running. */
 export function workOf({ children }: Step): Step["executions"] {
-  return children.flatMap((child) => child.allSteps.flatMap(({ executions, undos }) => [...executions, ...undos]));
+  return children
+    .filter(({ sighting }) => sighting.state !== "completed")
+    .flatMap((child) => child.allSteps.flatMap(({ executions, undos }) => [...executions, ...undos]));
 }

@@ -94,9 +94,9 @@ function mismatches(facts: Facts, job: Job, { ending }: Prediction): Objection[]
   const isStored = ({ gots, node, executions }: Step) =>
     (STORED_KINDS.includes(node.kind) && gots.length > 0) ||
     executions.some(({ run }) => "undo" in node || !facts.isLost(run));
-  const wasSuspended = job.runs.some(
-    ({ suspend }) => suspend !== undefined && suspend.n < (cancel ?? job.runs.at(-1)!).n,
-  );
+  const wasSuspended = facts
+    .recent(job.runs)
+    .some(({ suspend }) => suspend !== undefined && suspend.n < (cancel ?? job.runs.at(-1)!).n);
   const hasStarted = hadSteps(job, cancel) && (wasSuspended || job.steps.some(isStored));
   const hasHeard = job.steps.some(({ gots }) => errorIn(gots.at(-1)) === "cancelled");
   if (isCancelled && (!hasStarted || (hasHeard && ending.name.startsWith("restart")))) return [];

@@ -92,8 +92,11 @@ export const cleanUpIsReported: Rule = function* (facts) {
     if (hasUndone && cleanUp === undefined) yield `${nameOf(job)} ran undos, but reports no clean-up`;
     if (cleanUp !== "failed") continue;
 
+    // A step that a retry redoes can be recorded as started and never begin.
+    const isOwed = (step: Step) =>
+      !isUndone(step) || (facts.recent(step.asks).length > 0 && facts.recent(step.gots).length === 0);
     const hasReason = job.steps.some(
-      (step) => undoOf(step) !== undefined && !isUndone(step) && mayHaveFailed(facts, step),
+      (step) => undoOf(step) !== undefined && isOwed(step) && mayHaveFailed(facts, step),
     );
     const hasFailedChild = job.steps.some(({ children }) =>
       children.some(({ sighting }) => sighting.cleanUp === "failed"),
@@ -138,10 +141,7 @@ export const undosRunLastAndInReverse: Rule = function* (facts) {
     );
     const [first] = undone.toSorted((one, other) => one.undo.n - other.undo.n);
     if (first === undefined) continue;
-    // A child that has completed may have left the loser of a `Promise.race` running.
-    const isStopped = ({ node, children }: Step) =>
-      node.kind === "call" && children.at(-1)?.sighting.state !== "completed";
-    const work = job.steps.flatMap((step) => [...step.executions, ...(isStopped(step) ? workOf(step) : [])]);
+    const work = job.steps.flatMap((step) => [...step.executions, ...(step.node.kind === "call" ? workOf(step) : [])]);
     const late = work.find(({ n, finish, run }) => (finish?.n ?? n) > first.undo.n && !facts.isLost(run));
     if (late !== undefined) yield `${late.execution} ran after ${first.undo.execution} had begun`;
     for (const { step, undo } of undone) {
@@ -214,11 +214,18 @@ function hasEffectToUndo(facts: Facts, step: Step): boolean {
   const began = step.node.kind === "call" ? step.children.at(-1)?.runs[0] : step.executions.at(-1);
   if (undo === undefined || began === undefined) return false;
   // `fromStep` discards steps without undoing them, and so does a retry with the steps that followed the failure.
-  if (began.n < facts.round.n && !facts.recent(step.gots).some(isValue) && facts.round.retry?.by !== "cleanUp")
-    return false;
+  const retriedAt = lastForwardRetry(facts, step.job);
+  if (began.n < retriedAt && !step.gots.some((got) => got.n > retriedAt && isValue(got))) return false;
   const starts = step.node.kind === "call" ? step.asks : step.executions;
   if (undo.only !== undefined && starts.at(-1)!.run.version !== undo.only) return false;
   return step.node.kind === "run" || step.children.at(-1)!.sighting.state === "completed";
+}
+
+/** When the latest round began that ran the job for more than its clean-up. */
+function lastForwardRetry(facts: Facts, job: Job): number {
+  const { round, before } = facts;
+  const hasRun = facts.recent(facts.jobs.get(job.id)?.runs ?? []).length > 0;
+  return before === undefined || (hasRun && round.retry?.by !== "cleanUp") ? round.n : lastForwardRetry(before, job);
 }
 
 function undosOfLastEffect({ executions, undos, children }: Step): Execution[] {

@@ -73,6 +73,9 @@ export const retriesReopenTheFailure: Rule = function* (facts) {
   const isRepeated = step.gots.at(-1)!.run === root.runs.at(-1) && step.gots.at(-1)!.n > round.n;
   // Of nested failures, a retry reopens only the latest.
   if (facts.reopenings(root).length > 0) return;
+  // A replay that misses a stored step cannot tell a deploy from a passing error, so it reopens nothing.
+  const isRemoved = ({ node, gots }: Step) => "only" in node && node.only === 1 && gots.length > 0;
+  if (root.runs.at(-1)!.version === 2 && root.steps.some(isRemoved) && errorIn(root.runs.at(-1)!.end) === "own") return;
   // Steps after the failure that this retry has redone must be undone first, so the next retry reopens it.
   const hasUndone = (round: Facts) => round.root.steps.some(({ undos }) => round.recent(undos).length > 0);
   const wasPutOff = before!.round.retry?.by === "retry" && before!.recent(source.executions).length === 0;

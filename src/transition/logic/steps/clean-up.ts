@@ -34,9 +34,9 @@ export function forgiveCrashes(s: Server, row: Bytes, stalled: Bytes | false): v
   writeField(s, row, "deferred", countOf(s, readField(s, row, "deferred")) + countOf(s, stalled));
 }
 
-/** Returns the attempt limit of a job whose own limit is `max`. */
+/** Returns the attempt limit of a job whose own limit is `max`. A crash can follow the end of its clean-up. */
 export function attemptsWith(cleanUp: Bytes | false, max: number): number {
-  return cleanUp === CLEANING_UP && max > 0 ? max + Math.max(max, CLEAN_UP_ATTEMPTS_MIN) : max;
+  return cleanUp !== false && cleanUp !== DECLARED && max > 0 ? max + Math.max(max, CLEAN_UP_ATTEMPTS_MIN) : max;
 }
 
 /** Returns the `last_error` of a job that dies of `error`. It says so if that cuts a clean-up short. */
