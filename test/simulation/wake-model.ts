@@ -217,18 +217,56 @@ export function firstWorld(configuration: Configuration): World {
   };
 }
 
+/** Copying takes most of an exploration's time. Naming each field is several times as fast as a spread. */
 function cloneWorld(world: World): World {
   return {
-    ...world,
+    flat: world.flat,
+    lane: world.lane,
+    laneActive: world.laneActive,
+    paused: world.paused,
+    now: world.now,
     schedule: world.schedule.slice(),
+    wake: world.wake,
+    zombies: world.zombies,
+    lapsedFlat: world.lapsedFlat,
+    stalledLane: world.stalledLane,
+    tokenLost: world.tokenLost,
+    keeperLost: world.keeperLost,
     positions: world.positions.slice(),
-    workers: world.workers.map((worker) => ({
-      ...worker,
-      running: { ...worker.running },
-      finished: { ...worker.finished },
-      turns: worker.turns.map((turn) => ({ ...turn, load: { ...turn.load } })),
-    })),
+    losses: world.losses,
+    deaths: world.deaths,
+    failures: world.failures,
+    lapses: world.lapses,
+    closes: world.closes,
+    asks: world.asks,
+    workers: world.workers.map(cloneWorker),
   };
+}
+
+function cloneWorker(worker: WorkerState): WorkerState {
+  return {
+    concurrency: worker.concurrency,
+    life: worker.life,
+    running: cloneLoad(worker.running),
+    stray: worker.stray,
+    finished: cloneLoad(worker.finished),
+    line: worker.line,
+    token: worker.token,
+    ask: worker.ask,
+    timerFired: worker.timerFired,
+    keepsTime: worker.keepsTime,
+    timer: worker.timer,
+    satisfied: worker.satisfied,
+    turns: worker.turns.map(cloneTurn),
+  };
+}
+
+function cloneTurn({ sent, want, load, forToken, byTimer, last, moved, head, scheduled, old }: Turn): Turn {
+  return { sent, want, load: cloneLoad(load), forToken, byTimer, last, moved, head, scheduled, old };
+}
+
+function cloneLoad({ flat, lane, failed }: Load): Load {
+  return { flat, lane, failed };
 }
 
 function keyOfLoad(load: Load): string {
@@ -263,7 +301,7 @@ function keyOfWorker(worker: WorkerState): string {
 /** A text that equal worlds share. Workers of one concurrency are alike, so their order does not count. */
 export function keyOf(world: World): string {
   const flags = (world.paused ? 1 : 0) + (world.tokenLost ? 2 : 0) + (world.keeperLost ? 4 : 0);
-  const head = String.fromCharCode(
+  let head = String.fromCharCode(
     48 + world.flat,
     48 + world.lane,
     48 + world.laneActive,
@@ -279,10 +317,10 @@ export function keyOf(world: World): string {
     48 + world.lapses,
     48 + world.closes,
     48 + world.asks,
-    ...world.schedule.map((count) => 48 + count),
-    ...world.positions.map((position) => 48 + position),
   );
-  return `${head}|${world.workers.map(keyOfWorker).sort().join("|")}`;
+  for (const count of world.schedule) head += String.fromCharCode(48 + count);
+  for (const position of world.positions) head += String.fromCharCode(48 + position);
+  return [head, ...world.workers.map(keyOfWorker).sort()].join("|");
 }
 
 function isAlive(worker: WorkerState): boolean {

@@ -35,6 +35,22 @@ export interface Command extends CommandShape {
   readonly isWrite: boolean;
 }
 
+/** The commands that all tables share, so that an engine opens quickly. */
+const DATA_COMMANDS = [
+  STRING_COMMANDS,
+  KEY_COMMANDS,
+  HASH_COMMANDS,
+  HASH_FIELD_COMMANDS,
+  LIST_COMMANDS,
+  SET_COMMANDS,
+  SORTED_SET_COMMANDS,
+  SORTED_SET_RANGES,
+  STREAM_COMMANDS,
+  STREAM_GROUP_COMMANDS,
+  STREAM_CLAIM_COMMANDS,
+  STREAM_INFO_COMMANDS,
+].flatMap(describeAll);
+
 export class CommandTable {
   readonly #commands: ReadonlyMap<string, Command>;
   /** Commands that require a subcommand. */
@@ -45,25 +61,7 @@ export class CommandTable {
 
   constructor(keyspace: Keyspace, publish: Publish) {
     this.#keyspace = keyspace;
-    this.#commands = new Map(
-      [
-        STRING_COMMANDS,
-        KEY_COMMANDS,
-        HASH_COMMANDS,
-        HASH_FIELD_COMMANDS,
-        LIST_COMMANDS,
-        SET_COMMANDS,
-        SORTED_SET_COMMANDS,
-        SORTED_SET_RANGES,
-        STREAM_COMMANDS,
-        STREAM_GROUP_COMMANDS,
-        STREAM_CLAIM_COMMANDS,
-        STREAM_INFO_COMMANDS,
-        serverCommands(publish),
-      ]
-        .flatMap((shapes) => Object.entries(shapes))
-        .map(([name, shape]) => [name, describe(name, shape)]),
-    );
+    this.#commands = new Map([...DATA_COMMANDS, ...describeAll(serverCommands(publish))]);
     this.#containers = new Set([...this.#commands.keys()].filter((name) => name.includes("|")).map(containerOf));
   }
 
@@ -112,6 +110,10 @@ export class CommandTable {
     if (command !== undefined) return command;
     throw new CommandError(`ERR unknown subcommand '${cut(bytesAt(args, 0))}'. Try ${container} HELP.`);
   }
+}
+
+function describeAll(shapes: Readonly<Record<string, CommandShape>>): [string, Command][] {
+  return Object.entries(shapes).map(([name, shape]) => [name, describe(name, shape)]);
 }
 
 function describe(name: string, shape: CommandShape): Command {
