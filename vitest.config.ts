@@ -16,14 +16,54 @@ const long = all || process.env["ECHOMQ_LONG"] === "1";
  */
 const LONG = ["test/**/*.long.test.ts"];
 
-/** Files that take minutes. */
-const SLOWEST =
-  /(?:deployments|toolchains|outage|outage-minutes|release|mixed-releases|rejected-writes|network|million)\.long\./;
+/**
+ * The files that take minutes, in the order in which they start. The longest come first. Those that mostly wait are
+ * spread among those that compute, to keep both cores busy. So are those that build a release, to build it only once.
+ */
+const SLOWEST = [
+  "conformance/server-versions.long",
+  "package/toolchains.long",
+  "fault/outage-minutes.long",
+  "conformance/valkey.long",
+  "journal/fault-stress.long",
+  "upgrade/mixed-releases.long",
+  "conformance/serve-clients.long",
+  "differential/driver-stress.long",
+  "fault/outage.long",
+  "conformance/serve.long",
+  "package/installed.long",
+  "conformance/redis.long",
+  "fault/network.long",
+  "upgrade/conformance.long",
+  "conformance/native-resp2.long",
+  "server/conformance-full.long",
+  "fault/rejected-writes.long",
+  "conformance/native.long",
+  "transitions/embedded.long",
+  "package/release.long",
+  "cli/connection.long",
+  "simulation/wake-model-large.long",
+  "simulation/flow-storm-stress.long",
+  "failover/deployments.long",
+  "simulation/worker-storm-stress.long",
+  "differential/driver.long",
+  "differential/native.long",
+  "worker/idle-requests.long",
+  "worker/heap.long",
+  "crash/folder-stress.long",
+  "guarantees/memory.test",
+  "conformance/embedded.test",
+  "workflows/memory.test",
+  "limits/memory.test",
+];
 
-/** Vitest starts large files first, but the slowest ones here are small and would end up running alone. */
+/** Vitest starts large files first, but most of the slowest ones are small and would end up running alone. */
 class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number => (SLOWEST.test(moduleId) ? 0 : 1);
+    const rank = ({ moduleId }: TestSpecification): number => {
+      const at = SLOWEST.findIndex((name) => moduleId.includes(`/${name}.`));
+      return at < 0 ? SLOWEST.length : at;
+    };
     return (await super.sort(files)).sort((one, other) => rank(one) - rank(other));
   }
 }
