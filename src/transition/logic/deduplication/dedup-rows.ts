@@ -56,6 +56,7 @@ import {
 } from "../enqueue/admission.ts";
 import type { Run } from "../enqueue/run.ts";
 import { erase } from "../remove/erase.ts";
+import { isUnclean } from "../steps/clean-up.ts";
 import { predecessorOf } from "./successor.ts";
 
 /** Fields of a owner's row, in the order in which {@link readRow} reads them. */
@@ -408,7 +409,9 @@ function passAlias(
   if (what === SUPPRESS) return true;
   if (what === FRESH && admission.backlog !== false && !passCaps(s, admission, run, args, at, position)) return false;
   if (gives) {
-    named.finished[named.finished.length] = { id: own.id, group: own.fields[LANE], dedup: own.fields[DEDUP] };
+    // A job whose clean-up has failed gives up only its alias, because its journal is needed to repeat that.
+    if (state !== "dead" || !isUnclean(s, jobKey(admission.base, own.id)))
+      named.finished[named.finished.length] = { id: own.id, group: own.fields[LANE], dedup: own.fields[DEDUP] };
     readStoredPlace(s, admission.base, own.fields);
     readNames(s, admission.base, own.id, own.fields[DEDUP], true);
     if (what === FRESH) except(admission, position, [4, own.id, state]);

@@ -21,6 +21,12 @@ export function hasUndos(s: Server, row: Bytes): boolean {
   return readField(s, row, "clean_up") === DECLARED;
 }
 
+/** Whether the clean-up of a dead job has failed or was cut short. */
+export function isUnclean(s: Server, row: Bytes): boolean {
+  const cleanUp = readField(s, row, "clean_up");
+  return cleanUp !== false && cleanUp !== "done";
+}
+
 /** Marks a job that has just been requeued as dying of `error`. Its crashes so far no longer count. @cold */
 export function beginCleanUp(s: Server, row: Bytes, error: Bytes): void {
   forgiveCrashes(s, row, readField(s, row, "stalled"));

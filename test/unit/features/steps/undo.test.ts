@@ -472,3 +472,12 @@ it("one retry reopens the failures of two parallel branches that each cleaned up
   await queue.retry(job.id);
   expect((await finished(job)).returnValue).toEqual([1, 2]);
 });
+
+it("keeps a job whose clean-up has failed when replaceFinished takes its jobId", async () => {
+  const { queue, started, finished } = stepWorld(async (_, { step }) => {
+    await step.run("charge", failing("no"), { attempts: 1, undo: failing("no refund") });
+  });
+  const old = await finished(await started({ jobId: "order" }), "dead");
+  const next = await queue.add("flow", {}, { jobId: "order", replaceFinished: true, delay: "1h" });
+  expect([(await queue.getJob("order"))?.id, (await queue.getJob(old.id))?.cleanUp]).toEqual([next.id, "failed"]);
+});
