@@ -185,6 +185,8 @@ describe("a user with the documented ACL rules", () => {
     ].map((connection) => new Queue(QUEUE, { connection })) as [Queue, Queue, Queue];
     const handler: Handler = async (job, { step }) => {
       if (job.name === "child") return 1;
+      if (job.name === "broken") throw new Error("no");
+      if (job.name === "reader") return [(await step.wait("first")).data, (await step.wait("second")).data];
       await Promise.all([
         step.wait("go"),
         step.call("c", { queueName: QUEUE, name: "child", opts: { delay: "1h" } }),
@@ -205,6 +207,10 @@ describe("a user with the documented ACL rules", () => {
       await until(async () => (await reader.getState(id)) === "dead");
       expect((await reader.getJob(id))?.lastError).toBe("enough");
     }
+    await producer.send("ada", "first", 1, { add: { name: "broken", opts: { attempts: 1 } }, key: "k" });
+    await until(async () => (await reader.getState("ada")) === "dead");
+    await producer.send("ada", "second", 2, { add: { name: "reader", opts: { keepResult: "1h" } } });
+    expect(await operator.result("ada")).toEqual([1, 2]);
   });
 
   it("can listen as a reader to the events of producers and workers", async () => {
