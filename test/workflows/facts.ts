@@ -183,7 +183,9 @@ export class Facts {
       if (first === undefined || first.isNew || errorIn(first) !== "step_failed" || "branches" in node) return [];
       const work = [...gots.filter(({ isNew }) => isNew), ...executions, ...children.flatMap(({ runs }) => runs)];
       // A parallel failure can end the handler before the reopened step runs.
-      const unanswered = asks.filter(({ run }) => run.end !== undefined && !gots.some((got) => got.run === run));
+      const unanswered = asks.filter(
+        ({ run }) => run.end !== undefined && !this.#skipped.has(run) && !gots.some((got) => got.run === run),
+      );
       const againAt = Math.min(...[...work, ...unanswered].filter(({ n }) => n > first.n).map(({ n }) => n));
       const { end } = gots.findLast(({ n }) => n < againAt)!.run;
       return Number.isFinite(againAt) && end !== undefined && !isValue(end) ? [end.n] : [];
@@ -193,6 +195,18 @@ export class Facts {
   /** Whether a caught failure of a job was reopened between two events. */
   hasReopened(job: Job, from: number, to: number): boolean {
     return this.reopenings(job).some((n) => n > from && n < to);
+  }
+
+  /** Whether an error says that a value has stalled the codec twice, which fails its step, and that can be so. */
+  isCodecStall(error: string | undefined): boolean {
+    const stalls = this.all("action").filter(({ action }) => action.do === "blip" && action.in.startsWith("stalled"));
+    return stalls.length >= 2 && error?.includes("The codec did not reply") === true;
+  }
+
+  /** Whether a bulk retry has reached both a child and its parent, which retries the child if that has died again. */
+  mayBeRetriedTwice(job: Job): boolean {
+    const isBulk = this.round.retry?.by === "retryDead" || this.round.retry?.by === "retryJobs";
+    return isBulk && this.program.hasOneQueue === true && job.origin?.node.kind === "call";
   }
 
   /** Whether crashes and lost leases can have used up a job's allowance in this round. */

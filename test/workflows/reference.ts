@@ -190,9 +190,9 @@ class Interpreter {
     const endings = node.branches.map((branch) => this.sequence(branch, position));
     const failed = this.#firstFailure(node, endings);
     // While a retry repeats the branch that failed first, the old failure of another takes its place.
-    const old = this.#find(node)?.gots.findLast(({ n, isNew }) => isNew && n < this.#facts.round.n);
-    const isOld = failed !== undefined && failed.since < this.#facts.round.n && errorIn(old) !== undefined;
-    if (failed !== undefined) return isOld ? { ...failed, since: Math.min(failed.since, old!.n) } : failed;
+    const old = this.#find(node)?.gots.find((got) => !isValue(got) && got.n < this.#facts.round.n);
+    const isOld = failed !== undefined && failed.since < this.#facts.round.n && old !== undefined;
+    if (failed !== undefined) return isOld ? { ...failed, since: Math.min(failed.since, old.n) } : failed;
     const values = endings.map((ending) => (ending.is === "value" ? ending.value : undefined));
     const since = Math.max(...endings.map((ending) => ending.since));
     return endings.find((ending) => ending.is === "unfinished") ?? { is: "value", value: values, since };

@@ -1114,6 +1114,89 @@ const PROGRAMS: Record<string, Program> = {
     ],
     timeout: 3000,
   },
+  "a catch block finishes when a parallel branch throws after reading its children": {
+    seed: 1041765,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.all",
+        name: "all3",
+        branches: [
+          [
+            {
+              kind: "try",
+              name: "try14",
+              body: [
+                { kind: "sleep", name: "sleep16", ms: 200 },
+                { kind: "run", name: "run17", fails: 2 },
+              ],
+              catch: [{ kind: "run", name: "run18", ms: 300 }],
+            },
+          ],
+          [
+            { kind: "children", name: "children22", count: 1, body: [{ kind: "run", name: "run23" }] },
+            { kind: "throw", name: "throw27" },
+          ],
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }],
+    latencyMs: 1,
+  },
+  "a cancelled job does not take the next step of a parallel branch for a new one": {
+    seed: 1052260,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.all",
+        name: "all1",
+        branches: [
+          [
+            { kind: "run", name: "run10", ms: 300, isDeaf: true },
+            { kind: "run", name: "run11" },
+          ],
+          [
+            {
+              kind: "try",
+              name: "try16",
+              body: [
+                { kind: "run", name: "run17", only: 2 },
+                { kind: "run", name: "run18" },
+              ],
+              finally: [{ kind: "run", name: "run20", fails: 1, how: "hang" }],
+            },
+          ],
+        ],
+      },
+    ],
+    rounds: [
+      {
+        actions: [
+          { afterMs: 205, do: "cancel" },
+          { do: "deploy", ms: 0 },
+        ],
+      },
+    ],
+  },
+  "a replay for the clean-up gets past children that ended before the first step": {
+    seed: 1051366,
+    unitMs: 100,
+    code: [
+      { kind: "children", name: "children1", count: 1, body: [{ kind: "run", name: "run5" }] },
+      { kind: "run", name: "run6", ms: 600, isDeaf: true },
+      {
+        kind: "try",
+        name: "try7",
+        body: [{ kind: "run", name: "run8" }],
+        finally: [{ kind: "run", name: "run12", fails: 1 }],
+      },
+    ],
+    rounds: [
+      { actions: [{ afterMs: 9, do: "cancel", inBulk: true }] },
+      { retry: { by: "retry" }, actions: [] },
+      { retry: { by: "retry" }, actions: [] },
+    ],
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

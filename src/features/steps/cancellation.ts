@@ -70,10 +70,11 @@ export class Cancellation {
    * It runs if the place and a stored outcome both follow, because the handler may need its result. If only one of them
    * does, it is skipped. Should the place never come, the next run is marked `w:moved` and throws at this step.
    */
-  judgeNew({ request }: StepCall, position: ReplayPosition): "run" | "skip" | "throw" {
+  judgeNew({ request, entry }: StepCall, position: ReplayPosition): "run" | "skip" | "throw" {
     if (!this.#isSeeking || this.#skipped >= SKIPS_MAX) return "throw";
     const { hasOutcome, hasWait } = position.ahead;
-    if (hasOutcome && hasWait && (request.kind === "run" || request.kind === "call")) return "run";
+    const isWork = request.kind === "run" || request.kind === "call";
+    if (isWork && hasOutcome && hasWait && position.mayPrecedeOutcome(entry)) return "run";
     return hasOutcome || hasWait ? "skip" : "throw";
   }
 }

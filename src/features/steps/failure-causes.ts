@@ -25,6 +25,14 @@ export class FailureCauses {
     this.current = state === "failed" ? order : cause;
   }
 
+  /** Lets the code that follows `call` react to the current failure, whatever is delivered meanwhile. */
+  across<Result>(call: Promise<Result>): Promise<Result> {
+    const cause = this.current;
+    return call.finally(() => {
+      this.current = cause;
+    });
+  }
+
   /** Whether the handler called a further step because of a failure. */
   isHandled(order: number): boolean {
     return this.#handled.has(order);

@@ -86,6 +86,15 @@ export class ReplayPosition {
     return this.#owed().some(({ after }) => after >= order);
   }
 
+  /**
+   * Whether a new step can be what keeps the replay from a stored outcome. It cannot if the outcomes ahead were all
+   * called for before the one that led to it, because it is then the next step of another branch.
+   */
+  mayPrecedeOutcome({ after }: StepEntry): boolean {
+    const isBehind = (entry: StepEntry) => entry.order !== undefined && entry.kind !== "undo" && entry.after >= after;
+    return after > this.#storedOrders || [...this.uncalled.values()].some(isBehind);
+  }
+
   /** Returns the stored step of a call, if there is one. */
   take(name: string): StepEntry | undefined {
     const entry = this.forget(name);

@@ -54,6 +54,9 @@ export function fateOf(call: StepCall, now: Circumstances): Fate {
 /** A step that a deploy has added may stand before one that must be undone, whether or not it has started since. */
 function fateWhileCollecting(call: StepCall, { skipped, position }: Circumstances): Fate {
   const isAdded = isNew(call) || call.entry.inserted === true;
+  // Children that ended before the job's first step have no entry.
+  const isFirstWait = isNew(call) && call.entry.kind === "children" && position.lastOrder === 0;
+  if (isFirstWait && position.outcomesLeft > 0 && skipped < SKIPS_MAX) return "skip";
   if (!isAdded || skipped >= SKIPS_MAX || !position.seeksUndo) return "hold";
   return call.isStored && hasChildren(call) && call.isStopped !== true ? "cancel" : "skip";
 }

@@ -213,7 +213,8 @@ export class StepRun {
 
   /** Keeps the job active until `call` settles. */
   during<Result>(call: Promise<Result>): Promise<Result> {
-    return this.#sideCalls.track(call, false);
+    const tracked = this.#sideCalls.track(call, false);
+    return RunningStep.enclosing(this) === undefined ? this.causes.across(tracked) : tracked;
   }
 
   /** Like {@link StepRun.during}, for a log line or progress, which a replay skips. */

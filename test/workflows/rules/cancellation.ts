@@ -11,6 +11,7 @@ import {
   type Job,
   type Step,
 } from "../facts.ts";
+import { CRASH_LIMIT } from "../program.ts";
 import { nameOf, type Rule } from "./rule.ts";
 
 /** A retry may keep the cancellation, and a parent cancels the children that it gives up. */
@@ -108,6 +109,8 @@ export const shieldsHold: Rule = function* (facts) {
     if (node.kind === "children" && step.children.some(({ sighting }) => sighting.deathReason === "failed")) continue;
     // `force` ends shields too, and a later retry of the clean-up replays that.
     if (facts.calls.some((call) => call.method === "force" && call.job === job.id)) continue;
+    // So does the crash limit.
+    if (job.sighting.lastError?.endsWith("stalled") && facts.mayHaveCrashed(CRASH_LIMIT)) continue;
     // A shield that has thrown can leave steps behind.
     const isOpen = ({ n }: { n: number }) =>
       !place.isParallel ||
@@ -183,7 +186,9 @@ function certainCancel({ cancels }: Job): Call | undefined {
   return cancels.find(({ reply }) => reply!.reply === "marked");
 }
 
-/** The functions and undos of a step's children. One that has completed may have left a loser of `Promise.race` running. */
+/**
+ * The functions and undos of a step's children. One that has completed may have left a loser of `Promise.race` running.
+ */
 export function workOf({ children }: Step): Step["executions"] {
   return children
     .filter(({ sighting }) => sighting.state !== "completed")

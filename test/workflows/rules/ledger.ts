@@ -177,7 +177,7 @@ function wasStored(facts: Facts, step: Step, first: Execution, again: Execution)
   )
     return true;
   if (
-    first.n < facts.round.n &&
+    (first.n < facts.round.n || facts.mayBeRetriedTwice(step.job)) &&
     (facts.calls.some(({ method }) => method === "force") || "returns" in step.node || finish.abort !== undefined)
   )
     return false;
@@ -247,12 +247,19 @@ function mayHaveFailed(facts: Facts, step: Step): boolean {
     "attempts" in step.node ? (step.node.attempts ?? 1) : step.node.kind === "run" ? 1 : JOB_ATTEMPTS,
   );
   if (failures.length >= (undo.how === "give up" ? 1 : attempts)) return true;
+  if (attempts === 1 && facts.isCodecStall(step.job.sighting.lastError)) return true;
   // Only a retry of the clean-up repeats an undo that an earlier round's crashes have failed.
   const earlier = facts.before?.jobs.get(step.job.id)?.find(step.node.name, step.generation);
   const isUntouched =
     facts.round.retry?.by !== "cleanUp" && facts.recent([...step.executions, ...step.undos]).length === 0;
   if (earlier !== undefined && isUntouched && mayHaveFailed(facts.before!, earlier)) return true;
-  const isDropped = undo.only === 1 || ("only" in step.node && step.node.only === 1);
+  // Without the step that failed, new code does not enter the `catch` block.
+  const isRemoved = ({ node }: Step) => "only" in node && node.only === 1;
+  const isUnreached =
+    step.place.isCleanUp === true &&
+    step.asks.at(-1)!.run !== step.job.runs.at(-1) &&
+    step.job.steps.some((other) => isRemoved(other) && errorIn(other.gots.at(-1)) !== undefined);
+  const isDropped = undo.only === 1 || isRemoved(step) || isUnreached;
   if (isDropped && step.job.runs.at(-1)!.version === 2) return true;
   return (
     facts.mayHaveCrashed(CRASH_LIMIT) &&

@@ -47,7 +47,8 @@ export const attemptsAreBounded: Rule = function* (facts) {
     const allowed = step.node.how === "give up" ? 1 : (step.node.attempts ?? 1);
     // A step that a retry discards starts again, with a new key.
     const most = Math.max(...failures.map(({ key }) => failures.filter((other) => other.key === key).length));
-    if (facts.isSteady && most > allowed) yield `${nameOf(step)} failed ${most} times`;
+    if (facts.isSteady && most > allowed * (facts.mayBeRetriedTwice(step.job) ? 2 : 1))
+      yield `${nameOf(step)} failed ${most} times`;
   }
 };
 
@@ -57,7 +58,7 @@ function hasCause(facts: Facts, step: Step, got: Got): boolean {
   const { outcome } = got;
   switch (node.kind) {
     case "run":
-      return isResultOfFunction(step, node, got) || isCodecStall(facts, got);
+      return isResultOfFunction(step, node, got) || ("error" in outcome && facts.isCodecStall(outcome.cause));
     case "sleep":
       return isValue(got) && hasLasted(node.ms);
     case "wait": {
@@ -86,14 +87,6 @@ function hasCause(facts: Facts, step: Step, got: Got): boolean {
       // The reference interpreter checks the groups.
       return node.kind !== "restart";
   }
-}
-
-/** A value fails its step once it has stalled the codec twice. */
-function isCodecStall(facts: Facts, { outcome, n }: Got): boolean {
-  const stalls = facts
-    .all("action")
-    .filter(({ action, n: at }) => at < n && action.do === "blip" && action.in.startsWith("stalled"));
-  return stalls.length >= 2 && "error" in outcome && outcome.cause?.includes("The codec did not reply") === true;
 }
 
 function isFailureOfUndo({ undos }: Step, { outcome }: Got): boolean {
