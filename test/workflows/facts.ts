@@ -186,7 +186,12 @@ export class Facts {
       const unanswered = asks.filter(
         ({ run }) => run.end !== undefined && !this.#skipped.has(run) && !gots.some((got) => got.run === run),
       );
-      const againAt = Math.min(...[...work, ...unanswered].filter(({ n }) => n > first.n).map(({ n }) => n));
+      // A call whose child has completed without a result fails again at once.
+      const isInstant = node.kind === "call" && node.returns === "bigint";
+      const repeats = isInstant ? asks.filter(({ run }) => run !== first.run && errorIn(first.run.end)) : [];
+      const againAt = Math.min(
+        ...[...work, ...unanswered, ...repeats].filter(({ n }) => n > first.n).map(({ n }) => n),
+      );
       const { end } = gots.findLast(({ n }) => n < againAt)!.run;
       return Number.isFinite(againAt) && end !== undefined && !isValue(end) ? [end.n] : [];
     });

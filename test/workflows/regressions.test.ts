@@ -1197,6 +1197,89 @@ const PROGRAMS: Record<string, Program> = {
       { retry: { by: "retry" }, actions: [] },
     ],
   },
+  "a step that a deploy adds before a caught failure does not keep a retry from reopening it": {
+    seed: 1066810,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try5",
+        body: [
+          { kind: "run", name: "run6", only: 2 },
+          { kind: "run", name: "run7", fails: 2 },
+        ],
+        catch: [{ kind: "run", name: "run9" }],
+        ends: "own error",
+      },
+    ],
+    rounds: [
+      { actions: [] },
+      { retry: { by: "retryJobs" }, actions: [{ do: "deploy", ms: 200 }] },
+      { retry: { by: "retry" }, actions: [] },
+    ],
+  },
+  "a retried clean-up skips no step in search of one that is already undone": {
+    seed: 1068592,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.all",
+        name: "all1",
+        branches: [
+          [{ kind: "run", name: "run5", fails: 2 }],
+          [
+            { kind: "run", name: "run8" },
+            { kind: "run", name: "run9" },
+          ],
+          [
+            {
+              kind: "try",
+              name: "try12",
+              body: [
+                {
+                  kind: "step.race",
+                  name: "race13",
+                  branches: [[{ kind: "run", name: "run14", undo: { fails: 99 } }], [{ kind: "run", name: "run15" }]],
+                },
+              ],
+              catch: [{ kind: "run", name: "run19", undo: {} }],
+            },
+          ],
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "cleanUp" }, actions: [] }],
+  },
+  "the signal stays live while a replay reads the results of children": {
+    seed: 1068661,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run1" },
+      { kind: "children", name: "children2", count: 1, body: [{ kind: "run", name: "run3" }] },
+      { kind: "run", name: "run4", fails: 3, how: "crash" },
+    ],
+    rounds: [{ actions: [{ afterMs: 2211, do: "cancel" }] }],
+    latencyMs: 1,
+  },
+  "a log line after children is not repeated when a parallel sleep ends": {
+    seed: 1069521,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.all",
+        name: "all1",
+        branches: [
+          [
+            { kind: "children", name: "children2", count: 1, body: [{ kind: "sleep", name: "sleep6", ms: 300 }] },
+            { kind: "note", name: "note10" },
+          ],
+          [{ kind: "sleep", name: "sleep11", ms: 1200 }],
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }],
+    latencyMs: 3,
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

@@ -65,7 +65,7 @@ export class HandlerOutput {
     const part = step === undefined ? handlerPart(run?.lastOrder ?? 0) : stepPart(step.journalName);
     if (!this.#begun.has(part)) this.#begin(part);
     const writing = this.#access.host.write(part, data);
-    return run === undefined || step !== undefined ? writing : run.report(writing);
+    return run === undefined || step !== undefined ? writing : run.beforeOutcomes(writing);
   }
 
   #begin(part: string): void {

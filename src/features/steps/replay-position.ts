@@ -4,7 +4,7 @@
  * New code may have removed some of them, so every answer has to stay useful if they are never called.
  */
 
-import { cancelOrderOf, endedByCancel, type Journal, mayNeedUndo, type StepEntry } from "./journal.ts";
+import { cancelOrderOf, endedByCancel, type Journal, mayNeedUndo, owesUndo, type StepEntry } from "./journal.ts";
 import { isStale } from "./stale-steps.ts";
 
 /** What the replay has yet to reach. */
@@ -78,7 +78,7 @@ export class ReplayPosition {
 
   /** Whether such a step may be behind one that a deploy has added. A stale step is behind a reopened one instead. */
   get seeksUndo(): boolean {
-    return this.#owed().some((entry) => !isStale(this.#journal, entry));
+    return [...this.uncalled].some(([name, entry]) => owesUndo(this.#journal, name) && !isStale(this.#journal, entry));
   }
 
   /** Whether the handler called such a step only after it had received this outcome. */

@@ -141,7 +141,8 @@ export class StepDriver {
       return true;
     }
     // A handler that is busy outside its steps, or a function that uses the handler's signal, can only be aborted.
-    if (tasks.isAborting || (isStill && !state.position.isReplaying)) this.#owner.onCancel(this.#cancel.error);
+    const isOutside = isStill && !state.position.isReplaying && !sideCalls.holdsOutcome();
+    if (tasks.isAborting || isOutside) this.#owner.onCancel(this.#cancel.error);
     return false;
   }
 

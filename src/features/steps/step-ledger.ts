@@ -135,6 +135,9 @@ export class StepLedger {
   /** A new step, or the success of a reopened one, shows that a retry has got further than the run that died. */
   #isFurther(name: string, { kind, state }: StepEntry): boolean {
     if (this.#mayReopen === undefined || kind === "undo" || wasJustDiscarded(this.journal, name)) return false;
+    // A deploy may have added the step before the failure.
+    const caught = counterOf(this.journal, "w:caught");
+    if ([...this.#position.uncalled.values()].some(({ order }) => order === caught)) return false;
     return !this.#mayReopen.has(name) || (state === "completed" && this.#mayReopen.get(name) === "waiting");
   }
 

@@ -217,8 +217,11 @@ export class StepRun {
     return RunningStep.enclosing(this) === undefined ? this.causes.across(tracked) : tracked;
   }
 
-  /** Like {@link StepRun.during}, for a log line or progress, which a replay skips. */
-  report<Result>(call: Promise<Result>): Promise<Result> {
+  /**
+   * Like {@link StepRun.during}, and holds the outcomes of steps back meanwhile. It is for short calls whose duration
+   * differs on replay, such as a log line.
+   */
+  beforeOutcomes<Result>(call: Promise<Result>): Promise<Result> {
     return this.#sideCalls.track(call, RunningStep.enclosing(this) === undefined);
   }
 

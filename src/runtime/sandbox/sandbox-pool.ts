@@ -8,7 +8,6 @@
 import { availableParallelism } from "node:os";
 import { pathToFileURL } from "node:url";
 import { DelayedError, RequeueError } from "../../features/retry/control-error.ts";
-import type { JobContext } from "../../features/worker/handler/context.ts";
 import type { HostedRun, HostedWorker } from "../../features/worker/handler/handler-host.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { nodePorts } from "../platform/node-ports.ts";
@@ -84,7 +83,7 @@ export class SandboxPool {
       const trace = this.#owner.worker.isTraced ? captureTrace() : undefined;
       const task: Task = { run, trace, resolve, reject, sandbox: undefined };
       this.#waiting.add(task);
-      (run.context as JobContext).forwardAbort((reason) => {
+      run.context.forwardAbort((reason) => {
         if (!run.isCleaningUp() && this.#waiting.delete(task)) task.reject(reason);
         else task.sandbox?.abort(task, reason);
       });

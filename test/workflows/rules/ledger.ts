@@ -101,7 +101,12 @@ export const cleanUpIsReported: Rule = function* (facts) {
     const hasFailedChild = job.steps.some(({ children }) =>
       children.some(({ sighting }) => sighting.cleanUp === "failed"),
     );
-    if (!hasReason && !hasFailedByHand(job) && !hasFailedChild && !facts.mayHaveCrashed(CRASH_LIMIT))
+    const last = job.runs.at(-1)!;
+    const isCutShort =
+      job.sighting.deathReason === "cancelled" &&
+      errorIn(last.end) === "blip" &&
+      !last.gots.some((got) => errorIn(got) === "cancelled");
+    if (!hasReason && !isCutShort && !hasFailedByHand(job) && !hasFailedChild && !facts.mayHaveCrashed(CRASH_LIMIT))
       yield `${nameOf(job)} reports a failed clean-up for no reason`;
     if (!/clean.?up|undo/i.test(lastError))
       yield `${nameOf(job)} has a failed clean-up, but its lastError is ${lastError}`;

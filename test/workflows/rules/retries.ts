@@ -70,7 +70,9 @@ export const retriesReopenTheFailure: Rule = function* (facts) {
   if (root.sighting.state === "absent" || wasKilled(facts, root) || errorIn(source.gots.at(-1)) !== "step_failed")
     return;
   const step = root.find(source.node.name, source.generation)!;
-  const isRepeated = step.gots.at(-1)!.run === root.runs.at(-1) && step.gots.at(-1)!.n > round.n;
+  const last = step.gots.at(-1)!;
+  // In a race that the retry has opened again, a branch that had finished can win first.
+  const isRepeated = last.run === root.runs.at(-1) && last.n > round.n && errorIn(last) !== "cancelled";
   // Of nested failures, a retry reopens only the latest.
   if (facts.reopenings(root).length > 0) return;
   // A replay that misses a stored step cannot tell a deploy from a passing error, so it reopens nothing.

@@ -45,7 +45,8 @@ export function childrenBesideSteps(id: string, own: ChildAccess, runOf: () => S
   async function run(children: Parameters<Children["add"]>[0], options: WaitOptions = {}): Promise<unknown> {
     const keys = Object.keys(children ?? {});
     await wait(options, (keys[0] ?? "").slice(0, LABEL_CHARACTERS_MAX), () => own.add(children));
-    return await during(own.resultsByKey(keys));
+    const results = own.resultsByKey(keys);
+    return await (runOf()?.beforeOutcomes(results) ?? results);
   }
 
   return {

@@ -190,7 +190,7 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
     const send = () => this.#calls.bestEffort(this.#attempt, write, fallback);
     const run = this.#attempt.context?.stepsIfAny?.();
     if (run === undefined) return send();
-    const sendIfNew = () => (run.isReplaying === true ? Promise.resolve(fallback) : run.report(send()));
+    const sendIfNew = () => (run.isReplaying === true ? Promise.resolve(fallback) : run.beforeOutcomes(send()));
     return safeToIgnore(run.isReplaying === undefined ? run.opening.then(sendIfNew) : sendIfNew());
   }
 
