@@ -363,10 +363,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
   PERMIT: { enum: [0, 1] },
   POFFER: {
     type: "array",
-    prefixItems: [
-      { type: "integer", minimum: 0 },
-      { type: "integer", minimum: 0 },
-    ],
+    prefixItems: [{ type: "integer", minimum: 0 }, { type: "integer", minimum: 0 }, { type: "string" }],
   },
   PSTATUS: {
     type: "array",

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "3f409902a7886c43";
+export const REVISION: string = "d57253bc3c373c34";

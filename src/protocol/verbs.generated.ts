@@ -3470,12 +3470,12 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     moreKeys: [],
     args: [
       { name: "line", kind: "bytes" },
-      { name: "count", kind: "integer", min: 0, max: 32 },
+      { name: "count", kind: "integer", min: 0, max: 16 },
       { name: "units", kind: "integer", min: 0, max: 9007199254740991 },
       { name: "batch", kind: "integer", min: 1, max: 9007199254740991 },
       { name: "check_ms", kind: "integer", min: 0, max: 2147483648 },
     ],
-    optional: [],
+    optional: [{ name: "lane", kind: "name", empty: true }],
     uses: [
       "meta",
       "gexempt",

@@ -437,7 +437,8 @@ export class CommandSource {
     const wait = [line, "api", this.#one(["0", "0", "1"]), this.#one(["1", "3"]), "9007199254740991"];
     if (this.#chance(0.6)) return this.#act("LINEJOIN", [id, this.#token(id), ...wait]);
     if (this.#chance(0.3)) return this.#act("LINEDUE", [this.#one(["0", "500"])]);
-    return this.#act("LINENEXT", [line, this.#one(["0", "1", "3"]), "3", this.#one(["1", "2"]), "200"]);
+    const only = this.#chance(0.3) ? [this.#one(["", ...LANES])] : [];
+    return this.#act("LINENEXT", [line, this.#one(["0", "1", "3"]), "3", this.#one(["1", "2"]), "200", ...only]);
   }
 
   #part(): string {

@@ -1,7 +1,16 @@
 /** Turns a seed into a program in which a backlog waits for permits while other jobs and operators arrive. */
 
 import { Draw } from "../guarantees/draw.ts";
-import { type Action, type Add, type Limits, type Need, ORDERED_LANE, type Program, type Work } from "./program.ts";
+import {
+  type Action,
+  type Add,
+  type Limits,
+  type Need,
+  ORDERED_LANE,
+  type Program,
+  QUIET_LANE,
+  type Work,
+} from "./program.ts";
 
 const QUEUES = ["first", "second", "third"];
 const LIMITERS = ["api", "quota"];
@@ -54,6 +63,30 @@ export function generateProgram(seed: number, hasNewApi: boolean): Program {
     workers: Object.fromEntries(queues.map((queue) => [queue, draw.oneOf(3, 10, 30)])),
     ...(draw.chance(0.2) && { laneCap: draw.int(10, 20) }),
     steps: [backlog, ...later],
+  };
+}
+
+/** One tenant's backlog under a rate limit that gives many permits at once, and two slow jobs of a second tenant. */
+export function generateSecondTenant(seed: number): Program {
+  const draw = new Draw(seed, 10);
+  const queues = QUEUES.slice(0, draw.int(1, 3));
+  const rate = { max: 40, duration: 1000, algorithm: draw.oneOf("window", "window", "bucket") };
+  const work: Work = { needs: [{ limiter: "api" }], how: "in turn", callMs: 0 };
+  const count = 180 / queues.length;
+  const backlog = queues.map((queue) => ({ name: queue, queue, lane: "busy", count, work, at: 0 }));
+  const quiet = [0, 2000].map((from) => ({
+    name: `quiet${from}`,
+    queue: draw.oneOf(...QUEUES),
+    lane: QUIET_LANE,
+    count: 1,
+    work: { ...work, setupMs: draw.ms(0, 30) },
+    at: from + draw.ms(10, 100),
+  }));
+  return {
+    seed,
+    limiters: { api: { rate } },
+    workers: Object.fromEntries(QUEUES.map((queue) => [queue, 30])),
+    steps: [...backlog, ...quiet].map((add) => ({ do: "add", ...add })),
   };
 }
 

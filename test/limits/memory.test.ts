@@ -5,6 +5,7 @@ import { randomSeeds } from "../guarantees/current-build.ts";
 import { memoryTarget } from "../guarantees/target.ts";
 import { currentBuild } from "../upgrade/release.ts";
 import { check, programFor, reportOf, shrunk } from "./checker.ts";
+import { generateSecondTenant } from "./generator.ts";
 
 /** Without these, the rules would pass by having nothing to judge. */
 const SITUATIONS = ["permit", "completed", "dead", "refused", "withdrawn", "paused", "deployed"];
@@ -19,4 +20,12 @@ it("jobs get their permits in order and in time", { timeout: 7_200_000 }, async 
     for (const { type } of result.history) seen.add(type);
   }
   if (seeds.length >= 40) expect([...seen]).toEqual(expect.arrayContaining(SITUATIONS));
+});
+
+it("a second tenant's job gets one of the next six permits", { timeout: 7_200_000 }, async () => {
+  const target = memoryTarget(currentBuild());
+  for (const seed of randomSeeds(5)) {
+    const result = await check(generateSecondTenant(seed), target);
+    if (result.violations.length > 0) throw new Error(reportOf(result));
+  }
 });

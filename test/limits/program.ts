@@ -20,6 +20,8 @@ export interface Work {
   readonly needs: readonly Need[];
   readonly how: "in turn" | "nested" | "together";
   readonly callMs: number;
+  /** How long the handler works before it first asks, in each of its runs. */
+  readonly setupMs?: number;
   readonly inStep?: true;
   /** The call never returns, and ignores its signal. */
   readonly hangs?: true;
@@ -58,6 +60,9 @@ export interface Program {
 
 /** The lane in which jobs run in order. Only deduplicated jobs use it. */
 export const ORDERED_LANE = "ordered";
+
+/** The lane of a second tenant. Each of its jobs is added when the one before has finished. */
+export const QUIET_LANE = "quiet";
 
 /** How long a handler may outlive its timeout, and how much longer than its calls that timeout is. */
 export const GRACE_MS = 300;

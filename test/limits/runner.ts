@@ -109,7 +109,7 @@ class Session {
   async #add({ name, count, queue: queueName, lane, priority, latest, work }: Add): Promise<void> {
     const queue = this.#queues.get(queueName)!;
     // One attempt and a tight timeout, so that a wait that uses either kills the job.
-    const limits = { attempts: 1, timeout: callsOf(work) * work.callMs + GRACE_MS };
+    const limits = { attempts: 1, timeout: callsOf(work) * work.callMs + (work.setupMs ?? 0) + GRACE_MS };
     for (let at = 0; at < count; at++) {
       const job = `${name}-${at}`;
       try {
@@ -196,6 +196,7 @@ class Session {
         : [() => (how === "together" ? limited(needs, call) : limited([needs[0]!], () => limited([needs[1]!], call)))];
     this.#record({ type: "start", job, run });
     try {
+      if (work.setupMs !== undefined) await this.#sleep(work.setupMs);
       for (const [at, task] of (needs.length === 0 ? [call] : tasks).entries()) {
         await (work.inStep ? context.step.run(`call-${at}`, () => task().catch(suspend)) : task());
       }

@@ -8,6 +8,7 @@
 import { type Command, Option } from "commander";
 import type { Engine } from "../../core/engine/engine.ts";
 import { PAGE_JOBS_DEFAULT, PAGE_JOBS_MAX } from "../../core/support/defaults.ts";
+import { Lanes } from "../../features/command/lane-commands.ts";
 import { LISTED_STATES, type ListedState } from "../../features/command/state-names.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
 import { durationOption, durationText } from "../argument/duration-option.ts";
@@ -152,7 +153,10 @@ async function readPage({ queue, state, options }: PageCall, core: QueueCore, en
   const { limit, cursor, lane, olderThan, newerThan, from = FROM[state] } = options;
   const place = { from, ...(lane === undefined ? {} : { lane }) };
   const isWanted = await isOfAge(engine, { olderThan, newerThan });
-  const total = lane === undefined ? (await core.jobs.getSizes(queue, [state]))[state] : await core.lane(lane).depth();
+  const total =
+    lane === undefined
+      ? (await core.jobs.getSizes(queue, [state]))[state]
+      : await new Lanes(engine).depth(queue, core.lane(lane).name);
   const read = (part: { readonly limit: number; readonly cursor?: string }) =>
     core.listJobs(state, { ...place, ...part });
   const page = await readAgedJobs(read, { limit, cursor, isWanted });

@@ -5,6 +5,7 @@
 import type { Command } from "commander";
 import { laneKey } from "../../features/admin/list-key.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
+import { countDrainable } from "../../features/permits/drain-lines.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
 import { countWorkflows } from "../../features/steps/suspended-jobs.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
@@ -65,10 +66,15 @@ function queueRemoval({ queue }: QueueCall, options: DrainCommandOptions): Remov
         suspended ? 0 : Math.min(counts[set], await countWorkflows(engine, queue, keys[set]));
       const keptPending = await keptOf("pending");
       const kept = schedule ? await keptOf("schedule") : 0;
+      // With `--schedule`, they go with the other scheduled jobs.
+      const limited = schedule
+        ? 0
+        : await countDrainable({ engine, queue, lane: lanes ? undefined : "", spares: !suspended });
       const parts = [
         { count: counts.pending - keptPending, kind: "pending", goes: true },
         { count: counts.lanes, kind: "in lanes", goes: lanes },
-        { count: counts.schedule - kept, kind: "scheduled", goes: schedule },
+        { count: limited, kind: "waiting for a limiter", goes: limited > 0 },
+        { count: counts.schedule - kept - limited, kind: "scheduled", goes: schedule },
         { count: keptPending + kept, kind: "suspended", goes: false },
       ];
       const going = parts.filter(({ goes }) => goes);
@@ -97,9 +103,10 @@ function laneRemoval({ queue }: QueueCall, options: DrainCommandOptions & { read
     options,
     wish: { lane },
     preview: async (core: QueueCore, engine): Promise<RemovalPreview> => {
-      const depth = await core.lane(lane).depth();
+      const { depth, limited = 0 } = await core.lane(lane).status();
+      const drainable = await countDrainable({ engine, queue, lane: bytesOf(lane), spares: !suspended });
       const kept = suspended ? 0 : await countWorkflows(engine, queue, laneKey(new QueueKeys(queue), bytesOf(lane)));
-      const total = Math.max(0, depth - kept);
+      const total = Math.max(0, depth - limited - kept) + drainable;
       return { total, text: `${jobCount(total, "pending")} in lane ${printable(lane)} of ${printable(queue)}` };
     },
     remove: async (core, _found, onProgress) => await core.lane(lane).drain({ suspended, onProgress }),

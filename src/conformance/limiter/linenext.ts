@@ -37,4 +37,15 @@ export const linenextScenarios: readonly ScenarioDraft[] = [
       same(await nextOf(t), [last], "the released job");
     },
   },
+  {
+    name: "linenext_lane",
+    contract: "An offer for one lane goes to no other, and the reply still describes the whole line.",
+    async run(t) {
+      const first = await limitedJob(t, { lane: "a" });
+      await limitedJob(t, { lane: "b" });
+      same(await t.act("LINENEXT", [LINE, "2", "2", "1", "0", "c"]), [0, 2, 1, 0], "a lane without jobs");
+      same(await t.act("LINENEXT", [LINE, "2", "2", "1", "0", "b"]), [1, 1, 1, 0], "the second lane");
+      same(await t.members("schedule"), [first], "the job that still waits");
+    },
+  },
 ];

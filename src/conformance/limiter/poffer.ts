@@ -39,4 +39,22 @@ export const pofferScenarios: readonly ScenarioDraft[] = [
       same(await offered(t, "b", 2, 5), 2, "the second queue's offers");
     },
   },
+  {
+    name: "poffer_newcomer",
+    contract: "Three permits pass the only refused job of a lane. The next is kept for it, and then the others go on.",
+    async run(t) {
+      await outcomeOf(t, "first", { rates: hourly(1) });
+      const rates = hourly(100);
+      const quiet = { queue: "a", lane: "quiet" };
+      same(await outcomeOf(t, "a", { ...quiet, rates: hourly(1) }), "later", "the newcomer");
+      same(await offered(t, "b", 100, 50), 3, "another queue's offers");
+      const outcomes: string[] = [];
+      for (const name of "bcde") outcomes.push(await outcomeOf(t, name, { queue: "b", rank: "offered", rates }));
+      same(outcomes, ["granted", "granted", "granted", "later"], "that queue's jobs");
+      const [count, , member] = (await t.act("POFFER", ["a", "9", "1", "0", "0", "1000", ...rates])) as unknown[];
+      same([count, member], [1, "a\0quiet"], "the offer to the newcomer's queue");
+      same(await outcomeOf(t, "f", { ...quiet, rank: "offered", rates }), "granted", "the newcomer's return");
+      same(await offered(t, "b", 100, 50), 50, "the other queue's offers afterwards");
+    },
+  },
 ];

@@ -30,7 +30,7 @@ export interface LaneClaimedJob extends ClaimedJob {
 /** Depth and settings of one lane. */
 export interface LaneCounts {
   readonly lane: string;
-  /** The number of waiting jobs. */
+  /** The number of waiting jobs, including those that wait for a `Limiter`. */
   readonly depth: number;
   /** The number of leased jobs. An ordered lane also counts a job that is waiting for a retry. */
   readonly active: number;
@@ -222,12 +222,12 @@ export class Lanes {
     return numberReply(await this.#engine.act("GREAP", [active, base], [laneBytes(lane), decimal(limit, "limit")]));
   }
 
-  /** Counts a lane's waiting jobs. */
+  /** Counts a lane's pending jobs. */
   async depth(queue: string, lane: string): Promise<number> {
     return numberReply(await this.#engine.command(["ZCARD", waitingKey(this.#keysOf(queue), laneBytes(lane))]));
   }
 
-  /** Atomically reads the depth and settings of up to 1000 lanes, in input order. */
+  /** Atomically reads the pending jobs (as `depth`) and settings of up to 1000 lanes, in input order. */
   async counts(queue: string, lanes: readonly string[]): Promise<LaneCounts[]> {
     const { ring, base } = this.#keysOf(queue);
     const reply = listOf(await this.#engine.act("LANECOUNTS", [ring, base], lanes.map(laneBytes)));

@@ -1,5 +1,6 @@
 /**
- * Lists lanes by page: the round-robin ring first, then lanes with settings or active jobs.
+ * Lists lanes by page: the round-robin ring first, then lanes with settings, active jobs or jobs that wait for a
+ * limiter.
  *
  * A lane is reported for the first key that contains it. The ring is read circularly from the last reported lane, so
  * rotation does not affect paging. A lane that changes state between pages may appear twice or be missed.
@@ -14,8 +15,9 @@ import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { baseKey } from "../../protocol/key.ts";
 import { bytesReply, listOf, numberReply, unexpected } from "../command/command-reply.ts";
-import { type LaneCounts, type Lanes, withRateLimitedMs } from "../command/lane-commands.ts";
-import { type LaneStatus, readLaneStatuses } from "./lane-status.ts";
+import type { LaneCounts, Lanes } from "../command/lane-commands.ts";
+import { readLimitedLanes } from "../permits/limiter-lines.ts";
+import { countsOf, type LaneStatus, readLaneStatuses } from "./lane-status.ts";
 
 /** Pagination options for lanes. */
 export interface LanePageOptions {
@@ -53,6 +55,7 @@ const PARKED = [
   ["rest", "ZRANGE"],
   ["gcap", "HSCAN"],
   ["gexempt", "ZRANGE"],
+  ["limited", "ZRANGE"],
 ] as const;
 
 /** A scan position. */
@@ -88,7 +91,9 @@ const FOREIGN: Readonly<Record<string, string>> = {
 };
 
 /** The key under which a lane is reported. */
-function keyOf({ depth, active, limit, weight, isPaused, rateLimitedMs, heldBy, own }: LaneStatus): string {
+function keyOf(status: LaneStatus): string {
+  const { limited = 0, active, limit, weight, isPaused, rateLimitedMs, heldBy, own } = status;
+  const depth = status.depth - limited;
   if (isPaused) return "paused";
   if (rateLimitedMs > 0) return "rest";
   if (depth > 0 && (limit === undefined || active < limit) && heldBy !== "order") return "ring";
@@ -98,11 +103,8 @@ function keyOf({ depth, active, limit, weight, isPaused, rateLimitedMs, heldBy, 
   if (weight !== 1) return "gweight";
   if (own.rate) return "rate";
   if (own.maxWaiting) return "gcap";
-  return Object.keys(own).length > 0 ? "gexempt" : "rate";
-}
-
-function countsOf({ lane, depth, active, limit, weight, isPaused, isOrdered, rateLimitedMs }: LaneStatus): LaneCounts {
-  return withRateLimitedMs({ lane, depth, active, limit, weight, isPaused, isOrdered, restMs: rateLimitedMs });
+  if (Object.keys(own).length > 0) return "gexempt";
+  return limited > 0 ? "limited" : "rate";
 }
 
 async function stepRing(source: LaneSource, place: Place & { ring: true }, limit: number): Promise<Step> {
@@ -123,6 +125,7 @@ async function stepRing(source: LaneSource, place: Place & { ring: true }, limit
 async function stepParked(source: LaneSource, place: Place & { ring: false }, limit: number): Promise<Step> {
   const [suffix, command] = PARKED[place.part] ?? PARKED[0];
   const key = `${baseKey(bytesOf(source.queue))}${suffix}`;
+  if (suffix === "limited") return await stepLimited(source, place, limit);
   if (command === "ZRANGE") return await stepRanked(source, key, place, limit);
   const reply = listOf(await source.engine.command([command, key, place.scan, "COUNT", String(limit)]));
   const parts = listOf(reply[1] ?? null);
@@ -161,6 +164,20 @@ async function stepRanked(
   const names = members.map((name) => textOf(bytesReply(name))).filter((name) => name !== "");
   const isOver = members.length < limit;
   return { names, next: isOver ? partAfter(place.part) : { ...place, scan: String(to) } };
+}
+
+/** Reads the lanes that are next in the longest lines of limiters, by name. */
+async function stepLimited(
+  { engine, queue }: LaneSource,
+  place: Place & { ring: false },
+  limit: number,
+): Promise<Step> {
+  const all = [...new Set((await readLimitedLanes(engine, queue)).map(({ lane }) => textOf(lane)))]
+    .filter((lane) => lane !== "")
+    .sort();
+  const from = Number(place.scan);
+  const to = from + limit;
+  return { names: all.slice(from, to), next: to < all.length ? { ...place, scan: String(to) } : partAfter(place.part) };
 }
 
 /** Parses and validates a cursor. */

@@ -135,6 +135,19 @@ function statusOf(lane: string, row: readonly Reply[], now: number): LaneStatus 
   });
 }
 
+export function countsOf({
+  lane,
+  depth,
+  active,
+  limit,
+  weight,
+  isPaused,
+  isOrdered,
+  rateLimitedMs,
+}: LaneStatus): LaneCounts {
+  return withRateLimitedMs({ lane, depth, active, limit, weight, isPaused, isOrdered, restMs: rateLimitedMs });
+}
+
 function ageOf(id: string, now: number, readyAt = 0): number | undefined {
   return isValidId(id) ? Math.max(0, now - Math.max(readyAt, idTime(id).getTime())) : undefined;
 }

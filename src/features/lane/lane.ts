@@ -18,9 +18,10 @@ import type { LaneCounts, Lanes } from "../command/lane-commands.ts";
 import { requestRecall } from "../command/prefetch-recall.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { drainLines } from "../permits/drain-lines.ts";
+import { countLimited } from "../permits/limiter-lines.ts";
 import { NAME_LANE, setLaneRate } from "../rate-limit/limits.ts";
 import { drainLane } from "./drain-waiting.ts";
-import { type LaneStatus, readLaneStatuses } from "./lane-status.ts";
+import { countsOf, type LaneStatus, readLaneStatuses } from "./lane-status.ts";
 
 /** Dependencies of a {@link Lane}. */
 export interface LanePlace {
@@ -137,15 +138,19 @@ export class Lane {
     return drained + (await drainLines({ ...how, onProgress: (more) => onProgress(drained + more) }));
   }
 
-  /** Returns the number of waiting jobs in the lane. */
+  /** Returns the number of waiting jobs in the lane, including those that wait for a `Limiter`. */
   async depth(): Promise<number> {
-    return await this.#lanes.depth(this.#queue, this.name);
+    const { engine, lanes, queue } = this.#open();
+    const [pending, limited] = await Promise.all([
+      lanes.depth(queue, this.name),
+      countLimited(engine, queue, bytesOf(this.name)),
+    ]);
+    return pending + limited;
   }
 
   /** Reads the lane's depth, active count and settings atomically. */
   async counts(): Promise<LaneCounts> {
-    const [counts] = await this.#lanes.counts(this.#queue, [this.name]);
-    return counts as LaneCounts;
+    return countsOf(await this.status());
   }
 
   /** Reads the lane's counts, the limits that apply to it, and what holds it back. */

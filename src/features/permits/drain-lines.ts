@@ -8,6 +8,7 @@ import { QueueKeys } from "../command/queue-keys.ts";
 import { discardJobs } from "../flow/job-actions.ts";
 import { readEach } from "../flow/job-place.ts";
 import { readWait } from "../permits/limiter-lines.ts";
+import { withoutWorkflows } from "../steps/suspended-jobs.ts";
 
 /** What to drain. */
 export interface LineDrain {
@@ -17,26 +18,38 @@ export interface LineDrain {
   readonly lane: Bytes | undefined;
   /** Whether to keep the jobs that have started a step. */
   readonly spares: boolean;
-  readonly onProgress: (done: number) => void;
 }
 
 /** Returns the number of jobs removed. Their entries stay until a worker reaches them. */
-export async function drainLines(drain: LineDrain): Promise<number> {
-  const { engine, queue, lane, spares, onProgress } = drain;
-  const key = `${new QueueKeys(queue).base}limited`;
+export async function drainLines(drain: LineDrain & { readonly onProgress: (done: number) => void }): Promise<number> {
   let drained = 0;
+  for await (const ids of unstartedPages(drain)) {
+    drained += await discardJobs(drain.engine, drain.queue, "scheduled", ids, drain.spares);
+    drain.onProgress(drained);
+  }
+  return drained;
+}
+
+/** Counts the jobs that {@link drainLines} would remove. */
+export async function countDrainable(drain: LineDrain): Promise<number> {
+  let count = 0;
+  for await (const ids of unstartedPages(drain)) {
+    count += (drain.spares ? await withoutWorkflows(drain.engine, drain.queue, "scheduled", ids) : ids).length;
+  }
+  return count;
+}
+
+async function* unstartedPages({ engine, queue, lane }: LineDrain): AsyncIterable<Bytes[]> {
+  const key = `${new QueueKeys(queue).base}limited`;
   for await (const line of membersOf(engine, key)) {
     for await (const each of lane === undefined ? membersOf(engine, `${key}:lanes:${line}`) : [lane]) {
       for await (const page of pagesOf(engine, `${key}:jobs:${line}:${each}`)) {
         const waits = await readEach(page, (id) => readWait(engine, queue, id));
         const ids = page.filter((_, at) => waits[at]?.level === 0);
-        if (ids.length === 0) continue;
-        drained += await discardJobs(engine, queue, "scheduled", ids, spares);
-        onProgress(drained);
+        if (ids.length > 0) yield ids;
       }
     }
   }
-  return drained;
 }
 
 /** Reads a sorted set from its end, so that no member is skipped when a worker takes those at its front. */

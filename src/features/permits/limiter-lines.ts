@@ -2,8 +2,9 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
-import { bytesReply, listOf } from "../command/command-reply.ts";
+import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { earlier, readReadyTime } from "../command/ready-time.ts";
 import { readEach, readFields } from "../flow/job-place.ts";
@@ -46,6 +47,18 @@ export async function readLimitedLanes(engine: Engine, queue: string): Promise<{
     return listOf(lanes).map((lane) => ({ line, lane: bytesReply(lane) }));
   };
   return (await Promise.all(lines.map(lanesOf))).flat();
+}
+
+/** Counts a lane's jobs that wait for a limiter. Returns 0 to a producer's account, which may not count them. */
+export async function countLimited(engine: Engine, queue: string, lane: Bytes): Promise<number> {
+  const key = `${new QueueKeys(queue).base}g:${lane}:away`;
+  try {
+    if (numberReply(await engine.command(["ZCARD", key])) === 0) return 0;
+    return numberReply(await engine.command(["ZCOUNT", key, "1", "1"]));
+  } catch (error) {
+    if (!isEchoMQError(error, "permission")) throw error;
+    return 0;
+  }
 }
 
 /** Returns when the oldest job that waits for a limiter became ready: in one lane, or in {@link readLimitedLanes}. */

@@ -25,7 +25,10 @@ const CHECK_MS = 1000;
 const CHECK_MS_PER_LINE = 10;
 
 /** The bound of spec/limiter/linenext.json. */
-const RELEASE_MAX = 32;
+const RELEASE_MAX = 16;
+
+/** The most jobs that a line of an unknown limiter releases at a time. */
+const PROBE_MAX = 32;
 
 /** The most offers that one check asks for in a row, because it could not use the earlier ones. */
 const OFFERS_PER_CHECK_MAX = 4;
@@ -225,10 +228,11 @@ export class LineKeeper extends PeriodicService {
       const { nextCost } = state;
       const waiting = Math.ceil(state.length / batchSize);
       const args = [waiting, nextCost, unused, limits.concurrency, this.#checkMs].map(String);
-      const reply = await engine.act("POFFER", keys, [bytesOf(queue), ...args, ...limits.rates]);
-      const [count = 0, ms = CHECK_MS] = listOf(reply).map(numberReply);
+      const reply = listOf(await engine.act("POFFER", keys, [bytesOf(queue), ...args, ...limits.rates]));
+      const [count = 0, ms = CHECK_MS] = reply.slice(0, 2).map(numberReply);
+      const [, onlyLane] = bytesReply(reply[2] ?? null).split("\0");
       if (waiting === 0) return NEVER;
-      state = await this.#release(line, count * batchSize, nextCost, ms);
+      state = await this.#release(line, count * batchSize, nextCost, ms, onlyLane);
       unused = count - Math.ceil(state.released / batchSize);
       // Otherwise the limiter would keep permits for other jobs than those that are coming.
       const isAsReported = count === waiting ? state.length === 0 : state.nextCost === nextCost;
@@ -257,7 +261,7 @@ export class LineKeeper extends PeriodicService {
     // A line that has no job to release, such as a paused lane's, must not use up the turns of the others.
     if (before.nextCost === 0 || probed.lines >= PROBED_LINES_MAX) return before.isCutShort ? 0 : CHECK_MS;
     probed.lines += 1;
-    if (last !== undefined && before.length <= last.length) probe.count = Math.min(2 * last.count, RELEASE_MAX);
+    if (last !== undefined && before.length <= last.length) probe.count = Math.min(2 * last.count, PROBE_MAX);
     const after = await this.#release(line, probe.count * batchSize, before.nextCost, 0);
     probe.length = after.length;
     if (after.isCutShort) this.#probes.delete(line);
@@ -265,11 +269,15 @@ export class LineKeeper extends PeriodicService {
   }
 
   /** Releases up to `count` jobs that cost `cost` on average, and sets the time of the line's next check. */
-  async #release(line: Bytes, count: number, cost: number, checkMs: number): Promise<LineState> {
+  async #release(line: Bytes, count: number, cost: number, checkMs: number, onlyLane?: Bytes): Promise<LineState> {
     const { engine, keys, batchSize } = this.#options;
     for (let released = 0; ; ) {
       const most = Math.min(count - released, RELEASE_MAX);
-      const args = [line, ...[most, most * cost, batchSize, checkMs].map(String)];
+      const args = [
+        line,
+        ...[most, most * cost, batchSize, checkMs].map(String),
+        ...(onlyLane === undefined ? [] : [onlyLane]),
+      ];
       const reply = listOf(await engine.act("LINENEXT", [`${keys.base}limited`, keys.base], args)).map(numberReply);
       const [more = 0, length = 0, nextCost = 0, isCutShort] = reply;
       released += more;

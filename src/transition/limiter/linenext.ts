@@ -39,6 +39,7 @@ const COUNT = 1;
 const UNITS = 2;
 const BATCH = 3;
 const CHECK_MS = 4;
+const ONLY_LANE = 5;
 
 /** Positions in a job's fields. */
 const LANE = 0;
@@ -46,7 +47,7 @@ const PRIORITY = 1;
 const HELD = 2;
 
 /** The most outdated entries and blocked lanes that one call passes. */
-const SKIPS_MAX = 100;
+const SKIPS_MAX = 50;
 
 /** A lane gets no further offer while a job that got one has been ready for this long. */
 const UNCLAIMED_MS = 100;
@@ -58,6 +59,10 @@ const TURN_STEP = 720720;
 interface LineSearch {
   readonly base: Bytes;
   readonly line: Bytes;
+  /** The only lane whose turn it may be. */
+  onlyLane: Bytes | false;
+  /** The lane that was last found not to be blocked. */
+  openLane: Bytes | false;
   dropped: number;
   /** The blocked lanes that were moved back. */
   blocked: number;
@@ -96,17 +101,20 @@ function findNext(s: Server, search: LineSearch, isQueueOpen: boolean): NextJob 
   let blockedInRow = 0;
   while (search.dropped + search.blocked < SKIPS_MAX) {
     const started = firstStarted(s, base, line);
-    const lanes = firstLineLane(s, base, line);
+    const lanes = firstLineLane(s, base, line, search.onlyLane);
     if (started.length + lanes.length === 0) return false;
     const lane = started.length > 0 ? false : lanes[0];
     const next = verify(s, search, lane, lane === false ? started[0] : firstOfLane(s, base, line, lane));
     if (next !== false) {
       if (!isQueueOpen) return false;
-      if (lane === false || !isBlocked(s, base, lane)) return next;
+      if (lane === false || lane === search.openLane || !isBlocked(s, base, lane)) {
+        search.openLane = lane;
+        return next;
+      }
       moveLaneBack(s, base, line, lane);
       search.blocked += 1;
       blockedInRow += 1;
-      if (blockedInRow >= countLineLanes(s, base, line)) return false;
+      if (search.onlyLane !== false || blockedInRow >= countLineLanes(s, base, line)) return false;
     }
   }
   return false;
@@ -134,7 +142,10 @@ function offerTo(s: Server, search: LineSearch, next: NextJob): void {
   writeLimiterWait(s, base, id, offered);
 }
 
-/** Keys: lines, base. Arguments: line, count, units, batch, check. Returns released, length, cost, and 1 for more. */
+/**
+ * Keys: lines, base. Arguments: line, count, units, batch, check, optionally a lane. Returns released, length, cost,
+ * and 1 for more.
+ */
 export function linenext(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkLinenext(s, keys, args);
   if (rejection !== "") return s.error(rejection);
@@ -147,7 +158,8 @@ export function linenext(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   typeCheckLine(s, base, line);
   // Its first write is a deletion, so that the line also moves at `maxmemory`.
   planCheck(s, base, line, checkAt);
-  const search: LineSearch = { base, line, dropped: 0, blocked: 0 };
+  const onlyLane = args.length > ONLY_LANE ? args[ONLY_LANE] : false;
+  const search: LineSearch = { base, line, onlyLane, openLane: false, dropped: 0, blocked: 0 };
   const released: Bytes[] = [];
   let units = s.num(args[UNITS]);
   let inTurn = 0;
@@ -162,6 +174,10 @@ export function linenext(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
       endLaneTurn(s, base, line, lane, Math.ceil(TURN_STEP / (lane === "" ? 1 : laneWeight(s, base, lane))));
       inTurn = 0;
     }
+    next = findNext(s, search, isQueueOpen);
+  }
+  if (onlyLane !== false) {
+    search.onlyLane = false;
     next = findNext(s, search, isQueueOpen);
   }
   if (released.length > 1) restoreOrder(s, base, released);

@@ -2,14 +2,16 @@
  * `POFFER`: reserves a queue's share of a named limiter's free permits.
  *
  * Each queue asks for itself, because its jobs may be on another cluster node. It gets a permit only if that leaves
- * enough for the queues whose turns come first.
+ * enough for the queues whose turns come first. Once a newcomer's allowance is used up, offers go only to newcomers.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../bound.ts";
 import { checkPoffer } from "../check/limiter/poffer.generated.ts";
 import {
   addDemand,
   addOffers,
+  countOffers,
   covers,
   type Demand,
   endOffers,
@@ -19,9 +21,10 @@ import {
   type PermitSupply,
   readSupply,
 } from "../logic/limiter/supply.ts";
-import { affordable } from "../logic/limiter/windows.ts";
+import { affordable, slackMs } from "../logic/limiter/windows.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { forgetWaitedLanes, limiterOf, typeCheckWaitedLanes } from "../store/limits/permits.ts";
+import { allowanceOf, type Newcomers, readNewcomers, saveNewcomers } from "../store/limits/newcomers.ts";
+import { countWaitedLanes, forgetRefused, forgetWaitedLanes, limiterOf } from "../store/limits/permits.ts";
 import { entryOf, saveWaitingQueue, type WaitingQueue } from "../store/limits/waiting-queues.ts";
 
 /** The position of `permits:lanes` in the keys. */
@@ -39,14 +42,9 @@ const RATES = 6;
 /** The most offers that one queue holds, and the most turns that it can save up while it is slower than the others. */
 const OFFERS_MAX = 64;
 
-/**
- * Jobs that are released together start in any order. So when a rate limit opens after a pause of `CLOSED_MS`, the
- * first jobs of each queue get a head start.
- */
-const CLOSED_MS = 100;
-const BACKLOG_MIN = 8;
-const HEAD_START_JOBS = 2;
-const HEAD_START_MS = 25;
+/** How long a newcomer may take to join its line, and how long at most the limiter keeps free permits for it. */
+const JOIN_MS = 500;
+const HOLD_MS_MAX = 500;
 
 /** What one permit adds to a queue's turn. The gaps let a queue join right behind the last one. */
 const TURN_STEP = 1024;
@@ -85,14 +83,11 @@ function demandOfNext(supply: PermitSupply, own: WaitingQueue, lowest: number): 
   return demand;
 }
 
-/** Reserves permits for a queue while it is their turn, and returns how many. */
-function reserve(s: Server, supply: PermitSupply, own: WaitingQueue, lowest: number): number {
-  const isOpening =
-    supply.windows.length > 0 && countWaiting(supply, own) > BACKLOG_MIN && s.now() - own.offeredAt >= CLOSED_MS;
-  const most = Math.min(Math.min(own.waitingJobs, OFFERS_MAX - own.offers), isOpening ? HEAD_START_JOBS : OFFERS_MAX);
+/** Reserves up to `allowed` permits for a queue while it is their turn, and returns how many. */
+function reserve(s: Server, supply: PermitSupply, own: WaitingQueue, lowest: number, allowed: number): number {
+  const most = Math.min(own.waitingJobs, OFFERS_MAX - own.offers, allowed);
   let count = 0;
   while (count < most && covers(supply, demandOfNext(supply, own, lowest))) {
-    if (isOpening) own.nextOfferAt = s.now() + HEAD_START_MS;
     // Later offers do not postpone the lapse, or one that nobody takes would last as long as the queue is busy.
     if (own.offers === 0) own.offersUntil = s.now() + LAPSE_MS;
     own.offeredAt = s.now();
@@ -111,7 +106,25 @@ function nextPollMs(s: Server, supply: PermitSupply, own: WaitingQueue, lowest: 
   const knownMs = knownWaitMs(s, supply, demand);
   const isKnown = own.isReady && own.offers < OFFERS_MAX && demand.calls <= supply.freePermits;
   const guessMs = isKnown ? 0 : Math.floor(Math.max(0, s.now() - own.offeredAt) / POLLS_PER_WAIT);
-  return Math.max(Math.max(POLL_MS_MIN, own.nextOfferAt - s.now()), Math.max(knownMs, guessMs));
+  return Math.max(POLL_MS_MIN, knownMs, guessMs);
+}
+
+/**
+ * Returns the `member` of a queue's first newcomer, or an empty string. If the queue's line had no job to release, it
+ * forgets those that should be there by now: they were removed, or their lanes are paused.
+ */
+function firstNewcomer(s: Server, key: Bytes, newcomers: Newcomers, own: WaitingQueue, foundNoJob: boolean): Bytes {
+  let first: Bytes = "";
+  for (const newcomer of newcomers.expected) {
+    if (newcomer.member.indexOf(`${own.queueName}\0`) === 0) {
+      if (foundNoJob && newcomer.refusedAt + JOIN_MS <= s.now()) {
+        newcomer.expectedUntil = 0;
+        forgetRefused(s, key, newcomer.member);
+      }
+      if (!foundNoJob && first === "") first = newcomer.member;
+    }
+  }
+  return first;
 }
 
 /**
@@ -123,23 +136,33 @@ export function poffer(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (rejection !== "") return s.error(rejection);
   const limiter = limiterOf(keys);
   const supply = readSupply(s, limiter, s.num(args[CONCURRENCY]), args, RATES);
-  typeCheckWaitedLanes(s, keys[LANES]);
+  const newcomers = readNewcomers(s, limiter, supply.storedNewcomers);
+  const waitedLanes = countWaitedLanes(s, keys[LANES]);
   const own = entryOf(s, supply.queues, args[QUEUE]);
-  const lowest = lowestTurn(supply);
-  // The clock may have been set back.
-  own.nextOfferAt = Math.min(own.nextOfferAt, s.now() + HEAD_START_MS);
   own.waitingJobs = s.num(args[WAITING]);
   endOffers(own, s.num(args[UNUSED]), own.nextCost);
   if (args[COST] === "0") own.isReady = false;
   else {
     joinTurns(supply, own);
     own.nextCost = affordable(supply.windows, s.num(args[COST]));
-    own.turn = Math.max(own.turn, lowest);
+    own.turn = Math.max(own.turn, lowestTurn(supply));
   }
-  const count = own.isReady && own.nextOfferAt <= s.now() ? reserve(s, supply, own, lowest) : 0;
+  const allowed = allowanceOf(newcomers) - countOffers(supply);
+  // While the limiter waits for newcomers, no turn counts, because the other queues cannot use theirs.
+  const lowest = allowed > 0 ? lowestTurn(supply) : NUMBER_MAX;
+  const foundNoJob = own.offers === 0 && (!own.isReady || args[UNUSED] !== "0");
+  const first = firstNewcomer(s, keys[LANES], newcomers, own, foundNoJob);
+  let member: Bytes = "";
+  if (allowed <= 0 && covers(supply, demandOfNext(supply, own, lowest))) {
+    const until = s.now() + slackMs(supply.windows, HOLD_MS_MAX);
+    for (const newcomer of newcomers.expected) newcomer.expectedUntil = Math.min(newcomer.expectedUntil, until);
+    if (own.offers === 0) member = first;
+  }
+  const count = own.isReady ? reserve(s, supply, own, lowest, member === "" ? allowed : 1) : 0;
   const ms = Math.min(s.num(args[POLL_MS]), nextPollMs(s, supply, own, lowest));
   own.liveUntil = s.now() + ms + LAPSE_MS;
   saveWaitingQueue(s, limiter, supply.queues, own);
-  if (countWaiting(supply, own) === 0) forgetWaitedLanes(s, keys[LANES]);
-  return [count, ms];
+  saveNewcomers(s, limiter, newcomers);
+  if (waitedLanes > 0 && countWaiting(supply, own) === 0) forgetWaitedLanes(s, keys[LANES]);
+  return [count, ms, member];
 }

@@ -2,14 +2,17 @@
  * `PTAKE`: takes a permit of a named limiter, unless others come first.
  *
  * Callers that wait in place come first, in order. Then come the jobs that were offered a permit, and last a new job,
- * which gets one only if that leaves enough for every job that waits, or if its lane is next anyway.
+ * which gets one only if that leaves enough for every job that waits, or if its lane is next anyway. Only
+ * started work gets a permit beyond a newcomer's allowance (store/limits/newcomers.ts).
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { numberIn } from "../bound.ts";
 import { checkPtake } from "../check/limiter/ptake.generated.ts";
 import {
   addDemand,
   addOffers,
+  countOffers,
   covers,
   type Demand,
   endOffers,
@@ -20,12 +23,22 @@ import {
   readSupply,
   restoreTurn,
 } from "../logic/limiter/supply.ts";
-import { affordable, chargeWindows } from "../logic/limiter/windows.ts";
+import { affordable, chargeWindows, windowsAllow } from "../logic/limiter/windows.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import {
+  addNewcomer,
+  allowanceOf,
+  isNewcomer,
+  type Newcomers,
+  passNewcomers,
+  readNewcomers,
+  saveNewcomers,
+} from "../store/limits/newcomers.ts";
 import {
   allowLimiterWrites,
   clearWaiterCost,
   countRefused,
+  countWaitedLanes,
   dropExpiredPermits,
   findPlaceInLine,
   joinLine,
@@ -33,6 +46,7 @@ import {
   leasePermit,
   leaveLine,
   limiterOf,
+  writeLead,
   writeRefused,
   writeWaiterCost,
 } from "../store/limits/permits.ts";
@@ -65,8 +79,11 @@ const WAITING_MAX = 10000;
 const DELAY_MS_MIN = 1000;
 const DELAY_MS_MAX = 900000;
 
-/** The only job of a lane takes a permit ahead of its queue's line only if this many are left. */
+/** The only job of a lane takes a permit ahead of the lines only if this many are left. */
 const SPARE_PERMITS = 3;
+
+/** Such jobs alternate with those of the lines, which would otherwise starve. They may be this many turns ahead. */
+const LEAD_MAX = 3;
 
 /** Adds the jobs that come before a new one of the queue `own`. */
 function addWaitingJobs(supply: PermitSupply, own: WaitingQueue, demand: Demand): void {
@@ -77,15 +94,15 @@ function addWaitingJobs(supply: PermitSupply, own: WaitingQueue, demand: Demand)
   }
 }
 
-/**
- * Whether a new job whose lane has no waiting job may pass the line. Its lane would be next, but hundreds of permits
- * can go out before the job has joined the line and come back. Such jobs alternate with those of the line.
- */
-function mayPass(supply: PermitSupply, own: WaitingQueue, cost: number): boolean {
-  const demand: Demand = { calls: 1, units: cost };
-  addDemand(demand, supply.waiters, supply.waiterCost);
-  addDemand(demand, SPARE_PERMITS, own.nextCost);
-  return own.waitingJobs + own.offers > SPARE_PERMITS && !own.wasPassed && covers(supply, demand);
+/** Returns what must be free for a new job to pass the lines. */
+function demandToPass(supply: PermitSupply, own: WaitingQueue, cost: number): Demand {
+  const units = cost + supply.waiters * supply.waiterCost + SPARE_PERMITS * own.nextCost;
+  return { calls: 1 + supply.waiters + SPARE_PERMITS, units };
+}
+
+/** Whether a permit for this lane leaves every newcomer's allowance intact. The offers have a claim to it too. */
+function isWithinAllowance(newcomers: Newcomers, lane: Bytes, rank: Bytes, offers: number): boolean {
+  return rank === "started" || isNewcomer(newcomers, lane) || allowanceOf(newcomers) > (rank === "new" ? offers : 0);
 }
 
 /** Counts a refused job as waiting, so that no new job overtakes it on its way to the line. */
@@ -116,6 +133,39 @@ function waitInPlace(
   return true;
 }
 
+/** Returns the demand of a call, with all that comes before it. `place` is its place among those that wait in place. */
+function demandOf(supply: PermitSupply, own: WaitingQueue, cost: number, place: number, isNew: boolean): Demand {
+  const demand: Demand = { calls: 1, units: cost };
+  addDemand(demand, place < 0 ? supply.waiters : place, supply.waiterCost);
+  if (isNew) addWaitingJobs(supply, own, demand);
+  return demand;
+}
+
+/** Expects a refused job back soon if a rate limit or another newcomer kept it from passing the lines. */
+function noteFirstOfLane(
+  s: Server,
+  key: Bytes,
+  supply: PermitSupply,
+  newcomers: Newcomers,
+  lane: Bytes,
+  toPass: Demand,
+): void {
+  if (newcomers.expected.length === 0 && windowsAllow(supply.windows, toPass.units - 1)) return;
+  // Enough for the turns that come before its own, and for the permits that are left.
+  addNewcomer(s, newcomers, lane, Math.max(2 * countWaitedLanes(s, key) - 1, SPARE_PERMITS));
+}
+
+function dropOutdated(s: Server, limiter: Limiter, supply: PermitSupply): void {
+  allowLimiterWrites(s, limiter);
+  dropExpiredPermits(s, limiter);
+  if (supply.waiters === 0 && supply.waiterCost > 1) clearWaiterCost(s, limiter);
+}
+
+function grant(s: Server, limiter: Limiter, supply: PermitSupply, args: Bytes[], cost: number): void {
+  chargeWindows(s, limiter, supply.windows, cost);
+  if (args[CONCURRENCY] !== "0") leasePermit(s, limiter, args[PERMIT], s.num(args[LEASE_MS]));
+}
+
 /**
  * Keys: permits, waiting, deferred, usage, lanes. Arguments: permit, queue, lane, rank, offer, cost, concurrency,
  * lease, wait, patience, rate limits.
@@ -124,45 +174,51 @@ export function ptake(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const rejection = checkPtake(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const limiter = limiterOf(keys);
-  const permit = args[PERMIT];
-  const concurrency = s.num(args[CONCURRENCY]);
-  const supply = readSupply(s, limiter, concurrency, args, RATES);
+  const supply = readSupply(s, limiter, s.num(args[CONCURRENCY]), args, RATES);
   const cost = affordable(supply.windows, s.num(args[COST]));
   const own = entryOf(s, supply.queues, args[QUEUE]);
   const lane = `${args[QUEUE]}\0${args[LANE]}`;
-  const refused = countRefused(s, keys[LANES], lane);
+  let refused = countRefused(s, keys[LANES], lane);
+  const newcomers = readNewcomers(s, limiter, supply.storedNewcomers);
+  const rank = args[RANK];
   const usesOffer = args[OFFER] === "1";
-  allowLimiterWrites(s, limiter);
-  dropExpiredPermits(s, limiter);
-  if (supply.waiters === 0 && supply.waiterCost > 1) clearWaiterCost(s, limiter);
-  const place = findPlaceInLine(s, limiter, permit);
-  const demand: Demand = { calls: 1, units: cost };
-  addDemand(demand, place < 0 ? supply.waiters : place, supply.waiterCost);
-  if (args[RANK] === "new") addWaitingJobs(supply, own, demand);
+  dropOutdated(s, limiter, supply);
+  const place = findPlaceInLine(s, limiter, args[PERMIT]);
+
+  const demand = demandOf(supply, own, cost, place, rank === "new");
+  const offers = countOffers(supply);
+  const isFirstOfLane = rank === "new" && refused === 0;
   const isCovered = covers(supply, demand);
-  const passes = !isCovered && args[RANK] === "new" && refused === 0 && mayPass(supply, own, cost);
+  const toPass = demandToPass(supply, own, cost);
+  const isLineLong = demand.calls > 1 + SPARE_PERMITS;
+  const lead = numberIn(s, supply.storedLead, LEAD_MAX, 0);
+  const passes = !isCovered && isFirstOfLane && isLineLong && lead < LEAD_MAX && covers(supply, toPass);
+  const isGranted = (isCovered || passes) && isWithinAllowance(newcomers, lane, rank, offers);
+  const knownMs = knownWaitMs(s, supply, demand);
+  const waits = !isGranted && waitInPlace(s, limiter, supply, args, place, knownMs);
+  const isRefused = !isGranted && !waits && args[QUEUE] !== "";
+
+  if (!waits && place >= 0) leaveLine(s, limiter, args[PERMIT]);
   if (usesOffer) {
     endOffers(own, 1, cost);
-    writeRefused(s, keys[LANES], lane, refused - 1);
+    refused = Math.max(0, refused - 1);
+    if (lead > 0) writeLead(s, limiter, lead - 1);
   }
-  if (usesOffer || passes) {
-    own.wasPassed = passes;
-    saveWaitingQueue(s, limiter, supply.queues, own);
+  if (isGranted) {
+    grant(s, limiter, supply, args, cost);
+    if (passes) writeLead(s, limiter, lead + 1);
+    if (rank !== "started") passNewcomers(newcomers, lane, s.now() + LAPSE_MS);
   }
-  if (isCovered || passes) {
-    if (place >= 0) leaveLine(s, limiter, permit);
-    chargeWindows(s, limiter, supply.windows, cost);
-    if (concurrency > 0) leasePermit(s, limiter, permit, s.num(args[LEASE_MS]));
-    return ["granted", s.now()];
-  }
-
-  const knownMs = knownWaitMs(s, supply, demand);
-  if (waitInPlace(s, limiter, supply, args, place, knownMs)) return ["wait", knownMs];
-  if (place >= 0) leaveLine(s, limiter, permit);
-  if (args[QUEUE] !== "") {
+  if (isRefused) {
+    if (isFirstOfLane) noteFirstOfLane(s, keys[LANES], supply, newcomers, lane, toPass);
     noteRefusal(s, supply, own, cost, usesOffer);
-    writeRefused(s, keys[LANES], lane, countRefused(s, keys[LANES], lane) + 1);
+    refused += 1;
+  }
+  if (usesOffer || isRefused) {
+    writeRefused(s, keys[LANES], lane, refused);
     saveWaitingQueue(s, limiter, supply.queues, own);
   }
-  return ["later", Math.max(DELAY_MS_MIN, Math.min(knownMs, DELAY_MS_MAX))];
+  saveNewcomers(s, limiter, newcomers);
+  if (isGranted) return ["granted", s.now()];
+  return waits ? ["wait", knownMs] : ["later", Math.max(DELAY_MS_MIN, Math.min(knownMs, DELAY_MS_MAX))];
 }

@@ -1,7 +1,7 @@
 /** Among the jobs that have asked, a free permit goes to the one that the queue would claim next. */
 
 import type { History } from "../history.ts";
-import { lineOf, type Need, type Program } from "../program.ts";
+import { lineOf, type Need, type Program, QUIET_LANE } from "../program.ts";
 import { type Job, replay, type Scene } from "../scene.ts";
 
 /** How one kind of waiting job is protected from others. */
@@ -11,6 +11,8 @@ interface Precedence {
   readonly rivalOf: (waiter: Job, other: Job) => string | undefined;
   /** Whether a permit for this job was the waiter's turn, so that the count starts again. */
   readonly isTurnOf?: (waiter: Job, other: Job) => boolean;
+  /** Replaces the bound that follows from the limits. */
+  readonly passesMax?: number;
 }
 
 /** The permits that may already be on offer to others when a job asks, and one turn. */
@@ -35,7 +37,7 @@ function* overtakes(program: Program, history: History, precedence: Precedence):
       const own = counts.get(waiter) ?? new Map<string, number>();
       const count = (own.get(rival) ?? 0) + 1;
       counts.set(waiter, own.set(rival, count));
-      if (count === passesMax(need, scene) + 1)
+      if (count === (precedence.passesMax ?? passesMax(need, scene)) + 1)
         yield `${waiter.job} was passed ${count} times by ${rival}, last at ${event.at}`;
     }
   }
@@ -72,6 +74,15 @@ export function queuesTakeTurns(program: Program, history: History): Iterable<st
     isProtected: canTakeFirstPermit,
     rivalOf: (waiter, other) => (waiter.queue === other.queue ? undefined : `the queue ${other.queue}`),
     isTurnOf: (waiter, other) => waiter.queue === other.queue,
+  });
+}
+
+/** Beside one backlog in up to three queues, however many permits a rate limit can give at once. */
+export function secondTenantStartsSoon(program: Program, history: History): Iterable<string> {
+  return overtakes(program, history, {
+    isProtected: ({ lane }) => lane === QUIET_LANE,
+    rivalOf: () => "the backlog",
+    passesMax: 5,
   });
 }
 

@@ -6,7 +6,9 @@ import type { Server } from "../../server.ts";
 import {
   countHeldPermits,
   countPermitWaiters,
+  LEAD,
   type Limiter,
+  NEWCOMER_COUNT,
   PAUSED_UNTIL,
   QUEUE_COUNT,
   readContention,
@@ -29,6 +31,10 @@ export interface PermitSupply {
   readonly waiters: number;
   readonly waiterCost: number;
   readonly queues: WaitingQueues;
+  /** The argument of `readNewcomers`. */
+  readonly storedNewcomers: Bytes | false;
+  /** What `writeLead` has stored. */
+  readonly storedLead: Bytes | false;
 }
 
 /** A number of calls, and their total cost. */
@@ -53,7 +59,15 @@ export function readSupply(
   const pausedMs = Math.max(0, numberIn(s, fields[PAUSED_UNTIL], NUMBER_MAX, 0) - s.now());
   const waiterCost = numberIn(s, fields[WAITER_COST], RATE_MAX, 1);
   const freePermits = concurrency === 0 ? NUMBER_MAX : concurrency - heldPermits;
-  return { windows, heldPermits, freePermits, pausedMs, waiters, waiterCost, queues };
+  const storedNewcomers = fields[NEWCOMER_COUNT];
+  const storedLead = fields[LEAD];
+  return { windows, heldPermits, freePermits, pausedMs, waiters, waiterCost, queues, storedNewcomers, storedLead };
+}
+
+export function countOffers(supply: PermitSupply): number {
+  let offers = 0;
+  for (const queue of supply.queues.live) offers += queue.offers;
+  return offers;
 }
 
 export function addDemand(demand: Demand, calls: number, cost: number): void {

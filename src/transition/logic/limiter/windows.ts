@@ -68,6 +68,15 @@ export function affordable(windows: Rate[], cost: number): number {
   return most;
 }
 
+/** Returns how long permits can stay unused and still be made up for, up to `most` ms: half a limit's refill time. */
+export function slackMs(windows: Rate[], most: number): number {
+  let ms = most;
+  for (const rate of windows) {
+    ms = Math.min(ms, Math.floor(((rate.burst > 0 ? rate.burst : rate.max) * rate.duration) / (2 * rate.max)));
+  }
+  return ms;
+}
+
 /**
  * How long the other limits need for the first `count` permits of a fixed window, so that those do not come at once.
  */
@@ -83,6 +92,7 @@ function spreadOf(rate: Rate, windows: Rate[], count: number, turnMs: number): n
  * The ms until every limit has a permit for a caller with `ahead` callers before it.
  *
  * @param holdMs how long `concurrency` permits take; 0 if that is unknown or unlimited.
+ * @inline
  */
 export function windowsWaitMs(s: Server, windows: Rate[], ahead: number, holdMs: number, concurrency: number): number {
   let most = 0;

@@ -193,9 +193,13 @@ export function firstStarted(s: Server, base: Bytes, line: Bytes): Bytes[] {
   return s.call("ZRANGE", lineStartedKey(base, line), 0, 0);
 }
 
-/** Returns the lane whose turn it is, or an empty list. */
-export function firstLineLane(s: Server, base: Bytes, line: Bytes): Bytes[] {
-  return s.call("ZRANGE", lineLanesKey(base, line), 0, 0);
+/** Returns the lane whose turn it is, or the lane `only` if it has entries, or an empty list. */
+export function firstLineLane(s: Server, base: Bytes, line: Bytes, only: Bytes | false): Bytes[] {
+  const key = lineLanesKey(base, line);
+  if (only === false) return s.call("ZRANGE", key, 0, 0);
+  const lanes: Bytes[] = [];
+  if (s.call("ZSCORE", key, only) !== false) lanes[0] = only;
+  return lanes;
 }
 
 export function countLineLanes(s: Server, base: Bytes, line: Bytes): number {

@@ -173,10 +173,17 @@ export function keepLimiterUsage(s: Server, limiter: Limiter, ms: number): void 
 export const QUEUE_COUNT = 0;
 export const PAUSED_UNTIL = 1;
 export const WAITER_COST = 2;
+export const NEWCOMER_COUNT = 3;
+export const LEAD = 4;
 
 /** Reads what can keep a caller from a permit, apart from the limits. */
 export function readContention(s: Server, limiter: Limiter): (Bytes | false)[] {
-  return s.call("HMGET", limiter.usage, "queues", "paused", "cost");
+  return s.call("HMGET", limiter.usage, "queues", "paused", "cost", "new", "lead");
+}
+
+/** Records by how many turns the new jobs that pass the lines are ahead of them. */
+export function writeLead(s: Server, limiter: Limiter, lead: number): void {
+  s.call("HSET", limiter.usage, "lead", lead);
 }
 
 /** Grants no permit for `ms`. Works at `maxmemory`. */
@@ -212,15 +219,19 @@ export function countRefused(s: Server, key: Bytes, member: Bytes): number {
   return s.call("ZCARD", key) >= LANES_MAX ? 1 : 0;
 }
 
-export function writeRefused(s: Server, key: Bytes, member: Bytes, count: number): void {
+export function forgetRefused(s: Server, key: Bytes, member: Bytes): void {
   s.call("ZREM", key, member);
+}
+
+export function writeRefused(s: Server, key: Bytes, member: Bytes, count: number): void {
+  forgetRefused(s, key, member);
   if (count <= 0 || s.call("ZCARD", key) >= LANES_MAX) return;
   s.call("ZADD", key, count, member);
   keepFor(s, key, LANES_KEPT_MS);
 }
 
-export function typeCheckWaitedLanes(s: Server, key: Bytes): void {
-  s.call("ZCARD", key);
+export function countWaitedLanes(s: Server, key: Bytes): number {
+  return s.call("ZCARD", key);
 }
 
 export function forgetWaitedLanes(s: Server, key: Bytes): void {

@@ -27,10 +27,8 @@ const TURN = 4;
 const OFFERS = 5;
 const OFFERED_AT = 6;
 const OFFERS_UNTIL = 7;
-const NEXT_OFFER_AT = 8;
-const OFFERED_UNITS = 9;
-const WAS_PASSED = 10;
-const WIDTH = 11;
+const OFFERED_UNITS = 8;
+const WIDTH = 9;
 
 export interface WaitingQueue {
   readonly queueName: Bytes;
@@ -50,10 +48,6 @@ export interface WaitingQueue {
   offeredUnits: number;
   offeredAt: number;
   offersUntil: number;
-  /** It gets no offer before this time. */
-  nextOfferAt: number;
-  /** Whether a new job has passed its line since one of the line last got a permit. */
-  wasPassed: boolean;
 }
 
 export interface WaitingQueues {
@@ -65,8 +59,9 @@ export interface WaitingQueues {
 }
 
 function parseQueue(s: Server, value: Bytes | false, position: number): WaitingQueue | false {
+  const now = s.now();
   const words = parseWords(s, value, WIDTH);
-  if (words === false || words.numbers[LIVE_UNTIL] <= s.now()) return false;
+  if (words === false || words.numbers[LIVE_UNTIL] <= now) return false;
   const numbers = words.numbers;
   return {
     queueName: words.tail,
@@ -76,12 +71,10 @@ function parseQueue(s: Server, value: Bytes | false, position: number): WaitingQ
     isReady: numbers[IS_READY] === 1,
     nextCost: numbers[COST],
     turn: numbers[TURN],
-    offers: numbers[OFFERS_UNTIL] > s.now() ? numbers[OFFERS] : 0,
-    offeredUnits: numbers[OFFERS_UNTIL] > s.now() ? numbers[OFFERED_UNITS] : 0,
+    offers: numbers[OFFERS_UNTIL] > now ? numbers[OFFERS] : 0,
+    offeredUnits: numbers[OFFERS_UNTIL] > now ? numbers[OFFERED_UNITS] : 0,
     offeredAt: numbers[OFFERED_AT],
     offersUntil: numbers[OFFERS_UNTIL],
-    nextOfferAt: numbers[NEXT_OFFER_AT],
-    wasPassed: numbers[WAS_PASSED] === 1,
   };
 }
 
@@ -118,8 +111,6 @@ export function entryOf(s: Server, queues: WaitingQueues, queueName: Bytes): Wai
     offeredUnits: 0,
     offeredAt: s.now(),
     offersUntil: 0,
-    nextOfferAt: 0,
-    wasPassed: false,
   };
 }
 
@@ -144,9 +135,7 @@ export function saveWaitingQueue(s: Server, limiter: Limiter, queues: WaitingQue
     queue.offers,
     queue.offeredAt,
     queue.offersUntil,
-    queue.nextOfferAt,
     queue.offeredUnits,
-    queue.wasPassed ? 1 : 0,
   ];
   // A deletion comes first, so that jobs can still finish at `maxmemory`.
   s.call("HDEL", limiter.usage, field);

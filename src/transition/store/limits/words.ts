@@ -13,15 +13,6 @@ export interface Words {
   readonly tail: Bytes;
 }
 
-/** Returns the text from a position on. The Lua build can slice only at constant positions. */
-function textFrom(value: Bytes, from: number): Bytes {
-  let tail = value;
-  const eights = Math.floor(from / 8);
-  for (let i = 0; i < eights; i += 1) tail = tail.slice(8);
-  for (let i = eights * 8; i < from; i += 1) tail = tail.slice(1);
-  return tail;
-}
-
 /** Parses `count` numbers that are each followed by a space. Returns `false` for a missing or malformed value. */
 export function parseWords(s: Server, value: Bytes | false, count: number): Words | false {
   if (value === false) return false;
@@ -35,7 +26,7 @@ export function parseWords(s: Server, value: Bytes | false, count: number): Word
     else {
       numbers[numbers.length] = current;
       current = 0;
-      if (numbers.length === count) return { numbers, tail: textFrom(value, at + 1) };
+      if (numbers.length === count) return { numbers, tail: s.between(value, at + 1, stop) };
     }
   }
   return false;

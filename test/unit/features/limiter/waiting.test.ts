@@ -72,6 +72,42 @@ describe("order", () => {
     expect(seen.runs).toBe(301 + 60);
   });
 
+  it.each([
+    ["is removed", "remove", 1000],
+    ["has a paused lane", "pause", 1000],
+    ["has lost its worker", "close", 1500],
+  ])("does not keep permits for long for a second tenant's job that %s", async (_, how, latest) => {
+    const { world, calls, serve, put, queue } = shared({ rate: { max: 20, duration: "1s" } });
+    await put(Array(40).fill("big").join(" "));
+    serve("a");
+    const worker = serve("b");
+    await world.advance(100);
+    const [small] = await put("small", { lane: "small" }, "b");
+    await world.advance(100);
+    if (how === "remove") await queue("b").remove(small!.id);
+    else await (how === "pause" ? queue("b").lane("small").pause() : Promise.all([worker.close(), world.advance(0)]));
+    await world.advance(2000);
+    expect(calls).toHaveLength(40);
+    // One permit stays reserved for the queue until it loses its turn.
+    expect(calls.at(-2)?.at).toBeLessThan(latest + 20);
+  });
+
+  it.each<LimiterOptions>([
+    { concurrency: 10 },
+    { rate: { max: 100, duration: "1s", algorithm: "bucket", burst: 10 } },
+  ])("loses no permits of %j to a second tenant's slow jobs", async (limits) => {
+    const { world, names, call, work, put, limiterOf } = shared(limits);
+    const limiter = limiterOf();
+    await put(Array(110).fill("big").join(" "));
+    work("a", async ({ name }, context) => {
+      if (name === "small") await world.pause(400);
+      await limiter.run(context, () => call(name, 100));
+    });
+    await put("small", { lane: "small" });
+    await world.advance(1000);
+    expect(names().length).toBeGreaterThanOrEqual(95);
+  });
+
   it("lets a second tenant's jobs pass while a backlog is being served", async () => {
     const { world, names, call, work, put, limiterOf } = shared({ rate: { max: 100, duration: "1m" } });
     const limiter = limiterOf();

@@ -117,3 +117,33 @@ it("a user without permission for the limiter still sees the queue's line", asyn
     { name: "api", key: "acme", waiting: 2, status: undefined },
   ]);
 });
+
+it("every count of a lane includes them", async () => {
+  const { world, queue } = await setup();
+  await queue.lane("weighted").weight(2);
+  await queue.add("plain", {}, { lane: "weighted" });
+  await world.clock.advance("1s");
+  const lane = queue.lane("acme");
+  expect([await lane.depth(), (await lane.counts()).depth, (await lane.status()).depth]).toEqual([1, 1, 1]);
+  const listed: string[] = [];
+  let cursor: string | undefined;
+  do {
+    const page = await queue.lanes({ cursor, limit: 1 });
+    listed.push(...page.lanes.map(({ lane: name, depth }) => `${name} ${depth}`));
+    cursor = page.cursor;
+  } while (cursor !== undefined);
+  expect(listed).toEqual(["weighted 1", "acme 1"]);
+});
+
+it.each([
+  [["--lanes"], 1],
+  [["--lanes", "--suspended"], 2],
+  [["--lane", "acme"], 1],
+  [[], 0],
+])("echomq drain %j finds the %i that it removes", async (flags, count) => {
+  const { world } = await setup();
+  await world.connection.command(["SADD", "{emq}:queues", "q"]);
+  const options = { env: { ECHOMQ_URL: "valkey://store" }, openEngine: () => borrowed(world.connection) };
+  const { out } = await run(["drain", "q", ...flags, "--yes", "--json"], options);
+  expect(JSON.parse(out)).toMatchObject({ found: count, removed: count });
+});
