@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "d57253bc3c373c34";
+export const REVISION: string = "a19acc4e81b264aa";

@@ -31,4 +31,13 @@ export const linejoinScenarios: readonly ScenarioDraft[] = [
       holds(Number(await t.score("schedule", id)) > (await t.port.serverNow()) + 3_000_000, "it is due too early");
     },
   },
+  {
+    name: "linejoin_rescheduled",
+    contract: "A job that is given another due time counts as delayed in its lane, and no longer as waiting.",
+    async run(t) {
+      const id = await limitedJob(t, { lane: "acme" });
+      await t.act("RESCHEDULE", [id, "in", "9000000"]);
+      same(await t.score("g:acme:away", id), await t.score("schedule", id), "its entry in the lane");
+    },
+  },
 ];

@@ -38,6 +38,16 @@ export const linenextScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "linenext_empty_lane",
+    contract: "A lane whose only job has rejoined as started work leaves the line.",
+    async run(t) {
+      const id = await limitedJob(t, { lane: "a" });
+      await t.act("LINEJOIN", [id, "1", LINE, "api", "1", "1", String(Number.MAX_SAFE_INTEGER)]);
+      same(await t.act("LINENEXT", [LINE, "2", "2", "1", "0"]), [1, 0, 0, 0], "the line");
+      same(await t.members("limited"), [], "the lines");
+    },
+  },
+  {
     name: "linenext_lane",
     contract: "An offer for one lane goes to no other, and the reply still describes the whole line.",
     async run(t) {

@@ -85,9 +85,9 @@ function isBlocked(s: Server, base: Bytes, lane: Bytes): boolean {
   return wholeOr(s, readField(s, jobKey(base, head[0]), "ready_at"), 0) + UNCLAIMED_MS < s.now();
 }
 
-/** Returns an entry's job, or drops the entry if it is outdated. */
+/** Returns an entry's job, or drops the entry if it is outdated. An empty `id` stands for a lane without entries. */
 function verify(s: Server, search: LineSearch, lane: Bytes | false, id: Bytes): NextJob | false {
-  const wait = readLimiterWait(s, search.base, id);
+  const wait = id === "" ? false : readLimiterWait(s, search.base, id);
   if (wait !== false && isStillWaiting(s, search.base, id, wait))
     return { jobId: id, turnLane: lane, limiterWait: wait };
   leaveLimiterLine(s, search.base, search.line, lane, id);

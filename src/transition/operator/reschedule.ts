@@ -14,6 +14,7 @@ import { moveTime, typeCheckDeadlines } from "../store/deadlines.ts";
 import { type Attribute, readFields, replaceField } from "../store/job.ts";
 import { isSuspended, moveSleeps } from "../store/journal.ts";
 import { jobKey } from "../store/keys.ts";
+import { isListedAsLimited, relistAsDelayed } from "../store/lanes/away-jobs.ts";
 import { readDueTime, scheduleJob, unscheduleJob } from "../store/schedule.ts";
 import { wakeIfFirstDue } from "../store/wake.ts";
 
@@ -24,6 +25,8 @@ const DUE = 2;
 const FOLLOW_AT = 3;
 const ATTEMPTS = 4;
 const STEPS = 5;
+const LANE = 6;
+const LIMITER_WAIT = 7;
 
 /** Changes the earliest start of a job that also waits for its turn. `field` stores that time. */
 function moveStart(
@@ -50,7 +53,16 @@ export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   const row = keys[0];
   const base = keys[2];
   const id = args[0];
-  const fields = readFields(s, row, ["state", "expires", "due", "follow_at", "attempts", "steps"]);
+  const fields = readFields(s, row, [
+    "state",
+    "expires",
+    "due",
+    "follow_at",
+    "attempts",
+    "steps",
+    "group",
+    "limiter_wait",
+  ]);
   const state = fields[STATE];
   const expires = fields[EXPIRES];
   if (state === false) return -1;
@@ -62,11 +74,16 @@ export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   if (state !== "scheduled" || before === false) return s.error("EMQSTATE not scheduled");
   if (keepsTurn && isSuccessor(s, base, id)) return moveStart(s, base, id, fields, "follow_at", due);
   if (expires !== false) typeCheckDeadlines(s, base);
+  const lane = fields[LANE];
+  const isLimited = fields[LIMITER_WAIT] !== false && lane !== false && isListedAsLimited(s, base, id, lane);
   unscheduleJob(s, base, id);
   // A job at a step still resumes at its old time, because a wait may time out then.
   const isAtStep = isSuspended(fields[STEPS], fields[ATTEMPTS]);
   if (isAtStep) moveSleeps(s, row, due);
-  scheduleJob(s, base, id, isAtStep ? Math.min(due, s.num(before)) : due);
+  const at = isAtStep ? Math.min(due, s.num(before)) : due;
+  scheduleJob(s, base, id, at);
+  // A new due time takes a job out of a limiter's line.
+  if (isLimited && at !== s.num(before)) relistAsDelayed(s, base, id, lane, at);
   if (expires !== false) moveTime(s, base, id, expires, due - s.num(before));
   wakeIfFirstDue(s, base, id);
   return 1;

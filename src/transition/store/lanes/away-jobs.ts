@@ -26,6 +26,15 @@ export function listLimited(s: Server, base: Bytes, id: Bytes, lane: Bytes): voi
   if (s.call("ZSCORE", laneAwayKey(base, lane), id) !== "0") s.call("ZADD", laneAwayKey(base, lane), 1, id);
 }
 
+export function isListedAsLimited(s: Server, base: Bytes, id: Bytes, lane: Bytes): boolean {
+  return s.call("ZSCORE", laneAwayKey(base, lane), id) === "1";
+}
+
+/** Lists a job that no longer waits for a limiter as delayed. */
+export function relistAsDelayed(s: Server, base: Bytes, id: Bytes, lane: Bytes, due: number): void {
+  s.call("ZADD", laneAwayKey(base, lane), Math.max(2, due), id);
+}
+
 export function countLimited(s: Server, base: Bytes, lane: Bytes): number {
   return s.call("ZCOUNT", laneAwayKey(base, lane), 1, 1);
 }

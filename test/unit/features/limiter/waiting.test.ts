@@ -293,6 +293,16 @@ describe("a waiting job", () => {
     expect((await queue("a").doctor()).findings).toEqual([]);
   });
 
+  it("leaves its lane's depth when it is given a delay", async () => {
+    const { world, serve, put, queue } = shared({ rate: { max: 1, duration: "1m" } });
+    const jobs = await put("a b c", { lane: "acme" });
+    serve("a");
+    await world.advance(100);
+    await queue("a").changeDelay(jobs[1]!.id, "10m");
+    expect(await queue("a").lane("acme").depth()).toBe(1);
+    expect((await queue("a").doctor()).findings).toEqual([]);
+  });
+
   it("expires at its TTL", async () => {
     const { world, names, serve, put, queue } = shared({ rate: { max: 1, duration: "1m" } });
     await put("a b", { ttl: "5s" });
