@@ -14,6 +14,7 @@ type WorkerTopic =
   | "long-running"
   | "options"
   | "output"
+  | "skipped-call"
   | "unread-messages";
 
 /** The throttled warnings of one worker or consumer. */

@@ -7,6 +7,8 @@
 
 import type { SignalLike } from "../../core/support/signal.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
 import type { CallerRun, LinePlace } from "../permits/limiter-host.ts";
 import { limiterDelay } from "../retry/control-error.ts";
 import type { Permit, PermitRequest } from "./permit.ts";
@@ -22,6 +24,11 @@ const LONG_WAIT_MS_MAX = 3_600_000;
 export interface Caller {
   readonly run: CallerRun | undefined;
   readonly signal: SignalLike | undefined;
+}
+
+/** A caller, with the permits of the calls that it runs inside. */
+interface NestedCaller extends Caller {
+  readonly enclosing: readonly Permit[];
 }
 
 /** What a call's job had done before it. */
@@ -75,9 +82,9 @@ export class JobPermits {
   /**
    * Takes permits in order.
    *
-   * @throws DelayedError if one is refused; the signal's reason; a connection error.
+   * @throws DelayedError if one is refused; EchoMQError `invalid_option`; the signal's reason; a connection error.
    */
-  acquire(permits: readonly Permit[], caller: Caller, outer: Grant | undefined): Promise<Grant> {
+  acquire(permits: readonly Permit[], caller: NestedCaller, outer: Grant | undefined): Promise<Grant> {
     const { run } = caller;
     // Of parallel calls, only the first is new. If each were, a job could keep refusing itself.
     const granted = this.#firstRequest.then(() => this.#acquire(permits, caller, outer));
@@ -87,7 +94,8 @@ export class JobPermits {
     return granted;
   }
 
-  async #acquire(permits: readonly Permit[], { run, signal }: Caller, outer: Grant | undefined): Promise<Grant> {
+  async #acquire(permits: readonly Permit[], caller: NestedCaller, outer: Grant | undefined): Promise<Grant> {
+    const { run, signal } = caller;
     for (const { source } of permits) run?.host.introduce(source.settings, source.local);
     this.#place ??= run?.host.readPlace().catch(() => undefined);
     const place = await this.#place;
@@ -103,7 +111,9 @@ export class JobPermits {
       const wait = waitOf(permit, rank, history, level);
       const ms = await permit.acquire({ ...wait, host: run?.host, rank, usesOffer, signal, onWait: run?.excuse });
       if (ms === undefined) continue;
+      assertNotSelfBlocked(permit, caller.enclosing);
       const { line, cost, source } = permit;
+      run?.host.noteRefusal(source.settings.name);
       const next = history.repeats ? Math.min(Math.max(level, 1) + 1, LEVEL_MAX) : Math.max(level, +history.isStarted);
       if (history.repeats) {
         const advice = "Put each call in its own step.run, or raise maxWait.";
@@ -121,6 +131,15 @@ export class JobPermits {
   #unusedOffer(place: LinePlace | undefined): Bytes | undefined {
     return place?.isOffered === true && !this.#hasUsedOffer ? place.line : undefined;
   }
+}
+
+/** Checked only after the wait, because an outer call that does not await the inner one may end in time. */
+function assertNotSelfBlocked({ line, source }: Permit, enclosing: readonly Permit[]): void {
+  const { name, concurrency } = source.settings;
+  if (concurrency === 0 || enclosing.filter((held) => held.line === line && !held.hasEnded).length < concurrency)
+    return;
+  const problem = `The limiter ${quote(name)} is called inside its own calls, which hold all its permits`;
+  throw new EchoMQError("invalid_option", `${problem}. Move the inner call out, or raise concurrency.`);
 }
 
 /** How long a call waits in place. Without the longer waits, a job whose calls never fit would restart forever. */

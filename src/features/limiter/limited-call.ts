@@ -1,5 +1,6 @@
 /** Calls a function under permits, and ends them with the function or with its run. */
 
+import { createContextSlot } from "../../core/engine/context-ports.ts";
 import type { Timer } from "../../core/engine/ports.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { CALLER_RUN, type CallerRun } from "../permits/limiter-host.ts";
@@ -7,6 +8,9 @@ import { RequeueError } from "../retry/control-error.ts";
 import { type Caller, type Grant, JobPermits } from "./job-permits.ts";
 import { onAbort } from "./on-abort.ts";
 import type { Permit } from "./permit.ts";
+
+/** The permits under a concurrency limit whose functions the current code runs in. */
+const enclosingPermits = createContextSlot<readonly Permit[]>();
 
 /** @throws EchoMQError `invalid_option` unless these are a handler's context and a function. */
 export function callerOf(context: unknown, action: unknown): Caller {
@@ -29,6 +33,7 @@ export async function callWithPermits<Result>(
   const { run, signal } = caller;
   const job = JobPermits.of(context);
   const outer = job.takeOuter(permits);
+  const enclosing = enclosingPermits.getStore()?.filter(({ hasEnded }) => !hasEnded) ?? [];
   let grant: Grant | undefined;
   let wasCalled = false;
   let isSuspended = false;
@@ -41,7 +46,7 @@ export async function callWithPermits<Result>(
   let grace: Timer | undefined;
   let stopWatching: (() => void) | undefined;
   try {
-    const granted = job.acquire(permits, caller, outer);
+    const granted = job.acquire(permits, { ...caller, enclosing }, outer);
     grant = await (run?.during(granted) ?? granted);
     signal?.throwIfAborted();
     if (isSuspended) throw new RequeueError();
@@ -51,7 +56,9 @@ export async function callWithPermits<Result>(
       if (ms === 0) void end();
       else grace = permits[0].source.engine.ports.clock.after(ms, () => void end(), { background: true });
     });
-    return await job.open(grant, action);
+    const held = permits.filter(({ source }) => source.settings.concurrency > 0);
+    const nested = () => enclosingPermits.run([...enclosing, ...held], action);
+    return await job.open(grant, held.length === 0 ? action : nested);
   } catch (error) {
     if (grant?.innerFailure !== undefined && grant.innerFailure.error === error) wasCalled = false;
     if (outer !== undefined && !wasCalled) outer.innerFailure = { error };

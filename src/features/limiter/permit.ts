@@ -72,6 +72,10 @@ export class Permit {
     this.#id = id;
   }
 
+  get hasEnded(): boolean {
+    return this.#ending !== undefined;
+  }
+
   /**
    * Resolves to `undefined` when the permit is granted, or to a delay in ms if it is refused. Call {@link Permit.end}
    * afterwards, even if this rejects.

@@ -45,6 +45,8 @@ export interface LimiterHost {
   readPlace(): Promise<LinePlace | undefined>;
   /** Extends the job's timeout. */
   excuse(ms: number): void;
+  /** Lets the worker warn if the handler swallows this limiter's refusal. */
+  noteRefusal(limiter: string): void;
 }
 
 /** What a limiter needs to know of the code that calls it. */

@@ -11,6 +11,9 @@ import { quote } from "../../protocol/quote.ts";
 
 const BRAND = Symbol.for("echomq.control");
 
+/** How many levels of `cause` are searched, which also ends a cycle. */
+const CAUSE_DEPTH_MAX = 5;
+
 /** A call for which a limiter had no permit. */
 export interface PermitWait {
   readonly limiter: string;
@@ -46,10 +49,21 @@ export function controlOf(error: unknown): Control | undefined {
   try {
     const control = readControl((error as { [BRAND]?: unknown })[BRAND]);
     // Libraries written for BullMQ throw its class, which BullMQ itself also recognises by name.
-    return control ?? ((error as Error).name === "UnrecoverableError" ? { kind: "unrecoverable" } : undefined);
+    return control ?? ((error as Error).name === "UnrecoverableError" ? { kind: "unrecoverable" } : refusalIn(error));
   } catch {
     return undefined;
   }
+}
+
+/** Finds a limiter's refusal among an error's causes. API clients wrap all errors, also those that are not failures. */
+function refusalIn(error: object): Control | undefined {
+  let { cause } = error as Error;
+  for (let depth = 0; depth < CAUSE_DEPTH_MAX && typeof cause === "object" && cause !== null; depth++) {
+    const control = readControl((cause as { [BRAND]?: unknown })[BRAND]);
+    if (control !== undefined) return control.kind === "delay" && control.permit !== undefined ? control : undefined;
+    ({ cause } = cause as Error);
+  }
+  return undefined;
 }
 
 /** Restores the action and class of a control error received from another thread or process. */

@@ -86,6 +86,8 @@ export class Attempt {
   timeoutMs = 0;
   /** Time spent waiting for a limiter, by which the timeout will be extended when it ends. */
   excusedMs = 0;
+  /** The limiter that last refused one of the handler's calls. */
+  refusedBy: string | undefined;
   /** The line that the job joins once its settlement is acknowledged. */
   permitWait: PermitWait | undefined;
   /** Whether the job has steps, and their run if the handler is in this thread. */

@@ -106,6 +106,9 @@ export class LineKeeper extends PeriodicService {
       excuse: (ms) => {
         attempt.excusedMs += ms;
       },
+      noteRefusal: (limiter) => {
+        attempt.refusedBy = limiter;
+      },
     };
   }
 
@@ -129,8 +132,10 @@ export class LineKeeper extends PeriodicService {
   }
 
   override async stop(): Promise<void> {
+    const wasRunning = this.isRunning;
     for (const name of this.#limiters.keys()) this.#forget(name);
     await Promise.all([super.stop(), ...this.#joining]);
+    if (wasRunning) await this.#handOver().catch(this.#options.onError);
   }
 
   protected override firstDelayMs(): number {
@@ -159,6 +164,14 @@ export class LineKeeper extends PeriodicService {
     const due = listOf(reply[2] ?? null).map(bytesReply);
     checks.push(...due.filter((line) => !woken.has(line)).map((line) => this.#check(line, 0)));
     this.#nextAt = (await Promise.all(checks)).reduce((first, at) => Math.min(first, at), dueAt);
+  }
+
+  /** Releases one job, so that the worker that claims it takes over the lines before its next sweep. */
+  async #handOver(): Promise<void> {
+    const { engine, keys } = this.#options;
+    for (const line of [...this.#busy, ...this.#woken.keys()].slice(0, PROBED_LINES_MAX)) {
+      if (statusOf(engine, keys.base).state !== "ready" || (await this.#release(line, 1, 0, 0)).released > 0) return;
+    }
   }
 
   get #checkMs(): number {

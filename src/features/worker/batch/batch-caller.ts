@@ -19,5 +19,7 @@ export function batchCaller(contexts: readonly Context[]): CallerRun | undefined
   const excuse = (ms: number): void => {
     for (const run of runs) run.excuse(ms);
   };
-  return { ...first, signal: controller.signal, excuse };
+  // A refused call may concern other jobs of the batch than the first.
+  const host = { ...first.host, noteRefusal: () => {} };
+  return { ...first, host, signal: controller.signal, excuse };
 }

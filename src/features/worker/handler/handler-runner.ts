@@ -493,6 +493,10 @@ export class HandlerRunner {
   #settleReturned(attempt: Attempt, value: unknown, bytes: Bytes | undefined): void {
     // The worker may have closed and requeued the job during encoding.
     if (attempt.phase !== "running") return;
+    if (attempt.refusedBy !== undefined && !attempt.usesSteps) {
+      const problem = `job ${attempt.id} completed without a call that the limiter "${attempt.refusedBy}" refused.`;
+      this.#options.log.warn("skipped-call", `${problem} Rethrow that error to make the job wait for a permit.`);
+    }
     settleReturned(attempt, value, bytes);
     this.#end(attempt);
   }

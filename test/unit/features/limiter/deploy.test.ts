@@ -29,3 +29,18 @@ it("runs the jobs of every key within seconds if the limiter is gone", async () 
   await world.advance(8000);
   expect(seen.completed).toBe(100);
 });
+
+it.each(["before", "after"])("hands its waiting jobs to a worker that starts %s it closes", async (when) => {
+  const { world, calls, start, add } = setup({ rate: { max: 1, duration: 1000 } });
+  // Sweeps also find lines, but these workers rarely sweep.
+  const startNext = () => start("a", { heartbeatInterval: "1m", lease: "1h" }).worker;
+  await add("a", 4, 0);
+  const { worker } = start("a");
+  await world.advance(100);
+  if (when === "before") startNext();
+  await world.advance(100);
+  await Promise.all([worker.close(), world.advance(100)]);
+  if (when === "after") startNext();
+  await world.advance(3000);
+  expect(calls.map(({ at }) => at)).toEqual([0, 1000, 2000, 3000]);
+});
