@@ -5,9 +5,9 @@
 import type { Command } from "commander";
 import { laneKey } from "../../features/admin/list-key.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
-import { countDrainable } from "../../features/permits/drain-lines.ts";
+import { type LineDrain, unstartedPages } from "../../features/permits/drain-lines.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
-import { countWorkflows } from "../../features/steps/suspended-jobs.ts";
+import { countWorkflows, withoutWorkflows } from "../../features/steps/suspended-jobs.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -112,4 +112,13 @@ function laneRemoval({ queue }: QueueCall, options: DrainCommandOptions & { read
     remove: async (core, _found, onProgress) => await core.lane(lane).drain({ suspended, onProgress }),
     successText: (removed) => `removed ${jobCount(removed)}`,
   };
+}
+
+/** Counts the jobs that wait for a limiter and that a drain would remove. */
+async function countDrainable(drain: LineDrain): Promise<number> {
+  let count = 0;
+  for await (const ids of unstartedPages(drain)) {
+    count += (drain.spares ? await withoutWorkflows(drain.engine, drain.queue, "scheduled", ids) : ids).length;
+  }
+  return count;
 }

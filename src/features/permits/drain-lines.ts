@@ -8,7 +8,6 @@ import { QueueKeys } from "../command/queue-keys.ts";
 import { discardJobs } from "../flow/job-actions.ts";
 import { readEach } from "../flow/job-place.ts";
 import { readWait } from "../permits/limiter-lines.ts";
-import { withoutWorkflows } from "../steps/suspended-jobs.ts";
 
 /** What to drain. */
 export interface LineDrain {
@@ -30,16 +29,8 @@ export async function drainLines(drain: LineDrain & { readonly onProgress: (done
   return drained;
 }
 
-/** Counts the jobs that {@link drainLines} would remove. */
-export async function countDrainable(drain: LineDrain): Promise<number> {
-  let count = 0;
-  for await (const ids of unstartedPages(drain)) {
-    count += (drain.spares ? await withoutWorkflows(drain.engine, drain.queue, "scheduled", ids) : ids).length;
-  }
-  return count;
-}
-
-async function* unstartedPages({ engine, queue, lane }: LineDrain): AsyncIterable<Bytes[]> {
+/** Yields the IDs of the jobs that wait for their first permit, including those that have started a step. */
+export async function* unstartedPages({ engine, queue, lane }: LineDrain): AsyncIterable<Bytes[]> {
   const key = `${new QueueKeys(queue).base}limited`;
   for await (const line of membersOf(engine, key)) {
     for await (const each of lane === undefined ? membersOf(engine, `${key}:lanes:${line}`) : [lane]) {
