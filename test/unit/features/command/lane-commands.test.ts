@@ -257,7 +257,8 @@ describe("pages of lanes", () => {
     for (let at = 0; at < 10; at++) await queue.lane(`ring-${at}`).drain();
     let cursor = second.cursor;
     for (let pages = 0; cursor !== undefined; pages++) {
-      expect(pages).toBeLessThan(10);
+      // One page ends the ring, and each of the ten other keys takes one.
+      expect(pages).toBeLessThan(11);
       const page = await queue.lanes({ cursor });
       expect(page.lanes).toEqual([]);
       cursor = page.cursor;
@@ -276,7 +277,7 @@ describe("pages of lanes", () => {
     "{}",
     '{"ring":true,"left":0,"anchors":[]}',
     '{"ring":true,"left":1,"anchors":["a","b","c","d","e"]}',
-    '{"ring":false,"part":9,"scan":"0"}',
+    '{"ring":false,"part":10,"scan":"0"}',
     '{"ring":false,"part":0,"scan":"-1"}',
     7,
   ])("reject the cursor %j", async (cursor) => {
