@@ -30,6 +30,11 @@ const SAMPLE_MS = 20;
 /** The benchmark fails if it takes this many times as long as the rate allows. */
 const PATIENCE = 3;
 
+const METHOD = `\
+One tenant's backlog is spread over three queues, and a second tenant adds one job at a time. Permits are counted in the
+order in which the server grants them. Call times are elapsed times from the slow log, so the server has its own core.
+`;
+
 const server = await startBenchServer();
 // The slow log measures elapsed time, so this process must not take the server's core in the middle of a call.
 if (availableParallelism() > 1) {
@@ -160,6 +165,7 @@ try {
     ["Longest call on the server", callText(calls.find(({ command }) => command !== "SCRIPT")), "under 10 ms"],
     ["Longest script load, once per server", callText(calls.find(({ command }) => command === "SCRIPT")), ""],
   ];
+  console.log(METHOD);
   console.log(
     `| ${JOBS.toLocaleString("en-US")} jobs, ${PER_SECOND.toLocaleString("en-US")} permits a second | Measured | Target |`,
   );
