@@ -208,10 +208,17 @@ export class Facts {
     return stalls.length >= 2 && error?.includes("The codec did not reply") === true;
   }
 
-  /** Whether a bulk retry has reached both a child and its parent, which retries the child if that has died again. */
-  mayBeRetriedTwice(job: Job): boolean {
-    const isBulk = this.round.retry?.by === "retryDead" || this.round.retry?.by === "retryJobs";
-    return isBulk && this.program.hasOneQueue === true && job.origin?.node.kind === "call";
+  /**
+   * Whether a parent may have retried a child that had died again: a bulk retry has reached both, or the parent crashed
+   * before it had recorded its retry.
+   */
+  mayBeRetriedTwice({ origin }: Job): boolean {
+    if (origin === undefined || this.round.retry === undefined) return false;
+    if (this.mayBeRetriedTwice(origin.job)) return true;
+    const isBulk = this.round.retry.by === "retryDead" || this.round.retry.by === "retryJobs";
+    return (
+      (isBulk && this.program.hasOneQueue === true) || this.recent(origin.job.runs).some((run) => this.isLost(run))
+    );
   }
 
   /** Whether crashes and lost leases can have used up a job's allowance in this round. */
@@ -367,19 +374,32 @@ function isSkipped(step: Step, { outcome, at }: Seen<"got">, round: Seen<"round"
   const values = node.kind === "children" ? (outcome.value as unknown[]) : [outcome.value];
   if (values.some((value) => value !== null)) return false;
   if ("only" in node) return true;
+  // A retry that takes another path can leave a step with an undo out of reach, just as a deploy can.
+  const hasFailed = gots.some((got) => got.n > round.n && !isValue(got) && got.n > (executions.at(-1)?.n ?? 0));
+  if (node.kind === "run" && round.retry !== undefined && job.sighting.cleanUp === "failed" && hasFailed) return true;
   if (!nodesOf(job.code).some((each) => "only" in each)) return false;
   // In search of an undo, a replay also goes past an error that new code has received first.
   const last = gots.at(-1);
+  const cancellation = gots.find((got) => got.n > round.n && errorIn(got) === "cancelled");
+  const work = [...executions, ...children.flatMap(({ runs }) => runs)];
   const isNewError =
     last !== undefined &&
-    (last.n > round.n || round.retry?.by === "cleanUp") &&
+    (last.n > round.n ||
+      (job.origin === undefined ? round.retry?.by === "cleanUp" : job.sighting.cleanUp === "failed")) &&
     !isValue(last) &&
-    gots.findLast(({ isNew }) => isNew)!.run.version === 2;
-  if (isNewError && !executions.some(({ n }) => n > last.n) && !("branches" in node)) return true;
+    [gots.findLast(({ isNew }) => isNew), executions.at(-1), cancellation].some((event) => event?.run.version === 2);
+  if (isNewError && !work.some(({ n }) => n > last.n) && !("branches" in node)) return true;
   // A retry can discard a step, so only this round shows whether old code has started it.
   const recent = asks.filter(({ n }) => n > round.n);
-  const hasReturnedNothing = "returns" in node && node.returns === "nothing" && executions.length + children.length > 0;
-  const isUnrecorded = node.kind === "run" && gots.length === 0 && (!("undo" in node) || executions.length === 0);
+  const hasReturnedNothing =
+    "returns" in node &&
+    node.returns === "nothing" &&
+    (children.length > 0 || executions.some(({ finish }) => isValue(finish)));
+  const isLeftBehind = asks.every((ask) => ask.run.end !== undefined && ask.run.end.at <= ask.at);
+  const isCurrent = ({ n }: { readonly n: number }) => n > round.n;
+  const recordsNoStart =
+    node.kind === "children" || (node.kind === "run" && (!("undo" in node) || !executions.some(isCurrent)));
+  const isUnrecorded = !gots.some(isCurrent) && (isLeftBehind || recordsNoStart);
   if ((recent[0]!.run.version === 1 && !isUnrecorded) || hasReturnedNothing) return false;
   return !isDue(node, at - asks[0]!.at);
 }
@@ -403,10 +423,18 @@ export function hadSteps(job: Job, event: { readonly n: number } | undefined): b
 }
 
 /** Whether a cancelled job's own code may have failed to clean up. */
-export function hasFailedByHand({ steps, sighting }: Job): boolean {
+export function hasFailedByHand({ steps, sighting, runs }: Job): boolean {
+  const last = runs.at(-1);
+  const missesStep = last?.version === 2 && steps.some(({ node }) => "only" in node && node.only === 1);
+  const errors = missesStep ? ["blip", "own"] : ["blip"];
+  const hasHeard = steps.some(
+    ({ gots, place }) =>
+      place.races.length === 0 && gots.some((got) => got.run === last && errorIn(got) === "cancelled"),
+  );
+  const isCutShort = errors.includes(errorIn(last?.end) ?? "") && !hasHeard;
   return (
     sighting.deathReason === "cancelled" &&
-    steps.some(({ gots }) => (errorIn(gots.at(-1)) ?? "cancelled") !== "cancelled")
+    (isCutShort || steps.some(({ gots }) => (errorIn(gots.at(-1)) ?? "cancelled") !== "cancelled"))
   );
 }
 

@@ -115,6 +115,12 @@ class Interpreter {
     });
   }
 
+  /** A cancelled replay that looks for a removed step runs the shields on its way, and then starts again. */
+  get #mayHaveSkippedInVain(): boolean {
+    const hasRemovedStep = this.#version === 2 && this.#job.steps.some(({ node }) => "only" in node && node.only === 1);
+    return hasRemovedStep && this.#job.sighting.deathReason === "cancelled";
+  }
+
   #find(node: Node): Step | undefined {
     return this.#job.find(node.name, this.#generation);
   }
@@ -135,7 +141,12 @@ class Interpreter {
     if ("error" in got.outcome) {
       const isOnlyCancellation =
         this.#job.cancels.length <= 1 && step.place.races.length === 0 && !this.#facts.isForced(this.#job);
-      if (got.outcome.error === "cancelled" && position.handling === "cancelled" && isOnlyCancellation) {
+      if (
+        got.outcome.error === "cancelled" &&
+        position.handling === "cancelled" &&
+        isOnlyCancellation &&
+        since > position.since
+      ) {
         this.objections.push([
           "cleanUpIsNotCancelled",
           `${node.name} cleans up after the cancellation, and was cancelled`,
@@ -144,7 +155,13 @@ class Interpreter {
       return { is: "error", code: got.outcome.error, source: step, since };
     }
     const last = step.executions.at(-1);
-    if (last !== undefined && last.n < position.since && last.n > this.#divertedAt && !this.#mayHaveOtherWinner) {
+    if (
+      last !== undefined &&
+      last.n < position.since &&
+      last.n > this.#divertedAt &&
+      !this.#mayHaveOtherWinner &&
+      !this.#mayHaveSkippedInVain
+    ) {
       this.objections.push([
         "laterStepsRunAgain",
         `${node.name} returned a result that is older than the steps before it`,
@@ -200,17 +217,16 @@ class Interpreter {
 
   #race(node: Node & { readonly branches: readonly Code[] }, position: Position): Ending {
     const got = this.#got(node);
+    // A retry that repeats a loser's failed undo keeps the results of the steps that followed.
+    const { undos } =
+      this.#job.steps.find(
+        (step) =>
+          step.place.races.some(({ name }) => name === node.name) && step.undos.some(({ finish }) => !isValue(finish)),
+      ) ?? {};
+    if (undos !== undefined && undos[0]!.n < this.#facts.round.n)
+      this.#divertedAt = Math.max(this.#divertedAt, undos.at(-1)!.n);
     if (isValue(got)) {
       const winner = winnerIn(got)!;
-      // A retry that repeats a loser's failed undo keeps the results of the steps that followed.
-      const { undos } =
-        this.#job.steps.find(
-          (step) =>
-            step.place.races.some(({ name }) => name === node.name) &&
-            step.undos.some(({ finish }) => !isValue(finish)),
-        ) ?? {};
-      if (undos !== undefined && undos[0]!.n < this.#facts.round.n)
-        this.#divertedAt = Math.max(this.#divertedAt, undos.at(-1)!.n);
       const ending = this.sequence(node.branches[Number(winner.slice(1))]!, position);
       if (ending.is === "value") return { ...ending, value: { winner, value: ending.value } };
       this.objections.push(["winnersHaveFinished", `${winner} won ${node.name} without returning`]);

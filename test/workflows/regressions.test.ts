@@ -1280,6 +1280,439 @@ const PROGRAMS: Record<string, Program> = {
     rounds: [{ actions: [] }],
     latencyMs: 3,
   },
+  "children before the first step stay completed when a deploy has removed the place of a cancellation": {
+    seed: 1081828,
+    unitMs: 100,
+    code: [
+      { kind: "children", name: "children1", count: 1, body: [{ kind: "note", name: "note2" }] },
+      {
+        kind: "Promise.all",
+        name: "all3",
+        branches: [
+          [
+            {
+              kind: "try",
+              name: "try4",
+              body: [
+                { kind: "run", name: "run5", ms: 800 },
+                { kind: "run", name: "run7", only: 2 },
+                { kind: "run", name: "run9", fails: 2, undo: {} },
+              ],
+              catch: [{ kind: "run", name: "run14", ms: 500 }],
+              ends: "own error",
+            },
+          ],
+          [{ kind: "run", name: "run20", ms: 800 }],
+        ],
+      },
+    ],
+    rounds: [
+      { actions: [{ do: "cancel" }] },
+      { retry: { by: "retry" }, actions: [] },
+      { retry: { by: "retry" }, actions: [{ do: "deploy", ms: 3000 }] },
+    ],
+    deadline: 3100,
+  },
+  "a retried clean-up does not wait again for children that have ended": {
+    seed: 1085360,
+    unitMs: 100,
+    code: [
+      {
+        kind: "shield",
+        name: "shield2",
+        body: [
+          { kind: "run", name: "run3", ms: 700, only: 1, undo: {} },
+          {
+            kind: "children",
+            name: "children10",
+            count: 2,
+            body: [{ kind: "run", name: "run12", returns: "bigint", undo: { ms: 800 } }],
+          },
+        ],
+      },
+    ],
+    rounds: [{ actions: [{ do: "deploy", ms: 0, afterMs: 1 }] }, { retry: { by: "cleanUp" }, actions: [] }],
+  },
+  "a retry after force does not wait for the children that were being cancelled": {
+    seed: 1089893,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.all",
+        name: "all1",
+        branches: [
+          [{ kind: "run", name: "run3" }],
+          [
+            {
+              kind: "children",
+              name: "children4",
+              count: 1,
+              body: [{ kind: "run", name: "run5", ms: 500, isDeaf: true }],
+            },
+          ],
+        ],
+      },
+    ],
+    rounds: [
+      { actions: [{ do: "cancel" }] },
+      {
+        retry: { by: "fromStep", pick: 16 },
+        actions: [
+          { afterMs: 9, do: "cancel" },
+          { afterMs: 204, do: "cancel", force: true },
+        ],
+      },
+      { retry: { by: "fromStep", pick: 13 }, actions: [] },
+    ],
+  },
+  "fromStep does not go on over an undo that force has interrupted": {
+    seed: 1092772,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.all",
+        name: "all1",
+        branches: [
+          [{ kind: "run", name: "run2", undo: { ms: 600, isDeaf: true } }],
+          [{ kind: "run", name: "run3", ms: 300 }],
+        ],
+      },
+      { kind: "sleep", name: "sleep4", ms: 600 },
+    ],
+    rounds: [
+      {
+        actions: [
+          { afterMs: 817, do: "cancel" },
+          { afterMs: 209, do: "cancel", force: true },
+        ],
+      },
+      { retry: { by: "fromStep", pick: 8 }, actions: [] },
+    ],
+  },
+  "a timeout keeps its place while another wait's message is slow to decode": {
+    seed: 1103776,
+    unitMs: 100,
+    code: [
+      {
+        kind: "step.race",
+        name: "race5",
+        branches: [
+          [{ kind: "run", name: "run6", ms: 800 }],
+          [
+            {
+              kind: "try",
+              name: "try16",
+              body: [{ kind: "wait", name: "wait17", for: ["a"] }],
+              finally: [{ kind: "run", name: "run20" }],
+            },
+          ],
+          [{ kind: "wait", name: "wait22", for: ["a"], timeout: 700 }],
+        ],
+      },
+    ],
+    rounds: [{ actions: [{ do: "send", messages: [{ name: "a", data: "unreadable" }] }] }],
+  },
+  "clean-up is not cancelled when a deploy delays the branch that was cancelled first": {
+    seed: 1103871,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.all",
+        name: "all1",
+        branches: [
+          [
+            {
+              kind: "try",
+              name: "try2",
+              body: [{ kind: "run", name: "run6", fails: 1 }],
+              catch: [
+                { kind: "run", name: "run8", only: 2 },
+                { kind: "run", name: "run9", ms: 500 },
+              ],
+              finally: [{ kind: "sleep", name: "sleep10", ms: 1100 }],
+            },
+          ],
+          [{ kind: "sleep", name: "sleep13", ms: 700 }],
+        ],
+      },
+    ],
+    rounds: [{ actions: [{ afterMs: 409, do: "deploy", ms: 200 }, { do: "cancel" }] }],
+  },
+  "a retry reopens the losers of a race inside a branch that had lost": {
+    seed: 1109431,
+    unitMs: 100,
+    code: [
+      {
+        kind: "step.race",
+        name: "race2",
+        branches: [
+          [{ kind: "run", name: "run3", ms: 300, fails: 99, undo: {} }],
+          [
+            {
+              kind: "Promise.race",
+              name: "race5",
+              branches: [
+                [
+                  {
+                    kind: "try",
+                    name: "try6",
+                    body: [{ kind: "run", name: "run8", fails: 1, undo: {} }],
+                    catch: [{ kind: "run", name: "run9", ms: 500 }],
+                  },
+                ],
+                [
+                  {
+                    kind: "step.race",
+                    name: "race11",
+                    branches: [
+                      [{ kind: "run", name: "run12", ms: 700, isDeaf: true, fails: 1 }],
+                      [{ kind: "run", name: "run14", undo: {} }],
+                    ],
+                  },
+                ],
+              ],
+            },
+          ],
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [] }],
+    timeout: 3000,
+  },
+  "children.run waits for its own children after a retry has left later ones dead": {
+    seed: 1109618,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try1",
+        body: [
+          { kind: "run", name: "run2" },
+          {
+            kind: "children",
+            name: "children3",
+            count: 1,
+            body: [{ kind: "wait", name: "wait4", for: ["b"], timeout: 1100 }],
+          },
+        ],
+        catch: [{ kind: "wait", name: "wait10", for: ["a"], timeout: 1200 }],
+        ends: "swallow",
+      },
+      { kind: "children", name: "children14", count: 1, body: [{ kind: "run", name: "run15", fails: 2 }] },
+    ],
+    rounds: [{ actions: [{ do: "cancel" }] }, { retry: { by: "retry" }, actions: [] }],
+  },
+  "a late call throws at the same place on replay": {
+    seed: 1136821,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.race",
+        name: "race1",
+        branches: [
+          [
+            {
+              kind: "Promise.all",
+              name: "all2",
+              branches: [
+                [{ kind: "call", name: "call3", body: [{ kind: "sleep", name: "sleep4", ms: 1100 }], deadline: 1100 }],
+                [
+                  { kind: "run", name: "run23", ms: 800 },
+                  { kind: "run", name: "run24", fails: 1 },
+                ],
+              ],
+            },
+          ],
+          [{ kind: "run", name: "run29" }],
+        ],
+      },
+      {
+        kind: "try",
+        name: "try32",
+        body: [
+          { kind: "sleep", name: "sleep33", ms: 500 },
+          { kind: "run", name: "run34", fails: 1 },
+        ],
+        catch: [{ kind: "run", name: "run35", ms: 400 }],
+        finally: [{ kind: "sleep", name: "sleep36", ms: 700 }],
+      },
+    ],
+    rounds: [
+      { actions: [{ do: "cancel" }] },
+      {
+        retry: { by: "retry" },
+        actions: [
+          { afterMs: 500, do: "crash", queue: "main", afterCalls: 3 },
+          { do: "send", messages: [{ name: "b" }] },
+        ],
+      },
+    ],
+    latencyMs: 1,
+  },
+  "a shield around a job's first children is stored": {
+    seed: 1149232,
+    unitMs: 100,
+    code: [
+      {
+        kind: "shield",
+        name: "shield1",
+        body: [{ kind: "children", name: "children2", count: 1, body: [{ kind: "run", name: "run4" }] }],
+      },
+      {
+        kind: "Promise.all",
+        name: "all5",
+        branches: [
+          [{ kind: "note", name: "note6" }],
+          [{ kind: "call", name: "call7", body: [{ kind: "run", name: "run11" }] }],
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }],
+  },
+  "a retry of a clean-up step gives an undone step beside it a new key": {
+    seed: 1159894,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try1",
+        body: [
+          {
+            kind: "try",
+            name: "try2",
+            body: [
+              { kind: "run", name: "run4" },
+              { kind: "run", name: "run5", ms: 700 },
+            ],
+            finally: [{ kind: "run", name: "run7", ms: 200 }],
+          },
+        ],
+        catch: [
+          {
+            kind: "Promise.race",
+            name: "race8",
+            branches: [
+              [{ kind: "run", name: "run9", fails: 4, how: "crash", undo: {} }],
+              [{ kind: "run", name: "run11" }],
+              [{ kind: "run", name: "run12" }],
+            ],
+          },
+        ],
+      },
+    ],
+    rounds: [{ actions: [{ afterMs: 805, do: "cancel" }] }, { retry: { by: "fromStep", pick: 8 }, actions: [] }],
+  },
+  "children before the first step do not wait for the child of a later call": {
+    seed: 1167154,
+    unitMs: 100,
+    code: [
+      { kind: "children", name: "children1", count: 1, body: [{ kind: "note", name: "note20" }] },
+      {
+        kind: "Promise.all",
+        name: "all24",
+        branches: [
+          [{ kind: "call", name: "call25", body: [{ kind: "run", name: "run26" }] }],
+          [{ kind: "run", name: "run29", fails: 2, how: "crash", usesLimiter: true }],
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }],
+    latencyMs: 1,
+  },
+  "an undo behind a step that a deploy has added runs beside another branch's clean-up": {
+    seed: 1198767,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.all",
+        name: "all2",
+        branches: [
+          [
+            { kind: "run", name: "run4", only: 2 },
+            { kind: "run", name: "run5", undo: {} },
+          ],
+          [
+            { kind: "call", name: "call10", body: [{ kind: "note", name: "note11" }] },
+            { kind: "run", name: "run12" },
+          ],
+          [
+            {
+              kind: "try",
+              name: "try17",
+              body: [{ kind: "wait", name: "wait19", for: ["a"] }],
+              catch: [{ kind: "run", name: "run20", undo: {} }],
+            },
+          ],
+        ],
+      },
+    ],
+    rounds: [{ actions: [{ afterMs: 314, do: "deploy", ms: 0 }, { do: "cancel" }] }],
+  },
+  "a shield does not run behind a step that a cancelled replay has skipped": {
+    seed: 1169439,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run1", ms: 700, isDeaf: true, only: 1 },
+      {
+        kind: "try",
+        name: "try2",
+        body: [{ kind: "run", name: "run6" }],
+        finally: [{ kind: "shield", name: "shield11", body: [{ kind: "run", name: "run14" }] }],
+      },
+    ],
+    rounds: [
+      {
+        actions: [
+          { afterMs: 409, do: "cancel" },
+          { do: "deploy", ms: 0 },
+        ],
+      },
+      { retry: { by: "retry" }, actions: [] },
+    ],
+  },
+  "a parent does not retry a child whose new failure it has received": {
+    seed: 1210911,
+    unitMs: 100,
+    code: [{ kind: "call", name: "call8", body: [{ kind: "run", name: "run9", fails: 2 }] }],
+    rounds: [{ actions: [] }, { retry: { by: "retryDead" }, actions: [] }],
+    latencyMs: 2,
+    hasOneQueue: true,
+  },
+  "a crash in the first step does not move a cancellation back to the children before it": {
+    seed: 1223890,
+    unitMs: 100,
+    code: [
+      { kind: "children", name: "children1", count: 1, body: [{ kind: "run", name: "run5" }] },
+      { kind: "run", name: "run8", ms: 700, fails: 2, how: "crash" },
+    ],
+    rounds: [{ actions: [{ afterMs: 1009, do: "cancel" }] }],
+  },
+  "a race stays decided after a retry although a deploy has added a step before it": {
+    seed: 1241498,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run1", only: 2 },
+      {
+        kind: "step.race",
+        name: "race2",
+        branches: [
+          [{ kind: "wait", name: "wait4", for: ["a"] }],
+          [
+            {
+              kind: "try",
+              name: "try6",
+              body: [
+                { kind: "run", name: "run7", ms: 300 },
+                { kind: "run", name: "run8", fails: 1 },
+              ],
+              finally: [{ kind: "sleep", name: "sleep9", ms: 800 }],
+            },
+          ],
+        ],
+      },
+    ],
+    rounds: [{ actions: [{ afterMs: 905, do: "deploy", ms: 0 }] }, { retry: { by: "retry" }, actions: [] }],
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

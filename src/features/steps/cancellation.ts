@@ -24,11 +24,13 @@ export class Cancellation {
   place: CancelPlace | undefined;
   /** The `order` of the first step that throws it. */
   order: number | undefined;
-  /** Whether a step that new code has added was skipped on the way to its place. */
-  #hasSkippedNew = false;
   #skipped = 0;
+  /** How many stored steps were uncalled when a step that new code has added was last skipped. */
+  #uncalledAtSkip: number | undefined;
   /** Whether the replay must look for its place. Otherwise the job is wherever the handler is now. */
   #isSeeking = false;
+  /** Whether the run that missed the place got past the waits for children that precede the job's first step. */
+  #passesFirstWaits = false;
 
   get isPending(): boolean {
     return this.reason !== undefined && this.order === undefined;
@@ -46,14 +48,21 @@ export class Cancellation {
   }
 
   /** A wait for children is not stored if it ends before the job's first step, so it need not be new. */
-  noteSkipped({ entry }: StepCall): void {
+  noteSkipped({ entry }: StepCall, { uncalled }: ReplayPosition): void {
     this.#skipped += 1;
-    this.#hasSkippedNew ||= entry.kind !== "children" || entry.after > 0;
+    if (entry.kind !== "children" || entry.after > 0) this.#uncalledAtSkip = uncalled.size;
+  }
+
+  /** Whether the replay has skipped a step and reached no stored one since, so that it may be past the place. */
+  isGuessing({ uncalled }: ReplayPosition): boolean {
+    return this.isPending && this.#uncalledAtSkip === uncalled.size && this.#skipped < SKIPS_MAX;
   }
 
   /** Whether a handler that has ended skipped steps in vain, because a deploy has removed the place. */
   hasMissedPlace({ lastOrder }: ReplayPosition, hasReturned: boolean): boolean {
-    return this.isPending && (this.#hasSkippedNew || (hasReturned && this.#skipped > 0 && lastOrder === 0));
+    return (
+      this.isPending && (this.#uncalledAtSkip !== undefined || (hasReturned && this.#skipped > 0 && lastOrder === 0))
+    );
   }
 
   /** Reads what an earlier run has stored. */
@@ -61,6 +70,7 @@ export class Cancellation {
     const stored = fields.get("cancelled");
     if (stored !== undefined) this.reason = textOf(stored);
     this.#isSeeking = this.reason !== undefined && entries.size > 0 && !fields.has("w:moved");
+    this.#passesFirstWaits = Number(fields.get("w:moved")) > 0;
   }
 
   /**
@@ -71,7 +81,8 @@ export class Cancellation {
    * does, it is skipped. Should the place never come, the next run is marked `w:moved` and throws at this step.
    */
   judgeNew({ request, entry }: StepCall, position: ReplayPosition): "run" | "skip" | "throw" {
-    if (!this.#isSeeking || this.#skipped >= SKIPS_MAX) return "throw";
+    const isPassed = this.#passesFirstWaits && request.kind === "children" && position.lastOrder === 0;
+    if (!(this.#isSeeking || isPassed) || this.#skipped >= SKIPS_MAX) return "throw";
     const { hasOutcome, hasWait } = position.ahead;
     const isWork = request.kind === "run" || request.kind === "call";
     if (isWork && hasOutcome && hasWait && position.mayPrecedeOutcome(entry)) return "run";

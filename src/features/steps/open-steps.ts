@@ -95,7 +95,7 @@ export class OpenSteps {
     const { state, onPass } = this.#source;
     this.#idle = this.#idle.filter((other) => other !== call);
     if (state.phase === "collecting") state.skipped += 1;
-    else state.cancel.noteSkipped(call);
+    else state.cancel.noteSkipped(call, state.position);
     onPass(call);
   }
 

@@ -71,6 +71,11 @@ export class ReplayPosition {
     return this.lastOrder === 0 && this.uncalled.size > 0;
   }
 
+  /** Whether a call that waits for its child is still uncalled. */
+  get hasCallAhead(): boolean {
+    return [...this.uncalled.values()].some(({ state, child }) => state === "waiting" && child !== undefined);
+  }
+
   /** Whether a step that may need its undo is still uncalled. */
   get lacksUndo(): boolean {
     return this.#owed().length > 0;
@@ -81,9 +86,16 @@ export class ReplayPosition {
     return [...this.uncalled].some(([name, entry]) => owesUndo(this.#journal, name) && !isStale(this.#journal, entry));
   }
 
-  /** Whether the handler called such a step only after it had received this outcome. */
+  /** Whether such a step follows from this outcome. Otherwise one that is older than the outcome may be behind it. */
   leadsToUndo({ order = 0 }: StepEntry): boolean {
-    return this.#owed().some(({ after }) => after >= order);
+    const owed = this.#owed();
+    if (owed.every(({ after }) => after >= order)) return true;
+    const causeOf = new Map([...this.#journal.entries.values()].map((entry) => [entry.order, entry.after]));
+    return owed.some(({ after }) => {
+      let cause = after;
+      while (cause > order) cause = Math.min(cause - 1, causeOf.get(cause) ?? 0);
+      return cause === order;
+    });
   }
 
   /**
@@ -93,6 +105,15 @@ export class ReplayPosition {
   mayPrecedeOutcome({ after }: StepEntry): boolean {
     const isBehind = (entry: StepEntry) => entry.order !== undefined && entry.kind !== "undo" && entry.after >= after;
     return after > this.#storedOrders || [...this.uncalled.values()].some(isBehind);
+  }
+
+  /** The outcome after which an earlier run began a race, which a deploy may have put new steps in front of. */
+  startOfRace(name: string): number {
+    let first = Number.POSITIVE_INFINITY;
+    for (const { branch, after } of this.uncalled.values()) {
+      if (branch?.startsWith(`{${name}}`) === true) first = Math.min(first, after);
+    }
+    return first;
   }
 
   /** Returns the stored step of a call, if there is one. */

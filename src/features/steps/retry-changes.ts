@@ -16,18 +16,22 @@ import {
   internalName,
   type Journal,
   owesUndo,
-  publicName,
   type StepEntry,
 } from "./journal.ts";
+import {
+  discarded,
+  isUndone,
+  type Named,
+  reopened,
+  reopenLosers,
+  type Updates,
+  undoOf,
+  wouldReuseKey,
+} from "./retry-updates.ts";
 import { staleMark } from "./stale-steps.ts";
 import { BASE_EPOCH, newKey, raisedEpoch } from "./step-epochs.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
-
-type Named = readonly [name: string, entry: StepEntry];
-
-/** New entries by name; `undefined` discards a step. */
-type Updates = Map<string, StepEntry | undefined>;
 
 /** The fields that describe how the job died, or ask for its retry. */
 const MARKS = [
@@ -74,7 +78,7 @@ export function applyRetry(journal: Journal): Change[][] {
   // No retry goes on over a failed clean-up unless it names a step.
   if (target === undefined && (from === FROM_CLEAN_UP || hasFailedCleanUp(journal))) return retryCleanUp(journal);
   if (target !== undefined && target.after >= cancelOrderOf(journal)) {
-    const updates = discarded(journal, (entry) => entry === target);
+    const updates = discarded(journal, (entry, name) => entry === target || wouldReuseKey(journal, name));
     return apply(journal, updates, [...cleared(), ...keptCancel(journal)]);
   }
   return retryForward(journal, target);
@@ -140,7 +144,10 @@ function retryForward(journal: Journal, target: StepEntry | undefined): Change[]
     if (endedByCancel(entry) || (isFailure(entry) && order >= fatalFrom)) {
       first = Math.min(first, order);
       updates.set(name, reopened(journal, name, entry));
-    } else if (entry.state === "waiting" && entry.child !== undefined && mayBeCancelled(entry))
+    } else if (
+      isStoppingChildren(entry) ||
+      (entry.state === "waiting" && entry.child !== undefined && mayBeCancelled(entry))
+    )
       updates.set(name, reopened(journal, name, entry));
   }
   reopenLosers(journal, updates);
@@ -176,51 +183,17 @@ function retryCleanUp(journal: Journal): Change[][] {
     if (isCleanUpStep) first = Math.min(first, entry.order ?? NEVER);
     if (isCleanUpStep || (entry.kind === "undo" && entry.state === "failed"))
       updates.set(name, reopened(journal, name, entry));
-    else if (entry.abandoned === true) {
+    else if (entry.abandoned === true || isStoppingChildren(entry)) {
       const open = { state: "waiting", order: undefined, lostTo: undefined } as const;
       updates.set(name, { ...entry, ...open, abandoned: undefined, stopBy: undefined, dueAt: undefined });
     }
   }
   // Steps of the handler's own need an ordinary run. Undos need only a replay that collects them.
   const needsHandler = first < NEVER || journal.fields.has("w:unclean");
+  for (const name of needsHandler ? journal.entries.keys() : [])
+    if (wouldReuseKey(journal, name)) updates.set(name, undefined);
   const dying: Change[] = needsHandler ? [] : [["dying", journal.fields.get("dying") ?? ""]];
   return apply(journal, updates, [...cleared(), ...dying, ...keptCancel(journal)], first);
-}
-
-/** Discards some steps, those that started after one of them had ended, and the undos of them all. */
-function discarded(journal: Journal, isStart: (entry: StepEntry, name: string) => boolean): Updates {
-  const steps = [...journal.entries].filter(([, { kind }]) => kind !== "undo");
-  const starts = new Set(steps.filter(([name, entry]) => isStart(entry, name)).map(([, entry]) => entry));
-  const first = [...starts].reduce((order, entry) => Math.min(order, entry.order ?? NEVER), NEVER);
-  const updates: Updates = new Map();
-  for (const [name, entry] of steps) if (starts.has(entry) || entry.after >= first) updates.set(name, undefined);
-  return updates;
-}
-
-/** A race that is discarded is open again, and a call that is reopened has a new deadline. Their losers run again. */
-function reopenLosers(journal: Journal, updates: Updates): void {
-  const losers = new Map<string | undefined, Named[]>();
-  for (const named of journal.entries) {
-    const { lostTo } = named[1];
-    if (!losers.has(lostTo)) losers.set(lostTo, []);
-    losers.get(lostTo)?.push(named);
-  }
-  // The loop also visits the names that it adds, because a loser can be a race itself.
-  for (const owner of updates.keys()) {
-    for (const [name, entry] of losers.get(owner) ?? []) {
-      if (updates.has(name)) continue;
-      if (entry.kind === "undo") updates.set(publicName(name), undefined);
-      else updates.set(name, reopened(journal, name, entry));
-    }
-  }
-  // In its own branch, what followed an undone step depends on it.
-  const undone = [...journal.entries].filter(
-    ([name]) => updates.has(name) && undoOf(journal, name)?.lostTo !== undefined,
-  );
-  for (const [name, { kind, branch, after }] of journal.entries) {
-    const follows = undone.some(([, first]) => first.branch === branch && after >= (first.order ?? NEVER));
-    if (kind !== "undo" && branch !== undefined && follows) updates.set(name, undefined);
-  }
 }
 
 /**
@@ -238,27 +211,6 @@ function firstFatalOrder(journal: Journal, undone: Updates): number {
   const stuckAt =
     isOwnError && journal.fields.get("w:reopen") === NEXT_RETRY ? caughtFailures(journal, 0).first : NEVER;
   return Math.min(latestSeen + 1, escaped?.order ?? NEVER, stuckAt);
-}
-
-/** A function keeps its idempotency key, a timer its deadline, and a call its child. An undone step starts anew. */
-function reopened(journal: Journal, name: string, entry: StepEntry): StepEntry | undefined {
-  if (isUndone(journal, name)) return undefined;
-  const ending = {
-    order: undefined,
-    finishedAt: undefined,
-    lostTo: undefined,
-    stopBy: undefined,
-    abandoned: undefined,
-  };
-  const open = { ...entry, ...ending, state: "waiting", result: undefined, childCompleted: undefined } as const;
-  if (entry.kind === "run" || entry.kind === "undo")
-    return { ...open, failed: undefined, crashes: undefined, dueAt: undefined };
-  // Its `failures` tell the next run to retry the child.
-  if (entry.child !== undefined)
-    return { ...open, failed: undefined, dueAt: undefined, failures: entry.failures ?? [] };
-  return entry.dueAt === undefined
-    ? undefined
-    : { ...open, failed: undefined, failures: undefined, message: undefined };
 }
 
 /**
@@ -329,12 +281,9 @@ function escapedOf({ entries, fields }: Journal): StepEntry | undefined {
   return entry?.state === "failed" ? entry : undefined;
 }
 
-function undoOf({ entries }: Journal, name: string): StepEntry | undefined {
-  return entries.get(internalName("undo", name));
-}
-
-function isUndone(journal: Journal, name: string): boolean {
-  return undoOf(journal, name)?.state === "completed";
+/** Whether it is a wait of `context.children` for children that it has cancelled. They report their end only once. */
+function isStoppingChildren({ kind, state, stopBy }: StepEntry): boolean {
+  return kind === "children" && state === "waiting" && stopBy !== undefined;
 }
 
 function isFailure({ state, kind }: StepEntry): boolean {

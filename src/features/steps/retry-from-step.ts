@@ -4,10 +4,11 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
 import { retryJob, retryWithoutChildren } from "../flow/flow-retry.ts";
 import { type JobPlace, readFields } from "../flow/job-place.ts";
 import type { RetryOutcome, RetryRequest } from "../job/job-arguments.ts";
-import { FROM_CLEAN_UP, mayNeedUndo } from "./journal.ts";
+import { FROM_CLEAN_UP, internalName, mayNeedUndo } from "./journal.ts";
 import { StepCommands } from "./step-commands.ts";
 import { invalidStep } from "./step-errors.ts";
 
@@ -22,6 +23,8 @@ export async function retryFromStep(engine: Engine, job: JobPlace, request: Retr
   // This also replaces the step of an earlier retry that no worker has applied.
   const from = (isPlain && (await repeatsCleanUp(engine, job, cleanUp))) || cleanUp ? FROM_CLEAN_UP : fromStep;
   if (from === undefined) return await retryJob(engine, job, request);
+  if (fromStep !== undefined && (await readFields(engine, job, "state"))[0] === "dead")
+    await assertNoUndoInDoubt(commands, job.id, fromStep);
   const marked = await commands.rewind(state, from);
   if (marked === "no_step") throw invalidStep(from, `is not a step of job ${job.id}. List them with getSteps.`);
   if (marked !== "ok") return marked === "gone" ? marked : `not_${state}`;
@@ -32,6 +35,20 @@ export async function retryFromStep(engine: Engine, job: JobPlace, request: Retr
   } finally {
     // Otherwise a later plain retry would discard results. This changes nothing if the retry did happen.
     if (outcome !== "ok") await commands.rewind(state, "").catch(() => {});
+  }
+}
+
+/** Throws if a retry from this step would keep the result of a step whose undo was interrupted, and may have worked. */
+async function assertNoUndoInDoubt(commands: StepCommands, id: string, fromStep: string): Promise<void> {
+  const read = await commands.read();
+  if (read === "gone" || !read.journal.fields.has("dying") || !read.journal.entries.has(fromStep)) return;
+  const { entries } = read.journal;
+  const discardedFrom = entries.get(fromStep)?.order ?? Number.POSITIVE_INFINITY;
+  for (const [name, { after }] of entries) {
+    if (name === fromStep || after >= discardedFrom || entries.get(internalName("undo", name))?.state !== "waiting")
+      continue;
+    const message = `The undo of step ${quote(name)} of job ${id} has not ended, and may have had its effect. Retry with { cleanUp: true } first, or from that step.`;
+    throw new EchoMQError("clean_up_failed", message, { details: { id, step: name } });
   }
 }
 

@@ -105,13 +105,15 @@ export class StepDriver {
 
   /** Ends the waits that are over, or does what is needed to find out. Returns false if there is nothing to do. */
   #endWaits(isCancelDue: boolean): Promise<void> | false {
-    const { tasks, open } = this.#parts;
+    const { tasks, open, state } = this.#parts;
     const waiting = this.#waiting;
     const hasTasks = tasks.count > 0 || this.#parts.sideCalls.isBusy;
     const calls = [...waiting.calls];
     const [first] = calls;
     if (calls.some((call) => this.mustCatchUp(call))) return this.letCatchUp();
-    if (first !== undefined && !hasTasks && !isCancelDue && calls.every(waitsOnlyForChildren)) {
+    // The server would also wait for the child of a call that the replay has yet to reach.
+    const mayPark = !hasTasks && !isCancelDue && calls.every(waitsOnlyForChildren) && !state.position.hasCallAhead;
+    if (first !== undefined && mayPark) {
       waiting.calls.delete(first);
       return this.#release(first);
     }

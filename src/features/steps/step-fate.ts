@@ -44,6 +44,8 @@ export function fateOf(call: StepCall, now: Circumstances): Fate {
   if (phase === "undoing") return hasChildren(call) ? "cancel" : "hold";
   if (scope.lostBranch !== undefined) return "cancel";
   if (entry.kind === "restart") return fateOfRestart(call, now);
+  // A shield must not start work that rests on a skipped step.
+  if (scope.isShielded && isNew(call) && entry.kind !== "race" && cancel.isGuessing(now.position)) return "skip";
   if (scope.isShielded || call.isSpared === true) return "go";
   if (cancel.order !== undefined) return entry.after < cancel.order ? "cancel" : "go";
   if (phase === "ending")

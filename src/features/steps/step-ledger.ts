@@ -94,7 +94,7 @@ export class StepLedger {
       throw new EchoMQError("step_limit", message, { details: { step: name, steps: this.#count, bytes: this.#bytes } });
     }
     this.#count += 1;
-    // An interrupted undo leaves no entry for a retry to discard, so its key must change with that of its step.
+    // An undo's key must change with that of its step.
     const stepEpoch = entry.kind === "undo" ? this.journal.entries.get(publicName(name))?.epoch : undefined;
     const epoch = Math.max(epochFor(this.journal, name), stepEpoch ?? 0);
     call.entry = { ...entry, epoch: epoch || undefined, startedAt: now };

@@ -37,15 +37,16 @@ export function assertBranches(branches: unknown): void {
 /** Runs a race, and returns its winner once the losers have stopped and been undone. */
 export async function runRace(run: StepRun, { name, scope, branches }: Race): Promise<unknown> {
   const wasCancelled = run.hasThrownCancel;
-  const startedAfter = run.lastOrder;
+  const { lastOrder } = run;
   const runners = [...branches].map(([key, work]) => {
     const own = new Scope(scope, `{${name}}${key}`);
     const result = own.run(() => work(own));
     const noteEnd = () => ({ key, cause: run.causes.current });
     return { key, scope: own, result, ended: result.then(noteEnd, noteEnd) };
   });
-  const { ledger, conditions, undos } = await run.parts;
+  const { ledger, conditions, undos, state } = await run.parts;
   const stored = ledger.journal.entries.get(name)?.winner;
+  const startedAfter = stored === undefined ? Math.min(lastOrder, state.position.startOfRace(name)) : lastOrder;
   const key = stored ?? (await Promise.race(runners.map(({ ended }) => ended))).key;
   const winner = runners.find((runner) => runner.key === key);
   if (winner === undefined) throw invalidStep(name, `was won by the branch ${quote(key)}, which it no longer has`);

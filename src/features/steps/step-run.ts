@@ -16,7 +16,16 @@ import { Cancellation } from "./cancellation.ts";
 import { Conditions } from "./conditions.ts";
 import { FailureCauses } from "./failure-causes.ts";
 import { endJob, noteTimeout, resumeCleanUp } from "./job-ending.ts";
-import { counterOf, endedByCancel, hasUsedSteps, internalName, publicName, type StepEntry } from "./journal.ts";
+import {
+  cancelOrderOf,
+  counterOf,
+  endedByCancel,
+  hasUsedSteps,
+  internalName,
+  publicName,
+  type StepChild,
+  type StepEntry,
+} from "./journal.ts";
 import { OpenSteps } from "./open-steps.ts";
 import { ReplayPosition } from "./replay-position.ts";
 import type { RunParts } from "./run-parts.ts";
@@ -128,10 +137,13 @@ export class StepRun {
     return this.#parts?.ledger.journal.fields.has("dying") === true;
   }
 
-  /** Whether the job has called a step, in this run or an earlier one. */
+  /** Whether the job is in a shield, or has called a step in this run or an earlier one. */
   get hasSteps(): boolean {
     const ledger = this.#parts?.ledger;
-    return this.#names.size > 0 || (ledger !== undefined && (ledger.hasStarted || hasUsedSteps(ledger.journal)));
+    return (
+      this.#names.size + this.root.shields > 0 ||
+      (ledger !== undefined && (ledger.hasStarted || hasUsedSteps(ledger.journal)))
+    );
   }
 
   /** @throws EchoMQError `invalid_step` if the name is taken, or the caller is a step's function. */
@@ -341,7 +353,8 @@ export class StepRun {
     const open: OpenSteps = new OpenSteps({ state, ledger, tasks, waiting, onPass: (call) => this.#resolve(call) });
     const call = (name: string, request: StepRequest, lostTo: string | undefined) =>
       this.shield(this.root, (scope) => this.call(name, request, scope, lostTo));
-    const undos = new Undos({ id, host, journal, tasks, call });
+    const hasFailedCleanUp = (child: StepChild) => tasks.during(this.beforeOutcomes(host.hasFailedCleanUp(child)));
+    const undos = new Undos({ id, journal, tasks, call, hasFailedCleanUp });
     const stopOwnChildren = async (): Promise<void> => {
       if (!(await host.cancelChildren(undefined, this.#cancel.reason ?? "the job is ending"))) return;
       await this.callInternal("clean-up", ALL_CHILDREN, this.root).catch(() => {});
@@ -432,7 +445,7 @@ export class StepRun {
     // The handler must get past a step that a deploy has put before one that has an undo.
     const isInTheWay = !isValue && entry.inserted === true && state.phase === "collecting";
     if (isInTheWay && state.position.seeksUndo && !state.position.leadsToUndo(entry)) return this.#resolve(call);
-    if (entry.state === "cancelled") return this.#deliverCancelled(call);
+    if (entry.state === "cancelled") return this.#deliverCancelled(call, ledger);
     if (entry.state !== "failed") {
       const isTimeout = entry.kind === "children" && !isValue;
       return this.#resolve(
@@ -449,11 +462,12 @@ export class StepRun {
     void undos.run([call], name).then(([failure]) => this.#reject(call, failure ?? error));
   }
 
-  #deliverCancelled(call: StepCall): void {
+  #deliverCancelled(call: StepCall, { journal }: StepLedger): void {
     const { lostTo, order = 0 } = call.entry;
     if (lostTo !== undefined) return this.#reject(call, lostRace(lostTo));
     if (this.#cancel.reason !== undefined) {
-      this.#cancel.order ??= order;
+      // A step that a deploy has added can hold up the branch that received it first.
+      this.#cancel.order ??= Math.min(order, cancelOrderOf(journal));
       this.#source.onCancel(this.#cancel.error);
     } else if (call.request !== ALL_CHILDREN) {
       // The job is ending for another reason, which its handler must not take for a cancellation.

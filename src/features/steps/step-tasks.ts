@@ -141,7 +141,7 @@ export class StepTasks {
     const { id, host, ports, opened, waiting, run } = this.#owner;
     if (undoOf(request) !== undefined) this.#noteStart(call);
     if (needsUndoMark(call) && !(await this.#markUndo(call))) return;
-    if (request.kind === "undo" && !(await this.#countCrash(call))) return;
+    if (request.kind === "undo" && !(await this.#startUndo(call))) return;
     const { entry } = call;
     const name = publicName(call.name);
     const attempt = (entry.failed ?? 0) + 1;
@@ -185,7 +185,10 @@ export class StepTasks {
       call.entry = next.entry;
       return this.#owner.onWaiting(call, next.deadline);
     }
-    if (waiting.hasChildren) await this.#letChildrenEnd(ended.finishedAt);
+    // While a value is decoded, no other wait is seen to end.
+    const isHeld = this.#decodingWait !== undefined;
+    if (isHeld) await this.#decodingWait;
+    if (isHeld || waiting.hasChildren) await this.#letWaitsEnd(ended.finishedAt);
     if (this.#decodingWait !== undefined) await this.#decodingWait;
     await this.record(call, next.entry);
   }
@@ -298,25 +301,28 @@ export class StepTasks {
     this.watchChildren(call, call.entry.dueAt === undefined ? deadline : undefined);
   }
 
-  /** Gives the children that had ended by `at` their place in the order, before the function that ended then. */
-  async #letChildrenEnd(at: number): Promise<void> {
+  /** Gives the waits that had ended by `at` their place in the order, before the function that ended then. */
+  async #letWaitsEnd(at: number): Promise<void> {
     const { waiting, conditions, stopped } = this.#owner;
     waiting.isStale = true;
     await Promise.race([stopped, conditions.until(() => waiting.isSettledUpTo(at), CHILD_CHECK_MS_MAX)]);
   }
 
   /**
-   * Charges a crash of the previous run's worker to the first undo that this one starts. The crashes of sandboxes are
-   * already stored. Returns whether the undo may run again.
+   * Records that an undo starts, and returns whether it may. A crash of the previous run's worker is charged to the
+   * first undo that this one starts. The crashes of sandboxes are already stored.
    */
-  async #countCrash(call: StepCall): Promise<boolean> {
+  async #startUndo(call: StepCall): Promise<boolean> {
     const isCharged = !this.#hasCountedCrash && this.#owner.opened.hasCrashed;
     this.#hasCountedCrash = true;
     const crashes = (call.entry.crashes ?? 0) + Number(isCharged);
     const mayRun = crashes < UNDO_CRASHES_MAX;
-    if (mayRun && !isCharged) return true;
+    if (mayRun && !isCharged && call.isStored) return true;
     const error = new Error(`Its worker or sandbox crashed ${crashes} times`);
-    await this.record(call, mayRun ? { ...call.entry, crashes } : this.#failed(call.entry, error));
+    await this.record(
+      call,
+      mayRun ? { ...call.entry, crashes: crashes || undefined } : this.#failed(call.entry, error),
+    );
     return mayRun;
   }
 
@@ -339,10 +345,12 @@ export class StepTasks {
    * crash. A function that ends at once needs no such write.
    */
   #markStartedSoon(call: StepCall): void {
-    const { ledger, ports } = this.#owner;
+    const { ledger, ports, opened } = this.#owner;
     if (ledger.hasStarted) return;
     ports.later(() => {
-      if (!ledger.hasStarted && this.#running.has(call)) this.spawn(this.save([]));
+      if (ledger.hasStarted || !this.#running.has(call)) return;
+      // An earlier run may have waited for children. The entry tells a cancelled replay that the job is past them.
+      this.spawn(opened.now === undefined ? this.save([]) : this.record(call, call.entry));
     });
   }
 

@@ -6,11 +6,10 @@ import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { UnrecoverableError } from "../retry/control-error.ts";
-import { internalName, type Journal, needsUndo, owesUndo, type StepEntry } from "./journal.ts";
+import { internalName, type Journal, needsUndo, owesUndo, type StepChild, type StepEntry } from "./journal.ts";
 import type { StepContext } from "./step.ts";
 import type { StepCall } from "./step-call.ts";
 import { invalidStep } from "./step-errors.ts";
-import type { StepHost } from "./step-host.ts";
 import { type RunRequest, undoOf } from "./step-request.ts";
 import type { Scope } from "./step-scope.ts";
 import { keyOf, type StepTasks } from "./step-tasks.ts";
@@ -19,8 +18,8 @@ import { keyOf, type StepTasks } from "./step-tasks.ts";
 export interface UndosSource {
   readonly id: string;
   readonly journal: Journal;
-  readonly host: StepHost;
   readonly tasks: StepTasks;
+  readonly hasFailedCleanUp: (child: StepChild) => Promise<boolean>;
   /** Calls a step. `lostTo` is stored with it. */
   readonly call: (name: string, request: RunRequest, lostTo: string | undefined) => Promise<unknown>;
 }
@@ -77,12 +76,11 @@ export class Undos {
 
   /** A child that died has undone its own work, unless its clean-up failed. */
   async #childErrors(calls: readonly StepCall[], lostTo: string | undefined): Promise<unknown[]> {
-    const { host, tasks } = this.#source;
     const errors: unknown[] = [];
     for (const { name, entry } of calls) {
       const { child, state, abandoned } = entry;
       if (child === undefined || state === "completed") continue;
-      const isUnclean = abandoned === true ? lostTo !== undefined : await tasks.during(host.hasFailedCleanUp(child));
+      const isUnclean = abandoned === true ? lostTo !== undefined : await this.#source.hasFailedCleanUp(child);
       const message = `The child ${child.id} of step ${quote(name)} has not undone its work`;
       if (isUnclean)
         errors.push(new EchoMQError("step_failed", message, { details: { step: name, childId: child.id } }));

@@ -152,7 +152,7 @@ export class WaitingSteps {
 
   /** Whether the snapshot covers the time `at`, and every wait that had ended before then has been taken. */
   isSettledUpTo(at: number): boolean {
-    if (this.#serverAt < Math.floor(at)) return !this.hasChildren;
+    if (this.#serverAt < Math.floor(at)) return this.calls.size === 0;
     return [...this.calls]
       .flatMap((call) => this.#endOf(call, undefined) ?? [])
       .every((wait) => this.#dueInRun(wait) >= at);

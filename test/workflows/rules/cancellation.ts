@@ -58,7 +58,7 @@ export const cancelledJobsDie: Rule = function* (facts) {
     }
     const last = job.runs.at(-1);
     const hasSteps = job.steps.some(
-      ({ asks, node }) => node.kind !== "restart" && !("branches" in node) && asks.length > 0,
+      ({ asks, node }) => !["restart", "children"].includes(node.kind) && !("branches" in node) && asks.length > 0,
     );
     const isLate =
       facts.history.hasExactTiming && last?.end !== undefined && last.end.at > cancel.reply!.at + facts.slackMs;
@@ -111,7 +111,11 @@ export const shieldsHold: Rule = function* (facts) {
     const { node, place, job, gots, executions } = step;
     if (!place.isShielded || place.races.length > 0 || node.kind === "shield") continue;
     // A required child that dies ends its parent, in a shield too.
-    if (node.kind === "children" && step.children.some(({ sighting }) => sighting.deathReason === "failed")) continue;
+    if (
+      node.kind === "children" &&
+      step.children.some(({ sighting, cancels }) => sighting.deathReason === "failed" || cancels.length > 0)
+    )
+      continue;
     // `force` ends shields too, and a later retry of the clean-up replays that.
     if (facts.calls.some((call) => call.method === "force" && call.job === job.id)) continue;
     // So does the crash limit.
@@ -149,6 +153,8 @@ export const losersStop: Rule = function* (facts) {
   for (const step of facts.steps) {
     const defeat = defeatOf(step);
     if (defeat === undefined || defeat.n < facts.round.n || step.place.isCleanUp || step.place.isShielded) continue;
+    // A race that the job's cancellation has reached stays open, so that each branch can clean up.
+    if (defeat.abort === "cancelled" && step.job.sighting.deathReason === "cancelled") continue;
     const hasTaken =
       step.node.kind === "wait" && step.gots.some((got) => got.isNew && got.n > defeat.n && isValue(got));
     if (hasTaken || step.executions.some(({ n, run }) => n > defeat.n && !facts.isLost(run)))

@@ -70,10 +70,18 @@ export function wasKilled(facts: Facts, job: Job): boolean {
   )
     return true;
   const required = job.steps.filter(({ node }) => node.kind === "children").flatMap(({ children }) => children);
-  const isFatal = ({ sighting }: Job) =>
+  const isFatal = ({ sighting, cancels }: Job) =>
     sighting.state !== "completed" &&
-    (deathReason === "failed" || (sighting.deathReason ?? "cancelled") !== "cancelled");
-  return required.some(isFatal);
+    (deathReason === "failed" ||
+      cancels.length > 0 ||
+      sighting.cleanUp === "failed" ||
+      (sighting.deathReason ?? "cancelled") !== "cancelled");
+  // Clean-up that waits for children also finds those that the cancellation has ended.
+  const heardAt = facts.recent(job.runs.flatMap(({ gots }) => gots)).find((got) => errorIn(got) === "cancelled")?.n;
+  const isLater = ({ origin }: Job) => facts.recent(origin!.asks).every(({ n }) => n > (heardAt ?? n));
+  return required.some(
+    (child) => isFatal(child) || (heardAt !== undefined && isLater(child) && child.sighting.state === "dead"),
+  );
 }
 
 function mismatches(facts: Facts, job: Job, { ending }: Prediction): Objection[] {

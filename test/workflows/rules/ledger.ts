@@ -101,12 +101,7 @@ export const cleanUpIsReported: Rule = function* (facts) {
     const hasFailedChild = job.steps.some(({ children }) =>
       children.some(({ sighting }) => sighting.cleanUp === "failed"),
     );
-    const last = job.runs.at(-1)!;
-    const isCutShort =
-      job.sighting.deathReason === "cancelled" &&
-      errorIn(last.end) === "blip" &&
-      !last.gots.some((got) => errorIn(got) === "cancelled");
-    if (!hasReason && !isCutShort && !hasFailedByHand(job) && !hasFailedChild && !facts.mayHaveCrashed(CRASH_LIMIT))
+    if (!hasReason && !hasFailedByHand(job) && !hasFailedChild && !facts.mayHaveCrashed(CRASH_LIMIT))
       yield `${nameOf(job)} reports a failed clean-up for no reason`;
     if (!/clean.?up|undo/i.test(lastError))
       yield `${nameOf(job)} has a failed clean-up, but its lastError is ${lastError}`;
@@ -181,6 +176,12 @@ function wasStored(facts: Facts, step: Step, first: Execution, again: Execution)
     step.gots.some((got) => got.n > finish.n && got.n < again.n && isValue(got) && got.run === first.run)
   )
     return true;
+  if (
+    step.gots.some(
+      ({ n, outcome }) => n > finish.n && n < again.n && "error" in outcome && facts.isCodecStall(outcome.cause),
+    )
+  )
+    return false;
   if (
     (first.n < facts.round.n || facts.mayBeRetriedTwice(step.job)) &&
     (facts.calls.some(({ method }) => method === "force") || "returns" in step.node || finish.abort !== undefined)
@@ -264,6 +265,9 @@ function mayHaveFailed(facts: Facts, step: Step): boolean {
     step.place.isCleanUp === true &&
     step.asks.at(-1)!.run !== step.job.runs.at(-1) &&
     step.job.steps.some((other) => isRemoved(other) && errorIn(other.gots.at(-1)) !== undefined);
+  // Nor does a retry in which the step has not failed again.
+  if (step.place.isCleanUp === true && facts.round.retry?.by !== "cleanUp" && facts.recent(step.asks).length === 0)
+    return true;
   const isDropped = undo.only === 1 || isRemoved(step) || isUnreached;
   if (isDropped && step.job.runs.at(-1)!.version === 2) return true;
   return (

@@ -16,7 +16,7 @@ export const theFirstBranchWins: Rule = function* (facts) {
     const wonAt = last && earliest(facts, last);
     for (const branch of node.branches.filter(({ length }) => length === 1)) {
       const loser = job.find(branch[0]!.name, generation);
-      if (loser === undefined || loser === last || wonAt === undefined) continue;
+      if (loser === undefined || loser === last || wonAt === undefined || isPastDeadline(loser.gots[0])) continue;
       // A cancellation ends the branches that wait, but a running function can still return.
       const cancelledAt =
         job.cancels[0]?.at ??
@@ -34,6 +34,11 @@ export const timeLimitsAreFair: Rule = function* (facts) {
     const isOverLimit = step.node.kind === "wait" ? isEmpty(got) : isPastDeadline(got);
     if (isOverLimit && arrivalAt(facts, step, got) + facts.slackMs < limitAt)
       yield `${nameOf(step)} was in time, but timed out`;
+    // A call that has lost a race waits for its child to end, and then has no deadline.
+    const hasLost = step.place.races.some(
+      ({ name, branch }) => winnerIn(step.job.find(name, step.generation)!.gots[0]) !== branch,
+    );
+    if (step.node.kind === "call" && hasLost) continue;
     if (isValue(got) && !isOverLimit && earliest(facts, step)! > limitAt + facts.slackMs)
       yield `${nameOf(step)} was late, but did not time out`;
   }
@@ -42,6 +47,13 @@ export const timeLimitsAreFair: Rule = function* (facts) {
 export const cancellationsKeepTheirPlace: Rule = function* (facts) {
   const [cancel] = facts.root.cancels;
   if (cancel === undefined) return;
+  // The job's deadline can have cancelled it earlier.
+  if (
+    facts.root.runs.some(({ gots }) =>
+      gots.some((got) => got.n < cancel.n && errorIn(got) === "cancelled" && facts.program.deadline !== undefined),
+    )
+  )
+    return;
   const hasShield = facts.root.allSteps.some(({ node }) => node.kind === "shield");
   for (const [step, got] of decisions(facts)) {
     const { job, place, asks, node } = step;
@@ -87,7 +99,9 @@ function limitOf({ node, asks }: Step): number | undefined {
 function earliest(facts: Facts, step: Step): number | undefined {
   const [got] = step.gots;
   if (got === undefined || !isValue(got)) return undefined;
-  if (step.node.kind === "run") return step.executions.find(({ finish }) => isValue(finish))?.finish?.at;
+  // A worker that is late for a further attempt does not cost the step its race.
+  if (step.node.kind === "run")
+    return step.executions.find(({ finish }) => finish !== undefined && finish.abort !== "closing")?.finish?.at;
   if (step.node.kind === "call") return step.children[0]?.runs.find(({ end }) => isValue(end))?.end?.at;
   return isEmpty(got) ? limitOf(step) : facts.messages.find(({ takers }) => takers[0]?.got === got)?.at;
 }

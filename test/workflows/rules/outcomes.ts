@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { errorIn, type Facts, type Got, isPastDeadline, isValue, ROUNDING_MS, type Step } from "../facts.ts";
-import { type NodeOf, nodesOf } from "../program.ts";
+import { CRASH_LIMIT, type NodeOf, nodesOf } from "../program.ts";
 import { inline } from "../program-text.ts";
 import { nameOf, type Rule } from "./rule.ts";
 
@@ -23,7 +23,8 @@ export const replaysAgree: Rule = function* (facts) {
     const changes = facts.recent(step.gots).filter(({ isNew }) => isNew);
     const isUnexplained = ({ run }: Got, at: number) =>
       at > 0 && !facts.hasReopened(step.job, changes[at - 1]!.run.n, run.n);
-    if (!changes.some(isUnexplained) || step.node.kind === "stall") continue;
+    if (!changes.some(isUnexplained) || step.node.kind === "stall" || facts.mayBeRetriedTwice(step.job)) continue;
+    if (wasSkippedInVain(step, changes)) continue;
     // In a job that dies, a step that a deploy adds to a group can be skipped, or fail before the others.
     const isGroup = step.node.kind === "Promise.all" || step.node.kind === "shield";
     if (
@@ -47,10 +48,21 @@ export const attemptsAreBounded: Rule = function* (facts) {
     const allowed = step.node.how === "give up" ? 1 : (step.node.attempts ?? 1);
     // A step that a retry discards starts again, with a new key.
     const most = Math.max(...failures.map(({ key }) => failures.filter((other) => other.key === key).length));
+    // A restart beside it aborts an attempt, which then does not count.
+    if (step.place.isParallel && step.generation < step.job.generation) continue;
     if (facts.isSteady && most > allowed * (facts.mayBeRetriedTwice(step.job) ? 2 : 1))
       yield `${nameOf(step)} failed ${most} times`;
   }
 };
+
+/** A cancelled replay skips steps in search of one that a deploy has removed, and then starts again. */
+function wasSkippedInVain({ node, job }: Step, [first, second, third]: readonly Got[]): boolean {
+  const looksSkipped = "branches" in node ? isValue(first) : isDeepStrictEqual(first!.outcome, { value: null });
+  const hasRemovedStep = job.steps.some(({ node }) => "only" in node && node.only === 1);
+  return (
+    hasRemovedStep && first!.run.version === 2 && looksSkipped && errorIn(second) === "cancelled" && third === undefined
+  );
+}
 
 function hasCause(facts: Facts, step: Step, got: Got): boolean {
   const { node, asks, children } = step;
@@ -63,6 +75,7 @@ function hasCause(facts: Facts, step: Step, got: Got): boolean {
       return isValue(got) && hasLasted(node.ms);
     case "wait": {
       if ("value" in outcome && outcome.value === null) return hasLasted(node.timeout);
+      if ("error" in outcome && facts.isCodecStall(outcome.cause)) return true;
       const sent = facts.messages.find(({ takers }) => takers.some((taker) => taker.got === got));
       if (sent === undefined || "error" in outcome) return sent !== undefined;
       return (
@@ -72,7 +85,7 @@ function hasCause(facts: Facts, step: Step, got: Got): boolean {
     }
     case "call":
       return (
-        ((isPastDeadline(got) || isFailureOfUndo(step, got)) && hasLasted(node.deadline)) ||
+        ((isPastDeadline(got) || isFailureOfUndo(facts, step, got)) && hasLasted(node.deadline)) ||
         isResultOfChild(facts, step, node, got)
       );
     case "children": {
@@ -89,7 +102,9 @@ function hasCause(facts: Facts, step: Step, got: Got): boolean {
   }
 }
 
-function isFailureOfUndo({ undos }: Step, { outcome }: Got): boolean {
+function isFailureOfUndo(facts: Facts, { undos }: Step, { outcome }: Got): boolean {
+  if ("error" in outcome && outcome.cause?.includes("crashed"))
+    return undos.length > 0 && facts.mayHaveCrashed(CRASH_LIMIT);
   return undos.some(
     ({ finish }) =>
       "error" in outcome && finish !== undefined && "error" in finish.outcome && finish.outcome.cause === outcome.cause,

@@ -78,6 +78,14 @@ export const retriesReopenTheFailure: Rule = function* (facts) {
   // A replay that misses a stored step cannot tell a deploy from a passing error, so it reopens nothing.
   const isRemoved = ({ node, gots }: Step) => "only" in node && node.only === 1 && gots.length > 0;
   if (root.runs.at(-1)!.version === 2 && root.steps.some(isRemoved) && errorIn(root.runs.at(-1)!.end) === "own") return;
+  // A step that a deploy has added after the failure gets the retry further.
+  const replayedAt = facts.recent(step.gots)[0]?.n ?? 0;
+  if (
+    root.steps.some(
+      ({ node, executions: [first] }) => "only" in node && node.only === 2 && (first?.n ?? 0) > replayedAt,
+    )
+  )
+    return;
   // Steps after the failure that this retry has redone must be undone first, so the next retry reopens it.
   const hasUndone = (round: Facts) => round.root.steps.some(({ undos }) => round.recent(undos).length > 0);
   const wasPutOff = before!.round.retry?.by === "retry" && before!.recent(source.executions).length === 0;
@@ -97,7 +105,7 @@ export const keysAndChildrenAreKept: Rule = function* (facts) {
     for (const [at, { key, n }] of effects.entries()) {
       const old = effects[at - 1];
       if (old === undefined || old.key === key || n < facts.round.n) continue;
-      const startedAt = step.node.kind === "call" ? old.n : effects.find((effect) => effect.key === old.key)!.n;
+      const starts = [old.n, effects.find((effect) => effect.key === old.key)!.n];
       // Only a step with an undo records its start, so a retry that renews keys misses other interrupted steps.
       const isUnrecorded =
         "run" in old &&
@@ -105,7 +113,11 @@ export const keysAndChildrenAreKept: Rule = function* (facts) {
         old.n < facts.round.n &&
         facts.isLost(old.run, old) &&
         renewsKeys(facts);
-      if (!isUnrecorded && !facts.hasReopened(step.job, facts.round.n, n) && !wasDiscarded(facts, step, startedAt))
+      if (
+        !isUnrecorded &&
+        !facts.hasReopened(step.job, facts.round.n, n) &&
+        !starts.some((start) => wasDiscarded(facts, step, start))
+      )
         yield `${nameOf(step)} changed its ${step.node.kind === "call" ? "child" : "key"} from ${old.key} to ${key}`;
     }
   }

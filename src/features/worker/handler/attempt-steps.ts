@@ -18,10 +18,11 @@ import { markIfHolding } from "../../flow/awaited-jobs.ts";
 import type { ChildAdder } from "../../flow/flow-child-adder.ts";
 import { type Child, placeOf } from "../../flow/flow-children.ts";
 import { type Flows, type KnownChild, POLICY_WORDS } from "../../flow/flow-commands.ts";
+import { flushSignals } from "../../flow/flow-delivery.ts";
 import type { FlowJob } from "../../flow/flow-literal.ts";
-import { retryJob } from "../../flow/flow-retry.ts";
 import { readEach, readFields } from "../../flow/job-place.ts";
 import { isOwnChild } from "../../flow/own-child.ts";
+import { retryDeadChildren } from "../../flow/retry-children.ts";
 import { cleanUpOf } from "../../job/clean-up-state.ts";
 import { assertValidUpdate } from "../../job/job-schema.ts";
 import type { JobOverrides } from "../../job/stored-options.ts";
@@ -272,6 +273,8 @@ export class AttemptSteps implements StepHost {
     const { engine, queue } = this.#source;
     const { id } = this.#attempt;
     const row = new QueueKeys(queue).row(id);
+    // Its old failure must not arrive after it has been erased.
+    await flushSignals(engine, child.queueName);
     if ((await engine.command(["HEXISTS", `${row}:unsuccessful`, child.id])) === 1) {
       for (const side of ["children", "unsuccessful"]) await engine.command(["HDEL", `${row}:${side}`, child.id]);
     }
@@ -279,7 +282,7 @@ export class AttemptSteps implements StepHost {
     const { key, substituteId } = child;
     const link = { id: child.id, queue: childQueue, policy: POLICY_WORDS.ignore, key, substituteId };
     await expectChildren(this.#source, this.#attempt, [link]);
-    await retryJob(engine, placeOf(openChild(child)), { state: "dead", skipFailedChildren: false });
+    await retryDeadChildren(engine, { id, queueName: queue }, [openChild(child)]);
   }
 
   async cancelChildren(child: StepChild | undefined, reason: string): Promise<boolean> {

@@ -23,12 +23,11 @@ import { markIfHolding } from "../../flow/awaited-jobs.ts";
 import { readChildrenIn } from "../../flow/child-pages.ts";
 import { flushFinished } from "../../flow/finished-children.ts";
 import type { ChildAdder } from "../../flow/flow-child-adder.ts";
-import { byKey, type Child, childResult, openChildren, placeOf, rereadChildren } from "../../flow/flow-children.ts";
+import { byKey, type Child, childResult, openChildren, placeOf } from "../../flow/flow-children.ts";
 import type { Flows, KnownChild } from "../../flow/flow-commands.ts";
 import { LINKS_PER_CALL } from "../../flow/flow-commands.ts";
 import type { ChildPolicy, FlowJob } from "../../flow/flow-literal.ts";
-import { retryJob } from "../../flow/flow-retry.ts";
-import { readEach } from "../../flow/job-place.ts";
+import { retryDeadChildren } from "../../flow/retry-children.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import { ParkedError } from "../../retry/control-error.ts";
 import { isStepChild } from "../../steps/journal.ts";
@@ -192,24 +191,15 @@ export class AttemptChildren implements ChildAccess {
     for (const key of keys) this.#added.add(key);
   }
 
-  /** Retries the children that a manual retry has left dead. One that has died since must report that instead. */
-  async #retryDead(children: readonly Child[]): Promise<void> {
-    const { engine, queue } = this.#source;
-    const open = children.filter(({ state }) => state === "open");
-    const states = await flushFinished(engine, this.#jobs, open.map(placeOf), "dead");
-    const dead = open.filter((child) => states.get(placeOf(child).id) === "dead");
-    if (dead.length === 0) return;
-    const ids = dead.map(({ id }) => id);
-    const current = await rereadChildren(engine, { id: this.#attempt.id, queueName: queue }, ids);
-    await readEach(
-      current.filter(({ state }) => state === "open"),
-      (child) => retryJob(engine, placeOf(child), { state: "dead", skipFailedChildren: false }),
-    );
+  #retryDead(children: readonly Child[]): Promise<void> {
+    const { engine, queue: queueName } = this.#source;
+    return retryDeadChildren(engine, { id: this.#attempt.id, queueName }, children);
   }
 
   async wait(options: WaitOptions = {}): Promise<void> {
     const timeoutMs = checkedWaitMs(options);
     await this.#retrying(() => this.#assertInTime());
+    if (this.#attempt.retriesOwnChildren) await this.#retrying(() => this.#retryOthers());
     // Only a rerun can find unstored children.
     if (this.#attempt.claimed.token > 1 && (await this.#retrying(() => this.#lacksOne()))) return;
     // A job with steps gets here only if a child has failed it, and its steps clean up in a later run.
@@ -222,6 +212,13 @@ export class AttemptChildren implements ChildAccess {
       throw new ParkedError();
     }
     if (await this.#suspend({ timeoutMs, hasHandlerEnded: false })) throw new ParkedError();
+  }
+
+  /** A wait covers all children, so one that cannot end at once retries the dead children of the calls after it. */
+  async #retryOthers(): Promise<void> {
+    const open = (await this.#read()).filter(({ key, state }) => state === "open" && key !== undefined);
+    const others = open.filter(({ key = "" }) => !this.#added.has(key));
+    if (others.length > 0 && others.length < open.length) await this.#retryDead(others);
   }
 
   /** Whether `PARK` would release the job now. */
