@@ -1713,6 +1713,39 @@ const PROGRAMS: Record<string, Program> = {
     ],
     rounds: [{ actions: [{ afterMs: 905, do: "deploy", ms: 0 }] }, { retry: { by: "retry" }, actions: [] }],
   },
+  "a call in a parallel catch block adds its child after a cancelled handler has returned": {
+    seed: 2102070,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.race",
+        name: "race1",
+        branches: [
+          [
+            {
+              kind: "try",
+              name: "try3",
+              body: [{ kind: "run", name: "run4", ms: 300, fails: 1 }],
+              catch: [{ kind: "run", name: "run5", ms: 500 }],
+              ends: "swallow",
+            },
+            { kind: "call", name: "call6", body: [{ kind: "run", name: "run7" }] },
+          ],
+          [
+            {
+              kind: "shield",
+              name: "shield9",
+              body: [
+                { kind: "run", name: "run10", ms: 200 },
+                { kind: "run", name: "run11", ms: 600 },
+              ],
+            },
+          ],
+        ],
+      },
+    ],
+    rounds: [{ actions: [{ afterMs: 601, do: "cancel" }] }],
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

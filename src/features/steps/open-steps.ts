@@ -178,7 +178,9 @@ export class OpenSteps {
     const { tasks, waiting, state } = this.#source;
     this.#noteInserted(call);
     const { request, entry } = call;
-    const mayAdd = !state.cancel.isPending || call.scope.isShielded || call.isSpared === true;
+    // Once the handler has ended, only clean-up in a parallel branch gets here without its child.
+    const isCleanUp = state.phase === "ending" && request.kind === "call" && entry.child === undefined;
+    const mayAdd = !state.cancel.isPending || isCleanUp || call.scope.isShielded || call.isSpared === true;
     call.hasStarted = true;
     switch (request.kind) {
       case "run":
