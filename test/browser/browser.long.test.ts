@@ -50,8 +50,15 @@ describe("a bundle for browsers", () => {
   it("leaves out the code that only Node.js can use", { timeout: 180_000 }, async () => {
     const modules = (await chunks).flatMap((chunk) => Object.entries(chunk.modules));
     const included = modules.filter(([, { renderedLength }]) => renderedLength > 0).map(([name]) => name);
-    const forNode = /dist\/(?:storage\/(?:valkey|embedded\/journal)|runtime\/sandbox|transition\/job\/(?:put|cycle)\.)/;
-    expect(included.filter((name) => forNode.test(name))).toEqual([]);
+    const forNode = [
+      "storage/valkey/",
+      "storage/embedded/journal/",
+      "runtime/sandbox/",
+      "runtime/telemetry/node-diagnostics.",
+      "transition/job/put.",
+      "transition/job/cycle.",
+    ];
+    expect(included.filter((name) => forNode.some((path) => name.includes(`dist/${path}`)))).toEqual([]);
   });
 
   it("reports its size", { timeout: 180_000 }, async () => {
