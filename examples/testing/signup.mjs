@@ -15,7 +15,7 @@ export function createSignup({ connection, send }) {
     async signUp(user) {
       const once = (name) => ({ id: `${name} ${user.email}`, ttl: "30d" });
       await mail.add("welcome", { to: user.email }, { deduplication: once("welcome") });
-      await mail.add("tips", { to: user.email }, { delay: "3d", deduplication: once("tips") });
+      await mail.add("tips", { to: user.email }, { delay: "6h", deduplication: once("tips") });
     },
     async close() {
       await worker.close({ timeout: 0 });

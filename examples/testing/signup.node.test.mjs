@@ -23,10 +23,10 @@ afterEach(async () => {
   await world.close();
 });
 
-test("a sign-up adds a welcome now and tips in three days", async () => {
+test("a sign-up adds a welcome now and tips in six hours", async () => {
   await signup.signUp(ada);
   await world.assertAdded("mail", { name: "welcome", data: { to: ada.email } });
-  await world.assertAdded("mail", { name: "tips", delay: "3d" });
+  await world.assertAdded("mail", { name: "tips", delay: "6h" });
 });
 
 test("signing up twice sends one welcome mail", async () => {
@@ -35,9 +35,9 @@ test("signing up twice sends one welcome mail", async () => {
   await world.assertAdded("mail", { name: "welcome" }, { times: 1 });
 });
 
-test("the tips are sent after three days", async () => {
+test("the tips are sent after six hours", async () => {
   await signup.signUp(ada);
-  await world.clock.advance("3d");
+  await world.clock.advance("6h");
   assert.deepEqual(sent, [
     ["welcome", ada.email],
     ["tips", ada.email],

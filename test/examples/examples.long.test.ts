@@ -89,6 +89,7 @@ describe("the test examples", () => {
   });
 
   it("pass with Vitest", { timeout: 180_000 }, () => {
-    expect(run([vitest, "run", "--root", testing])).toMatch(/Tests\s+3 passed \(3\)/);
+    // Vitest's default of five seconds would test the machine's load.
+    expect(run([vitest, "run", "--root", testing, "--testTimeout=60000"])).toMatch(/Tests\s+3 passed \(3\)/);
   });
 });
