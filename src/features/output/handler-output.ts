@@ -74,15 +74,15 @@ export class HandlerOutput {
   }
 }
 
-/** The handler's code after the last outcome runs again, unless it had gone on to wait for a step. */
+/** The handler's code after the last outcome runs again, unless it had gone on to wait for a step, or the job is dying. */
 function finishedWork(journal: Journal | undefined): FinishedWork {
   const parts: string[] = [];
-  let [lastOrder, wasWaiting] = [0, false];
+  let [lastOrder, isPast] = [0, journal?.fields.has("dying") === true];
   for (const [name, { kind, order }] of journal?.entries ?? []) {
     if (order !== undefined) parts.push(stepPart(name));
     lastOrder = Math.max(lastOrder, order ?? 0);
-    wasWaiting ||= order === undefined && kind !== "undo";
+    isPast ||= order === undefined && kind !== "undo";
   }
-  for (let order = 0; order < lastOrder + Number(wasWaiting); order++) parts.push(handlerPart(order));
+  for (let order = 0; order < lastOrder + Number(isPast); order++) parts.push(handlerPart(order));
   return { parts, isStartingOver: journal?.entries.size === 0 && counterOf(journal, "epoch") > 0 };
 }

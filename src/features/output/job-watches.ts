@@ -66,7 +66,9 @@ export class JobWatches {
     const id = await findId(jobs, queue, idOrAlias);
     if (id !== NO_JOB_ID || id === idOrAlias) return id;
     const names = [outputAliasName(idOrAlias), resultAliasName(idOrAlias)];
-    return (await Promise.all(names.map((name) => jobs.getNamed(queue, name)))).find(isJobId) ?? id;
+    const found = (await Promise.all(names.map((name) => jobs.getNamed(queue, name)))).filter(isJobId);
+    // IDs sort by the time of their add.
+    return found.sort().at(-1) ?? id;
   }
 
   /** Makes every watch throw `closed`. */

@@ -1,7 +1,7 @@
 /** Which output a rerun discards. A live watcher and a late one must end up with the same chunks. */
 
 import { expect, it, onTestFinished } from "vitest";
-import { BatchWorker, type Handler } from "../../../../src/index.ts";
+import { BatchWorker, type Handler, UnrecoverableError } from "../../../../src/index.ts";
 import { stepWorld } from "../steps/step-world.ts";
 import { collect, lines, shown } from "./watcher.ts";
 
@@ -97,6 +97,15 @@ it("an undo does not discard the output of its step", async () => {
     await step.run("pay", () => Promise.reject(new Error("no")), { attempts: 1 });
   };
   expect(await watched(handler, ["booked", "undone"])).toEqual(["booked", "undone"]);
+});
+
+it("an undo that is retried does not discard the handler's last output", async () => {
+  const handler: Handler = async (_, { step, output }) => {
+    await step.run("book", () => output("booked"), { undo: ({ attempt }) => failOnFirst(attempt) });
+    await output("sold out");
+    throw new UnrecoverableError("sold out");
+  };
+  expect(await watched(handler, ["booked", "sold out"])).toEqual(["booked", "sold out"]);
 });
 
 it("restart empties the output", async () => {
@@ -208,6 +217,22 @@ it.each(["before", "after"])(
     expect(await collect(queue.watch(job.id)).done).toMatchObject([{ type: "gone" }]);
   },
 );
+
+it("a jobId names the newest deleted job, also if only an earlier one wrote output", async () => {
+  const chunks = ["old"];
+  const { world, queue, started } = stepWorld(
+    async (_, { output }) => {
+      for (const chunk of chunks.splice(0)) await output(chunk);
+      return "new";
+    },
+    { worker: { removeOnComplete: true } },
+  );
+  await started({ jobId: "mine" });
+  await world.clock.advance("1s");
+  await started({ jobId: "mine", keepResult: "1m" });
+  const events = await collect(queue.watch("mine")).done;
+  expect([shown(events), events.at(-1)]).toMatchObject([[], { type: "completed", result: "new" }]);
+});
 
 it("a cursor of an earlier job resets the page even if the next job with its jobId writes nothing", async () => {
   const { world, queue, started } = stepWorld((job, { output }) => (job.name === "flow" ? output("old") : undefined), {
