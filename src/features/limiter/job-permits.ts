@@ -56,6 +56,8 @@ export class JobPermits {
   /** Settles when the latest request that may be the first has ended. */
   #firstRequest: Promise<unknown> = Promise.resolve();
   #opening: Grant | undefined;
+  /** By scope, the latest refusal that came without a wait in place. */
+  readonly #refusals = new WeakMap<object, { readonly line: Bytes; readonly error: Error }>();
 
   static of(context: object): JobPermits {
     const permits = byContext.get(context) ?? new JobPermits();
@@ -86,8 +88,14 @@ export class JobPermits {
    */
   acquire(permits: readonly Permit[], caller: NestedCaller, outer: Grant | undefined): Promise<Grant> {
     const { run } = caller;
+    const earlier = run && this.#refusals.get(run.scope);
     // Of parallel calls, only the first is new. If each were, a job could keep refusing itself.
-    const granted = this.#firstRequest.then(() => this.#acquire(permits, caller, outer));
+    const granted = this.#firstRequest.then(() => {
+      // The others share its refusal, because the next run would repeat their calls.
+      const refusal = run && this.#refusals.get(run.scope);
+      if (refusal !== undefined && refusal !== earlier) throw refusal.error;
+      return this.#acquire(permits, caller, outer);
+    });
     if (run !== undefined && !(outer?.history.isStarted ?? this.#hasHadPermit)) {
       this.#firstRequest = granted.catch(() => {});
     }
@@ -113,7 +121,6 @@ export class JobPermits {
       if (ms === undefined) continue;
       assertNotSelfBlocked(permit, caller.enclosing);
       const { line, cost, source } = permit;
-      run?.host.noteRefusal(source.settings.name);
       const next = history.repeats ? Math.min(Math.max(level, 1) + 1, LEVEL_MAX) : Math.max(level, +history.isStarted);
       if (history.repeats) {
         const advice = "Put each call in its own step.run, or raise maxWait.";
@@ -121,11 +128,26 @@ export class JobPermits {
       }
       const unusedOffer = this.#unusedOffer(place);
       this.#hasUsedOffer = true;
-      throw limiterDelay(ms, { limiter: source.settings.name, line, cost, level: next, unusedOffer });
+      const refused = { limiter: source.settings.name, line, cost, level: next, unusedOffer };
+      const error = limiterDelay(ms, refused);
+      // Any busy limiter refuses calls that may not wait in place, so a caller that swallows errors would lose most.
+      const mustWait = wait.waitMs < source.settings.waitMs;
+      if (mustWait && run !== undefined) this.#refusals.set(run.scope, { line, error });
+      run?.host.noteRefusal(source.settings.name, mustWait ? { ms, permit: refused } : undefined);
+      throw error;
     }
     this.#hasHadPermit = true;
-    if (run !== undefined) this.#scopesWithPermit.add(run.scope);
+    if (run !== undefined) this.#noteGrant(run, permits);
     return { permits, history };
+  }
+
+  /** A caller that has asked again after a refusal, with success, need not wait any more. */
+  #noteGrant({ scope, host }: CallerRun, permits: readonly Permit[]): void {
+    this.#scopesWithPermit.add(scope);
+    const refused = permits.find(({ line }) => line === this.#refusals.get(scope)?.line);
+    if (refused === undefined) return;
+    this.#refusals.delete(scope);
+    host.noteRefusal(refused.source.settings.name);
   }
 
   #unusedOffer(place: LinePlace | undefined): Bytes | undefined {

@@ -3,6 +3,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Signal } from "../../core/support/signal.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import type { PermitWait } from "../retry/control-error.ts";
 
 /** The key of a context's {@link CallerRun}. The limiter may come from another copy of the package. */
 export const CALLER_RUN: unique symbol = Symbol.for("echomq.callerRun");
@@ -32,6 +33,12 @@ export interface LinePlace {
   readonly isOffered: boolean;
 }
 
+/** How a refused caller waits. It can be cloned. */
+export interface RefusalWait {
+  readonly ms: number;
+  readonly permit: PermitWait;
+}
+
 /** One attempt's access to its worker. */
 export interface LimiterHost {
   readonly queue: string;
@@ -45,8 +52,11 @@ export interface LimiterHost {
   readPlace(): Promise<LinePlace | undefined>;
   /** Extends the job's timeout. */
   excuse(ms: number): void;
-  /** Lets the worker warn if the handler swallows this limiter's refusal. */
-  noteRefusal(limiter: string): void;
+  /**
+   * Reports a refusal, in case the caller swallows it. With `wait`, the caller then waits anyway, unless a later report
+   * has none. Otherwise the worker warns.
+   */
+  noteRefusal(limiter: string, wait?: RefusalWait): void;
 }
 
 /** What a limiter needs to know of the code that calls it. */

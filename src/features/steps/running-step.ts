@@ -8,6 +8,8 @@ import { createContextSlot } from "../../core/engine/context-ports.ts";
 import type { Clock, Timer } from "../../core/engine/ports.ts";
 import type { Signal } from "../../core/support/signal.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import type { RefusalWait } from "../permits/limiter-host.ts";
+import { controlOf, limiterDelay } from "../retry/control-error.ts";
 import type { StepContext } from "./step.ts";
 
 declare const AbortController: new () => { readonly signal: Signal; abort(reason: unknown): void };
@@ -45,6 +47,7 @@ export class RunningStep {
   #endsBy: number;
   #timer: Timer | undefined;
   #excusedMs = 0;
+  #refusal: RefusalWait | undefined;
   #resolve: ((ending: Ending) => void) | undefined;
 
   constructor(options: RunningStepOptions) {
@@ -100,7 +103,8 @@ export class RunningStep {
       this.#resolve = resolve;
       const end = (ending: Ending): void => {
         this.hasEnded = true;
-        this.#end(ending);
+        const refusal = "error" in ending && controlOf(ending.error) !== undefined ? undefined : this.#refusal;
+        this.#end(refusal === undefined ? ending : { error: limiterDelay(refusal.ms, refusal.permit) });
       };
       this.ended = new Promise((settle) => settle(current.run(this, () => work(context)))).then(
         (value) => end({ value }),
@@ -124,6 +128,11 @@ export class RunningStep {
   excuse(ms: number): void {
     this.#excusedMs += ms;
     this.#endsBy += ms;
+  }
+
+  /** With `wait`, the step waits for a permit even if its function swallows the refusal. */
+  noteRefusal(wait: RefusalWait | undefined): void {
+    this.#refusal = wait;
   }
 
   #limit(ms: number): void {

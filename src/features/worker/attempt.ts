@@ -12,6 +12,7 @@ import type { EchoMQError } from "../../protocol/errors.ts";
 import type { RetentionPolicy } from "../command/retention-policy.ts";
 import type { TurnJob } from "../command/turn-call.ts";
 import type { OutputHost } from "../output/output-host.ts";
+import type { RefusalWait } from "../permits/limiter-host.ts";
 import type { PermitWait } from "../retry/control-error.ts";
 import type { StepRun } from "../steps/step-run.ts";
 import type { WorkerJob } from "./handler/worker-job.ts";
@@ -88,6 +89,8 @@ export class Attempt {
   excusedMs = 0;
   /** The limiter that last refused one of the handler's calls. */
   refusedBy: string | undefined;
+  /** Set if that refusal makes the job wait even if the handler swallows it. */
+  refusal: RefusalWait | undefined;
   /** The line that the job joins once its settlement is acknowledged. */
   permitWait: PermitWait | undefined;
   /** Whether the job has steps, and their run if the handler is in this thread. */

@@ -106,8 +106,9 @@ export class LineKeeper extends PeriodicService {
       excuse: (ms) => {
         attempt.excusedMs += ms;
       },
-      noteRefusal: (limiter) => {
+      noteRefusal: (limiter, wait) => {
         attempt.refusedBy = limiter;
+        attempt.refusal = wait;
       },
     };
   }

@@ -312,6 +312,8 @@ export class WorkerParts {
       allowsSteps: !isSharedMode(this.#engine),
       onUnread: (attempt) => warnOfUnread(this.#engine, this.#options.queue, attempt, this.#reporter.log),
       isBatchDone: ({ id }) => isBatchDone(this.#engine, this.#options.queue, id),
+      hasSteps: async ({ id }) =>
+        (await this.#engine.command(["HGET", new QueueKeys(this.#options.queue).row(id), "steps"])) !== null,
       onSettled: (attempt) => this.#settle(attempt),
       onDropped: (attempt) => this.loop.drop(attempt),
     });

@@ -26,6 +26,7 @@ import { retryDeadChildren } from "../../flow/retry-children.ts";
 import { cleanUpOf } from "../../job/clean-up-state.ts";
 import { assertValidUpdate } from "../../job/job-schema.ts";
 import type { JobOverrides } from "../../job/stored-options.ts";
+import { withCodecRetries } from "../../payload/codec-retries.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import type { CheckedSchemas } from "../../payload/schema.ts";
 import { cancelChild } from "../../steps/cancel-workflow.ts";
@@ -200,7 +201,8 @@ export class AttemptSteps implements StepHost {
   async restart(data: unknown): Promise<boolean> {
     const { codec, resultBytesMax } = this.#source.settings;
     const { id, claimed } = this.#attempt;
-    const payload = data === undefined ? undefined : await codec.encode(data, resultBytesMax);
+    const encode = () => codec.encode(data, resultBytesMax);
+    const payload = data === undefined ? undefined : await withCodecRetries(this.#source.engine.ports.clock, encode);
     if (data !== undefined) await assertValidUpdate(this.#source, id, data);
     return await this.#release(() => this.#commands.restart(claimed.token, payload));
   }

@@ -96,7 +96,7 @@ export class JobContext implements Context, AttemptContext {
     const step = run && RunningStep.enclosing(run);
     const host = this.#parts.limiterHostOf(this.#attempt);
     return {
-      host,
+      host: step === undefined ? host : { ...host, noteRefusal: (_, wait) => step.noteRefusal(wait) },
       scope: step ?? this,
       signal: step?.signal ?? (isCleaningUp ? undefined : this.signal),
       // A closing worker has already waited for its handlers.

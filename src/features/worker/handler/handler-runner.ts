@@ -15,6 +15,7 @@ import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import type { BatchEnd, JobOverrides } from "../../job/stored-options.ts";
 import type { Telemetry, TracedRun } from "../../job/telemetry.ts";
+import { isCodecError, withCodecRetries } from "../../payload/codec-retries.ts";
 import { type StandardSchema, validated } from "../../payload/schema.ts";
 import { CLEAN_UP_MS_DEFAULT } from "../../steps/run-phases.ts";
 import { finalStepError, findError } from "../../steps/step-errors.ts";
@@ -30,6 +31,7 @@ import { encodeResult } from "./result-encoder.ts";
 import type { HandlerRunnerOptions } from "./runner-options.ts";
 import {
   controlOfThrown,
+  refusalOf,
   retryDelayMs,
   settleCancelled,
   settleControlled,
@@ -128,14 +130,14 @@ export class HandlerRunner {
     try {
       data = codec.decode(claimed.bytes, resultBytesMax);
     } catch (error) {
-      this.#undecoded(attempt, error, overrides);
+      this.#decodeFailed(attempt, error, overrides);
       return;
     }
     if (codec.isPlain || !isThenable(data)) this.#decoded(attempt, data, overrides);
     else {
       withinTimeout(this.#options.ports.clock, data, this.#timeoutOf(attempt, overrides), "Decoding the data").then(
         (value) => this.#decoded(attempt, value, overrides),
-        (error: unknown) => this.#undecoded(attempt, error, overrides),
+        (error: unknown) => this.#decodeFailed(attempt, error, overrides),
       );
     }
   }
@@ -249,6 +251,24 @@ export class HandlerRunner {
   }
 
   /** Fails an attempt whose payload cannot be decoded, so that an operator can repair it. */
+  /** Tries again for a job with steps, because a passing failure must not end a workflow that has done some work. */
+  #decodeFailed(attempt: Attempt, error: unknown, overrides: JobOverrides): void {
+    if (attempt.claimed.token === 1 || !isCodecError(error)) {
+      this.#undecoded(attempt, error, overrides);
+      return;
+    }
+    const { settings, ports, hasSteps } = this.#options;
+    const decode = () => settings.codec.decode(attempt.claimed.bytes, settings.resultBytesMax);
+    const retried = hasSteps(attempt).then((has) => {
+      if (!has) throw error;
+      return withCodecRetries(ports.clock, decode);
+    });
+    withinTimeout(ports.clock, retried, this.#timeoutOf(attempt, overrides), "Decoding the data").then(
+      (value) => this.#decoded(attempt, value, overrides),
+      (last: unknown) => this.#undecoded(attempt, last, overrides),
+    );
+  }
+
   #undecoded(attempt: Attempt, error: unknown, overrides: JobOverrides): void {
     attempt.job = new WorkerJob(this.#options, attempt, undefined, overrides);
     this.#threw(attempt, error);
@@ -477,6 +497,10 @@ export class HandlerRunner {
       this.#threw(attempt, attempt.cancelReason);
       return;
     }
+    if (refusalOf(attempt) !== undefined) {
+      this.#threw(attempt, undefined);
+      return;
+    }
     if (value === undefined) {
       this.#settleReturned(attempt, value, undefined);
       return;
@@ -493,7 +517,7 @@ export class HandlerRunner {
   #settleReturned(attempt: Attempt, value: unknown, bytes: Bytes | undefined): void {
     // The worker may have closed and requeued the job during encoding.
     if (attempt.phase !== "running") return;
-    if (attempt.refusedBy !== undefined && !attempt.usesSteps) {
+    if (attempt.refusedBy !== undefined) {
       const problem = `job ${attempt.id} completed without a call that the limiter "${attempt.refusedBy}" refused.`;
       this.#options.log.warn("skipped-call", `${problem} Rethrow that error to make the job wait for a permit.`);
     }
@@ -528,7 +552,7 @@ export class HandlerRunner {
     }
     const timedOut = stopReason?.code === "job_timeout";
     const isFinal = isInvalid || (attempt.usesSteps && finalStepError(thrown) !== undefined);
-    const control = timedOut ? undefined : isFinal ? UNRECOVERABLE : controlOfThrown(thrown);
+    const control = timedOut ? undefined : isFinal ? UNRECOVERABLE : (controlOfThrown(thrown) ?? refusalOf(attempt));
     if (control !== undefined) {
       if (control.kind === "delay") attempt.permitWait = control.permit;
       settleControlled(attempt, thrown, control);

@@ -54,6 +54,8 @@ export interface HandlerRunnerOptions {
   readonly onUnread: (attempt: Attempt) => void;
   /** Whether every job in this callback's batch succeeded. */
   readonly isBatchDone: (attempt: Attempt) => Promise<boolean>;
+  /** Whether the job has a journal. */
+  readonly hasSteps: (attempt: Attempt) => Promise<boolean>;
   /** There is no handler for the job's name, and it is requeued. */
   readonly onUnknown: (job: UnknownJob) => void;
   /** The handler outlasted its grace period and lost its slot. The fencing token rejects its writes. */

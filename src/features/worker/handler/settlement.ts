@@ -102,6 +102,11 @@ export function controlOfThrown(error: unknown): Control | undefined {
   return isEchoMQError(error, "closing") ? { kind: "giveBack" } : controlOf(error);
 }
 
+/** The wait for a permit, if a limiter has refused a handler without steps that may have swallowed the error. */
+export function refusalOf({ refusal, usesSteps }: Attempt): Control | undefined {
+  return refusal === undefined || usesSteps ? undefined : { kind: "delay", ...refusal };
+}
+
 /**
  * The retry delay from the job's backoff, or else the worker's.
  *

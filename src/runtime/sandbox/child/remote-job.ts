@@ -89,7 +89,7 @@ function remoteLimiterHost(
     introduce: ({ name, concurrency, rates }) => void call("introduce", { name, concurrency, rates }).catch(() => {}),
     readPlace: () => call("readPlace") as Promise<LinePlace | undefined>,
     excuse: (ms) => void call("excuse", ms).catch(() => {}),
-    noteRefusal: (limiter) => void call("noteRefusal", limiter).catch(() => {}),
+    noteRefusal: (limiter, wait) => void call("noteRefusal", limiter, wait).catch(() => {}),
   };
 }
 

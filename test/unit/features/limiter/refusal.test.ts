@@ -20,8 +20,48 @@ describe("a refusal", () => {
     expect([calls.length, seen.completed, seen.failures]).toEqual([3, 3, 0]);
   });
 
-  it("is reported if the handler swallows it, and only then", async () => {
-    const { world, seen, call, work, add, limiterOf } = setup(ONE_A_SECOND);
+  const STYLES = {
+    all: (calls: Promise<unknown>[]) => Promise.all(calls),
+    allSettled: (calls: Promise<unknown>[]) => Promise.allSettled(calls),
+    "another error": (calls: Promise<unknown>[]) => Promise.all(calls).catch(() => Promise.reject(new Error("other"))),
+  };
+
+  describe.each(["handler", "step"])("of one of a %s's parallel calls", (scope) => {
+    it.each(Object.entries(STYLES))("loses and repeats no call with %s", async (_, gather) => {
+      const { world, seen, work, add, limiterOf } = setup({ concurrency: 3 });
+      const limiter = limiterOf();
+      const made: string[] = [];
+      const send = async (name: string) => {
+        made.push(name);
+        await world.pause(1 + (made.length % 3));
+      };
+      await add("a", 8, 0);
+      const handle = async ({ id }: { id: string }, context: Context) => {
+        const sendAll = async () => {
+          await gather([1, 2, 3, 4, 5].map((part) => limiter.run(context, () => send(`${id}.${part}`))));
+        };
+        await (scope === "step" ? context.step.run("send", sendAll) : sendAll());
+      };
+      work("a", handle, { concurrency: 8 });
+      await world.advance(10_000);
+      expect([made.length, new Set(made).size, seen.completed, seen.failures]).toEqual([40, 40, 8, 0]);
+    });
+  });
+
+  it("repeats no call if the handler asks again until it gets a permit", async () => {
+    const { world, calls, seen, call, work, add, limiterOf } = setup(ONE_A_SECOND);
+    const limiter = limiterOf();
+    await add("a", 2, 0);
+    work("a", async (_, context) => {
+      const send = () => limiter.run(context, () => call("send"));
+      await send().catch(() => world.pause(1100).then(send));
+    });
+    await world.advance(5000);
+    expect([calls.length, seen.runs, seen.completed]).toEqual([2, 2, 2]);
+  });
+
+  it("is reported if the handler swallows it after maxWait, and only then", async () => {
+    const { world, seen, call, work, add, limiterOf } = setup({ ...ONE_A_SECOND, maxWait: 0 });
     const limiter = limiterOf();
     const warnings: string[] = [];
     const logger = { debug() {}, info() {}, error() {}, warn: (text: string) => void warnings.push(text) };

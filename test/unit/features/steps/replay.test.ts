@@ -171,6 +171,30 @@ describe("with a codec", () => {
     },
   );
 
+  it("a passing failure to decode the job's data on resumption uses no attempt", async () => {
+    let decode: (value: unknown) => void = () => {};
+    const codec = codecWith({ decode: (value) => decode(value) });
+    const { queue, result } = timedWorld(
+      "10s",
+      async (job, { step }) => {
+        await step.run("charge", () => {
+          decode = failsFor("order", 2);
+        });
+        await step.sleep("pause", "1s");
+        return job.data;
+      },
+      { worker: { codec }, queue: { codec } },
+    );
+    expect(await result(await queue.add("order", "order", { attempts: 1 }))).toBe("order");
+  });
+
+  it("a passing failure to encode the data of a restart uses no attempt", async () => {
+    const codec = codecWith({ encode: failsFor("next", 2) });
+    const handler: Handler = async ({ data }, { step }) => (data === "next" ? "done" : await step.restart("next"));
+    const { started, result } = timedWorld("1s", handler, { worker: { codec }, queue: { codec } });
+    expect(await result(await started({ attempts: 1 }))).toBe("done");
+  });
+
   it("a call that stalls is tried again after the job's timeout, without running the step again", async () => {
     const plain = codecWith({});
     const encode = vi.fn(plain.encode).mockImplementationOnce(() => new Promise(() => {}));
