@@ -74,7 +74,7 @@ export class HandlerOutput {
   }
 }
 
-/** The handler's code after the last outcome runs again, unless it had gone on to wait for a step, or the job is dying. */
+/** The code after the last outcome runs again, unless it had gone on to wait for a step, or the job is dying. */
 function finishedWork(journal: Journal | undefined): FinishedWork {
   const parts: string[] = [];
   let [lastOrder, isPast] = [0, journal?.fields.has("dying") === true];
