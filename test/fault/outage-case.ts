@@ -12,6 +12,9 @@ import { LoneProcess } from "./lone-process.ts";
 /** A connection attempt that gets no reply is abandoned and retried after this time. */
 const OPEN_MS = 10_000;
 
+/** Keeps every write of a killed server. With `everysec`, it may reply before it writes if the disk is busy. */
+export const SURVIVES_KILL = { appendonly: "yes", appendfsync: "no" } as const;
+
 /** How an outage is played. */
 export interface OutageCase extends WorldOptions {
   readonly outageMs: number;
@@ -27,7 +30,8 @@ export async function stopAndStart(server: TestServer, options: OutageCase): Pro
   await server.kill();
   await expect.poll(() => world.worker.health().isConsuming, PATIENCE).toBe(false);
   const deafAt = Date.now();
-  const during = world.queue.add("letter", "during", { retryOnDisconnect: outageMs + 20_000 });
+  // On a slow machine the reply can miss its timeout. The resent add must then find the job, even if it has completed.
+  const during = world.queue.add("letter", "during", { retryOnDisconnect: outageMs + 20_000, removeOnComplete: false });
   await last(outageMs);
   const { notConsumingSince, state } = world.worker.health();
   expect(state).toBe("running");

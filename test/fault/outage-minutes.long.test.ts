@@ -6,11 +6,11 @@ import { startServer } from "../server/start-server.ts";
 import { useCluster } from "../server/use-server.ts";
 import { cutFromAll } from "./cluster-case.ts";
 import { last, openWorld, PATIENCE } from "./fault-world.ts";
-import { freezeAndRestart, halfOpen, pauseServer, startWithout, stopAndStart } from "./outage-case.ts";
+import { freezeAndRestart, halfOpen, pauseServer, SURVIVES_KILL, startWithout, stopAndStart } from "./outage-case.ts";
 
 describe("a long outage", () => {
   const setup = async () => {
-    const server = await startServer({ tcp: true, config: { appendonly: "yes" } });
+    const server = await startServer({ tcp: true, config: SURVIVES_KILL });
     onTestFinished(() => server.stop());
     return server;
   };

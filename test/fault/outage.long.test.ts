@@ -7,10 +7,10 @@ import { startServer } from "../server/start-server.ts";
 import { useServer } from "../server/use-server.ts";
 import { openWorld, PATIENCE } from "./fault-world.ts";
 import { LoneProcess } from "./lone-process.ts";
-import { freezeAndRestart, pauseServer, startWithout, stopAndStart } from "./outage-case.ts";
+import { freezeAndRestart, pauseServer, SURVIVES_KILL, startWithout, stopAndStart } from "./outage-case.ts";
 
 describe.each(WAYS)("a server outage, with %s", (_name, way) => {
-  const server = useServer({ tcp: true, config: { appendonly: "yes" } });
+  const server = useServer({ tcp: true, config: SURVIVES_KILL });
 
   it("jobs added before, during and after a restart all complete", async () => {
     await stopAndStart(server(), { way, outageMs: 300 });
@@ -26,7 +26,7 @@ describe.each(WAYS)("a server outage, with %s", (_name, way) => {
 });
 
 describe("an unreachable server", () => {
-  const server = useServer({ tcp: true, config: { appendonly: "yes" } });
+  const server = useServer({ tcp: true, config: SURVIVES_KILL });
 
   it("costs a waiting worker little CPU and few log lines", async () => {
     await server().command("FLUSHALL");

@@ -41,7 +41,10 @@ const REPAIRS_MAX = 5;
 const RETRY_MS_MIN = 10;
 const RETRY_MS_MAX = 500;
 
-/** No retry is sent in this last part of a call's timeout: a late reply would make a known failure uncertain. */
+/**
+ * In this last part of its timeout, a call is neither retried nor sent on a new connection: a late reply would make a
+ * known failure uncertain.
+ */
 const LAST_SHARE = 0.05;
 
 /** Redirects followed immediately per call. Later ones are delayed, in case of a redirect loop. */
@@ -150,10 +153,15 @@ export class Dispatcher implements CallOwner {
     });
   }
 
-  /** Registers a connected session and sends the queued calls. */
+  /** Registers a connected session and sends the queued calls that have time left for a reply. */
   onUp(session: Session): void {
     this.#session = session;
     this.#sessions.set(session, new ScriptGate());
+    const now = this.#options.ports.clock.now();
+    for (const call of this.#all()) {
+      const isTooLate = call.place === "waiting" && now >= this.#lastSendAt(call);
+      if (isTooLate && this.#sessionFor(call) === session) this.#fail(call, this.#expired(call));
+    }
     this.resume();
   }
 
@@ -322,7 +330,7 @@ export class Dispatcher implements CallOwner {
 
   /** Schedules a retry of a call that the server did not run. */
   #retryLater(call: PendingCall, text: Bytes): void {
-    const { ports, timeoutMs } = this.#options;
+    const { ports } = this.#options;
     const fresh = this.#replaceForRetry(call);
     const step = Math.min(RETRY_MS_MIN * 2 ** fresh.backoffCount, RETRY_MS_MAX);
     fresh.backoffCount += 1;
@@ -338,8 +346,12 @@ export class Dispatcher implements CallOwner {
       if (session !== undefined) this.#send(fresh, session);
     };
     const pauseMs = Math.ceil(step * (0.5 + 0.5 * ports.random()));
-    const lastAt = fresh.deadlineAt - timeoutMs * LAST_SHARE;
+    const lastAt = this.#lastSendAt(fresh);
     if (ports.clock.now() + pauseMs < lastAt) fresh.retryTimer = ports.clock.after(pauseMs, wake, { background: true });
+  }
+
+  #lastSendAt(call: PendingCall): number {
+    return call.deadlineAt - this.#options.timeoutMs * LAST_SHARE;
   }
 
   #replaceForRetry(call: PendingCall, content?: PendingContent): PendingCall {

@@ -113,6 +113,19 @@ describe("the dispatcher", () => {
     expect(ports.clock.timerCount).toBe(0);
   });
 
+  it("does not send a call that is about to time out when the connection returns", async () => {
+    const { dispatcher, act, session, told, ports } = setup();
+    act("late");
+    await ports.clock.advance(1);
+    act("timely");
+    await ports.clock.advance(4749);
+    dispatcher.onUp(session);
+    expect(session.texts).toEqual(["EVALSHA timely"]);
+    session.reply(1);
+    expect(told).toEqual(["late: disconnected", "timely: 1"]);
+    expect(dispatcher.pendingCount).toBe(0);
+  });
+
   it("waits for replies after a blocked event loop, but only three times", async () => {
     const { dispatcher, act, session, told, ports } = setup();
     const blockAcross = async (timerMs: number) => {
