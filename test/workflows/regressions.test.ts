@@ -1746,6 +1746,73 @@ const PROGRAMS: Record<string, Program> = {
     ],
     rounds: [{ actions: [{ afterMs: 601, do: "cancel" }] }],
   },
+  "a retried clean-up repeats an undo before the failed step that led to it": {
+    seed: 12280101120,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try1",
+        body: [
+          {
+            kind: "try",
+            name: "try2",
+            body: [{ kind: "run", name: "run3", ms: 500 }],
+            catch: [{ kind: "run", name: "run6", fails: 4, attempts: 3 }],
+            ends: "swallow",
+          },
+        ],
+        catch: [{ kind: "run", name: "run8", undo: { fails: 1 } }],
+      },
+      { kind: "restart", name: "restart10" },
+    ],
+    rounds: [
+      {
+        actions: [
+          { do: "pause", ms: 1100 },
+          { afterMs: 1400, do: "cancel" },
+        ],
+      },
+      { retry: { by: "cleanUp" }, actions: [] },
+    ],
+  },
+  "shielded children do not wait for later ones that a retry has left dead": {
+    seed: 12280105069,
+    unitMs: 100,
+    code: [
+      {
+        kind: "shield",
+        name: "shield1",
+        body: [
+          {
+            kind: "Promise.race",
+            name: "race2",
+            branches: [[{ kind: "run", name: "run3", undo: {} }], [{ kind: "run", name: "run6", ms: 700 }]],
+          },
+          { kind: "children", name: "children9", count: 1, body: [{ kind: "run", name: "run11" }] },
+        ],
+      },
+      { kind: "children", name: "children12", count: 1, body: [{ kind: "run", name: "run15", fails: 1 }] },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "fromStep", pick: 11 }, actions: [] }],
+    deadline: 400,
+  },
+  "clean-up goes on when a deploy renames the step that was cancelled": {
+    seed: 12280106508,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try2",
+        body: [
+          { kind: "run", name: "run3", only: 2 },
+          { kind: "run", name: "run4", only: 1 },
+        ],
+        catch: [{ kind: "sleep", name: "sleep5", ms: 700 }],
+      },
+    ],
+    rounds: [{ actions: [{ do: "cancel" }, { afterMs: 109, do: "deploy", ms: 0 }] }],
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

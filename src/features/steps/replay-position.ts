@@ -25,8 +25,9 @@ export class ReplayPosition {
   lastOrder = 0;
   /** How many stored outcomes the handler has not received. */
   outcomesLeft = 0;
+  /** The `order` at which an earlier run received the job's cancellation; `Infinity` if none did. */
+  readonly cancelOrder: number;
   readonly #journal: Journal;
-  readonly #cancelOrder: number;
   /** The number of uncalled steps by the outcome after which they were first called. */
   readonly #followers = new Map<number, number>();
   #storedOrders = 0;
@@ -39,7 +40,7 @@ export class ReplayPosition {
 
   constructor(journal: Journal) {
     this.#journal = journal;
-    this.#cancelOrder = cancelOrderOf(journal);
+    this.cancelOrder = cancelOrderOf(journal);
     this.uncalled = new Map(journal.entries);
     this.isReplaying = journal.entries.size > 0;
     for (const entry of journal.entries.values()) {
@@ -56,7 +57,7 @@ export class ReplayPosition {
     let [hasOutcome, hasWait] = [false, false];
     for (const entry of this.uncalled.values()) {
       if (entry.lost === true || !isCalledByHandler(this.#journal, entry)) continue;
-      if (entry.state === "waiting" || endedByCancel(entry) || entry.after >= this.#cancelOrder)
+      if (entry.state === "waiting" || endedByCancel(entry) || entry.after >= this.cancelOrder)
         hasWait ||= entry.after >= this.#passed;
       else hasOutcome ||= (entry.order ?? 0) > this.#passed;
     }

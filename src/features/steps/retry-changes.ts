@@ -176,10 +176,14 @@ function caughtMarks(journal: Journal, updates: Updates): Change[] {
 /** Reopens the undos and clean-up steps that failed. The job keeps its cancellation, and dies again. */
 function retryCleanUp(journal: Journal): Change[][] {
   const cancelOrder = cancelOrderOf(journal);
+  // A failure that led to a step with a failed undo stays, because the replay might not reach that step without it.
+  const keptUpTo = [...journal.entries]
+    .filter(([name]) => undoOf(journal, name)?.state === "failed")
+    .reduce((order, [, { after }]) => Math.max(order, after), 0);
   const updates: Updates = new Map();
   let first = NEVER;
   for (const [name, entry] of journal.entries) {
-    const isCleanUpStep = isFailure(entry) && entry.after >= cancelOrder;
+    const isCleanUpStep = isFailure(entry) && entry.after >= cancelOrder && (entry.order ?? NEVER) > keptUpTo;
     if (isCleanUpStep) first = Math.min(first, entry.order ?? NEVER);
     if (isCleanUpStep || (entry.kind === "undo" && entry.state === "failed"))
       updates.set(name, reopened(journal, name, entry));

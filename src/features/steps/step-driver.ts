@@ -97,10 +97,20 @@ export class StepDriver {
     this.#waiting.isStale = false;
     const signals = await host.poll(this.#waiting.pollRequest);
     this.#waiting.update(signals);
+    if (signals.ownChildren?.state === "open" && (await this.#wouldDeadlock())) this.#waiting.endOwnChildren();
     if (signals.cancel !== undefined) this.#cancel.note(signals.cancel, state.position.isReplaying);
     // A cancellation without a stored time precedes everything.
     if (wasCancelled || signals.cancel !== undefined) this.#cancel.place ??= signals.cancelPlace ?? { at: 0, sent: 0 };
     open.startDeadlines(deadlines, signals.now);
+  }
+
+  /** A retry or a crash can leave the children of a later `children.run` pending until the handler gets there. */
+  async #wouldDeadlock(): Promise<boolean> {
+    if (this.#parts.tasks.adding > 0) return false;
+    for (const { request, isStopping } of this.#waiting.calls) {
+      if (request.kind === "children" && isStopping !== true) return (await request.wouldDeadlock?.()) === true;
+    }
+    return false;
   }
 
   /** Ends the waits that are over, or does what is needed to find out. Returns false if there is nothing to do. */

@@ -47,7 +47,7 @@ export function fateOf(call: StepCall, now: Circumstances): Fate {
   // A shield must not start work that rests on a skipped step.
   if (scope.isShielded && isNew(call) && entry.kind !== "race" && cancel.isGuessing(now.position)) return "skip";
   if (scope.isShielded || call.isSpared === true) return "go";
-  if (cancel.order !== undefined) return entry.after < cancel.order ? "cancel" : "go";
+  if (cancel.order !== undefined) return isCleanUp(call, cancel.order, now.position) ? "go" : "cancel";
   if (phase === "ending")
     return entry.kind === "race" || (isWork(call) && !now.endCauses.has(call.cause)) ? "go" : "hold";
   return cancel.isPending ? fateBeforeCancel(call, now) : "go";
@@ -80,6 +80,11 @@ function fateBeforeCancel(call: StepCall, { cancel, position }: Circumstances): 
   if (verdict === "skip") return verdict;
   if (verdict === "run") call.isSpared = true;
   return verdict === "run" || !isWork(call) || call.entry.child !== undefined ? "go" : "hold";
+}
+
+/** If a deploy has removed the cancelled step, the cancellation is thrown anew, but clean-up that had begun goes on. */
+function isCleanUp({ entry, isStored }: StepCall, cancelOrder: number, position: ReplayPosition): boolean {
+  return entry.after >= cancelOrder || (isStored && entry.after >= position.cancelOrder);
 }
 
 function isNew({ isStored, hasStarted, entry }: StepCall): boolean {

@@ -47,6 +47,8 @@ export interface ChildrenRequest {
   readonly add: (() => Promise<void>) | undefined;
   /** Waits as a job without steps does. Throws a `ParkedError` if that released the job. */
   readonly park: () => Promise<void>;
+  /** Whether the wait must end although children are pending, because only later code can start them. */
+  readonly wouldDeadlock?: () => Promise<boolean>;
 }
 
 /** The validated arguments of a step. */

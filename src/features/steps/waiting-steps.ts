@@ -116,6 +116,11 @@ export class WaitingSteps {
     this.seen = Math.max(this.seen, messages.at(-1)?.number ?? 0);
   }
 
+  /** Lets the waits of `context.children` end on this snapshot, although children are pending. */
+  endOwnChildren(): void {
+    this.#ownChildren &&= { ...this.#ownChildren, state: "done" };
+  }
+
   /** Notes that a function starts. If no wait has ended before it, the run is not late. */
   noteWork(): void {
     this.#hasWorked = true;

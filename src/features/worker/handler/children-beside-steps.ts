@@ -32,7 +32,8 @@ export function childrenBesideSteps(id: string, own: ChildAccess, runOf: () => S
       if (run === undefined) return await park();
     }
     const deadline = timeoutMs === 0 ? undefined : { inMs: timeoutMs };
-    const outcome = await run.callInternal(label, { kind: "children", deadline, add, park }, run.root.current);
+    const request = { kind: "children", deadline, add, park, wouldDeadlock: () => own.wouldDeadlock() } as const;
+    const outcome = await run.callInternal(label, request, run.root.current);
     if (outcome !== "timed_out") return;
     const pending = await own.pending();
     const message = `Job ${id} timed out waiting for its children; ${pending.length} still pending`;

@@ -109,6 +109,8 @@ export interface Children {
 export interface ChildAccess extends Omit<Children, "run"> {
   /** The results of the children with these keys, by key. */
   resultsByKey(keys: readonly string[]): Promise<Record<string, unknown>>;
+  /** Whether the pending children all belong to later calls, and one cannot end until the handler gets there. */
+  wouldDeadlock(): Promise<boolean>;
 }
 
 /** Dependencies of {@link AttemptChildren}. */
@@ -212,6 +214,13 @@ export class AttemptChildren implements ChildAccess {
       throw new ParkedError();
     }
     if (await this.#suspend({ timeoutMs, hasHandlerEnded: false })) throw new ParkedError();
+  }
+
+  async wouldDeadlock(): Promise<boolean> {
+    if (this.#attempt.claimed.token === 1) return false;
+    if (this.#attempt.retriesOwnChildren) await this.#retrying(() => this.#retryOthers());
+    const isAhead = ({ key }: Child) => key !== undefined && !this.#added.has(key);
+    return (await this.#readIn("open")).every(isAhead) && (await this.#retrying(() => this.#lacksOne()));
   }
 
   /** A wait covers all children, so one that cannot end at once retries the dead children of the calls after it. */

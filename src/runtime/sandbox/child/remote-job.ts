@@ -63,6 +63,7 @@ function remoteChildren(run: number, forward: Forward): ChildAccess {
     add: remote("add"),
     wait: remote("wait"),
     resultsByKey: remote("resultsByKey"),
+    wouldDeadlock: remote("wouldDeadlock"),
   };
 }
 

@@ -46,6 +46,40 @@ it.each<[string, (context: Context) => unknown]>([
   expect(done).toEqual(["charge", "refund", "charge", "ship"]);
 });
 
+it("children that have ended win their race again, although a retry has left a later child dead", async () => {
+  const { queue, started, finished, result } = stepWorld({
+    async flow(_, { step, children }) {
+      await step.run("charge", () => {}, { undo() {} });
+      const { winner } = await step.race("packing", {
+        packed: () => children.run({ pack: { queueName: "q", name: "pack" } }),
+        late: (step) => step.sleep("deadline", "10s"),
+      });
+      return winner === "late" ? winner : await children.run({ ship: { queueName: "q", name: "ship" } });
+    },
+    pack() {},
+    ship: vi.fn<() => unknown>(() => "shipped").mockRejectedValueOnce(new UnrecoverableError()),
+  });
+  const job = await finished(await started(), "dead");
+  await queue.retry(job.id);
+  expect(await result(job)).toEqual({ ship: "shipped" });
+});
+
+it("a retried clean-up reaches an undo that follows a failed step in a catch block", async () => {
+  const refund = vi.fn().mockRejectedValueOnce(new UnrecoverableError());
+  const release = vi.fn().mockRejectedValueOnce(new UnrecoverableError());
+  const { queue, started, finished } = stepWorld((_, { step }) =>
+    step
+      .wait("approve")
+      .catch(() => step.run("refund", refund))
+      .catch(() => step.run("hold", () => {}, { undo: release })),
+  );
+  const job = await started();
+  await queue.cancel(job.id);
+  expect((await finished(job, "dead")).cleanUp).toBe("failed");
+  await queue.retry(job.id, { cleanUp: true });
+  expect([(await finished(job, "dead")).cleanUp, release.mock.calls.length]).toEqual(["done", 2]);
+});
+
 it("a retry after a cancellation adds the children again that it removed", async () => {
   const { queue, started, finished, result } = stepWorld({
     flow: (_, { step, children }) => step.run("a", () => {}).then(() => children.run({ ship: later })),
