@@ -31,6 +31,11 @@ export class Conditions {
     });
   }
 
+  /** Has the conditions checked after a change that the loop does not see. */
+  noteChange(): void {
+    this.#onChange();
+  }
+
   /** Ends the first wait whose condition holds. Returns whether there was one. */
   check(): boolean {
     for (const { test, end } of this.#waiters) {

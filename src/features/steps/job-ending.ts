@@ -76,6 +76,10 @@ export async function resumeCleanUp(run: RunParts, handlerEnding: () => Ending |
   host.extendTimeout(limitMs + BRANCHES_MS);
   const isInTime = await conditions.until(() => isOver() || (isQuiet(run) && run.open.hasHeld), limitMs);
   if (isInTime) await conditions.until(isOver, BRANCHES_MS);
+  if (isInTime && position.lacksUndo && position.hasSlowBranch) {
+    host.extendTimeout(limitMs);
+    await conditions.until(() => !position.lacksUndo, limitMs);
+  }
   host.saveOnCrash("w:crashed", undefined);
   const ending = handlerEnding() ?? (isInTime ? { value: undefined } : { error: tooSlow(limitMs) });
   if (position.lacksUndo && "error" in ending) {

@@ -82,6 +82,8 @@ export interface StepEntry {
   readonly startedAfter?: number | undefined;
   /** It started before the replay had reached a stored step with an undo, so a deploy may have put it in front. */
   readonly inserted?: true | undefined;
+  /** It was called later than a parallel step, with no outcome between them, so its branch awaited something else. */
+  readonly staggered?: true | undefined;
   /** How often an undo's worker has crashed. */
   readonly crashes?: number | undefined;
   /** The innermost branch of a race that it is in. */

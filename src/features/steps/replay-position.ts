@@ -30,6 +30,10 @@ export class ReplayPosition {
   readonly #journal: Journal;
   /** The number of uncalled steps by the outcome after which they were first called. */
   readonly #followers = new Map<number, number>();
+  /** The outcomes after which parallel branches called their steps at different times. */
+  readonly #staggered = new Set<number>();
+  /** The steps that have a running child or owe an undo, by their race. */
+  readonly #unfinished = new Map<string, string[]>();
   #storedOrders = 0;
   #wasWaiting = false;
   /** How many stored outcomes of undos have not been delivered. The code before an undo has run. */
@@ -43,8 +47,10 @@ export class ReplayPosition {
     this.cancelOrder = cancelOrderOf(journal);
     this.uncalled = new Map(journal.entries);
     this.isReplaying = journal.entries.size > 0;
-    for (const entry of journal.entries.values()) {
+    for (const [name, entry] of journal.entries) {
       const { kind, order } = entry;
+      if (entry.staggered === true) this.#staggered.add(entry.after);
+      this.#noteUnfinished(name, entry);
       this.#storedOrders = Math.max(this.#storedOrders, order ?? 0);
       if (isCalledByHandler(journal, entry)) this.#follow(entry, 1);
       if (order === undefined) this.#wasWaiting = true;
@@ -75,6 +81,11 @@ export class ReplayPosition {
   /** Whether a call that waits for its child is still uncalled. */
   get hasCallAhead(): boolean {
     return [...this.uncalled.values()].some(({ state, child }) => state === "waiting" && child !== undefined);
+  }
+
+  /** Whether a parallel branch that awaits something other than a step has yet to call a step that is due. */
+  get hasSlowBranch(): boolean {
+    return [...this.#staggered].some((order) => order <= this.lastOrder && (this.#followers.get(order) ?? 0) > 0);
   }
 
   /** Whether a step that may need its undo is still uncalled. */
@@ -117,6 +128,14 @@ export class ReplayPosition {
     return first;
   }
 
+  /** The uncalled steps in the losing branches of a race that have a running child or owe an undo. */
+  leftByLosers(race: string, winner: string): string[] {
+    return (this.#unfinished.get(race) ?? []).filter((name) => {
+      const entry = this.uncalled.get(name);
+      return entry !== undefined && entry.branch !== `{${race}}${winner}`;
+    });
+  }
+
   /** Returns the stored step of a call, if there is one. */
   take(name: string): StepEntry | undefined {
     const entry = this.forget(name);
@@ -139,7 +158,7 @@ export class ReplayPosition {
    */
   wouldOvertake({ after }: StepEntry): boolean {
     const latest = this.#latestOrder;
-    return after < latest && (this.#followers.get(latest) ?? 0) > 0;
+    return (after < latest || this.#staggered.has(latest)) && (this.#followers.get(latest) ?? 0) > 0;
   }
 
   noteDelivered({ kind, order = 0 }: StepEntry): void {
@@ -149,6 +168,15 @@ export class ReplayPosition {
     if (isStored && kind === "undo") this.#undosLeft -= 1;
     else if (isStored) this.outcomesLeft -= 1;
     this.isReplaying = isStored && (this.outcomesLeft + this.#undosLeft > 0 || this.#wasWaiting);
+  }
+
+  #noteUnfinished(name: string, entry: StepEntry): void {
+    const { branch, state, child } = entry;
+    if (branch === undefined || isStale(this.#journal, entry)) return;
+    if (!owesUndo(this.#journal, name) && (state !== "waiting" || child === undefined)) return;
+    const race = branch.slice(1, branch.indexOf("}"));
+    if (!this.#unfinished.has(race)) this.#unfinished.set(race, []);
+    this.#unfinished.get(race)?.push(name);
   }
 
   #owed(): StepEntry[] {

@@ -7,7 +7,10 @@
 
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import { invalidStep } from "./step-errors.ts";
+import { owesUndo } from "./journal.ts";
+import type { RunParts } from "./run-parts.ts";
+import { CLEAN_UP_MS_DEFAULT } from "./run-phases.ts";
+import { invalidStep, lostRace } from "./step-errors.ts";
 import { assertFunction } from "./step-request.ts";
 import type { StepRun } from "./step-run.ts";
 import { Scope } from "./step-scope.ts";
@@ -34,6 +37,29 @@ export function assertBranches(branches: unknown): void {
   for (const branch of values) assertFunction(branch, "Each branch of step.race must be a function");
 }
 
+/** Waits for losers that await something other than a step, until they have called the steps that are `left`. */
+async function letLosersReplay({ conditions }: RunParts, left: () => string[], ended: Promise<unknown>): Promise<void> {
+  let haveEnded = false;
+  void ended.then(() => {
+    haveEnded = true;
+    conditions.noteChange();
+  });
+  await conditions.until(() => haveEnded || left().length === 0, CLEAN_UP_MS_DEFAULT);
+}
+
+/** Cancels the children of steps that the losers no longer call. Returns an error for each undo that cannot run. */
+async function giveUp({ ledger, tasks, host }: RunParts, race: string, steps: string[]): Promise<EchoMQError[]> {
+  const errors: EchoMQError[] = [];
+  for (const step of steps) {
+    const entry = ledger.journal.entries.get(step);
+    if (entry?.child !== undefined && entry.state === "waiting" && entry.shielded !== true)
+      await tasks.during(host.cancelChildren(entry.child, String(lostRace(race).details["reason"])));
+    const message = `Step ${quote(step)} lost the race ${quote(race)}, but its branch no longer declares its undo`;
+    if (owesUndo(ledger.journal, step)) errors.push(new EchoMQError("step_failed", message, { details: { step } }));
+  }
+  return errors;
+}
+
 /** Runs a race, and returns its winner once the losers have stopped and been undone. */
 export async function runRace(run: StepRun, { name, scope, branches }: Race): Promise<unknown> {
   const wasCancelled = run.hasThrownCancel;
@@ -44,7 +70,8 @@ export async function runRace(run: StepRun, { name, scope, branches }: Race): Pr
     const noteEnd = () => ({ key, cause: run.causes.current });
     return { key, scope: own, result, ended: result.then(noteEnd, noteEnd) };
   });
-  const { ledger, conditions, undos, state } = await run.parts;
+  const parts = await run.parts;
+  const { ledger, conditions, undos, state } = parts;
   const stored = ledger.journal.entries.get(name)?.winner;
   const startedAfter = stored === undefined ? Math.min(lastOrder, state.position.startOfRace(name)) : lastOrder;
   const key = stored ?? (await Promise.race(runners.map(({ ended }) => ended))).key;
@@ -57,8 +84,11 @@ export async function runRace(run: StepRun, { name, scope, branches }: Race): Pr
   const { cause } = await winner.ended;
   const [error] = await run.shield(scope, async () => {
     await run.call(name, { kind: "race", winner: key, startedAfter }, scope);
+    const left = () => state.position.leftByLosers(name, key);
+    if (left().length > 0) await letLosersReplay(parts, left, Promise.all(runners.map(({ ended }) => ended)));
     await conditions.until(() => losers.every(({ steps, shields }) => steps + shields === 0));
-    return await undos.run(undos.within(losers), name);
+    const missing = await giveUp(parts, name, left());
+    return [...(await undos.run(undos.within(losers), name)), ...missing];
   });
   if (error !== undefined) throw error as Error;
   // The code that follows reacts to the winner, not to the losers that ended after it.

@@ -91,6 +91,8 @@ export class StepRun {
   readonly #cancel = new Cancellation();
   #parts: RunParts | undefined;
   #hasLosers = false;
+  /** Whether steps have been admitted since a step last settled. */
+  #hasAdmitted = false;
   /** The handler runs only to declare its undos, so even the code after its last step is a replay. */
   #isCollecting = false;
   readonly #sideCalls = new SideCalls(() => this.#noteChange());
@@ -411,6 +413,8 @@ export class StepRun {
   #admit({ ledger, open, undos, tasks }: RunParts): void {
     let hasHitLimit = false;
     for (const call of this.#called.splice(0)) {
+      if (this.#hasAdmitted && call.entry.kind !== "undo" && call.entry.kind !== "race")
+        call.entry = { ...call.entry, staggered: true };
       try {
         ledger.admit(call, this.#waiting.now);
       } catch (error) {
@@ -427,16 +431,24 @@ export class StepRun {
       if (state === "waiting") open.add(call);
       else this.#outcomes.add(call);
     }
+    this.#hasAdmitted = this.root.steps > 0;
     if (hasHitLimit) ledger.allowCleanUp();
   }
 
-  async #deliver({ state, ledger, tasks, undos }: RunParts, call: StepCall): Promise<void> {
+  async #deliver({ state, ledger, tasks, undos, opened }: RunParts, call: StepCall): Promise<void> {
     this.#outcomes.take();
     this.#sideCalls.noteDelivered();
     const { name, entry } = call;
     const { message } = entry;
     const isValue = entry.state === "completed";
-    const data = isValue ? (call.decoded ?? { value: await tasks.values.decode(entry) }).value : undefined;
+    let data: unknown;
+    try {
+      if (isValue) data = (call.decoded ?? { value: await tasks.values.decode(entry) }).value;
+    } catch (error) {
+      // No later run can read it, so the undos that have been declared so far must run now.
+      if (state.phase === "collecting" && opened.isLastAttempt) return this.#reject(call, error);
+      throw error;
+    }
     if (this.#stop !== undefined) return;
     call.decoded = undefined;
     state.position.noteDelivered(entry);
@@ -478,6 +490,7 @@ export class StepRun {
 
   #resolve(call: StepCall, value?: unknown): void {
     call.scope.count("steps", -1);
+    this.#hasAdmitted = false;
     call.resolve(value);
     this.#noteChange();
   }
@@ -485,6 +498,7 @@ export class StepRun {
   #reject(call: StepCall, error: unknown): void {
     call.scope.count("steps", -1);
     tolerateRejection(error, this.#source.ports);
+    this.#hasAdmitted = false;
     call.reject(error);
     this.#noteChange();
   }

@@ -75,7 +75,7 @@ export class WaitingSteps {
     return {
       seen: this.seen,
       childIds,
-      wantsTimes: this.#hasWorked || calls.length > 1 || calls.some(({ entry }) => entry.dueAt !== undefined),
+      wantsTimes: this.#hasWorked || calls.length > 1 || calls.some(hasDeadline),
       wantsOwnChildren: calls.some(({ entry }) => entry.kind === "children"),
     };
   }
@@ -221,6 +221,11 @@ export class WaitingSteps {
 
 function dueAtOf({ entry, isStopping }: StepCall): number {
   return (isStopping === true ? entry.stopBy : entry.dueAt) ?? NEVER;
+}
+
+/** A call's deadline is stored only after its first snapshot, in which the child may already have ended. */
+function hasDeadline({ entry, request }: StepCall): boolean {
+  return entry.dueAt !== undefined || (request.kind === "call" && request.deadline !== undefined);
 }
 
 function isCompletedCall(ended: EndedWait | undefined): boolean {

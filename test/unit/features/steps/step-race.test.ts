@@ -209,3 +209,13 @@ describe("a call's deadline", () => {
     expect(done).toEqual(expected);
   });
 });
+
+it("a child that completes at once is still too late for a deadline in the past", async () => {
+  const { world, started, result } = timedWorld("1m", (_, { step }) =>
+    step
+      .call("ask", { queueName: "c", name: "ask" }, { deadline: new Date(1000) })
+      .catch((error: Error) => ({ ...(error.cause as object) })),
+  );
+  world.worker("c", () => "in time");
+  expect(await result(await started())).toMatchObject({ code: "step_deadline" });
+});

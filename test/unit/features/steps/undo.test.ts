@@ -481,3 +481,25 @@ it("keeps a job whose clean-up has failed when replaceFinished takes its jobId",
   const next = await queue.add("flow", {}, { jobId: "order", replaceFinished: true, delay: "1h" });
   expect([(await queue.getJob("order"))?.id, (await queue.getJob(old.id))?.cleanUp]).toEqual([next.id, "failed"]);
 });
+
+it("a result that can no longer be decoded does not stop the undos before it", async () => {
+  const { done, effect } = effectLog();
+  let hasExpired = false;
+  const decode = (bytes: Uint8Array): unknown => {
+    if (hasExpired) throw new Error("The object has expired");
+    return JSON.parse(new TextDecoder().decode(bytes));
+  };
+  const { queue, started, finished } = timedWorld(
+    "1h",
+    async (_, { step }) => {
+      await step.run("charge", () => {}, { undo: effect("refund") });
+      await step.run("invoice", () => "document");
+      await step.wait("approve");
+    },
+    { worker: { codec: { name: "bucket", encode: (value) => JSON.stringify(value), decode } } },
+  );
+  const job = await started();
+  hasExpired = true;
+  await queue.cancel(job.id);
+  expect([(await finished(job, "dead")).cleanUp, done]).toEqual(["done", ["refund"]]);
+});
