@@ -11,6 +11,7 @@ import {
 import { borrowed } from "../../core/support/engine-lease.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
 import { type FlowReader, type FlowTree, readFlow } from "../../features/flow/flow-tree.ts";
+import { readEach } from "../../features/flow/job-place.ts";
 import { PayloadCodec } from "../../features/payload/payload-codec.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
@@ -24,7 +25,8 @@ import {
   writeJson,
 } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { cut, printable } from "../terminal/printable.ts";
+import { cutAfter, printable } from "../terminal/printable.ts";
+import { withActivity } from "./job-activity.ts";
 import { GONE } from "./outcome.ts";
 
 const FLOW: ServerCommandSpec = {
@@ -63,7 +65,8 @@ export function flowCommand(context: CommandContext): Command {
         const readers = new Map<string, FlowReader<QueueCore>>();
         const request = { id, queueName: queue, depth: options.depth, maxChildren: options.children };
         try {
-          return await readFlow({ engine, queueOf: (name) => readerOf(engine, readers, name) }, request);
+          const read = await readFlow({ engine, queueOf: (name) => readerOf(engine, readers, name) }, request);
+          return read && (await described(engine, read));
         } finally {
           await Promise.all([...readers.values()].map(({ core }) => core.close()));
         }
@@ -71,12 +74,7 @@ export function flowCommand(context: CommandContext): Command {
       if (options.json === true)
         writeJson(host, tree === undefined ? { id, queueName: queue, state: "absent" } : report(tree));
       else if (tree === undefined) host.error.write(`${printable(id)} ${GONE.text}\n`);
-      else
-        host.out.write(
-          `${drawn(tree)
-            .map((line) => cut(line, host.out.columns))
-            .join("\n")}\n`,
-        );
+      else host.out.write(`${drawn(tree, host.out.columns).join("\n")}\n`);
       context.setExitCode(tree === undefined ? EXIT.failed : EXIT.ok);
     });
 }
@@ -90,6 +88,17 @@ function readerOf(engine: Engine, readers: Map<string, FlowReader<QueueCore>>, n
   return reader;
 }
 
+/** A tree that says what each of its workflows is doing. */
+interface DescribedTree extends FlowTree {
+  readonly activity?: string;
+  readonly children: readonly DescribedTree[];
+}
+
+async function described(engine: Engine, tree: FlowTree): Promise<DescribedTree> {
+  const [own = tree] = tree.job === undefined ? [] : await withActivity(engine, tree.queueName, [tree]);
+  return { ...own, children: await readEach(tree.children, (child) => described(engine, child)) };
+}
+
 /** A flow node as JSON. Inapplicable fields are omitted. */
 interface FlowReport {
   readonly id: string;
@@ -97,6 +106,7 @@ interface FlowReport {
   readonly name?: string;
   readonly key?: string;
   readonly state: string;
+  readonly activity?: string;
   readonly policy?: string;
   readonly outcome?: string;
   readonly result?: unknown;
@@ -105,14 +115,15 @@ interface FlowReport {
   readonly children: readonly FlowReport[];
 }
 
-function report(tree: FlowTree): FlowReport {
-  const { id, queueName, key, state, job, policy, outcome, result, error, childCount, children } = tree;
+function report(tree: DescribedTree): FlowReport {
+  const { id, queueName, key, state, activity, job, policy, outcome, result, error, childCount, children } = tree;
   return {
     id,
     queueName,
     ...(job === undefined ? {} : { name: job.name }),
     ...(key === undefined ? {} : { key }),
     state,
+    ...(activity === undefined ? {} : { activity }),
     ...(policy === undefined ? {} : { policy }),
     ...(outcome === undefined ? {} : { outcome }),
     ...(result === undefined ? {} : { result }),
@@ -123,10 +134,10 @@ function report(tree: FlowTree): FlowReport {
 }
 
 /** Renders a tree with each job under its parent. */
-function drawn(tree: FlowTree): string[] {
-  const lines = [lineOf(tree)];
+function drawn(tree: DescribedTree, columns: number): string[] {
+  const lines = [cutAfter(lineOf(tree), tree.activity, columns)];
   const left = tree.childCount - tree.children.length;
-  const below = tree.children.map(drawn);
+  const below = tree.children.map((child) => drawn(child, columns - "├─ ".length));
   if (left > 0) below.push([`${left} more ${left === 1 ? "child" : "children"}`]);
   for (const [at, [first = "", ...rest]] of below.entries()) {
     const isLast = at === below.length - 1;
@@ -136,7 +147,7 @@ function drawn(tree: FlowTree): string[] {
   return lines;
 }
 
-function lineOf({ id, queueName, key, state, job, outcome, policy, result, error }: FlowTree): string {
+function lineOf({ id, queueName, key, state, activity, job, outcome, policy, result, error }: DescribedTree): string {
   const name = key ?? job?.name;
   const parts = [
     id,
@@ -145,6 +156,7 @@ function lineOf({ id, queueName, key, state, job, outcome, policy, result, error
     // For a finished job that was not retained, show the result stored on its parent.
     state === "absent" && outcome !== undefined && outcome !== "open" ? outcome : state,
   ];
+  if (activity !== undefined) parts.push(printable(activity));
   if (policy !== undefined && policy !== "fail-parent") parts.push(`on failure ${policy}`);
   if (error !== undefined) parts.push(printable(`error: ${error.split("\n")[0]}`));
   else if (result !== undefined) parts.push(printable(`→ ${JSON.stringify(result)}`));

@@ -8,7 +8,11 @@ import { readCandidate } from "../../features/search/job-summary.ts";
 import { withCurrentSteps } from "../../features/search/workflow-steps.ts";
 import type { JobReport } from "./job-report.ts";
 
-export async function withActivity(engine: Engine, queue: string, reports: readonly JobReport[]): Promise<JobReport[]> {
+export async function withActivity<Report extends { readonly id: string }>(
+  engine: Engine,
+  queue: string,
+  reports: readonly Report[],
+): Promise<(Report & Pick<JobReport, "isWorkflow" | "activity">)[]> {
   const keys = new QueueKeys(queue);
   const found = await readEach(reports, async ({ id }) => (await readCandidate(engine, keys, id))?.job ?? []);
   const { jobs } = await withCurrentSteps({ engine, queue }, found.flat());

@@ -10,7 +10,7 @@ import type { JobAttempt } from "../../features/job/job-history.ts";
 import { HEADER_MARK } from "../../features/payload/payload-header.ts";
 import { arrayOf, type Bytes, textOf } from "../../protocol/bytes.ts";
 import { type Output, paint } from "../host.ts";
-import { cut, printable } from "../terminal/printable.ts";
+import { cutAfter, printable } from "../terminal/printable.ts";
 
 /** A job as JSON. Inapplicable fields are omitted. */
 export interface JobReport {
@@ -154,7 +154,7 @@ export function jobPage(report: JobReport, out: Output, options: { readonly isFu
   const lines = rows.flatMap(([label, value]) => {
     if (value === undefined) return [];
     const line = `  ${label.padEnd(9)} ${printable(String(value))}`;
-    return [options.isFull ? line : cut(line, out.columns)];
+    return [options.isFull ? line : cutAfter(line, value === report.activity ? value : undefined, out.columns)];
   });
   return `${paint(out, "strong", report.id)}  ${printable(report.name)}\n${lines.join("\n")}\n`;
 }
@@ -205,5 +205,5 @@ export function jobLine(report: JobReport, out: Output, options: { readonly isFu
   if (report.activity !== undefined) parts.push(report.activity);
   parts.push(report.lastError === undefined ? dataText(report) : `error: ${report.lastError}`);
   const line = printable(parts.join("  "));
-  return options.isFull ? line : cut(line, out.columns);
+  return options.isFull ? line : cutAfter(line, report.activity, out.columns);
 }

@@ -29,7 +29,8 @@ export function removeCommand(context: CommandContext): Command {
         {
           id,
           change: async (core) => {
-            if (options.force !== true) return await core.remove(id);
+            const outcome = await core.remove(id);
+            if (outcome !== "locked" || options.force !== true) return outcome;
             const { jobs } = core;
             const own = await findId(jobs, queue, id);
             return await jobs.removeJob(queue, own, "", { force: true });

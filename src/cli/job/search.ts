@@ -24,7 +24,7 @@ import {
 import { EXIT } from "../exit-codes.ts";
 import { type RemovalOptions, runRemoval, SUSPENDED_OPTION } from "../queue/removal.ts";
 import { DRY_RUN_OPTION, YES_OPTION } from "../terminal/confirm.ts";
-import { cut, jobCount, printable, shellWord } from "../terminal/printable.ts";
+import { cutAfter, jobCount, printable, shellWord } from "../terminal/printable.ts";
 import { inSlices } from "../terminal/sliced-work.ts";
 import { cancelMatches } from "./cancel-matches.ts";
 import { SkipReport } from "./skip-report.ts";
@@ -141,17 +141,18 @@ async function listMatches(call: SearchCall): Promise<void> {
     core.searchJobs(await filterOf(call.options, engine), { cursor, limit, from, budget }),
   );
   if (json === true) return writeJson(host, { queue: call.queue, jobs, scanned, next: next ?? null });
-  for (const job of jobs)
-    host.out.write(`${host.out.isTerminal ? cut(summaryLine(job), host.out.columns) : summaryLine(job)}\n`);
+  const columns = host.out.isTerminal ? host.out.columns : Number.POSITIVE_INFINITY;
+  for (const job of jobs) host.out.write(`${summaryLine(job, columns)}\n`);
   const more = next === undefined ? "" : `; to continue, repeat with --cursor ${shellWord(next)}`;
   host.out.write(`${jobCount(jobs.length, "matching")}${more}\n`);
 }
 
-function summaryLine(job: JobSummary): string {
+function summaryLine(job: JobSummary, columns: number): string {
   const { id, state, name, lane, error, createdAt, finishedAt } = job;
   const time = new Date(finishedAt ?? createdAt).toJSON();
-  const parts = [id, state, time, name, lane && `lane ${lane}`, activityText(job, true), error];
-  return printable(parts.filter(Boolean).join("  "));
+  const activity = activityText(job, true);
+  const parts = [id, state, time, name, lane && `lane ${lane}`, activity, error];
+  return cutAfter(printable(parts.filter(Boolean).join("  ")), activity, columns);
 }
 
 async function requeueMatches(call: SearchCall): Promise<void> {

@@ -33,3 +33,9 @@ export function jobCount(count: number, kind = ""): string {
 export function queueCount(count: number): string {
   return count === 1 ? "one queue" : `${count} queues`;
 }
+
+/** Like {@link cut}, but never before the end of `kept`, which the line contains in its printable form. */
+export function cutAfter(line: string, kept: string | undefined, columns: number): string {
+  const shown = printable(kept ?? "");
+  return cut(line, Math.max(columns, line.indexOf(shown) + shown.length + 1));
+}

@@ -182,3 +182,23 @@ it("search --cancel needs a filter and a confirmation, and lets a workflow clean
   await until(async () => (await queue.getState(id)) === "dead");
   expect([(await queue.getJob(id))?.cancelReason, undo.mock.calls.length]).toEqual(["closed", 1]);
 });
+
+it.each([
+  ["job", "mail", "order"],
+  ["jobs", "mail", "scheduled"],
+  ["flow", "mail", "order"],
+])("%s does not cut off what a workflow is doing", async (...args) => {
+  const { run } = await workflow("review", (_, { step }) =>
+    step.wait("review", { for: ["approve", "reject"], timeout: LATER }),
+  );
+  expect((await run(args)).out).toContain('waits for message "approve" or "reject" until 2200-01-01T00:00:00.000Z');
+});
+
+it("remove --force deletes the output that a deleted job has left under its jobId", async () => {
+  const handler: Handler = (_, { step, output }) => output("private").then(() => step.wait("go"));
+  const { run, queue, id } = await workflow("go", handler, { removeOnComplete: true });
+  await queue.send(id, "go");
+  await until(async () => (await queue.getState(id)) === "absent");
+  await run(["remove", "mail", "order", "--force"]);
+  for await (const { type } of queue.watch(id)) expect(type).toBe("gone");
+});
