@@ -193,7 +193,7 @@ function Details({
   job: { dueAt, isWorkflow },
   details,
 }: Place & { job: Job; details: NonNullable<Job["details"]> }) {
-  const { lane, startedAt, finishedAt } = details;
+  const { lane, deadlineAt, startedAt, finishedAt } = details;
   return (
     <Card title="Details">
       <ExplainState
@@ -211,6 +211,7 @@ function Details({
           Timeout: optionalDuration(details.timeoutMs),
           Added: dateTime(details.createdAt),
           Due: dueAt && dateTime(dueAt),
+          Deadline: deadlineAt && dateTime(deadlineAt),
           Started: startedAt && dateTime(startedAt),
           Finished: finishedAt && dateTime(finishedAt),
           "Run time": optionalDuration(details.durationMs),

@@ -80,12 +80,12 @@ function locate(queue: string, { id, field, step }: InputOf<typeof FIELD>): [key
 /** A job's details, history, logs and the reasons for its state. */
 export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, services) => {
   const { engine, redactor, directory } = services;
-  const [head, explanation, entries, childCount, [journal, cancel]] = await Promise.all([
+  const [head, explanation, entries, childCount, [journal, cancel, deadlineAt]] = await Promise.all([
     readHead(engine, queue, id),
     queue.explain(id),
     queue.getLogEntries(id),
     countChildren(engine, queue, id),
-    readFields(engine, { id, queueName: queue.name }, "steps", "cancel"),
+    readFields(engine, { id, queueName: queue.name }, "steps", "cancel", "deadline_at"),
   ]);
   const logs = entries === "gone" ? [] : entries;
   const isDeadParent = explanation.state === "dead" && childCount > 0;
@@ -127,6 +127,7 @@ export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, services) =
       attempts: head.attempts,
       attemptsMax: head.options.attempts,
       timeoutMs: head.options.timeoutMs,
+      deadlineAt: Number(deadlineAt) || undefined,
       worker: head.worker,
       durationMs: head.durationMs,
       createdAt: head.createdAt.getTime(),

@@ -225,3 +225,10 @@ it("shows only the end of a long output", async () => {
     isCut: true,
   });
 });
+
+it("shows a job's deadline", async () => {
+  const { get, started } = setup(order);
+  const { details } = await get("job", { id: (await started({ deadline: "1h" })).id });
+  expect(details.deadlineAt - details.createdAt).toBe(3_600_000);
+  expect((await get("job", { id: (await started()).id })).details.deadlineAt).toBeUndefined();
+});
