@@ -23,6 +23,8 @@ export interface FakeHostOptions {
   readonly input?: readonly (string | Uint8Array)[];
   /** The user's input at prompts. Without it, there is no terminal to prompt on. */
   readonly answer?: string;
+  /** Never redraws progress, so that the output does not depend on the speed of the machine. */
+  readonly skipsRedraws?: boolean;
 }
 
 /** A host without a terminal, or with one of `columns` characters. */
@@ -33,6 +35,7 @@ export function fakeHost(options: FakeHostOptions = {}): FakeHost {
   let abandonedWith: number | undefined;
   return {
     ...PROCESS_TIME,
+    ...(options.skipsRedraws === true && { every: () => () => {} }),
     out,
     error,
     env,

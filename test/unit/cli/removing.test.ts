@@ -156,7 +156,9 @@ describe("drain", () => {
     const { queue, engine, run, openEngine } = setupStore();
     const fill = async () => await queue.addBulk(Array.from({ length: 800 }, (_, n) => ({ name: "welcome", data: n })));
     await fill();
-    expect((await run(["drain", "mail", "--yes"])).out).toBe("800 of 800 jobs\nok  removed 800 jobs\n");
+    expect((await run(["drain", "mail", "--yes"], { skipsRedraws: true })).out).toBe(
+      "800 of 800 jobs\nok  removed 800 jobs\n",
+    );
     await fill();
     const bar = await run(["drain", "mail"], { columns: 80, answer: "y" });
     expect(bar.out).toContain("\r\u001b[2K");
@@ -265,7 +267,7 @@ describe("obliterate", () => {
         "interrupted: about 100 jobs were removed; the queue is paused; rerun the command to continue\n",
     );
     expect(await queue.isPaused()).toBe(true);
-    const { code, out } = await run(["obliterate", "mail", "--force", "--yes"]);
+    const { code, out } = await run(["obliterate", "mail", "--force", "--yes"], { skipsRedraws: true });
     expect([code, out]).toEqual([0, "1100 of 1100 jobs\nok  the queue mail was deleted\n"]);
   });
 });

@@ -153,7 +153,7 @@ describe("retry --all", () => {
 
   it("retries every dead job in slices, and reports progress", async () => {
     const { run, queue } = await setupDead(1700);
-    const { code, out } = await run(["retry", "mail", "--all"]);
+    const { code, out } = await run(["retry", "mail", "--all"], { skipsRedraws: true });
     expect(code).toBe(0);
     expect(out).toBe("1700 of 1700 jobs\nok  1700 dead jobs requeued\n");
     expect(await queue.getJobCounts("dead", "pending")).toEqual({ dead: 0, pending: 1700 });
