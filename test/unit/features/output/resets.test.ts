@@ -1,5 +1,6 @@
 /** Which output a rerun discards. A live watcher and a late one must end up with the same chunks. */
 
+import { AsyncResource } from "node:async_hooks";
 import { expect, it, onTestFinished } from "vitest";
 import { BatchWorker, type Handler, UnrecoverableError } from "../../../../src/index.ts";
 import { stepWorld } from "../steps/step-world.ts";
@@ -244,4 +245,17 @@ it("a cursor of an earlier job resets the page even if the next job with its job
   const { done } = collect(queue.watch("mine", { after: cursor }));
   await world.drain({ scheduled: true });
   expect(lines(await done, "output", "reset")).toEqual(["reset all"]);
+});
+
+it.each([0, "1m"] as const)("a bound callback of a shared client writes for its step (backoff %s)", async (backoff) => {
+  const client = new AsyncResource("client");
+  const handler: Handler = async (_, { step, output }) => {
+    const draft = async ({ attempt }: { attempt: number }) => {
+      const write = AsyncResource.bind(output);
+      await client.runInAsyncScope(() => write(attempt));
+      failOnFirst(attempt);
+    };
+    await step.run("draft", draft, { backoff });
+  };
+  expect(await watched(handler, [2])).toEqual(["1", "reset draft", "2"]);
 });
