@@ -11,7 +11,10 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { CallerRun, LinePlace } from "../permits/limiter-host.ts";
 import { limiterDelay } from "../retry/control-error.ts";
+import type { AttemptContext } from "../worker/attempt.ts";
 import type { Permit, PermitRequest } from "./permit.ts";
+import { RequestOrder, type Turn } from "./request-order.ts";
+import { SharedRefusals } from "./shared-refusals.ts";
 
 /** From this level on, a job has been restarted after a call. Each further restart multiplies its wait. */
 const REPEATED_LEVEL = 2;
@@ -29,6 +32,13 @@ export interface Caller {
 /** A caller, with the permits of the calls that it runs inside. */
 interface NestedCaller extends Caller {
   readonly enclosing: readonly Permit[];
+  readonly turn: Turn;
+}
+
+/** The calls of the code that runs again after a refusal. */
+interface Scope {
+  readonly order: RequestOrder;
+  readonly refusals: SharedRefusals;
 }
 
 /** What a call's job had done before it. */
@@ -42,6 +52,7 @@ interface History {
 export interface Grant {
   readonly permits: readonly Permit[];
   readonly history: History;
+  readonly turn: Turn;
   /** Set if that inner call threw before its own action began. */
   innerFailure?: { readonly error: unknown };
 }
@@ -51,16 +62,17 @@ const byContext = new WeakMap<object, JobPermits>();
 export class JobPermits {
   #place: Promise<LinePlace | undefined> | undefined;
   #hasUsedOffer = false;
-  #hasHadPermit = false;
-  readonly #scopesWithPermit = new WeakSet<object>();
-  /** Settles when the latest request that may be the first has ended. */
-  #firstRequest: Promise<unknown> = Promise.resolve();
   #opening: Grant | undefined;
-  /** By scope, the latest refusal that came without a wait in place. */
-  readonly #refusals = new WeakMap<object, { readonly line: Bytes; readonly error: Error }>();
+  readonly #order = new RequestOrder();
+  readonly #scopes = new WeakMap<object, Scope>();
+  readonly #isBatch: boolean;
+
+  private constructor(context: object) {
+    this.#isBatch = "of" in context;
+  }
 
   static of(context: object): JobPermits {
-    const permits = byContext.get(context) ?? new JobPermits();
+    const permits = byContext.get(context) ?? new JobPermits(context);
     byContext.set(context, permits);
     return permits;
   }
@@ -69,7 +81,9 @@ export class JobPermits {
   takeOuter(permits: readonly Permit[]): Grant | undefined {
     const outer = this.#opening;
     this.#opening = undefined;
-    return outer?.permits.some((held) => permits.some(({ line }) => line === held.line)) ? undefined : outer;
+    if (!outer?.permits.some((held) => permits.some(({ line }) => line === held.line))) return outer;
+    outer.turn.end();
+    return undefined;
   }
 
   open<Result>(grant: Grant, action: () => Result): Result {
@@ -77,6 +91,8 @@ export class JobPermits {
     try {
       return action();
     } finally {
+      // Otherwise an inner call has taken over the turn.
+      if (this.#opening === grant) grant.turn.end();
       this.#opening = undefined;
     }
   }
@@ -86,31 +102,46 @@ export class JobPermits {
    *
    * @throws DelayedError if one is refused; EchoMQError `invalid_option`; the signal's reason; a connection error.
    */
-  acquire(permits: readonly Permit[], caller: NestedCaller, outer: Grant | undefined): Promise<Grant> {
-    const { run } = caller;
-    const earlier = run && this.#refusals.get(run.scope);
-    // Of parallel calls, only the first is new. If each were, a job could keep refusing itself.
-    const granted = this.#firstRequest.then(() => {
-      // The others share its refusal, because the next run would repeat their calls.
-      const refusal = run && this.#refusals.get(run.scope);
-      if (refusal !== undefined && refusal !== earlier) throw refusal.error;
-      return this.#acquire(permits, caller, outer);
-    });
-    if (run !== undefined && !(outer?.history.isStarted ?? this.#hasHadPermit)) {
-      this.#firstRequest = granted.catch(() => {});
-    }
-    return granted;
+  async acquire(
+    permits: readonly [Permit, ...Permit[]],
+    caller: NestedCaller,
+    outer: Grant | undefined,
+  ): Promise<Grant> {
+    const { run, signal, turn } = caller;
+    const scope = this.#scopeOf(run);
+    const { ports } = permits[0].source.engine;
+    const askedAt = ports.clock.now();
+    if (run !== undefined && outer === undefined) await Promise.all([this.#order.enter(turn), scope.order.enter(turn)]);
+    const lines = permits.map(({ line }) => line);
+    const refusal = scope.refusals.share(lines, askedAt, ports.clock.now());
+    if (refusal === undefined) return await this.#acquire(permits, caller, outer, scope);
+    // A caller that retries without a pause must not block the event loop.
+    await new Promise<void>((resolve) => ports.later(resolve));
+    signal?.throwIfAborted();
+    throw refusal;
   }
 
-  async #acquire(permits: readonly Permit[], caller: NestedCaller, outer: Grant | undefined): Promise<Grant> {
-    const { run, signal } = caller;
+  /** Outside a handler, each call stands alone. */
+  #scopeOf(run: CallerRun | undefined): Scope {
+    const scope = (run && this.#scopes.get(run.scope)) ?? { order: new RequestOrder(), refusals: new SharedRefusals() };
+    if (run !== undefined) this.#scopes.set(run.scope, scope);
+    return scope;
+  }
+
+  async #acquire(
+    permits: readonly Permit[],
+    caller: NestedCaller,
+    outer: Grant | undefined,
+    scope: Scope,
+  ): Promise<Grant> {
+    const { run, signal, turn } = caller;
     for (const { source } of permits) run?.host.introduce(source.settings, source.local);
     this.#place ??= run?.host.readPlace().catch(() => undefined);
     const place = await this.#place;
     const level = place?.level ?? 0;
     const history = outer?.history ?? {
-      isStarted: run === undefined || this.#hasHadPermit || level > 0,
-      repeats: run !== undefined && this.#scopesWithPermit.has(run.scope),
+      isStarted: run === undefined || this.#order.hasHadPermit || level > 0,
+      repeats: scope.order.hasHadPermit,
     };
     const rank = history.isStarted ? "started" : place?.isOffered === true ? "offered" : "new";
     for (const permit of permits) {
@@ -130,24 +161,29 @@ export class JobPermits {
       this.#hasUsedOffer = true;
       const refused = { limiter: source.settings.name, line, cost, level: next, unusedOffer };
       const error = limiterDelay(ms, refused);
-      // Any busy limiter refuses calls that may not wait in place, so a caller that swallows errors would lose most.
-      const mustWait = wait.waitMs < source.settings.waitMs;
-      if (mustWait && run !== undefined) this.#refusals.set(run.scope, { line, error });
-      run?.host.noteRefusal(source.settings.name, mustWait ? { ms, permit: refused } : undefined);
+      // These calls wait in place briefly or not at all, so a caller that swallows errors would lose most of them.
+      const mustWait = source.settings.hasMaxWait ? wait.waitMs < source.settings.waitMs : !history.repeats;
+      const { refusals } = scope;
+      if (!refusals.mustWait) run?.host.noteRefusal(refused.limiter, mustWait ? { ms, permit: refused } : undefined);
+      if (mustWait) refusals.add({ line, error, at: source.engine.ports.clock.now() }, this.#canEnforceWait(run));
       throw error;
     }
-    this.#hasHadPermit = true;
-    if (run !== undefined) this.#noteGrant(run, permits);
-    return { permits, history };
+    this.#noteGrant(permits, caller, scope);
+    return { permits, history, turn };
   }
 
-  /** A caller that has asked again after a refusal, with success, need not wait any more. */
-  #noteGrant({ scope, host }: CallerRun, permits: readonly Permit[]): void {
-    this.#scopesWithPermit.add(scope);
-    const refused = permits.find(({ line }) => line === this.#refusals.get(scope)?.line);
-    if (refused === undefined) return;
-    this.#refusals.delete(scope);
-    host.noteRefusal(refused.source.settings.name);
+  #noteGrant(permits: readonly Permit[], { run, turn }: NestedCaller, scope: Scope): void {
+    this.#order.noteGrant(turn);
+    scope.order.noteGrant(turn);
+    for (const { line, source } of permits) {
+      if (scope.refusals.noteGrant(line)) run?.host.noteRefusal(source.settings.name);
+    }
+  }
+
+  /** A worker lets a batch, and the code between a workflow's steps, go on after it has swallowed a refusal. */
+  #canEnforceWait(run: CallerRun | undefined): boolean {
+    if (run === undefined || this.#isBatch) return false;
+    return (run.scope as Partial<AttemptContext>).stepsIfAny?.()?.hasSteps !== true;
   }
 
   #unusedOffer(place: LinePlace | undefined): Bytes | undefined {
@@ -171,7 +207,9 @@ function waitOf(
   history: History,
   level: number,
 ): Pick<PermitRequest, "waitMs" | "isPatient"> {
-  if (rank !== "started") return { waitMs: rank === "new" ? source.settings.firstWaitMs : 0, isPatient: false };
+  if (rank !== "started") {
+    return { waitMs: rank === "new" && source.settings.hasMaxWait ? source.settings.waitMs : 0, isPatient: false };
+  }
   const waitMs = history.repeats ? source.settings.repeatWaitMs : source.settings.waitMs;
   if (!history.repeats || level < REPEATED_LEVEL) return { waitMs, isPatient: false };
   const longMs = Math.min(LONG_WAIT_MS_MAX, Math.max(waitMs, LONG_WAIT_MS_MIN) * WAIT_GROWTH ** (level - 1));

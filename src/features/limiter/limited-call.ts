@@ -8,6 +8,7 @@ import { RequeueError } from "../retry/control-error.ts";
 import { type Caller, type Grant, JobPermits } from "./job-permits.ts";
 import { onAbort } from "./on-abort.ts";
 import type { Permit } from "./permit.ts";
+import { createTurn } from "./request-order.ts";
 
 /** The permits under a concurrency limit whose functions the current code runs in. */
 const enclosingPermits = createContextSlot<readonly Permit[]>();
@@ -33,6 +34,7 @@ export async function callWithPermits<Result>(
   const { run, signal } = caller;
   const job = JobPermits.of(context);
   const outer = job.takeOuter(permits);
+  const turn = outer?.turn ?? createTurn();
   const enclosing = enclosingPermits.getStore()?.filter(({ hasEnded }) => !hasEnded) ?? [];
   let grant: Grant | undefined;
   let wasCalled = false;
@@ -46,7 +48,7 @@ export async function callWithPermits<Result>(
   let grace: Timer | undefined;
   let stopWatching: (() => void) | undefined;
   try {
-    const granted = job.acquire(permits, { ...caller, enclosing }, outer);
+    const granted = job.acquire(permits, { ...caller, enclosing, turn }, outer);
     grant = await (run?.during(granted) ?? granted);
     signal?.throwIfAborted();
     if (isSuspended) throw new RequeueError();
@@ -64,6 +66,7 @@ export async function callWithPermits<Result>(
     if (outer !== undefined && !wasCalled) outer.innerFailure = { error };
     throw error;
   } finally {
+    turn.end();
     forget?.();
     stopWatching?.();
     grace?.cancel();

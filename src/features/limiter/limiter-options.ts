@@ -43,8 +43,8 @@ export interface LimiterRunOptions extends LimiterKeyOptions {
 export interface LimiterSettings extends LimiterLimits {
   readonly costMax: number;
   readonly waitMs: number;
-  /** Replaces `waitMs` for a job's first permit. */
-  readonly firstWaitMs: number;
+  /** Whether `maxWait` is set. Only then does a job wait in place for its first permit. */
+  readonly hasMaxWait: boolean;
   /** Replaces `waitMs` if a restart would repeat a call. */
   readonly repeatWaitMs: number;
   readonly leaseMs: number;
@@ -88,8 +88,9 @@ export function limiterSettings(
   assertWhole(leaseMs, "lease", { min: LEASE_MS_MIN, max: LEASE_MS_MAX });
   const costMax = Math.min(COST_MAX, ...rates.map(([max, , , burst]) => Number(burst) || Number(max)));
   const limits = { name, concurrency: concurrency ?? 0, rates: rates.flat(), costMax };
-  const [firstWaitMs, repeatWaitMs] = options?.maxWait === undefined ? [0, REPEAT_WAIT_MS_DEFAULT] : [waitMs, waitMs];
-  return { ...limits, waitMs, firstWaitMs, repeatWaitMs, leaseMs, logger: checkedLogger(logger, defaultLogger) };
+  const hasMaxWait = options?.maxWait !== undefined;
+  const repeatWaitMs = hasMaxWait ? waitMs : REPEAT_WAIT_MS_DEFAULT;
+  return { ...limits, waitMs, hasMaxWait, repeatWaitMs, leaseMs, logger: checkedLogger(logger, defaultLogger) };
 }
 
 /** Throws `invalid_name` unless the value can name a limiter. */

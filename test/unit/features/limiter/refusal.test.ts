@@ -1,6 +1,8 @@
 /** Handlers that wrap or swallow a limiter's refusal, or that wait for their own permit. */
 
 import { describe, expect, it } from "vitest";
+import { borrowed } from "../../../../src/core/support/engine-lease.ts";
+import { type BatchHandler, BatchWorkerCore } from "../../../../src/features/worker/batch/batch-worker.ts";
 import type { Context } from "../../../../src/features/worker/handler/context.ts";
 import { setup } from "./limited-world.ts";
 
@@ -48,6 +50,85 @@ describe("a refusal", () => {
     });
   });
 
+  it.each(["one key", "several keys"])(
+    "loses and repeats no call of a loop over %s that catches errors",
+    async (kind) => {
+      const { world, names, seen, call, work, add, limiterOf } = setup({ concurrency: 3 });
+      const limiter = limiterOf();
+      await add("a", 4, 0);
+      work("a", async ({ id }, context) => {
+        for (const part of [1, 2, 3]) {
+          const key = kind === "one key" ? 0 : part;
+          await limiter.run(context, () => call(`${id}.${part}`, 10), { key }).catch(() => world.pause(100));
+        }
+      });
+      await world.advance(5000);
+      expect([names().length, new Set(names()).size, seen.completed]).toEqual([12, 12, 4]);
+    },
+  );
+
+  it.each([
+    [{}, "main"],
+    [{ maxWait: 0 }, "spare"],
+  ])("makes either a call or its fallback, given %j", async (options, second) => {
+    const { world, names, call, work, add, limiterOf } = setup({ ...ONE_A_SECOND, ...options });
+    const [main, spare] = [limiterOf("main"), limiterOf("spare")];
+    await add("a", 2, 0);
+    work("a", (_, context) =>
+      main.run(context, () => call("main")).catch(() => spare.run(context, () => call("spare"))),
+    );
+    await world.advance(5000);
+    expect(names()).toEqual(["main", second]);
+  });
+
+  it("makes a later step wait that swallows it", async () => {
+    const { world, names, call, work, add, limiterOf } = setup({ rate: { max: 1, duration: "5s" } });
+    const limiter = limiterOf();
+    await add("a", 1, 0);
+    work("a", async (_, context) => {
+      for (const name of ["first", "second"]) {
+        await context.step.run(name, () => limiter.run(context, () => call(name)).catch(() => {}));
+      }
+    });
+    await world.advance(7000);
+    expect(names()).toEqual(["first", "second"]);
+  });
+
+  it("skips no call of another key between steps", async () => {
+    const { world, names, call, work, add, limiterOf } = setup(ONE_A_SECOND);
+    const limiter = limiterOf();
+    await limiter.pauseFor("1h", { key: "paused" });
+    await add("a", 1, 0);
+    work("a", async (_, context) => {
+      await context.step.run("prepare", () => {});
+      await Promise.allSettled(["paused", "free"].map((key) => limiter.run(context, () => call(key), { key })));
+    });
+    await world.advance(100);
+    expect(names()).toEqual(["free"]);
+  });
+
+  it("holds up no job of another key in a batch", async () => {
+    const { world, names, call, add, limiterOf } = setup(ONE_A_SECOND);
+    const limiter = limiterOf();
+    await limiter.pauseFor("5s", { key: 1 });
+    for (const key of [1, 2]) await add("a", 1, key);
+    const handler: BatchHandler = async (jobs, context) => {
+      const send = (key: number) =>
+        limiter
+          .run(context, () => call(key), { key })
+          .then(
+            () => "ok" as const,
+            (error: unknown) => ({ error }),
+          );
+      return new Map(await Promise.all(jobs.map(async ({ id, data }) => [id, await send(Number(data))] as const)));
+    };
+    world.workers.push(new BatchWorkerCore("a", handler, borrowed(world.engine), { minSize: 2, attempts: 1 }));
+    await world.advance(100);
+    expect(names()).toEqual([2]);
+    await world.advance(10_000);
+    expect(names()).toEqual([2, 1]);
+  });
+
   it("repeats no call if the handler asks again until it gets a permit", async () => {
     const { world, calls, seen, call, work, add, limiterOf } = setup(ONE_A_SECOND);
     const limiter = limiterOf();
@@ -73,6 +154,36 @@ describe("a refusal", () => {
     work("b", (_, context) => Promise.allSettled([limiter.run(context, () => call("b"))]).then(() => {}), { logger });
     await world.advance(100);
     expect(warnings).toEqual([expect.stringContaining('completed without a call that the limiter "api" refused')]);
+  });
+});
+
+describe("parallel calls", () => {
+  it.each(["at once", "after an await"])("finish if each calls another limiter %s", async (when) => {
+    const { world, names, seen, call, work, add, limiterOf } = setup({ concurrency: 2 });
+    const [outer, inner] = [limiterOf("outer"), limiterOf("inner", { concurrency: 1 })];
+    await add("a", 3, 0);
+    work("a", ({ id }, context) => {
+      const send = async (part: number) => {
+        if (when !== "at once") await world.pause(1);
+        await inner.run(context, () => call(`${id}.${part}`, 10));
+      };
+      return Promise.all([1, 2, 3, 4].map((part) => outer.run(context, () => send(part))));
+    });
+    await world.advance(5000);
+    expect([names().length, new Set(names()).size, seen.completed]).toEqual([12, 12, 3]);
+  });
+
+  it("are not repeated in a later step", async () => {
+    const { world, names, call, work, add, limiterOf } = setup({ rate: { max: 2, duration: "1s" } });
+    const limiter = limiterOf();
+    await add("a", 1, 0);
+    work("a", async (_, context) => {
+      const send = (part: number) => limiter.run(context, () => call(part));
+      await context.step.run("first", () => send(0));
+      await context.step.run("second", async () => void (await Promise.all([1, 2, 3, 4, 5, 6].map(send))));
+    });
+    await world.advance(10_000);
+    expect(names()).toEqual([0, 1, 2, 3, 4, 5, 6]);
   });
 });
 
