@@ -38,8 +38,15 @@ export class HandlerOutput {
     else this.#resuming = run.opening.then(() => run.journal !== undefined && resume(run.journal));
   }
 
-  /** Resolves once the chunk is stored, or at once in a replay. */
+  /** Resolves once the chunk is stored, or at once in a replay. Its rejection is never an unhandled one. */
   write(data: unknown): Promise<void> {
+    const writing = this.#writeWhenResumed(data);
+    // A handler need not await its output, and the worker logs a chunk that it cannot store.
+    writing.catch(() => {});
+    return writing;
+  }
+
+  #writeWhenResumed(data: unknown): Promise<void> {
     if (this.#resuming === undefined) return this.#write(data);
     return this.#resuming.then(() => {
       if (this.#resuming === undefined) return this.#write(data);

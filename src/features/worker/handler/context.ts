@@ -18,7 +18,6 @@ import type { StepRun, StepRunSource } from "../../steps/step-run.ts";
 import type { Attempt, AttemptContext } from "../attempt.ts";
 import type { ChildAccess, Children } from "./children.ts";
 import { childrenBesideSteps } from "./children-beside-steps.ts";
-import { safeToIgnore } from "./safe-to-ignore.ts";
 import type { WorkerJob } from "./worker-job.ts";
 
 declare const AbortController: new () => { readonly signal: Signal; abort(reason: unknown): void };
@@ -207,7 +206,7 @@ export class JobContext implements Context, AttemptContext {
     const mayStart = this.#parts.workflowNames !== undefined && this.#stopReason === undefined;
     if (!isFirstRun && mayStart && attempt.phase === "running") this.#run();
     const parts = new HandlerOutput({ host: this.#parts.outputOf(attempt), isFirstRun, run: () => attempt.steps });
-    this.#output = { parts, write: (chunk) => safeToIgnore(parts.write(chunk)) };
+    this.#output = { parts, write: (chunk) => parts.write(chunk) };
     return this.#output.write;
   }
 
