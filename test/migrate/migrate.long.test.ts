@@ -201,6 +201,28 @@ it("turns BullMQ 5's repeatable jobs into schedulers that keep their data, optio
   expect(await after.queue.removeJobScheduler("own")).toBe(true);
 });
 
+it("reports a repeatable job with an old key in a rollback, with advice that keeps it running", async () => {
+  const library = bullmq5();
+  const options = { connection: connectionTo(source()) };
+  const queue = new library.Queue("main", options);
+  onTestFinished(() => queue.close());
+  const add = (name: string, every: number) => queue.add(name, {}, { repeat: { every } } as object);
+  const oldKey = "old::::200";
+  await source().command("ZADD", "bull:main:repeat", "1", oldKey);
+  await add("old", 200);
+  await add("hashed", 3_600_000);
+  await queue.upsertJobScheduler("a:b:c:d:e", { pattern: "0 0 1 7 *" });
+  await migrate();
+  const { code, out } = await rollBack("--json");
+  const problem = { kind: "scheduler", id: oldKey, reason: expect.stringContaining("removeJobScheduler") };
+  expect([code, JSON.parse(out)]).toMatchObject([1, { outcome: "rolled-back", problems: [problem] }]);
+  await queue.removeJobScheduler(oldKey);
+  await add("old", 200);
+  const worker = new library.Worker("main", async () => {}, options);
+  onTestFinished(() => worker.close());
+  await emitted(worker, "completed", 4);
+});
+
 it("rolls back from a folder to BullMQ 5, which runs the jobs of a paused queue after resume()", async () => {
   const library = bullmq5();
   const options = { connection: connectionTo(source()), prefix: "{shop}" };

@@ -353,6 +353,21 @@ describe("a scheduler's run", () => {
     expect((await old.queue.getDelayed()).map(({ id }) => id)).toEqual([`repeat:hourly:${next! + HOUR}`]);
     expect(await moved.queue.getJobSchedulers()).toEqual([]);
   });
+
+  it("is reported if it is overdue on BullMQ, and EchoMQ has run that scheduler since", async () => {
+    const [moved, old] = [open("echomq"), open("redis")];
+    const { id } = await old.queue.upsertJobScheduler("ran", { every: HOUR });
+    await old.queue.upsertJobScheduler("missed", { every: HOUR });
+    await moved.queue.upsertJobScheduler("ran", { every: HOUR }, { opts: { removeOnComplete: true } });
+    await moved.queue.upsertJobScheduler("missed", { every: HOUR, startDate: Date.now() + HOUR });
+    expect(await moved.work()).toEqual(["ran"]);
+    const expected = { queues: [{ kept: 2, isPaused: true }] };
+    expect(await back({}, previewRollback)).toMatchObject({ ...expected, problems: [{ id }] });
+    expect(await back()).toMatchObject({ ...expected, problems: [{ id }, { id: "paused" }] });
+    await old.queue.remove(id!);
+    await old.queue.resume();
+    expect([await old.work(), await old.queue.getDelayedCount()]).toEqual([["missed"], 2]);
+  });
 });
 
 describe("a rollback", () => {

@@ -30,6 +30,18 @@ async function isStranded(store: QueueStore, { id, next, fields }: BackendSchedu
   return run === undefined || run.state === "completed" || run.state === "dead";
 }
 
+/**
+ * Whether the ID is the key `name:id:endDate:tz:schedule` of an old repeatable job. BullMQ 6 continues it only as a
+ * scheduler. If BullMQ 5 adds it again with `repeat`, the new run gets an ID from which no scheduler continues.
+ */
+function hasOldKey({ id, fields: { name, endDate = "", tz = "", pattern, every } }: BackendScheduler): boolean {
+  return id.startsWith(`${name}:`) && id.endsWith(`:${endDate}:${tz}:${pattern ?? every}`);
+}
+
+const OLD_KEY_REASON =
+  "it stops or runs twice if BullMQ 5 adds it again with the repeat option. If your code does that, call " +
+  "removeJobScheduler with this ID before you start it";
+
 async function countSchedulers({ source, store }: BackendQueue, onProblem: OnProblem): Promise<number> {
   let count = 0;
   for await (const page of backendSchedulerPages(store)) {
@@ -38,6 +50,8 @@ async function countSchedulers({ source, store }: BackendQueue, onProblem: OnPro
     const reason = "it has no next run. If it has not ended, call upsertJobScheduler again";
     for (const { id } of page.filter((_, at) => stranded[at]))
       onProblem({ queue: source.name, kind: "scheduler", id, reason });
+    for (const { id } of page.filter(hasOldKey))
+      onProblem({ queue: source.name, kind: "scheduler", id, reason: OLD_KEY_REASON });
   }
   return count;
 }

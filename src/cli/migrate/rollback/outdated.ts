@@ -5,6 +5,7 @@
 
 import type { JobJson } from "bullmq";
 import { jobJsonOf } from "../../../integrations/bullmq/job-record.ts";
+import { refOf } from "../../../integrations/bullmq/names.ts";
 import { whole } from "../../../integrations/bullmq/queue-store.ts";
 import { readScheduler, schedulerJobId } from "../../../integrations/bullmq/schedulers.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -70,6 +71,18 @@ async function mustRunAgain(queue: BackendQueue, job: SourceJob): Promise<boolea
   return isNextRun && (await isSchedulerReplaced(queue, repeatJobKey));
 }
 
+/** Whether the job is a scheduler's run, and EchoMQ may have started a run of that scheduler since it became due. */
+async function isOvertaken({ store }: BackendQueue, { json: { id, repeatJobKey } }: SourceJob): Promise<boolean> {
+  if (repeatJobKey === undefined) return false;
+  const [record] = await readScheduler(store, repeatJobKey);
+  if (record === undefined) return false;
+  const dueAt = Number(id.split(":").at(-1));
+  const next = await store.job(refOf(schedulerJobId(repeatJobKey, record.next)));
+  if (next === undefined) return record.next >= dueAt;
+  // Every run but the first is added when the previous one starts.
+  return Number(record.fields["ic"]) > 1 && jobJsonOf(next, store.name).timestamp >= dueAt;
+}
+
 /** The fate of a job that the digest does not vouch for. */
 async function fateOf(queue: BackendQueue, job: SourceJob, state: State): Promise<Fate> {
   const { store, marker } = queue;
@@ -88,7 +101,9 @@ async function fateOf(queue: BackendQueue, job: SourceJob, state: State): Promis
   const isFutureRun = state.name === "delayed" && json.attemptsStarted === 0 && job.at > store.session.now();
   if (isFutureRun && json.repeatJobKey !== undefined && (await isSchedulerReplaced(queue, json.repeatJobKey)))
     return "outdated";
-  return !isFinished && marker !== undefined && json.timestamp <= marker.newestAt ? "uncertain" : "kept";
+  if (isFinished) return "kept";
+  const mayBeCopied = marker !== undefined && json.timestamp <= marker.newestAt;
+  return mayBeCopied || (await isOvertaken(queue, job)) ? "uncertain" : "kept";
 }
 
 /** Passes the outdated items to `onOutdated`, and reports the uncertain jobs. Jobs that cannot be read stay. */
