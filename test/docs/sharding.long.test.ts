@@ -15,7 +15,7 @@ interface Recipe {
   readonly addShard: (shard: string) => Promise<void>;
   readonly submit: (tenant: string, number: number) => Promise<unknown>;
   readonly startWorker: (shard: string, charge: (tenant: string, number: number) => unknown) => Worker;
-  readonly moveTenant: (tenant: string, to: string) => Promise<void>;
+  readonly moveTenant: (tenant: string, from: string, to: string) => Promise<void>;
 }
 
 const NAMES = ["queues", "shardOf", "payments", "addShard", "submit", "startWorker", "moveTenant"];
@@ -28,6 +28,7 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 afterEach(() => void vi.unstubAllEnvs());
 
+const load = () => loadRecipe<Recipe>("sharding", { before: "// Run it.", names: NAMES });
 const ownerOf = (name: string) => cluster.ownerOf(slot(name));
 const upTo = (count: number) => Array.from({ length: count }, (_, at) => at);
 
@@ -41,8 +42,9 @@ function signal() {
 async function setup(onCharge: (tenant: string, number: number) => unknown = () => nextTurn()) {
   await Promise.all(cluster.primaries.map((node) => node.command("FLUSHALL")));
   vi.stubEnv("ECHOMQ_URL", cluster.url);
-  const recipe = await loadRecipe<Recipe>("sharding", { before: "// Run it.", names: NAMES });
+  const recipe = await load();
   const { queues, shardOf, payments, submit } = recipe;
+  for (const shard of queues.keys()) await recipe.addShard(shard);
   const workers: Worker[] = [];
   onTestFinished(async () => {
     await Promise.all(workers.map((worker) => worker.close({ timeout: 0 })));
@@ -154,9 +156,44 @@ it("moves a tenant to a new shard without letting new jobs overtake one that is 
   await submitAll(["acme"], [0, 1, 2]);
   await addShard("orders-4");
   work(["orders-4"]);
-  await moveTenant("acme", "orders-4");
+  await moveTenant("acme", "orders-1", "orders-4");
   await submitAll(["acme"], [3, 4, 5]);
   work(["orders-1"]);
   await expectInOrder(["acme"], 6);
   expect(hasFailed).toBe(true);
+});
+
+it("starts a process while one primary is down", async () => {
+  const { work, expectInOrder } = await setup();
+  await killOwnerOf("orders-1");
+  const { queues, payments, submit } = await load();
+  onTestFinished(async () => void (await Promise.all([payments, ...queues.values()].map((part) => part.close()))));
+  await submit("globex", 0);
+  work();
+  await expectInOrder(["globex"], 1);
+});
+
+it("finishes a move that is repeated after a failure, or after it has succeeded", async () => {
+  const { queues, moveTenant, work, submitAll, expectInOrder } = await setup();
+  const move = () => moveTenant("acme", "orders-1", "orders-2");
+  await submitAll(["acme"], [0]);
+  vi.spyOn(queues.get("orders-1")!, "add").mockRejectedValueOnce(new Error("unreachable"));
+  await expect(move()).rejects.toThrow("unreachable");
+  work();
+  for (const number of [1, 2]) {
+    await move();
+    await submitAll(["acme"], [number]);
+    await expectInOrder(["acme"], number + 1);
+  }
+});
+
+it("rejects a move that would stop or reorder the tenant", async () => {
+  const { moveTenant, work, submitAll, expectInOrder } = await setup();
+  await expect(moveTenant("acme", "orders-1", "orders-1")).rejects.toThrow("Wrong shards");
+  await expect(moveTenant("acme", "orders-3", "orders-2")).rejects.toThrow("Wrong shards");
+  await moveTenant("acme", "orders-1", "orders-2");
+  await expect(moveTenant("acme", "orders-2", "orders-1")).rejects.toThrow("still moving");
+  await submitAll(["acme"], [0]);
+  work();
+  await expectInOrder(["acme"], 1);
 });
