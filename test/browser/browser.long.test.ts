@@ -56,6 +56,7 @@ describe("a bundle for browsers", () => {
       "runtime/sandbox/",
       "runtime/telemetry/node-diagnostics.",
       "transition/job/put.",
+      "transition/job/edit.",
       "transition/job/cycle.",
     ];
     expect(included.filter((name) => forNode.some((path) => name.includes(`dist/${path}`)))).toEqual([]);

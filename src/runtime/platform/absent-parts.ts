@@ -19,5 +19,5 @@ function backendCommand(): never {
   throw new EchoMQError("unsupported", "The BullMQ backend needs Node.js. In a browser, use EchoMQ's own classes.");
 }
 
-// The commands with which the BullMQ backend adds and processes jobs.
-export { backendCommand as cycle, backendCommand as put };
+// The commands with which the BullMQ backend adds, changes and processes jobs.
+export { backendCommand as cycle, backendCommand as edit, backendCommand as put };
