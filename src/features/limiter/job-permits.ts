@@ -39,6 +39,8 @@ interface NestedCaller extends Caller {
 interface Scope {
   readonly order: RequestOrder;
   readonly refusals: SharedRefusals;
+  /** Set once a call was given up because that code has failed. The calls queued behind it are given up too. */
+  hasGivenUp?: boolean;
 }
 
 /** What a call's job had done before it. */
@@ -134,7 +136,7 @@ export class JobPermits {
     outer: Grant | undefined,
     scope: Scope,
   ): Promise<Grant> {
-    const { run, signal, turn } = caller;
+    const { run, turn } = caller;
     for (const { source } of permits) run?.host.introduce(source.settings, source.local);
     this.#place ??= run?.host.readPlace().catch(() => undefined);
     const place = await this.#place;
@@ -148,7 +150,7 @@ export class JobPermits {
       const usesOffer = this.#unusedOffer(place) === permit.line;
       this.#hasUsedOffer ||= usesOffer;
       const wait = waitOf(permit, rank, history, level);
-      const ms = await permit.acquire({ ...wait, host: run?.host, rank, usesOffer, signal, onWait: run?.excuse });
+      const ms = await acquireFor(caller, scope, permit, { ...wait, rank, usesOffer });
       if (ms === undefined) continue;
       assertNotSelfBlocked(permit, caller.enclosing);
       const { line, cost, source } = permit;
@@ -189,6 +191,29 @@ export class JobPermits {
   #unusedOffer(place: LinePlace | undefined): Bytes | undefined {
     return place?.isOffered === true && !this.#hasUsedOffer ? place.line : undefined;
   }
+}
+
+/** Asks for one permit. A call that has to wait is given up if its handler or step fails meanwhile. */
+async function acquireFor(
+  { run, signal }: Caller,
+  scope: Scope,
+  permit: Permit,
+  request: Omit<PermitRequest, "host" | "signal" | "onWait">,
+): Promise<number | undefined> {
+  let hasWaited = false;
+  const assertWanted = (): void => {
+    scope.hasGivenUp ||= hasWaited && run?.hasFailed() === true;
+    if (scope.hasGivenUp)
+      throw new EchoMQError("cancelled", "The call was not made, because its handler or step failed while it waited");
+  };
+  const onWait = (ms: number): void => {
+    hasWaited = true;
+    assertWanted();
+    run?.excuse(ms);
+  };
+  const ms = await permit.acquire({ ...request, host: run?.host, signal, onWait });
+  assertWanted();
+  return ms;
 }
 
 /** Checked only after the wait, because an outer call that does not await the inner one may end in time. */

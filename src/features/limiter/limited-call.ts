@@ -2,6 +2,7 @@
 
 import { createContextSlot } from "../../core/engine/context-ports.ts";
 import type { Timer } from "../../core/engine/ports.ts";
+import { tolerateRejection } from "../../core/engine/rejection-ports.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { CALLER_RUN, type CallerRun } from "../permits/limiter-host.ts";
 import { RequeueError } from "../retry/control-error.ts";
@@ -47,6 +48,7 @@ export async function callWithPermits<Result>(
   });
   let grace: Timer | undefined;
   let stopWatching: (() => void) | undefined;
+  let failure: unknown;
   try {
     const granted = job.acquire(permits, { ...caller, enclosing, turn }, outer);
     grant = await (run?.during(granted) ?? granted);
@@ -62,6 +64,7 @@ export async function callWithPermits<Result>(
     const nested = () => enclosingPermits.run([...enclosing, ...held], action);
     return await job.open(grant, held.length === 0 ? action : nested);
   } catch (error) {
+    failure = error;
     if (grant?.innerFailure !== undefined && grant.innerFailure.error === error) wasCalled = false;
     if (outer !== undefined && !wasCalled) outer.innerFailure = { error };
     throw error;
@@ -71,5 +74,7 @@ export async function callWithPermits<Result>(
     stopWatching?.();
     grace?.cancel();
     await end();
+    // Code that has failed may never await its other calls.
+    if (!wasCalled && run?.hasFailed() === true) tolerateRejection(failure, permits[0].source.engine.ports);
   }
 }

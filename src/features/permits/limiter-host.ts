@@ -68,6 +68,8 @@ export interface CallerRun {
   readonly signal: Signal | undefined;
   /** How long after that abort the code is abandoned. */
   readonly graceMs: () => number;
+  /** Whether it has thrown, which does not abort its signal. */
+  readonly hasFailed: () => boolean;
   /** Extends its timeout. */
   readonly excuse: (ms: number) => void;
   /** Keeps the job from being suspended until `call` settles. */

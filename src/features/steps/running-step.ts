@@ -40,7 +40,7 @@ export class RunningStep {
   /** Resolves when the function itself has ended, which can be after it was abandoned. */
   ended: Promise<void> = Promise.resolve();
   hasEnded = false;
-  #hasFailed = false;
+  hasFailed = false;
   readonly #options: RunningStepOptions;
   #controller: InstanceType<typeof AbortController> | undefined;
   /** The client time by which it will have ended or been abandoned. */
@@ -84,7 +84,7 @@ export class RunningStep {
   /** The failed or abandoned attempt of a step of `owner` whose function is the caller, if any. */
   static failedCaller(owner: object): RunningStep | undefined {
     const step = current.getStore();
-    return step !== undefined && step.#options.owner === owner && step.#hasFailed ? step : undefined;
+    return step !== undefined && step.#options.owner === owner && step.hasFailed ? step : undefined;
   }
 
   /** Calls the function. Never rejects. */
@@ -147,7 +147,7 @@ export class RunningStep {
 
   #end(ending: Ending): void {
     this.#timer?.cancel();
-    this.#hasFailed ||= "error" in ending;
+    this.hasFailed ||= "error" in ending;
     this.#resolve?.(isEchoMQError(this.stopReason, "job_timeout") ? { error: this.stopReason } : ending);
     this.#resolve = undefined;
   }

@@ -69,6 +69,7 @@ export class Attempt {
   runMs = 0;
   /** `abandoned`: the handler outlasted its grace period and is still running. */
   handler: "idle" | "running" | "abandoned" = "idle";
+  hasThrown = false;
   isLost = false;
   /** The job is being suspended, so its lease is expected to end. */
   isParking = false;

@@ -100,6 +100,8 @@ export class JobContext implements Context, AttemptContext {
       signal: step?.signal ?? (isCleaningUp ? undefined : this.signal),
       // A closing worker has already waited for its handlers.
       graceMs: () => (this.#stopReason?.code === "closing" ? 0 : host.stopGraceMs),
+      // A workflow's parallel branches can still be cleaning up after its handler has thrown.
+      hasFailed: () => step?.hasFailed ?? (this.#attempt.hasThrown && this.#attempt.steps?.hasSteps !== true),
       excuse: (ms) => {
         step?.excuse(ms);
         host.excuse(ms);

@@ -418,6 +418,7 @@ export class HandlerRunner {
   }
 
   #rejected(attempt: Attempt, error: unknown): void {
+    attempt.hasThrown = true;
     const run = attempt.context?.stepsIfAny?.();
     if (run === undefined) this.#threw(attempt, error);
     else run.end({ error });

@@ -72,6 +72,7 @@ export class JobRunner {
     try {
       ending = { value: await withTrace(run.trace, runHandler) };
     } catch (error) {
+      attempt.hasThrown = true;
       ending = { error };
     }
     const steps = context.stepsIfAny();

@@ -173,6 +173,23 @@ describe("parallel calls", () => {
     expect([names().length, new Set(names()).size, seen.completed]).toEqual([12, 12, 3]);
   });
 
+  it.each(["handler", "step"])("stop waiting for permits once their %s has failed", async (scope) => {
+    const { world, names, seen, call, work, add, limiterOf } = setup(ONE_A_SECOND);
+    const limiter = limiterOf();
+    await add("a", 1, 0);
+    const send = (part: number) => call(part, 10).then(() => Promise.reject(new Error("declined")));
+    const sendAll = (context: Context) => Promise.all([1, 2, 3].map((part) => limiter.run(context, () => send(part))));
+    work(
+      "a",
+      (_, context) => (scope === "step" ? context.step.run("send", () => sendAll(context)) : sendAll(context)),
+      {
+        attempts: 1,
+      },
+    );
+    await world.advance(5000);
+    expect([names(), seen.failures]).toEqual([[1], 1]);
+  });
+
   it("are not repeated in a later step", async () => {
     const { world, names, call, work, add, limiterOf } = setup({ rate: { max: 2, duration: "1s" } });
     const limiter = limiterOf();
