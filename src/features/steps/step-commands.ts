@@ -12,7 +12,15 @@ import { readChildrenIn } from "../flow/child-pages.ts";
 import type { Child } from "../flow/flow-children.ts";
 import type { JobPlace } from "../flow/job-place.ts";
 import type { PermitWait } from "../retry/control-error.ts";
-import { type Change, FROM_CLEAN_UP, isStepChild, type Journal, type Message, parseJournal } from "./journal.ts";
+import {
+  type Change,
+  FROM_CLEAN_UP,
+  isStepChild,
+  type Journal,
+  type Message,
+  parseJournal,
+  type StepChild,
+} from "./journal.ts";
 
 /** Maximum children per `SPOLL`. */
 const CHILDREN_PER_CALL = 1000;
@@ -63,6 +71,8 @@ export interface PollRequest {
   /** Whether the order of the children's outcomes among other events matters. */
   readonly wantsTimes: boolean;
   readonly wantsOwnChildren: boolean;
+  /** The steps that wait for cancelled jobs to end. One without a child stands for those of `context.children`. */
+  readonly stopping: readonly { readonly name: string; readonly child: StepChild | undefined }[];
 }
 
 /** What can end a job's waits. */
@@ -73,6 +83,8 @@ export interface Signals extends Status {
   readonly children: ReadonlyMap<string, ChildOutcome>;
   readonly ownChildren: OwnChildren | undefined;
   readonly cancelPlace: CancelPlace | undefined;
+  /** The names of the stopping steps for which a child without steps, or a job below it, has yet to end. */
+  readonly stillStopping?: readonly string[];
 }
 
 /** What a suspended job waits for. */

@@ -53,7 +53,7 @@ export interface StepHost {
   addChild(name: string, entry: StepEntry, job: FlowJob): Promise<StepChild>;
   /**
    * Cancels a call's child, or else the children of `context.children`, except those that another parent needs. Returns
-   * whether any has yet to end.
+   * whether any of them or their descendants has yet to end.
    */
   cancelChildren(child: StepChild | undefined, reason: string): Promise<boolean>;
   hasFailedCleanUp(child: StepChild): Promise<boolean>;

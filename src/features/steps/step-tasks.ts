@@ -20,10 +20,7 @@ import type { StepLedger } from "./step-ledger.ts";
 import { type CallRequest, type ChildrenRequest, type Deadline, type RunRequest, undoOf } from "./step-request.ts";
 import { type BeginStep, traceEnded, traceWork } from "./step-trace.ts";
 import { StepValues } from "./step-values.ts";
-import type { EndedWait, WaitingSteps } from "./waiting-steps.ts";
-
-/** How long a job waits for a child that it has cancelled. */
-const CHILD_STOP_MS_MAX = 3_600_000;
+import { CHILD_STOP_MS_MAX, type EndedWait, type WaitingSteps } from "./waiting-steps.ts";
 
 /** How long an undo waits for a function that has ignored its signal and its grace period. */
 const ABANDONED_MS_MAX = 60_000;

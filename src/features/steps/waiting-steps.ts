@@ -17,6 +17,13 @@ import type { CancelPlace, PollRequest, Signals, Suspension } from "./step-comma
 const MESSAGE_POLL_MS = 1000;
 const CHILD_POLL_MS = 100;
 
+/** How long a job waits for a child that it has cancelled. */
+export const CHILD_STOP_MS_MAX = 3_600_000;
+
+/** The bounds of the growing interval at which a suspended job looks for the end of cancelled descendants. */
+const DESCENDANT_POLL_MS_MIN = 1000;
+const DESCENDANT_POLL_MS_MAX = 60_000;
+
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
@@ -52,6 +59,7 @@ export class WaitingSteps {
   #messages: Message[] = [];
   #children: Signals["children"] = new Map();
   #ownChildren: Signals["ownChildren"];
+  #stillStopping = new Set<string>();
   #version = 0;
   /** The snapshot's server time, and the client time at which it arrived. */
   #serverAt = 0;
@@ -77,6 +85,9 @@ export class WaitingSteps {
       childIds,
       wantsTimes: this.#hasWorked || calls.length > 1 || calls.some(hasDeadline),
       wantsOwnChildren: calls.some(({ entry }) => entry.kind === "children"),
+      stopping: calls
+        .filter(({ isStopping, entry }) => isStopping === true && entry.stopBy !== undefined)
+        .map(({ name, entry }) => ({ name, child: entry.child })),
     };
   }
 
@@ -97,8 +108,8 @@ export class WaitingSteps {
     let [dueAt, otherDueAt] = [PARKED_AT, PARKED_AT];
     for (const call of this.calls) {
       const { permit } = call;
-      dueAt = Math.min(dueAt, dueAtOf(call));
-      if (permit === undefined) otherDueAt = Math.min(otherDueAt, dueAtOf(call));
+      dueAt = Math.min(dueAt, this.#resumeAt(call));
+      if (permit === undefined) otherDueAt = Math.min(otherDueAt, this.#resumeAt(call));
       else if (!permits.has(permit.line)) permits.set(permit.line, permit);
       if (call.request.kind === "wait") for (const name of call.request.names) names.add(name);
     }
@@ -106,12 +117,20 @@ export class WaitingSteps {
     return { version: this.#version, dueAt, hasChildren: [...this.calls].some(hasChildren), ...waits };
   }
 
-  update({ now, version, messages, children, ownChildren }: Omit<Signals, "cancel" | "cancelPlace">): void {
+  update({
+    now,
+    version,
+    messages,
+    children,
+    ownChildren,
+    stillStopping,
+  }: Omit<Signals, "cancel" | "cancelPlace">): void {
     this.#serverAt = now;
     this.#clientAt = this.#clock.now();
     this.#version = version;
     this.#children = children;
     this.#ownChildren = ownChildren;
+    this.#stillStopping = new Set(stillStopping);
     this.#messages.push(...messages);
     this.seen = Math.max(this.seen, messages.at(-1)?.number ?? 0);
   }
@@ -168,6 +187,15 @@ export class WaitingSteps {
     return call.isTimedFromRun === true && message === undefined ? at : at + this.#lagMs;
   }
 
+  /** Only the end of a direct child resumes a job, so it must look for that of other descendants. */
+  #resumeAt(call: StepCall): number {
+    const dueAt = dueAtOf(call);
+    if (!this.#stillStopping.has(call.name)) return dueAt;
+    const waitedMs = this.#serverAt - (dueAt - CHILD_STOP_MS_MAX);
+    const pauseMs = Math.min(Math.max(waitedMs, DESCENDANT_POLL_MS_MIN), DESCENDANT_POLL_MS_MAX);
+    return Math.min(dueAt, this.#serverAt + pauseMs);
+  }
+
   #storedTime({ child }: StepEntry): number | undefined {
     const at = child && this.journalFields.get(`c:${child.id}`);
     return at === undefined ? undefined : Number(at);
@@ -187,7 +215,9 @@ export class WaitingSteps {
     const dueAt = dueAtOf(call);
     const outcome = this.#children.get(entry.child?.id ?? "");
     const childAt = outcome?.at ?? this.#storedTime(entry) ?? Math.min(dueAt, cancel?.at ?? 0);
-    if (outcome !== undefined && childAt <= dueAt) {
+    // A child that was cancelled in the millisecond of its deadline has not failed in time.
+    const wasStopped = childAt === dueAt && entry.stopBy !== undefined && outcome?.isDone === false;
+    if (outcome !== undefined && childAt <= dueAt && !wasStopped) {
       return { call, at: childAt, entry: endedCall(entry, outcome, this.#serverAt) };
     }
     if (request.kind === "children" && this.#ownChildren !== undefined && this.#ownChildren.state !== "open") {
@@ -212,9 +242,10 @@ export class WaitingSteps {
     const { entry } = call;
     const at = this.#serverAt;
     const outcome = this.#children.get(entry.child?.id ?? "");
+    const isAnyLeft = this.#stillStopping.has(call.name);
     if (outcome?.isDone === true) return { call, at, entry: endedCall(entry, outcome, at) };
     const hasEnded = entry.kind === "children" ? this.#ownChildren?.openCount === 0 : outcome !== undefined;
-    if (hasEnded || entry.stopBy === undefined) return { call, at, entry };
+    if ((hasEnded && !isAnyLeft) || entry.stopBy === undefined) return { call, at, entry };
     return entry.stopBy <= at ? { call, at, entry: { ...entry, abandoned: true } } : undefined;
   }
 }

@@ -15,6 +15,8 @@ import { QueueKeys } from "../../command/queue-keys.ts";
 import { DEAD_KEEP_DEFAULT, RetentionPolicy } from "../../command/retention-policy.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import { markIfHolding } from "../../flow/awaited-jobs.ts";
+import { CancelledTree } from "../../flow/cancelled-tree.ts";
+import { CHILD_STATES } from "../../flow/child-pages.ts";
 import type { ChildAdder } from "../../flow/flow-child-adder.ts";
 import { type Child, placeOf } from "../../flow/flow-children.ts";
 import { type Flows, type KnownChild, POLICY_WORDS } from "../../flow/flow-commands.ts";
@@ -29,7 +31,7 @@ import type { JobOverrides } from "../../job/stored-options.ts";
 import { withCodecRetries } from "../../payload/codec-retries.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import type { CheckedSchemas } from "../../payload/schema.ts";
-import { cancelChild } from "../../steps/cancel-workflow.ts";
+import { cancelChild, continueCancel } from "../../steps/cancel-workflow.ts";
 import {
   type Change,
   counterOf,
@@ -164,8 +166,12 @@ export class AttemptSteps implements StepHost {
   async hasFailedCleanUp(child: StepChild): Promise<boolean> {
     const { engine, calls } = this.#source;
     return await calls.retrying(this.#attempt, async () => {
-      const [state, field] = await readFields(engine, placeOf(openChild(child)), "state", "clean_up");
-      return cleanUpOf(state, field) === "failed" && (await isOwnChild(engine, child));
+      const family = await this.#cancelledTree().readFamily(placeOf(openChild(child)));
+      const [own, ...below] = await readEach(family, async (job) => {
+        const [state, field] = await readFields(engine, job, "state", "clean_up");
+        return cleanUpOf(state, field);
+      });
+      return below.includes("failed") || (own === "failed" && (await isOwnChild(engine, child)));
     });
   }
 
@@ -182,7 +188,15 @@ export class AttemptSteps implements StepHost {
   }
 
   poll(request: PollRequest): Promise<Signals> {
-    return this.#call(() => this.#commands.poll(request));
+    const polling = this.#call(() => this.#commands.poll(request));
+    if (request.stopping.length === 0) return polling;
+    // After the outcomes, because a child can add children until it ends.
+    return polling.then(async (signals) => {
+      const names = await readEach(request.stopping, async ({ name, child }) =>
+        (await this.#source.calls.retrying(this.#attempt, () => this.#continueCancel(child))) ? [name] : [],
+      );
+      return { ...signals, stillStopping: names.flat() };
+    });
   }
 
   async suspend(suspension: Suspension): Promise<boolean> {
@@ -291,9 +305,28 @@ export class AttemptSteps implements StepHost {
     const { engine, calls, queue: queueName } = this.#source;
     const job = { id: this.#attempt.id, queueName };
     return await calls.retrying(this.#attempt, async () => {
-      const children = child === undefined ? await readOwnChildren(engine, job, "open") : [openChild(child)];
-      return (await readEach(children, (each) => cancelChild(engine, job, each, reason))).includes(true);
+      const tree = this.#cancelledTree();
+      if (child !== undefined) return await cancelChild(tree, openChild(child), reason);
+      const children = await readOwnChildren(engine, job, "open");
+      const left = await readEach(children, (each) => cancelChild(tree, each, reason));
+      return left.includes(true) || (await this.#continueCancel(undefined));
     });
+  }
+
+  /** Like {@link continueCancel}, for a call's child, or else for the children of `context.children`. */
+  async #continueCancel(child: StepChild | undefined): Promise<boolean> {
+    const tree = this.#cancelledTree();
+    if (child !== undefined) return await continueCancel(tree, placeOf(openChild(child)));
+    const ids = await tree.readIds();
+    if (ids.size === 0) return false;
+    const children = await readOwnChildren(tree.engine, tree.workflow, ...CHILD_STATES);
+    const recorded = children.map(placeOf).filter(({ id }) => ids.has(id));
+    return (await readEach(recorded, (each) => continueCancel(tree, each))).includes(true);
+  }
+
+  #cancelledTree(): CancelledTree {
+    const { engine, queue: queueName } = this.#source;
+    return new CancelledTree(engine, { id: this.#attempt.id, queueName }, (...change) => this.save([change]));
   }
 
   extendTimeout(ms: number): void {

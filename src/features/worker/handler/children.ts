@@ -188,12 +188,13 @@ export class AttemptChildren implements ChildAccess {
     const keys = Object.keys(children ?? {});
     const known = byKey((await this.#reader.beforeAdding(keys)).filter((child) => !isStepChild(child)));
     const { id, lane } = this.#attempt.claimed;
-    await adder.add({ id, queue, lane, children, known, expect: (links) => this.#expect(links) });
-    if (this.#attempt.retriesOwnChildren) await this.#retryDead([...known.values()]);
+    const store = () => adder.add({ id, queue, lane, children, known, expect: (links) => this.#expect(links) });
+    await store();
+    if (this.#attempt.retriesOwnChildren && (await this.#retryDead([...known.values()]))) await store();
     for (const key of keys) this.#added.add(key);
   }
 
-  #retryDead(children: readonly Child[]): Promise<void> {
+  #retryDead(children: readonly Child[]): Promise<boolean> {
     const { engine, queue: queueName } = this.#source;
     return retryDeadChildren(engine, { id: this.#attempt.id, queueName }, children);
   }
