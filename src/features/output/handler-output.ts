@@ -5,6 +5,7 @@
 import { EchoMQError } from "../../protocol/errors.ts";
 import { counterOf, type Journal } from "../steps/journal.ts";
 import { RunningStep } from "../steps/running-step.ts";
+import { hasStale, isStale } from "../steps/stale-steps.ts";
 import type { StepRun } from "../steps/step-run.ts";
 import { handlerPart, stepPart } from "./output-entry.ts";
 import type { FinishedWork, OutputHost } from "./output-host.ts";
@@ -33,6 +34,7 @@ export class HandlerOutput {
       this.#resuming = undefined;
       // The writes that follow report a failure.
       access.host.resume(finishedWork(journal)).catch(() => {});
+      if (run !== undefined && journal !== undefined && hasStale(journal)) this.#followStale(run, journal);
     };
     if (run === undefined || run.journal !== undefined) resume(run?.journal);
     else this.#resuming = run.opening.then(() => run.journal !== undefined && resume(run.journal));
@@ -60,6 +62,20 @@ export class HandlerOutput {
     if (this.#begun.has(part)) this.#begin(part);
   }
 
+  /** Discards the output of the steps that a manual retry drops. Only its first new outcome tells which they are. */
+  #followStale(run: StepRun, journal: Journal): void {
+    const stale = [...journal.entries].filter(([, entry]) => isStale(journal, entry));
+    const discardDropped = (): void => {
+      for (const [name, { order }] of stale.splice(0)) {
+        if (order === undefined || journal.entries.get(name)?.order === order) continue;
+        for (const part of [stepPart(name), handlerPart(order)]) if (!this.#begun.has(part)) this.#begin(part);
+      }
+    };
+    void run.parts.then(({ state }) => {
+      state.position.onNewOutcome = discardDropped;
+    });
+  }
+
   #write(data: unknown): Promise<void> {
     const run = this.#access.run();
     const failed = run && RunningStep.failedCaller(run);
@@ -84,12 +100,18 @@ export class HandlerOutput {
 /** The code after the last outcome runs again, unless it had gone on to wait for a step, or the job is dying. */
 function finishedWork(journal: Journal | undefined): FinishedWork {
   const parts: string[] = [];
-  let [lastOrder, isPast] = [0, journal?.fields.has("dying") === true];
-  for (const [name, { kind, order }] of journal?.entries ?? []) {
+  const orders = new Set([0]);
+  const isDying = journal?.fields.has("dying") === true;
+  let [lastOrder, isPast] = [0, isDying];
+  for (const [name, { kind, order, lost }] of journal?.entries ?? []) {
     if (order !== undefined) parts.push(stepPart(name));
+    orders.add(order ?? 0);
     lastOrder = Math.max(lastOrder, order ?? 0);
-    isPast ||= order === undefined && kind !== "undo";
+    isPast ||= order === undefined && kind !== "undo" && lost !== true;
   }
-  for (let order = 0; order < lastOrder + Number(isPast); order++) parts.push(handlerPart(order));
+  for (let order = 0; order < lastOrder + Number(isPast); order++) {
+    // The code after an outcome that a manual retry has removed is not replayed.
+    if (isDying || orders.has(order)) parts.push(handlerPart(order));
+  }
   return { parts, isStartingOver: journal?.entries.size === 0 && counterOf(journal, "epoch") > 0 };
 }

@@ -8,6 +8,8 @@ export interface Position {
   /** Empty before the job's first chunk. */
   readonly generation: Bytes;
   readonly length: number;
+  /** An earlier watch ended here, so it had all the output. */
+  readonly isLast?: boolean;
 }
 
 const CURSOR = /^([0-9a-z]{0,16})-(\d{1,15})(-end)?$/;

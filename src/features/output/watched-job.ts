@@ -56,8 +56,7 @@ export class WatchedJob {
         this.#setState(outcome === undefined ? (state as WatchedState) : stateOf(outcome));
       applyState();
     } else if (state === "active") this.#setState(state);
-    // An unfinished job without output has none of the chunks before the cursor. Those of a finished one have expired.
-    if (entries.length > 0 || (generation === "" && outcome === undefined))
+    if (entries.length > 0 || (numberReply(length) === 0 && !this.#keepsChunks(outcome)))
       this.#moveTo({ generation: bytesReply(generation), length: numberReply(from) });
     for (const entry of entries) this.#addEntry(bytesReply(entry));
     this.isBehind = numberReply(from) + entries.length < numberReply(length);
@@ -97,6 +96,11 @@ export class WatchedJob {
     if (letter === "s") this.#setState(body as WatchedState);
     else if (letter === "t") this.#setSteps(body.split("\0"));
     else this.#setProgress(body);
+  }
+
+  /** Whether received chunks stay although the job has no output. A fragment must not pass for the whole output. */
+  #keepsChunks(outcome: Outcome | undefined): boolean {
+    return outcome !== undefined && (outcome.kind === "absent" || this.#position.isLast === true);
   }
 
   /** Discards all output if the next entry does not follow the last one. */

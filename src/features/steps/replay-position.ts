@@ -27,6 +27,8 @@ export class ReplayPosition {
   outcomesLeft = 0;
   /** The `order` at which an earlier run received the job's cancellation; `Infinity` if none did. */
   readonly cancelOrder: number;
+  /** Called before the handler receives an outcome that this run has stored. */
+  onNewOutcome: (() => void) | undefined;
   readonly #journal: Journal;
   /** The number of uncalled steps by the outcome after which they were first called. */
   readonly #followers = new Map<number, number>();
@@ -53,7 +55,7 @@ export class ReplayPosition {
       this.#noteUnfinished(name, entry);
       this.#storedOrders = Math.max(this.#storedOrders, order ?? 0);
       if (isCalledByHandler(journal, entry)) this.#follow(entry, 1);
-      if (order === undefined) this.#wasWaiting = true;
+      if (order === undefined) this.#wasWaiting ||= entry.lost !== true;
       else if (kind === "undo") this.#undosLeft += 1;
       else this.outcomesLeft += 1;
     }
@@ -168,6 +170,7 @@ export class ReplayPosition {
     if (isStored && kind === "undo") this.#undosLeft -= 1;
     else if (isStored) this.outcomesLeft -= 1;
     this.isReplaying = isStored && (this.outcomesLeft + this.#undosLeft > 0 || this.#wasWaiting);
+    if (!isStored) this.onNewOutcome?.();
   }
 
   #noteUnfinished(name: string, entry: StepEntry): void {

@@ -92,7 +92,7 @@ export class AttemptOutput implements PendingOutput {
     let storing: Promise<void>;
     try {
       // At once, because the handler may change the value afterwards.
-      storing = this.#queue(part, this.#source.codec.encodeResult(data, CHUNK_BYTES_MAX));
+      storing = this.#queue(part, encodeChunk(this.#source.codec, data));
     } catch (error) {
       this.#warn(error);
       throw error;
@@ -208,6 +208,22 @@ export class AttemptOutput implements PendingOutput {
   #newGeneration(): Bytes {
     return Math.floor(this.#source.random() * 36 ** 8).toString(36);
   }
+}
+
+function encodeChunk(codec: PayloadCodec, data: unknown): Bytes | Promise<Bytes> {
+  try {
+    const chunk = codec.encodeResult(data, CHUNK_BYTES_MAX);
+    return typeof chunk === "string" ? chunk : chunk.catch(throwForChunk);
+  } catch (error) {
+    return throwForChunk(error);
+  }
+}
+
+/** The codec advises raising `sizeLimit`, which does not apply to chunks. */
+function throwForChunk(error: unknown): never {
+  if (!isEchoMQError(error, "payload_too_large")) throw error;
+  const message = `A chunk of output is limited to ${CHUNK_BYTES_MAX} bytes. Split it into smaller chunks`;
+  throw new EchoMQError("payload_too_large", message, { details: error.details });
 }
 
 /** The entries from `from` on that fit in one call. */

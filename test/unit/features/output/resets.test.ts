@@ -259,3 +259,64 @@ it.each([0, "1m"] as const)("a bound callback of a shared client writes for its 
   };
   expect(await watched(handler, [2])).toEqual(["1", "reset draft", "2"]);
 });
+
+it.each([true, false])("a wait that lost a Promise.race does not silence a retry (later step: %s)", async (hasStep) => {
+  let tries = 0;
+  const handler: Handler = async (_, { step, output }) => {
+    await output("start");
+    await Promise.race([step.wait("never"), step.sleep("limit", "1m")]);
+    if (hasStep) await step.run("next", () => {});
+    await output(++tries);
+    failOnFirst(tries);
+  };
+  await watched(handler, ["start", 2]);
+});
+
+it("output before a losing wait is awaited again is written once", async () => {
+  const handler: Handler = async (_, { step, output }) => {
+    const slow = step.sleep("slow", "1h");
+    await Promise.race([slow, step.sleep("limit", "1m")]);
+    await step.run("remind", () => {});
+    await output("late");
+    await slow;
+  };
+  expect(await watched(handler, ["late"])).toEqual(["late"]);
+});
+
+it.each([true, false])("a manual retry discards the output of a catch block (fixed: %s)", async (isFixed) => {
+  let round = 1;
+  const { queue, started, finished } = stepWorld(async (_, { step, output }) => {
+    await output("start");
+    try {
+      await step.run("work", () => failOnFirst(isFixed ? round : 1), { attempts: 1 });
+    } catch (error) {
+      await output(`sorry ${round}`);
+      await step.run("notify", () => output(`notified ${round}`));
+      await output(`bye ${round}`);
+      throw error;
+    }
+  });
+  const job = await started();
+  await finished(job, "dead");
+  round = 2;
+  await queue.retry(job.id);
+  await finished(job, isFixed ? "completed" : "dead");
+  const again = isFixed ? [] : ["sorry 2", "notified 2", "bye 2"];
+  expect(shown(await collect(queue.watch(job.id)).done)).toEqual(["start", ...again]);
+});
+
+it("a manual retry keeps the output of a step that ran beside the failure", async () => {
+  let round = 1;
+  const { queue, started, finished } = stepWorld(async (_, { step, output }) => {
+    const work = step.run("work", () => failOnFirst(round), { attempts: 1 });
+    const beside = step.sleep("rest", "1m").then(() => step.run("beside", () => output(round)));
+    await Promise.allSettled([work, beside]);
+    await work;
+  });
+  const job = await started();
+  await finished(job, "dead");
+  round = 2;
+  await queue.retry(job.id);
+  await finished(job);
+  expect(shown(await collect(queue.watch(job.id)).done)).toEqual([1]);
+});

@@ -190,3 +190,19 @@ it("rejects a malformed cursor, an unknown option and a keepOutput of 0", () => 
   expect(() => queue.watch("a", { cursor: "-0" } as never)).toThrow(/use after/);
   expect(() => world.worker("q", twoChunks, { keepOutput: 0 })).toThrow(/keepOutput/);
 });
+
+it.each(["5s", "5m"] as const)("resets a watcher that continues after %s, when output has expired", async (pause) => {
+  const { world, queue } = stepWorld(twoChunks, { worker: { removeOnComplete: false, keepOutput: "2s" } });
+  const { id } = await queue.add("flow", {}, { delay: "1s" });
+  const { done } = collect(queue.watch(id));
+  await world.clock.advance(pause);
+  const all = await done;
+  const rest = async (after?: string) => lines(await collect(queue.watch(id, { after })).done);
+  expect(await rest(all.find(({ type }) => type === "output")?.cursor)).toEqual(["completed", "reset all", "end 7"]);
+  expect(await rest(all.at(-1)?.cursor)).toEqual(["completed", "end 7"]);
+});
+
+it("advises splitting a chunk that is too large", async () => {
+  const { started, result } = stepWorld((_, { output }) => output("x".repeat(300_000)).catch(String));
+  expect(await result(await started())).toMatch(/limited to 262144 bytes. Split it/);
+});
