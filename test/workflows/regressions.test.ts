@@ -1813,6 +1813,39 @@ const PROGRAMS: Record<string, Program> = {
     ],
     rounds: [{ actions: [{ do: "cancel" }, { afterMs: 109, do: "deploy", ms: 0 }] }],
   },
+  "a passing codec error does not retry a call's child twice": {
+    seed: 12280210147,
+    unitMs: 100,
+    code: [{ kind: "call", name: "call1", body: [{ kind: "run", name: "run4", fails: 2 }] }],
+    rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [{ do: "blip", in: "encode" }] }],
+  },
+  "a cancelled job does not go past a group from which a deploy has removed steps": {
+    seed: 12280211045,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run1", only: 2 },
+      { kind: "run", name: "run2", ms: 300, fails: 2 },
+      {
+        kind: "Promise.all",
+        name: "all6",
+        branches: [
+          [
+            { kind: "note", name: "note7" },
+            { kind: "run", name: "run8" },
+          ],
+          [{ kind: "run", name: "run9", ms: 400, only: 1 }],
+          [{ kind: "run", name: "run11", only: 1 }],
+        ],
+      },
+      { kind: "run", name: "run13" },
+    ],
+    rounds: [
+      { actions: [] },
+      { retry: { by: "retryJobs" }, actions: [] },
+      { retry: { by: "fromStep", pick: 3 }, actions: [{ afterMs: 701, do: "deploy", ms: 0 }, { do: "cancel" }] },
+    ],
+    latencyMs: 2,
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

@@ -37,6 +37,8 @@ export class ReplayPosition {
   /** The steps that have a running child or owe an undo, by their race. */
   readonly #unfinished = new Map<string, string[]>();
   #storedOrders = 0;
+  /** Like `lastOrder`, without the outcomes that are new in this run. */
+  #lastStoredOrder = 0;
   #wasWaiting = false;
   /** How many stored outcomes of undos have not been delivered. The code before an undo has run. */
   #undosLeft = 0;
@@ -117,8 +119,9 @@ export class ReplayPosition {
    * called for before the one that led to it, because it is then the next step of another branch.
    */
   mayPrecedeOutcome({ after }: StepEntry): boolean {
-    const isBehind = (entry: StepEntry) => entry.order !== undefined && entry.kind !== "undo" && entry.after >= after;
-    return after > this.#storedOrders || [...this.uncalled.values()].some(isBehind);
+    const since = Math.min(after, this.#lastStoredOrder);
+    const isBehind = (entry: StepEntry) => entry.order !== undefined && entry.kind !== "undo" && entry.after >= since;
+    return [...this.uncalled.values()].some(isBehind);
   }
 
   /** The outcome after which an earlier run began a race, which a deploy may have put new steps in front of. */
@@ -167,6 +170,7 @@ export class ReplayPosition {
     const isStored = order <= this.#storedOrders;
     this.#latestOrder = order;
     this.lastOrder = Math.max(this.lastOrder, order);
+    if (isStored) this.#lastStoredOrder = Math.max(this.#lastStoredOrder, order);
     if (isStored && kind === "undo") this.#undosLeft -= 1;
     else if (isStored) this.outcomesLeft -= 1;
     this.isReplaying = isStored && (this.outcomesLeft + this.#undosLeft > 0 || this.#wasWaiting);

@@ -110,6 +110,8 @@ export class AttemptSteps implements StepHost {
     (flush) => gatherWrites(this.#source.engine, flush),
   );
   readonly #crashChanges = new Map<Bytes, Bytes>();
+  /** The steps whose dead child this run has retried. Their add is repeated after a codec error. */
+  readonly #retriedCalls = new Set<string>();
   #writeCount = 0;
   #childCount = 0;
   #refusedCalls = 0;
@@ -249,9 +251,10 @@ export class AttemptSteps implements StepHost {
     const { adder, calls, queue } = this.#source;
     const { id, claimed } = this.#attempt;
     let { child } = entry;
-    if (child !== undefined && entry.failures !== undefined) {
+    if (child !== undefined && entry.failures !== undefined && !this.#retriedCalls.has(name)) {
       const dead = child;
       await calls.retrying(this.#attempt, () => this.#retryChild(dead));
+      this.#retriedCalls.add(name);
       await this.save([entryChange(name, { ...entry, failures: undefined })]);
     }
     const key = child?.key ?? stepChildKey(claimed.token, ++this.#childCount);
