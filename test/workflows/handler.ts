@@ -34,8 +34,9 @@ export interface Host {
 
 /**
  * Endless repeats without a pause would stop virtual time. Beyond this many, the job hangs instead, and is reported.
+ * A loop of 210 calls needs 211 runs in each round.
  */
-const REPEATS_MAX = 500;
+const REPEATS_MAX = 1000;
 
 const ODD_VALUES = { empty: "", nothing: undefined, bigint: 1n };
 

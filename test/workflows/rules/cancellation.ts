@@ -120,6 +120,8 @@ export const shieldsHold: Rule = function* (facts) {
     if (facts.calls.some((call) => call.method === "force" && call.job === job.id)) continue;
     // So does the crash limit.
     if (job.sighting.lastError?.endsWith("stalled") && facts.mayHaveCrashed(CRASH_LIMIT)) continue;
+    // A retried clean-up can change which stored error a group throws first. Its steps are checked by themselves.
+    if ("branches" in node && facts.round.retry?.by === "cleanUp") continue;
     // A shield that has thrown can leave steps behind.
     const isOpen = ({ n }: { n: number }) =>
       !place.isParallel ||

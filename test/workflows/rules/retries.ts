@@ -179,6 +179,8 @@ function hasFailedUndo({ root }: Facts): boolean {
 /** The error with which the workflow's code ended the round, if that is why it died. */
 function failureOf(facts: Facts): Failure | undefined {
   const { root } = facts;
+  // `force` can end a retried job before it runs. It is then retried as a cancelled job.
+  if (root.sighting.deathReason === "cancelled") return undefined;
   if (facts.recent(root.runs).length === 0 || facts.round.retry?.by === "cleanUp")
     return facts.before && failureOf(facts.before);
   if (root.sighting.deathReason !== "failed" || wasKilled(facts, root)) return undefined;
