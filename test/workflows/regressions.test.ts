@@ -1846,6 +1846,28 @@ const PROGRAMS: Record<string, Program> = {
     ],
     latencyMs: 2,
   },
+  "a cancelled replay passes all the parallel children that precede the first step": {
+    seed: 12280300724,
+    unitMs: 100,
+    code: [
+      {
+        kind: "loop",
+        name: "loop1",
+        count: 2,
+        body: [
+          { kind: "children", name: "children2", count: 1, body: [{ kind: "run", name: "run5" }] },
+          {
+            kind: "try",
+            name: "try9",
+            body: [{ kind: "run", name: "run10", ms: 600 }],
+            finally: [{ kind: "run", name: "run12", fails: 1, attempts: 3 }],
+          },
+        ],
+        isParallel: true,
+      },
+    ],
+    rounds: [{ actions: [{ afterMs: 400, do: "cancel", inBulk: true }] }],
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

@@ -90,13 +90,16 @@ export class OpenSteps {
     return hasChanged;
   }
 
-  /** Lets {@link OpenSteps.skippable} return `undefined`. */
+  /** Lets {@link OpenSteps.skippable} return `undefined`. Waits for children before the first step end together. */
   skip(call: StepCall): void {
     const { state, onPass } = this.#source;
-    this.#idle = this.#idle.filter((other) => other !== call);
+    const isFirstWait = (each: StepCall) =>
+      each.entry.kind === "children" && each.entry.after === 0 && this.fateOf(each) === "skip";
+    const skipped = new Set(isFirstWait(call) ? this.#idle.filter(isFirstWait) : [call]);
+    this.#idle = this.#idle.filter((other) => !skipped.has(other));
     if (state.phase === "collecting") state.skipped += 1;
     else state.cancel.noteSkipped(call, state.position);
-    onPass(call);
+    for (const each of skipped) onPass(each);
   }
 
   /**
