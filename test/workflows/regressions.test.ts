@@ -1868,6 +1868,52 @@ const PROGRAMS: Record<string, Program> = {
     ],
     rounds: [{ actions: [{ afterMs: 400, do: "cancel", inBulk: true }] }],
   },
+  "a cancellation is thrown at a skipped step rather than at the restart behind it": {
+    seed: 12280409228,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run2", ms: 400, isDeaf: true, only: 1 },
+      { kind: "sleep", name: "sleep3", ms: 300 },
+      { kind: "restart", name: "restart4" },
+    ],
+    rounds: [
+      {
+        actions: [
+          { afterMs: 100, do: "deploy", ms: 0 },
+          { afterMs: 201, do: "pause", ms: 500 },
+          { afterMs: 100, do: "cancel" },
+        ],
+      },
+    ],
+  },
+  "a failed clean-up below a child without steps is reported": {
+    seed: 12280403561,
+    unitMs: 100,
+    code: [
+      {
+        kind: "call",
+        name: "call1",
+        body: [
+          {
+            kind: "children",
+            name: "children2",
+            count: 1,
+            body: [
+              {
+                kind: "try",
+                name: "try4",
+                body: [{ kind: "run", name: "run7", undo: { fails: 99 } }],
+                finally: [{ kind: "run", name: "run10", fails: 1, how: "hang" }],
+              },
+            ],
+          },
+        ],
+        undo: {},
+        deadline: 300,
+      },
+    ],
+    rounds: [{ actions: [] }],
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

@@ -53,6 +53,10 @@ export class OpenSteps {
     return calls.find(({ entry }) => indexes.has(entry.index)) ?? calls[0];
   }
 
+  get hasRestart(): boolean {
+    return this.#idle.some(({ entry }) => entry.kind === "restart");
+  }
+
   get isAllHeld(): boolean {
     return this.#idle.every((call) => this.fateOf(call) === "hold");
   }

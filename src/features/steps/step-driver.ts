@@ -7,7 +7,7 @@
 
 import type { Clock } from "../../core/engine/ports.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import { ParkedError } from "../retry/control-error.ts";
+import { ParkedError, RequeueError } from "../retry/control-error.ts";
 import type { Cancellation } from "./cancellation.ts";
 import { counterOf } from "./journal.ts";
 import type { RunParts } from "./run-parts.ts";
@@ -71,8 +71,7 @@ export class StepDriver {
     open.setLosersAside();
     const work = this.#waiting.calls.size > 0 && tasks.adding === 0 && this.#endWaits(isCancelDue);
     if (work !== false) return await work;
-    if (isCancelDue && this.#throwCancel()) return;
-    await this.#rest();
+    await (isCancelDue ? this.#advanceCancel() : this.#rest());
   }
 
   /** Notes that the handler has gone on. */
@@ -138,6 +137,16 @@ export class StepDriver {
     const cancel = isCancelDue ? this.#cancel.place : undefined;
     const ended = waiting.takeEnded({ isStoring: tasks.storing > 0, hasTasks, cancel });
     return ended.length > 0 && open.end(ended);
+  }
+
+  async #advanceCancel(): Promise<void> {
+    const { open, tasks, ledger, state } = this.#parts;
+    // No stored step follows a restart, so steps were skipped in vain. The next run throws at the first of them.
+    if (open.hasRestart && tasks.count === 0 && this.#cancel.isGuessing(state.position)) {
+      await tasks.save([ledger.mark("w:moved", String(state.position.lastOrder))]);
+      throw new RequeueError();
+    }
+    if (!this.#throwCancel()) await this.#rest();
   }
 
   /** Moves a pending cancellation on. It is thrown once no shield is open and all work has stopped. */

@@ -98,10 +98,7 @@ export const cleanUpIsReported: Rule = function* (facts) {
     const hasReason = job.steps.some(
       (step) => undoOf(step) !== undefined && isOwed(step) && mayHaveFailed(facts, step),
     );
-    const hasFailedChild = job.steps.some(({ children }) =>
-      children.some(({ sighting }) => sighting.cleanUp === "failed"),
-    );
-    if (!hasReason && !hasFailedByHand(job) && !hasFailedChild && !facts.mayHaveCrashed(CRASH_LIMIT))
+    if (!hasReason && !hasFailedByHand(job) && !hasFailedBelow(job) && !facts.mayHaveCrashed(CRASH_LIMIT))
       yield `${nameOf(job)} reports a failed clean-up for no reason`;
     if (!/clean.?up|undo/i.test(lastError))
       yield `${nameOf(job)} has a failed clean-up, but its lastError is ${lastError}`;
@@ -159,6 +156,12 @@ export const onlyForceInterruptsUndos: Rule = function* (facts) {
     if (aborted !== undefined && !facts.isForced(step.job)) yield `${aborted.execution} was cancelled`;
   }
 };
+
+function hasFailedBelow({ steps }: Job): boolean {
+  return steps.some(({ children }) =>
+    children.some((child) => child.sighting.cleanUp === "failed" || hasFailedBelow(child)),
+  );
+}
 
 /** The jobs that ran in this round and ended by themselves. */
 function settledJobs(facts: Facts): Job[] {
