@@ -73,6 +73,9 @@ export const retriesReopenTheFailure: Rule = function* (facts) {
   const last = step.gots.at(-1)!;
   // In a race that the retry has opened again, a branch that had finished can win first.
   const isRepeated = last.run === root.runs.at(-1) && last.n > round.n && errorIn(last) !== "cancelled";
+  // A race throws the failed clean-up of a losing child instead of its winner's error, until that child is repaired.
+  const isUnclean = (each: Step) => each.place.races.length > 0 && each.children.at(-1)?.sighting.cleanUp === "failed";
+  if (source.place.races.length > 0 && root.steps.some(isUnclean)) return;
   // Of nested failures, a retry reopens only the latest.
   if (facts.reopenings(root).length > 0) return;
   // A replay that misses a stored step cannot tell a deploy from a passing error, so it reopens nothing.
