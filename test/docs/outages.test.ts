@@ -15,6 +15,11 @@ const COVERAGE: readonly (readonly [situation: string, file: string, title: stri
   ["No error listener", "fault/outage", "does not end a program without an error listener, and jobs"],
   ["Unsent call times out", "fault/outage", "makes adds time out, and none of them is stored later"],
   ["Unsent call times out", "unit/storage/valkey/call/dispatch", "rejects a call at its two-second timeout"],
+  [
+    "Server returns in the last 5% of a call's timeout",
+    "unit/storage/valkey/call/dispatch",
+    "does not send a call that is about to time out",
+  ],
   ["Clock set back by over a minute", "unit/features/scheduler/clock-correction", "brings back every scheduler"],
   ["Server frozen", "fault/outage", "repeated freezes and restarts lose no job and leak no socket"],
   ["Server frozen", "unit/core/support/server-trouble", "all 60 jobs finish through a 15 s freeze and five 2 s"],

@@ -115,14 +115,15 @@ describe("the dispatcher", () => {
 
   it("does not send a call that is about to time out when the connection returns", async () => {
     const { dispatcher, act, session, told, ports } = setup();
-    act("late");
+    const late = dispatcher.run(["PING"]).catch((error: unknown) => error);
     await ports.clock.advance(1);
     act("timely");
     await ports.clock.advance(4749);
     dispatcher.onUp(session);
     expect(session.texts).toEqual(["EVALSHA timely"]);
     session.reply(1);
-    expect(told).toEqual(["late: disconnected", "timely: 1"]);
+    expect(await late).toMatchObject({ code: "disconnected", details: { sent: false } });
+    expect(told).toEqual(["timely: 1"]);
     expect(dispatcher.pendingCount).toBe(0);
   });
 
