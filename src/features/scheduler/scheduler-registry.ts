@@ -4,12 +4,13 @@
  * Each write is validated first and is atomic. scheduler-loop.ts does the firing.
  */
 
+import { isOutage } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { assertOwnWire } from "../../core/engine/shared-mode.ts";
 import { assertKnownOptions, assertName, assertWhole } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
-import { EchoMQError } from "../../protocol/errors.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { readServerNow } from "../command/server-clock.ts";
 import { COLLISIONS_MAX, idCollision } from "../id/id-collision.ts";
@@ -136,11 +137,23 @@ export class JobSchedulers implements SchedulerActions {
       keepsNext: !plan.isImmediate,
       pairs: [...jobPairs(draft, lane), ...repeatPairs(plan)],
     });
-    const stored = await this.#record(bytesOf(id));
-    if (stored !== undefined) await new OccurrenceIds(engine, queue).prepare(stored);
-    const info = stored && (await this.#infoOf(stored.name, stored));
+    const info = await this.#finishUpsert(id);
     // It was removed concurrently, so return it as created.
     return new JobScheduler(this, info ?? freshInfo(id, { plan, draft, firstAtMs }), outcome);
+  }
+
+  /** The scheduler is stored by now, so an error must not say that nothing was sent. */
+  async #finishUpsert(id: string): Promise<JobSchedulerInfo | undefined> {
+    try {
+      const stored = await this.#record(bytesOf(id));
+      if (stored === undefined) return undefined;
+      await new OccurrenceIds(this.#options.engine, this.#options.queue).prepare(stored);
+      return await this.#infoOf(stored.name, stored);
+    } catch (cause) {
+      if (!isEchoMQError(cause) || !isOutage(cause)) throw cause;
+      const message = `The scheduler ${quote(id)} was stored, but the server then became unavailable. Repeat the call.`;
+      throw new EchoMQError(cause.code, message, { cause, details: { ...cause.details, sent: true } });
+    }
   }
 
   /** Reads one scheduler; `undefined` when there is none. */
