@@ -18,6 +18,8 @@ const node = process.execPath;
 
 /** The job's result in memory, in a folder and on the server. */
 const RESULTS = [42, 42, 42];
+/** In a sandbox process and in a sandbox thread. */
+const TIMED_OUT = [expect.stringContaining("job_timeout"), expect.stringContaining("job_timeout")];
 const MOUNTED = { hasScript: true, isPaused: true };
 const WITH_PEERS = { jobs: RESULTS, ioredis: 42, tracing: 42, metrics: true };
 const WITHOUT_PEERS = {
@@ -99,6 +101,10 @@ describe("Bun", () => {
     expect(await full.json(full.bin("bun"), "peers.mjs")).toEqual(WITH_PEERS);
   });
 
+  it("times out a sandboxed handler that never yields", async () => {
+    expect(await full.json(full.bin("bun"), "looping-sandbox.mjs")).toEqual(TIMED_OUT);
+  });
+
   it("does not fail a sandboxed job for an earlier job's rejection", async () => {
     expect(await full.json(full.bin("bun"), "sandbox.mjs")).toBe(1);
   });
@@ -107,6 +113,10 @@ describe("Bun", () => {
 describe("Deno", () => {
   it("runs jobs", async () => {
     expect(await full.json(full.bin("deno"), "run", "--allow-all", "peers.mjs")).toEqual(WITH_PEERS);
+  });
+
+  it("times out a sandboxed handler that never yields", async () => {
+    expect(await full.json(full.bin("deno"), "run", "--allow-all", "looping-sandbox.mjs")).toEqual(TIMED_OUT);
   });
 
   it("ends the endless loop of a thread sandbox by giving it a process, and warns", async () => {

@@ -25,6 +25,8 @@ export interface Run {
   readonly trace: Record<string, string> | undefined;
   readonly allowsSteps: boolean;
   readonly stopGraceMs: number;
+  /** Asks for `started`, from which the timeout counts. */
+  readonly hasTimeout: boolean;
 }
 
 /** Calls a method of the real job, or of its children, steps, output or limiter host, in the worker. */
@@ -71,6 +73,7 @@ export type ToSandbox =
 /** A message from a sandbox. */
 export type FromSandbox =
   | Call
+  | { readonly emq: "started" }
   | Done
   | { readonly emq: "loaded"; readonly names: readonly string[] | undefined }
   | Fatal;

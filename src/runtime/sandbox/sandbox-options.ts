@@ -26,7 +26,7 @@ export interface SandboxOptions {
   readonly heapLimitMb?: number;
   /** Ends a sandbox that has had no job for this long, unless it is the worker's last. Default 30 s. */
   readonly idleTimeout?: Duration;
-  /** How long the module may take to load. Default 1 minute. */
+  /** How long the module may take to load, and a blocked sandbox to start a job with a timeout. Default 1 minute. */
   readonly startTimeout?: Duration;
   /** Node.js flags, such as `["--import", "tsx"]`. Default: those of this process. */
   readonly execArgv?: readonly string[];

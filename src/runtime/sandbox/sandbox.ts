@@ -58,6 +58,8 @@ export class Sandbox {
   readonly #steps = new SandboxSteps();
   #isEnding = false;
   #killTimer: Timer | undefined;
+  /** Runs until the sandbox reports the start of a job with a timeout. */
+  #startTimer: Timer | undefined;
 
   constructor(owner: SandboxOwner) {
     const { recycleAboveMb, startTimeoutMs } = owner.settings;
@@ -81,7 +83,8 @@ export class Sandbox {
 
   /** Starts a job. Returns false, and stays idle, if the job's data cannot be sent. */
   start(task: Task): boolean {
-    const { job, claimed, onBegin } = task.run;
+    const { job, claimed, onBegin, startTimeout } = task.run;
+    const hasTimeout = startTimeout !== undefined;
     try {
       const run = ++this.#runCount;
       this.#child.send({
@@ -93,6 +96,7 @@ export class Sandbox {
         trace: task.trace,
         allowsSteps: this.#owner.worker.allowsSteps,
         stopGraceMs: this.#owner.worker.stopGraceMs,
+        hasTimeout,
       });
     } catch (cause) {
       task.reject(new EchoMQError("invalid_payload", `Cannot send the job's data to a sandbox: ${causeText(cause)}`));
@@ -101,6 +105,8 @@ export class Sandbox {
     this.#task = task;
     task.sandbox = this;
     onBegin();
+    const { clock, settings } = this.#owner;
+    if (hasTimeout) this.#startTimer = clock.after(settings.startTimeoutMs, () => this.#killBlocked());
     return true;
   }
 
@@ -131,7 +137,10 @@ export class Sandbox {
     if (this.#isEnding) return;
     if (message?.emq === "done") this.#finish(message);
     else if (message?.emq === "call") void this.#serve(message);
-    else if (message?.emq === "loaded") {
+    else if (message?.emq === "started") {
+      this.#startTimer?.cancel();
+      this.#task?.run.startTimeout?.();
+    } else if (message?.emq === "loaded") {
       this.#cancelKill();
       this.#loading?.resolve(message.names);
       this.#loading = undefined;
@@ -144,10 +153,20 @@ export class Sandbox {
     const task = this.#task;
     if (run === 0 && this.#loading === undefined) this.#owner.onBroken(cause);
     if (task !== undefined && (run === 0 || (run < this.#runCount && task.run.job.interruptions < INTERRUPTIONS_MAX))) {
-      this.#task = undefined;
-      task.reject(new RequeueError());
+      this.#requeue();
     }
     this.#kill(`failed: ${causeText(cause)}`, cause);
+  }
+
+  /** Work that an earlier job left behind blocks the sandbox, which is not the fault of this job. */
+  #killBlocked(): void {
+    this.#requeue();
+    this.#kill(`did not start its next job within its startTimeout of ${this.#owner.settings.startTimeoutMs} ms`);
+  }
+
+  #requeue(): void {
+    this.#task?.reject(new RequeueError());
+    this.#task = undefined;
   }
 
   #finish({ value, error, dropped, isOversized }: Done): void {
@@ -194,6 +213,7 @@ export class Sandbox {
   /** Ends the sandbox now, and reports the first reason to whatever was waiting for it. */
   #kill(how: string, cause?: unknown): void {
     this.#cancelKill();
+    this.#startTimer?.cancel();
     this.#child.kill();
     if (this.#isEnding) return;
     this.#isEnding = true;

@@ -38,9 +38,10 @@ export function* timeoutsStartWithTheHandler(facts: Facts): Iterable<string> {
 
 function hasFailed(facts: Facts, run: Run): boolean {
   if (run.outcome === "threw" || /job_timeout|cancelled/.test(run.abort?.code ?? "")) return true;
-  // A sandbox that is busy at its timeout is terminated before it can report anything.
+  // A sandbox that is busy at its timeout is terminated before it can report anything, or ends before it hears of it.
   const isSandboxed = facts.worker(run.worker)?.options?.["sandbox"] !== undefined;
-  return isSandboxed && run.stop === NEVER && Number.isFinite(timeoutOf(facts, run));
+  const timeoutMs = timeoutOf(facts, run);
+  return isSandboxed && Number.isFinite(timeoutMs) && (run.end ?? run.stop).at - run.start.at >= timeoutMs;
 }
 
 /** Neither waiting nor trouble on the server's side uses an attempt. */

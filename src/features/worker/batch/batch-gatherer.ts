@@ -16,7 +16,7 @@ import { CALLER_RUN, type CallerRun } from "../../permits/limiter-host.ts";
 import type { PoolMember } from "../../pool/pool-member.ts";
 import type { JoinPool } from "../../pool/worker-pool.ts";
 import { DelayedError, RequeueError } from "../../retry/control-error.ts";
-import type { Context, JobContext } from "../handler/context.ts";
+import type { Context } from "../handler/context.ts";
 import { HandlerHost, type HostedRun, type HostedWorker } from "../handler/handler-host.ts";
 import { controlOfThrown } from "../handler/settlement.ts";
 import type { WorkerJob } from "../handler/worker-job.ts";
@@ -70,11 +70,7 @@ export interface BatchGathererOptions {
 }
 
 /** A job waiting for its batch to start or finish. */
-interface Member {
-  readonly job: WorkerJob;
-  readonly context: JobContext;
-  readonly onBegin: () => void;
-  readonly abortIfExpired: () => boolean;
+interface Member extends Pick<HostedRun, "job" | "context" | "onBegin" | "startTimeout" | "abortIfExpired"> {
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -154,10 +150,10 @@ export class BatchGatherer extends HandlerHost {
   }
 
   /** The per-job handler. Resolves or rejects with the job's verdict. */
-  run({ job, context, onBegin, abortIfExpired }: HostedRun): Promise<unknown> {
+  run({ job, context, onBegin, startTimeout, abortIfExpired }: HostedRun): Promise<unknown> {
     if (this.#isClosed) return Promise.reject(new RequeueError());
     const ending = new Promise((resolve, reject) => {
-      const member: Member = { job, context, onBegin, abortIfExpired, resolve, reject };
+      const member: Member = { job, context, onBegin, startTimeout, abortIfExpired, resolve, reject };
       const gathering = this.#gatheringFor(this.#options.byLane ? job.lane : undefined);
       gathering.members.push(member);
       context.signal.addEventListener("abort", () => this.#leave(gathering, member), { once: true });
@@ -273,8 +269,9 @@ export class BatchGatherer extends HandlerHost {
     for (const { job } of members) this.#batches.set(job, batch);
     const contexts = new Map(members.map(({ job, context }) => [job.id, context]));
     const jobs = members.map(({ job }) => job);
-    for (const { onBegin, context } of members) {
+    for (const { onBegin, startTimeout, context } of members) {
       onBegin();
+      startTimeout?.();
       context.resumeOutputIfAny();
     }
     await this.#holdSlot(members, async () => {

@@ -37,8 +37,10 @@ export interface HostedRun {
   readonly limiterHost: () => LimiterHost;
   /** Whether the job was cancelled and its handler may go on to clean up. */
   readonly isCleaningUp: () => boolean;
-  /** Starts the job's timeout, which excludes the time that the host needs to get ready. */
+  /** Ends the job's TTL. Call it when the job is handed to its handler. */
   readonly onBegin: () => void;
+  /** Call it when the handler has started. `undefined` if the job has no timeout. */
+  readonly startTimeout: (() => void) | undefined;
   /** Aborts the job if it expired while it waited, and returns whether it did. Call it right before the start. */
   readonly abortIfExpired: () => boolean;
 }

@@ -320,8 +320,11 @@ export class HandlerRunner {
     const timeoutMs = this.#timeoutOf(attempt, overrides);
     attempt.timeoutMs = timeoutMs;
     const { handlers } = this.#options;
-    const handler = handlers.host === undefined ? handlers : this.#hosted(handlers.host, attempt, timeoutMs);
-    if (handlers.host === undefined) this.#noteStart(attempt, timeoutMs);
+    const handler = handlers.host === undefined ? handlers : this.#hosted(handlers.host, attempt);
+    if (handlers.host === undefined) {
+      this.#endExpiry(attempt);
+      if (timeoutMs > 0) this.#limit(attempt, timeoutMs);
+    }
     this.#options.onActive(job);
     let result: unknown;
     let ending: Promise<unknown> | undefined;
@@ -349,17 +352,15 @@ export class HandlerRunner {
     return expiry !== undefined && expiry.at <= this.#options.ports.clock.now();
   }
 
-  /** Ends the TTL and starts the timeout, when the handler really starts. */
-  #noteStart(attempt: Attempt, timeoutMs: number): void {
+  #endExpiry(attempt: Attempt): void {
     if (attempt.expiry !== undefined && attempt.stopReason === undefined) this.#cancelTimer(attempt);
     attempt.expiry = undefined;
-    if (timeoutMs > 0) this.#limit(attempt, timeoutMs);
   }
 
   /** Lets the host report the start, because waiting for a batch or sandbox counts toward the TTL, not the timeout. */
-  #hosted(host: HandlerHost, attempt: Attempt, timeoutMs: number): Pick<HandlerTable, "run"> {
+  #hosted(host: HandlerHost, attempt: Attempt): Pick<HandlerTable, "run"> {
     const { clock } = this.#options.ports;
-    const { claimed, expiry } = attempt;
+    const { claimed, expiry, timeoutMs } = attempt;
     // A host rejects a waiting job with the reason for its abort, and `closing` requeues it.
     const abort = () => attempt.stop(new EchoMQError("closing", "The job expired before its handler started"));
     if (expiry !== undefined) attempt.timer = clock.after(expiry.at - clock.now(), abort);
@@ -368,7 +369,11 @@ export class HandlerRunner {
       if (hasExpired) abort();
       return hasExpired;
     };
-    const onBegin = () => this.#noteStart(attempt, timeoutMs);
+    const onBegin = () => this.#endExpiry(attempt);
+    const startTimeout = () => {
+      // A job that was cancelled before its start is already in its grace period.
+      if (attempt.phase === "running" && attempt.timer === undefined) this.#limit(attempt, timeoutMs);
+    };
     const limiterHost = () => this.#options.limiterHostOf(attempt);
     const stepHost = () => this.#stepHostOf(attempt);
     let ownChildren: ChildAccess | undefined;
@@ -390,6 +395,7 @@ export class HandlerRunner {
           isCleaningUp,
           claimed,
           onBegin,
+          startTimeout: timeoutMs > 0 ? startTimeout : undefined,
           abortIfExpired,
         }),
     };
@@ -448,18 +454,28 @@ export class HandlerRunner {
   }
 
   #limit(attempt: Attempt, timeoutMs: number, leftMs = timeoutMs): void {
-    const { clock } = this.#options.ports;
-    attempt.timer = clock.after(leftMs, () => {
-      const { excusedMs } = attempt;
-      attempt.excusedMs = 0;
-      if (excusedMs > 0) return this.#limit(attempt, timeoutMs, excusedMs);
-      const error = new EchoMQError("job_timeout", `The handler ran longer than its timeout of ${timeoutMs} ms`, {
-        details: { timeoutMs },
-      });
-      if (attempt.stepCalls > 0) attempt.hasWaitedForServer = true;
-      this.#graceFor(attempt);
-      attempt.stop(error);
+    const { ports, handlers } = this.#options;
+    const timer = ports.clock.after(leftMs, () => {
+      if (handlers.host === undefined) return this.#timeOut(attempt, timeoutMs);
+      // After this event loop has stalled, timers run before it reads the result that a sandbox sent in time.
+      ports.later(() => attempt.timer === timer && this.#timeOut(attempt, timeoutMs));
     });
+    attempt.timer = timer;
+  }
+
+  #timeOut(attempt: Attempt, timeoutMs: number): void {
+    const { excusedMs } = attempt;
+    attempt.excusedMs = 0;
+    if (excusedMs > 0) {
+      this.#limit(attempt, timeoutMs, excusedMs);
+      return;
+    }
+    const error = new EchoMQError("job_timeout", `The handler ran longer than its timeout of ${timeoutMs} ms`, {
+      details: { timeoutMs },
+    });
+    if (attempt.stepCalls > 0) attempt.hasWaitedForServer = true;
+    this.#graceFor(attempt);
+    attempt.stop(error);
   }
 
   /** Replaces the timeout with the grace period. */

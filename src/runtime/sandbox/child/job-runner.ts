@@ -68,6 +68,7 @@ export class JobRunner {
       if (run.trace !== undefined) attempt.inSpan = captureContext();
       return this.#handlers.run(job, context);
     };
+    if (run.hasTimeout) this.#send({ emq: "started" });
     let ending: Ending;
     try {
       ending = { value: await withTrace(run.trace, runHandler) };

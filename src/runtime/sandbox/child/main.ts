@@ -20,7 +20,7 @@ function send(message: FromSandbox): void {
   // After a crash the sandbox must not look ready, and its job must not complete.
   if (hasCrashed && (message.emq === "done" || message.emq === "loaded")) return;
   if (parentPort !== null) parentPort.postMessage(message, []);
-  else if (message.emq === "call") unbuffered(() => sendToParent(message));
+  else if (message.emq === "call" || message.emq === "started") unbuffered(() => sendToParent(message));
   else sendToParent(message);
 }
 
