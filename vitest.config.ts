@@ -1,5 +1,6 @@
 /**
- * Test files share threads without isolation, because each test builds its own state.
+ * Quick test files share threads without isolation, because each test builds its own state. Each long file has its own
+ * process: starting a subprocess from one large shared process would stall the real-time tests in all of its threads.
  *
  * `npm test` runs everything but the long suite. `ECHOMQ_LONG=1` selects the long suite and `ECHOMQ_EXPLORE=1` both.
  */
@@ -24,6 +25,7 @@ const SLOWEST = [
   "conformance/server-versions.long",
   "package/toolchains.long",
   "fault/outage-minutes.long",
+  "simulation/flow-storm-stress.long",
   "conformance/valkey.long",
   "journal/fault-stress.long",
   "upgrade/mixed-releases.long",
@@ -43,7 +45,6 @@ const SLOWEST = [
   "package/release.long",
   "cli/connection.long",
   "simulation/wake-model-large.long",
-  "simulation/flow-storm-stress.long",
   "failover/deployments.long",
   "simulation/worker-storm-stress.long",
   "differential/driver.long",
@@ -73,8 +74,8 @@ export default defineConfig({
     include: long && !all ? LONG : ["test/**/*.test.ts"],
     // The long suite installs libraries below test/, and some ship their own tests.
     exclude: ["**/node_modules/**", ...(long ? [] : LONG)],
-    pool: "threads",
-    isolate: false,
+    pool: long ? "forks" : "threads",
+    isolate: long,
     sequence: { sequencer: SlowFirst },
     // More than the two cores of CI, because many tests wait for servers, processes and leases.
     maxWorkers: long ? 4 : 3,
