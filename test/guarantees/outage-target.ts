@@ -11,8 +11,11 @@ import { memoryTarget, type Stage, type Target } from "./target.ts";
 /** The default command timeout. */
 const TIMEOUT_MS = 5000;
 
-/** `lossy` loses some replies, `paused` runs every call at its end, and `silent` runs none. */
-type Phase = "healthy" | "lossy" | "paused" | "silent";
+/**
+ * `lossy` loses some replies and refuses some calls, `paused` runs every call at its end, `silent` runs none, and
+ * `down` refuses all. A refused call fails as unsent, which can happen between two calls of one operation.
+ */
+type Phase = "healthy" | "lossy" | "paused" | "silent" | "down";
 
 class Network {
   phase: Phase = "healthy";
@@ -35,17 +38,19 @@ class Network {
     if (chance()) await this.#stay("paused", ms(10, 70));
     await this.#stay("lossy", ms(0, 10));
     if (chance(0.3)) await this.#stay("silent", ms(10, 140));
+    if (chance(0.3)) await this.#stay("down", ms(10, 140));
     this.phase = "healthy";
   }
 
   send(call: () => Promise<unknown>): Promise<unknown> {
     if (this.phase === "healthy" || (this.phase === "lossy" && this.#draw.chance(0.8))) return call();
     return new Promise((resolve, reject) => {
-      const code = this.phase === "lossy" ? "disconnected" : "timeout";
-      const fail = () => reject(new this.#api.EchoMQError(code, "No reply arrived", { details: { sent: true } }));
+      const sent = this.phase === "lossy" ? this.#draw.chance(0.7) : this.phase !== "down";
+      const code = this.phase === "lossy" || !sent ? "disconnected" : "timeout";
+      const fail = () => reject(new this.#api.EchoMQError(code, "No reply arrived", { details: { sent } }));
       this.#clock.after(this.phase === "lossy" ? this.#draw.ms(0, 2) : TIMEOUT_MS, fail);
       if (this.phase === "paused") this.#held.push(() => void call().then(resolve, reject));
-      else if (this.phase === "lossy" && this.#draw.chance(0.7)) call().catch(() => {});
+      else if (this.phase === "lossy" && sent && this.#draw.chance(0.7)) call().catch(() => {});
     });
   }
 

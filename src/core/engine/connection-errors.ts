@@ -2,7 +2,7 @@
  * Classifies the errors of engine calls: whether a retry can help, and whether the server may have run the call.
  */
 
-import { type EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 
 /** Whether the server is unreachable or busy, so that a later retry may succeed. */
 export function isOutage(error: unknown): boolean {
@@ -23,4 +23,14 @@ export function isCut(error: EchoMQError): boolean {
 export function isUncertain(error: unknown): boolean {
   if (!isEchoMQError(error) || error.code === "internal" || error.code === "not_durable") return true;
   return isSilence(error) && error.details["sent"] !== false;
+}
+
+/**
+ * The error of an operation whose earlier request may have taken effect. It must not say that nothing was sent, which
+ * tells the caller that it is safe to start again.
+ */
+export function partlySent<Cause>(cause: Cause): Cause | EchoMQError {
+  if (!isEchoMQError(cause) || cause.details["sent"] !== false) return cause;
+  const message = "The server became unavailable during the call, which may have taken effect.";
+  return new EchoMQError(cause.code, message, { cause, details: { ...cause.details, sent: true } });
 }

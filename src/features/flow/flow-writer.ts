@@ -5,7 +5,7 @@
  * adding a flow again resumes it or reports a duplicate. A one-level flow in one queue is stored atomically.
  */
 
-import { isOutage, isUncertain } from "../../core/engine/connection-errors.ts";
+import { isOutage, isUncertain, partlySent } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import { FLOW_CALL_BYTES_MAX, FLOW_CALL_CHILDREN_MAX, FLOW_CALLS_AT_ONCE } from "../../core/support/defaults.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -102,6 +102,7 @@ export class FlowWriter {
   #mayBeStored: boolean;
   /** A flow of several calls has passed its checks. */
   #hasBegun = false;
+  #hasLostReply = false;
 
   constructor(options: FlowWriterOptions) {
     this.#options = options;
@@ -123,7 +124,7 @@ export class FlowWriter {
       await this.#confirmFound(plan);
     } catch (error) {
       unlessThrown(() => span?.end({ jobs: [], error }));
-      throw error;
+      throw this.#hasBegun || this.#hasLostReply || this.#outcomes.size > 0 ? partlySent(error) : error;
     }
     const jobs = plan.items.map((item) => this.#addedOf(item));
     unlessThrown(() => span?.end({ jobs, error: undefined }));
@@ -500,6 +501,7 @@ export class FlowWriter {
       } catch (error) {
         this.#mayBeStored ||= isOutage(error);
         mayBeDone ||= isUncertain(error);
+        this.#hasLostReply ||= mayBeDone;
         if (!isOutage(error) || clock.now() >= this.#options.retryUntil) throw error;
       }
       await new Promise<void>((resolve) => clock.after(delayMs, resolve));

@@ -12,7 +12,7 @@
  * - Retries reuse the ID, so a lost reply does not store a job twice.
  */
 
-import { isCut, isOutage, isSilence, isUncertain } from "../../core/engine/connection-errors.ts";
+import { isCut, isOutage, isSilence, isUncertain, partlySent } from "../../core/engine/connection-errors.ts";
 import type { Engine, Reply } from "../../core/engine/engine.ts";
 import type { Timer } from "../../core/engine/ports.ts";
 import {
@@ -149,7 +149,7 @@ export class AddBatcher {
     this.#retryTimer = undefined;
     const retrying = this.#retrying.splice(0);
     if (retrying[0] !== undefined) this.#options.onError(retrying[0].error);
-    for (const { add, error } of retrying) add.fail(withId(error, add.id));
+    for (const { add, error } of retrying) add.fail(errorOf(add, error));
     this.#replyWhenIdle();
   }
 
@@ -250,7 +250,7 @@ export class AddBatcher {
       const outcome = outcomes[at];
       if (add === undefined || outcome === undefined) continue;
       const error = rejected?.get(at);
-      if (error !== undefined) add.fail(withId(error, add.id));
+      if (error !== undefined) add.fail(errorOf(add, error));
       else if (outcome.id !== undefined) add.settle(outcome, outcome.state ?? states?.get(outcome.id));
       else if (outcome.outcome === "added" || add.isGenerated !== true) add.settle(outcome, outcome.state);
       else suspects = (suspects ?? new Map<WaitingAdd, AdmitOutcome>()).set(add, outcome);
@@ -332,7 +332,7 @@ export class AddBatcher {
     if (this.#retrying.length > 0) this.#rest();
     if (ended.length === 0) return;
     this.#options.onError(error);
-    for (const add of ended) add.fail(withId(error, add.id));
+    for (const add of ended) add.fail(errorOf(add, error));
   }
 
   /** Schedules a retry. The timer keeps the process alive because a caller is waiting. */
@@ -352,7 +352,8 @@ function isUndelayed({ shape }: WaitingAdd): boolean {
 }
 
 /** Attaches the job ID, so that the caller can retry the same add. */
-function withId(error: unknown, id: string): unknown {
+function errorOf({ id, wasSent }: WaitingAdd, lastError: unknown): unknown {
+  const error = wasSent === true ? partlySent(lastError) : lastError;
   if (!isEchoMQError(error) || error.code === "id_collision") return error;
   return new EchoMQError(error.code, error.message, { cause: error, details: { ...error.details, id } });
 }

@@ -5,6 +5,7 @@
  * `retryOnDisconnect` deadline counts from the call.
  */
 
+import { isUncertain, partlySent } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { PENDING_ADDS_MAX_DEFAULT } from "../../core/support/defaults.ts";
@@ -184,7 +185,9 @@ export class JobAdder {
     const { jobs, failures } = await bulk.ended;
     if (failures.size === 0) return jobs;
     const failed = [...failures.keys()].sort((a, b) => a - b);
-    throw bulkFailure(failures.get(failed[0] ?? 0), { ids: bulk.ids, failed });
+    const first = failures.get(failed[0] ?? 0);
+    const mayHaveStored = failures.size < drafts.length || [...failures.values()].some(isUncertain);
+    throw bulkFailure(mayHaveStored ? partlySent(first) : first, { ids: bulk.ids, failed });
   }
 
   /** Resolves when no adds are pending. */

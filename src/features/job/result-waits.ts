@@ -8,6 +8,7 @@
  * Bounds: {@link RESULT_WAITS_MAX} waits; per job, one request in flight and one poll every 1 to 10 seconds.
  */
 
+import { partlySent } from "../../core/engine/connection-errors.ts";
 import type { Engine, Subscription } from "../../core/engine/engine.ts";
 import { queueStatus } from "../../core/engine/node-status.ts";
 import type { Timer } from "../../core/engine/ports.ts";
@@ -124,10 +125,11 @@ export class ResultWaits {
       if (timeoutMs > 0 && !this.#isClosed) return { id, outcome: await this.#waitMarked(job, timeoutMs, early) };
       this.#lingerIfIdle();
       return { id, outcome: await this.wait(id, timeoutMs) };
-    } catch (error) {
-      if (!isEchoMQError(error)) throw error;
+    } catch (cause) {
+      if (!isEchoMQError(cause)) throw cause;
+      const error = partlySent(cause);
       const message = `Job ${id} was added, but waiting for it failed: ${error.message}`;
-      throw new EchoMQError(error.code, message, { cause: error, details: { ...error.details, id, added: true } });
+      throw new EchoMQError(error.code, message, { cause, details: { ...error.details, id, added: true } });
     }
   }
 

@@ -6,6 +6,7 @@
  * early. Adding it again with the same IDs resumes it.
  */
 
+import { isUncertain, partlySent } from "../../core/engine/connection-errors.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { assertOwnWire } from "../../core/engine/shared-mode.ts";
 import { ADD_RETRY_MS_DEFAULT, FLOW_DEPTH_DEFAULT, FLOW_DEPTH_MAX } from "../../core/support/defaults.ts";
@@ -404,7 +405,9 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
     }
     const reported = stop ?? failures[0];
     if (reported === undefined) return added;
-    throw bulkFailure(reported, [...failures.map(({ index }) => index), ...[...plans.keys()].slice(sent)]);
+    const mayHaveStored = added.length > 0 || failures.some(({ error }) => isUncertain(error));
+    const failed = [...failures.map(({ index }) => index), ...[...plans.keys()].slice(sent)];
+    throw bulkFailure(mayHaveStored ? { ...reported, error: partlySent(reported.error) } : reported, failed);
   }
 
   async #write(plan: FlowPlan, literal: unknown, retryUntil: number): Promise<WrittenFlow> {

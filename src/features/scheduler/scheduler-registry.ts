@@ -4,13 +4,13 @@
  * Each write is validated first and is atomic. scheduler-loop.ts does the firing.
  */
 
-import { isOutage } from "../../core/engine/connection-errors.ts";
+import { partlySent } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { assertOwnWire } from "../../core/engine/shared-mode.ts";
 import { assertKnownOptions, assertName, assertWhole } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
-import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { readServerNow } from "../command/server-clock.ts";
 import { COLLISIONS_MAX, idCollision } from "../id/id-collision.ts";
@@ -150,9 +150,7 @@ export class JobSchedulers implements SchedulerActions {
       await new OccurrenceIds(this.#options.engine, this.#options.queue).prepare(stored);
       return await this.#infoOf(stored.name, stored);
     } catch (cause) {
-      if (!isEchoMQError(cause) || !isOutage(cause)) throw cause;
-      const message = `The scheduler ${quote(id)} was stored, but the server then became unavailable. Repeat the call.`;
-      throw new EchoMQError(cause.code, message, { cause, details: { ...cause.details, sent: true } });
+      throw partlySent(cause);
     }
   }
 
