@@ -33,8 +33,8 @@ async function interrupt(call: (clients: Clients) => Promise<unknown>, allowed: 
   onTestFinished(() => Promise.all([clients.queue.close(), clients.flows.close()]).then(() => engine.close()));
   let count = 0;
   const spies = (["act", "command"] as const).map((method) => {
-    const send = engine[method].bind(engine);
-    return vi.spyOn(engine, method).mockImplementation(async (...args) => {
+    const send = engine[method].bind(engine) as (...args: unknown[]) => Promise<never>;
+    return vi.spyOn(engine, method).mockImplementation(async (...args: unknown[]) => {
       const number = ++count;
       if (number > allowed) throw new EchoMQError("disconnected", "nothing was sent", { details: { sent: false } });
       const reply = await send(...args);
