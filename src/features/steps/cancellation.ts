@@ -7,7 +7,7 @@
 
 import { textOf } from "../../protocol/bytes.ts";
 import type { EchoMQError } from "../../protocol/errors.ts";
-import type { Journal } from "./journal.ts";
+import { endedByCancel, type Journal, type StepEntry } from "./journal.ts";
 import type { ReplayPosition } from "./replay-position.ts";
 import type { StepCall } from "./step-call.ts";
 import type { CancelPlace } from "./step-commands.ts";
@@ -27,6 +27,8 @@ export class Cancellation {
   #skipped = 0;
   /** How many stored steps were uncalled when a step that new code has added was last skipped. */
   #uncalledAtSkip: number | undefined;
+  /** The same count, for the last skipped step that may be the place itself under a new name. */
+  #uncalledAtRename: number | undefined;
   /** Whether the replay must look for its place. Otherwise the job is wherever the handler is now. */
   #isSeeking = false;
   /** Whether the run that missed the place got past the waits for children that precede the job's first step. */
@@ -51,6 +53,9 @@ export class Cancellation {
   noteSkipped({ entry }: StepCall, { uncalled }: ReplayPosition): void {
     this.#skipped += 1;
     if (entry.kind !== "children" || entry.after > 0) this.#uncalledAtSkip = uncalled.size;
+    const mayBeRenamed = (stored: StepEntry) =>
+      stored.kind === entry.kind && (stored.state === "waiting" || endedByCancel(stored));
+    if (entry.kind !== "children" && [...uncalled.values()].some(mayBeRenamed)) this.#uncalledAtRename = uncalled.size;
   }
 
   /** Whether the replay has skipped a step and reached no stored one since, so that it may be past the place. */
@@ -78,14 +83,16 @@ export class Cancellation {
    * before the place, which must still be reached, or may have removed the place, and then the step must not run.
    *
    * It runs if the place and a stored outcome both follow, because the handler may need its result. If only one of them
-   * does, it is skipped. Should the place never come, the next run is marked `w:moved` and throws at this step.
+   * does, or if the replay may have passed the place under a new name, it is skipped. Should the place never come, the
+   * next run is marked `w:moved` and throws at this step.
    */
   judgeNew({ request, entry }: StepCall, position: ReplayPosition): "run" | "skip" | "throw" {
     const isPassed = this.#passesFirstWaits && request.kind === "children" && position.lastOrder === 0;
     if (!(this.#isSeeking || isPassed) || this.#skipped >= SKIPS_MAX) return "throw";
     const { hasOutcome, hasWait } = position.ahead;
     const isWork = request.kind === "run" || request.kind === "call";
-    if (isWork && hasOutcome && hasWait && position.mayPrecedeOutcome(entry)) return "run";
+    const mayBePast = this.#uncalledAtRename === position.uncalled.size;
+    if (isWork && hasOutcome && hasWait && !mayBePast && position.mayPrecedeOutcome(entry)) return "run";
     return hasOutcome || hasWait ? "skip" : "throw";
   }
 }

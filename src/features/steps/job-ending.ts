@@ -30,7 +30,7 @@ export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
   const { state, ledger, tasks, opened } = run;
   const { cancel } = state;
   if (cancel.hasMissedPlace(state.position, "value" in ending))
-    return await runAgain(run, [[ledger.mark("w:moved", String(state.position.lastOrder))]]);
+    return await runAgain(run, [[ledger.markMoved(state.position)]]);
   ledger.noteHandlerEnded();
   // Not even a handler that has returned interrupts a shield, or the undos of a race's losers.
   if ("error" in ending || cancel.reason !== undefined || state.root.shields > 0) await enterPhase(run, "ending");
@@ -58,7 +58,7 @@ export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
 export async function noteTimeout({ state, ledger, tasks }: RunParts, error: unknown): Promise<void> {
   if (!isEchoMQError(error, "job_timeout") || !state.cancel.hasMissedPlace(state.position, false)) return;
   // If this write fails, the next run skips the step again.
-  await tasks.save([ledger.mark("w:moved", String(state.position.lastOrder))]).catch(() => {});
+  await tasks.save([ledger.markMoved(state.position)]).catch(() => {});
 }
 
 /** Replays the handler of a dying job until it has declared its undos, runs them, and returns how the run ends. */

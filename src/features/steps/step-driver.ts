@@ -143,7 +143,7 @@ export class StepDriver {
     const { open, tasks, ledger, state } = this.#parts;
     // No stored step follows a restart, so steps were skipped in vain. The next run throws at the first of them.
     if (open.hasRestart && tasks.count === 0 && this.#cancel.isGuessing(state.position)) {
-      await tasks.save([ledger.mark("w:moved", String(state.position.lastOrder))]);
+      await tasks.save([ledger.markMoved(state.position)]);
       throw new RequeueError();
     }
     if (!this.#throwCancel()) await this.#rest();

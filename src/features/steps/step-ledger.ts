@@ -121,6 +121,11 @@ export class StepLedger {
     return change;
   }
 
+  /** Makes the next run throw the job's cancellation at the first step that this run has skipped. */
+  markMoved({ lastOrder }: { readonly lastOrder: number }): Change {
+    return this.mark("w:moved", String(lastOrder));
+  }
+
   /** Sets a field, or deletes it if the value is empty. Returns the change to store. */
   mark(field: string, value: Bytes): Change {
     if (value === "") this.journal.fields.delete(field);

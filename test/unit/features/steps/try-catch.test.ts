@@ -71,6 +71,7 @@ describe("a cancellation is thrown where the job was", () => {
   it.each<[string, (context: Context) => unknown, ((step: Step) => unknown) | undefined]>([
     ["added a step at the top", paid, audit],
     ["added a sleep at the top", paid, (step) => step.sleep("new", "1d")],
+    ["added a sleep and then a step at the top", paid, (step) => step.sleep("new", "1d").then(() => audit(step))],
     ["added a step before the wait", ({ step }) => step.run("note", () => {}).then(() => step.wait("paid")), undefined],
     ["renamed the wait", async ({ step }) => (await step.wait("paid-2")).data, undefined],
     ["removed the wait", () => {}, undefined],
@@ -81,6 +82,26 @@ describe("a cancellation is thrown where the job was", () => {
     await worker.close();
     await queue.cancel(job.id);
     start(handlerOf(work, before));
+    await finished(job, "dead");
+    expect(done).toEqual(REFUNDED);
+  });
+
+  it.each<[string, (step: Step, name: string) => unknown]>([
+    ["wait", (step, name) => step.wait(name)],
+    ["sleep", (step, name) => step.sleep(name, "1d")],
+  ])("after a deploy that renamed both a completed step and the %s", async (_, pause) => {
+    const work =
+      (version: number) =>
+      async ({ step }: Context) => {
+        await step.run(`notify-${version}`, () => {});
+        await pause(step, `pause-${version}`);
+      };
+    const { done, handlerOf } = saga(work(1));
+    const { queue, worker, start, started, finished } = timedWorld("1s", handlerOf());
+    const job = await started();
+    await worker.close();
+    await queue.cancel(job.id);
+    start(handlerOf(work(2)));
     await finished(job, "dead");
     expect(done).toEqual(REFUNDED);
   });
