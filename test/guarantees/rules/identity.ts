@@ -18,11 +18,17 @@ export function* workHasOneId(facts: Facts): Iterable<string> {
   }
 }
 
-/** Whether a resent add stored this child's parent again after it had completed, which adds new children. */
+/** Whether a resent add stored this child's parent again after its completion or removal, which adds new children. */
 function isAddedAgain(facts: Facts, { work }: Run): boolean {
   const parentRuns = facts.runsOf(/ of (JOB\w+)$/.exec(work)?.[1] ?? "");
+  if (parentRuns.some((run) => mayBeResent(facts, run) && isDrainedDuringAdd(facts, run))) return true;
   const first = parentRuns.findIndex((run) => mayHaveCompleted(run) && mayBeResent(facts, run));
   return first >= 0 && parentRuns.slice(first + 1).some(({ token }) => token === 1);
+}
+
+function isDrainedDuringAdd(facts: Facts, run: Run): boolean {
+  const add = facts.adds.find(({ id }) => id === run.id);
+  return add !== undefined && facts.callsTo("drain", run.start, add.call.end).some(({ queue }) => queue === run.queue);
 }
 
 export function* tokensAreUnique(facts: Facts): Iterable<string> {
