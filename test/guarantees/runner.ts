@@ -71,7 +71,7 @@ class Run {
     await Promise.all(calls);
     await stage.onLastStep?.();
     await this.#liftRestrictions();
-    const isIdle = await this.#untilIdle();
+    const isIdle = (await this.#untilIdle()) || ((await this.#retryInterruptedSpawns()) && (await this.#untilIdle()));
     // Callers poll for a result at least every 10 s.
     if (isIdle) await this.#within(12_000, Promise.all(waits));
     this.#session.report({ type: "final", jobs: await this.#patiently(() => this.#finalJobs()) });
@@ -109,6 +109,18 @@ class Run {
       for (const queue of this.#queues) await this.#call({ queue, method: "promoteJobs", args: [{}] });
     }
     return false;
+  }
+
+  /** As the flows guide says, a job that died in a nested `children.add` stores the rest when it is retried. */
+  async #retryInterruptedSpawns(): Promise<boolean> {
+    const nesting = this.#session.program.steps
+      .flatMap(jobsOf)
+      .filter(({ spawns = [] }) => spawns.some(({ children }) => children !== undefined));
+    const crashed = (await this.#patiently(() => this.#finalJobs())).filter(
+      ({ label, deathReason }) => deathReason === "crashed" && nesting.some((job) => job.label === label),
+    );
+    for (const { queue, id } of crashed) await this.#call({ queue, method: "retry", args: [id] });
+    return crashed.length > 0;
   }
 
   async #looksIdle(): Promise<boolean> {

@@ -41,6 +41,8 @@ export class RetryPlan {
   readonly #skipping: Skipping;
   /** Heights of the visited jobs; `undefined` while a job's descendants are being visited. */
   readonly #heights = new Map<string, number | undefined>();
+  /** The jobs whose handlers recorded a descendant and stopped before storing it. Their next run stores it. */
+  readonly #interrupted = new Set<Snapshot>();
 
   constructor(engine: Engine, skipping: Skipping) {
     this.#engine = engine;
@@ -66,8 +68,8 @@ export class RetryPlan {
     return { ...job, diedWaiting: failedChild !== undefined, openCount };
   }
 
-  /** Plans a job and returns its height. */
-  async #visit(job: Snapshot): Promise<number> {
+  /** Plans a job and returns its height. `addedBy` is the job whose handler added it, if any. */
+  async #visit(job: Snapshot, addedBy?: Snapshot): Promise<number> {
     const { id, queueName, state } = job;
     if (state !== "dead" && state !== "awaiting_children") return 0;
     if (this.#heights.has(keyOf(job))) return this.#heights.get(keyOf(job)) ?? 0;
@@ -75,32 +77,37 @@ export class RetryPlan {
     const skipped: Child[] = [];
     const awaited: Child[] = [];
     let height = job.openCount > 0 ? 1 : 0;
-    let addsChildAgain = false;
-    for (const [child, below] of job.openCount > 0 ? await this.#requiredOf(job) : []) {
-      const isCycle = this.#heights.has(keyOf(below)) && this.#heights.get(keyOf(below)) === undefined;
-      const isGone = below.state === undefined || isCycle;
-      if (below.state === undefined && child.state === "open" && child.key !== undefined && job.hasRun) {
-        // The handler recorded this child and stopped before storing it.
-        addsChildAgain = true;
-      } else if (isGone && this.#skipping === "none") this.missing.push(placeOf(child));
+    for (const [child, below] of await this.#requiredOf(job)) {
+      const isGone = this.#isGone(below);
+      const adder = adderOf(child, job, addedBy);
+      if (below.state === undefined && child.state === "open" && adder !== undefined) this.#interrupted.add(adder);
+      else if (isGone && this.#skipping === "none") this.missing.push(placeOf(child));
       else if (isGone || (below.state === "dead" && this.#skipping === "failed")) skipped.push(child);
       else {
         awaited.push(child);
-        height = Math.max(height, 1 + (await this.#visit(below)));
+        const isOwn = child.substituteId === undefined;
+        height = Math.max(height, 1 + (await this.#visit(below, isOwn ? adder : undefined)));
       }
     }
     this.#heights.set(keyOf(job), height);
-    const mode = !addsChildAgain && (job.diedWaiting || awaited.length > 0) ? "wait" : "run";
+    const mode = !this.#interrupted.has(job) && (job.diedWaiting || awaited.length > 0) ? "wait" : "run";
     const substitutes = awaited.filter(({ substituteId }) => substituteId !== undefined);
     if (state === "dead") this.retries.push({ id, queueName, height, mode, skipped, substitutes });
     return height;
+  }
+
+  /** A job that waits for its own ancestor counts as gone. */
+  #isGone(job: Snapshot): boolean {
+    const isCycle = this.#heights.has(keyOf(job)) && this.#heights.get(keyOf(job)) === undefined;
+    return job.state === undefined || isCycle;
   }
 
   /**
    * Reads the required children that have not completed. Their signal lists are delivered in between, so that a
    * completed child is not taken for a missing one, and an old failure cannot arrive after the retry.
    */
-  async #requiredOf({ id, queueName }: JobPlace): Promise<[Child, Snapshot][]> {
+  async #requiredOf({ id, queueName, openCount }: Snapshot): Promise<[Child, Snapshot][]> {
+    if (openCount === 0) return [];
     const read = async () =>
       (await readChildrenIn(this.#engine, { id, queueName }, "open", "failed")).filter(isRequired);
     const before = await read();
@@ -113,6 +120,12 @@ export class RetryPlan {
       return job === undefined ? [] : [[child, job]];
     });
   }
+}
+
+/** The job whose handler stores a child: its parent, or the dead job that added both in one nested flow. */
+function adderOf(child: Child, parent: Snapshot, addedBy: Snapshot | undefined): Snapshot | undefined {
+  if (parent.hasRun) return child.key === undefined ? undefined : parent;
+  return parent.state === "awaiting_children" && addedBy?.state === "dead" ? addedBy : undefined;
 }
 
 /** Whether a child is required and has not completed. */

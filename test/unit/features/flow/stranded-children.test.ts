@@ -109,6 +109,32 @@ it.each([
   expect([await send("ZCARD", "emq:{p}:awaiting"), await send("ZCARD", "emq:{p}:dead"), runs]).toEqual([0, dead, 0]);
 });
 
+it.for([
+  ["retry", 1],
+  ["retry", 2],
+  ["retryFlow", 2],
+  ["retryDead", 2],
+] as const)("%s of a job that died in a nested add stores the rest, at depth %i", async ([method, depth]) => {
+  const { world, loseChild } = setup();
+  const inner = { name: "inner", queueName: "p", children: [{ name: "leaf", queueName: "c" }] };
+  const a = depth === 1 ? inner : { name: "outer", queueName: "p", children: [inner] };
+  const ran: string[] = [];
+  world.worker("top", async (_, { children, token }) => {
+    await children.add({ a });
+    if (token === 1) throw new Error("interrupted");
+    await children.wait();
+    ran.push("top");
+  });
+  const top = world.queue("top");
+  const { id } = await top.add("top", {}, { attempts: 1 });
+  await world.advance(100);
+  await loseChild();
+  await (method === "retryDead" ? top.retryDead() : top[method](id));
+  for (const queue of ["p", "c"]) world.worker(queue, async ({ name }) => void ran.push(name));
+  await world.advance(5000);
+  expect(ran).toEqual(["leaf", "inner", ...(depth === 1 ? [] : ["outer"]), "top"]);
+});
+
 it("a running parent whose job was claimed again gets lease_lost from every children call", async () => {
   const { world, send } = setup();
   const codes: unknown[] = [];
