@@ -75,16 +75,20 @@ function fateOfRestart({ scope }: StepCall, { phase, cancel, root }: Circumstanc
 /** No work starts, but a wait may still end with what happened before the cancellation. */
 function fateBeforeCancel(call: StepCall, { cancel, position }: Circumstances): Fate {
   if (call.entry.kind === "race") return "go";
-  if (call.isStopped === true) return "hold";
+  if (call.isStopped === true || isBegunCleanUp(call, position)) return "hold";
   const verdict = isNew(call) ? cancel.judgeNew(call, position) : "throw";
   if (verdict === "skip") return verdict;
   if (verdict === "run") call.isSpared = true;
   return verdict === "run" || !isWork(call) || call.entry.child !== undefined ? "go" : "hold";
 }
 
+function isCleanUp(call: StepCall, cancelOrder: number, position: ReplayPosition): boolean {
+  return call.entry.after >= cancelOrder || isBegunCleanUp(call, position);
+}
+
 /** If a deploy has removed the cancelled step, the cancellation is thrown anew, but clean-up that had begun goes on. */
-function isCleanUp({ entry, isStored }: StepCall, cancelOrder: number, position: ReplayPosition): boolean {
-  return entry.after >= cancelOrder || (isStored && entry.after >= position.cancelOrder);
+function isBegunCleanUp({ entry, isStored }: StepCall, position: ReplayPosition): boolean {
+  return isStored && entry.after >= position.cancelOrder;
 }
 
 function isNew({ isStored, hasStarted, entry }: StepCall): boolean {

@@ -197,6 +197,9 @@ export class StepTasks {
       if (request.kind === "call") return await this.#addChild(call, request);
       // A cancellation must find the shield in the journal, to spare these children.
       if (call.scope.isShielded && !call.isStored) await this.record(call, { ...call.entry, shielded: true });
+      // Without an entry, a deploy that removes the cancelled step would make this clean-up look like new work.
+      const isCleanUp = request.add !== undefined && this.#owner.ledger.journal.fields.has("cancelled");
+      if (isCleanUp && !call.isStored) await this.record(call, call.entry);
       await request.add?.();
       this.watchChildren(call, undefined);
     } catch (error) {

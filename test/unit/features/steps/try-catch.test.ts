@@ -165,6 +165,33 @@ describe("clean-up is an ordinary run", () => {
     expect([(await finished(job, "dead")).lastError, done]).toEqual(["withdrawn", REFUNDED]);
   });
 
+  const refundJob = { queueName: "c", name: "refund" };
+  it.each<[string, (context: Context) => Promise<unknown>]>([
+    ["step.call", ({ step }) => step.call("refund", refundJob)],
+    ["children.run", ({ children }) => children.run({ refund: refundJob })],
+  ])("that keeps waiting in %s after a deploy has removed the cancelled step", async (_, refund) => {
+    const { done, effect } = effectLog();
+    const handlerOf =
+      (waits: boolean): Handler =>
+      async (_job, context) => {
+        const { step } = context;
+        await step.run("charge", effect("charge"));
+        if (waits) await step.wait("paid").catch(() => {});
+        await Promise.all([refund(context), step.sleep("pause", "5s")]);
+        await step.run("mail", effect("mail"));
+      };
+    const { world, queue, worker, start, started, finished } = timedWorld("1s", handlerOf(true));
+    const job = await started();
+    await queue.cancel(job.id);
+    await world.clock.advance("1s");
+    await worker.close();
+    start(handlerOf(false));
+    await world.clock.advance("10s");
+    world.worker("c", effect("refund"));
+    await finished(job, "dead");
+    expect(done).toEqual(["charge", "refund", "mail"]);
+  });
+
   it("that fails loudly if it is never reached", async () => {
     const { handlerOf } = saga(paid, vi.fn(failing("connection reset")).mockReturnValueOnce(undefined as never));
     const { queue, started, finished } = stepWorld(handlerOf());
