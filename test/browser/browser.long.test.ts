@@ -53,6 +53,8 @@ describe("a bundle for browsers", () => {
     const forNode = [
       "storage/valkey/",
       "storage/embedded/journal/",
+      "storage/embedded/key-waits.",
+      "storage/embedded/watches.",
       "runtime/sandbox/",
       "runtime/telemetry/node-diagnostics.",
       "transition/job/put.",

@@ -71,7 +71,7 @@ ${rows}
 export function derivedKeysTable(commands) {
   const rows = commands.map((command) => {
     const fixed = commandRow(command).uses.filter((type) => !type.includes("<"));
-    return `  ${command.verb}: ${JSON.stringify(fixed)},`;
+    return `  ${command.verb}: ${JSON.stringify(fixed.sort())},`;
   });
   return `${HEADER}
 import type { Verb } from "./verbs.generated.ts";

@@ -21,3 +21,10 @@ function backendCommand(): never {
 
 // The commands with which the BullMQ backend adds, changes and processes jobs.
 export { backendCommand as cycle, backendCommand as edit, backendCommand as put };
+
+function serverPart(): never {
+  throw new EchoMQError("unsupported", "The server needs Node.js.");
+}
+
+// The classes behind the RESP server's blocking commands and `WATCH`.
+export { serverPart as KeyWaits, serverPart as Watches };

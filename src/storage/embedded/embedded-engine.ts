@@ -47,7 +47,6 @@ import { CommandError, wrongType } from "./store/command-error.ts";
 import { Keyspace } from "./store/keyspace.ts";
 import { StringValue } from "./store/string-value.ts";
 import { WakeLists } from "./wake-lists.ts";
-import { Watches } from "./watches.ts";
 
 const VERSION_KEY = "{emq}:version";
 
@@ -82,7 +81,8 @@ export class EmbeddedEngine implements Engine {
   readonly #channels: Channels;
   readonly #wakeLists: WakeLists;
   readonly #entryWaits: EntryWaits;
-  readonly #keyWaits: KeyWaits;
+  /** Created when a client of the RESP server first blocks. */
+  #keyWaits: KeyWaits | undefined;
   readonly #foreignKeys: ForeignKeys;
   readonly #loopYield: EventLoopYield;
   /** Set by {@link EmbeddedEngine.open}. */
@@ -105,17 +105,16 @@ export class EmbeddedEngine implements Engine {
     this.#keyspace = new Keyspace({
       onPush: (key) => {
         this.#wakeLists.onPush(key);
-        this.#keyWaits.onChange(key);
+        this.#keyWaits?.onChange(key);
       },
       onAppend: (key) => {
         this.#entryWaits.onAppend(key);
-        this.#keyWaits.onChange(key);
+        this.#keyWaits?.onChange(key);
       },
-      onStreamLoss: (key) => this.#keyWaits.onStreamLoss(key),
+      onStreamLoss: (key) => this.#keyWaits?.onStreamLoss(key),
       onForeignWrite: (key, value) => this.#foreignKeys.note(key, value),
       onExpiryChange: () => this.#setExpiryTimer(),
     });
-    this.#keyWaits = new KeyWaits(this.#keyspace);
     this.#foreignKeys = new ForeignKeys(this.#keyspace);
     this.#loopYield = new EventLoopYield(this.ports);
     this.#wakeLists = new WakeLists(this.#keyspace, this.ports, (key) => void this.#table.run("LPOP", [key]));
@@ -129,8 +128,7 @@ export class EmbeddedEngine implements Engine {
       keyspace: this.#keyspace,
       table: this.#table,
       channels: this.#channels,
-      keyWaits: this.#keyWaits,
-      watches: new Watches(this.#keyspace),
+      keyWaits: () => (this.#keyWaits ??= new KeyWaits(this.#keyspace)),
       step: (action) => this.#step(action),
       perform: (command, keys, args) => this.#perform(command, keys, args),
       versionRejection: () => this.#versionRejection(),
@@ -215,7 +213,7 @@ export class EmbeddedEngine implements Engine {
     this.#expiryTimer?.cancel();
     this.#wakeLists.close();
     this.#entryWaits.close();
-    this.#keyWaits.close();
+    this.#keyWaits?.close();
     for (const listener of this.#stateListeners) listener("closed");
     this.#stateListeners.clear();
     try {
@@ -387,7 +385,7 @@ export class EmbeddedEngine implements Engine {
     this.#channels.release();
     this.#wakeLists.serve();
     this.#entryWaits.serve();
-    this.#keyWaits.serve();
+    this.#keyWaits?.serve();
   }
 
   /**
@@ -399,7 +397,7 @@ export class EmbeddedEngine implements Engine {
     this.#depth++;
     this.#wakeLists.serve();
     this.#entryWaits.serve();
-    this.#keyWaits.serve();
+    this.#keyWaits?.serve();
     this.#depth--;
     this.#journal?.end();
   }
@@ -407,11 +405,11 @@ export class EmbeddedEngine implements Engine {
   /** After a rollback, marks waiters for a retry with the next operation. */
   #recheck(): void {
     this.#wakeLists.recheck();
-    this.#keyWaits.recheck();
+    this.#keyWaits?.recheck();
   }
 
   #hasToServe(): boolean {
-    return this.#wakeLists.hasPushed || this.#entryWaits.hasGrown || this.#keyWaits.hasChanged;
+    return this.#wakeLists.hasPushed || this.#entryWaits.hasGrown || this.#keyWaits?.hasChanged === true;
   }
 
   #isFenceRight(): boolean {

@@ -16,7 +16,7 @@ import type { KeyWait, KeyWaitOptions, KeyWaits } from "./key-waits.ts";
 import type { CommandError } from "./store/command-error.ts";
 import type { Keyspace } from "./store/keyspace.ts";
 import { idText, LOWEST_ID } from "./store/stream-id.ts";
-import type { Watch, Watches } from "./watches.ts";
+import { type Watch, Watches } from "./watches.ts";
 
 export interface ServerAdapterOptions {
   readonly wireVersion: Bytes;
@@ -24,8 +24,7 @@ export interface ServerAdapterOptions {
   readonly keyspace: Keyspace;
   readonly table: CommandTable;
   readonly channels: Channels;
-  readonly keyWaits: KeyWaits;
-  readonly watches: Watches;
+  readonly keyWaits: () => KeyWaits;
   readonly step: <Result>(action: () => Result) => Result;
   readonly perform: (command: Verb, keys: readonly Bytes[], args: readonly Bytes[]) => TransitionReply;
   readonly versionRejection: () => CommandError | undefined;
@@ -34,6 +33,7 @@ export interface ServerAdapterOptions {
 
 export class ServerAdapter {
   readonly #options: ServerAdapterOptions;
+  #watches: Watches | undefined;
   /** The protocol version that the engine enforces. */
   readonly wireVersion: Bytes;
 
@@ -104,11 +104,12 @@ export class ServerAdapter {
 
   /** See {@link KeyWaits.wait}. The attempt runs in another client's step or in its own. */
   waitAt(options: KeyWaitOptions): KeyWait {
-    return this.#options.keyWaits.wait(options);
+    return this.#options.keyWaits().wait(options);
   }
 
   openWatch(): Watch {
-    return this.#options.watches.open();
+    this.#watches ??= new Watches(this.#options.keyspace);
+    return this.#watches.open();
   }
 
   /** Observes all channels until the returned function is called. */
