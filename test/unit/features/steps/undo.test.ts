@@ -130,6 +130,34 @@ it("a job whose clean-up cannot start is kept in spite of `removeOnFail`, and ca
   expect(done).toEqual(UNDONE);
 });
 
+it.each(["an undo", "a shield"])("a cancellation does not abort a refund that is running in %s", async (place) => {
+  const { done, effect } = effectLog();
+  const refund = async ({ signal }: { signal: AbortSignal }): Promise<void> => {
+    done.push("refunding");
+    await new Promise<void>((resolve) => world.clock.after(1000, resolve));
+    done.push(signal.aborted ? "aborted" : "refunded");
+  };
+  const withUndos: Handler = async (_, { step }) => {
+    await step.run("reserve", () => {}, { undo: effect("release") });
+    await step.run("charge", () => {}, { undo: refund });
+    await step.run("ship", failing("no"), { attempts: 1 });
+  };
+  const withShield: Handler = (_, { step }) =>
+    step.run("ship", failing("no"), { attempts: 1 }).catch(async (error: unknown) => {
+      await step.shield(async (own) => {
+        await own.run("refund", refund);
+        await own.run("release", effect("release"));
+      });
+      throw error;
+    });
+  const { world, queue, finished } = timedWorld("2s", place === "an undo" ? withUndos : withShield);
+  const job = await queue.add("flow", {});
+  await world.clock.advance(10);
+  expect([await queue.cancel(job.id), done]).toEqual(["marked", ["refunding"]]);
+  await finished(job, "dead");
+  expect(done).toEqual(["refunding", "refunded", "release"]);
+});
+
 it("a completed job runs no undo", async () => {
   const { done, handler } = order(() => "shipped");
   const { started, finished } = stepWorld(handler);
