@@ -498,7 +498,7 @@ export class CommandSource {
         this.#one([
           ["cancel_seen", "1"],
           ["unread", ""],
-          ["w:moved", "1"],
+          ["w:found", "1"],
         ]),
       ]);
     const due = () => (this.#chance(0.5) ? this.#instant() : "9007199254740991");

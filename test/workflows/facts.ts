@@ -422,8 +422,18 @@ export function hadSteps(job: Job, event: { readonly n: number } | undefined): b
   );
 }
 
+/** A completed step that a deploy has removed looks the same as one, with its clean-up, behind an early `return`. */
+function hasMissedRemovedStep({ steps, sighting, runs }: Job): boolean {
+  const isRemoved = ({ node, executions }: Step) =>
+    "only" in node && node.only === 1 && executions.some(({ finish }) => finish !== undefined);
+  const isReported = sighting.deathReason === "cancelled" && sighting.lastError?.includes("did not reach") === true;
+  return isReported && runs.at(-1)?.version === 2 && steps.some(isRemoved);
+}
+
 /** Whether a cancelled job's own code may have failed to clean up. */
-export function hasFailedByHand({ steps, sighting, runs }: Job): boolean {
+export function hasFailedByHand(job: Job): boolean {
+  const { steps, sighting, runs } = job;
+  if (hasMissedRemovedStep(job)) return true;
   const last = runs.at(-1);
   const missesStep = last?.version === 2 && steps.some(({ node }) => "only" in node && node.only === 1);
   const errors = missesStep ? ["blip", "own"] : ["blip"];

@@ -105,7 +105,8 @@ class Run {
     const where = { run: this.#run, step: node.name };
     report({ type: "ask", ...where });
     return this.#start(node, step).then(
-      (value) => {
+      (result) => {
+        const value = isPlaceholder(result) ? undefined : result;
         report({ type: "got", ...where, outcome: valueOutcome(value), abort: abortOf(signal) });
         return value;
       },
@@ -257,6 +258,11 @@ class Run {
       });
     });
   }
+}
+
+/** Like `undefined`, these mean that the step was skipped. The rules decide whether it could be. */
+function isPlaceholder(value: unknown): boolean {
+  return typeof value === "function" || (Array.isArray(value) && Object.isFrozen(value));
 }
 
 /** Its name does not end in "Error", because nothing may depend on that. */

@@ -1914,6 +1914,72 @@ const PROGRAMS: Record<string, Program> = {
     ],
     rounds: [{ actions: [] }],
   },
+  "an undo that a deploy removes fails, although it ran before the retry": {
+    seed: 12281203753,
+    unitMs: 100,
+    code: [
+      {
+        kind: "step.race",
+        name: "race1",
+        branches: [
+          [{ kind: "run", name: "run3", undo: {} }],
+          [{ kind: "call", name: "call20", body: [{ kind: "run", name: "run21", undo: { ms: 500, only: 1 } }] }],
+        ],
+      },
+      { kind: "throw", name: "throw25" },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [{ afterMs: 104, do: "deploy", ms: 0 }] }],
+  },
+  "a clean-up with many waits ends although a deploy has removed a parallel step": {
+    seed: 12281302198,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try1",
+        body: [
+          {
+            kind: "Promise.all",
+            name: "all2",
+            branches: [
+              [
+                {
+                  kind: "try",
+                  name: "try7",
+                  body: [{ kind: "sleep", name: "sleep9", ms: 800 }],
+                  catch: [
+                    { kind: "run", name: "run10", ms: 700, only: 1, undo: {} },
+                    { kind: "run", name: "run11" },
+                  ],
+                },
+              ],
+              [{ kind: "wait", name: "wait15", for: ["a", "b"], timeout: 1300 }],
+            ],
+          },
+        ],
+        catch: [{ kind: "wait", name: "wait19", for: ["a"] }],
+        ends: "own error",
+        finally: [
+          { kind: "sleep", name: "sleep26", ms: 400 },
+          {
+            kind: "Promise.all",
+            name: "all27",
+            branches: [
+              [
+                { kind: "sleep", name: "sleep28", ms: 900 },
+                { kind: "wait", name: "wait29", for: ["a"], timeout: 700 },
+              ],
+              [
+                { kind: "wait", name: "wait31", for: ["b"] },
+                { kind: "sleep", name: "sleep32", ms: 600 },
+              ],
+            ],
+          },
+        ],
+      },
+    ],
+    rounds: [{ actions: [{ do: "cancel" }, { afterMs: 209, do: "deploy", ms: 0 }] }],
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

@@ -8,16 +8,19 @@
 import { errorBytes, errorText } from "../../core/support/error-text.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
-import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { controlOf, RequeueError } from "../retry/control-error.ts";
-import { type Change, counterOf, publicName } from "./journal.ts";
+import { SKIPS_MAX } from "./cancellation.ts";
+import { problemMarks } from "./clean-up-problems.ts";
+import { type Change, counterOf, hasUndos, publicName } from "./journal.ts";
+import { PLACEHOLDERS } from "./placeholders.ts";
 import { mayReopenCaught, NEXT_RETRY, reopenCaught } from "./retry-changes.ts";
 import type { RunParts } from "./run-parts.ts";
 import { CLEAN_UP_MS_DEFAULT, enterPhase, isQuiet } from "./run-phases.ts";
 import type { Ending } from "./running-step.ts";
 import { hasStale } from "./stale-steps.ts";
-import { finalStepError, findError, isInterruption, stepFailed } from "./step-errors.ts";
+import { finalStepError, findError, isInterruption } from "./step-errors.ts";
 
 /** How much longer a replay that collects undos gets once it waits at a step, for its parallel branches. */
 const BRANCHES_MS = 1000;
@@ -29,8 +32,11 @@ const FAILURES_LISTED = 3;
 export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
   const { state, ledger, tasks, opened } = run;
   const { cancel } = state;
-  if (cancel.hasMissedPlace(state.position, "value" in ending))
-    return await runAgain(run, [[ledger.markMoved(state.position)]]);
+  // No stored step has followed these waits, so they were not from before the job's first step after all.
+  if ("value" in ending && cancel.isPending && cancel.firstWaits.length > 0 && state.position.lastOrder === 0) {
+    const findings = cancel.withFindings(cancel.firstWaits.map((call) => [call, "behind"]));
+    return await runAgain(run, [[ledger.mark("w:found", findings)]]);
+  }
   ledger.noteHandlerEnded();
   // Not even a handler that has returned interrupts a shield, or the undos of a race's losers.
   if ("error" in ending || cancel.reason !== undefined || state.root.shields > 0) await enterPhase(run, "ending");
@@ -47,18 +53,14 @@ export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
   if (escaped !== undefined) await tasks.save(escapeMarks(run, escaped));
   const isCancel = cancel.reason !== undefined && findError(error, ["cancelled"]) !== undefined;
   if (!isCancel && !isFinal(error) && !opened.isLastAttempt && !wasCancelledBetweenAttempts(run)) return { error };
-  if (cancel.reason === undefined) return hasUndos(run) ? await beginCleanUp(run, error, errorBytes(error)) : { error };
+  if (cancel.reason === undefined)
+    return hasUndos(run.ledger.journal) ? await beginCleanUp(run, error, errorBytes(error)) : { error };
   const ownError = isCancel || final !== undefined ? "" : `\nThe handler then threw ${errorText(error)}`;
-  const problem = problemAfterCancel(run, error, isCancel);
-  if (problem !== undefined) await tasks.save([ledger.mark("w:unclean", errorBytes(problem))]);
-  return await beginCleanUp(run, cancel.error, errorBytes(`${String(cancel.error.details["reason"])}${ownError}`));
-}
-
-/** If a handler has timed out behind a step that was skipped, its next run throws the cancellation at that step. */
-export async function noteTimeout({ state, ledger, tasks }: RunParts, error: unknown): Promise<void> {
-  if (!isEchoMQError(error, "job_timeout") || !state.cancel.hasMissedPlace(state.position, false)) return;
-  // If this write fails, the next run skips the step again.
-  await tasks.save([ledger.markMoved(state.position)]).catch(() => {});
+  const marks = problemMarks(run, error, isCancel);
+  if (marks.length > 0) await tasks.save(marks);
+  const skipped = state.madeUp.slice(0, FAILURES_LISTED).map((name) => `\nStep ${quote(publicName(name))} was skipped`);
+  const text = [cancel.error.details["reason"], ownError, ...skipped].join("");
+  return await beginCleanUp(run, cancel.error, errorBytes(text));
 }
 
 /** Replays the handler of a dying job until it has declared its undos, runs them, and returns how the run ends. */
@@ -82,6 +84,10 @@ export async function resumeCleanUp(run: RunParts, handlerEnding: () => Ending |
   }
   host.saveOnCrash("w:crashed", undefined);
   const ending = handlerEnding() ?? (isInTime ? { value: undefined } : { error: tooSlow(limitMs) });
+  const tries = counterOf(ledger.journal, "w:tries") + 1;
+  const wasRejected = state.skipped >= (handlerEnding() === undefined ? SKIPS_MAX : 1);
+  if (position.seeksUndo && wasRejected && tries < PLACEHOLDERS)
+    return await runAgain(run, [[ledger.mark("w:tries", String(tries))]]);
   if (position.lacksUndo && "error" in ending) {
     const mayPass = !isFinal(ending.error) && findError(ending.error, ["cancelled"]) === undefined;
     if (isInterruption(ending.error) || (mayPass && !opened.isLastAttempt)) return ending;
@@ -104,7 +110,7 @@ function failureToReopen({ ledger: { journal }, state }: RunParts, escaped: stri
   if (escaped === undefined) {
     // A parallel failure can end the handler before a reopened step has run at all.
     const isStuck = mayReopenCaught(journal) || (hasStale(journal) && journal.fields.has("w:caught"));
-    return isStuck && !state.position.ahead.hasOutcome ? Math.max(...state.endCauses) : undefined;
+    return isStuck && !state.position.hasAhead("outcome") ? Math.max(...state.endCauses) : undefined;
   }
   const order = journal.entries.get(escaped)?.order;
   return order !== undefined && order <= counterOf(journal, "w:caught") ? order : undefined;
@@ -116,7 +122,7 @@ function failureToReopen({ ledger: { journal }, state }: RunParts, escaped: stri
  */
 function wasCancelledBetweenAttempts(run: RunParts): boolean {
   const { cancel, position } = run.state;
-  return cancel.isPending && position.uncalled.size === 0 && !run.opened.hasCrashed && hasUndos(run);
+  return cancel.isPending && position.uncalled.size === 0 && !run.opened.hasCrashed && hasUndos(run.ledger.journal);
 }
 
 /** Records the failure that ends the job, and whether its step ran without an earlier failure leading to it. */
@@ -127,7 +133,7 @@ function escapeMarks({ ledger, state }: RunParts, escaped: string): Change[] {
 }
 
 async function beginCleanUp(run: RunParts, error: unknown, text: Bytes): Promise<Ending> {
-  if (hasUndos(run)) {
+  if (hasUndos(run.ledger.journal)) {
     const marks: Change[] = [run.ledger.mark("dying", text), ["clean_up", "running"]];
     if (run.state.position.lacksUndo) return await runAgain(run, [marks]);
     await run.tasks.save(marks);
@@ -150,7 +156,7 @@ async function finishCleanUp(run: RunParts, error: unknown, text: Bytes, replayE
     if (entry.abandoned === true) problems.push(`A child of step ${quote(publicName(name))} did not stop in time`);
   }
   if (problems.length === 0) {
-    await host.die({ text, cleanUp: hasUndos(run) || fields.has("dying") ? "done" : undefined });
+    await host.die({ text, cleanUp: hasUndos(run.ledger.journal) || fields.has("dying") ? "done" : undefined });
     return { error };
   }
   const more = problems.length > FAILURES_LISTED ? `; and ${problems.length - FAILURES_LISTED} more` : "";
@@ -161,31 +167,10 @@ async function finishCleanUp(run: RunParts, error: unknown, text: Bytes, replayE
   return { error: new EchoMQError("clean_up_failed", message, { cause: errors[0] ?? error, details }) };
 }
 
-/** What went wrong in the `catch` and `finally` blocks of a cancelled job, if anything. */
-function problemAfterCancel(run: RunParts, error: unknown, isCancel: boolean): string | undefined {
-  const { order = Number.POSITIVE_INFINITY } = run.state.cancel;
-  const final = finalStepError(error);
-  if (run.state.cancel.isPending) {
-    const { hasOutcome, hasWait } = run.state.position.ahead;
-    const wasCutShort = !isCancel && (hasOutcome || hasWait) && !hasUndos(run);
-    return wasCutShort ? `The handler failed before it reached the cancellation: ${causeText(error)}` : undefined;
-  }
-  for (const [name, entry] of run.ledger.journal.entries) {
-    const isUnhandled = entry.state === "failed" && !run.causes.isHandled(entry.order ?? 0);
-    if (entry.after >= order && isUnhandled) return stepFailed(name, entry).message;
-  }
-  const failed = run.ledger.journal.entries.get(String(final?.details["step"]));
-  return final !== undefined && (failed?.after ?? order) >= order ? final.message : undefined;
-}
-
 /** Stores groups of changes, and requeues the job without using an attempt. */
 async function runAgain({ tasks }: RunParts, groups: readonly Change[][]): Promise<Ending> {
   await Promise.all(groups.map((changes) => tasks.save(changes)));
   return { error: new RequeueError() };
-}
-
-function hasUndos({ ledger }: RunParts): boolean {
-  return [...ledger.journal.entries.values()].some(({ undo }) => undo === true);
 }
 
 /** Whether another attempt could not help. */

@@ -82,6 +82,8 @@ export interface StepEntry {
   readonly startedAfter?: number | undefined;
   /** It started before the replay had reached a stored step with an undo, so a deploy may have put it in front. */
   readonly inserted?: true | undefined;
+  /** It was first stored while the replay had older steps ahead, so its `after` does not say that they precede it. */
+  readonly early?: true | undefined;
   /** It was called later than a parallel step, with no outcome between them, so its branch awaited something else. */
   readonly staggered?: true | undefined;
   /** How often an undo's worker has crashed. */
@@ -151,6 +153,11 @@ export function endedByCancel({ state, lostTo }: StepEntry): boolean {
 /** Whether a job has stored a step. A restart deletes the steps, and leaves only a higher epoch. */
 export function hasUsedSteps({ fields }: Journal): boolean {
   return fields.has("writes") || fields.has("epoch");
+}
+
+/** Whether a step with an undo has started. */
+export function hasUndos({ entries }: Journal): boolean {
+  return [...entries.values()].some(({ undo }) => undo === true);
 }
 
 /** The highest `order` that a journal mentions. A retry can reopen the step that had it. */

@@ -6,8 +6,8 @@
 import { MS_MAX } from "../../core/support/defaults.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import type { EchoMQError } from "../../protocol/errors.ts";
-import type { Change, StepEntry } from "./journal.ts";
-import { hasChildren, hasLost, type StepCall } from "./step-call.ts";
+import { type Change, counterOf, type StepEntry } from "./journal.ts";
+import { hasChildren, hasLost, isFirstWait, outlastsCancel, type StepCall } from "./step-call.ts";
 import { deadlineMissed, lostRace, withFailure } from "./step-errors.ts";
 import { type Circumstances, type Fate, fateOf } from "./step-fate.ts";
 import type { StepLedger } from "./step-ledger.ts";
@@ -21,8 +21,8 @@ export interface OpenStepsSource {
   readonly ledger: StepLedger;
   readonly tasks: StepTasks;
   readonly waiting: WaitingSteps;
-  /** The step returns `undefined`, and nothing is stored. */
-  readonly onPass: (call: StepCall) => void;
+  /** The step returns the placeholder with this number, and nothing is stored. */
+  readonly onPass: (call: StepCall, placeholder: number) => void;
 }
 
 /** The open steps of one run. Each is idle, lost, waiting, releasing the job, or the subject of a task. */
@@ -45,16 +45,17 @@ export class OpenSteps {
     return this.#idle.some((call) => this.fateOf(call) === "hold" && !hasLost(call));
   }
 
-  /** A step that may stand between the replay and a stored step. The likeliest has taken that step's position. */
-  get skippable(): StepCall | undefined {
-    const calls = this.#idle.filter((call) => this.fateOf(call) === "skip");
-    if (calls.length < 2) return calls[0];
-    const indexes = new Set([...this.#source.state.position.uncalled.values()].map(({ index }) => index));
-    return calls.find(({ entry }) => indexes.has(entry.index)) ?? calls[0];
+  /** The idle steps that the journal lacks. */
+  get unstored(): StepCall[] {
+    return this.#idle.filter(({ isStored }) => !isStored);
   }
 
-  get hasRestart(): boolean {
-    return this.#idle.some(({ entry }) => entry.kind === "restart");
+  /** The idle steps with a fate. Those that have taken the position of an uncalled stored step come first. */
+  withFate(fate: Fate): StepCall[] {
+    const calls = this.#idle.filter((call) => this.fateOf(call) === fate);
+    if (calls.length < 2) return calls;
+    const indexes = new Set([...this.#source.state.position.uncalled.values()].map(({ index }) => index));
+    return calls.sort((a, b) => Number(indexes.has(b.entry.index)) - Number(indexes.has(a.entry.index)));
   }
 
   get isAllHeld(): boolean {
@@ -94,16 +95,18 @@ export class OpenSteps {
     return hasChanged;
   }
 
-  /** Lets {@link OpenSteps.skippable} return `undefined`. Waits for children before the first step end together. */
-  skip(call: StepCall): void {
+  /** Lets an idle step return a placeholder. Waits for children before the first step end together. */
+  skip(call: StepCall, placeholder: number = this.#placeholderFor(call)): void {
     const { state, onPass } = this.#source;
-    const isFirstWait = (each: StepCall) =>
-      each.entry.kind === "children" && each.entry.after === 0 && this.fateOf(each) === "skip";
-    const skipped = new Set(isFirstWait(call) ? this.#idle.filter(isFirstWait) : [call]);
+    const firstWaits = isFirstWait(call)
+      ? this.#idle.filter((each) => isFirstWait(each) && this.fateOf(each) === "skip")
+      : [];
+    const skipped = new Set([...firstWaits, call]);
     this.#idle = this.#idle.filter((other) => !skipped.has(other));
-    if (state.phase === "collecting") state.skipped += 1;
-    else state.cancel.noteSkipped(call, state.position);
-    for (const each of skipped) onPass(each);
+    state.skipped += 1;
+    if (firstWaits.length === 0) state.madeUp.push(call.name);
+    state.cancel.firstWaits.push(...firstWaits);
+    for (const each of skipped) onPass(each, placeholder);
   }
 
   /**
@@ -111,7 +114,7 @@ export class OpenSteps {
    */
   stopWaits(): boolean {
     const { waiting, tasks, state } = this.#source;
-    const calls = [...waiting.calls].filter((call) => !call.scope.isShielded && call.isStopping !== true);
+    const calls = [...waiting.calls].filter((call) => !outlastsCancel(call) && call.isStopping !== true);
     for (const call of calls) {
       waiting.calls.delete(call);
       if (hasChildren(call)) tasks.spawn(tasks.stopChildren(call, state.cancel.reason ?? ""));
@@ -161,7 +164,12 @@ export class OpenSteps {
     const { tasks, onPass, state } = this.#source;
     const isNamed = call.request.kind === "children" && call.request.add !== undefined;
     if ((isNamed && !state.position.isBeforeStoredSteps) || call.isStored) tasks.spawn(tasks.record(call, entry));
-    else onPass(call);
+    else onPass(call, 0);
+  }
+
+  #placeholderFor(call: StepCall): number {
+    const { state, ledger } = this.#source;
+    return state.cancel.passageOf(call)?.placeholder ?? counterOf(ledger.journal, "w:tries");
   }
 
   /** Takes back the steps that are in progress but may not go on. */
@@ -187,7 +195,7 @@ export class OpenSteps {
     const { request, entry } = call;
     // Once the handler has ended, only clean-up in a parallel branch gets here without its child.
     const isCleanUp = state.phase === "ending" && request.kind === "call" && entry.child === undefined;
-    const mayAdd = !state.cancel.isPending || isCleanUp || call.scope.isShielded || call.isSpared === true;
+    const mayAdd = !state.cancel.isPending || isCleanUp || call.scope.isShielded;
     call.hasStarted = true;
     switch (request.kind) {
       case "run":

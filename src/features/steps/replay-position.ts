@@ -7,13 +7,11 @@
 import { cancelOrderOf, endedByCancel, type Journal, mayNeedUndo, owesUndo, type StepEntry } from "./journal.ts";
 import { isStale } from "./stale-steps.ts";
 
-/** What the replay has yet to reach. */
-export interface Ahead {
-  /** A step with an outcome. */
-  readonly hasOutcome: boolean;
-  /** A step at which the job was waiting or was cancelled, or one of the clean-up after that. */
-  readonly hasWait: boolean;
-}
+/**
+ * What a stored step is to a replay that has yet to reach it: one with an `outcome`, the `place` at which the job was
+ * waiting or was cancelled, or `cleanUp` after that.
+ */
+export type Role = "outcome" | "place" | "cleanUp";
 
 /** The position of one run. */
 export class ReplayPosition {
@@ -63,15 +61,20 @@ export class ReplayPosition {
     }
   }
 
-  get ahead(): Ahead {
-    let [hasOutcome, hasWait] = [false, false];
+  /** Whether the replay has yet to reach a step with this role, or with any. */
+  hasAhead(wanted?: Role): boolean {
     for (const entry of this.uncalled.values()) {
-      if (entry.lost === true || !isCalledByHandler(this.#journal, entry)) continue;
-      if (entry.state === "waiting" || endedByCancel(entry) || entry.after >= this.cancelOrder)
-        hasWait ||= entry.after >= this.#passed;
-      else hasOutcome ||= (entry.order ?? 0) > this.#passed;
+      const role = this.#roleOf(entry);
+      if (role !== undefined && role === (wanted ?? role)) return true;
     }
-    return { hasOutcome, hasWait };
+    return false;
+  }
+
+  /** Returns a function that tells which kind of the steps now ahead the handler has called since. */
+  watch(): () => Role | undefined {
+    const steps = [...this.uncalled].map(([name, entry]) => ({ name, role: this.#roleOf(entry) }));
+    const isCalled = (wanted: Role) => steps.some(({ name, role }) => role === wanted && !this.uncalled.has(name));
+    return () => (["outcome", "place", "cleanUp"] as const).find(isCalled);
   }
 
   /**
@@ -100,6 +103,11 @@ export class ReplayPosition {
   /** Whether such a step may be behind one that a deploy has added. A stale step is behind a reopened one instead. */
   get seeksUndo(): boolean {
     return [...this.uncalled].some(([name, entry]) => owesUndo(this.#journal, name) && !isStale(this.#journal, entry));
+  }
+
+  /** Whether a deploy may have put this step in front of such a step. A rollback can restore a wait that it passed. */
+  mayHideUndo({ inserted, kind }: StepEntry): boolean {
+    return inserted ?? ((kind === "wait" || kind === "sleep") && this.#owed().some(({ early }) => early));
   }
 
   /** Whether such a step follows from this outcome. Otherwise one that is older than the outcome may be behind it. */
@@ -144,7 +152,8 @@ export class ReplayPosition {
   /** Returns the stored step of a call, if there is one. */
   take(name: string): StepEntry | undefined {
     const entry = this.forget(name);
-    if (entry !== undefined && entry.kind !== "undo") this.#passed = Math.max(this.#passed, entry.after);
+    if (entry !== undefined && entry.kind !== "undo" && entry.early !== true)
+      this.#passed = Math.max(this.#passed, entry.after);
     return entry;
   }
 
@@ -175,6 +184,15 @@ export class ReplayPosition {
     else if (isStored) this.outcomesLeft -= 1;
     this.isReplaying = isStored && (this.outcomesLeft + this.#undosLeft > 0 || this.#wasWaiting);
     if (!isStored) this.onNewOutcome?.();
+  }
+
+  /** `undefined` if the handler is not expected to call it any more. */
+  #roleOf(entry: StepEntry): Role | undefined {
+    if (entry.lost === true || !isCalledByHandler(this.#journal, entry)) return undefined;
+    const isCleanUp = entry.after >= this.cancelOrder;
+    if (isCleanUp || entry.state === "waiting" || endedByCancel(entry))
+      return entry.after < this.#passed ? undefined : isCleanUp ? "cleanUp" : "place";
+    return (entry.order ?? 0) > this.#passed ? "outcome" : undefined;
   }
 
   #noteUnfinished(name: string, entry: StepEntry): void {

@@ -13,6 +13,7 @@ import {
   endedByCancel,
   entryChange,
   FROM_CLEAN_UP,
+  hasUndos,
   internalName,
   type Journal,
   owesUndo,
@@ -44,12 +45,15 @@ const MARKS = [
   "was_cancelled",
   "w:failed",
   "w:unclean",
+  "w:missed",
+  "w:tries",
+  "w:returned",
   "w:crashed",
   "w:first",
   "w:caught",
   "w:reopen",
 ];
-const CANCEL_MARKS = ["cancelled", "w:moved"];
+const CANCEL_MARKS = ["cancelled", "w:found"];
 
 /**
  * A single retry notes in `w:caught` the latest failure that it leaves in place, and may yet reopen. After an error of
@@ -197,7 +201,23 @@ function retryCleanUp(journal: Journal): Change[][] {
   for (const name of needsHandler ? journal.entries.keys() : [])
     if (wouldReuseKey(journal, name)) updates.set(name, undefined);
   const dying: Change[] = needsHandler ? [] : [["dying", journal.fields.get("dying") ?? ""]];
-  return apply(journal, updates, [...cleared(), ...dying, ...keptCancel(journal)], first);
+  const hasMissed = journal.fields.has("w:missed");
+  for (const name of hasMissed ? stepsInTheWay(journal) : []) updates.set(name, undefined);
+  return apply(journal, updates, [...cleared(hasMissed ? ["w:found"] : []), ...dying, ...keptCancel(journal)], first);
+}
+
+/**
+ * The latest steps of a cancelled job that did not reach its place, if they threw, have left nothing to undo, and led
+ * to no other step. Without them, the next replay looks for the place again.
+ */
+function stepsInTheWay({ entries }: Journal): string[] {
+  const latestSeen = [...entries.values()].filter(isOwnWork).reduce((last, { after }) => Math.max(last, after), 0);
+  const isInTheWay = ([, entry]: Named) =>
+    (endedByCancel(entry) || isFailure(entry)) &&
+    (entry.order ?? 0) > latestSeen &&
+    entry.undo !== true &&
+    entry.child === undefined;
+  return [...entries].filter(isInTheWay).map(([name]) => name);
 }
 
 /**
@@ -261,9 +281,9 @@ function apply(journal: Journal, updates: Updates, marks: readonly Change[], sta
 }
 
 /** The job's `clean_up` field after a retry. */
-function cleanUpState({ entries, fields }: Journal): Change[] {
-  if (fields.has("dying")) return [["clean_up", "running"]];
-  return [...entries.values()].some(({ undo }) => undo === true) ? [["clean_up", "declared"]] : [];
+function cleanUpState(journal: Journal): Change[] {
+  if (journal.fields.has("dying")) return [["clean_up", "running"]];
+  return hasUndos(journal) ? [["clean_up", "declared"]] : [];
 }
 
 function cleared(...others: readonly string[][]): Change[] {

@@ -47,6 +47,16 @@ export function hasLost({ request, outcome }: StepCall): boolean {
   return (request.kind === "sleep" || request.kind === "wait") && outcome.isAbandoned;
 }
 
+/** Whether it waits for children before the job's first step. Such a wait has no entry if it ended before that step. */
+export function isFirstWait({ entry }: StepCall): boolean {
+  return entry.kind === "children" && entry.after === 0;
+}
+
+/** Whether a pending cancellation lets it go on. */
+export function outlastsCancel({ scope, isSpared }: StepCall): boolean {
+  return scope.isShielded || isSpared === true;
+}
+
 /** Whether child jobs may be working for it. */
 export function hasChildren({ entry }: StepCall): boolean {
   return entry.child !== undefined || entry.kind === "children";

@@ -7,11 +7,12 @@
 
 import type { Clock } from "../../core/engine/ports.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import { ParkedError, RequeueError } from "../retry/control-error.ts";
+import { ParkedError } from "../retry/control-error.ts";
 import type { Cancellation } from "./cancellation.ts";
 import { counterOf } from "./journal.ts";
 import type { RunParts } from "./run-parts.ts";
-import type { StepCall } from "./step-call.ts";
+import { CLEAN_UP_MS_DEFAULT } from "./run-phases.ts";
+import { outlastsCancel, type StepCall } from "./step-call.ts";
 import type { WaitingSteps } from "./waiting-steps.ts";
 
 /** How long a run waits for a handler that an earlier run found busy outside its steps, before it suspends anyway. */
@@ -36,6 +37,8 @@ export interface DriverOwner {
   readonly nextTurn: () => Promise<void>;
   /** Aborts the handler's signal. */
   readonly onCancel: (reason: EchoMQError) => void;
+  /** Makes the rest of the run a dry run. */
+  readonly onSearch: () => void;
   /** The step throws an error that is not stored. */
   readonly onThrown: (call: StepCall, error: unknown) => void;
   /** The worker no longer holds the job. For a suspension, `calls` is the number of steps by then. */
@@ -56,7 +59,11 @@ export class StepDriver {
     this.#owner = owner;
     this.#waiting = parts.waiting;
     this.#cancel = parts.state.cancel;
-    this.#catchUpLeftMs = Math.min(CATCH_UP_MS_MAX, (parts.opened.timeoutMs || NEVER) / 2);
+    // A branch that these replays leave behind would lose its clean-up, so it gets longer.
+    const { fields } = parts.ledger.journal;
+    const isNewCancel = this.#cancel.isPending && !fields.has("cancelled") && !fields.has("w:found");
+    const maxMs = isNewCancel || fields.has("dying") ? CLEAN_UP_MS_DEFAULT / 2 : CATCH_UP_MS_MAX;
+    this.#catchUpLeftMs = Math.min(maxMs, (parts.opened.timeoutMs || NEVER) / 2);
   }
 
   /** Does the most urgent thing, or waits until there is one. `hasLosers`: a race has been decided. */
@@ -67,11 +74,11 @@ export class StepDriver {
     if (open.releasing !== undefined) return await this.#release(open.releasing);
     if (open.review(hasLosers || this.#cancel.reason !== undefined || state.phase !== "forward")) return;
     if (open.deadlines.size > 0) return await this.#poll();
-    if (tasks.count === 0 && !sideCalls.isBusy && open.skippable !== undefined) return await this.#skip();
+    if (tasks.count === 0 && !sideCalls.isBusy && this.#obstacle() !== undefined) return await this.#getPast();
     open.setLosersAside();
     const work = this.#waiting.calls.size > 0 && tasks.adding === 0 && this.#endWaits(isCancelDue);
     if (work !== false) return await work;
-    await (isCancelDue ? this.#advanceCancel() : this.#rest());
+    if (!(isCancelDue && this.#throwCancel())) await this.#rest();
   }
 
   /** Notes that the handler has gone on. */
@@ -79,13 +86,24 @@ export class StepDriver {
     this.#lingerUntil = undefined;
   }
 
-  /** Skips one step, but only if the handler does not reach a stored step by itself. */
-  async #skip(): Promise<void> {
-    const { open, tasks } = this.#parts;
+  /** A step that may stand between the replay and a stored step. A wait that goes on may lead there by itself. */
+  #obstacle(): StepCall | undefined {
+    const { open } = this.#parts;
+    const maySearch = this.#cancel.isPending && ![...this.#waiting.calls].some(outlastsCancel);
+    return open.withFate("skip")[0] ?? (maySearch ? open.withFate("search")[0] : undefined);
+  }
+
+  /** Skips one step or starts a dry run, but only if the handler does not reach a stored step by itself. */
+  async #getPast(): Promise<void> {
+    const { open, tasks, state } = this.#parts;
     const calls = this.#owner.countCalls();
     await this.#owner.nextTurn();
-    const call = open.skippable;
-    if (call !== undefined && tasks.count === 0 && calls === this.#owner.countCalls()) open.skip(call);
+    const call = this.#obstacle();
+    if (call === undefined || tasks.count > 0 || calls !== this.#owner.countCalls()) return;
+    if (open.fateOf(call) === "skip") open.skip(call);
+    else if (this.mustCatchUp(call) || (this.#catchUpLeftMs > 0 && state.position.hasSlowBranch))
+      await this.letCatchUp();
+    else this.#owner.onSearch();
   }
 
   /** Takes a new snapshot, and starts the deadlines that were waiting for the server's time. */
@@ -139,16 +157,6 @@ export class StepDriver {
     return ended.length > 0 && open.end(ended);
   }
 
-  async #advanceCancel(): Promise<void> {
-    const { open, tasks, ledger, state } = this.#parts;
-    // No stored step follows a restart, so steps were skipped in vain. The next run throws at the first of them.
-    if (open.hasRestart && tasks.count === 0 && this.#cancel.isGuessing(state.position)) {
-      await tasks.save([ledger.markMoved(state.position)]);
-      throw new RequeueError();
-    }
-    if (!this.#throwCancel()) await this.#rest();
-  }
-
   /** Moves a pending cancellation on. It is thrown once no shield is open and all work has stopped. */
   #throwCancel(): boolean {
     const { tasks, open, ledger, state, sideCalls } = this.#parts;
@@ -162,7 +170,8 @@ export class StepDriver {
       return true;
     }
     // A handler that is busy outside its steps, or a function that uses the handler's signal, can only be aborted.
-    const isOutside = isStill && !state.position.isReplaying && !sideCalls.holdsOutcome();
+    const isOnTheWay = state.position.isReplaying || (this.#cancel.findings.size > 0 && state.position.hasAhead());
+    const isOutside = isStill && !isOnTheWay && !sideCalls.holdsOutcome();
     if (tasks.isAborting || isOutside) this.#owner.onCancel(this.#cancel.error);
     return false;
   }

@@ -112,6 +112,8 @@ export class StepLedger {
 
   /** Returns the change that stores a step's entry as it is. */
   rewrite(call: StepCall): Change {
+    const isEarly = call.isStored ? this.journal.entries.get(call.name)?.early : this.#position.hasAhead();
+    if (isEarly === true) call.entry = { ...call.entry, early: true };
     const { name, entry } = call;
     const before = this.journal.entries.get(name);
     const change = entryChange(name, entry);
@@ -119,11 +121,6 @@ export class StepLedger {
     this.journal.entries.set(name, entry);
     call.isStored = true;
     return change;
-  }
-
-  /** Makes the next run throw the job's cancellation at the first step that this run has skipped. */
-  markMoved({ lastOrder }: { readonly lastOrder: number }): Change {
-    return this.mark("w:moved", String(lastOrder));
   }
 
   /** Sets a field, or deletes it if the value is empty. Returns the change to store. */

@@ -63,7 +63,7 @@ async function giveUp({ ledger, tasks, host }: RunParts, race: string, steps: st
 /** Runs a race, and returns its winner once the losers have stopped and been undone. */
 export async function runRace(run: StepRun, { name, scope, branches }: Race): Promise<unknown> {
   const wasCancelled = run.hasThrownCancel;
-  const { lastOrder } = run;
+  const { lastOrder, placeholders } = run;
   const runners = [...branches].map(([key, work]) => {
     const own = new Scope(scope, `{${name}}${key}`);
     const result = own.run(() => work(own));
@@ -77,8 +77,9 @@ export async function runRace(run: StepRun, { name, scope, branches }: Race): Pr
   const key = stored ?? (await Promise.race(runners.map(({ ended }) => ended))).key;
   const winner = runners.find((runner) => runner.key === key);
   if (winner === undefined) throw invalidStep(name, `was won by the branch ${quote(key)}, which it no longer has`);
-  // The job's cancellation has ended every branch, and a retry must find the race open.
-  if (stored === undefined && run.hasThrownCancel && !wasCancelled) return { winner: key, value: await winner.result };
+  // If the job's cancellation has ended every branch, or a step was skipped, a retry must find the race open.
+  const staysOpen = stored === undefined && ((run.hasThrownCancel && !wasCancelled) || run.placeholders > placeholders);
+  if (staysOpen || state.phase === "searching") return { winner: key, value: await winner.result };
   const losers = runners.filter((runner) => runner !== winner).map((runner) => runner.scope);
   run.lose(losers, name);
   const { cause } = await winner.ended;

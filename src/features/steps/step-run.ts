@@ -14,8 +14,9 @@ import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { ParkedError } from "../retry/control-error.ts";
 import { Cancellation } from "./cancellation.ts";
 import { Conditions } from "./conditions.ts";
+import { dryRun } from "./dry-run.ts";
 import { FailureCauses } from "./failure-causes.ts";
-import { endJob, noteTimeout, resumeCleanUp } from "./job-ending.ts";
+import { endJob, resumeCleanUp } from "./job-ending.ts";
 import {
   cancelOrderOf,
   counterOf,
@@ -27,6 +28,7 @@ import {
   type StepEntry,
 } from "./journal.ts";
 import { OpenSteps } from "./open-steps.ts";
+import { placeholder } from "./placeholders.ts";
 import { ReplayPosition } from "./replay-position.ts";
 import type { RunParts } from "./run-parts.ts";
 import { type Ending, RunningStep } from "./running-step.ts";
@@ -35,6 +37,7 @@ import { OutcomeQueue, type StepCall } from "./step-call.ts";
 import { StepDriver } from "./step-driver.ts";
 import { invalidStep, isInterruption, lostRace, stepFailed } from "./step-errors.ts";
 import type { Circumstances } from "./step-fate.ts";
+import { isInTheWay } from "./step-fate.ts";
 import type { OpenedJournal, StepHost } from "./step-host.ts";
 import { StepLedger } from "./step-ledger.ts";
 import { StepPromise } from "./step-promise.ts";
@@ -122,7 +125,10 @@ export class StepRun {
 
   /** Whether the calling code has run before. `undefined` until the journal has been read. */
   get isReplaying(): boolean | undefined {
-    return RunningStep.enclosing(this) === undefined && (this.#isCollecting || this.#parts?.state.position.isReplaying);
+    return (
+      RunningStep.enclosing(this) === undefined &&
+      (this.#isCollecting || this.isOnPlaceholders || this.#parts?.state.position.isReplaying)
+    );
   }
 
   /** `undefined` until it has been read. */
@@ -133,6 +139,23 @@ export class StepRun {
   /** The highest `order` that the handler has received. */
   get lastOrder(): number {
     return this.#parts?.state.position.lastOrder ?? 0;
+  }
+
+  /** A step that is called before the replay has received its cancellation must not look like clean-up. */
+  get #orderBeforeCall(): number {
+    const cancelOrder = this.#cancel.isPending ? this.#parts?.state.position.cancelOrder : undefined;
+    return Math.min(this.lastOrder, (cancelOrder ?? NEVER) - 1);
+  }
+
+  /** How many results were made up. */
+  get placeholders(): number {
+    return this.#parts?.state.madeUp.length ?? 0;
+  }
+
+  /** Whether the calling code runs on placeholders only to reach stored steps. Nothing it asks for may be stored. */
+  get isOnPlaceholders(): boolean {
+    const isSeeking = this.#isCollecting || !this.hasThrownCancel;
+    return this.placeholders > 0 && isSeeking && RunningStep.enclosing(this) === undefined;
   }
 
   get isDying(): boolean {
@@ -167,7 +190,7 @@ export class StepRun {
       kind: request.kind,
       state: "waiting",
       index: this.#names.size,
-      after: this.lastOrder,
+      after: this.#orderBeforeCall,
       startedAt: 0,
       lostTo,
       branch: scope.branch,
@@ -290,7 +313,6 @@ export class StepRun {
       (isEchoMQError(error, "job_timeout") || error instanceof ParkedError);
     const mustWait = (): boolean => "error" in stop && ((this.#parts?.tasks.count ?? 0) > 0 || isBusy(stop.error));
     while (mustWait()) await this.#idle(NEVER);
-    if (this.#parts !== undefined && "error" in stop) await noteTimeout(this.#parts, stop.error);
     if (this.#handlerEnding === undefined || this.root.steps > 0) this.#source.onAbandon();
     this.#source.onExit(stop);
   }
@@ -311,10 +333,7 @@ export class StepRun {
     if (journal.fields.has("dying")) {
       parts.state.phase = "collecting";
       this.#isCollecting = true;
-      resumeCleanUp(parts, () => this.#handlerEnding).then(
-        (ending) => this.#finish(ending),
-        (error: unknown) => this.halt(error),
-      );
+      this.#finishWith(resumeCleanUp(parts, () => this.#handlerEnding));
     }
     return parts;
   }
@@ -329,6 +348,7 @@ export class StepRun {
       endCauses: new Set(),
       root: this.root,
       skipped: 0,
+      madeUp: [],
       cancel: this.#cancel,
       position,
     };
@@ -352,7 +372,17 @@ export class StepRun {
       onTaskEnd: () => this.#wake?.(),
       onError: (error) => this.halt(error),
     });
-    const open: OpenSteps = new OpenSteps({ state, ledger, tasks, waiting, onPass: (call) => this.#resolve(call) });
+    const open: OpenSteps = new OpenSteps({
+      state,
+      ledger,
+      tasks,
+      waiting,
+      onPass: (call, number) =>
+        this.#resolve(
+          call,
+          placeholder(number, () => this.isOnPlaceholders),
+        ),
+    });
     const call = (name: string, request: StepRequest, lostTo: string | undefined) =>
       this.shield(this.root, (scope) => this.call(name, request, scope, lostTo));
     const hasFailedCleanUp = (child: StepChild) => tasks.during(this.beforeOutcomes(host.hasFailedCleanUp(child)));
@@ -386,6 +416,7 @@ export class StepRun {
       idle: (ms) => this.#idle(ms),
       nextTurn: () => this.#nextTurn(),
       onCancel: this.#source.onCancel,
+      onSearch: () => this.#finishWith(dryRun(parts, () => this.#handlerEnding)),
       onThrown: (call, error) => this.#reject(call, error),
       onReleased: (calls) => {
         this.#finish({ error: new ParkedError() });
@@ -435,7 +466,7 @@ export class StepRun {
     if (hasHitLimit) ledger.allowCleanUp();
   }
 
-  async #deliver({ state, ledger, tasks, undos, opened }: RunParts, call: StepCall): Promise<void> {
+  async #deliver({ state, ledger, tasks, undos, opened, open }: RunParts, call: StepCall): Promise<void> {
     this.#outcomes.take();
     this.#sideCalls.noteDelivered();
     const { name, entry } = call;
@@ -454,9 +485,7 @@ export class StepRun {
     state.position.noteDelivered(entry);
     this.causes.noteDelivered(call);
     if (endedByCancel(entry)) ledger.allowCleanUp();
-    // The handler must get past a step that a deploy has put before one that has an undo.
-    const isInTheWay = !isValue && entry.inserted === true && state.phase === "collecting";
-    if (isInTheWay && state.position.seeksUndo && !state.position.leadsToUndo(entry)) return this.#resolve(call);
+    if (!isValue && isInTheWay(call, state)) return open.skip(call);
     if (entry.state === "cancelled") return this.#deliverCancelled(call, ledger);
     if (entry.state !== "failed") {
       const isTimeout = entry.kind === "children" && !isValue;
@@ -488,7 +517,7 @@ export class StepRun {
     this.#reject(call, this.#cancel.error);
   }
 
-  #resolve(call: StepCall, value?: unknown): void {
+  #resolve(call: StepCall, value: unknown): void {
     call.scope.count("steps", -1);
     this.#hasAdmitted = false;
     call.resolve(value);
@@ -518,6 +547,13 @@ export class StepRun {
   #noteChange(): void {
     this.#mustYield = true;
     this.#wake?.();
+  }
+
+  #finishWith(work: Promise<Ending>): void {
+    work.then(
+      (ending) => this.#finish(ending),
+      (error: unknown) => this.halt(error),
+    );
   }
 
   #finish(ending: Ending): void {

@@ -10,7 +10,7 @@ import { PARKED_AT } from "../../protocol/score.ts";
 import type { PermitWait } from "../retry/control-error.ts";
 import { endedCall } from "./child-outcome.ts";
 import type { Journal, Message, StepEntry } from "./journal.ts";
-import { hasChildren, type StepCall } from "./step-call.ts";
+import { hasChildren, outlastsCancel, type StepCall } from "./step-call.ts";
 import type { CancelPlace, PollRequest, Signals, Suspension } from "./step-commands.ts";
 
 /** How often a job that stays active looks for messages and child outcomes. Messages are also announced. */
@@ -152,7 +152,7 @@ export class WaitingSteps {
    * delivered. If the run is late, it also leaves the other branches as much time as they would have had.
    */
   takeEnded({ isStoring, hasTasks, cancel }: RunActivity): EndedWait[] {
-    const all = [...this.calls].flatMap((call) => this.#endOf(call, call.scope.isShielded ? undefined : cancel) ?? []);
+    const all = [...this.calls].flatMap((call) => this.#endOf(call, outlastsCancel(call) ? undefined : cancel) ?? []);
     const ended: EndedWait[] = [];
     for (const wait of all.sort(byTime)) {
       const { call, at, message } = wait;

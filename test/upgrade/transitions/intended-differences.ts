@@ -47,7 +47,7 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     (command === "PARK" && args[7] === "rerun") ||
     (command === "SSEND" && args[4] === "any") ||
     (command === "SREWIND" && args[3] === "clean_up") ||
-    (command === "SSAVE" && args.some((arg) => ["clean_up", "cancel_seen", "unread", "w:moved"].includes(arg))),
+    (command === "SSAVE" && args.some((arg) => ["clean_up", "cancel_seen", "unread", "w:found"].includes(arg))),
   "A full server accepts an awaited message and the child of a step.call": ({ command, args, outcomes, stored }) =>
     (command === "SSEND" || (command === "EXPECT" && args[6]?.startsWith("step:") === true)) &&
     outcomes.join() === "atMaxmemory" &&

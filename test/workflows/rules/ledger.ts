@@ -94,7 +94,9 @@ export const cleanUpIsReported: Rule = function* (facts) {
 
     // A step that a retry redoes can be recorded as started and never begin.
     const isOwed = (step: Step) =>
-      !isUndone(step) || (facts.recent(step.asks).length > 0 && facts.recent(step.gots).length === 0);
+      !isUndone(step) ||
+      !isValue(step.undos.at(-1)!.finish) ||
+      (facts.recent(step.asks).length > 0 && facts.recent(step.gots).length === 0);
     const hasReason = job.steps.some(
       (step) => undoOf(step) !== undefined && isOwed(step) && mayHaveFailed(facts, step),
     );

@@ -356,6 +356,9 @@ export class AttemptSteps implements StepHost {
     await Promise.all(groups.map((changes) => this.save(changes)));
     this.#attempt.retriesOwnChildren = journal.fields.has(BASE_EPOCH);
     const { cancelReason } = this.#attempt;
+    // A retry of the clean-up has just cancelled the job again.
+    const kept = journal.fields.get("cancel");
+    if (kept !== undefined) return { ...stored, cancel: textOf(kept) };
     return { ...stored, cancel: stored.cancel ?? (cancelReason && String(cancelReason.details["reason"])) };
   }
 

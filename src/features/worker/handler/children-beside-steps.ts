@@ -56,7 +56,8 @@ export function childrenBesideSteps(id: string, own: ChildAccess, runOf: () => S
     pending: () => during(own.pending()),
     async add(children) {
       // A dying job is only replayed for its undos.
-      if ((await stepsOf())?.isDying !== true) await during(own.add(children));
+      const steps = await stepsOf();
+      if (steps?.isDying !== true && steps?.isOnPlaceholders !== true) await during(own.add(children));
     },
     wait: (options = {}) => wait(options, "", undefined),
     run: (children, options) => run(children, options) as Promise<never>,

@@ -116,7 +116,9 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
   }
 
   async #updateData(data: Data): Promise<"ok" | "gone"> {
-    const write = () => this.#retrying(() => this.#actions.updateData(this.id, data, this.token));
+    const isMadeUp = this.#attempt.context?.stepsIfAny?.()?.isOnPlaceholders === true;
+    const write = async () =>
+      isMadeUp ? "ok" : await this.#retrying(() => this.#actions.updateData(this.id, data, this.token));
     // One at a time, or the retry of an older checkpoint could overwrite a newer one.
     const updating = this.#updating?.then(write, write) ?? write();
     this.#updating = updating;

@@ -201,6 +201,36 @@ describe("clean-up is an ordinary run", () => {
     expect([cleanUp, lastError]).toEqual(["failed", expect.stringContaining("connection reset")]);
   });
 
+  it("whose retry keeps a cancellation that was never thrown", async () => {
+    const load = vi.fn<() => unknown>();
+    const pack = vi.fn<() => unknown>(failing("busy"));
+    const { done, handlerOf } = saga(({ step }) => step.run("pack", pack), load);
+    const { queue, started, finished } = stepWorld(handlerOf());
+    const job = await started();
+    load.mockImplementation(failing("connection reset"));
+    await queue.cancel(job.id);
+    expect((await finished(job, "dead")).cleanUp).toBe("failed");
+    for (const each of [load, pack]) each.mockImplementation(() => {});
+    await queue.retry(job.id, { cleanUp: true });
+    await finished(job, "dead");
+    expect([done, pack.mock.calls.length]).toEqual([REFUNDED, 1]);
+  });
+
+  it("that waits for a branch whose replay is slow between steps", async () => {
+    let readMs = 1;
+    const pause = (ms: number) => new Promise((resolve) => world.clock.after(ms, resolve));
+    const { done, handlerOf } = saga(paid, (step) => step.run("quote", () => {}).then(() => pause(readMs)));
+    const { world, queue, started, finished } = timedWorld("2m", (job, context) => {
+      const packing = context.step.run("pick", () => pause(5)).then(() => context.step.wait("packed"));
+      return Promise.all([packing, handlerOf()(job, context)]);
+    });
+    const job = await started();
+    readMs = 12_000;
+    await queue.cancel(job.id);
+    await finished(job, "dead");
+    expect(done).toEqual(REFUNDED);
+  });
+
   it("that outlasts a stall of the server", async () => {
     const { done, handlerOf } = saga(({ step }) => always(step.wait("paid"), () => step.run("release", () => {})));
     const { world, queue, started, finished } = timedWorld("1m", handlerOf());
