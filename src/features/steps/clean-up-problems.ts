@@ -15,14 +15,13 @@ const MISSED_PLACE =
 export function problemMarks(run: RunParts, error: unknown, isCancel: boolean): Change[] {
   const { ledger, state } = run;
   const isMissed = hasMissedPlace(run);
-  const failure = state.cancel.isPending ? failureOnTheWay(run, error, isCancel) : failureInCleanUp(run, error);
-  if (failure === undefined && !isMissed) return [];
+  const { isPending } = state.cancel;
+  let failure = isPending ? undefined : failureInCleanUp(run, error);
+  if (!isCancel && state.position.hasAhead(isPending ? undefined : "cleanUp"))
+    failure ??= `The handler failed before it reached the ${isPending ? "cancellation" : "clean-up"}: ${causeText(error)}`;
+  if (failure === undefined && !isMissed)
+    return ledger.journal.fields.has("w:unclean") ? [ledger.mark("w:unclean", "")] : [];
   return [ledger.mark("w:unclean", errorBytes(failure ?? MISSED_PLACE)), ledger.mark("w:missed", isMissed ? "1" : "")];
-}
-
-function failureOnTheWay({ state, ledger }: RunParts, error: unknown, isCancel: boolean): string | undefined {
-  const wasCutShort = !isCancel && state.position.hasAhead() && !hasUndos(ledger.journal);
-  return wasCutShort ? `The handler failed before it reached the cancellation: ${causeText(error)}` : undefined;
 }
 
 function failureInCleanUp({ state, ledger, causes }: RunParts, error: unknown): string | undefined {

@@ -21,12 +21,12 @@ import {
 } from "./journal.ts";
 import {
   discarded,
-  isUndone,
   type Named,
   reopened,
   reopenLosers,
   type Updates,
   undoOf,
+  wasUndoneAtDeath,
   wouldReuseKey,
 } from "./retry-updates.ts";
 import { staleMark } from "./stale-steps.ts";
@@ -136,8 +136,7 @@ export function mayHaveRolledBack(journal: Journal): boolean {
 
 function retryForward(journal: Journal, target: StepEntry | undefined): Change[][] {
   const { entries } = journal;
-  const wasUndoneAtDeath = (name: string) => isUndone(journal, name) && undoOf(journal, name)?.lostTo === undefined;
-  const updates = discarded(journal, (entry, name) => entry === target || wasUndoneAtDeath(name));
+  const updates = discarded(journal, (entry, name) => entry === target || wasUndoneAtDeath(journal, name));
   const fatalFrom = firstFatalOrder(journal, target === undefined ? updates : new Map());
   // A forced cancellation cancels the children of calls, but stores nothing in their steps.
   const mayBeCancelled = ({ stopBy }: StepEntry) => stopBy !== undefined || journal.fields.has("was_cancelled");
@@ -200,10 +199,12 @@ function retryCleanUp(journal: Journal): Change[][] {
   const needsHandler = first < NEVER || journal.fields.has("w:unclean");
   for (const name of needsHandler ? journal.entries.keys() : [])
     if (wouldReuseKey(journal, name)) updates.set(name, undefined);
-  const dying: Change[] = needsHandler ? [] : [["dying", journal.fields.get("dying") ?? ""]];
+  // The handler's failure stands until it has run to its end, which a crash or `force` can prevent.
+  const kept = needsHandler ? "w:unclean" : "dying";
+  const marks: Change[] = [[kept, journal.fields.get(kept) ?? ""], ...keptCancel(journal)];
   const hasMissed = journal.fields.has("w:missed");
   for (const name of hasMissed ? stepsInTheWay(journal) : []) updates.set(name, undefined);
-  return apply(journal, updates, [...cleared(hasMissed ? ["w:found"] : []), ...dying, ...keptCancel(journal)], first);
+  return apply(journal, updates, [...cleared(hasMissed ? ["w:found"] : []), ...marks], first);
 }
 
 /**

@@ -8,7 +8,8 @@ import { quote } from "../../protocol/quote.ts";
 import { retryJob, retryWithoutChildren } from "../flow/flow-retry.ts";
 import { type JobPlace, readFields } from "../flow/job-place.ts";
 import type { RetryOutcome, RetryRequest } from "../job/job-arguments.ts";
-import { FROM_CLEAN_UP, internalName, mayNeedUndo } from "./journal.ts";
+import { FROM_CLEAN_UP, mayNeedUndo, owesUndo } from "./journal.ts";
+import { discarded, undoOf, wasUndoneAtDeath } from "./retry-updates.ts";
 import { StepCommands } from "./step-commands.ts";
 import { invalidStep } from "./step-errors.ts";
 
@@ -38,16 +39,20 @@ export async function retryFromStep(engine: Engine, job: JobPlace, request: Retr
   }
 }
 
-/** Throws if a retry from this step would keep the result of a step whose undo was interrupted, and may have worked. */
+/**
+ * Throws if a step before this one is in doubt: its undo was interrupted and may have worked, or it was not undone and
+ * would run again, because it follows a step that was.
+ */
 async function assertNoUndoInDoubt(commands: StepCommands, id: string, fromStep: string): Promise<void> {
   const read = await commands.read();
   if (read === "gone" || !read.journal.fields.has("dying") || !read.journal.entries.has(fromStep)) return;
-  const { entries } = read.journal;
-  const discardedFrom = entries.get(fromStep)?.order ?? Number.POSITIVE_INFINITY;
-  for (const [name, { after }] of entries) {
-    if (name === fromStep || after >= discardedFrom || entries.get(internalName("undo", name))?.state !== "waiting")
-      continue;
-    const message = `The undo of step ${quote(name)} of job ${id} has not ended, and may have had its effect. Retry with { cleanUp: true } first, or from that step.`;
+  const { journal } = read;
+  const discardedFrom = journal.entries.get(fromStep)?.order ?? Number.POSITIVE_INFINITY;
+  const redone = discarded(journal, (_, name) => wasUndoneAtDeath(journal, name));
+  for (const [name, { after }] of journal.entries) {
+    const isInDoubt = undoOf(journal, name)?.state === "waiting" || (redone.has(name) && owesUndo(journal, name));
+    if (name === fromStep || after >= discardedFrom || !isInDoubt) continue;
+    const message = `The undo of step ${quote(name)} of job ${id} has not succeeded, so its effect is in doubt. Retry with { cleanUp: true } first, or from that step.`;
     throw new EchoMQError("clean_up_failed", message, { details: { id, step: name } });
   }
 }

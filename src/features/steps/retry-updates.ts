@@ -87,6 +87,11 @@ export function isUndone(journal: Journal, name: string): boolean {
   return undoOf(journal, name)?.state === "completed";
 }
 
+/** The losers of a race and late calls are undone earlier, while the job goes on. */
+export function wasUndoneAtDeath(journal: Journal, name: string): boolean {
+  return isUndone(journal, name) && undoOf(journal, name)?.lostTo === undefined;
+}
+
 /** Whether an unfinished step was undone, so that it must not go on with the same key. */
 export function wouldReuseKey(journal: Journal, name: string): boolean {
   return journal.entries.get(name)?.state === "waiting" && isUndone(journal, name);

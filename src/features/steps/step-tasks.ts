@@ -317,7 +317,6 @@ export class StepTasks {
     this.#hasCountedCrash = true;
     const crashes = (call.entry.crashes ?? 0) + Number(isCharged);
     const mayRun = crashes < UNDO_CRASHES_MAX;
-    if (mayRun && !isCharged && call.isStored) return true;
     const error = new Error(`Its worker or sandbox crashed ${crashes} times`);
     await this.record(
       call,

@@ -1,7 +1,14 @@
 /** Clean-up that a handler writes with `try`, `catch` and `finally`. */
 
 import { describe, expect, it, vi } from "vitest";
-import { type Context, type Handler, Limiter, type Step, UnrecoverableError } from "../../../../src/index.ts";
+import {
+  type Context,
+  type Handler,
+  Limiter,
+  type Step,
+  type StepContext,
+  UnrecoverableError,
+} from "../../../../src/index.ts";
 import { always, effectLog, failing, stepWorld, timedWorld, untilAborted } from "./step-world.ts";
 
 /** An order that is charged, runs `work`, and is refunded if that throws. */
@@ -199,6 +206,38 @@ describe("clean-up is an ordinary run", () => {
     await queue.cancel(job.id);
     const { cleanUp, lastError } = await finished(job, "dead");
     expect([cleanUp, lastError]).toEqual(["failed", expect.stringContaining("connection reset")]);
+  });
+
+  it("that fails loudly if it is never reached, although an undo has run", async () => {
+    const load = vi.fn(failing("connection reset")).mockReturnValueOnce(undefined as never);
+    const { handlerOf } = saga(paid, (step) => step.run("reserve", () => {}, { undo() {} }).then(load));
+    const { queue, started, finished } = stepWorld(handlerOf());
+    const job = await started();
+    await queue.cancel(job.id);
+    expect((await finished(job, "dead")).cleanUp).toBe("failed");
+  });
+
+  it.each(["force", "an error before its step"])("that stays failed if %s cuts its retry short", async (cause) => {
+    const load = vi.fn<() => unknown>();
+    const refund = vi.fn<(context: StepContext) => unknown>(failing("declined"));
+    const { world, queue, started, finished } = timedWorld("1m", (_, { step }) =>
+      always(step.wait("paid"), async () => {
+        load();
+        await step.run("refund", refund);
+      }),
+    );
+    const job = await started();
+    await queue.cancel(job.id);
+    await finished(job, "dead");
+    if (cause === "force") refund.mockImplementation(untilAborted);
+    else load.mockImplementation(failing("connection reset"));
+    await queue.retry(job.id, { cleanUp: true });
+    await world.clock.advance(10);
+    if (cause === "force") await queue.cancel(job.id, "stuck", { force: true });
+    expect((await finished(job, "dead")).cleanUp).toBe("failed");
+    for (const each of [load, refund]) each.mockClear().mockImplementation(() => {});
+    await queue.retry(job.id, { cleanUp: true });
+    expect([(await finished(job, "dead")).cleanUp, refund.mock.calls.length]).toEqual(["done", 1]);
   });
 
   it("whose retry keeps a cancellation that was never thrown", async () => {

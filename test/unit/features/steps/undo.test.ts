@@ -531,3 +531,17 @@ it("a result that can no longer be decoded does not stop the undos before it", a
   await queue.cancel(job.id);
   expect([(await finished(job, "dead")).cleanUp, done]).toEqual(["done", ["refund"]]);
 });
+
+it("a later fromStep does not repeat a charge whose refund has failed", async () => {
+  const { done, effect } = effectLog();
+  const { queue, started, finished } = stepWorld(async (_, { step }) => {
+    await step.run("reserve", effect("reserve"), { undo: effect("release") });
+    await step.run("charge", effect("charge"), { undo: failing("declined") });
+    await step.run("ship", failing("no address"));
+  });
+  const job = await finished(await started(), "dead");
+  const refusal = { code: "clean_up_failed", details: { step: "charge" } };
+  await expect(queue.retry(job.id, { fromStep: "ship" })).rejects.toMatchObject(refusal);
+  expect(done).toEqual(["reserve", "charge", "release"]);
+  expect(await queue.retry(job.id, { fromStep: "charge" })).toBe("ok");
+});
