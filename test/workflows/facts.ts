@@ -281,7 +281,7 @@ export class Facts {
       const execution = { ...event, run };
       this.#executions.set(event.execution, execution);
       (event.undoes === undefined ? step.executions : step.undos).push(execution);
-    } else if (isSkipped(step, event, this.#roundOf(event)))
+    } else if (isSkipped(step, event, this.#roundOf(event)) || this.#followsSkips(step, event))
       this.#skipped.set(run, [...(this.#skipped.get(run) ?? []), step.node]);
     else if (!this.#isLeftBehind(run, event) && !this.#endsBySkip(run, step)) {
       const last = step.gots.at(-1);
@@ -290,6 +290,17 @@ export class Facts {
       run.gots.push(got);
       if (got.isNew && step.node.kind === "wait") this.#messageIn(got, step)?.takers.push({ step, got });
     }
+  }
+
+  /** A timer that only replays have reached, each by skipping a step, has not started and so cannot be due. */
+  #followsSkips({ node, asks, gots }: Step, got: Seen<"got">): boolean {
+    const isTimer = node.kind === "sleep" || node.kind === "wait";
+    if (!isTimer || !("value" in got.outcome) || got.outcome.value !== null || got.abort !== undefined) return false;
+    const since = this.#roundOf(got).n;
+    const earlier = asks.filter(({ n }) => n > since).slice(0, -1);
+    const wasAlwaysSkipped = earlier.every(({ run }) => this.#skipped.get(run)?.includes(node) === true);
+    const { run, at } = asks.at(-1)!;
+    return wasAlwaysSkipped && this.#skipped.has(run) && !isDue(node, got.at - at) && !gots.some(isValue);
   }
 
   /** A skipped step also ends its group. That means nothing once the handler or the group has ended. */
@@ -426,7 +437,8 @@ export function hadSteps(job: Job, event: { readonly n: number } | undefined): b
 function hasMissedRemovedStep({ steps, sighting, runs }: Job): boolean {
   const isRemoved = ({ node, executions }: Step) =>
     "only" in node && node.only === 1 && executions.some(({ finish }) => finish !== undefined);
-  const isReported = sighting.deathReason === "cancelled" && sighting.lastError?.includes("did not reach") === true;
+  const isReported =
+    sighting.deathReason === "cancelled" && /did not reach|reached the clean-up/.test(sighting.lastError ?? "");
   return isReported && runs.at(-1)?.version === 2 && steps.some(isRemoved);
 }
 

@@ -1980,6 +1980,127 @@ const PROGRAMS: Record<string, Program> = {
     ],
     rounds: [{ actions: [{ do: "cancel" }, { afterMs: 209, do: "deploy", ms: 0 }] }],
   },
+  "a slow replay for undos outlasts the news of its job's cancellation": {
+    seed: 12281408995,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.all",
+        name: "all1",
+        branches: [
+          [{ kind: "run", name: "run4", ms: 200, undo: {} }],
+          [
+            {
+              kind: "try",
+              name: "try6",
+              body: [
+                { kind: "run", name: "run7", undo: { ms: 800 } },
+                { kind: "run", name: "run9", fails: 2 },
+              ],
+              catch: [{ kind: "run", name: "run10", ms: 500, only: 1 }],
+            },
+          ],
+        ],
+      },
+    ],
+    rounds: [
+      { actions: [{ afterMs: 808, do: "cancel", force: true }] },
+      { retry: { by: "cleanUp" }, actions: [{ do: "deploy", ms: 3000 }] },
+    ],
+    latencyMs: 3,
+  },
+  "a skipped wait is not taken for a timeout in a later replay": {
+    seed: 12281401162,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run3", ms: 500, only: 1, undo: {} },
+      { kind: "run", name: "run4", fails: 2, undo: { fails: 3, how: "crash" } },
+      {
+        kind: "step.race",
+        name: "race30",
+        branches: [[{ kind: "run", name: "run32" }], [{ kind: "wait", name: "wait34", for: ["a"], timeout: 200 }]],
+      },
+    ],
+    rounds: [{ actions: [{ afterMs: 117, do: "deploy", ms: 200 }] }],
+  },
+  "a wait behind a skipped step is not taken for a timeout after a retry": {
+    seed: 12281505690,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.all",
+        name: "all1",
+        branches: [
+          [
+            { kind: "run", name: "run4", only: 2 },
+            { kind: "run", name: "run5" },
+          ],
+          [
+            {
+              kind: "try",
+              name: "try10",
+              body: [{ kind: "run", name: "run12", ms: 500 }],
+              finally: [{ kind: "wait", name: "wait14", for: ["a"], timeout: 900 }],
+            },
+          ],
+        ],
+      },
+    ],
+    rounds: [
+      {
+        actions: [
+          { do: "cancel", afterMs: 1101 },
+          { do: "deploy", ms: 3000 },
+          { do: "send", messages: [{ name: "a" }] },
+        ],
+      },
+      { retry: { by: "fromStep", pick: 13 }, actions: [{ do: "cancel" }] },
+    ],
+  },
+  "a job that crashes in its first step after its children is still an ordinary one": {
+    seed: 12281401719,
+    unitMs: 100,
+    code: [
+      { kind: "children", name: "children2", count: 1, body: [{ kind: "run", name: "run3" }] },
+      { kind: "run", name: "run5", fails: 3, how: "crash" },
+    ],
+    rounds: [{ actions: [] }],
+    deadline: 3400,
+  },
+  "a plain retry repeats a clean-up whose first retry was forced": {
+    seed: 12281408390,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try3",
+        body: [{ kind: "wait", name: "wait4", for: ["a"] }],
+        finally: [
+          { kind: "run", name: "run20", fails: 1 },
+          { kind: "wait", name: "wait24", for: ["b"] },
+        ],
+      },
+    ],
+    rounds: [
+      { actions: [{ do: "cancel" }] },
+      { retry: { by: "retry" }, actions: [{ afterMs: 1209, do: "cancel", force: true }] },
+      { retry: { by: "retry" }, actions: [] },
+    ],
+  },
+  "a removed clean-up step can be reported if the handler throws its own error": {
+    seed: 12281503202,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try4",
+        body: [{ kind: "run", name: "run5", ms: 100 }],
+        catch: [{ kind: "run", name: "run7", only: 1 }],
+        ends: "own error",
+      },
+    ],
+    rounds: [{ actions: [{ afterMs: 1, do: "deploy", ms: 3000 }, { do: "cancel" }] }],
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

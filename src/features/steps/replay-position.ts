@@ -32,6 +32,8 @@ export class ReplayPosition {
   readonly #followers = new Map<number, number>();
   /** The outcomes after which parallel branches called their steps at different times. */
   readonly #staggered = new Set<number>();
+  /** The `after` of each uncalled step at which the job was. */
+  readonly #places = new Map<string, number>();
   /** The steps that have a running child or owe an undo, by their race. */
   readonly #unfinished = new Map<string, string[]>();
   #storedOrders = 0;
@@ -52,6 +54,7 @@ export class ReplayPosition {
     for (const [name, entry] of journal.entries) {
       const { kind, order } = entry;
       if (entry.staggered === true) this.#staggered.add(entry.after);
+      if (isPlace(entry) && this.#roleOf(entry) !== undefined) this.#places.set(name, entry.after);
       this.#noteUnfinished(name, entry);
       this.#storedOrders = Math.max(this.#storedOrders, order ?? 0);
       if (isCalledByHandler(journal, entry)) this.#follow(entry, 1);
@@ -92,7 +95,7 @@ export class ReplayPosition {
 
   /** Whether a parallel branch that awaits something other than a step has yet to call a step that is due. */
   get hasSlowBranch(): boolean {
-    return [...this.#staggered].some((order) => order <= this.lastOrder && (this.#followers.get(order) ?? 0) > 0);
+    return [...this.#staggered].some((order) => order <= this.lastOrder && this.#hasFollowers(order));
   }
 
   /** Whether a step that may need its undo is still uncalled. */
@@ -162,6 +165,7 @@ export class ReplayPosition {
     const entry = this.uncalled.get(name);
     if (entry === undefined) return undefined;
     this.uncalled.delete(name);
+    this.#places.delete(name);
     if (isCalledByHandler(this.#journal, entry)) this.#follow(entry, -1);
     return entry;
   }
@@ -172,7 +176,7 @@ export class ReplayPosition {
    */
   wouldOvertake({ after }: StepEntry): boolean {
     const latest = this.#latestOrder;
-    return (after < latest || this.#staggered.has(latest)) && (this.#followers.get(latest) ?? 0) > 0;
+    return (after < latest || this.#staggered.has(latest)) && this.#hasFollowers(latest);
   }
 
   noteDelivered({ kind, order = 0 }: StepEntry): void {
@@ -189,10 +193,13 @@ export class ReplayPosition {
   /** `undefined` if the handler is not expected to call it any more. */
   #roleOf(entry: StepEntry): Role | undefined {
     if (entry.lost === true || !isCalledByHandler(this.#journal, entry)) return undefined;
-    const isCleanUp = entry.after >= this.cancelOrder;
-    if (isCleanUp || entry.state === "waiting" || endedByCancel(entry))
-      return entry.after < this.#passed ? undefined : isCleanUp ? "cleanUp" : "place";
-    return (entry.order ?? 0) > this.#passed ? "outcome" : undefined;
+    const { after, order = 0 } = entry;
+    // Only a parallel branch gets further than a step that waits, and it has not passed the steps before that one.
+    const isInOtherBranch = (place: number) => order <= place && place < this.#passed;
+    const isAhead = isPlace(entry) || order > this.#passed || [...this.#places.values()].some(isInOtherBranch);
+    if (!isAhead) return undefined;
+    if (after >= this.cancelOrder) return "cleanUp";
+    return isPlace(entry) ? "place" : "outcome";
   }
 
   #noteUnfinished(name: string, entry: StepEntry): void {
@@ -208,6 +215,10 @@ export class ReplayPosition {
     return [...this.uncalled.values()].filter(mayNeedUndo);
   }
 
+  #hasFollowers(order: number): boolean {
+    return (this.#followers.get(order) ?? 0) > 0;
+  }
+
   #follow({ after }: StepEntry, by: 1 | -1): void {
     this.#followers.set(after, (this.#followers.get(after) ?? 0) + by);
   }
@@ -216,4 +227,8 @@ export class ReplayPosition {
 /** Whether the handler's own code calls a stored step again. The engine calls undos, and a race once it is decided. */
 function isCalledByHandler(journal: Journal, entry: StepEntry): boolean {
   return entry.kind !== "undo" && entry.kind !== "race" && !isStale(journal, entry);
+}
+
+function isPlace(entry: StepEntry): boolean {
+  return entry.state === "waiting" || endedByCancel(entry);
 }

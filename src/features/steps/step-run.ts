@@ -31,6 +31,7 @@ import { OpenSteps } from "./open-steps.ts";
 import { placeholder } from "./placeholders.ts";
 import { ReplayPosition } from "./replay-position.ts";
 import type { RunParts } from "./run-parts.ts";
+import { CLEAN_UP_MS_DEFAULT } from "./run-phases.ts";
 import { type Ending, RunningStep } from "./running-step.ts";
 import { SideCalls } from "./side-calls.ts";
 import { OutcomeQueue, type StepCall } from "./step-call.ts";
@@ -276,7 +277,9 @@ export class StepRun {
     // Only a handler that is outside its steps, and can be aborted at once, must stop within the grace period.
     const isOutside = this.root.steps + this.root.shields === 0 && this.#cancel.isPending && !isReplaying;
     if (parts === undefined) this.#source.host.extendTimeout(0);
-    else if (!isOutside && parts.state.phase !== "collecting") parts.tasks.extendTimeout();
+    else if (parts.state.phase === "collecting" || parts.state.phase === "searching")
+      parts.host.extendTimeout(parts.opened.timeoutMs || CLEAN_UP_MS_DEFAULT);
+    else if (!isOutside) parts.tasks.extendTimeout();
     this.#wake?.();
   }
 

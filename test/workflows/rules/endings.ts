@@ -104,7 +104,9 @@ function mismatches(facts: Facts, job: Job, { ending }: Prediction): Objection[]
     executions.some(({ run }) => "undo" in node || !facts.isLost(run));
   const wasSuspended = facts
     .recent(job.runs)
-    .some(({ suspend }) => suspend !== undefined && suspend.n < (cancel ?? job.runs.at(-1)!).n);
+    .some(
+      ({ suspend }) => suspend !== undefined && hadSteps(job, suspend) && suspend.n < (cancel ?? job.runs.at(-1)!).n,
+    );
   const hasStarted = hadSteps(job, cancel) && (wasSuspended || job.steps.some(isStored));
   const hasHeard = job.steps.some(({ gots }) => errorIn(gots.at(-1)) === "cancelled");
   if (isCancelled && (!hasStarted || (hasHeard && ending.name.startsWith("restart")))) return [];

@@ -24,7 +24,11 @@ export const retriesRun: Rule = function* (facts) {
   if (before === undefined || root.sighting.state === "absent" || facts.isForced(root)) return;
   const { cleanUp, deathReason } = before.root.sighting;
   const hasRun = facts.recent(root.runs).length > 0;
-  if (round.retry!.by === "retry" && cleanUp === "failed" && !hasFailedByHand(before.root) && hasRun)
+  // A failure of the handler's own clean-up stands if `force` has cut its retry short.
+  const isByHand =
+    hasFailedByHand(before.root) ||
+    (before.isForced(before.root) && before.before !== undefined && hasFailedByHand(before.before.root));
+  if (round.retry!.by === "retry" && cleanUp === "failed" && !isByHand && hasRun)
     yield "a plain retry ran a workflow whose clean-up had failed";
   if (
     hasRun ||

@@ -9,6 +9,8 @@ type Style = "catch" | "undo";
 
 /** Code before the charge, and between it and the shipment. The handler returns if `before` gives "stop". */
 interface Code {
+  /** Whether another branch runs beside the order, and gets further. */
+  readonly isParallel?: boolean;
   readonly before?: (context: Context, done: string[], job: WorkerJob) => Promise<unknown>;
   readonly between?: (context: Context, done: string[]) => Promise<unknown>;
 }
@@ -19,11 +21,10 @@ const paid = ({ step }: Context) => step.wait("paid");
 
 async function cancelAfterDeploy(style: Style, oldCode: Code, newCode: Code, resumesFirst = false) {
   const { done, effect } = effectLog();
-  const handlerOf =
+  const orderOf =
     ({ before, between = paid }: Code): Handler =>
     async (job, context) => {
       const { step } = context;
-      if (job.name === "child") return RESULT;
       if ((await before?.(context, done, job)) === "stop") return "stopped";
       await step.run("charge", effect("charge"), style === "undo" ? { undo: effect("refund") } : {});
       try {
@@ -33,6 +34,14 @@ async function cancelAfterDeploy(style: Style, oldCode: Code, newCode: Code, res
         if (style === "catch") await step.run("refund", effect("refund"));
         throw error;
       }
+    };
+  const handlerOf =
+    (code: Code): Handler =>
+    (job, context) => {
+      if (job.name === "child") return RESULT;
+      const { step } = context;
+      const other = code.isParallel && step.sleep("pick", 500).then(() => step.wait("packed"));
+      return Promise.all([orderOf(code)(job, context), other]).then(([result]) => result);
     };
   const { world, queue, worker, start, started, finished } = timedWorld("5m", handlerOf(oldCode));
   const job = await started();
@@ -278,13 +287,15 @@ describe("generated deploys", () => {
   it("never go forward, and refund once unless a new comparison is in the way, which is reported", async () => {
     const deploys = fc.record({
       style: fc.constantFrom<Style>("catch", "undo"),
+      isParallel: fc.boolean(),
       top: stages,
       earlier: stages,
       place: fc.constantFrom("paid", "paid-2", undefined),
       later: stages,
     });
-    const property = fc.asyncProperty(deploys, async ({ style, top, earlier, place, later }) => {
+    const property = fc.asyncProperty(deploys, async ({ style, isParallel, top, earlier, place, later }) => {
       const codeOf = (version: number, wait: string | undefined): Code => ({
+        isParallel,
         before: ({ step }, done) => runStages(top, "top", version, step, done),
         async between({ step }, done) {
           await runStages(earlier, "earlier", version, step, done);
