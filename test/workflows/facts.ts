@@ -433,19 +433,24 @@ export function hadSteps(job: Job, event: { readonly n: number } | undefined): b
   );
 }
 
-/** A completed step that a deploy has removed looks the same as one, with its clean-up, behind an early `return`. */
-function hasMissedRemovedStep({ steps, sighting, runs }: Job): boolean {
-  const isRemoved = ({ node, executions }: Step) =>
-    "only" in node && node.only === 1 && executions.some(({ finish }) => finish !== undefined);
+/**
+ * A completed step that a deploy has removed looks the same as one, with its clean-up, behind an early `return`. And a
+ * cancellation that interrupts an added step keeps the handler from the stored steps behind it.
+ */
+function hasMissedStep({ steps, sighting, runs }: Job): boolean {
+  const isCause = ({ node, executions, gots }: Step) =>
+    "only" in node &&
+    executions.some(({ finish }) => finish !== undefined) &&
+    (node.only === 1 || errorIn(gots.at(-1)) === "cancelled");
   const isReported =
     sighting.deathReason === "cancelled" && /did not reach|reached the clean-up/.test(sighting.lastError ?? "");
-  return isReported && runs.at(-1)?.version === 2 && steps.some(isRemoved);
+  return isReported && runs.at(-1)?.version === 2 && steps.some(isCause);
 }
 
 /** Whether a cancelled job's own code may have failed to clean up. */
 export function hasFailedByHand(job: Job): boolean {
   const { steps, sighting, runs } = job;
-  if (hasMissedRemovedStep(job)) return true;
+  if (hasMissedStep(job)) return true;
   const last = runs.at(-1);
   const missesStep = last?.version === 2 && steps.some(({ node }) => "only" in node && node.only === 1);
   const errors = missesStep ? ["blip", "own"] : ["blip"];

@@ -2101,6 +2101,28 @@ const PROGRAMS: Record<string, Program> = {
     ],
     rounds: [{ actions: [{ afterMs: 1, do: "deploy", ms: 3000 }, { do: "cancel" }] }],
   },
+  "an added step that a cancellation has interrupted keeps its key in the retry of the clean-up": {
+    seed: 12281706585,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run1", ms: 700, only: 2 },
+      {
+        kind: "try",
+        name: "try6",
+        body: [{ kind: "run", name: "run7" }],
+        finally: [{ kind: "run", name: "run9", ms: 700 }],
+      },
+    ],
+    rounds: [
+      {
+        actions: [
+          { afterMs: 200, do: "deploy", ms: 0 },
+          { afterMs: 600, do: "cancel" },
+        ],
+      },
+      { retry: { by: "retry" }, actions: [] },
+    ],
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

@@ -9,7 +9,7 @@ import type { RunParts } from "./run-parts.ts";
 import { finalStepError, stepFailed } from "./step-errors.ts";
 
 const MISSED_PLACE =
-  "The handler did not reach the step at which the job was cancelled, so a catch or finally block may not have run";
+  "The handler did not reach the step at which the job was cancelled, and may have skipped its clean-up";
 
 /** Returns the changes that record what went wrong, after the handler has ended with `error`. */
 export function problemMarks(run: RunParts, error: unknown, isCancel: boolean): Change[] {

@@ -128,7 +128,7 @@ export function hasFailedCleanUp(journal: Journal): boolean {
 /** Whether the handler ran further steps between a failure and its end. They may have rolled back earlier work. */
 export function mayHaveRolledBack(journal: Journal): boolean {
   const steps = [...journal.entries.values()].filter(isOwnWork);
-  const latestSeen = steps.reduce((after, entry) => Math.max(after, entry.after), 0);
+  const latestSeen = latestSeenBy(steps);
   const escaped = escapedOf(journal);
   const failures = escaped === undefined ? steps.filter(isFailure) : [escaped];
   return failures.some(({ order = NEVER }) => order <= latestSeen);
@@ -203,7 +203,11 @@ function retryCleanUp(journal: Journal): Change[][] {
   const kept = needsHandler ? "w:unclean" : "dying";
   const marks: Change[] = [[kept, journal.fields.get(kept) ?? ""], ...keptCancel(journal)];
   const hasMissed = journal.fields.has("w:missed");
-  for (const name of hasMissed ? stepsInTheWay(journal) : []) updates.set(name, undefined);
+  for (const [name, { epoch = 0 }] of hasMissed ? stepsInTheWay(journal) : []) {
+    updates.set(name, undefined);
+    // It may have had its effect, so it keeps its key.
+    marks.push(newKey(name, epoch));
+  }
   return apply(journal, updates, [...cleared(hasMissed ? ["w:found"] : []), ...marks], first);
 }
 
@@ -211,14 +215,14 @@ function retryCleanUp(journal: Journal): Change[][] {
  * The latest steps of a cancelled job that did not reach its place, if they threw, have left nothing to undo, and led
  * to no other step. Without them, the next replay looks for the place again.
  */
-function stepsInTheWay({ entries }: Journal): string[] {
-  const latestSeen = [...entries.values()].filter(isOwnWork).reduce((last, { after }) => Math.max(last, after), 0);
+function stepsInTheWay({ entries }: Journal): Named[] {
+  const latestSeen = latestSeenBy([...entries.values()].filter(isOwnWork));
   const isInTheWay = ([, entry]: Named) =>
     (endedByCancel(entry) || isFailure(entry)) &&
     (entry.order ?? 0) > latestSeen &&
     entry.undo !== true &&
     entry.child === undefined;
-  return [...entries].filter(isInTheWay).map(([name]) => name);
+  return [...entries].filter(isInTheWay);
 }
 
 /**
@@ -270,7 +274,7 @@ function apply(journal: Journal, updates: Updates, marks: readonly Change[], sta
   const keys = groups.map((group) =>
     group.flatMap(([name, entry]) => (entry === undefined ? [newKey(name, epoch)] : [])),
   );
-  for (const [field, value] of [...changes, ...keys.flat()]) {
+  for (const [field, value] of [...keys.flat(), ...changes]) {
     if (value === "") fields.delete(field);
     else fields.set(field, value);
   }
@@ -295,6 +299,11 @@ function cleared(...others: readonly string[][]): Change[] {
 function keptCancel({ fields }: Journal): Change[] {
   const reason = fields.get("was_cancelled") ?? fields.get("cancelled");
   return reason === undefined ? [] : [["cancel", reason]];
+}
+
+/** The `order` of the latest outcome that led to one of these steps. */
+function latestSeenBy(steps: readonly StepEntry[]): number {
+  return steps.reduce((last, { after }) => Math.max(last, after), 0);
 }
 
 function diedOfOwnError(journal: Journal): boolean {

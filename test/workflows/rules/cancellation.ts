@@ -81,10 +81,10 @@ export const cancelledJobsStop: Rule = function* (facts) {
       for (const { n, at, run } of executions) {
         const isDelayed = shields.some(({ asks, gots }) => asks[0]!.n < n && !gots.some((got) => got.n < n));
         const hasHeard = run.gots.some((got) => got.n < n && isCancellation(got));
-        // Once the handler has failed, what follows a failure that a parallel branch has caught counts as clean-up.
+        // Once the handler has ended, what follows a failure that a parallel branch has caught counts as clean-up.
         const isCleanUp =
-          errorIn(run.end) !== undefined &&
-          run.end!.n < n &&
+          run.end !== undefined &&
+          run.end.n < n &&
           run.gots.some((got) => got.n < n && job.find(got.step, run.generation)!.place.isCleanUp);
         if (at > cancel.reply!.at + facts.slackMs && !isDelayed && !hasHeard && !isCleanUp)
           yield `${nameOf(step)} ran after the cancellation`;
