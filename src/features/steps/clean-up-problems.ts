@@ -17,8 +17,9 @@ export function problemMarks(run: RunParts, error: unknown, isCancel: boolean): 
   const isMissed = hasMissedPlace(run);
   const { isPending } = state.cancel;
   let failure = isPending ? undefined : failureInCleanUp(run, error);
+  const goal = isPending ? "cancellation" : "clean-up";
   if (!isCancel && state.position.hasAhead(isPending ? undefined : "cleanUp"))
-    failure ??= `The handler failed before it reached the ${isPending ? "cancellation" : "clean-up"}: ${causeText(error)}`;
+    failure ??= `The handler failed before it reached the ${goal}: ${causeText(error)}`;
   if (failure === undefined && !isMissed)
     return ledger.journal.fields.has("w:unclean") ? [ledger.mark("w:unclean", "")] : [];
   return [ledger.mark("w:unclean", errorBytes(failure ?? MISSED_PLACE)), ledger.mark("w:missed", isMissed ? "1" : "")];
