@@ -115,12 +115,6 @@ class Interpreter {
     });
   }
 
-  /** A cancelled replay that looks for a removed step runs the shields on its way, and then starts again. */
-  get #mayHaveSkippedInVain(): boolean {
-    const hasRemovedStep = this.#version === 2 && this.#job.steps.some(({ node }) => "only" in node && node.only === 1);
-    return hasRemovedStep && this.#job.sighting.deathReason === "cancelled";
-  }
-
   #find(node: Node): Step | undefined {
     return this.#job.find(node.name, this.#generation);
   }
@@ -155,13 +149,7 @@ class Interpreter {
       return { is: "error", code: got.outcome.error, source: step, since };
     }
     const last = step.executions.at(-1);
-    if (
-      last !== undefined &&
-      last.n < position.since &&
-      last.n > this.#divertedAt &&
-      !this.#mayHaveOtherWinner &&
-      !this.#mayHaveSkippedInVain
-    ) {
+    if (last !== undefined && last.n < position.since && last.n > this.#divertedAt && !this.#mayHaveOtherWinner) {
       this.objections.push([
         "laterStepsRunAgain",
         `${node.name} returned a result that is older than the steps before it`,

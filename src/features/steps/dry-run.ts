@@ -6,13 +6,12 @@
  * steps until the handler calls a stored one, or ends. It stores its findings, and the job is replayed again.
  */
 
-import { RequeueError } from "../retry/control-error.ts";
 import { type Finding, SKIPS_MAX } from "./cancellation.ts";
 import { counterOf } from "./journal.ts";
 import { PLACEHOLDERS } from "./placeholders.ts";
 import type { Role } from "./replay-position.ts";
 import type { RunParts } from "./run-parts.ts";
-import { CLEAN_UP_MS_DEFAULT } from "./run-phases.ts";
+import { replayLimitMs, runAgain } from "./run-phases.ts";
 import type { Ending } from "./running-step.ts";
 import type { StepCall } from "./step-call.ts";
 
@@ -35,7 +34,7 @@ interface Trace {
 
 /** Makes the rest of this run a dry run, and returns how the run ends. */
 export async function dryRun(run: RunParts, handlerEnding: () => Ending | undefined): Promise<Ending> {
-  const { state, ledger, tasks, open } = run;
+  const { state, ledger, open } = run;
   const { position } = state;
   const unknown = open.withFate("search");
   const hasOutcome = position.hasAhead("outcome");
@@ -59,12 +58,12 @@ export async function dryRun(run: RunParts, handlerEnding: () => Ending | undefi
       : unknown.map((call) => [call, hasReturned ? "behind" : "unclear"]);
   }
   const isOver = findings.length > 0;
-  await tasks.save([
+  const marks = [
     ledger.mark("w:found", state.cancel.withFindings(findings)),
     ledger.mark("w:tries", isOver ? "" : String(tries + 1)),
     ledger.mark("w:returned", hasReturned && !isOver ? "1" : ""),
-  ]);
-  return { error: new RequeueError() };
+  ];
+  return await runAgain(run, [marks]);
 }
 
 /** Skips one step at a time, so that it is known which of them led to a stored step. */
@@ -78,7 +77,7 @@ async function skipAhead(
   const seen = new Set(open.unstored);
   const successors = () => open.unstored.filter((call) => !seen.has(call));
   const hasMoved = () => reached() !== undefined || handlerEnding() !== undefined || successors().length > 0;
-  const limitMs = opened.timeoutMs || CLEAN_UP_MS_DEFAULT;
+  const limitMs = replayLimitMs(opened);
   const trace: Trace = { end: "returned", chain: [], skips: 0, wasSlow: false };
   const queue = unknown.map((call) => ({ call, chain: [call] }));
   for (const { call, chain } of queue) {

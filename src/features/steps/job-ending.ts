@@ -10,14 +10,14 @@ import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import { controlOf, RequeueError } from "../retry/control-error.ts";
+import { controlOf } from "../retry/control-error.ts";
 import { SKIPS_MAX } from "./cancellation.ts";
 import { problemMarks } from "./clean-up-problems.ts";
 import { type Change, counterOf, hasUndos, publicName } from "./journal.ts";
 import { PLACEHOLDERS } from "./placeholders.ts";
 import { mayReopenCaught, NEXT_RETRY, reopenCaught } from "./retry-changes.ts";
 import type { RunParts } from "./run-parts.ts";
-import { CLEAN_UP_MS_DEFAULT, enterPhase, isQuiet } from "./run-phases.ts";
+import { enterPhase, isQuiet, replayLimitMs, runAgain } from "./run-phases.ts";
 import type { Ending } from "./running-step.ts";
 import { hasStale } from "./stale-steps.ts";
 import { finalStepError, findError, isInterruption } from "./step-errors.ts";
@@ -74,7 +74,7 @@ export async function resumeCleanUp(run: RunParts, handlerEnding: () => Ending |
   if (!hasSandboxCrashed) host.saveOnCrash("w:crashed", "1");
   const isComplete = () => !position.lacksUndo && position.outcomesLeft <= spare;
   const isOver = () => isComplete() || (handlerEnding() !== undefined && isQuiet(run));
-  const limitMs = opened.timeoutMs || CLEAN_UP_MS_DEFAULT;
+  const limitMs = replayLimitMs(opened);
   host.extendTimeout(limitMs + BRANCHES_MS);
   const isInTime = await conditions.until(() => isOver() || (isQuiet(run) && run.open.hasHeld), limitMs);
   if (isInTime) await conditions.until(isOver, BRANCHES_MS);
@@ -165,12 +165,6 @@ async function finishCleanUp(run: RunParts, error: unknown, text: Bytes, replayE
   await host.die({ text: errorBytes(`${message}\nThe job ended because of: ${textOf(text)}`), cleanUp: "failed" });
   const details = { id: run.id, failures: problems.length };
   return { error: new EchoMQError("clean_up_failed", message, { cause: errors[0] ?? error, details }) };
-}
-
-/** Stores groups of changes, and requeues the job without using an attempt. */
-async function runAgain({ tasks }: RunParts, groups: readonly Change[][]): Promise<Ending> {
-  await Promise.all(groups.map((changes) => tasks.save(changes)));
-  return { error: new RequeueError() };
 }
 
 /** Whether another attempt could not help. */

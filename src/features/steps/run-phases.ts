@@ -2,7 +2,11 @@
  * Moves a run whose handler has ended to its next phase, and waits for the steps that the phase lets go on.
  */
 
+import { RequeueError } from "../retry/control-error.ts";
+import type { Change } from "./journal.ts";
 import type { RunParts } from "./run-parts.ts";
+import type { Ending } from "./running-step.ts";
+import type { OpenedJournal } from "./step-host.ts";
 
 /** How long a replay may take to declare the undos, and clean-up code may take between steps, without a job timeout. */
 export const CLEAN_UP_MS_DEFAULT = 60_000;
@@ -31,4 +35,15 @@ export async function enterPhase(run: RunParts, phase: "ending" | "undoing"): Pr
     await conditions.until(isSettled);
     if (!isInTime) return;
   }
+}
+
+/** How long a dry run, or a replay that collects undos, waits for the handler. */
+export function replayLimitMs({ timeoutMs }: OpenedJournal): number {
+  return timeoutMs || CLEAN_UP_MS_DEFAULT;
+}
+
+/** Stores groups of changes, and requeues the job without using an attempt. */
+export async function runAgain({ tasks }: RunParts, groups: readonly Change[][]): Promise<Ending> {
+  await Promise.all(groups.map((changes) => tasks.save(changes)));
+  return { error: new RequeueError() };
 }

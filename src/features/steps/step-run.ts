@@ -31,14 +31,13 @@ import { OpenSteps } from "./open-steps.ts";
 import { placeholder } from "./placeholders.ts";
 import { ReplayPosition } from "./replay-position.ts";
 import type { RunParts } from "./run-parts.ts";
-import { CLEAN_UP_MS_DEFAULT } from "./run-phases.ts";
+import { replayLimitMs } from "./run-phases.ts";
 import { type Ending, RunningStep } from "./running-step.ts";
 import { SideCalls } from "./side-calls.ts";
 import { OutcomeQueue, type StepCall } from "./step-call.ts";
 import { StepDriver } from "./step-driver.ts";
 import { invalidStep, isInterruption, lostRace, stepFailed } from "./step-errors.ts";
-import type { Circumstances } from "./step-fate.ts";
-import { isInTheWay } from "./step-fate.ts";
+import { type Circumstances, isInTheWay } from "./step-fate.ts";
 import type { OpenedJournal, StepHost } from "./step-host.ts";
 import { StepLedger } from "./step-ledger.ts";
 import { StepPromise } from "./step-promise.ts";
@@ -278,7 +277,7 @@ export class StepRun {
     const isOutside = this.root.steps + this.root.shields === 0 && this.#cancel.isPending && !isReplaying;
     if (parts === undefined) this.#source.host.extendTimeout(0);
     else if (parts.state.phase === "collecting" || parts.state.phase === "searching")
-      parts.host.extendTimeout(parts.opened.timeoutMs || CLEAN_UP_MS_DEFAULT);
+      parts.host.extendTimeout(replayLimitMs(parts.opened));
     else if (!isOutside) parts.tasks.extendTimeout();
     this.#wake?.();
   }
