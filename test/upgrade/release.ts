@@ -29,6 +29,7 @@ const COMMITS = {
   "0.1.0": "ba0de7836163fb7f0ceac9b7b8adf4bc27d0aaf6",
   "0.2.0": "775779a4c60ba5389f609ddba0667ef2d71d522f",
   "0.3.0": "149746c498299f1f8f56a7b942ca5d803a476c1c",
+  "0.4.0": "1fbc6a556d8a3bb95ac56554b1e3cdc2fd4156a8",
 };
 
 export type Release = keyof typeof COMMITS;
@@ -36,7 +37,7 @@ export type Release = keyof typeof COMMITS;
 export const RELEASES = Object.keys(COMMITS) as Release[];
 
 /** The only release whose running processes can share a queue with this checkout. */
-export const LATEST_RELEASE = "0.3.0" satisfies Release;
+export const LATEST_RELEASE = "0.4.0" satisfies Release;
 
 /** Building a release includes installing its dependencies. */
 export const BUILD_MS_MAX = 600_000;

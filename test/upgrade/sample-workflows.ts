@@ -5,8 +5,8 @@ import type { Context, JobOf, Queue } from "../../src/index.ts";
 import type { Build } from "./release.ts";
 import { closing, PATIENCE } from "./resources.ts";
 
-const DECADES_MS = 50 * 365 * 86_400_000;
-const KEPT = { removeOnComplete: false } as const;
+export const DECADES_MS = 50 * 365 * 86_400_000;
+export const KEPT = { removeOnComplete: false } as const;
 
 /** Each job's name is also its `jobId`. These are the states in which the first build leaves them. */
 const LEFT = {
@@ -76,21 +76,29 @@ async function middle(job: Job, { step, children }: Context, run: (name: string,
   }
 }
 
-async function statesOf(queue: Queue): Promise<Record<string, string>> {
-  return Object.fromEntries(await Promise.all(NAMES.map(async (name) => [name, await queue.getState(name)] as const)));
+export async function statesOf(queue: Queue, names: readonly string[]): Promise<Record<string, string>> {
+  return Object.fromEntries(await Promise.all(names.map(async (name) => [name, await queue.getState(name)] as const)));
 }
 
 /** Waits until no job is ready or running, and the worker has run this many steps. */
-async function untilIdle(queue: Queue, ran: readonly string[], steps: number): Promise<void> {
+export async function untilIdle(queue: Queue, ran: readonly string[], steps: number): Promise<void> {
   const progress = async () => ({ steps: ran.length, ...(await queue.getJobCounts("pending", "active")) });
   await expect.poll(progress, PATIENCE).toEqual({ steps, pending: 0, active: 0 });
 }
 
-export async function writeWorkflows(build: Build, connection: string): Promise<void> {
-  // Stack traces would put the paths of this machine into the fixtures.
+/** Stack traces would put the paths of this machine into the fixtures. */
+export async function withoutStackTraces(write: () => Promise<void>): Promise<void> {
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
   try {
+    await write();
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
+  }
+}
+
+export function writeWorkflows(build: Build, connection: string): Promise<void> {
+  return withoutStackTraces(async () => {
     const queue = new build.api.Queue("workflows", { connection });
     for (const name of NAMES) await queue.add(name, 1, { ...KEPT, jobId: name });
     await queue.send("waiting", "taken", 1);
@@ -101,24 +109,22 @@ export async function writeWorkflows(build: Build, connection: string): Promise<
     expect(await queue.cancel("cancelled", "changed my mind")).toBe("marked");
     await untilIdle(queue, ran, 14);
     await worker.close();
-    expect(await statesOf(queue)).toEqual(LEFT);
+    expect(await statesOf(queue, NAMES)).toEqual(LEFT);
     await queue.close();
-  } finally {
-    Error.stackTraceLimit = stackTraceLimit;
-  }
+  });
 }
 
 /** Checks that each workflow continues where it was, and runs no stored step again. */
 export async function expectWorkflowsFinish(build: Build, connection: string): Promise<void> {
   const queue = closing(new build.api.Queue("workflows", { connection }));
-  expect(await statesOf(queue)).toEqual(LEFT);
+  expect(await statesOf(queue, NAMES)).toEqual(LEFT);
   expect(await queue.send("waiting", "early", 4, { key: "once" })).toBe("duplicate");
   for (const name of ["waiting", "called child", "flow child"]) expect(await queue.send(name, "go", 2)).toBe("sent");
   for (const name of ["asleep", "retrying", "cancelled"]) await queue.promote(name);
   expect(await queue.retry("failed")).toBe("ok");
   const { worker, ran } = startWorker(build, connection, false);
   const finished = { ...Object.fromEntries(NAMES.map((name) => [name, "completed"])), cancelled: "dead" };
-  await expect.poll(() => statesOf(queue), PATIENCE).toEqual(finished);
+  await expect.poll(() => statesOf(queue, NAMES), PATIENCE).toEqual(finished);
   await worker.close();
 
   const completed = [...NAMES.filter((name) => name !== "cancelled"), "called child", "flow child"];

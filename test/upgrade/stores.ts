@@ -7,6 +7,7 @@ import { expect } from "vitest";
 import { type Build, RELEASES, type Release } from "./release.ts";
 import { PATIENCE, startValkey, tempFolder } from "./resources.ts";
 import { expectReadable, expectRunnable, listKeys, writeSample } from "./sample-data.ts";
+import { expectOrdersFinish, writeOrders } from "./sample-orders.ts";
 import { expectRecordsUsable, writeRecords } from "./sample-records.ts";
 import { expectTenantsRun, writeTenants } from "./sample-tenants.ts";
 import { expectWorkflowsFinish, writeWorkflows } from "./sample-workflows.ts";
@@ -16,6 +17,7 @@ const ADDITIONS = [
   { since: "0.2.0", write: writeRecords, expectUsable: expectRecordsUsable },
   { since: "0.3.0", write: writeWorkflows, expectUsable: expectWorkflowsFinish },
   { since: "0.3.0", write: writeTenants, expectUsable: expectTenantsRun },
+  { since: "0.4.0", write: writeOrders, expectUsable: expectOrdersFinish },
 ] as const;
 
 function additionsOf(release: Release) {

@@ -147,7 +147,7 @@ export class Permit {
     const granted = this.#granted;
     const calls: Promise<unknown>[] = [];
     this.#renewal?.cancel();
-    if (!wasUsed && granted !== undefined && settings.rates.length > 0 && engine.outdatedServer === undefined) {
+    if (!wasUsed && granted !== undefined && settings.rates.length > 0) {
       const args = ["0", String(this.cost), String(granted.serverAt), ...settings.rates];
       calls.push(engine.act("PADJUST", this.#keys, args));
     }
@@ -167,7 +167,6 @@ export class Permit {
 
   async #hasQueuedJobs(): Promise<boolean> {
     const { engine } = this.source;
-    if (engine.outdatedServer !== undefined) return false;
     const { limiter, key } = parseLine(this.line);
     return (await readLimiterStatus(engine, limiter, key)).queues.length > 0;
   }

@@ -116,7 +116,6 @@ export class LineKeeper extends PeriodicService {
   /** Adds a job that has been delayed or suspended to a line. `latest` is when it is due for another reason. */
   join({ id, claimed }: Attempt, wait: PermitWait, latest: number = MS_MAX): void {
     const { engine, keys, onError } = this.#options;
-    if (engine.outdatedServer !== undefined) return;
     const { limiter, line, level, cost, unusedOffer } = wait;
     if (unusedOffer !== undefined) this.#wake(unusedOffer, 1);
     const args = [id, String(claimed.token), line, bytesOf(limiter), ...[level, cost, latest].map(String)];

@@ -92,6 +92,7 @@ describe("choosing between native commands and Lua", () => {
   it.each<[string, NativeMode, Server]>([
     ["0.1.0", "auto", FIRST_SERVE],
     ["0.2.0", "off", { ...FIRST_SERVE, "EMQ.REVISION": "9ea59f2bf9b0d632" }],
+    ["0.3.0", "auto", { ...FIRST_SERVE, "EMQ.REVISION": "062a20470df3ae48" }],
   ])("refuses serve %s in mode %s", async (_, mode, server) => {
     await expect(setup(mode).connect(server)).rejects.toMatchObject({ code: "unsuitable_server" });
   });
@@ -150,14 +151,6 @@ describe("choosing between native commands and Lua", () => {
     call("a", "needed");
     expect((await connect(MODULE)).texts).toEqual(["EMQ.STATE k a needed"]);
   });
-});
-
-it("a downgrade of TURN changes the letters of new runs, and no value that looks like one", () => {
-  const turn = (args: string) => downgrade({ command: "TURN", keys: [], args: args.split(" ") })?.args.join(" ");
-  expect(turn("e 9 1 w 1 9 1 null e 1 i 1 r 1 e 1 i h 1 3 2 i 1 5")).toBe(
-    "e 9 1 w 1 9 1 null s 1 i 1 r 1 e 1 i h 1 3 2",
-  );
-  expect(turn("w 9 1 i -1 5 e many")).toBe("w 9 1 s many");
 });
 
 it("a downgrade can replace the keys and the command", () => {
