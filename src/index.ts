@@ -155,12 +155,13 @@ export type { Timing } from "./features/stats/histogram.ts";
 export type { JobStats } from "./features/stats/job-counters.ts";
 export type { QueueOverview } from "./features/stats/queue-overview.ts";
 export type { QueueStats, StatsOptions } from "./features/stats/queue-stats.ts";
-export type { CurrentStep } from "./features/steps/current-steps.ts";
-export type { StepError, StepFailure, StepKind, StepState } from "./features/steps/journal.ts";
-export type { StepInfo } from "./features/steps/read-steps.ts";
-export type { RetrySkip, RetrySkipReason } from "./features/steps/retry-skips.ts";
-export type { JobToAdd } from "./features/steps/send-and-add.ts";
-export type { MessageFor, SendArguments, SendOptions } from "./features/steps/send-message.ts";
+export type { StepError, StepFailure, StepKind, StepState } from "./features/steps/journal/journal.ts";
+export type { SendOutcome } from "./features/steps/journal/step-commands.ts";
+export type { JobToAdd } from "./features/steps/messages/send-and-add.ts";
+export type { MessageFor, SendArguments, SendOptions } from "./features/steps/messages/send-message.ts";
+export type { CurrentStep } from "./features/steps/operator/current-steps.ts";
+export type { StepInfo } from "./features/steps/operator/read-steps.ts";
+export type { RetrySkip, RetrySkipReason } from "./features/steps/operator/retry-skips.ts";
 export type {
   RaceBranches,
   RaceResult,
@@ -173,7 +174,6 @@ export type {
   Undo,
   UndoContext,
 } from "./features/steps/step.ts";
-export type { SendOutcome } from "./features/steps/step-commands.ts";
 export type { WorkflowStep } from "./features/steps/workflow-step.ts";
 export type { Workflow, WorkflowTag } from "./features/steps/workflow-types.ts";
 export type {

@@ -1,6 +1,6 @@
 /** Formats steps as JSON or as lines. The CLI has no codecs, so results are shown like payloads in job-report.ts. */
 
-import type { StepInfo } from "../../features/steps/read-steps.ts";
+import type { StepInfo } from "../../features/steps/operator/read-steps.ts";
 import { arrayOf, type Bytes } from "../../protocol/bytes.ts";
 import { quote } from "../../protocol/quote.ts";
 import { printable } from "../terminal/printable.ts";

@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
 import { SEARCH_BUDGET_MAX } from "../../features/search/search-jobs.ts";
 import { countByStep } from "../../features/search/step-counts.ts";
-import { readSteps } from "../../features/steps/read-steps.ts";
+import { readSteps } from "../../features/steps/operator/read-steps.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
   type QueueCall,

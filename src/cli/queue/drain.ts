@@ -7,7 +7,7 @@ import { laneKey } from "../../features/admin/list-key.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
 import { type LineDrain, unstartedPages } from "../../features/permits/drain-lines.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
-import { countWorkflows, withoutWorkflows } from "../../features/steps/suspended-jobs.ts";
+import { countWorkflows, withoutWorkflows } from "../../features/steps/operator/suspended-jobs.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";

@@ -3,7 +3,7 @@
 import type { ParentName } from "../flow/flow-parents.ts";
 import { DEADLINE_REASON } from "../job/job-deadline.ts";
 import type { AwaitedLimiter } from "../permits/queue-limiters.ts";
-import type { StepInfo } from "../steps/read-steps.ts";
+import type { StepInfo } from "../steps/operator/read-steps.ts";
 import { type ExplainState, type Holds, type LaneState, LISTED_NAMES_MAX, type LimitState } from "./explain-state.ts";
 import type { WorkerInfo } from "./worker-registry.ts";
 

@@ -29,8 +29,8 @@ import { deliverSignals, flushSignals } from "../flow/flow-delivery.ts";
 import { discardJobs, FAIL_PARENTS, removalWord } from "../flow/job-actions.ts";
 import { drainAroundWorkflows, drainLane } from "../lane/drain-waiting.ts";
 import { drainLines } from "../permits/drain-lines.ts";
-import { BulkRetry, type BulkRetryOptions } from "../steps/bulk-retry.ts";
-import { withoutWorkflows } from "../steps/suspended-jobs.ts";
+import { BulkRetry, type BulkRetryOptions } from "../steps/operator/bulk-retry.ts";
+import { withoutWorkflows } from "../steps/operator/suspended-jobs.ts";
 import { hiddenJobPages } from "./hidden-jobs.ts";
 import { laneKey, listKey } from "./list-key.ts";
 

@@ -6,7 +6,7 @@
  */
 
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
-import { publicName } from "../steps/journal.ts";
+import { publicName } from "../steps/journal/journal.ts";
 
 /** The maximum size of an encoded chunk. */
 export const CHUNK_BYTES_MAX: number = 256 * 1024;

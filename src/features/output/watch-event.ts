@@ -1,6 +1,6 @@
 /** The public types of `queue.watch`. */
 
-import type { StepKind, StepState } from "../steps/journal.ts";
+import type { StepKind, StepState } from "../steps/journal/journal.ts";
 import type { TailSignal } from "../stream/stream-tail.ts";
 
 /** Options of `watch`. */

@@ -7,7 +7,7 @@ import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { type Outcome, outcomeOf } from "../command/result-outcome.ts";
 import { decodePayload } from "../payload/json-codec.ts";
-import { parseEntry, publicName } from "../steps/journal.ts";
+import { parseEntry, publicName } from "../steps/journal/journal.ts";
 import { parseOutputEntry, stepOfPart } from "./output-entry.ts";
 import { formatCursor, type Position } from "./watch-cursor.ts";
 import type { JobChange, WatchEvent, WatchedState } from "./watch-event.ts";

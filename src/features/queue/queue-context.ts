@@ -21,7 +21,7 @@ import { PayloadCodec } from "../payload/payload-codec.ts";
 import type { LimitsPlace } from "../rate-limit/limits.ts";
 import { JobSchedulers } from "../scheduler/scheduler-registry.ts";
 import type { ScanSource } from "../search/job-scan.ts";
-import { MessageSender } from "../steps/send-message.ts";
+import { MessageSender } from "../steps/messages/send-message.ts";
 import type { QueueOptions } from "./queue-options.ts";
 import { QueueReporter } from "./queue-reporter.ts";
 

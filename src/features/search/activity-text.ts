@@ -1,7 +1,7 @@
 /** Says in a few words what a workflow is doing, for the lists of the command line and the dashboard. */
 
 import { quote } from "../../protocol/quote.ts";
-import type { CurrentStep } from "../steps/current-steps.ts";
+import type { CurrentStep } from "../steps/operator/current-steps.ts";
 import type { JobSummary } from "./job-summary.ts";
 
 /** Returns `undefined` for a job about which its state says everything. With `hasTime`, it includes a due time. */

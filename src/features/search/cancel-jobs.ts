@@ -20,7 +20,7 @@ import { QueueKeys } from "../command/queue-keys.ts";
 import type { ListedState } from "../command/state-names.ts";
 import { isUnfinished, type JobPlace, keyOf, readEach, readFields } from "../flow/job-place.ts";
 import { DEADLINE_REASON } from "../job/job-deadline.ts";
-import { cancelWorkflow } from "../steps/cancel-workflow.ts";
+import { cancelWorkflow } from "../steps/operator/cancel-workflow.ts";
 import type { BulkOptions } from "./bulk-actions.ts";
 import { checkFilter, type JobFilter } from "./job-filter.ts";
 import { JobScan, type ScanSource } from "./job-scan.ts";

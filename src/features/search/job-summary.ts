@@ -11,7 +11,7 @@ import { LISTED_STATES, type ListedState } from "../command/state-names.ts";
 import { aliasText } from "../deduplication/dedup-name.ts";
 import { type CleanUpState, cleanUpOf } from "../job/clean-up-state.ts";
 import { lastRun } from "../job/job-history.ts";
-import type { CurrentStep } from "../steps/current-steps.ts";
+import type { CurrentStep } from "../steps/operator/current-steps.ts";
 
 /** A job without its data. Times are server milliseconds. */
 export interface JobSummary {

@@ -2,7 +2,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { PAGE_JOBS_MAX } from "../../core/support/defaults.ts";
-import type { StepKind } from "../steps/journal.ts";
+import type { StepKind } from "../steps/journal/journal.ts";
 import type { JobFilter } from "./job-filter.ts";
 import { BYTES_PER_UNIT } from "./job-scan.ts";
 import type { SearchOptions, SearchPage } from "./search-jobs.ts";

@@ -1,7 +1,7 @@
 /** Adds their current steps to the workflows of a list. */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { JOURNALS_AT_ONCE, readCurrentSteps } from "../steps/current-steps.ts";
+import { JOURNALS_AT_ONCE, readCurrentSteps } from "../steps/operator/current-steps.ts";
 import type { JobSummary } from "./job-summary.ts";
 
 /** How many bytes of journals a page reads for display. Its later workflows are listed without their steps. */

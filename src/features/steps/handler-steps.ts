@@ -5,12 +5,12 @@
  */
 
 import { assertName } from "../../core/support/option-check.ts";
+import { StepPromise } from "./replay/step-promise.ts";
+import { assertBranches, runRace } from "./replay/step-race.ts";
+import type { StepRun } from "./replay/step-run.ts";
+import type { Scope } from "./replay/step-scope.ts";
 import type { Step } from "./step.ts";
-import { StepPromise } from "./step-promise.ts";
-import { assertBranches, runRace } from "./step-race.ts";
 import { assertFunction, callRequest, runRequest, sleepRequest, waitRequest } from "./step-request.ts";
-import type { StepRun } from "./step-run.ts";
-import type { Scope } from "./step-scope.ts";
 
 /** What the step methods need from a handler's context. */
 export interface StepAccess {

@@ -7,7 +7,7 @@ import { isServerTrouble } from "../../core/support/server-trouble.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { controlOf } from "../retry/control-error.ts";
-import { publicName, type StepEntry, type StepError, type StepFailure } from "./journal.ts";
+import { publicName, type StepEntry, type StepError, type StepFailure } from "./journal/journal.ts";
 
 /** How many of a step's latest failures are kept. */
 const FAILURES_KEPT = 5;

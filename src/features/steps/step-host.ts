@@ -5,8 +5,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { FlowJob } from "../flow/flow-literal.ts";
-import type { Change, Journal, StepChild, StepEntry } from "./journal.ts";
-import type { PollRequest, Signals, Suspension } from "./step-commands.ts";
+import type { Change, Journal, StepChild, StepEntry } from "./journal/journal.ts";
+import type { PollRequest, Signals, Suspension } from "./journal/step-commands.ts";
 
 /** What a run needs to start. */
 export interface OpenedJournal {

@@ -14,7 +14,7 @@ import type { TurnJob } from "../command/turn-call.ts";
 import type { OutputHost } from "../output/output-host.ts";
 import type { RefusalWait } from "../permits/limiter-host.ts";
 import type { PermitWait } from "../retry/control-error.ts";
-import type { StepRun } from "../steps/step-run.ts";
+import type { StepRun } from "../steps/replay/step-run.ts";
 import type { WorkerJob } from "./handler/worker-job.ts";
 
 /** `buffered`: not started. `settled`: the outcome is decided but unacknowledged. `over`: finished. */

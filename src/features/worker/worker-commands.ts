@@ -25,7 +25,7 @@ import { assertValidUpdate } from "../job/job-schema.ts";
 import { encodePayload } from "../payload/json-codec.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import type { CheckedSchemas } from "../payload/schema.ts";
-import { retryFromStep } from "../steps/retry-from-step.ts";
+import { retryFromStep } from "../steps/operator/retry-from-step.ts";
 
 /** The job commands of one worker. */
 export class WorkerCommands implements JobActions {

@@ -31,7 +31,6 @@ import type { JobOverrides } from "../../job/stored-options.ts";
 import { withCodecRetries } from "../../payload/codec-retries.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import type { CheckedSchemas } from "../../payload/schema.ts";
-import { cancelChild, continueCancel } from "../../steps/cancel-workflow.ts";
 import {
   type Change,
   counterOf,
@@ -41,9 +40,8 @@ import {
   type StepChild,
   type StepEntry,
   stepChildKey,
-} from "../../steps/journal.ts";
-import { JournalWriter } from "../../steps/journal-writer.ts";
-import { applyOperatorChanges } from "../../steps/operator-changes.ts";
+} from "../../steps/journal/journal.ts";
+import { JournalWriter } from "../../steps/journal/journal-writer.ts";
 import {
   type PollRequest,
   readOwnChildren,
@@ -53,11 +51,13 @@ import {
   type StoredJournal,
   type Suspension,
   storedJournalOf,
-} from "../../steps/step-commands.ts";
-import { BASE_EPOCH } from "../../steps/step-epochs.ts";
+} from "../../steps/journal/step-commands.ts";
+import { BASE_EPOCH } from "../../steps/journal/step-epochs.ts";
+import { cancelChild, continueCancel } from "../../steps/operator/cancel-workflow.ts";
+import { applyOperatorChanges } from "../../steps/operator/operator-changes.ts";
+import { removeSuperseded, supersededChildren } from "../../steps/operator/superseded-children.ts";
 import { cancelledError } from "../../steps/step-errors.ts";
 import type { Death, OpenedJournal, StepHost } from "../../steps/step-host.ts";
-import { removeSuperseded, supersededChildren } from "../../steps/superseded-children.ts";
 import type { Attempt } from "../attempt.ts";
 import { inSharedTick } from "../claim/shared-tick.ts";
 import type { LineKeeper } from "../line-keeper.ts";

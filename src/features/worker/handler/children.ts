@@ -30,7 +30,7 @@ import type { ChildPolicy, FlowJob } from "../../flow/flow-literal.ts";
 import { retryDeadChildren } from "../../flow/retry-children.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import { ParkedError } from "../../retry/control-error.ts";
-import { isStepChild } from "../../steps/journal.ts";
+import { isStepChild } from "../../steps/journal/journal.ts";
 import type { Attempt } from "../attempt.ts";
 import { ChildReader, leaseLost } from "./child-reader.ts";
 import { expectChildren } from "./expect-children.ts";

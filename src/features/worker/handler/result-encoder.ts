@@ -12,7 +12,7 @@ import { rereadChildren } from "../../flow/flow-children.ts";
 import { readLinks } from "../../flow/flow-parents.ts";
 import { withCodecRetries } from "../../payload/codec-retries.ts";
 import { DROPPED_RESULT } from "../../payload/payload-codec.ts";
-import { isStepChild } from "../../steps/journal.ts";
+import { isStepChild } from "../../steps/journal/journal.ts";
 import type { Attempt } from "../attempt.ts";
 import type { WorkerSettings } from "../worker-options.ts";
 import type { HandlerCalls } from "./handler-calls.ts";

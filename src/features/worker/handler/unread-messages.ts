@@ -4,7 +4,7 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
-import { StepCommands } from "../../steps/step-commands.ts";
+import { StepCommands } from "../../steps/journal/step-commands.ts";
 import type { Attempt } from "../attempt.ts";
 import { mayEndMailbox } from "./mailbox-settlement.ts";
 

@@ -12,7 +12,7 @@ import type { TurnJob } from "../../command/turn-call.ts";
 import { Job } from "../../job/job.ts";
 import type { RemoveOptions, RetryOutcome, RetryState } from "../../job/job-arguments.ts";
 import { type JobOverrides, type Occurrence, readOverrides } from "../../job/stored-options.ts";
-import type { StepRun } from "../../steps/step-run.ts";
+import type { StepRun } from "../../steps/replay/step-run.ts";
 import type { WorkerCommands } from "../worker-commands.ts";
 import { safeToIgnore } from "./safe-to-ignore.ts";
 

@@ -13,7 +13,7 @@ import type { QueueKeys } from "../../command/queue-keys.ts";
 import { type Keep, keepArguments } from "../../command/retention-policy.ts";
 import { readEach } from "../../flow/job-place.ts";
 import { DEADLINE_REASON } from "../../job/job-deadline.ts";
-import { cancelChildren } from "../../steps/cancel-workflow.ts";
+import { cancelChildren } from "../../steps/operator/cancel-workflow.ts";
 import type { Attempt } from "../attempt.ts";
 
 /** Maximum IDs per command. */

@@ -11,7 +11,7 @@ import { StoredJob } from "../../../features/job/job.ts";
 import { PayloadCodec } from "../../../features/payload/payload-codec.ts";
 import { HEADER_MARK } from "../../../features/payload/payload-header.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
-import { entryField, parseEntry } from "../../../features/steps/journal.ts";
+import { entryField, parseEntry } from "../../../features/steps/journal/journal.ts";
 import { arrayOf, type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { jobKey } from "../../../protocol/key.ts";

@@ -11,9 +11,9 @@ import { discardJobs } from "../../../features/flow/job-actions.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import { CLEAN_UP_STATES } from "../../../features/search/job-filter.ts";
 import { countByStep } from "../../../features/search/step-counts.ts";
-import { BulkRetry } from "../../../features/steps/bulk-retry.ts";
-import type { RetrySkip, RetrySkipReason } from "../../../features/steps/retry-skips.ts";
-import { withoutSuspended, withoutWorkflows } from "../../../features/steps/suspended-jobs.ts";
+import { BulkRetry } from "../../../features/steps/operator/bulk-retry.ts";
+import type { RetrySkip, RetrySkipReason } from "../../../features/steps/operator/retry-skips.ts";
+import { withoutSuspended, withoutWorkflows } from "../../../features/steps/operator/suspended-jobs.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { hasCause } from "../failure-cause.ts";
 import {

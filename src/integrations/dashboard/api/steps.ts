@@ -2,10 +2,10 @@
 
 import * as v from "valibot";
 import type { PayloadCodec } from "../../../features/payload/payload-codec.ts";
-import type { StepError } from "../../../features/steps/journal.ts";
-import { listSteps, type StepInfo } from "../../../features/steps/read-steps.ts";
-import { MessageSender } from "../../../features/steps/send-message.ts";
-import { StepCommands } from "../../../features/steps/step-commands.ts";
+import type { StepError } from "../../../features/steps/journal/journal.ts";
+import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
+import { MessageSender } from "../../../features/steps/messages/send-message.ts";
+import { listSteps, type StepInfo } from "../../../features/steps/operator/read-steps.ts";
 import type { JobError } from "../../../index.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";

@@ -3,7 +3,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { isMainThread } from "node:worker_threads";
 import { captureContext, runInCleanContext } from "../../../core/engine/context-ports.ts";
-import type { Ending } from "../../../features/steps/running-step.ts";
+import type { Ending } from "../../../features/steps/execution/running-step.ts";
 import type { JobContext } from "../../../features/worker/handler/context.ts";
 import type { HandlerTable } from "../../../features/worker/handler/handler-table.ts";
 import { causeText } from "../../../protocol/cause-text.ts";

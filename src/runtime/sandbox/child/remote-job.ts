@@ -3,8 +3,8 @@
 import { readOverrides } from "../../../features/job/stored-options.ts";
 import type { OutputHost } from "../../../features/output/output-host.ts";
 import type { LimiterHost, LinePlace } from "../../../features/permits/limiter-host.ts";
+import { StepRun, type StepRunSource } from "../../../features/steps/replay/step-run.ts";
 import type { StepHost } from "../../../features/steps/step-host.ts";
-import { StepRun, type StepRunSource } from "../../../features/steps/step-run.ts";
 import { Attempt } from "../../../features/worker/attempt.ts";
 import type { ChildAccess } from "../../../features/worker/handler/children.ts";
 import { type ContextParts, JobContext } from "../../../features/worker/handler/context.ts";

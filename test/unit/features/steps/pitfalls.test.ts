@@ -1,7 +1,7 @@
 /** Twenty problems that users have reported of other workflow engines. */
 
 import { expect, it, vi } from "vitest";
-import { entryChange } from "../../../../src/features/steps/journal.ts";
+import { entryChange } from "../../../../src/features/steps/journal/journal.ts";
 import type { EchoMQError, Handler, StepInfo } from "../../../../src/index.ts";
 import { failing, stepWorld, untilAborted } from "./step-world.ts";
 

@@ -5,7 +5,7 @@
 
 import { expect, it, onTestFinished } from "vitest";
 import { json, withEncryption } from "../../../../src/entry/codec.ts";
-import { entryChange } from "../../../../src/features/steps/journal.ts";
+import { entryChange } from "../../../../src/features/steps/journal/journal.ts";
 import type { CodecOption, Handler } from "../../../../src/index.ts";
 import { createDashboard, type DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
 import { failing, stepWorld } from "../../features/steps/step-world.ts";

@@ -1,0 +1,182 @@
+/**
+ * Decides what becomes of a job with steps whose handler has ended, and cleans up before the job dies.
+ *
+ * The undos run in the same run if its handler has declared them all. Otherwise, and whenever the server finds that the
+ * job must die, a later run replays the handler to collect them.
+ */
+
+import { errorBytes, errorText } from "../../../core/support/error-text.ts";
+import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
+import { causeText } from "../../../protocol/cause-text.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { quote } from "../../../protocol/quote.ts";
+import { controlOf } from "../../retry/control-error.ts";
+import type { Ending } from "../execution/running-step.ts";
+import { type Change, counterOf, hasUndos, publicName } from "../journal/journal.ts";
+import { hasStale } from "../journal/stale-steps.ts";
+import { mayReopenCaught, NEXT_RETRY, reopenCaught } from "../operator/retry-changes.ts";
+import type { RunParts } from "../replay/run-parts.ts";
+import { finalStepError, findError, isInterruption } from "../step-errors.ts";
+import { PLACEHOLDERS } from "../unversioned/placeholders.ts";
+import { SKIPS_MAX } from "./cancellation.ts";
+import { problemMarks } from "./clean-up-problems.ts";
+import { enterPhase, isQuiet, replayLimitMs, runAgain } from "./run-phases.ts";
+
+/** How much longer a replay that collects undos gets once it waits at a step, for its parallel branches. */
+const BRANCHES_MS = 1000;
+
+/** How many failures `lastError` names. */
+const FAILURES_LISTED = 3;
+
+/** Returns how the run ends, after its handler has ended with `ending`. */
+export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
+  const { state, ledger, tasks, opened } = run;
+  const { cancel } = state;
+  // No stored step has followed these waits, so they were not from before the job's first step after all.
+  if ("value" in ending && cancel.isPending && cancel.firstWaits.length > 0 && state.position.lastOrder === 0) {
+    const findings = cancel.withFindings(cancel.firstWaits.map((call) => [call, "behind"]));
+    return await runAgain(run, [[ledger.mark("w:found", findings)]]);
+  }
+  ledger.noteHandlerEnded();
+  // Not even a handler that has returned interrupts a shield, or the undos of a race's losers.
+  if ("error" in ending || cancel.reason !== undefined || state.root.shields > 0) await enterPhase(run, "ending");
+  if ("value" in ending && cancel.reason === undefined) return ending;
+  const error = "error" in ending ? ending.error : cancel.error;
+  const final = finalStepError(error);
+  const escaped = final?.code === "step_failed" ? String(final.details["step"]) : undefined;
+  const stuckAt = cancel.reason === undefined ? failureToReopen(run, escaped) : undefined;
+  if (stuckAt !== undefined) {
+    const reopening = reopenCaught(ledger.journal, stuckAt);
+    if (reopening !== undefined) return await runAgain(run, reopening);
+    await tasks.save([ledger.mark("w:reopen", NEXT_RETRY)]);
+  }
+  if (escaped !== undefined) await tasks.save(escapeMarks(run, escaped));
+  const isCancel = cancel.reason !== undefined && findError(error, ["cancelled"]) !== undefined;
+  if (!isCancel && !isFinal(error) && !opened.isLastAttempt && !wasCancelledBetweenAttempts(run)) return { error };
+  if (cancel.reason === undefined)
+    return hasUndos(run.ledger.journal) ? await beginCleanUp(run, error, errorBytes(error)) : { error };
+  const ownError = isCancel || final !== undefined ? "" : `\nThe handler then threw ${errorText(error)}`;
+  const marks = problemMarks(run, error, isCancel);
+  if (marks.length > 0) await tasks.save(marks);
+  const skipped = state.madeUp.slice(0, FAILURES_LISTED).map((name) => `\nStep ${quote(publicName(name))} was skipped`);
+  const text = [cancel.error.details["reason"], ownError, ...skipped].join("");
+  return await beginCleanUp(run, cancel.error, errorBytes(text));
+}
+
+/** Replays the handler of a dying job until it has declared its undos, runs them, and returns how the run ends. */
+export async function resumeCleanUp(run: RunParts, handlerEnding: () => Ending | undefined): Promise<Ending> {
+  const { state, ledger, opened, conditions, host } = run;
+  const { position, cancel } = state;
+  const text = ledger.journal.fields.get("dying") ?? "";
+  // The code after the last outcome may be what crashes the process, so a second try stops short of it.
+  const hasSandboxCrashed = ledger.journal.fields.has("w:crashed");
+  const spare = Number(hasSandboxCrashed || (text === "stalled" && opened.hasCrashed));
+  if (!hasSandboxCrashed) host.saveOnCrash("w:crashed", "1");
+  const isComplete = () => !position.lacksUndo && position.outcomesLeft <= spare;
+  const isOver = () => isComplete() || (handlerEnding() !== undefined && isQuiet(run));
+  const limitMs = replayLimitMs(opened);
+  host.extendTimeout(limitMs + BRANCHES_MS);
+  const isInTime = await conditions.until(() => isOver() || (isQuiet(run) && run.open.hasHeld), limitMs);
+  if (isInTime) await conditions.until(isOver, BRANCHES_MS);
+  if (isInTime && position.lacksUndo && position.hasSlowBranch) {
+    host.extendTimeout(limitMs);
+    await conditions.until(() => !position.lacksUndo, limitMs);
+  }
+  host.saveOnCrash("w:crashed", undefined);
+  const ending = handlerEnding() ?? (isInTime ? { value: undefined } : { error: tooSlow(limitMs) });
+  const tries = counterOf(ledger.journal, "w:tries") + 1;
+  const wasRejected = state.skipped >= (handlerEnding() === undefined ? SKIPS_MAX : 1);
+  if (position.seeksUndo && wasRejected && tries < PLACEHOLDERS)
+    return await runAgain(run, [[ledger.mark("w:tries", String(tries))]]);
+  if (position.lacksUndo && "error" in ending) {
+    const mayPass = !isFinal(ending.error) && findError(ending.error, ["cancelled"]) === undefined;
+    if (isInterruption(ending.error) || (mayPass && !opened.isLastAttempt)) return ending;
+  }
+  const isSame = "error" in ending && headline(errorBytes(ending.error)) === headline(text);
+  const cause = isSame ? ending.error : new EchoMQError("job_failed", headline(text), { details: { id: run.id } });
+  return await finishCleanUp(
+    run,
+    cancel.reason === undefined ? cause : cancel.error,
+    text,
+    "error" in ending ? ending.error : undefined,
+  );
+}
+
+/**
+ * The `order` of the caught failure to reopen, if a retried job ends for an old reason: its handler has thrown its own
+ * error again without getting further, or a parallel branch has rethrown a failure from before the retry.
+ */
+function failureToReopen({ ledger: { journal }, state }: RunParts, escaped: string | undefined): number | undefined {
+  if (escaped === undefined) {
+    // A parallel failure can end the handler before a reopened step has run at all.
+    const isStuck = mayReopenCaught(journal) || (hasStale(journal) && journal.fields.has("w:caught"));
+    return isStuck && !state.position.hasAhead("outcome") ? Math.max(...state.endCauses) : undefined;
+  }
+  const order = journal.entries.get(escaped)?.order;
+  return order !== undefined && order <= counterOf(journal, "w:caught") ? order : undefined;
+}
+
+/**
+ * Whether a cancelled job with undos has failed where it was, past all its steps. Its undos then need not wait for its
+ * other attempts and their backoff. After a crash, it may have been at a step that the journal lacks.
+ */
+function wasCancelledBetweenAttempts(run: RunParts): boolean {
+  const { cancel, position } = run.state;
+  return cancel.isPending && position.uncalled.size === 0 && !run.opened.hasCrashed && hasUndos(run.ledger.journal);
+}
+
+/** Records the failure that ends the job, and whether its step ran without an earlier failure leading to it. */
+function escapeMarks({ ledger, state }: RunParts, escaped: string): Change[] {
+  const order = ledger.journal.entries.get(escaped)?.order;
+  const isFirst = [...state.endCauses].every((cause) => cause === 0 || cause === order);
+  return [ledger.mark("escaped", bytesOf(escaped)), ledger.mark("w:first", isFirst ? "1" : "")];
+}
+
+async function beginCleanUp(run: RunParts, error: unknown, text: Bytes): Promise<Ending> {
+  if (hasUndos(run.ledger.journal)) {
+    const marks: Change[] = [run.ledger.mark("dying", text), ["clean_up", "running"]];
+    if (run.state.position.lacksUndo) return await runAgain(run, [marks]);
+    await run.tasks.save(marks);
+  }
+  return await finishCleanUp(run, error, text);
+}
+
+async function finishCleanUp(run: RunParts, error: unknown, text: Bytes, replayError?: unknown): Promise<Ending> {
+  const { ledger, tasks, host } = run;
+  const { entries, fields } = ledger.journal;
+  tasks.extendTimeout();
+  await enterPhase(run, "undoing");
+  await run.stopOwnChildren();
+  const errors = await run.undos.runAll(replayError);
+  const problems = [
+    ...(fields.has("w:unclean") ? [textOf(fields.get("w:unclean") ?? "")] : []),
+    ...errors.map(causeText),
+  ];
+  for (const [name, entry] of entries) {
+    if (entry.abandoned === true) problems.push(`A child of step ${quote(publicName(name))} did not stop in time`);
+  }
+  if (problems.length === 0) {
+    await host.die({ text, cleanUp: hasUndos(run.ledger.journal) || fields.has("dying") ? "done" : undefined });
+    return { error };
+  }
+  const more = problems.length > FAILURES_LISTED ? `; and ${problems.length - FAILURES_LISTED} more` : "";
+  const message = `Clean-up failed: ${problems.slice(0, FAILURES_LISTED).join("; ")}${more}`;
+  await tasks.save([ledger.mark("w:failed", "1")]);
+  await host.die({ text: errorBytes(`${message}\nThe job ended because of: ${textOf(text)}`), cleanUp: "failed" });
+  const details = { id: run.id, failures: problems.length };
+  return { error: new EchoMQError("clean_up_failed", message, { cause: errors[0] ?? error, details }) };
+}
+
+/** Whether another attempt could not help. */
+function isFinal(error: unknown): boolean {
+  return finalStepError(error) !== undefined || controlOf(error)?.kind === "unrecoverable";
+}
+
+function tooSlow(timeoutMs: number): EchoMQError {
+  const message = `The handler did not reach the steps that it must undo within ${timeoutMs} ms`;
+  return new EchoMQError("job_timeout", message, { details: { timeoutMs } });
+}
+
+function headline(text: Bytes): string {
+  return textOf(text).split("\n", 1)[0] ?? "";
+}

@@ -1,0 +1,49 @@
+/**
+ * Moves a run whose handler has ended to its next phase, and waits for the steps that the phase lets go on.
+ */
+
+import { RequeueError } from "../../retry/control-error.ts";
+import type { Ending } from "../execution/running-step.ts";
+import type { Change } from "../journal/journal.ts";
+import type { RunParts } from "../replay/run-parts.ts";
+import type { OpenedJournal } from "../step-host.ts";
+
+/** How long a replay may take to declare the undos, and clean-up code may take between steps, without a job timeout. */
+export const CLEAN_UP_MS_DEFAULT = 60_000;
+
+/** How long a handler that has failed waits for a parallel branch's call other than a step. */
+const SIDE_CALL_MS_MAX = 5000;
+
+/** Whether every step has ended or is held. */
+export function isQuiet({ outcomes, tasks, waiting, open }: RunParts): boolean {
+  return outcomes.first === undefined && tasks.count + waiting.calls.size === 0 && open.isAllHeld;
+}
+
+/** Changes the phase, and resolves when the steps that it lets go on have ended. */
+export async function enterPhase(run: RunParts, phase: "ending" | "undoing"): Promise<void> {
+  const { state, conditions, sideCalls } = run;
+  // A replay that stopped short of its last outcome must not deliver it after all.
+  if (state.phase === "collecting") run.outcomes.keepOnly(({ entry }) => entry.kind === "undo");
+  Object.assign(state, { phase, endCauses: run.causes.chain() });
+  const isSettled = () => isQuiet(run) && (phase === "undoing" || state.root.shields === 0);
+  const limitMs = state.cancel.reason === undefined ? SIDE_CALL_MS_MAX : CLEAN_UP_MS_DEFAULT;
+  await conditions.until(isSettled);
+  if (phase === "undoing") return;
+  // A parallel `catch` block may await `job.log` or a `Limiter` before its next step.
+  while (sideCalls.isBusy) {
+    const isInTime = await conditions.until(() => !sideCalls.isBusy, limitMs);
+    await conditions.until(isSettled);
+    if (!isInTime) return;
+  }
+}
+
+/** How long a dry run, or a replay that collects undos, waits for the handler. */
+export function replayLimitMs({ timeoutMs }: OpenedJournal): number {
+  return timeoutMs || CLEAN_UP_MS_DEFAULT;
+}
+
+/** Stores groups of changes, and requeues the job without using an attempt. */
+export async function runAgain({ tasks }: RunParts, groups: readonly Change[][]): Promise<Ending> {
+  await Promise.all(groups.map((changes) => tasks.save(changes)));
+  return { error: new RequeueError() };
+}

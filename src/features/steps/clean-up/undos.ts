@@ -1,0 +1,109 @@
+/**
+ * The undos that a run's handler has declared. Each runs as a step of its own, so it is retried and stored like one.
+ */
+
+import { causeText } from "../../../protocol/cause-text.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { quote } from "../../../protocol/quote.ts";
+import { UnrecoverableError } from "../../retry/control-error.ts";
+import { keyOf, type StepTasks } from "../execution/step-tasks.ts";
+import { internalName, type Journal, needsUndo, owesUndo, type StepChild, type StepEntry } from "../journal/journal.ts";
+import type { StepCall } from "../replay/step-call.ts";
+import type { Scope } from "../replay/step-scope.ts";
+import type { StepContext } from "../step.ts";
+import { invalidStep } from "../step-errors.ts";
+import { type RunRequest, undoOf } from "../step-request.ts";
+
+/** Dependencies of {@link Undos}. */
+export interface UndosSource {
+  readonly id: string;
+  readonly journal: Journal;
+  readonly tasks: StepTasks;
+  readonly hasFailedCleanUp: (child: StepChild) => Promise<boolean>;
+  /** Calls a step. `lostTo` is stored with it. */
+  readonly call: (name: string, request: RunRequest, lostTo: string | undefined) => Promise<unknown>;
+}
+
+/** The undos of one run. */
+export class Undos {
+  readonly #source: UndosSource;
+  /** The steps that have an undo, and the calls, whose children may have their own. */
+  readonly #declared = new Map<string, StepCall>();
+  readonly #started = new Map<StepCall, Promise<unknown>>();
+
+  constructor(source: UndosSource) {
+    this.#source = source;
+  }
+
+  declare(call: StepCall): void {
+    if (undoOf(call.request) !== undefined || call.request.kind === "call") this.#declared.set(call.name, call);
+  }
+
+  /** The steps that may have something to undo in some scopes. */
+  within(scopes: readonly Scope[]): StepCall[] {
+    return [...this.#declared.values()].filter((call) => scopes.some((scope) => call.scope.isWithin(scope)));
+  }
+
+  /**
+   * Undoes those of the steps that may have had an effect, latest first, and returns the errors.
+   *
+   * @param lostTo the race or call that they are undone for, unless the job is dying.
+   */
+  async run(calls: Iterable<StepCall>, lostTo?: string): Promise<unknown[]> {
+    const all = [...calls];
+    const due = all.filter(({ entry, request }) => needsUndo(entry) && undoOf(request) !== undefined);
+    const errors: unknown[] = await this.#childErrors(all, lostTo);
+    for (const call of due.sort(({ entry: a }, { entry: b }) => startOf(b) - startOf(a) || b.index - a.index)) {
+      const started = this.#started.get(call) ?? call.inContext(() => this.#start(call, lostTo));
+      this.#started.set(call, started);
+      await started.catch((error: unknown) => errors.push(error));
+    }
+    return errors;
+  }
+
+  /** Undoes every step. An undo that the journal needs and the handler has not declared counts as an error. */
+  async runAll(replayError: unknown): Promise<unknown[]> {
+    const errors = await this.run(this.#declared.values());
+    const { journal } = this.#source;
+    for (const name of journal.entries.keys()) {
+      const request = this.#declared.get(name)?.request;
+      if (!owesUndo(journal, name) || (request !== undefined && undoOf(request) !== undefined)) continue;
+      const why = replayError === undefined ? "" : ` (its replay threw: ${causeText(replayError)})`;
+      errors.push(invalidStep(name, `was not undone, because the handler no longer declares its undo${why}`));
+    }
+    return errors;
+  }
+
+  /** A child that died has undone its own work, unless its clean-up failed. */
+  async #childErrors(calls: readonly StepCall[], lostTo: string | undefined): Promise<unknown[]> {
+    const errors: unknown[] = [];
+    for (const { name, entry } of calls) {
+      const { child, state, abandoned } = entry;
+      if (child === undefined || state === "completed") continue;
+      const isUnclean = abandoned === true ? lostTo !== undefined : await this.#source.hasFailedCleanUp(child);
+      const message = `The child ${child.id} of step ${quote(name)} has not undone its work`;
+      if (isUnclean)
+        errors.push(new EchoMQError("step_failed", message, { details: { step: name, childId: child.id } }));
+    }
+    return errors;
+  }
+
+  async #start(call: StepCall, lostTo: string | undefined): Promise<unknown> {
+    const { id, tasks } = this.#source;
+    const { request } = call;
+    const hasEnded = await tasks.outlast(call);
+    const work = async (context: StepContext): Promise<void> => {
+      const { key, attempt, signal } = context;
+      const result = await tasks.values.decode(call.entry);
+      await undoOf(request)?.({ result, stepKey: keyOf(id, call), key, attempt, signal });
+      if (!hasEnded) throw new UnrecoverableError("The step ignored its signal and may still have its effect");
+    };
+    const retries = request.kind === "run" ? request : {};
+    const undo = { ...retries, kind: "undo", work, undo: undefined } as const;
+    return await this.#source.call(internalName("undo", call.name), undo, lostTo);
+  }
+}
+
+function startOf({ startedAfter, after }: StepEntry): number {
+  return startedAfter ?? after;
+}

@@ -1,0 +1,154 @@
+/**
+ * One attempt of a step's function, with its timeout and abort signal.
+ *
+ * Like a handler, a function that ignores its signal is abandoned after the grace period.
+ */
+
+import { createContextSlot } from "../../../core/engine/context-ports.ts";
+import type { Clock, Timer } from "../../../core/engine/ports.ts";
+import type { Signal } from "../../../core/support/signal.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import type { RefusalWait } from "../../permits/limiter-host.ts";
+import { controlOf, limiterDelay } from "../../retry/control-error.ts";
+import type { StepContext } from "../step.ts";
+
+declare const AbortController: new () => { readonly signal: Signal; abort(reason: unknown): void };
+
+/** What a function returned or threw. */
+export type Ending = { readonly value: unknown } | { readonly error: unknown };
+
+/** The settings of one attempt. */
+export interface RunningStepOptions {
+  /** The run that it belongs to. */
+  readonly owner: object;
+  readonly name: string;
+  /** Its name in the journal, which tells an undo from its step. */
+  readonly journalName: string;
+  readonly key: string;
+  readonly attempt: number;
+  readonly clock: Clock;
+  readonly timeoutMs: number;
+  readonly stopGraceMs: number;
+}
+
+const current = createContextSlot<RunningStep>();
+
+/** A step's function while it runs. */
+export class RunningStep {
+  /** The first reason for aborting it. */
+  stopReason: EchoMQError | undefined;
+  /** Resolves when the function itself has ended, which can be after it was abandoned. */
+  ended: Promise<void> = Promise.resolve();
+  hasEnded = false;
+  hasFailed = false;
+  readonly #options: RunningStepOptions;
+  #controller: InstanceType<typeof AbortController> | undefined;
+  /** The client time by which it will have ended or been abandoned. */
+  #endsBy: number;
+  #timer: Timer | undefined;
+  #excusedMs = 0;
+  #refusal: RefusalWait | undefined;
+  #resolve: ((ending: Ending) => void) | undefined;
+
+  constructor(options: RunningStepOptions) {
+    const { clock, timeoutMs, stopGraceMs } = options;
+    this.#options = options;
+    this.#endsBy = timeoutMs > 0 ? clock.now() + timeoutMs + stopGraceMs : Number.POSITIVE_INFINITY;
+  }
+
+  /** How long it may still run; at least 1 ms. */
+  get remainingMs(): number {
+    return Math.max(1, this.#endsBy - this.#options.clock.now());
+  }
+
+  get name(): string {
+    return this.#options.name;
+  }
+
+  get journalName(): string {
+    return this.#options.journalName;
+  }
+
+  get signal(): Signal {
+    this.#controller ??= new AbortController();
+    if (this.stopReason !== undefined) this.#controller.abort(this.stopReason);
+    return this.#controller.signal;
+  }
+
+  /** The unfinished step of `owner` whose function is the caller, if any. */
+  static enclosing(owner: object): RunningStep | undefined {
+    const step = current.getStore();
+    return step !== undefined && step.#options.owner === owner && step.#resolve !== undefined ? step : undefined;
+  }
+
+  /** The failed or abandoned attempt of a step of `owner` whose function is the caller, if any. */
+  static failedCaller(owner: object): RunningStep | undefined {
+    const step = current.getStore();
+    return step !== undefined && step.#options.owner === owner && step.hasFailed ? step : undefined;
+  }
+
+  /** Calls the function. Never rejects. */
+  run(work: (context: StepContext) => unknown): Promise<Ending> {
+    const { key, attempt, timeoutMs } = this.#options;
+    if (timeoutMs > 0) this.#limit(timeoutMs);
+    const signalOf = () => this.signal;
+    const context = {
+      key,
+      attempt,
+      get signal() {
+        return signalOf();
+      },
+    };
+    return new Promise((resolve) => {
+      this.#resolve = resolve;
+      const end = (ending: Ending): void => {
+        this.hasEnded = true;
+        const refusal = "error" in ending && controlOf(ending.error) !== undefined ? undefined : this.#refusal;
+        this.#end(refusal === undefined ? ending : { error: limiterDelay(refusal.ms, refusal.permit) });
+      };
+      this.ended = new Promise((settle) => settle(current.run(this, () => work(context)))).then(
+        (value) => end({ value }),
+        (error: unknown) => end({ error }),
+      );
+    });
+  }
+
+  /** Aborts the signal and starts the grace period. */
+  stop(reason: EchoMQError): void {
+    if (this.stopReason !== undefined || this.#resolve === undefined) return;
+    const { clock, stopGraceMs } = this.#options;
+    this.stopReason = reason;
+    this.#endsBy = clock.now() + stopGraceMs;
+    this.#timer?.cancel();
+    this.#timer = clock.after(stopGraceMs, () => this.#end({ error: reason }), { background: true });
+    this.#controller?.abort(reason);
+  }
+
+  /** Extends the timeout by time spent waiting for a limiter. */
+  excuse(ms: number): void {
+    this.#excusedMs += ms;
+    this.#endsBy += ms;
+  }
+
+  /** With `wait`, the step waits for a permit even if its function swallows the refusal. */
+  noteRefusal(wait: RefusalWait | undefined): void {
+    this.#refusal = wait;
+  }
+
+  #limit(ms: number): void {
+    const { clock, timeoutMs, name } = this.#options;
+    this.#excusedMs = 0;
+    this.#timer = clock.after(ms, () => {
+      if (this.#excusedMs > 0) return this.#limit(this.#excusedMs);
+      const message = `The step ran longer than its timeout of ${timeoutMs} ms`;
+      this.stop(new EchoMQError("job_timeout", message, { details: { step: name, timeoutMs } }));
+    });
+  }
+
+  #end(ending: Ending): void {
+    this.#timer?.cancel();
+    this.hasFailed ||= "error" in ending;
+    this.#resolve?.(isEchoMQError(this.stopReason, "job_timeout") ? { error: this.stopReason } : ending);
+    this.#resolve = undefined;
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * Turns the ending of a step's function into the step's next state.
+ */
+
+import { isServerTrouble } from "../../../core/support/server-trouble.ts";
+import { backoffDelayMs } from "../../retry/backoff.ts";
+import { controlOf, type PermitWait } from "../../retry/control-error.ts";
+import type { StepEntry } from "../journal/journal.ts";
+import { finalStepError, storedError, withFailure } from "../step-errors.ts";
+import type { StepHost } from "../step-host.ts";
+import type { Deadline, RunRequest } from "../step-request.ts";
+import type { Ending } from "./running-step.ts";
+import type { StepValues } from "./step-values.ts";
+
+/** The delay of a step that a failure of the queue's server interrupted. It uses no attempt. */
+const TROUBLE_DELAY_MS = 1000;
+
+/** A finished attempt. */
+export interface EndedAttempt {
+  readonly entry: StepEntry;
+  readonly request: RunRequest;
+  readonly ending: Ending;
+  readonly startedAt: number;
+  readonly finishedAt: number;
+}
+
+/** The job's retry policy. */
+export interface RetryDefaults {
+  readonly host: StepHost;
+  readonly values: StepValues;
+  readonly attempts: number;
+  readonly random: () => number;
+}
+
+/**
+ * Returns the step's next entry, and when to run it again if it is still `waiting`.
+ *
+ * @throws the function's error if it asks for the whole job to be requeued or rate-limited.
+ */
+export async function judgeAttempt(
+  { entry: before, request, ending, startedAt, finishedAt }: EndedAttempt,
+  { host, values, attempts, random }: RetryDefaults,
+): Promise<{
+  readonly entry: StepEntry;
+  readonly deadline?: Deadline;
+  readonly value?: unknown;
+  readonly permit?: PermitWait | undefined;
+}> {
+  const entry = { ...before, limiter: undefined };
+  const failedWith = (error: unknown) => withFailure(entry, { startedAt, finishedAt, error: storedError(error) });
+  if ("value" in ending) {
+    try {
+      const result = ending.value === undefined ? undefined : await values.encode(ending.value);
+      const completed = { ...entry, state: "completed", result } as const;
+      return { entry: completed, value: await values.decode(completed) };
+    } catch (error) {
+      // The work is done, so a result that cannot be stored must not make it run again.
+      return { entry: { ...failedWith(error), state: "failed" } };
+    }
+  }
+  const { error } = ending;
+  const control = controlOf(error);
+  if (control?.kind === "delay") {
+    const { ms, permit } = control;
+    return { entry: { ...entry, limiter: permit?.limiter }, deadline: { inMs: ms }, permit };
+  }
+  if (control?.kind === "delayUntil") return { entry, deadline: { atMs: control.atMs } };
+  if (control !== undefined && control.kind !== "unrecoverable") throw error;
+  if (isServerTrouble(error)) return { entry, deadline: { inMs: TROUBLE_DELAY_MS } };
+  const next = failedWith(error);
+  const { failed = 1 } = next;
+  if (control !== undefined || finalStepError(error) !== undefined || failed >= (request.attempts ?? attempts)) {
+    return { entry: { ...next, state: "failed" } };
+  }
+  const { backoff } = request;
+  const inMs = backoff === undefined ? await host.backoffMs(failed, error) : backoffDelayMs(backoff, failed, random);
+  return { entry: next, deadline: { inMs } };
+}

@@ -1,0 +1,365 @@
+/**
+ * The work that a run has in progress for its steps: functions, children being added or cancelled, and journal writes.
+ *
+ * A task ends by queuing its step's outcome, or by handing the step back to the run's loop.
+ */
+
+import { captureContext } from "../../../core/engine/context-ports.ts";
+import type { Ports } from "../../../core/engine/ports.ts";
+import { within } from "../../../core/support/with-deadline.ts";
+import { type EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { isCodecError, withCodecRetries } from "../../payload/codec-retries.ts";
+import { type Change, entryChange, entryField, publicName, type StepEntry } from "../journal/journal.ts";
+import type { Conditions } from "../replay/conditions.ts";
+import type { StepCall } from "../replay/step-call.ts";
+import type { StepLedger } from "../replay/step-ledger.ts";
+import { isInterruption, storedError, withFailure } from "../step-errors.ts";
+import type { OpenedJournal, StepHost } from "../step-host.ts";
+import { type CallRequest, type ChildrenRequest, type Deadline, type RunRequest, undoOf } from "../step-request.ts";
+import { RunningStep } from "./running-step.ts";
+import { judgeAttempt } from "./step-attempt.ts";
+import { type BeginStep, traceEnded, traceWork } from "./step-trace.ts";
+import { StepValues } from "./step-values.ts";
+import { CHILD_STOP_MS_MAX, type EndedWait, type WaitingSteps } from "./waiting-steps.ts";
+
+/** How long an undo waits for a function that has ignored its signal and its grace period. */
+const ABANDONED_MS_MAX = 60_000;
+
+/** How long a function's outcome waits to learn whether a child has ended first. */
+const CHILD_CHECK_MS_MAX = 1000;
+
+/** An undo fails after this many crashes, so that the others can run. */
+const UNDO_CRASHES_MAX = 3;
+
+/** What {@link StepTasks} needs from its run. */
+export interface TaskOwner {
+  readonly id: string;
+  readonly host: StepHost;
+  readonly ports: Ports;
+  readonly beginStep: BeginStep | undefined;
+  readonly opened: OpenedJournal;
+  readonly ledger: StepLedger;
+  readonly waiting: WaitingSteps;
+  readonly conditions: Conditions;
+  /** Resolves when the run's loop stops, after which no condition is checked. */
+  readonly stopped: Promise<void>;
+  /** Identifies the run to {@link RunningStep.enclosing}. */
+  readonly run: object;
+  /** Whether a step may still start. */
+  readonly mayStart: (call: StepCall) => boolean;
+  readonly onAttempt: (name: string) => void;
+  /** The step has not ended, and nothing is working on it. */
+  readonly onIdle: (call: StepCall) => void;
+  /** The step waits. A deadline starts at the next snapshot. */
+  readonly onWaiting: (call: StepCall, deadline: Deadline | undefined) => void;
+  readonly onOutcome: (call: StepCall) => void;
+  /** The step throws an error that is not stored. */
+  readonly onThrown: (call: StepCall, error: unknown) => void;
+  readonly onTaskEnd: () => void;
+  readonly onError: (error: unknown) => void;
+}
+
+/** The idempotency key of a step or an undo. */
+export function keyOf(id: string, { name, entry }: Pick<StepCall, "name" | "entry">): string {
+  return `${id}:${entry.kind === "undo" ? "undo:" : ""}${entry.epoch ?? 0}:${publicName(name)}`;
+}
+
+/** The tasks of one run. */
+export class StepTasks {
+  readonly values: StepValues;
+  count = 0;
+  /** Outcomes that have their place in the order, but are not stored yet. */
+  storing = 0;
+  /** Steps whose children are being added. Until then, it is unknown whether those have finished. */
+  adding = 0;
+  readonly #owner: TaskOwner;
+  readonly #running = new Map<StepCall, RunningStep>();
+  /** The abandoned attempts of the steps with an undo. */
+  readonly #abandoned = new Map<StepCall, RunningStep[]>();
+  #hasCountedCrash = false;
+  /** Set while the value of a wait that has ended is decoded. A function that ends meanwhile must not overtake it. */
+  #decodingWait: Promise<void> | undefined;
+  /** Spans start in the context of the run. One that the handler has open would never end after a suspension. */
+  readonly #beginStep: BeginStep | undefined;
+
+  constructor(owner: TaskOwner) {
+    const { beginStep } = owner;
+    const inRunContext = beginStep && captureContext();
+    this.#owner = owner;
+    this.#beginStep = inRunContext && ((step) => inRunContext(() => beginStep(step)));
+    this.values = new StepValues({
+      host: owner.host,
+      clock: owner.ports.clock,
+      timeoutMs: owner.opened.timeoutMs,
+      allow: (ms) => this.extendTimeout(ms),
+    });
+  }
+
+  /** Whether a function has been aborted and is still running. */
+  get isAborting(): boolean {
+    return [...this.#running.values()].some(({ stopReason }) => stopReason !== undefined);
+  }
+
+  /** Counts `task` as work in progress. Its failure ends the run. */
+  spawn(task: Promise<unknown>): void {
+    this.count += 1;
+    void task.catch(this.#owner.onError).finally(() => {
+      this.count -= 1;
+      this.#owner.onTaskEnd();
+    });
+  }
+
+  /** Like {@link StepTasks.spawn}, for a task whose result is needed. It stays pending if the task fails. */
+  during<Result>(task: Promise<Result>): Promise<Result> {
+    return new Promise((resolve) => this.spawn(task.then(resolve)));
+  }
+
+  /**
+   * Waits for a step's abandoned attempts, whose effect could otherwise follow its undo. Returns whether they ended.
+   */
+  async outlast(call: StepCall): Promise<boolean> {
+    const running = (this.#abandoned.get(call) ?? []).filter(({ hasEnded }) => !hasEnded);
+    if (running.length === 0) return true;
+    this.extendTimeout(ABANDONED_MS_MAX);
+    const ended = Promise.all(running.map((step) => step.ended));
+    return await this.during(within(this.#owner.ports.clock, ended, ABANDONED_MS_MAX));
+  }
+
+  /** Aborts each running function for which `reasonFor` returns a reason. */
+  abortRunning(reasonFor: (call: StepCall) => EchoMQError | undefined): void {
+    for (const [call, step] of this.#running) {
+      const reason = reasonFor(call);
+      if (reason !== undefined) step.stop(reason);
+    }
+  }
+
+  /** Runs a function once. */
+  async attempt(call: StepCall, request: RunRequest): Promise<void> {
+    const { id, host, ports, opened, waiting, run } = this.#owner;
+    if (undoOf(request) !== undefined) this.#noteStart(call);
+    if (needsUndoMark(call) && !(await this.#markUndo(call))) return;
+    if (request.kind === "undo" && !(await this.#startUndo(call))) return;
+    const { entry } = call;
+    const name = publicName(call.name);
+    const attempt = (entry.failed ?? 0) + 1;
+    const step = new RunningStep({
+      owner: run,
+      name,
+      journalName: call.name,
+      key: keyOf(id, call),
+      attempt,
+      clock: ports.clock,
+      timeoutMs: request.timeoutMs ?? opened.timeoutMs,
+      stopGraceMs: opened.stopGraceMs,
+    });
+    const startedAt = waiting.now;
+    waiting.noteWork();
+    this.#running.set(call, step);
+    // Before the function starts, because it may block a sandbox.
+    this.extendTimeout();
+    this.#markStartedSoon(call);
+    this.#owner.onAttempt(call.name);
+    const work = traceWork(this.#beginStep, { name, kind: request.kind, attempt }, request.work);
+    const isUndo = request.kind === "undo";
+    if (isUndo) host.saveOnCrash(...entryChange(call.name, { ...entry, crashes: (entry.crashes ?? 0) + 1 }));
+    const ending = await call.inContext(() => step.run(work));
+    if (isUndo) host.saveOnCrash(entryField(call.name), undefined);
+    this.#running.delete(call);
+    if (!step.hasEnded && entry.undo === true) this.#abandoned.set(call, [...(this.#abandoned.get(call) ?? []), step]);
+    this.extendTimeout();
+    // An attempt that failed because it was told to stop does not count.
+    if ("error" in ending && step.stopReason !== undefined && step.stopReason.code !== "job_timeout") {
+      // The entry keeps the step's key through a retry from one of its siblings.
+      if (!call.isStored && step.stopReason.code !== "lease_lost") await this.record(call, entry);
+      return this.#owner.onIdle(call);
+    }
+    const ended = { entry, request, ending, startedAt, finishedAt: waiting.now };
+    const policy = { host, values: this.values, attempts: opened.attempts, random: () => ports.random() };
+    const next = await judgeAttempt(ended, policy);
+    call.decoded = { value: next.value };
+    call.permit = next.permit;
+    if (next.deadline !== undefined) {
+      call.entry = next.entry;
+      return this.#owner.onWaiting(call, next.deadline);
+    }
+    // While a value is decoded, no other wait is seen to end.
+    const isHeld = this.#decodingWait !== undefined;
+    if (isHeld) await this.#decodingWait;
+    if (isHeld || waiting.hasChildren) await this.#letWaitsEnd(ended.finishedAt);
+    if (this.#decodingWait !== undefined) await this.#decodingWait;
+    await this.record(call, next.entry);
+  }
+
+  /** Adds the children of a step, unless an earlier run has, and makes it wait for them. */
+  async addChildren(call: StepCall, request: CallRequest | ChildrenRequest): Promise<void> {
+    this.adding += 1;
+    try {
+      if (request.kind === "call") return await this.#addChild(call, request);
+      // A cancellation must find the shield in the journal, to spare these children.
+      if (call.scope.isShielded && !call.isStored) await this.record(call, { ...call.entry, shielded: true });
+      // Without an entry, a deploy that removes the cancelled step would make this clean-up look like new work.
+      const isCleanUp = request.add !== undefined && this.#owner.ledger.journal.fields.has("cancelled");
+      if (isCleanUp && !call.isStored) await this.record(call, call.entry);
+      await request.add?.();
+      this.watchChildren(call, undefined);
+    } catch (error) {
+      if (request.kind === "call") throw error;
+      this.#owner.onThrown(call, error);
+    } finally {
+      this.adding -= 1;
+    }
+  }
+
+  watchChildren(call: StepCall, deadline: Deadline | undefined): void {
+    this.#owner.waiting.isStale = true;
+    this.#owner.onWaiting(call, deadline);
+  }
+
+  /** Cancels a step's children, and makes it wait for them to end. */
+  async stopChildren(call: StepCall, reason: string): Promise<void> {
+    const { host, waiting } = this.#owner;
+    if (call.entry.stopBy === undefined && (await host.cancelChildren(call.entry.child, reason))) {
+      await this.record(call, { ...call.entry, stopBy: Math.ceil(waiting.now) + CHILD_STOP_MS_MAX });
+    }
+    call.isStopping = true;
+    this.watchChildren(call, undefined);
+  }
+
+  /** Returns the outcome of a wait, or a failure if its value cannot be read. That value is then dropped. */
+  readable(wait: EndedWait): Promise<StepEntry> {
+    const decoding = this.#decodeWait(wait);
+    // A derived promise settles later, so the caller records this outcome first.
+    this.#decodingWait = decoding.then(() => {
+      this.#decodingWait = undefined;
+    });
+    return decoding;
+  }
+
+  /** Stores a step's new state, and queues it for delivery if that is an outcome. */
+  async record(call: StepCall, entry: StepEntry, ...others: Change[]): Promise<void> {
+    const { ledger, waiting } = this.#owner;
+    const outcomes = Number(entry.state !== "waiting");
+    this.storing += outcomes;
+    await this.save([...ledger.update(call, entry, waiting.now), ...others]);
+    this.storing -= outcomes;
+    this.extendTimeout();
+    if (entry.state === "waiting") return;
+    traceEnded(this.#beginStep, call.name, call.entry);
+    this.#owner.onOutcome(call);
+  }
+
+  save(changes: readonly Change[]): Promise<void> {
+    this.#owner.ledger.hasStarted = true;
+    return this.#owner.host.save(changes);
+  }
+
+  /** Records that a step has an undo, and that the job may therefore not die without a clean-up. */
+  declareUndo(call: StepCall): Promise<void> {
+    call.entry = { ...call.entry, undo: true };
+    const { ledger } = this.#owner;
+    const isDying = ledger.journal.fields.has("dying");
+    return this.save([ledger.rewrite(call), ["clean_up", isDying ? "running" : "declared"]]);
+  }
+
+  /** Restarts the job's timeout, extended by the time that the running functions have left, or by `leastMs`. */
+  extendTimeout(leastMs = 0): void {
+    let ms = leastMs;
+    for (const step of this.#running.values()) {
+      ms = Math.max(ms, step.remainingMs);
+      if (ms === Number.POSITIVE_INFINITY) break;
+    }
+    this.#owner.host.extendTimeout(ms);
+  }
+
+  async #decodeWait({ call, entry }: EndedWait): Promise<StepEntry> {
+    try {
+      call.decoded = { value: await this.values.decode(entry) };
+      return entry;
+    } catch (error) {
+      const childCompleted = entry.kind === "call" || undefined;
+      return this.#failed({ ...entry, result: undefined, childCompleted }, error);
+    }
+  }
+
+  async #addChild(call: StepCall, { job, deadline }: CallRequest): Promise<void> {
+    const { host, ledger, ports } = this.#owner;
+    call.entry = { ...call.entry, shielded: call.scope.isShielded || undefined };
+    if (undoOf(call.request) !== undefined && call.entry.child === undefined) this.#noteStart(call);
+    if (needsUndoMark(call) && !(await this.#markUndo(call))) return;
+    try {
+      const add = () => host.addChild(call.name, call.entry, job);
+      const child = await withCodecRetries(ports.clock, add, { isRetried: isCodecError });
+      ledger.hasStarted = true;
+      call.entry = { ...call.entry, failures: undefined, child };
+    } catch (error) {
+      if (isInterruption(error) || isEchoMQError(error, "lease_lost") || isEchoMQError(error, "job_timeout"))
+        throw error;
+      // An earlier run may have added the child, so the step cannot count as having done nothing.
+      if (call.entry.child !== undefined && isCodecError(error)) throw error;
+      return await this.record(call, this.#failed(call.entry, error));
+    }
+    this.watchChildren(call, call.entry.dueAt === undefined ? deadline : undefined);
+  }
+
+  /** Gives the waits that had ended by `at` their place in the order, before the function that ended then. */
+  async #letWaitsEnd(at: number): Promise<void> {
+    const { waiting, conditions, stopped } = this.#owner;
+    waiting.isStale = true;
+    await Promise.race([stopped, conditions.until(() => waiting.isSettledUpTo(at), CHILD_CHECK_MS_MAX)]);
+  }
+
+  /**
+   * Records that an undo starts, and returns whether it may. A crash of the previous run's worker is charged to the
+   * first undo that this one starts. The crashes of sandboxes are already stored.
+   */
+  async #startUndo(call: StepCall): Promise<boolean> {
+    const isCharged = !this.#hasCountedCrash && this.#owner.opened.hasCrashed;
+    this.#hasCountedCrash = true;
+    const crashes = (call.entry.crashes ?? 0) + Number(isCharged);
+    const mayRun = crashes < UNDO_CRASHES_MAX;
+    const error = new Error(`Its worker or sandbox crashed ${crashes} times`);
+    await this.record(
+      call,
+      mayRun ? { ...call.entry, crashes: crashes || undefined } : this.#failed(call.entry, error),
+    );
+    return mayRun;
+  }
+
+  /** Undos run in the reverse order of their steps' latest starts. */
+  #noteStart(call: StepCall): void {
+    const lastOrder = this.#owner.ledger.nextOrder - 1;
+    if (lastOrder !== call.entry.after) call.entry = { ...call.entry, startedAfter: lastOrder };
+  }
+
+  /** Declares an undo before its step starts. Returns whether the step may still start afterwards. */
+  async #markUndo(call: StepCall): Promise<boolean> {
+    await this.declareUndo(call);
+    if (this.#owner.mayStart(call)) return true;
+    this.#owner.onIdle(call);
+    return false;
+  }
+
+  /**
+   * Creates the journal while a job's first function is still running, so that `cancel` does not delete the job after a
+   * crash. A function that ends at once needs no such write.
+   */
+  #markStartedSoon(call: StepCall): void {
+    const { ledger, ports, opened } = this.#owner;
+    if (ledger.hasStarted) return;
+    ports.later(() => {
+      if (ledger.hasStarted || !this.#running.has(call)) return;
+      // An earlier run may have waited for children. The entry tells a cancelled replay that the job is past them.
+      this.spawn(opened.now === undefined ? this.save([]) : this.record(call, call.entry));
+    });
+  }
+
+  #failed(entry: StepEntry, error: unknown): StepEntry {
+    const failure = { startedAt: entry.startedAt, finishedAt: this.#owner.waiting.now, error: storedError(error) };
+    return { ...withFailure(entry, failure), state: "failed" };
+  }
+}
+
+/** Whether a step declares an undo that its entry does not record. */
+export function needsUndoMark({ request, entry }: StepCall): boolean {
+  return entry.undo !== true && undoOf(request) !== undefined;
+}

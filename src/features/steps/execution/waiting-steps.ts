@@ -1,0 +1,275 @@
+/**
+ * The steps of a run that wait for a time, a message or children, and the decision which of them have ended.
+ *
+ * Decisions use one snapshot of the server's time and signals, and follow the order in which things happened. A job
+ * that resumes late therefore takes the same branch as one that resumes at once.
+ */
+
+import type { Clock } from "../../../core/engine/ports.ts";
+import { PARKED_AT } from "../../../protocol/score.ts";
+import type { PermitWait } from "../../retry/control-error.ts";
+import type { Journal, Message, StepEntry } from "../journal/journal.ts";
+import type { CancelPlace, PollRequest, Signals, Suspension } from "../journal/step-commands.ts";
+import { hasChildren, outlastsCancel, type StepCall } from "../replay/step-call.ts";
+import { endedCall } from "./child-outcome.ts";
+
+/** How often a job that stays active looks for messages and child outcomes. Messages are also announced. */
+const MESSAGE_POLL_MS = 1000;
+const CHILD_POLL_MS = 100;
+
+/** How long a job waits for a child that it has cancelled. */
+export const CHILD_STOP_MS_MAX = 3_600_000;
+
+/** The bounds of the growing interval at which a suspended job looks for the end of cancelled descendants. */
+const DESCENDANT_POLL_MS_MIN = 1000;
+const DESCENDANT_POLL_MS_MAX = 60_000;
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+/**
+ * A wait that has ended. The entry is still `waiting` if the step goes on: a function's backoff is over, a call has
+ * missed its deadline, or a required child has failed.
+ */
+export interface EndedWait {
+  readonly call: StepCall;
+  readonly entry: StepEntry;
+  readonly at: number;
+  readonly message?: Message;
+}
+
+/** What else the run is doing. */
+export interface RunActivity {
+  /** Outcomes are being written, and will be delivered before any that ends now. */
+  readonly isStoring: boolean;
+  readonly hasTasks: boolean;
+  /** The place of a cancellation that has not been thrown. Outside shields, what happened later ends no wait. */
+  readonly cancel: CancelPlace | undefined;
+}
+
+/** The waiting steps of one run. */
+export class WaitingSteps {
+  readonly calls: Set<StepCall> = new Set();
+  /** The number of the last message that was read. */
+  seen = 0;
+  /** Whether the snapshot is out of date, and no new one has been requested. */
+  isStale = true;
+  /** The journal when the run began. It has the times at which children finished while the job was suspended. */
+  journalFields: Journal["fields"] = new Map();
+  readonly #clock: Clock;
+  #messages: Message[] = [];
+  #children: Signals["children"] = new Map();
+  #ownChildren: Signals["ownChildren"];
+  #stillStopping = new Set<string>();
+  #version = 0;
+  /** The snapshot's server time, and the client time at which it arrived. */
+  #serverAt = 0;
+  #clientAt = 0;
+  /** How late the run is: the time between the latest event that it has reacted to and its reaction. */
+  #lagMs = NEVER;
+  #hasWorked = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** An estimate of the server's time. Before the first snapshot, it is the client's time. */
+  get now(): number {
+    return this.#serverAt + this.#clock.now() - this.#clientAt;
+  }
+
+  get pollRequest(): PollRequest {
+    const calls = [...this.calls];
+    const childIds = calls.flatMap(({ entry }) => entry.child?.id ?? []);
+    return {
+      seen: this.seen,
+      childIds,
+      wantsTimes: this.#hasWorked || calls.length > 1 || calls.some(hasDeadline),
+      wantsOwnChildren: calls.some(({ entry }) => entry.kind === "children"),
+      stopping: calls
+        .filter(({ isStopping, entry }) => isStopping === true && entry.stopBy !== undefined)
+        .map(({ name, entry }) => ({ name, child: entry.child })),
+    };
+  }
+
+  /** The ms until a new snapshot is needed. */
+  get pollInMs(): number {
+    let ms = NEVER;
+    for (const call of this.calls) {
+      const dueInMs = dueAtOf(call) - this.#serverAt;
+      // A wait that is already due is being held back, and is looked at again soon.
+      ms = Math.min(ms, dueInMs > 0 ? dueInMs : CHILD_POLL_MS, hasChildren(call) ? CHILD_POLL_MS : MESSAGE_POLL_MS);
+    }
+    return Math.max(0, ms - Math.abs(this.#clock.now() - this.#clientAt));
+  }
+
+  get suspension(): Suspension {
+    const names = new Set<string>();
+    const permits = new Map<string, PermitWait>();
+    let [dueAt, otherDueAt] = [PARKED_AT, PARKED_AT];
+    for (const call of this.calls) {
+      const { permit } = call;
+      dueAt = Math.min(dueAt, this.#resumeAt(call));
+      if (permit === undefined) otherDueAt = Math.min(otherDueAt, this.#resumeAt(call));
+      else if (!permits.has(permit.line)) permits.set(permit.line, permit);
+      if (call.request.kind === "wait") for (const name of call.request.names) names.add(name);
+    }
+    const waits = { messages: [...names], permits: [...permits.values()], otherDueAt };
+    return { version: this.#version, dueAt, hasChildren: [...this.calls].some(hasChildren), ...waits };
+  }
+
+  update({
+    now,
+    version,
+    messages,
+    children,
+    ownChildren,
+    stillStopping,
+  }: Omit<Signals, "cancel" | "cancelPlace">): void {
+    this.#serverAt = now;
+    this.#clientAt = this.#clock.now();
+    this.#version = version;
+    this.#children = children;
+    this.#ownChildren = ownChildren;
+    this.#stillStopping = new Set(stillStopping);
+    this.#messages.push(...messages);
+    this.seen = Math.max(this.seen, messages.at(-1)?.number ?? 0);
+  }
+
+  /** Lets the waits of `context.children` end on this snapshot, although children are pending. */
+  endOwnChildren(): void {
+    this.#ownChildren &&= { ...this.#ownChildren, state: "done" };
+  }
+
+  /** Notes that a function starts. If no wait has ended before it, the run is not late. */
+  noteWork(): void {
+    this.#hasWorked = true;
+    if (this.#lagMs === NEVER) this.#lagMs = 0;
+  }
+
+  /**
+   * Removes and returns the waits that have ended, earliest first. It stops after a message, because the handler's
+   * reaction decides which wait should get the next. A wait in a race ends alone, once every earlier outcome is
+   * delivered. If the run is late, it also leaves the other branches as much time as they would have had.
+   */
+  takeEnded({ isStoring, hasTasks, cancel }: RunActivity): EndedWait[] {
+    const all = [...this.calls].flatMap((call) => this.#endOf(call, outlastsCancel(call) ? undefined : cancel) ?? []);
+    const ended: EndedWait[] = [];
+    for (const wait of all.sort(byTime)) {
+      const { call, at, message } = wait;
+      const isRacing = call.scope.branch !== undefined || call.outcome.hasRival;
+      const isEarly = hasTasks && this.#dueInRun(wait) > this.now;
+      if (isRacing && (isStoring || isEarly || ended.length > 0)) break;
+      ended.push(wait);
+      this.calls.delete(call);
+      // A time of 0 is unknown.
+      this.#lagMs = at === 0 ? 0 : Math.max(0, Math.min(this.#lagMs, this.now - at));
+      if (message !== undefined) this.#messages = this.#messages.filter((other) => other !== message);
+      if (isRacing || message !== undefined) break;
+    }
+    return ended;
+  }
+
+  /** Whether a step waits for children. Their end is not announced, so only a snapshot shows it. */
+  get hasChildren(): boolean {
+    return [...this.calls].some(hasChildren);
+  }
+
+  /** Whether the snapshot covers the time `at`, and every wait that had ended before then has been taken. */
+  isSettledUpTo(at: number): boolean {
+    if (this.#serverAt < Math.floor(at)) return this.calls.size === 0;
+    return [...this.calls]
+      .flatMap((call) => this.#endOf(call, undefined) ?? [])
+      .every((wait) => this.#dueInRun(wait) >= at);
+  }
+
+  /** When a wait's end counts for this run, whose functions started as much later as the run is late. */
+  #dueInRun({ call, at, message }: EndedWait): number {
+    return call.isTimedFromRun === true && message === undefined ? at : at + this.#lagMs;
+  }
+
+  /** Only the end of a direct child resumes a job, so it must look for that of other descendants. */
+  #resumeAt(call: StepCall): number {
+    const dueAt = dueAtOf(call);
+    if (!this.#stillStopping.has(call.name)) return dueAt;
+    const waitedMs = this.#serverAt - (dueAt - CHILD_STOP_MS_MAX);
+    const pauseMs = Math.min(Math.max(waitedMs, DESCENDANT_POLL_MS_MIN), DESCENDANT_POLL_MS_MAX);
+    return Math.min(dueAt, this.#serverAt + pauseMs);
+  }
+
+  #storedTime({ child }: StepEntry): number | undefined {
+    const at = child && this.journalFields.get(`c:${child.id}`);
+    return at === undefined ? undefined : Number(at);
+  }
+
+  #endOf(call: StepCall, cancel: CancelPlace | undefined): EndedWait | undefined {
+    const ended = call.isStopping === true ? this.#endOfStopping(call) : this.#endOfWaiting(call, cancel);
+    // A child that completed has had its effect, so the handler must hear of it, as of a function that returned.
+    const isExempt = call.isStopping === true || ended?.message !== undefined || isCompletedCall(ended);
+    if (ended === undefined || cancel === undefined || isExempt) return ended;
+    // In the same millisecond, the cancellation is what ended the children.
+    return ended.at < cancel.at || (ended.at === cancel.at && !hasChildren(call)) ? ended : undefined;
+  }
+
+  #endOfWaiting(call: StepCall, cancel: CancelPlace | undefined): EndedWait | undefined {
+    const { entry, request } = call;
+    const dueAt = dueAtOf(call);
+    const outcome = this.#children.get(entry.child?.id ?? "");
+    const childAt = outcome?.at ?? this.#storedTime(entry) ?? Math.min(dueAt, cancel?.at ?? 0);
+    // A child that was cancelled in the millisecond of its deadline has not failed in time.
+    const wasStopped = childAt === dueAt && entry.stopBy !== undefined && outcome?.isDone === false;
+    if (outcome !== undefined && childAt <= dueAt && !wasStopped) {
+      return { call, at: childAt, entry: endedCall(entry, outcome, this.#serverAt) };
+    }
+    if (request.kind === "children" && this.#ownChildren !== undefined && this.#ownChildren.state !== "open") {
+      const { state, at } = this.#ownChildren;
+      return { call, at, entry: state === "done" ? { ...entry, state: "completed" } : entry };
+    }
+    if (request.kind === "wait") {
+      const message = this.#messages.find(({ name, sentAt }) => request.names.includes(name) && sentAt <= dueAt);
+      if (message !== undefined && message.number <= (cancel?.sent ?? NEVER)) {
+        const received = { message: message.name, result: message.data === "" ? undefined : message.data };
+        return { call, at: message.sentAt, message, entry: { ...entry, state: "completed", ...received } };
+      }
+    }
+    if (dueAt > this.#serverAt) return undefined;
+    const isTimeout = request.kind === "wait" || request.kind === "children";
+    const state = request.kind === "sleep" ? "completed" : isTimeout ? "timed_out" : "waiting";
+    return { call, at: dueAt, entry: { ...entry, state } };
+  }
+
+  /** The entry is `completed` if a call's child completed after all, and otherwise still `waiting`. */
+  #endOfStopping(call: StepCall): EndedWait | undefined {
+    const { entry } = call;
+    const at = this.#serverAt;
+    const outcome = this.#children.get(entry.child?.id ?? "");
+    const isAnyLeft = this.#stillStopping.has(call.name);
+    if (outcome?.isDone === true) return { call, at, entry: endedCall(entry, outcome, at) };
+    const hasEnded = entry.kind === "children" ? this.#ownChildren?.openCount === 0 : outcome !== undefined;
+    if ((hasEnded && !isAnyLeft) || entry.stopBy === undefined) return { call, at, entry };
+    return entry.stopBy <= at ? { call, at, entry: { ...entry, abandoned: true } } : undefined;
+  }
+}
+
+function dueAtOf({ entry, isStopping }: StepCall): number {
+  return (isStopping === true ? entry.stopBy : entry.dueAt) ?? NEVER;
+}
+
+/** A call's deadline is stored only after its first snapshot, in which the child may already have ended. */
+function hasDeadline({ entry, request }: StepCall): boolean {
+  return entry.dueAt !== undefined || (request.kind === "call" && request.deadline !== undefined);
+}
+
+function isCompletedCall(ended: EndedWait | undefined): boolean {
+  return ended?.entry.kind === "call" && ended.entry.state === "completed";
+}
+
+/** Of two waits for one message, the later call gets it: the older wait may belong to a finished `Promise.race`. */
+function byTime(a: EndedWait, b: EndedWait): number {
+  const byMessage = (a.message?.number ?? PARKED_AT) - (b.message?.number ?? PARKED_AT);
+  return (
+    a.at - b.at ||
+    byMessage ||
+    (a.message === undefined ? 0 : b.entry.after - a.entry.after) ||
+    a.entry.index - b.entry.index
+  );
+}

@@ -1,0 +1,249 @@
+/**
+ * The stored form of a job's steps and messages (docs/protocol/steps.md).
+ *
+ * A step is a JSON header, followed by a line feed and its encoded result if it has one. Journals outlive releases, so
+ * only add optional members.
+ */
+
+import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { quote } from "../../../protocol/quote.ts";
+
+/** The method that created a step. `children` is a wait of `context.children`. */
+export type StepKind = "run" | "sleep" | "wait" | "call" | "race" | "undo" | "children" | "restart";
+
+/** The value of the journal field `from` that asks a retry to repeat only the failed clean-up. */
+export const FROM_CLEAN_UP = "{}";
+
+/** `waiting` includes a step that waits for its next attempt. */
+export type StepState = "waiting" | "completed" | "timed_out" | "failed" | "cancelled";
+
+/** What is kept of a thrown value. */
+export interface StepError {
+  readonly name: string;
+  readonly message: string;
+  readonly code?: string | number | undefined;
+  readonly stack?: string | undefined;
+}
+
+/** A failed attempt of a step. Times are server ms. */
+export interface StepFailure {
+  readonly startedAt: number;
+  readonly finishedAt: number;
+  readonly error: StepError;
+}
+
+/** The job that a `call` step added, and its key among the parent's children. */
+export interface StepChild {
+  readonly id: string;
+  readonly queueName: string;
+  readonly key: string;
+  /** The existing job that took its place through deduplication or `jobId`. */
+  readonly substituteId?: string | undefined;
+}
+
+/** The key of a call's child, which is the `count`th that the run with this token added. */
+export function stepChildKey(token: number, count: number): string {
+  return `step:${token}:${count}`;
+}
+
+/** Whether a child belongs to a call. */
+export function isStepChild({ key, policy }: { readonly key: string | undefined; readonly policy: string }): boolean {
+  return policy === "ignore" && /^step:\d+:\d+$/.test(key ?? "");
+}
+
+/** One step of a journal. */
+export interface StepEntry {
+  readonly kind: StepKind;
+  readonly state: StepState;
+  /** Its position among the steps that the handler called. */
+  readonly index: number;
+  /** The journal's epoch when it started, which is part of its idempotency key. Absent for 0. */
+  readonly epoch?: number | undefined;
+  /** The `order` of the latest outcome that the handler had received when it called this step. */
+  readonly after: number;
+  /** The position of its outcome among all outcomes, from 1. A replay delivers them in this order. */
+  readonly order?: number | undefined;
+  readonly startedAt: number;
+  readonly finishedAt?: number | undefined;
+  /** When its sleep, timeout or backoff ends. */
+  readonly dueAt?: number | undefined;
+  /** The limiter that had no permit for its function's latest call. */
+  readonly limiter?: string | undefined;
+  /** Set while a sleep or wait is `waiting`, but has lost a `Promise.race`. */
+  readonly lost?: true | undefined;
+  /** The `step.race` or the call with a deadline for which it was cancelled, or for which an undo ran. */
+  readonly lostTo?: string | undefined;
+  /** The winning branch of a race. */
+  readonly winner?: string | undefined;
+  /** It has started and has an undo. */
+  readonly undo?: true | undefined;
+  /** For a race or a step with an undo, the highest `order` when it started. Undos run latest first by this. */
+  readonly startedAfter?: number | undefined;
+  /** It started before the replay had reached a stored step with an undo, so a deploy may have put it in front. */
+  readonly inserted?: true | undefined;
+  /** It was first stored while the replay had older steps ahead, so its `after` does not say that they precede it. */
+  readonly early?: true | undefined;
+  /** It was called later than a parallel step, with no outcome between them, so its branch awaited something else. */
+  readonly staggered?: true | undefined;
+  /** How often an undo's worker has crashed. */
+  readonly crashes?: number | undefined;
+  /** The innermost branch of a race that it is in. */
+  readonly branch?: string | undefined;
+  /** It is inside a shield, so a cancellation spares its children. */
+  readonly shielded?: true | undefined;
+  /** Its children were cancelled, and it waits for them to end until this time. */
+  readonly stopBy?: number | undefined;
+  /** They had not ended by then. */
+  readonly abandoned?: true | undefined;
+  /** A call failed although its child completed: too late, or with a result that cannot be read. */
+  readonly childCompleted?: true | undefined;
+  /** How many attempts have failed since the last manual retry, and the latest failures. */
+  readonly failed?: number | undefined;
+  readonly failures?: readonly StepFailure[] | undefined;
+  /** The message names that it accepts, and the one that it received. */
+  readonly for?: readonly string[] | undefined;
+  readonly message?: string | undefined;
+  readonly child?: StepChild | undefined;
+  readonly result?: Bytes | undefined;
+}
+
+/** A buffered message. */
+export interface Message {
+  readonly number: number;
+  readonly sentAt: number;
+  readonly name: string;
+  readonly data: Bytes;
+}
+
+/** A journal field and its new value, which is empty to delete it. */
+export type Change = readonly [field: Bytes, value: Bytes];
+
+/** A journal's content. */
+export interface Journal {
+  readonly entries: Map<string, StepEntry>;
+  /** Oldest first. */
+  readonly messages: readonly Message[];
+  /** The other fields, such as counters. */
+  readonly fields: Map<string, Bytes>;
+  /** The stored size of the steps. */
+  readonly bytes: number;
+}
+
+/** The name of a step that the engine runs by itself. It has braces, which users' step names cannot have. */
+export function internalName(kind: "undo" | "children" | "restart", name: string): string {
+  return `{${kind}}${name}`;
+}
+
+/** A step's name without the prefix of {@link internalName}. */
+export function publicName(name: string): string {
+  return name.slice(name.indexOf("}") + 1);
+}
+
+/** The journal field that holds a step. Release 0.3 reads only the fields that start with `s:`. */
+export function entryField(name: string): Bytes {
+  return `${name.startsWith("{") ? "i" : "s"}:${bytesOf(name)}`;
+}
+
+/** Whether the job's cancellation ended this step. */
+export function endedByCancel({ state, lostTo }: StepEntry): boolean {
+  return state === "cancelled" && lostTo === undefined;
+}
+
+/** Whether a job has stored a step. A restart deletes the steps, and leaves only a higher epoch. */
+export function hasUsedSteps({ fields }: Journal): boolean {
+  return fields.has("writes") || fields.has("epoch");
+}
+
+/** Whether a step with an undo has started. */
+export function hasUndos({ entries }: Journal): boolean {
+  return [...entries.values()].some(({ undo }) => undo === true);
+}
+
+/** The highest `order` that a journal mentions. A retry can reopen the step that had it. */
+export function lastOrderOf({ entries }: Journal): number {
+  let last = 0;
+  for (const { order = 0, after, startedAfter = 0 } of entries.values())
+    last = Math.max(last, order, after, startedAfter);
+  return last;
+}
+
+/** The `order` at which the handler received the job's cancellation; `Infinity` if it has not. */
+export function cancelOrderOf({ entries, fields }: Pick<Journal, "entries" | "fields">): number {
+  let first = Number.POSITIVE_INFINITY;
+  if (!fields.has("cancelled")) return first;
+  for (const entry of entries.values()) if (endedByCancel(entry)) first = Math.min(first, entry.order ?? first);
+  return first;
+}
+
+/** Whether a step may have an effect that its undo must reverse. A child that died has undone its own work. */
+export function needsUndo({ undo, kind, state, childCompleted }: StepEntry): boolean {
+  return undo === true && (kind === "run" || state === "completed" || childCompleted === true);
+}
+
+/** Like {@link needsUndo}, but also for a call whose child has not been seen to end. */
+export function mayNeedUndo(entry: StepEntry): boolean {
+  return needsUndo(entry) || (entry.undo === true && entry.state === "waiting" && entry.child !== undefined);
+}
+
+/** Whether a stored step may have an effect that its undo has not reversed yet. */
+export function owesUndo({ entries }: Journal, name: string): boolean {
+  const entry = entries.get(name);
+  return entry !== undefined && mayNeedUndo(entry) && entries.get(internalName("undo", name))?.state !== "completed";
+}
+
+/** The change that stores a step, or deletes it. */
+export function entryChange(name: string, entry: StepEntry | undefined): Change {
+  const field = entryField(name);
+  if (entry === undefined) return [field, ""];
+  const header = bytesOf(JSON.stringify({ ...entry, result: undefined }));
+  return [field, entry.result === undefined ? header : `${header}\n${entry.result}`];
+}
+
+/** Parses the fields of a journal. Throws `invalid_step` if a step is damaged. */
+export function parseJournal(stored: ReadonlyMap<string, Bytes>): Journal {
+  const entries = new Map<string, StepEntry>();
+  const messages: Message[] = [];
+  const fields = new Map<string, Bytes>();
+  let bytes = 0;
+  for (const [field, value] of stored) {
+    if (field.startsWith("s:") || field.startsWith("i:")) {
+      const name = textOf(field.slice(2));
+      entries.set(name, parseEntry(name, value));
+      bytes += field.length + value.length;
+    } else if (field.startsWith("m:")) messages.push(parseMessage(field, value));
+    else fields.set(field, value);
+  }
+  return { entries, messages: messages.sort((a, b) => a.number - b.number), fields, bytes };
+}
+
+/** Reads one of a journal's counters; 0 if it is absent. */
+export function counterOf({ fields }: Journal, name: string): number {
+  return Number(fields.get(name) ?? 0);
+}
+
+/** Parses one step. Throws `invalid_step` if it is damaged. */
+export function parseEntry(name: string, value: Bytes): StepEntry {
+  const end = value.indexOf("\n");
+  try {
+    const header = JSON.parse(textOf(end < 0 ? value : value.slice(0, end))) as StepEntry;
+    if (typeof header.kind !== "string" || typeof header.state !== "string") throw new TypeError("Not a step header");
+    return end < 0 ? header : { ...header, result: value.slice(end + 1) };
+  } catch (cause) {
+    throw new EchoMQError("invalid_step", `The stored step ${quote(name)} is damaged`, {
+      cause,
+      details: { step: name },
+    });
+  }
+}
+
+function parseMessage(field: Bytes, value: Bytes): Message {
+  const nameAt = value.indexOf("\0") + 1;
+  const dataAt = value.indexOf("\0", nameAt) + 1;
+  return {
+    number: Number(field.slice(2)),
+    sentAt: Number(value.slice(0, nameAt - 1)),
+    name: textOf(value.slice(nameAt, dataAt - 1)),
+    data: value.slice(dataAt),
+  };
+}

@@ -1,0 +1,268 @@
+/**
+ * The step commands for one job (docs/protocol/steps.md).
+ */
+
+import type { Engine, Reply } from "../../../core/engine/engine.ts";
+import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
+import { assertValidId } from "../../../protocol/id.ts";
+import { actOrRejection } from "../../command/command-call.ts";
+import { bytesReply, listOf, numberReply, pairsOf } from "../../command/command-reply.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+import { readChildrenIn } from "../../flow/child-pages.ts";
+import type { Child } from "../../flow/flow-children.ts";
+import type { JobPlace } from "../../flow/job-place.ts";
+import type { PermitWait } from "../../retry/control-error.ts";
+import {
+  type Change,
+  FROM_CLEAN_UP,
+  isStepChild,
+  type Journal,
+  type Message,
+  parseJournal,
+  type StepChild,
+} from "./journal.ts";
+
+/** Maximum children per `SPOLL`. */
+const CHILDREN_PER_CALL = 1000;
+
+/** What every reply to a worker includes. */
+export interface Status {
+  /** The server time. */
+  readonly now: number;
+  /** The reason, if the job was cancelled. */
+  readonly cancel: string | undefined;
+}
+
+/** A job's journal and state. */
+export interface StoredJournal extends Status {
+  readonly state: string;
+  readonly journal: Journal;
+}
+
+/** When a job was cancelled: the server time, and the number of the last message before that. */
+export interface CancelPlace {
+  readonly at: number;
+  readonly sent: number;
+}
+
+/** A finished child. */
+export interface ChildOutcome {
+  readonly isDone: boolean;
+  /** Its encoded result or its error. */
+  readonly value: Bytes;
+  /** When its parent heard of it, if that was asked for and is known. */
+  readonly at?: number | undefined;
+}
+
+/** The children that were added with `context.children`, as a whole. */
+export interface OwnChildren {
+  /** `failed`: a required child has failed. */
+  readonly state: "open" | "done" | "failed";
+  readonly openCount: number;
+  /** When the latest one finished. */
+  readonly at: number;
+}
+
+/** What a poll reads. */
+export interface PollRequest {
+  /** The number of the last message that is already known. */
+  readonly seen: number;
+  readonly childIds: readonly string[];
+  /** Whether the order of the children's outcomes among other events matters. */
+  readonly wantsTimes: boolean;
+  readonly wantsOwnChildren: boolean;
+  /** The steps that wait for cancelled jobs to end. One without a child stands for those of `context.children`. */
+  readonly stopping: readonly { readonly name: string; readonly child: StepChild | undefined }[];
+}
+
+/** What can end a job's waits. */
+export interface Signals extends Status {
+  readonly version: number;
+  readonly messages: readonly Message[];
+  /** The finished children by ID. */
+  readonly children: ReadonlyMap<string, ChildOutcome>;
+  readonly ownChildren: OwnChildren | undefined;
+  readonly cancelPlace: CancelPlace | undefined;
+  /** The names of the stopping steps for which a child without steps, or a job below it, has yet to end. */
+  readonly stillStopping?: readonly string[];
+}
+
+/** What a suspended job waits for. */
+export interface Suspension {
+  readonly version: number;
+  readonly dueAt: number;
+  readonly hasChildren: boolean;
+  readonly messages: readonly string[];
+  /** The limiters that steps wait for, and when the job is due without those steps. */
+  readonly permits: readonly PermitWait[];
+  readonly otherDueAt: number;
+}
+
+/** An encoded message. `key` is empty for none. */
+export interface SentMessage {
+  readonly name: string;
+  readonly data: Bytes;
+  readonly key: string;
+}
+
+/** The result of `send`. `finished` means that the job is completed or dead, and `gone` that it does not exist. */
+export type SendOutcome = "sent" | "duplicate" | "finished" | "gone";
+
+/** Sends the step commands of one job. `lost` means that the token no longer holds the job. */
+export class StepCommands {
+  readonly #engine: Engine;
+  readonly #id: string;
+  readonly #queueName: string;
+  readonly #row: Bytes;
+  readonly #base: Bytes;
+
+  constructor(engine: Engine, { id, queueName }: JobPlace) {
+    const keys = new QueueKeys(queueName);
+    this.#engine = engine;
+    this.#id = assertValidId(id);
+    this.#queueName = queueName;
+    this.#row = keys.row(id);
+    this.#base = keys.base;
+  }
+
+  async read(): Promise<StoredJournal | "gone"> {
+    const reply = await this.#engine.act("SREAD", [this.#row, this.#base], [this.#id]);
+    return reply === -1 ? "gone" : storedJournalOf(reply);
+  }
+
+  async save(
+    token: number,
+    worker: Bytes,
+    write: { readonly number: number; readonly changes: Change[] },
+  ): Promise<(Status & { readonly unread: number }) | "lost"> {
+    const changes = [...write.changes.flat(), "unread", ""];
+    const args = [this.#id, String(token), String(write.number), ...changes, "worker", worker];
+    const reply = await actOrRejection(this.#engine, { command: "SSAVE", keys: [this.#row, this.#base], args }, LOST);
+    return typeof reply === "string" ? "lost" : { ...statusOf(reply), unread: Number(listOf(reply)[2] ?? 0) };
+  }
+
+  /** The version is read first, so a child that finishes during a later page still prevents a suspension. */
+  async poll({ seen, childIds, wantsTimes, wantsOwnChildren }: PollRequest): Promise<Signals | "gone"> {
+    const children = new Map<string, ChildOutcome>();
+    let first: Reply | undefined;
+    for (let at = 0; first === undefined || at < childIds.length; at += CHILDREN_PER_CALL) {
+      const args = [this.#id, String(seen), ...childIds.slice(at, at + CHILDREN_PER_CALL)];
+      const reply = await this.#engine.act("SPOLL", [this.#row, this.#base], args);
+      if (reply === -1) return "gone";
+      first ??= reply;
+      const [, , , , list = []] = listOf(reply);
+      const outcomes = listOf(list);
+      for (let i = 0; i < outcomes.length; i += 3) {
+        children.set(bytesReply(outcomes[i]), {
+          isDone: outcomes[i + 1] === "done",
+          value: bytesReply(outcomes[i + 2]),
+        });
+      }
+    }
+    const [, , version, messages = []] = listOf(first);
+    const status = statusOf(first);
+    if (wantsTimes || status.cancel !== undefined) await this.#addTimes(children);
+    return {
+      ...status,
+      ownChildren: wantsOwnChildren ? await this.#readOwnChildren() : undefined,
+      cancelPlace: status.cancel === undefined ? undefined : await this.#readCancelPlace(),
+      version: numberReply(version),
+      messages: parseJournal(pairsOf(messages)).messages,
+      children,
+    };
+  }
+
+  /** Returns false if the worker must poll again. */
+  async suspend(token: number, { version, dueAt, hasChildren, messages }: Suspension): Promise<boolean | "lost"> {
+    const args = [token, version, dueAt, Number(hasChildren)].map(String);
+    return await this.#release("SPARK", [...args, bytesOf(messages.join("\0"))]);
+  }
+
+  /** Returns false if the job was cancelled. */
+  async restart(token: number, payload: Bytes | undefined): Promise<boolean | "lost"> {
+    return await this.#release("SRESET", payload === undefined ? [String(token)] : [String(token), payload]);
+  }
+
+  async resume(token: number, calls: number): Promise<void> {
+    await this.#engine.act("SRESUME", [this.#row, this.#base], [this.#id, String(token), String(calls)]);
+  }
+
+  async send(message: SentMessage): Promise<SendOutcome> {
+    const args = [this.#id, bytesOf(message.name), message.data, bytesOf(message.key), "any"];
+    return (await this.#engine.act("SSEND", [this.#row, this.#base], args)) as SendOutcome;
+  }
+
+  /** Marks where the next retry continues. An empty `step` removes the mark. */
+  async rewind(state: "dead" | "completed", step: string): Promise<"ok" | "gone" | "wrong_state" | "no_step"> {
+    const from = step === FROM_CLEAN_UP ? ["", "clean_up"] : [bytesOf(step)];
+    return (await this.#engine.act("SREWIND", [this.#row, this.#base], [this.#id, state, ...from])) as "ok";
+  }
+
+  /** The number of buffered messages. */
+  async countUnread(): Promise<number> {
+    const [count] = await this.#readFields(["buffered"]);
+    return Number(count ?? 0);
+  }
+
+  async #addTimes(children: Map<string, ChildOutcome>): Promise<void> {
+    const all = [...children];
+    for (let from = 0; from < all.length; from += CHILDREN_PER_CALL) {
+      const page = all.slice(from, from + CHILDREN_PER_CALL);
+      const times = await this.#readFields(page.map(([id]) => `c:${id}`));
+      for (const [at, [id, outcome]] of page.entries()) {
+        if (times[at] !== undefined) children.set(id, { ...outcome, at: Number(times[at]) });
+      }
+    }
+  }
+
+  async #readOwnChildren(): Promise<OwnChildren> {
+    const children = await readOwnChildren(
+      this.#engine,
+      { id: this.#id, queueName: this.#queueName },
+      "open",
+      "failed",
+    );
+    const [at = "0"] = await this.#readFields(["c:"]);
+    const openCount = children.filter(({ state }) => state === "open").length;
+    return {
+      state: openCount < children.length ? "failed" : openCount > 0 ? "open" : "done",
+      openCount,
+      at: Number(at),
+    };
+  }
+
+  async #readCancelPlace(): Promise<CancelPlace | undefined> {
+    const [place] = await this.#readFields(["cancel_at"]);
+    const [at, sent = 0] = place?.split(" ").map(Number) ?? [];
+    return at === undefined ? undefined : { at, sent };
+  }
+
+  async #readFields(fields: readonly Bytes[]): Promise<(Bytes | undefined)[]> {
+    const values = listOf(await this.#engine.command(["HMGET", `${this.#row}:steps`, ...fields]));
+    return values.map((value) => (value === null ? undefined : bytesReply(value)));
+  }
+
+  async #release(command: "SPARK" | "SRESET", args: readonly Bytes[]): Promise<boolean | "lost"> {
+    const call = { command, keys: [this.#row, this.#base], args: [this.#id, ...args] };
+    const reply = await actOrRejection(this.#engine, call, LOST);
+    return typeof reply === "string" ? "lost" : reply === 1;
+  }
+}
+
+/** Reads the children in some states that were added with `context.children`, or with the job's flow. */
+export async function readOwnChildren(engine: Engine, job: JobPlace, ...states: Child["state"][]): Promise<Child[]> {
+  return (await readChildrenIn(engine, job, ...states)).filter((child) => !isStepChild(child));
+}
+
+/** Parses the reply of `SREAD` for a job that exists. */
+export function storedJournalOf(reply: Reply): StoredJournal {
+  const [, , state, fields = []] = listOf(reply);
+  return { ...statusOf(reply), state: bytesReply(state), journal: parseJournal(pairsOf(fields)) };
+}
+
+const LOST = ["gone", "stale", "state"] as const;
+
+function statusOf(reply: Reply): Status {
+  const [now, cancel] = listOf(reply);
+  return { now: numberReply(now), cancel: typeof cancel === "string" ? textOf(cancel) : undefined };
+}

@@ -1,0 +1,41 @@
+/**
+ * The epoch of a step, which is part of its idempotency key.
+ *
+ * A retry raises the journal's epoch, but only the steps that it discards may get a new key. Any other unknown step may
+ * have started before a crash, and its second run must be recognised as a repeat.
+ */
+
+import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
+import { type Change, counterOf, type Journal } from "./journal.ts";
+
+/** The epoch of the steps that no retry has discarded. It is absent while that is the journal's own. */
+export const BASE_EPOCH = "w:base";
+
+/** The epoch for a step that is not stored. */
+export function epochFor(journal: Journal, name: string): number {
+  const base = counterOf(journal, journal.fields.has(BASE_EPOCH) ? BASE_EPOCH : "epoch");
+  return Math.max(base, counterOf(journal, fieldOf(name)));
+}
+
+/** Whether the latest retry has discarded a step. */
+export function wasJustDiscarded(journal: Journal, name: string): boolean {
+  return journal.fields.has(fieldOf(name)) && counterOf(journal, fieldOf(name)) === counterOf(journal, "epoch");
+}
+
+/** The changes that raise the journal's epoch, and leave the keys of its unknown steps alone. */
+export function raisedEpoch(journal: Journal): Change[] {
+  const epoch = counterOf(journal, "epoch");
+  return [
+    [BASE_EPOCH, journal.fields.get(BASE_EPOCH) ?? String(epoch)],
+    ["epoch", String(epoch + 1)],
+  ];
+}
+
+/** The change that gives a discarded step this epoch when it runs again. */
+export function newKey(name: string, epoch: number): Change {
+  return [fieldOf(name), String(epoch)];
+}
+
+function fieldOf(name: string): Bytes {
+  return `w:e:${bytesOf(name)}`;
+}

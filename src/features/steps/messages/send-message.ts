@@ -1,0 +1,138 @@
+/**
+ * Sends a message to a job's `step.wait`.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { assertKnownOptions, assertName } from "../../../core/support/option-check.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+import type { JobPlace } from "../../flow/job-place.ts";
+import { claimAfterAdd } from "../../job/local-workers.ts";
+import { type SendOutcome, type SentMessage, StepCommands } from "../journal/step-commands.ts";
+import type { IfWorkflow, MessagesOf } from "../workflow-types.ts";
+import { type AddTarget, type JobToAdd, prepareAdd, sendAndAdd } from "./send-and-add.ts";
+
+/** Options of `send`. `Job` is what `add` accepts. The default has no `add`, so that it fits every queue. */
+export interface SendOptions<Job = never> {
+  /** Identifies the message, so that sending it again has no effect. A job remembers its latest 10,000 keys. */
+  readonly key?: string | undefined;
+  /**
+   * Adds this job under the `jobId`, together with the message, unless an unfinished job has that ID. If it completes
+   * or dies with unread messages, it is added again and holds them.
+   */
+  readonly add?: Job | undefined;
+}
+
+/** The name, data and options of a message. The data may be omitted if its type allows `undefined`. */
+export type SendArguments<Messages, Options = SendOptions> = {
+  [Name in keyof Messages & string]: undefined extends Messages[Name]
+    ? [name: Name, data?: Messages[Name], options?: Options]
+    : [name: Name, data: Messages[Name], options?: Options];
+}[keyof Messages & string];
+
+/** A job that the job map declares. As in `add`, its data may be omitted if its type accepts the default `{}`. */
+type TypedJobToAdd<Payloads> = {
+  [Name in keyof Payloads & string]: Record<string, never> extends Payloads[Name]
+    ? { readonly name: Name; readonly data?: Payloads[Name]; readonly opts?: JobToAdd["opts"] }
+    : { readonly name: Name; readonly data: Payloads[Name]; readonly opts?: JobToAdd["opts"] };
+}[keyof Payloads & string];
+
+/** The arguments of `send` after the ID: a message of the job map's workflows or, without any, of `Messages`. */
+export type MessageFor<Payloads, Messages> = IfWorkflow<
+  Payloads[keyof Payloads],
+  SendArguments<MessagesOf<Payloads[keyof Payloads]>, SendOptions<TypedJobToAdd<Payloads>>>,
+  SendArguments<Messages, SendOptions<TypedJobToAdd<Payloads>>>
+>;
+
+/** Where a message goes, and how its data is encoded. */
+export interface MessageTarget {
+  readonly engine: Engine;
+  /** Needed for the option `add`. */
+  readonly addTarget?: AddTarget;
+  /** Finds the job. */
+  readonly locate: () => JobPlace | Promise<JobPlace>;
+  readonly encode: (data: unknown) => Bytes | Promise<Bytes>;
+}
+
+const SEND_TABLE = { owner: "send", known: ["key", "add"], foreign: { id: "use key", idempotencyKey: "use key" } };
+
+/** Sends messages, and keeps those for one job in call order, however long their lookup and encoding take. */
+export class MessageSender {
+  /** Resolves when every message so far has its place in the line of its job. */
+  #located: Promise<unknown> = Promise.resolve();
+  /** Resolves when every message that may add its job has been handed to the engine. A lookup must follow them. */
+  #added: Promise<unknown> = Promise.resolve();
+  /** By job ID: resolves when its latest message has been handed to the engine, or has failed. */
+  readonly #lines = new Map<string, Promise<unknown>>();
+
+  /** Validates and sends a message. */
+  async send(
+    target: MessageTarget,
+    [name, value, options = {}]: SendArguments<Record<string, unknown>, SendOptions<JobToAdd>>,
+  ): Promise<SendOutcome> {
+    const { engine, locate, encode, addTarget } = target;
+    assertName(name, "message name", { mayBeEmpty: false });
+    assertKnownOptions(options, SEND_TABLE);
+    if (options.key !== undefined) assertName(options.key, "message key", { mayBeEmpty: false });
+    const encoding = Promise.resolve(value === undefined ? "" : encode(value));
+    // Its failure is reported when the message has its turn.
+    encoding.catch(() => {});
+    const encoded = async (): Promise<SentMessage> => ({ name, data: await encoding, key: options.key ?? "" });
+    if (options.add !== undefined && addTarget !== undefined)
+      return await this.#sendAndAdd(addTarget, options.add, encoded());
+    const lookup = Promise.allSettled([this.#added.then(locate), this.#located]);
+    const joined = lookup.then(([found]) => {
+      if (found.status === "rejected") throw found.reason;
+      const job = found.value;
+      const handedOver = this.#inTurn(job.id, async () => {
+        const message = await encoded();
+        return { reply: deliver(engine, job, new StepCommands(engine, job).send(message)) };
+      });
+      return { handedOver };
+    });
+    this.#located = joined.catch(() => {});
+    const { handedOver } = await joined;
+    return await (await handedOver).reply;
+  }
+
+  /** Only the server knows which job gets this message, so it follows all earlier ones. */
+  async #sendAndAdd(target: AddTarget, add: JobToAdd, encoded: Promise<SentMessage>): Promise<SendOutcome> {
+    const prepared = Promise.all([prepareAdd(target, add), encoded]);
+    const earlier = this.#located.then(() => Promise.all(this.#lines.values()));
+    const handedOver = Promise.allSettled([prepared, earlier]).then(async () => {
+      const [job, message] = await prepared;
+      const place = { id: target.jobId, queueName: target.queue };
+      return { reply: deliver(target.engine, place, sendAndAdd(target, job, message)) };
+    });
+    this.#added = handedOver.catch(() => {});
+    this.#located = this.#added;
+    return await (await handedOver).reply;
+  }
+
+  #inTurn<Result>(id: string, action: () => Promise<Result>): Promise<Result> {
+    const result = (this.#lines.get(id) ?? Promise.resolve()).then(action);
+    const leave = (): void => {
+      if (this.#lines.get(id) === last) this.#lines.delete(id);
+    };
+    const last: Promise<void> = result.then(leave, leave);
+    this.#lines.set(id, last);
+    return result;
+  }
+}
+
+/** Follows a command that has just been sent. */
+async function deliver(
+  engine: Engine,
+  { id, queueName }: JobPlace,
+  outcome: Promise<SendOutcome>,
+): Promise<SendOutcome> {
+  try {
+    claimAfterAdd(engine, new QueueKeys(queueName).wake);
+    return await outcome;
+  } catch (cause) {
+    if (!isEchoMQError(cause, "full")) throw cause;
+    const text = `The message was not sent: job ${id} can buffer 1000 messages or 16 MiB. Send it again when the job has received some.`;
+    throw new EchoMQError("full", text, { cause, details: { id } });
+  }
+}

@@ -1,0 +1,128 @@
+/**
+ * Cancels a job, and the descendants of one that has steps.
+ *
+ * The job's next run cancels them too, but a running child can hold the lane that this run needs.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { CancelledTree, readAddedChildren } from "../../flow/cancelled-tree.ts";
+import { readChildrenIn } from "../../flow/child-pages.ts";
+import { type Child, placeOf } from "../../flow/flow-children.ts";
+import { flushSignals } from "../../flow/flow-delivery.ts";
+import { hasWaitingParent, readLinks } from "../../flow/flow-parents.ts";
+import { type CancelOutcome, cancelJob } from "../../flow/job-actions.ts";
+import { isUnfinished, type JobPlace, keyOf, readEach, readFields } from "../../flow/job-place.ts";
+import { isOwnChild } from "../../flow/own-child.ts";
+import { isStepChild } from "../journal/journal.ts";
+import { StepCommands } from "../journal/step-commands.ts";
+
+/** Like {@link cancelJob}. Leaves the children to the job's next run if they cannot be reached now. */
+export async function cancelWorkflow(
+  engine: Engine,
+  job: JobPlace,
+  reason: string,
+  force = false,
+): Promise<CancelOutcome> {
+  const outcome = await cancelJob(engine, job, reason, force);
+  if (outcome === "marked" || outcome === "dead") await cancelChildren(engine, job, reason, force).catch(() => {});
+  return outcome;
+}
+
+/**
+ * Cancels a workflow's child and its descendants, except those that existed before or that another job still waits for.
+ * Returns whether any has yet to end. Otherwise the child's outcome, if it has one, has reached the workflow.
+ */
+export async function cancelChild(tree: CancelledTree, child: Child, reason: string): Promise<boolean> {
+  const { engine, workflow } = tree;
+  const place = placeOf(child);
+  const [state] = await readFields(engine, place, "state");
+  const mayCancel =
+    isUnfinished(state) && (await isOwnChild(engine, child)) && !(await hasWaitingParent(engine, place, workflow));
+  if (await (mayCancel ? cancelDownFrom(tree, place, reason) : continueCancel(tree, place))) return true;
+  await flushSignals(engine, place.queueName);
+  return false;
+}
+
+/** Goes on with the recorded cancellation of a child, if there is one. Returns whether any job has yet to end. */
+export async function continueCancel(tree: CancelledTree, child: JobPlace): Promise<boolean> {
+  const record = await tree.read(child);
+  if (record === undefined) return false;
+  const [state, cancel] = await readFields(tree.engine, child, "state", "cancel");
+  const wasRetried = isUnfinished(state) && cancel === undefined;
+  return !wasRetried && (await cancelDownFrom(tree, child, record.reason));
+}
+
+/** Parents go first, because the end of a child could start them. A shared job goes with its last parent. */
+async function cancelDownFrom(tree: CancelledTree, top: JobPlace, reason: string): Promise<boolean> {
+  const seen = new Set([keyOf(top)]);
+  let isAnyLeft = false;
+  for (let level = [top]; level.length > 0; ) {
+    const below = await readEach(level, async (parent) => {
+      const { isLeft, children } = await cancelOne(tree, parent, reason);
+      isAnyLeft ||= isLeft;
+      return children.map((job) => ({ job, parent }));
+    });
+    const next: JobPlace[] = [];
+    await readEach(below.flat(), async ({ job, parent }) => {
+      if (!(await goesWithParent(tree.engine, job, parent)) || seen.has(keyOf(job))) return;
+      seen.add(keyOf(job));
+      next.push(job);
+    });
+    level = next;
+  }
+  return isAnyLeft;
+}
+
+async function goesWithParent(engine: Engine, job: JobPlace, parent: JobPlace): Promise<boolean> {
+  const links = await readLinks(engine, job);
+  if (links.some((link) => keyOf(link) === keyOf(parent))) return !(await hasWaitingParent(engine, job, parent));
+  // Either the job is gone and may have a record, or an unrelated one has its ID.
+  const [state] = await readFields(engine, job, "state");
+  return state === undefined;
+}
+
+/** Cancels one job. Returns whether it has yet to end, and its children unless it cancels them itself. */
+async function cancelOne(
+  tree: CancelledTree,
+  job: JobPlace,
+  reason: string,
+): Promise<{ isLeft: boolean; children: JobPlace[] }> {
+  const { engine } = tree;
+  const [state, steps, cancel] = await readFields(engine, job, "state", "steps", "cancel");
+  if (hasStarted(steps)) {
+    if (!isUnfinished(state)) return { isLeft: false, children: [] };
+    return { isLeft: cancel !== undefined || (await cancelWorkflow(engine, job, reason)) === "marked", children: [] };
+  }
+  const isRunning = state === "active";
+  const known = await tree.add(job, { reason, children: await readAddedChildren(engine, job) }, isRunning);
+  if (!isUnfinished(state) || (isRunning && cancel !== undefined)) return { isLeft: isRunning, children: known };
+  // It may have run meanwhile, so its list is read again in the round trip that deletes it.
+  const [latest, outcome] = await Promise.all([readAddedChildren(engine, job), cancelWorkflow(engine, job, reason)]);
+  const isLeft = outcome === "marked";
+  if (isLeft && hasStarted((await readFields(engine, job, "steps"))[0])) return { isLeft, children: [] };
+  return { isLeft, children: await tree.add(job, { reason, children: latest }, isLeft) };
+}
+
+function hasStarted(steps: string | undefined): boolean {
+  return steps !== undefined && steps !== "messages";
+}
+
+/** Cancels the children of a cancelled job with steps, except those that must finish. */
+export async function cancelChildren(engine: Engine, job: JobPlace, reason: string, force: boolean): Promise<void> {
+  const [steps] = await readFields(engine, job, "steps");
+  if (!hasStarted(steps)) return;
+  const children = await readChildrenIn(engine, job, "open");
+  const read = children.length === 0 ? "gone" : await new StepCommands(engine, job).read();
+  if (read === "gone") return;
+  const { entries, fields } = read.journal;
+  // Once the job is cleaning up, its children must finish. So must those in a shield.
+  if (!force && fields.has("cancelled")) return;
+  const shielded = [...entries.values()].filter((entry) => entry.shielded === true && entry.state === "waiting");
+  const isSpared = (child: Child): boolean =>
+    shielded.some((entry) => (isStepChild(child) ? entry.child?.id === child.id : entry.kind === "children"));
+  const tree = new CancelledTree(engine, job);
+  await readEach(
+    children.filter((child) => force || !isSpared(child)),
+    (child) => cancelChild(tree, child, reason),
+  );
+}

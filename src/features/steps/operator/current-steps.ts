@@ -1,0 +1,68 @@
+/** Reads where workflows are, for lists. The server can only send a journal whole, so every read has a budget. */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { isEchoMQError } from "../../../protocol/errors.ts";
+import type { JobPlace } from "../../flow/job-place.ts";
+import { type Journal, publicName, type StepEntry, type StepKind, type StepState } from "../journal/journal.ts";
+import { StepCommands } from "../journal/step-commands.ts";
+import { applyOperatorChanges } from "./operator-changes.ts";
+
+/** A step that a workflow is at. */
+export interface CurrentStep {
+  readonly name: string;
+  readonly kind: StepKind;
+  readonly state: StepState;
+  /** While it is `waiting`: when its sleep, timeout or backoff ends. */
+  readonly dueAt: number | undefined;
+  /** While it is `waiting`: the message names that it accepts, or the limiter that had no permit for it. */
+  readonly for: readonly string[] | undefined;
+  readonly limiter: string | undefined;
+}
+
+/** Maximum steps that are listed for one job. */
+const STEPS_MAX = 20;
+
+/** Journals in flight at once. */
+export const JOURNALS_AT_ONCE = 5;
+
+/**
+ * Returns the steps that a job waits at, or else the one that ended last, with the journal's size. For a dead job, it
+ * is the step that ended it. A missing or damaged journal has no steps.
+ */
+export async function readCurrentSteps(
+  engine: Engine,
+  job: JobPlace,
+): Promise<{ steps: CurrentStep[]; bytes: number }> {
+  try {
+    const read = await new StepCommands(engine, job).read();
+    if (read === "gone") return { steps: [], bytes: 0 };
+    const { journal, state } = read;
+    applyOperatorChanges(journal);
+    const bytes = journal.messages.reduce((sum, { data }) => sum + data.length, journal.bytes);
+    return { steps: currentSteps(journal, state === "dead"), bytes };
+  } catch (error) {
+    if (isEchoMQError(error, "invalid_step")) return { steps: [], bytes: 0 };
+    throw error;
+  }
+}
+
+/** Like {@link readCurrentSteps}, for a journal to which an operator's changes have been applied. */
+export function currentSteps({ entries }: Journal, isDead: boolean): CurrentStep[] {
+  const all = [...entries].filter(([, { lost }]) => lost !== true);
+  const waiting = isDead ? [] : all.filter(([, { state, kind }]) => state === "waiting" && kind !== "race");
+  if (waiting.length > 0) {
+    return waiting
+      .sort(([, a], [, b]) => a.after - b.after || a.index - b.index)
+      .slice(0, STEPS_MAX)
+      .map(stepOf);
+  }
+  const own = all.filter(([, { kind, lostTo }]) => kind !== "undo" && lostTo === undefined);
+  const unsuccessful = isDead ? own.filter(([, { state }]) => state === "failed" || state === "cancelled") : [];
+  const byEnd = (unsuccessful.length > 0 ? unsuccessful : own).sort(([, a], [, b]) => (a.order ?? 0) - (b.order ?? 0));
+  return byEnd.slice(-1).map(stepOf);
+}
+
+function stepOf([name, { kind, state, ...entry }]: [string, StepEntry]): CurrentStep {
+  const { dueAt, for: names, limiter }: Partial<StepEntry> = state === "waiting" ? entry : {};
+  return { name: publicName(name), kind, state, dueAt, for: names, limiter };
+}

@@ -1,0 +1,95 @@
+/**
+ * Reads a job's steps for `getSteps`.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { JobPlace } from "../../flow/job-place.ts";
+import {
+  type Journal,
+  publicName,
+  type StepEntry,
+  type StepFailure,
+  type StepKind,
+  type StepState,
+} from "../journal/journal.ts";
+import { StepCommands } from "../journal/step-commands.ts";
+import { applyOperatorChanges } from "./operator-changes.ts";
+
+/** A stored step. A function without an undo appears once an attempt has ended. Times are Unix ms. */
+export interface StepInfo<Result = unknown> {
+  /** An undo has the name of its step. */
+  readonly name: string;
+  readonly kind: StepKind;
+  /** A sleep or wait that has lost a race is `cancelled`, until the handler awaits it again. */
+  readonly state: StepState;
+  readonly startedAt: number;
+  readonly finishedAt: number | undefined;
+  /** While it is `waiting`: when its sleep, timeout or backoff ends. */
+  readonly dueAt: number | undefined;
+  /** While it is `waiting`: the `Limiter` whose permit it waits for. It then has no `dueAt`. */
+  readonly limiter?: string | undefined;
+  /** How many attempts have ended since the last manual retry. */
+  readonly attempts: number;
+  /** Its latest five failed attempts, oldest first. */
+  readonly failures: readonly StepFailure[];
+  /** The result of a function or child, or the data of a received message. */
+  readonly result: Result | undefined;
+  /** Why `result` could not be decoded. */
+  readonly decodeError: unknown;
+  /** The message names that a wait accepts, and the one that it received. */
+  readonly for: readonly string[] | undefined;
+  readonly message: string | undefined;
+  /** The branch that won a race. */
+  readonly winner: string | undefined;
+  /** The job that a call added. */
+  readonly child: { readonly id: string; readonly queueName: string } | undefined;
+}
+
+/** Returns a job's steps in the order in which they started. */
+export async function readSteps(
+  engine: Engine,
+  job: JobPlace,
+  decode: (bytes: Bytes) => unknown,
+): Promise<StepInfo[] | "gone"> {
+  const read = await new StepCommands(engine, job).read();
+  if (read === "gone") return read;
+  const steps: StepInfo[] = [];
+  for (const step of listSteps(read.journal)) {
+    try {
+      steps.push({ ...step, result: step.result === undefined ? undefined : await decode(step.result) });
+    } catch (decodeError) {
+      steps.push({ ...step, result: undefined, decodeError });
+    }
+  }
+  return steps;
+}
+
+/** Applies an operator's changes to `journal`, and lists its steps with their results still encoded. */
+export function listSteps(journal: Journal): StepInfo<Bytes>[] {
+  applyOperatorChanges(journal);
+  const entries = [...journal.entries].sort(([, a], [, b]) => a.after - b.after || a.index - b.index);
+  return entries.map(([name, entry]) => infoOf(name, entry));
+}
+
+function infoOf(name: string, entry: StepEntry): StepInfo<Bytes> {
+  const { kind, startedAt, finishedAt, failed = 0, failures = [], message, child } = entry;
+  const state = entry.lost === true ? "cancelled" : entry.state;
+  return {
+    name: publicName(name),
+    kind,
+    state,
+    startedAt,
+    finishedAt,
+    dueAt: state === "waiting" && entry.limiter === undefined ? entry.dueAt : undefined,
+    ...(state === "waiting" && entry.limiter !== undefined && { limiter: entry.limiter }),
+    attempts: failed + Number(state === "completed" || state === "timed_out"),
+    failures,
+    result: entry.result,
+    decodeError: undefined,
+    for: entry.for,
+    message,
+    winner: entry.winner,
+    child: child && { id: child.substituteId ?? child.id, queueName: child.queueName },
+  };
+}

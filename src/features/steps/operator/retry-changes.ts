@@ -1,0 +1,330 @@
+/**
+ * What a manual retry does to a journal (docs/protocol/steps.md).
+ *
+ * A step that is reopened runs again with the same key or child. One that is discarded runs again as a new step. A
+ * result is discarded only on request, or because its step was undone.
+ */
+
+import { textOf } from "../../../protocol/bytes.ts";
+import {
+  type Change,
+  cancelOrderOf,
+  counterOf,
+  endedByCancel,
+  entryChange,
+  FROM_CLEAN_UP,
+  hasUndos,
+  internalName,
+  type Journal,
+  owesUndo,
+  type StepEntry,
+} from "../journal/journal.ts";
+import { staleMark } from "../journal/stale-steps.ts";
+import { BASE_EPOCH, newKey, raisedEpoch } from "../journal/step-epochs.ts";
+import {
+  discarded,
+  type Named,
+  reopened,
+  reopenLosers,
+  type Updates,
+  undoOf,
+  wasUndoneAtDeath,
+  wouldReuseKey,
+} from "./retry-updates.ts";
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** The fields that describe how the job died, or ask for its retry. */
+const MARKS = [
+  "retry",
+  "from",
+  "escaped",
+  "busy",
+  "due",
+  "dying",
+  "was_cancelled",
+  "w:failed",
+  "w:unclean",
+  "w:missed",
+  "w:tries",
+  "w:returned",
+  "w:crashed",
+  "w:first",
+  "w:caught",
+  "w:reopen",
+];
+const CANCEL_MARKS = ["cancelled", "w:found"];
+
+/**
+ * A single retry notes in `w:caught` the latest failure that it leaves in place, and may yet reopen. After an error of
+ * the handler's own, it also sets `w:reopen` until it gets further. If it does not, but has steps to undo first, that
+ * field gets this value, and the next retry reopens the failure at once.
+ */
+export const NEXT_RETRY = "next";
+
+/** Whether the current retry reopens a caught failure if the handler throws its own error again. */
+export function mayReopenCaught({ fields }: Journal): boolean {
+  return fields.get("w:reopen") === "1";
+}
+
+/** Applies the retry that the server has marked. Returns the changes to store in groups that must each be atomic. */
+export function applyRetry(journal: Journal): Change[][] {
+  const { entries, fields } = journal;
+  const from = fields.get("from");
+  const target = from === undefined ? undefined : entries.get(textOf(from));
+  if (from === undefined && fields.get("retry") === "completed") {
+    return apply(
+      journal,
+      new Map([...entries.keys()].map((name) => [name, undefined])),
+      cleared(CANCEL_MARKS, ["w:stale", BASE_EPOCH]),
+    );
+  }
+  // No retry goes on over a failed clean-up unless it names a step.
+  if (target === undefined && (from === FROM_CLEAN_UP || hasFailedCleanUp(journal))) return retryCleanUp(journal);
+  if (target !== undefined && target.after >= cancelOrderOf(journal)) {
+    const updates = discarded(journal, (entry, name) => entry === target || wouldReuseKey(journal, name));
+    return apply(journal, updates, [...cleared(), ...keptCancel(journal)]);
+  }
+  return retryForward(journal, target);
+}
+
+/**
+ * Reopens a failure that the handler caught, and those beside it, after a replay has shown that the job gets no
+ * further. `cause` is the `order` of the failure that led to the handler's end, or 0 for the latest.
+ *
+ * Returns `undefined` if that is not safe. It discards the steps after the failure, so none may be left to undo.
+ */
+export function reopenCaught(journal: Journal, cause: number): Change[][] | undefined {
+  const { caught, first } = caughtFailures(journal, cause);
+  const isOwed = ([name, entry]: Named) => entry.after >= first && owesUndo(journal, name);
+  if (caught.length === 0 || [...journal.entries].some(isOwed)) return undefined;
+  const updates: Updates = new Map(caught.map(([name, entry]) => [name, reopened(journal, name, entry)]));
+  return apply(journal, updates, [["w:reopen", ""]], first);
+}
+
+/** A failure and those beside it, with their lowest `order`. Only failures from before the retry count. */
+function caughtFailures(journal: Journal, cause: number): { caught: Named[]; first: number } {
+  const last = counterOf(journal, "w:caught");
+  const failures = [...journal.entries].filter(([, entry]) => isFailure(entry) && (entry.order ?? 0) <= last);
+  const latest = failures.reduce((after, [, entry]) => Math.max(after, entry.after), 0);
+  const calledAfter = failures.find(([, { order }]) => order === cause)?.[1].after ?? latest;
+  const caught = failures.filter(([, { order = 0 }]) => order > calledAfter);
+  return { caught, first: caught.reduce((order, [, entry]) => Math.min(order, entry.order ?? NEVER), NEVER) };
+}
+
+/** The `order` of the latest failure that `updates` leave in place, or empty text if there is none. */
+function lastCaughtOrder({ entries }: Journal, updates: Updates): string {
+  const left = [...entries].filter(([name, entry]) => isFailure(entry) && !updates.has(name));
+  return String(left.reduce((last, [, { order = 0 }]) => Math.max(last, order), 0) || "");
+}
+
+/** Whether a clean-up has begun and not succeeded. */
+export function hasFailedCleanUp(journal: Journal): boolean {
+  const { entries, fields } = journal;
+  if (fields.has("w:failed") || (escapedOf(journal)?.after ?? -1) >= cancelOrderOf(journal)) return true;
+  return fields.has("dying") && [...entries.keys()].some((name) => owesUndo(journal, name));
+}
+
+/** Whether the handler ran further steps between a failure and its end. They may have rolled back earlier work. */
+export function mayHaveRolledBack(journal: Journal): boolean {
+  const steps = [...journal.entries.values()].filter(isOwnWork);
+  const latestSeen = latestSeenBy(steps);
+  const escaped = escapedOf(journal);
+  const failures = escaped === undefined ? steps.filter(isFailure) : [escaped];
+  return failures.some(({ order = NEVER }) => order <= latestSeen);
+}
+
+function retryForward(journal: Journal, target: StepEntry | undefined): Change[][] {
+  const { entries } = journal;
+  const updates = discarded(journal, (entry, name) => entry === target || wasUndoneAtDeath(journal, name));
+  const fatalFrom = firstFatalOrder(journal, target === undefined ? updates : new Map());
+  // A forced cancellation cancels the children of calls, but stores nothing in their steps.
+  const mayBeCancelled = ({ stopBy }: StepEntry) => stopBy !== undefined || journal.fields.has("was_cancelled");
+  let first = NEVER;
+  for (const [name, entry] of entries) {
+    const { order = 0 } = entry;
+    if (updates.has(name) || entry.kind === "undo") continue;
+    if (endedByCancel(entry) || (isFailure(entry) && order >= fatalFrom)) {
+      first = Math.min(first, order);
+      updates.set(name, reopened(journal, name, entry));
+    } else if (
+      isStoppingChildren(entry) ||
+      (entry.state === "waiting" && entry.child !== undefined && mayBeCancelled(entry))
+    )
+      updates.set(name, reopened(journal, name, entry));
+  }
+  reopenLosers(journal, updates);
+  for (const [name, entry] of entries) {
+    if (entry.kind === "undo" && entry.state !== "completed") updates.set(name, undefined);
+  }
+  const marks = target === undefined ? caughtMarks(journal, updates) : [];
+  return apply(journal, updates, [...cleared(CANCEL_MARKS), ...marks], first);
+}
+
+/**
+ * Lets the retry reopen the failures that it leaves in place. If the step that failed was itself a reaction to a
+ * failure, such as a refund, the retry only repeats it. No bulk retry gets here after a possible rollback.
+ */
+function caughtMarks(journal: Journal, updates: Updates): Change[] {
+  const isOwnError = diedOfOwnError(journal);
+  const isFirstFailure = journal.fields.has("w:first") && !journal.fields.has("was_cancelled");
+  const caught = lastCaughtOrder(journal, updates);
+  if (caught === "" || !mayHaveRolledBack(journal) || !(isOwnError || isFirstFailure)) return [];
+  return [
+    ["w:caught", caught],
+    ["w:reopen", isOwnError ? "1" : ""],
+  ];
+}
+
+/** Reopens the undos and clean-up steps that failed. The job keeps its cancellation, and dies again. */
+function retryCleanUp(journal: Journal): Change[][] {
+  const cancelOrder = cancelOrderOf(journal);
+  // A failure that led to a step with a failed undo stays, because the replay might not reach that step without it.
+  const keptUpTo = [...journal.entries]
+    .filter(([name]) => undoOf(journal, name)?.state === "failed")
+    .reduce((order, [, { after }]) => Math.max(order, after), 0);
+  const updates: Updates = new Map();
+  let first = NEVER;
+  for (const [name, entry] of journal.entries) {
+    const isCleanUpStep = isFailure(entry) && entry.after >= cancelOrder && (entry.order ?? NEVER) > keptUpTo;
+    if (isCleanUpStep) first = Math.min(first, entry.order ?? NEVER);
+    if (isCleanUpStep || (entry.kind === "undo" && entry.state === "failed"))
+      updates.set(name, reopened(journal, name, entry));
+    else if (entry.abandoned === true || isStoppingChildren(entry)) {
+      const open = { state: "waiting", order: undefined, lostTo: undefined } as const;
+      updates.set(name, { ...entry, ...open, abandoned: undefined, stopBy: undefined, dueAt: undefined });
+    }
+  }
+  // Steps of the handler's own need an ordinary run. Undos need only a replay that collects them.
+  const needsHandler = first < NEVER || journal.fields.has("w:unclean");
+  for (const name of needsHandler ? journal.entries.keys() : [])
+    if (wouldReuseKey(journal, name)) updates.set(name, undefined);
+  // The handler's failure stands until it has run to its end, which a crash or `force` can prevent.
+  const kept = needsHandler ? "w:unclean" : "dying";
+  const marks: Change[] = [[kept, journal.fields.get(kept) ?? ""], ...keptCancel(journal)];
+  const hasMissed = journal.fields.has("w:missed");
+  for (const [name, { epoch = 0 }] of hasMissed ? stepsInTheWay(journal) : []) {
+    updates.set(name, undefined);
+    // It may have had its effect, so it keeps its key.
+    marks.push(newKey(name, epoch));
+  }
+  return apply(journal, updates, [...cleared(hasMissed ? ["w:found"] : []), ...marks], first);
+}
+
+/**
+ * The latest steps of a cancelled job that did not reach its place, if they threw, have left nothing to undo, and led
+ * to no other step. Without them, the next replay looks for the place again.
+ */
+function stepsInTheWay({ entries }: Journal): Named[] {
+  const latestSeen = latestSeenBy([...entries.values()].filter(isOwnWork));
+  const isInTheWay = ([, entry]: Named) =>
+    (endedByCancel(entry) || isFailure(entry)) &&
+    (entry.order ?? 0) > latestSeen &&
+    entry.undo !== true &&
+    entry.child === undefined;
+  return [...entries].filter(isInTheWay);
+}
+
+/**
+ * The order from which failures ended the job. The handler caught the earlier ones and went on to other steps. If it
+ * then threw its own error, the steps that were undone are no fallback any more, and neither are any others once a
+ * retry has got no further with them.
+ */
+function firstFatalOrder(journal: Journal, undone: Updates): number {
+  const escaped = escapedOf(journal);
+  const isOwnError = diedOfOwnError(journal);
+  let latestSeen = 0;
+  for (const [name, entry] of journal.entries) {
+    if (isOwnWork(entry) && !(isOwnError && undone.has(name))) latestSeen = Math.max(latestSeen, entry.after);
+  }
+  const stuckAt =
+    isOwnError && journal.fields.get("w:reopen") === NEXT_RETRY ? caughtFailures(journal, 0).first : NEVER;
+  return Math.min(latestSeen + 1, escaped?.order ?? NEVER, stuckAt);
+}
+
+/**
+ * Updates the journal, and returns the changes. The latest steps come first, and the marks last, so that an interrupted
+ * write is computed again from the steps that decide it. The steps that followed outcome `staleAfter` become stale.
+ */
+function apply(journal: Journal, updates: Updates, marks: readonly Change[], staleAfter = NEVER): Change[][] {
+  const { entries, fields } = journal;
+  const orderOf = (name: string): number => entries.get(name)?.order ?? Number.MAX_SAFE_INTEGER;
+  const groups = [...updates]
+    .sort(([a], [b]) => orderOf(b) - orderOf(a))
+    .map(([name, entry]): [string, StepEntry | undefined][] => {
+      const undo = internalName("undo", name);
+      return entry === undefined && entries.has(undo)
+        ? [
+            [name, entry],
+            [undo, undefined],
+          ]
+        : [[name, entry]];
+    });
+  for (const [name, entry] of groups.flat()) {
+    if (entry === undefined) entries.delete(name);
+    else entries.set(name, entry);
+  }
+  const hasStale = [...entries.values()].some(({ after }) => after >= staleAfter);
+  const epoch = counterOf(journal, "epoch") + 1;
+  const needsEpoch =
+    hasStale || fields.has("dying") || fields.has("was_cancelled") || [...updates.values()].includes(undefined);
+  const last = new Map([...(needsEpoch ? raisedEpoch(journal) : []), ...marks]);
+  if (hasStale) last.set(...staleMark(journal, staleAfter));
+  const changes = [...last].filter(([field, value]) => value !== "" || fields.has(field));
+  const keys = groups.map((group) =>
+    group.flatMap(([name, entry]) => (entry === undefined ? [newKey(name, epoch)] : [])),
+  );
+  for (const [field, value] of [...keys.flat(), ...changes]) {
+    if (value === "") fields.delete(field);
+    else fields.set(field, value);
+  }
+  const writes = groups.map((group, at) => [
+    ...group.map(([name, entry]) => entryChange(name, entry)),
+    ...(keys[at] ?? []),
+  ]);
+  return [...writes.slice(0, -1), [...(writes.at(-1) ?? []), ...changes, ...cleanUpState(journal)]];
+}
+
+/** The job's `clean_up` field after a retry. */
+function cleanUpState(journal: Journal): Change[] {
+  if (journal.fields.has("dying")) return [["clean_up", "running"]];
+  return hasUndos(journal) ? [["clean_up", "declared"]] : [];
+}
+
+function cleared(...others: readonly string[][]): Change[] {
+  return [...MARKS, ...others.flat()].map((field) => [field, ""]);
+}
+
+/** Cancels the job again, because the server has forgotten its cancellation. */
+function keptCancel({ fields }: Journal): Change[] {
+  const reason = fields.get("was_cancelled") ?? fields.get("cancelled");
+  return reason === undefined ? [] : [["cancel", reason]];
+}
+
+/** The `order` of the latest outcome that led to one of these steps. */
+function latestSeenBy(steps: readonly StepEntry[]): number {
+  return steps.reduce((last, { after }) => Math.max(last, after), 0);
+}
+
+function diedOfOwnError(journal: Journal): boolean {
+  return escapedOf(journal) === undefined && !journal.fields.has("was_cancelled");
+}
+
+function escapedOf({ entries, fields }: Journal): StepEntry | undefined {
+  const entry = entries.get(textOf(fields.get("escaped") ?? ""));
+  return entry?.state === "failed" ? entry : undefined;
+}
+
+/** Whether it is a wait of `context.children` for children that it has cancelled. They report their end only once. */
+function isStoppingChildren({ kind, state, stopBy }: StepEntry): boolean {
+  return kind === "children" && state === "waiting" && stopBy !== undefined;
+}
+
+function isFailure({ state, kind }: StepEntry): boolean {
+  return state === "failed" && kind !== "undo";
+}
+
+/** Whether it is work that the handler asked for, and that has begun. */
+function isOwnWork({ kind, lostTo }: StepEntry): boolean {
+  return kind !== "undo" && kind !== "race" && lostTo === undefined;
+}

@@ -1,0 +1,144 @@
+/**
+ * Finds the dead jobs that a bulk retry must leave alone, because running them could go forward over work that has
+ * been rolled back. A job without steps or a parent costs one read.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { textOf } from "../../../protocol/bytes.ts";
+import { isEchoMQError } from "../../../protocol/errors.ts";
+import { isValidId } from "../../../protocol/id.ts";
+import { readChildrenIn } from "../../flow/child-pages.ts";
+import { openChildren, placeOf } from "../../flow/flow-children.ts";
+import { type JobPlace, keyOf, readEach, readFields } from "../../flow/job-place.ts";
+import { isRequired } from "../../flow/retry-plan.ts";
+import { type CleanUpState, cleanUpOf } from "../../job/clean-up-state.ts";
+import type { Journal, StepState } from "../journal/journal.ts";
+import { StepCommands } from "../journal/step-commands.ts";
+import { applyRetry, hasFailedCleanUp, mayHaveRolledBack } from "./retry-changes.ts";
+
+/**
+ * Why a bulk retry skips a job.
+ *
+ * - `cancelled`: a workflow was cancelled.
+ * - `clean_up_failed`: its clean-up failed.
+ * - `rolled_back`: its handler ran further steps between a failure and its end, which may have undone earlier work.
+ */
+export type RetrySkipReason = "cancelled" | "clean_up_failed" | "rolled_back";
+
+/** A dead job that a bulk retry has skipped. You can still retry it on its own. */
+export interface RetrySkip {
+  readonly id: string;
+  readonly reason: RetrySkipReason;
+  /** The job that the reason describes, if it is another: a child that the retry would rerun, or a dead parent. */
+  readonly cause: { readonly id: string; readonly queueName: string } | undefined;
+}
+
+interface Obstacle {
+  readonly reason: RetrySkipReason;
+  readonly job: JobPlace;
+}
+
+/** What matters about one job. */
+interface Facts {
+  readonly state: string | undefined;
+  readonly reason?: RetrySkipReason | undefined;
+  readonly cleanUp?: CleanUpState | undefined;
+  readonly parent?: JobPlace | undefined;
+  /** The children of the calls that its retry would reopen. */
+  readonly calls?: readonly JobPlace[];
+  /** The children whose failure its handler has caught and reacted to. */
+  readonly caught?: readonly JobPlace[];
+}
+
+/** Checks one batch of jobs. It reads each job once, so do not keep it across retries. */
+export class RetrySkips {
+  readonly #engine: Engine;
+  readonly #facts = new Map<string, Promise<Facts>>();
+
+  constructor(engine: Engine) {
+    this.#engine = engine;
+  }
+
+  /** Checks a job, its calls and its parents. With `isParent`, also its required children. */
+  async find(job: JobPlace, isParent: boolean): Promise<RetrySkip | undefined> {
+    if ((await this.#read(job)).state !== "dead") return undefined;
+    const found = (await this.#below(job, isParent, new Set())) ?? (await this.#above(job));
+    return (
+      found && { id: job.id, reason: found.reason, cause: keyOf(found.job) === keyOf(job) ? undefined : found.job }
+    );
+  }
+
+  async #below(job: JobPlace, isParent: boolean, seen: Set<string>): Promise<Obstacle | undefined> {
+    if (seen.has(keyOf(job))) return undefined;
+    seen.add(keyOf(job));
+    const { state, reason, calls = [] } = await this.#read(job);
+    if (reason !== undefined) return { reason, job };
+    if (state !== "dead" && state !== "awaiting_children") return undefined;
+    const children = isParent ? [...calls, ...(await this.#requiredChildren(job))] : calls;
+    return (await readEach(children, (child) => this.#below(child, true, seen))).find((found) => found !== undefined);
+  }
+
+  /** A child's work must not happen once its parent has given back what came before it. */
+  async #above(job: JobPlace): Promise<Obstacle | undefined> {
+    const seen = new Set([keyOf(job)]);
+    let { parent } = await this.#read(job);
+    while (parent !== undefined && !seen.has(keyOf(parent))) {
+      seen.add(keyOf(parent));
+      const facts = await this.#read(parent);
+      if (facts.state !== "dead") return undefined;
+      const hasReacted = facts.cleanUp === "done" || facts.caught?.some((child) => seen.has(keyOf(child)));
+      const reason = facts.reason ?? (hasReacted === true ? "rolled_back" : undefined);
+      if (reason !== undefined) return { reason, job: parent };
+      ({ parent } = facts);
+    }
+    return undefined;
+  }
+
+  async #requiredChildren(job: JobPlace): Promise<JobPlace[]> {
+    if ((await openChildren(this.#engine, job.queueName, job.id)) === 0) return [];
+    return (await readChildrenIn(this.#engine, job, "open", "failed")).filter(isRequired).map(placeOf);
+  }
+
+  #read(job: JobPlace): Promise<Facts> {
+    const facts = this.#facts.get(keyOf(job)) ?? readFacts(this.#engine, job);
+    this.#facts.set(keyOf(job), facts);
+    return facts;
+  }
+}
+
+async function readFacts(engine: Engine, job: JobPlace): Promise<Facts> {
+  const fields = await readFields(engine, job, "state", "steps", "cancel", "clean_up", "parent", "parent_queue");
+  const [state, steps, cancel, cleanUpField, parentId = "", parentQueue = ""] = fields;
+  if (state !== "dead") return { state };
+  const parent = isValidId(parentId) ? { id: parentId, queueName: textOf(parentQueue) || job.queueName } : undefined;
+  if (steps === undefined || steps === "messages") return { state, parent };
+  const cleanUp = cleanUpOf(state, cleanUpField);
+  if (cleanUp === "failed") return { state, reason: "clean_up_failed" };
+  if (cancel !== undefined) return { state, reason: "cancelled" };
+  const journal = await readJournal(engine, job);
+  if (journal === undefined) return { state, parent };
+  if (hasFailedCleanUp(journal)) return { state, reason: "clean_up_failed" };
+  if (mayHaveRolledBack(journal)) return { state, reason: "rolled_back" };
+  // Tries the retry on this copy of the journal.
+  journal.fields.set("retry", "dead");
+  applyRetry(journal);
+  return { state, cleanUp, parent, calls: childrenIn(journal, "waiting"), caught: childrenIn(journal, "failed") };
+}
+
+/** A damaged journal must not stop a bulk retry. Its job runs no step, and dies again. */
+async function readJournal(engine: Engine, job: JobPlace): Promise<Journal | undefined> {
+  try {
+    const read = await new StepCommands(engine, job).read();
+    return read === "gone" ? undefined : read.journal;
+  } catch (error) {
+    if (isEchoMQError(error, "invalid_step")) return undefined;
+    throw error;
+  }
+}
+
+/** The children of the calls in one state. */
+function childrenIn(journal: Journal, wanted: StepState): JobPlace[] {
+  return [...journal.entries.values()].flatMap(({ state, child }) =>
+    state === wanted && child !== undefined ? { id: child.substituteId ?? child.id, queueName: child.queueName } : [],
+  );
+}

@@ -1,0 +1,98 @@
+/** The two things that a retry can do to a step, reopen it or discard it, and what follows for the steps around it. */
+
+import { internalName, type Journal, publicName, type StepEntry } from "../journal/journal.ts";
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+export type Named = readonly [name: string, entry: StepEntry];
+
+/** New entries by name; `undefined` discards a step. */
+export type Updates = Map<string, StepEntry | undefined>;
+
+/** Discards some steps, those that started after one of them had ended, and the undos of them all. */
+export function discarded(journal: Journal, isStart: (entry: StepEntry, name: string) => boolean): Updates {
+  const steps = [...journal.entries].filter(([, { kind }]) => kind !== "undo");
+  const starts = new Set(steps.filter(([name, entry]) => isStart(entry, name)).map(([, entry]) => entry));
+  const first = [...starts].reduce((order, entry) => Math.min(order, entry.order ?? NEVER), NEVER);
+  const updates: Updates = new Map();
+  for (const [name, entry] of steps) if (starts.has(entry) || entry.after >= first) updates.set(name, undefined);
+  return updates;
+}
+
+/** A race that is discarded is open again, and a call that is reopened has a new deadline. Their losers run again. */
+export function reopenLosers(journal: Journal, updates: Updates): void {
+  const losers = new Map<string | undefined, Named[]>();
+  for (const named of journal.entries) {
+    const { lostTo } = named[1];
+    if (!losers.has(lostTo)) losers.set(lostTo, []);
+    losers.get(lostTo)?.push(named);
+  }
+  for (let count = -1; count < updates.size; ) {
+    count = updates.size;
+    // The loop also visits the names that it adds, because a loser can be a race itself.
+    for (const owner of updates.keys()) {
+      for (const [name, entry] of losers.get(owner) ?? []) {
+        if (updates.has(name)) continue;
+        if (entry.kind === "undo") updates.set(publicName(name), undefined);
+        else updates.set(name, reopened(journal, name, entry));
+      }
+    }
+    for (const name of updates.keys()) discardFollowers(journal, name, updates);
+  }
+}
+
+/** Discards what followed a step that was undone for a race, in the branch that lost. That can be a race again. */
+function discardFollowers(journal: Journal, name: string, updates: Updates): void {
+  const { entries } = journal;
+  const race = undoOf(journal, name)?.lostTo;
+  if (race === undefined) return;
+  const branches = new Set<string | undefined>();
+  for (let inner = entries.get(name); inner?.branch !== undefined && !branches.has(inner.branch); ) {
+    branches.add(inner.branch);
+    const owner = inner.branch.slice(1, inner.branch.indexOf("}"));
+    inner = owner === race ? undefined : entries.get(owner);
+  }
+  const order = entries.get(name)?.order ?? NEVER;
+  for (const [other, { kind, branch, after }] of entries) {
+    if (kind !== "undo" && branches.has(branch) && after >= order) updates.set(other, undefined);
+  }
+}
+
+/** A function keeps its idempotency key, a timer its deadline, and a call its child. An undone step starts anew. */
+export function reopened(journal: Journal, name: string, entry: StepEntry): StepEntry | undefined {
+  if (isUndone(journal, name)) return undefined;
+  const ending = {
+    order: undefined,
+    finishedAt: undefined,
+    lostTo: undefined,
+    stopBy: undefined,
+    abandoned: undefined,
+  };
+  const open = { ...entry, ...ending, state: "waiting", result: undefined, childCompleted: undefined } as const;
+  if (entry.kind === "run" || entry.kind === "undo")
+    return { ...open, failed: undefined, crashes: undefined, dueAt: undefined };
+  // Its `failures` tell the next run to retry the child.
+  if (entry.child !== undefined)
+    return { ...open, failed: undefined, dueAt: undefined, failures: entry.failures ?? [] };
+  return entry.dueAt === undefined
+    ? undefined
+    : { ...open, failed: undefined, failures: undefined, message: undefined };
+}
+
+export function undoOf({ entries }: Journal, name: string): StepEntry | undefined {
+  return entries.get(internalName("undo", name));
+}
+
+export function isUndone(journal: Journal, name: string): boolean {
+  return undoOf(journal, name)?.state === "completed";
+}
+
+/** The losers of a race and late calls are undone earlier, while the job goes on. */
+export function wasUndoneAtDeath(journal: Journal, name: string): boolean {
+  return isUndone(journal, name) && undoOf(journal, name)?.lostTo === undefined;
+}
+
+/** Whether an unfinished step was undone, so that it must not go on with the same key. */
+export function wouldReuseKey(journal: Journal, name: string): boolean {
+  return journal.entries.get(name)?.state === "waiting" && isUndone(journal, name);
+}

@@ -1,0 +1,33 @@
+/**
+ * Removes the finished children of the calls that a retry discards, because each call is about to add a new one.
+ *
+ * A dead child could otherwise be retried beside its successor, and one with a `jobId` would take that successor's
+ * place.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { hasWaitingParent } from "../../flow/flow-parents.ts";
+import { discardJobs } from "../../flow/job-actions.ts";
+import { readEach, readFields } from "../../flow/job-place.ts";
+import { isOwnChild } from "../../flow/own-child.ts";
+import type { StepChild, StepEntry } from "../journal/journal.ts";
+
+/** The children that only `before` has. */
+export function supersededChildren(
+  before: ReadonlyMap<string, StepEntry>,
+  after: ReadonlyMap<string, StepEntry>,
+): StepChild[] {
+  return [...before].flatMap(([name, { child }]) => (child === undefined || after.has(name) ? [] : [child]));
+}
+
+/** Keeps a child whose clean-up has failed, that another job waits for, or that existed before its call. */
+export async function removeSuperseded(engine: Engine, children: readonly StepChild[]): Promise<void> {
+  await readEach(children, async (recorded) => {
+    if (!(await isOwnChild(engine, recorded))) return;
+    const child = { id: recorded.substituteId ?? recorded.id, queueName: recorded.queueName };
+    const [state, alias, cleanUp = "done"] = await readFields(engine, child, "state", "alias", "clean_up");
+    const isInTheWay = state === "dead" ? cleanUp === "done" : state === "completed" && alias !== undefined;
+    if (!isInTheWay || (await hasWaitingParent(engine, child))) return;
+    await discardJobs(engine, child.queueName, state === "dead" ? state : "completed", [child.id], false);
+  });
+}

@@ -1,0 +1,304 @@
+/**
+ * The steps of a run that have no outcome yet. It starts, holds or cancels each one as its fate demands, and turns the
+ * waits that have ended into outcomes.
+ */
+
+import { MS_MAX } from "../../../core/support/defaults.ts";
+import { bytesOf } from "../../../protocol/bytes.ts";
+import type { EchoMQError } from "../../../protocol/errors.ts";
+import type { StepTasks } from "../execution/step-tasks.ts";
+import type { EndedWait, WaitingSteps } from "../execution/waiting-steps.ts";
+import { type Change, counterOf, type StepEntry } from "../journal/journal.ts";
+import { deadlineMissed, lostRace, withFailure } from "../step-errors.ts";
+import type { Deadline } from "../step-request.ts";
+import { hasChildren, hasLost, isFirstWait, outlastsCancel, type StepCall } from "./step-call.ts";
+import { type Circumstances, type Fate, fateOf } from "./step-fate.ts";
+import type { StepLedger } from "./step-ledger.ts";
+
+/** Dependencies of {@link OpenSteps}. */
+export interface OpenStepsSource {
+  readonly state: Circumstances;
+  readonly ledger: StepLedger;
+  readonly tasks: StepTasks;
+  readonly waiting: WaitingSteps;
+  /** The step returns the placeholder with this number, and nothing is stored. */
+  readonly onPass: (call: StepCall, placeholder: number) => void;
+}
+
+/** The open steps of one run. Each is idle, lost, waiting, releasing the job, or the subject of a task. */
+export class OpenSteps {
+  /** Waiting steps whose deadline starts at the next snapshot. */
+  readonly deadlines: Map<StepCall, Deadline | undefined> = new Map();
+  /** A restart, or a wait for a failed required child. It releases the job once no task is left. */
+  releasing: StepCall | undefined;
+  readonly #source: OpenStepsSource;
+  #idle: StepCall[] = [];
+  /** Sleeps and waits that have lost a `Promise.race`. They do nothing unless the handler awaits them again. */
+  readonly #lost = new Set<StepCall>();
+
+  constructor(source: OpenStepsSource) {
+    this.#source = source;
+  }
+
+  /** Whether the handler waits for a step that is held. */
+  get hasHeld(): boolean {
+    return this.#idle.some((call) => this.fateOf(call) === "hold" && !hasLost(call));
+  }
+
+  /** The idle steps that the journal lacks. */
+  get unstored(): StepCall[] {
+    return this.#idle.filter(({ isStored }) => !isStored);
+  }
+
+  /** The idle steps with a fate. Those that have taken the position of an uncalled stored step come first. */
+  withFate(fate: Fate): StepCall[] {
+    const calls = this.#idle.filter((call) => this.fateOf(call) === fate);
+    if (calls.length < 2) return calls;
+    const indexes = new Set([...this.#source.state.position.uncalled.values()].map(({ index }) => index));
+    return calls.sort((a, b) => Number(indexes.has(b.entry.index)) - Number(indexes.has(a.entry.index)));
+  }
+
+  get isAllHeld(): boolean {
+    return this.#idle.every((call) => this.fateOf(call) === "hold");
+  }
+
+  fateOf(call: StepCall): Fate {
+    return fateOf(call, this.#source.state);
+  }
+
+  add(call: StepCall): void {
+    this.#idle.push(call);
+  }
+
+  addWaiting(call: StepCall, deadline: Deadline | undefined): void {
+    if (deadline !== undefined) this.deadlines.set(call, deadline);
+    this.#source.waiting.calls.add(call);
+  }
+
+  /** Takes back a step that had lost a `Promise.race`. Returns whether it had. */
+  revive(call: StepCall): boolean {
+    if (!this.#lost.delete(call)) return false;
+    this.add(call);
+    return true;
+  }
+
+  /** Starts or cancels idle steps. With `all`, also stops others that may not go on. Returns whether any changed. */
+  review(all: boolean): boolean {
+    let hasChanged = all && this.#recall();
+    for (const call of this.#idle.splice(0)) {
+      const fate = this.fateOf(call);
+      if (fate === "go") this.#start(call);
+      else if (fate === "cancel") this.#cancel(call);
+      else this.#idle.push(call);
+      hasChanged ||= fate === "go" || fate === "cancel";
+    }
+    return hasChanged;
+  }
+
+  /** Lets an idle step return a placeholder. Waits for children before the first step end together. */
+  skip(call: StepCall, placeholder: number = this.#placeholderFor(call)): void {
+    const { state, onPass } = this.#source;
+    const firstWaits = isFirstWait(call)
+      ? this.#idle.filter((each) => isFirstWait(each) && this.fateOf(each) === "skip")
+      : [];
+    const skipped = new Set([...firstWaits, call]);
+    this.#idle = this.#idle.filter((other) => !skipped.has(other));
+    state.skipped += 1;
+    if (firstWaits.length === 0) state.madeUp.push(call.name);
+    state.cancel.firstWaits.push(...firstWaits);
+    for (const each of skipped) onPass(each, placeholder);
+  }
+
+  /**
+   * Stops the waits outside shields, which nothing before the cancellation has ended. Returns whether there were any.
+   */
+  stopWaits(): boolean {
+    const { waiting, tasks, state } = this.#source;
+    const calls = [...waiting.calls].filter((call) => !outlastsCancel(call) && call.isStopping !== true);
+    for (const call of calls) {
+      waiting.calls.delete(call);
+      if (hasChildren(call)) tasks.spawn(tasks.stopChildren(call, state.cancel.reason ?? ""));
+      else this.#stopped(call);
+    }
+    return calls.length > 0;
+  }
+
+  /** Keeps the losers of `Promise.race` from taking messages and resuming the job. The stored mark is for readers. */
+  setLosersAside(): void {
+    const { waiting, tasks } = this.#source;
+    for (const call of waiting.calls) {
+      const lost = hasLost(call) || undefined;
+      if (lost !== call.entry.lost) tasks.spawn(tasks.record(call, { ...call.entry, lost }));
+      if (lost === undefined) continue;
+      waiting.calls.delete(call);
+      this.#lost.add(call);
+    }
+  }
+
+  /** Stores the deadlines that were waiting for the server's time. */
+  startDeadlines(deadlines: Iterable<[StepCall, Deadline | undefined]>, now: number): void {
+    const { tasks } = this.#source;
+    for (const [call, deadline] of deadlines) {
+      this.deadlines.delete(call);
+      call.isTimedFromRun ||= deadline !== undefined && "inMs" in deadline;
+      const dueAt = deadline && ("atMs" in deadline ? deadline.atMs : Math.min(now + deadline.inMs, MS_MAX));
+      tasks.spawn(tasks.record(call, { ...call.entry, dueAt }));
+    }
+  }
+
+  /** Records the waits that have ended. A message is delivered before the next one is assigned. */
+  async end(waits: readonly EndedWait[]): Promise<void> {
+    const { tasks } = this.#source;
+    for (const wait of waits) {
+      const { call, entry, message } = wait;
+      if (call.isStopping === true) await this.#childrenEnded(wait);
+      else if (entry.state === "waiting") this.#goOn(call);
+      else if (entry.kind === "children") this.endChildren(call, entry);
+      else if (message === undefined) tasks.spawn(tasks.record(call, await tasks.readable(wait), ...childTime(entry)));
+      else await tasks.record(call, await tasks.readable(wait), [`m:${message.number}`, ""]);
+    }
+  }
+
+  /** Ends a wait for the children of `context.children`. */
+  endChildren(call: StepCall, entry: StepEntry): void {
+    const { tasks, onPass, state } = this.#source;
+    const isNamed = call.request.kind === "children" && call.request.add !== undefined;
+    if ((isNamed && !state.position.isBeforeStoredSteps) || call.isStored) tasks.spawn(tasks.record(call, entry));
+    else onPass(call, 0);
+  }
+
+  #placeholderFor(call: StepCall): number {
+    const { state, ledger } = this.#source;
+    return state.cancel.passageOf(call)?.placeholder ?? counterOf(ledger.journal, "w:tries");
+  }
+
+  /** Takes back the steps that are in progress but may not go on. */
+  #recall(): boolean {
+    const { waiting, tasks, state } = this.#source;
+    tasks.abortRunning((call) => (this.fateOf(call) === "go" ? undefined : this.#reasonFor(call)));
+    const calls = [...waiting.calls, ...this.#lost].filter((call) => {
+      const fate = this.fateOf(call);
+      return fate === "cancel" ? call.isStopping !== true : fate === "hold" && state.phase !== "forward";
+    });
+    for (const call of calls) {
+      waiting.calls.delete(call);
+      this.#lost.delete(call);
+      this.deadlines.delete(call);
+      this.add(call);
+    }
+    return calls.length > 0;
+  }
+
+  #start(call: StepCall): void {
+    const { tasks, waiting, state } = this.#source;
+    this.#noteInserted(call);
+    const { request, entry } = call;
+    // Once the handler has ended, only clean-up in a parallel branch gets here without its child.
+    const isCleanUp = state.phase === "ending" && request.kind === "call" && entry.child === undefined;
+    const mayAdd = !state.cancel.isPending || isCleanUp || call.scope.isShielded;
+    call.hasStarted = true;
+    switch (request.kind) {
+      case "run":
+      case "undo":
+        // A limiter resumes the job when it has a permit, whatever the step's due time.
+        if (entry.limiter !== undefined && call.permit === undefined) call.entry = { ...entry, dueAt: undefined };
+        if (call.entry.dueAt === undefined) tasks.spawn(tasks.attempt(call, request));
+        else waiting.calls.add(call);
+        return;
+      case "call":
+      case "children":
+        call.isTimedFromRun = !call.isStored;
+        if (mayAdd && entry.stopBy === undefined) tasks.spawn(tasks.addChildren(call, request));
+        else if (request.kind === "call" && entry.failures === undefined) tasks.watchChildren(call, undefined);
+        // The children may never have been added or retried, so that none is running says nothing.
+        else tasks.spawn(tasks.stopChildren(call, state.cancel.reason ?? ""));
+        return;
+      case "race":
+        tasks.spawn(
+          tasks.record(call, {
+            ...entry,
+            state: "completed",
+            winner: request.winner,
+            startedAfter: request.startedAfter,
+          }),
+        );
+        return;
+      case "restart":
+        this.releasing ??= call;
+        return;
+      default:
+        if (request.kind === "wait") call.entry = { ...entry, for: request.names };
+        if (!call.isStored) this.deadlines.set(call, request.deadline);
+        waiting.calls.add(call);
+    }
+  }
+
+  #noteInserted(call: StepCall): void {
+    if (call.isStored || call.entry.kind === "undo" || !this.#source.state.position.seeksUndo) return;
+    call.entry = { ...call.entry, inserted: true };
+  }
+
+  #cancel(call: StepCall): void {
+    const { tasks, ledger, state } = this.#source;
+    this.#noteInserted(call);
+    const reason = String(this.#reasonFor(call).details["reason"]);
+    const lostTo = call.scope.lostBranch?.lostRace;
+    if (hasChildren(call) && call.isStopped !== true) {
+      tasks.spawn(tasks.stopChildren(call, reason));
+      return;
+    }
+    const isByCancel = lostTo === undefined && state.cancel.reason !== undefined;
+    const marks =
+      isByCancel && !ledger.journal.fields.has("cancelled") ? [ledger.mark("cancelled", bytesOf(reason))] : [];
+    tasks.spawn(tasks.record(call, { ...call.entry, state: "cancelled", lost: undefined, lostTo }, ...marks));
+  }
+
+  #reasonFor({ scope }: StepCall): EchoMQError {
+    const race = scope.lostBranch?.lostRace;
+    return race === undefined ? this.#source.state.cancel.error : lostRace(race);
+  }
+
+  /** A function's backoff is over, a call has missed its deadline, or a required child has failed. */
+  #goOn(call: StepCall): void {
+    const { tasks } = this.#source;
+    if (call.entry.kind === "children") this.releasing = call;
+    else if (call.entry.kind === "call") {
+      call.isLate = true;
+      tasks.spawn(tasks.stopChildren(call, "its deadline has passed"));
+    } else {
+      call.entry = { ...call.entry, dueAt: undefined };
+      this.add(call);
+    }
+  }
+
+  /** The cancelled children of a step have ended, or the step has given up on them. */
+  async #childrenEnded(wait: EndedWait): Promise<void> {
+    const { tasks } = this.#source;
+    const { call, entry, at } = wait;
+    if (call.isLate === true) {
+      const failure = { startedAt: entry.startedAt, finishedAt: at, error: deadlineMissed() };
+      const childCompleted = entry.state === "completed" || entry.childCompleted;
+      const failed = {
+        ...withFailure({ ...entry, failed: call.entry.failed, failures: call.entry.failures }, failure),
+        state: "failed",
+        childCompleted,
+      } as const;
+      tasks.spawn(tasks.record(call, failed, ...childTime(entry)));
+    } else if (entry.state === "completed") {
+      tasks.spawn(tasks.record(call, await tasks.readable(wait), ...childTime(entry)));
+    } else {
+      call.entry = entry;
+      this.#stopped(call);
+    }
+  }
+
+  #stopped(call: StepCall): void {
+    call.isStopped = true;
+    this.add(call);
+  }
+}
+
+/** Deletes the time at which a call's child finished, once its outcome has a place in the order. */
+function childTime({ child }: StepEntry): Change[] {
+  return child === undefined ? [] : [[`c:${child.id}`, ""]];
+}

@@ -1,0 +1,98 @@
+/**
+ * A step that the handler has called, and the queue that orders outcomes on their way back to it.
+ */
+
+import type { PermitWait } from "../../retry/control-error.ts";
+import type { StepEntry } from "../journal/journal.ts";
+import type { StepRequest } from "../step-request.ts";
+import type { StepPromise } from "./step-promise.ts";
+import type { Scope } from "./step-scope.ts";
+
+/** A step between its call and the delivery of its outcome. */
+export interface StepCall {
+  readonly name: string;
+  readonly request: StepRequest;
+  /** Its latest state, which may not be stored yet. */
+  entry: StepEntry;
+  /** Whether the journal has an entry for it. */
+  isStored: boolean;
+  readonly scope: Scope;
+  /** The `order` of the failure that the handler was reacting to when it made this call, or 0. */
+  readonly cause: number;
+  /** This run has started it, or has begun to wait for it. */
+  hasStarted?: boolean;
+  /** It runs in spite of a pending cancellation, because a deploy added it before that cancellation's place. */
+  isSpared?: boolean;
+  /** This run has started its timer or its children, so a run that is late has delayed its end by as much. */
+  isTimedFromRun?: boolean;
+  /** It is a call that has missed its deadline. */
+  isLate?: boolean;
+  /** Its children were cancelled, and it waits only for them to end. */
+  isStopping?: boolean;
+  /** It has ended as far as a cancellation lets it, and only waits to throw. */
+  isStopped?: boolean;
+  /** Set while a limiter has no permit for its function. */
+  permit?: PermitWait | undefined;
+  /** The decoded result of an outcome from this run. */
+  decoded?: { readonly value: unknown } | undefined;
+  /** Runs a function in the async context of the call. */
+  readonly inContext: <Result>(action: () => Result) => Result;
+  readonly outcome: StepPromise;
+  readonly resolve: (value: unknown) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** Whether it is a sleep or wait that has lost a race. Functions and children go on, because their work has begun. */
+export function hasLost({ request, outcome }: StepCall): boolean {
+  return (request.kind === "sleep" || request.kind === "wait") && outcome.isAbandoned;
+}
+
+/** Whether it waits for children before the job's first step. Such a wait has no entry if it ended before that step. */
+export function isFirstWait({ entry }: StepCall): boolean {
+  return entry.kind === "children" && entry.after === 0;
+}
+
+/** Whether a pending cancellation lets it go on. */
+export function outlastsCancel({ scope, isSpared }: StepCall): boolean {
+  return scope.isShielded || isSpared === true;
+}
+
+/** Whether child jobs may be working for it. */
+export function hasChildren({ entry }: StepCall): boolean {
+  return entry.child !== undefined || entry.kind === "children";
+}
+
+/** Steps with a stored outcome, by the order of those outcomes. */
+export class OutcomeQueue {
+  /** Latest first. */
+  #calls: StepCall[] = [];
+
+  add(call: StepCall): void {
+    const order = orderOf(call);
+    let [low, high] = [0, this.#calls.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (orderOf(this.#calls[middle]) > order) low = middle + 1;
+      else high = middle;
+    }
+    this.#calls.splice(low, 0, call);
+  }
+
+  /** The step with the earliest outcome. */
+  get first(): StepCall | undefined {
+    return this.#calls.at(-1);
+  }
+
+  keepOnly(isKept: (call: StepCall) => boolean): void {
+    this.#calls = this.#calls.filter(isKept);
+  }
+
+  /** Removes and returns the first step. */
+  take(): StepCall | undefined {
+    return this.#calls.pop();
+  }
+}
+
+function orderOf(call: StepCall | undefined): number {
+  return call?.entry.order ?? 0;
+}

@@ -1,0 +1,254 @@
+/**
+ * Drives a run's open steps while it has no outcome to deliver: starts them, ends their waits, moves a cancellation on,
+ * and releases the job when nothing is left to do but wait.
+ *
+ * Each call does one thing and returns to the run's loop, because the handler may have gone on meanwhile.
+ */
+
+import type { Clock } from "../../../core/engine/ports.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { ParkedError } from "../../retry/control-error.ts";
+import type { Cancellation } from "../clean-up/cancellation.ts";
+import { CLEAN_UP_MS_DEFAULT } from "../clean-up/run-phases.ts";
+import type { WaitingSteps } from "../execution/waiting-steps.ts";
+import { counterOf } from "../journal/journal.ts";
+import type { RunParts } from "./run-parts.ts";
+import { outlastsCancel, type StepCall } from "./step-call.ts";
+
+/** How long a run waits for a handler that an earlier run found busy outside its steps, before it suspends anyway. */
+const LINGER_MS_MAX = 60_000;
+
+/** How long, in all, a replay holds outcomes back for a handler that is busy outside its steps. */
+const CATCH_UP_MS_MAX = 5000;
+
+/** How long a cancelled job stays active after the server has declined to suspend it. */
+const DECLINED_MS = 100;
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** What a {@link StepDriver} needs from its run. */
+export interface DriverOwner {
+  readonly clock: Clock;
+  /** How many steps the handler has called. */
+  readonly countCalls: () => number;
+  /** Waits until something happens, for at most `ms`. */
+  readonly idle: (ms: number) => Promise<void>;
+  /** Waits for the next turn of the event loop. */
+  readonly nextTurn: () => Promise<void>;
+  /** Aborts the handler's signal. */
+  readonly onCancel: (reason: EchoMQError) => void;
+  /** Makes the rest of the run a dry run. */
+  readonly onSearch: () => void;
+  /** The step throws an error that is not stored. */
+  readonly onThrown: (call: StepCall, error: unknown) => void;
+  /** The worker no longer holds the job. For a suspension, `calls` is the number of steps by then. */
+  readonly onReleased: (calls: number | undefined) => void;
+}
+
+/** The driver of one run. */
+export class StepDriver {
+  readonly #parts: RunParts;
+  readonly #owner: DriverOwner;
+  readonly #waiting: WaitingSteps;
+  readonly #cancel: Cancellation;
+  #lingerUntil: number | undefined;
+  #catchUpLeftMs: number;
+
+  constructor(parts: RunParts, owner: DriverOwner) {
+    this.#parts = parts;
+    this.#owner = owner;
+    this.#waiting = parts.waiting;
+    this.#cancel = parts.state.cancel;
+    // A branch that these replays leave behind would lose its clean-up, so it gets longer.
+    const { fields } = parts.ledger.journal;
+    const isNewCancel = this.#cancel.isPending && !fields.has("cancelled") && !fields.has("w:found");
+    const maxMs = isNewCancel || fields.has("dying") ? CLEAN_UP_MS_DEFAULT / 2 : CATCH_UP_MS_MAX;
+    this.#catchUpLeftMs = Math.min(maxMs, (parts.opened.timeoutMs || NEVER) / 2);
+  }
+
+  /** Does the most urgent thing, or waits until there is one. `hasLosers`: a race has been decided. */
+  async advance(hasLosers: boolean): Promise<void> {
+    const { state, open, tasks, sideCalls } = this.#parts;
+    const isCancelDue = this.#cancel.isPending && state.phase === "forward";
+    // Before the review, which would start the functions again that a restart has aborted.
+    if (open.releasing !== undefined) return await this.#release(open.releasing);
+    if (open.review(hasLosers || this.#cancel.reason !== undefined || state.phase !== "forward")) return;
+    if (open.deadlines.size > 0) return await this.#poll();
+    if (tasks.count === 0 && !sideCalls.isBusy && this.#obstacle() !== undefined) return await this.#getPast();
+    open.setLosersAside();
+    const work = this.#waiting.calls.size > 0 && tasks.adding === 0 && this.#endWaits(isCancelDue);
+    if (work !== false) return await work;
+    if (!(isCancelDue && this.#throwCancel())) await this.#rest();
+  }
+
+  /** Notes that the handler has gone on. */
+  noteActivity(): void {
+    this.#lingerUntil = undefined;
+  }
+
+  /** A step that may stand between the replay and a stored step. A wait that goes on may lead there by itself. */
+  #obstacle(): StepCall | undefined {
+    const { open } = this.#parts;
+    const maySearch = this.#cancel.isPending && ![...this.#waiting.calls].some(outlastsCancel);
+    return open.withFate("skip")[0] ?? (maySearch ? open.withFate("search")[0] : undefined);
+  }
+
+  /** Skips one step or starts a dry run, but only if the handler does not reach a stored step by itself. */
+  async #getPast(): Promise<void> {
+    const { open, tasks, state } = this.#parts;
+    const calls = this.#owner.countCalls();
+    await this.#owner.nextTurn();
+    const call = this.#obstacle();
+    if (call === undefined || tasks.count > 0 || calls !== this.#owner.countCalls()) return;
+    if (open.fateOf(call) === "skip") open.skip(call);
+    else if (this.mustCatchUp(call) || (this.#catchUpLeftMs > 0 && state.position.hasSlowBranch))
+      await this.letCatchUp();
+    else this.#owner.onSearch();
+  }
+
+  /** Takes a new snapshot, and starts the deadlines that were waiting for the server's time. */
+  async #poll(): Promise<void> {
+    const { host, open, state } = this.#parts;
+    const deadlines = [...open.deadlines];
+    const wasCancelled = this.#cancel.reason !== undefined;
+    this.#waiting.isStale = false;
+    const signals = await host.poll(this.#waiting.pollRequest);
+    this.#waiting.update(signals);
+    if (signals.ownChildren?.state === "open" && (await this.#wouldDeadlock())) this.#waiting.endOwnChildren();
+    if (signals.cancel !== undefined) this.#cancel.note(signals.cancel, state.position.isReplaying);
+    // A cancellation without a stored time precedes everything.
+    if (wasCancelled || signals.cancel !== undefined) this.#cancel.place ??= signals.cancelPlace ?? { at: 0, sent: 0 };
+    open.startDeadlines(deadlines, signals.now);
+  }
+
+  /** A retry or a crash can leave the children of a later `children.run` pending until the handler gets there. */
+  async #wouldDeadlock(): Promise<boolean> {
+    if (this.#parts.tasks.adding > 0) return false;
+    for (const { request, isStopping } of this.#waiting.calls) {
+      if (request.kind === "children" && isStopping !== true) return (await request.wouldDeadlock?.()) === true;
+    }
+    return false;
+  }
+
+  /** Ends the waits that are over, or does what is needed to find out. Returns false if there is nothing to do. */
+  #endWaits(isCancelDue: boolean): Promise<void> | false {
+    const { tasks, open, state } = this.#parts;
+    const waiting = this.#waiting;
+    const hasTasks = tasks.count > 0 || this.#parts.sideCalls.isBusy;
+    const calls = [...waiting.calls];
+    const [first] = calls;
+    if (calls.some((call) => this.mustCatchUp(call))) return this.letCatchUp();
+    // The server would also wait for the child of a call that the replay has yet to reach.
+    const mayPark = !hasTasks && !isCancelDue && calls.every(waitsOnlyForChildren) && !state.position.hasCallAhead;
+    if (first !== undefined && mayPark) {
+      waiting.calls.delete(first);
+      return this.#release(first);
+    }
+    for (const call of calls) {
+      const { request, entry, isStopping } = call;
+      const deadline = request.kind === "children" && entry.dueAt === undefined ? request.deadline : undefined;
+      if (deadline !== undefined && isStopping !== true) open.deadlines.set(call, deadline);
+    }
+    if (waiting.isStale || open.deadlines.size > 0 || (isCancelDue && this.#cancel.place === undefined)) {
+      return this.#poll();
+    }
+    const cancel = isCancelDue ? this.#cancel.place : undefined;
+    const ended = waiting.takeEnded({ isStoring: tasks.storing > 0, hasTasks, cancel });
+    return ended.length > 0 && open.end(ended);
+  }
+
+  /** Moves a pending cancellation on. It is thrown once no shield is open and all work has stopped. */
+  #throwCancel(): boolean {
+    const { tasks, open, ledger, state, sideCalls } = this.#parts;
+    if (tasks.count === 0 && open.stopWaits()) return true;
+    if (this.#parts.state.root.shields > 0) return false;
+    const isStill = tasks.count + this.#waiting.calls.size === 0;
+    if (isStill && open.hasHeld) {
+      // A replay skips the report, so its branch would get further than it did now.
+      if (sideCalls.holdsOutcome()) return false;
+      this.#cancel.order = ledger.nextOrder;
+      return true;
+    }
+    // A handler that is busy outside its steps, or a function that uses the handler's signal, can only be aborted.
+    const isOnTheWay = state.position.isReplaying || (this.#cancel.findings.size > 0 && state.position.hasAhead());
+    const isOutside = isStill && !isOnTheWay && !sideCalls.holdsOutcome();
+    if (tasks.isAborting || isOutside) this.#owner.onCancel(this.#cancel.error);
+    return false;
+  }
+
+  /** Waits for the next change: as a suspended job if nothing is running. */
+  async #rest(): Promise<void> {
+    if (this.#waiting.calls.size === 0 || this.#parts.tasks.adding > 0) return await this.#owner.idle(NEVER);
+    const { pollInMs } = this.#waiting;
+    if (pollInMs === 0 || this.#waiting.isStale) return await this.#poll();
+    if (this.#parts.tasks.count > 0 || this.#parts.sideCalls.isBusy || this.#mustLinger())
+      return await this.#owner.idle(pollInMs);
+    const accepted = this.#acceptCancel();
+    if (accepted !== undefined) return await accepted;
+    const calls = this.#owner.countCalls();
+    if (await this.#parts.host.suspend(this.#waiting.suspension)) return this.#owner.onReleased(calls);
+    if (this.#cancel.isPending) await this.#owner.idle(DECLINED_MS);
+    this.#waiting.isStale = true;
+  }
+
+  /** Lets the server release a job whose cancellation has to wait. Returns the write, if one is needed. */
+  #acceptCancel(): Promise<void> | undefined {
+    const { ledger, tasks } = this.#parts;
+    const { fields } = ledger.journal;
+    if (this.#cancel.reason === undefined || fields.has("cancelled") || fields.has("cancel_seen")) return undefined;
+    return tasks.save([ledger.mark("cancel_seen", "1")]);
+  }
+
+  /** Restarts the job, or lets it wait for its children on the server. */
+  async #release(call: StepCall): Promise<void> {
+    const { tasks, open, host, ledger, state } = this.#parts;
+    const { request } = call;
+    if (request.kind === "restart") tasks.abortRunning(() => new EchoMQError("cancelled", "The job is restarting"));
+    if (tasks.count > 0) return await this.#owner.idle(NEVER);
+    open.releasing = undefined;
+    if (open.fateOf(call) !== "go") return open.add(call);
+    if (request.kind === "restart") {
+      if (await host.restart(request.data)) return this.#owner.onReleased(undefined);
+      await this.#poll();
+      return open.add(call);
+    }
+    await this.#acceptCancel();
+    // The entry tells a replay that the code before this wait has run.
+    const needsEntry = !call.isStored && ledger.journal.entries.size > 0 && !state.position.isBeforeStoredSteps;
+    if (needsEntry) await tasks.record(call, call.entry);
+    try {
+      if (request.kind === "children") await request.park();
+      open.endChildren(call, { ...call.entry, state: "completed" });
+    } catch (error) {
+      this.#owner.onThrown(call, error);
+      if (error instanceof ParkedError) this.#owner.onReleased(undefined);
+    }
+  }
+
+  /** Whether an earlier run found that the handler goes on by itself from here. */
+  #mustLinger(): boolean {
+    const { ledger, state } = this.#parts;
+    if (state.phase === "undoing" || this.#owner.countCalls() > counterOf(ledger.journal, "busy")) return false;
+    const now = this.#owner.clock.now();
+    this.#lingerUntil ??= now + LINGER_MS_MAX;
+    return now < this.#lingerUntil;
+  }
+
+  /** Whether the outcome of a step must wait for a handler that is still reacting to an earlier one. */
+  mustCatchUp({ entry }: StepCall): boolean {
+    const { state } = this.#parts;
+    return this.#catchUpLeftMs > 0 && state.position.wouldOvertake(entry);
+  }
+
+  async letCatchUp(): Promise<void> {
+    const { clock } = this.#owner;
+    const startedAt = clock.now();
+    await this.#owner.idle(this.#catchUpLeftMs);
+    this.#catchUpLeftMs -= Math.max(1, clock.now() - startedAt);
+  }
+}
+
+/** Whether the server can wait for this step's children without the journal. */
+function waitsOnlyForChildren({ entry, isStopping }: StepCall): boolean {
+  return entry.kind === "children" && entry.dueAt === undefined && isStopping !== true;
+}

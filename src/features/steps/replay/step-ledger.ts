@@ -1,0 +1,177 @@
+/**
+ * A run's view of its journal: matches calls with stored steps, enforces the limits and numbers the outcomes.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { quote } from "../../../protocol/quote.ts";
+import {
+  type Change,
+  counterOf,
+  entryChange,
+  type Journal,
+  lastOrderOf,
+  owesUndo,
+  publicName,
+  type StepEntry,
+  type StepState,
+} from "../journal/journal.ts";
+import { dropsStale, isStale } from "../journal/stale-steps.ts";
+import { epochFor, newKey, wasJustDiscarded } from "../journal/step-epochs.ts";
+import { mayReopenCaught } from "../operator/retry-changes.ts";
+import { invalidStep, resultTooLarge, withFailure } from "../step-errors.ts";
+import type { ReplayPosition } from "./replay-position.ts";
+import type { StepCall } from "./step-call.ts";
+
+/** The limits of a journal, and the higher ones that leave room for clean-up. Undos have no limit of their own. */
+const LIMITS = { steps: 25_000, bytes: 16 * 2 ** 20 };
+const CLEAN_UP_LIMITS = { steps: 26_000, bytes: 20 * 2 ** 20 };
+
+/** The bookkeeping of one run. */
+export class StepLedger {
+  /** The journal as this run has changed it, including writes that are in flight. */
+  readonly journal: Journal;
+  /** Whether the journal exists on the server. */
+  hasStarted: boolean;
+  readonly #position: ReplayPosition;
+  /** While a caught failure may yet be reopened: the state in which each step was stored. */
+  #mayReopen: ReadonlyMap<string, StepState> | undefined;
+  #count: number;
+  #bytes: number;
+  #lastOrder: number;
+  #isCleaningUp = false;
+
+  constructor(journal: Journal, position: ReplayPosition) {
+    this.journal = journal;
+    this.hasStarted = journal.fields.has("writes");
+    this.#position = position;
+    this.#mayReopen = mayReopenCaught(journal)
+      ? new Map([...journal.entries].map(([name, { state }]) => [name, state]))
+      : undefined;
+    this.#count = journal.entries.size;
+    this.#bytes = journal.bytes;
+    this.#lastOrder = lastOrderOf(journal);
+  }
+
+  /** The `order` that the next outcome will get. */
+  get nextOrder(): number {
+    return this.#lastOrder + 1;
+  }
+
+  get isFull(): boolean {
+    return this.#count >= this.#limits.steps || this.#bytes >= this.#limits.bytes;
+  }
+
+  /** Lets the steps that are called from now on use the room that is kept for clean-up. */
+  allowCleanUp(): void {
+    this.#isCleaningUp = true;
+  }
+
+  /** What parallel branches do from now on gets a retry no further. */
+  noteHandlerEnded(): void {
+    this.#mayReopen = undefined;
+  }
+
+  /**
+   * Gives a call its stored entry, or makes room for a new one.
+   *
+   * @throws EchoMQError `invalid_step`, `step_limit`.
+   */
+  admit(call: StepCall, now: number): void {
+    const { name, entry } = call;
+    const stored = this.#position.take(name);
+    if (stored !== undefined) {
+      if (stored.kind !== entry.kind) {
+        throw invalidStep(name, `is stored as step.${stored.kind}, but was called as step.${entry.kind}. Rename it.`);
+      }
+      call.entry = stored;
+      call.isStored = true;
+      return;
+    }
+    if (this.isFull && entry.kind !== "undo" && entry.kind !== "restart") {
+      const limit = this.#count >= this.#limits.steps ? `${LIMITS.steps} steps` : `${LIMITS.bytes} bytes`;
+      const message = `Step ${quote(name)} was not started, because the job has reached its limit of ${limit}. Use step.restart or child jobs.`;
+      throw new EchoMQError("step_limit", message, { details: { step: name, steps: this.#count, bytes: this.#bytes } });
+    }
+    this.#count += 1;
+    // An undo's key must change with that of its step.
+    const stepEpoch = entry.kind === "undo" ? this.journal.entries.get(publicName(name))?.epoch : undefined;
+    const epoch = Math.max(epochFor(this.journal, name), stepEpoch ?? 0);
+    call.entry = { ...entry, epoch: epoch || undefined, startedAt: now };
+  }
+
+  /** Updates a step, and returns the changes to store. An outcome gets the next position in the order. */
+  update(call: StepCall, next: StepEntry, now: number): Change[] {
+    const entry = this.#fitted(call.name, next, now);
+    const isFurther = this.#isFurther(call.name, entry);
+    call.entry = entry.state === "waiting" ? entry : { ...entry, order: ++this.#lastOrder, finishedAt: now };
+    const changes = [this.rewrite(call), ...this.#dropStale(call.entry)];
+    if (isFurther) changes.push(this.mark("w:reopen", ""));
+    return changes;
+  }
+
+  /** Returns the change that stores a step's entry as it is. */
+  rewrite(call: StepCall): Change {
+    const isEarly = call.isStored ? this.journal.entries.get(call.name)?.early : this.#position.hasAhead();
+    if (isEarly === true) call.entry = { ...call.entry, early: true };
+    const { name, entry } = call;
+    const before = this.journal.entries.get(name);
+    const change = entryChange(name, entry);
+    this.#bytes += sizeOf(change) - (before === undefined ? 0 : sizeOf(entryChange(name, before)));
+    this.journal.entries.set(name, entry);
+    call.isStored = true;
+    return change;
+  }
+
+  /** Sets a field, or deletes it if the value is empty. Returns the change to store. */
+  mark(field: string, value: Bytes): Change {
+    if (value === "") this.journal.fields.delete(field);
+    else this.journal.fields.set(field, value);
+    return [field, value];
+  }
+
+  get #limits(): typeof LIMITS {
+    return this.#isCleaningUp ? CLEAN_UP_LIMITS : LIMITS;
+  }
+
+  /** A new step, or the success of a reopened one, shows that a retry has got further than the run that died. */
+  #isFurther(name: string, { kind, state }: StepEntry): boolean {
+    if (this.#mayReopen === undefined || kind === "undo" || wasJustDiscarded(this.journal, name)) return false;
+    // A deploy may have added the step before the failure.
+    const caught = counterOf(this.journal, "w:caught");
+    if ([...this.#position.uncalled.values()].some(({ order }) => order === caught)) return false;
+    return !this.#mayReopen.has(name) || (state === "completed" && this.#mayReopen.get(name) === "waiting");
+  }
+
+  /** Turns a result that does not fit into a failure. A message is never lost that way. */
+  #fitted(name: string, entry: StepEntry, now: number): StepEntry {
+    const { result, kind, startedAt } = entry;
+    if (result === undefined || kind === "wait" || this.#bytes + result.length <= this.#limits.bytes) return entry;
+    const failure = { startedAt, finishedAt: now, error: resultTooLarge(name, LIMITS.bytes) };
+    const childCompleted = kind === "call" || undefined;
+    return { ...withFailure(entry, failure), state: "failed", result: undefined, childCompleted };
+  }
+
+  #dropStale(outcome: StepEntry): Change[] {
+    if (!dropsStale(this.journal, outcome)) return [];
+    const { uncalled } = this.#position;
+    // A step whose effect has not been undone keeps its result, so that its undo is not forgotten.
+    const isDropped = (name: string, entry: StepEntry) => isStale(this.journal, entry) && !owesUndo(this.journal, name);
+    const stale = new Set([...uncalled].flatMap(([name, entry]) => (isDropped(name, entry) ? name : [])));
+    const changes: Change[] = [];
+    for (const [name, entry] of uncalled) {
+      // An undo goes with its step.
+      if (!stale.has(entry.kind === "undo" ? publicName(name) : name)) continue;
+      this.#position.forget(name);
+      this.journal.entries.delete(name);
+      this.#count -= 1;
+      this.#bytes -= sizeOf(entryChange(name, entry));
+      changes.push(entryChange(name, undefined), this.mark(...newKey(name, counterOf(this.journal, "epoch"))));
+    }
+    return [this.mark("w:stale", ""), ...changes];
+  }
+}
+
+function sizeOf([field, value]: Change): number {
+  return field.length + value.length;
+}

@@ -1,0 +1,98 @@
+/**
+ * Implements `step.race`.
+ *
+ * Only the winner's name is stored. Every replay runs all branches again, which rebuilds the winner's value and
+ * declares the undos of the others.
+ */
+
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { quote } from "../../../protocol/quote.ts";
+import { CLEAN_UP_MS_DEFAULT } from "../clean-up/run-phases.ts";
+import { owesUndo } from "../journal/journal.ts";
+import { invalidStep, lostRace } from "../step-errors.ts";
+import { assertFunction } from "../step-request.ts";
+import type { RunParts } from "./run-parts.ts";
+import type { StepRun } from "./step-run.ts";
+import { Scope } from "./step-scope.ts";
+
+/** Maximum branches per race. */
+const BRANCHES_MAX = 1000;
+
+/** A race's name, scope and branches. */
+export interface Race {
+  readonly name: string;
+  readonly scope: Scope;
+  readonly branches: ReadonlyMap<string, (scope: Scope) => unknown>;
+}
+
+/** @throws EchoMQError `invalid_option` unless `branches` is an object of functions. */
+export function assertBranches(branches: unknown): void {
+  const isObject = typeof branches === "object" && branches !== null && !Array.isArray(branches);
+  const values = isObject ? Object.values(branches) : [];
+  if (values.length === 0 || values.length > BRANCHES_MAX) {
+    const example = '{ late: (step) => step.sleep("deadline", "3d") }';
+    const message = `step.race takes a name and 1 to ${BRANCHES_MAX} branches, such as ${example}, not ${quote(branches)}`;
+    throw new EchoMQError("invalid_option", message);
+  }
+  for (const branch of values) assertFunction(branch, "Each branch of step.race must be a function");
+}
+
+/** Waits for losers that await something other than a step, until they have called the steps that are `left`. */
+async function letLosersReplay({ conditions }: RunParts, left: () => string[], ended: Promise<unknown>): Promise<void> {
+  let haveEnded = false;
+  void ended.then(() => {
+    haveEnded = true;
+    conditions.noteChange();
+  });
+  await conditions.until(() => haveEnded || left().length === 0, CLEAN_UP_MS_DEFAULT);
+}
+
+/** Cancels the children of steps that the losers no longer call. Returns an error for each undo that cannot run. */
+async function giveUp({ ledger, tasks, host }: RunParts, race: string, steps: string[]): Promise<EchoMQError[]> {
+  const errors: EchoMQError[] = [];
+  for (const step of steps) {
+    const entry = ledger.journal.entries.get(step);
+    if (entry?.child !== undefined && entry.state === "waiting" && entry.shielded !== true)
+      await tasks.during(host.cancelChildren(entry.child, String(lostRace(race).details["reason"])));
+    const message = `Step ${quote(step)} lost the race ${quote(race)}, but its branch no longer declares its undo`;
+    if (owesUndo(ledger.journal, step)) errors.push(new EchoMQError("step_failed", message, { details: { step } }));
+  }
+  return errors;
+}
+
+/** Runs a race, and returns its winner once the losers have stopped and been undone. */
+export async function runRace(run: StepRun, { name, scope, branches }: Race): Promise<unknown> {
+  const wasCancelled = run.hasThrownCancel;
+  const { lastOrder, placeholders } = run;
+  const runners = [...branches].map(([key, work]) => {
+    const own = new Scope(scope, `{${name}}${key}`);
+    const result = own.run(() => work(own));
+    const noteEnd = () => ({ key, cause: run.causes.current });
+    return { key, scope: own, result, ended: result.then(noteEnd, noteEnd) };
+  });
+  const parts = await run.parts;
+  const { ledger, conditions, undos, state } = parts;
+  const stored = ledger.journal.entries.get(name)?.winner;
+  const startedAfter = stored === undefined ? Math.min(lastOrder, state.position.startOfRace(name)) : lastOrder;
+  const key = stored ?? (await Promise.race(runners.map(({ ended }) => ended))).key;
+  const winner = runners.find((runner) => runner.key === key);
+  if (winner === undefined) throw invalidStep(name, `was won by the branch ${quote(key)}, which it no longer has`);
+  // If the job's cancellation has ended every branch, or a step was skipped, a retry must find the race open.
+  const staysOpen = stored === undefined && ((run.hasThrownCancel && !wasCancelled) || run.placeholders > placeholders);
+  if (staysOpen || state.phase === "searching") return { winner: key, value: await winner.result };
+  const losers = runners.filter((runner) => runner !== winner).map((runner) => runner.scope);
+  run.lose(losers, name);
+  const { cause } = await winner.ended;
+  const [error] = await run.shield(scope, async () => {
+    await run.call(name, { kind: "race", winner: key, startedAfter }, scope);
+    const left = () => state.position.leftByLosers(name, key);
+    if (left().length > 0) await letLosersReplay(parts, left, Promise.all(runners.map(({ ended }) => ended)));
+    await conditions.until(() => losers.every(({ steps, shields }) => steps + shields === 0));
+    const missing = await giveUp(parts, name, left());
+    return [...(await undos.run(undos.within(losers), name)), ...missing];
+  });
+  if (error !== undefined) throw error as Error;
+  // The code that follows reacts to the winner, not to the losers that ended after it.
+  run.causes.current = cause;
+  return { winner: key, value: await winner.result };
+}

@@ -1,0 +1,587 @@
+/**
+ * Runs the steps of one attempt: replays stored outcomes, starts new steps, and suspends the job when all of them wait.
+ *
+ * One loop makes every decision. It delivers outcomes one per turn of the event loop and in their stored order, so a
+ * race has the same winner on replay. New steps start only when no stored outcome is left to deliver.
+ *
+ * A run that stops early leaves the handler's promises pending, so its `catch` and `finally` blocks do not run.
+ */
+
+import { captureContext } from "../../../core/engine/context-ports.ts";
+import type { Ports } from "../../../core/engine/ports.ts";
+import { tolerateRejection } from "../../../core/engine/rejection-ports.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { ParkedError } from "../../retry/control-error.ts";
+import { Cancellation } from "../clean-up/cancellation.ts";
+import { endJob, resumeCleanUp } from "../clean-up/job-ending.ts";
+import { replayLimitMs } from "../clean-up/run-phases.ts";
+import { Undos } from "../clean-up/undos.ts";
+import { type Ending, RunningStep } from "../execution/running-step.ts";
+import { needsUndoMark, StepTasks } from "../execution/step-tasks.ts";
+import type { BeginStep } from "../execution/step-trace.ts";
+import { WaitingSteps } from "../execution/waiting-steps.ts";
+import {
+  cancelOrderOf,
+  counterOf,
+  endedByCancel,
+  hasUsedSteps,
+  internalName,
+  publicName,
+  type StepChild,
+  type StepEntry,
+} from "../journal/journal.ts";
+import { invalidStep, isInterruption, lostRace, stepFailed } from "../step-errors.ts";
+import type { OpenedJournal, StepHost } from "../step-host.ts";
+import type { StepRequest } from "../step-request.ts";
+import { dryRun } from "../unversioned/dry-run.ts";
+import { placeholder } from "../unversioned/placeholders.ts";
+import { Conditions } from "./conditions.ts";
+import { FailureCauses } from "./failure-causes.ts";
+import { OpenSteps } from "./open-steps.ts";
+import { ReplayPosition } from "./replay-position.ts";
+import type { RunParts } from "./run-parts.ts";
+import { SideCalls } from "./side-calls.ts";
+import { OutcomeQueue, type StepCall } from "./step-call.ts";
+import { StepDriver } from "./step-driver.ts";
+import { type Circumstances, isInTheWay } from "./step-fate.ts";
+import { StepLedger } from "./step-ledger.ts";
+import { StepPromise } from "./step-promise.ts";
+import { Scope } from "./step-scope.ts";
+
+/** The wait for every child of a job that is ending. */
+const ALL_CHILDREN: StepRequest & { kind: "children" } = {
+  kind: "children",
+  deadline: undefined,
+  add: undefined,
+  park: () => Promise.resolve(),
+};
+
+/** How many steps of a lost branch throw. Later ones never settle, which ends a loop that swallows errors. */
+const THROWS_MAX = 100;
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** Dependencies of {@link StepRun}. */
+export interface StepRunSource {
+  readonly id: string;
+  readonly host: StepHost;
+  readonly ports: Ports;
+  readonly beginStep: BeginStep | undefined;
+  /** The handler has reached its job's cancellation, so its signal must be aborted. */
+  readonly onCancel: (reason: EchoMQError) => void;
+  /** The function of the step with this name in the journal is about to be called. */
+  readonly onAttempt: (name: string) => void;
+  /** The run is over, and code of the handler may be left waiting for a step. Called before `onExit`. */
+  readonly onAbandon: () => void;
+  /** Called once, with how the run has ended. A `ParkedError` means that the job was released. */
+  readonly onExit: (ending: Ending) => void;
+}
+
+/** The steps of one attempt. */
+export class StepRun {
+  readonly root: Scope = new Scope();
+  readonly causes: FailureCauses = new FailureCauses();
+  /** Resolves once the journal has been read. Stays pending if that fails. */
+  readonly parts: Promise<RunParts>;
+  /** Resolves once the journal has been read, or that has failed. */
+  readonly opening: Promise<unknown>;
+  readonly #source: StepRunSource;
+  readonly #names = new Set<string>();
+  /** A call moves from `called` to `outcomes`, through the open steps unless its outcome is stored. */
+  #called: StepCall[] = [];
+  readonly #outcomes = new OutcomeQueue();
+  readonly #waiting: WaitingSteps;
+  readonly #cancel = new Cancellation();
+  #parts: RunParts | undefined;
+  #hasLosers = false;
+  /** Whether steps have been admitted since a step last settled. */
+  #hasAdmitted = false;
+  /** The handler runs only to declare its undos, so even the code after its last step is a replay. */
+  #isCollecting = false;
+  readonly #sideCalls = new SideCalls(() => this.#noteChange());
+  #mustYield = true;
+  #driver: StepDriver | undefined;
+  #handlerEnding: Ending | undefined;
+  /** Why the loop must end. */
+  #stop: Ending | undefined;
+  #onStop: (() => void) | undefined;
+  /** How many steps the handler had called when the job was suspended. */
+  #suspendedAt: number | undefined;
+  #wake: (() => void) | undefined;
+
+  constructor(source: StepRunSource) {
+    this.#source = source;
+    this.#waiting = new WaitingSteps(source.ports.clock);
+    const opening = source.host.open().then((opened) => this.#open(opened));
+    this.opening = opening.catch(() => {});
+    this.parts = new Promise((resolve) => void opening.then(resolve, () => {}));
+    void this.#runLoop(opening);
+  }
+
+  /** Whether the handler has received its job's cancellation. */
+  get hasThrownCancel(): boolean {
+    return this.#cancel.order !== undefined;
+  }
+
+  /** Whether the calling code has run before. `undefined` until the journal has been read. */
+  get isReplaying(): boolean | undefined {
+    return (
+      RunningStep.enclosing(this) === undefined &&
+      (this.#isCollecting || this.isOnPlaceholders || this.#parts?.state.position.isReplaying)
+    );
+  }
+
+  /** `undefined` until it has been read. */
+  get journal(): OpenedJournal["journal"] | undefined {
+    return this.#parts?.ledger.journal;
+  }
+
+  /** The highest `order` that the handler has received. */
+  get lastOrder(): number {
+    return this.#parts?.state.position.lastOrder ?? 0;
+  }
+
+  /** A step that is called before the replay has received its cancellation must not look like clean-up. */
+  get #orderBeforeCall(): number {
+    const cancelOrder = this.#cancel.isPending ? this.#parts?.state.position.cancelOrder : undefined;
+    return Math.min(this.lastOrder, (cancelOrder ?? NEVER) - 1);
+  }
+
+  /** How many results were made up. */
+  get placeholders(): number {
+    return this.#parts?.state.madeUp.length ?? 0;
+  }
+
+  /** Whether the calling code runs on placeholders only to reach stored steps. Nothing it asks for may be stored. */
+  get isOnPlaceholders(): boolean {
+    const isSeeking = this.#isCollecting || !this.hasThrownCancel;
+    return this.placeholders > 0 && isSeeking && RunningStep.enclosing(this) === undefined;
+  }
+
+  get isDying(): boolean {
+    return this.#parts?.ledger.journal.fields.has("dying") === true;
+  }
+
+  /** Whether the job is in a shield, or has called a step in this run or an earlier one. */
+  get hasSteps(): boolean {
+    const ledger = this.#parts?.ledger;
+    return (
+      this.#names.size + this.root.shields > 0 ||
+      (ledger !== undefined && (ledger.hasStarted || hasUsedSteps(ledger.journal)))
+    );
+  }
+
+  /** @throws EchoMQError `invalid_step` if the name is taken, or the caller is a step's function. */
+  assertCallable(name: string): void {
+    const outer = RunningStep.enclosing(this)?.name;
+    if (outer !== undefined) {
+      throw invalidStep(publicName(name), `was called inside step ${JSON.stringify(outer)}. Steps cannot be nested.`);
+    }
+    if (this.#names.has(name)) throw invalidStep(name, "was called twice. Give each step its own name.");
+  }
+
+  /** Registers a step and returns its outcome. Throws `invalid_step`. */
+  call(name: string, request: StepRequest, scope: Scope, lostTo?: string): Promise<unknown> {
+    this.assertCallable(name);
+    const lost = request.kind === "undo" ? undefined : scope.lostBranch;
+    if (lost !== undefined && ++lost.thrown > THROWS_MAX) return new Promise(() => {});
+    if (this.#names.size === 0) this.#source.host.noteUse();
+    const entry: StepEntry = {
+      kind: request.kind,
+      state: "waiting",
+      index: this.#names.size,
+      after: this.#orderBeforeCall,
+      startedAt: 0,
+      lostTo,
+      branch: scope.branch,
+      // Later copies set these. V8 copies an object much faster if no property is added to the copy.
+      epoch: undefined,
+      limiter: undefined,
+      result: undefined,
+      order: undefined,
+      finishedAt: undefined,
+    };
+    this.#names.add(name);
+    let settle!: Pick<StepCall, "resolve" | "reject">;
+    const outcome = StepPromise.of(
+      (resolve, reject) => {
+        settle = { resolve, reject };
+      },
+      () => this.#parts?.open.revive(call) === true && this.#noteActivity(),
+    );
+    const { resolve, reject } = settle;
+    const cause = this.causes.current;
+    const inContext = captureContext();
+    const call: StepCall = { name, request, entry, isStored: false, outcome, scope, cause, inContext, resolve, reject };
+    this.#called.push(call);
+    scope.count("steps", 1);
+    this.#noteActivity();
+    return outcome;
+  }
+
+  /** Registers a step that the handler did not name. Its name is `label`, with a number if that is taken. */
+  callInternal(label: string, request: StepRequest & { kind: "children" | "restart" }, scope: Scope): Promise<unknown> {
+    const first = internalName(request.kind, label === "" ? request.kind : label);
+    let name = first;
+    for (let count = 2; this.#names.has(name); count++) name = `${first} ${count}`;
+    return this.call(name, request, scope);
+  }
+
+  /** Calls `work` in a new shield inside `parent`. */
+  async shield<Result>(parent: Scope, work: (scope: Scope) => Result): Promise<Awaited<Result>> {
+    const scope = new Scope(parent);
+    scope.isShield = true;
+    scope.count("shields", 1);
+    try {
+      return await scope.run(() => work(scope));
+    } finally {
+      scope.isShield = false;
+      scope.count("shields", -1);
+      this.#noteChange();
+    }
+  }
+
+  /** Marks branches as the losers of a race. */
+  lose(branches: readonly Scope[], race: string): void {
+    for (const branch of branches) branch.lostRace = race;
+    this.#hasLosers = true;
+    this.#noteChange();
+  }
+
+  /** Keeps the job active until `call` settles. */
+  during<Result>(call: Promise<Result>): Promise<Result> {
+    const tracked = this.#sideCalls.track(call, false);
+    return RunningStep.enclosing(this) === undefined ? this.causes.across(tracked) : tracked;
+  }
+
+  /**
+   * Like {@link StepRun.during}, and holds the outcomes of steps back meanwhile. It is for short calls whose duration
+   * differs on replay, such as a log line.
+   */
+  beforeOutcomes<Result>(call: Promise<Result>): Promise<Result> {
+    return this.#sideCalls.track(call, RunningStep.enclosing(this) === undefined);
+  }
+
+  /** Notes that a message may have arrived. */
+  notify(): void {
+    this.#waiting.isStale = true;
+    this.#wake?.();
+  }
+
+  /** Notes that the job was cancelled. The handler hears of it when it reaches the place where the job was. */
+  cancel(reason: string): void {
+    const parts = this.#parts;
+    const isReplaying = parts?.state.position.isReplaying ?? true;
+    this.#cancel.note(reason, isReplaying);
+    // Only a handler that is outside its steps, and can be aborted at once, must stop within the grace period.
+    const isOutside = this.root.steps + this.root.shields === 0 && this.#cancel.isPending && !isReplaying;
+    if (parts === undefined) this.#source.host.extendTimeout(0);
+    else if (parts.state.phase === "collecting" || parts.state.phase === "searching")
+      parts.host.extendTimeout(replayLimitMs(parts.opened));
+    else if (!isOutside) parts.tasks.extendTimeout();
+    this.#wake?.();
+  }
+
+  /** Ends the run without the handler, once the running functions have ended and their results are stored. */
+  halt(error: unknown): void {
+    this.#finish({ error });
+  }
+
+  /** Notes that the handler has ended. The run may still have to clean up. */
+  end(ending: Ending): void {
+    this.#handlerEnding = ending;
+    this.#noteActivity();
+    void this.parts.then(async (parts) => {
+      if (parts.state.phase !== "forward" || this.#stop !== undefined) return;
+      const isPlain = !this.hasSteps || ("error" in ending && isInterruption(ending.error));
+      this.#finish(isPlain ? ending : await endJob(parts, ending).catch((error: unknown) => ({ error })));
+    });
+  }
+
+  async #runLoop(opening: Promise<RunParts>): Promise<void> {
+    try {
+      const parts = await opening;
+      const driver = this.#createDriver(parts);
+      this.#driver = driver;
+      while (this.#stop === undefined) await this.#advance(parts, driver);
+    } catch (error) {
+      this.halt(error);
+    }
+    const stop = this.#stop ?? { value: undefined };
+    // A handler that timed out between steps keeps its slot until it stops, so that a retry does not overlap it.
+    const isBusy = (error: unknown): boolean =>
+      this.#handlerEnding === undefined &&
+      this.root.steps === 0 &&
+      (isEchoMQError(error, "job_timeout") || error instanceof ParkedError);
+    const mustWait = (): boolean => "error" in stop && ((this.#parts?.tasks.count ?? 0) > 0 || isBusy(stop.error));
+    while (mustWait()) await this.#idle(NEVER);
+    if (this.#handlerEnding === undefined || this.root.steps > 0) this.#source.onAbandon();
+    this.#source.onExit(stop);
+  }
+
+  #open(opened: OpenedJournal): RunParts {
+    const { journal, now, cancel } = opened;
+    const parts = this.#createParts(opened);
+    if (cancel !== undefined) this.#cancel.note(cancel, true);
+    this.#cancel.load(journal);
+    this.#parts = parts;
+    this.#waiting.journalFields = journal.fields;
+    if (now !== undefined) {
+      const version = counterOf(journal, "version");
+      this.#waiting.update({ now, version, messages: journal.messages, children: new Map(), ownChildren: undefined });
+      this.#waiting.seen = counterOf(journal, "sent");
+      this.#waiting.isStale = false;
+    }
+    if (journal.fields.has("dying")) {
+      parts.state.phase = "collecting";
+      this.#isCollecting = true;
+      this.#finishWith(resumeCleanUp(parts, () => this.#handlerEnding));
+    }
+    return parts;
+  }
+
+  #createParts(opened: OpenedJournal): RunParts {
+    const { id, host, ports } = this.#source;
+    const { journal } = opened;
+    const waiting = this.#waiting;
+    const position = new ReplayPosition(journal);
+    const state: Circumstances = {
+      phase: "forward",
+      endCauses: new Set(),
+      root: this.root,
+      skipped: 0,
+      madeUp: [],
+      cancel: this.#cancel,
+      position,
+    };
+    const ledger = new StepLedger(journal, position);
+    const conditions = new Conditions(ports.clock, () => this.#noteChange());
+    const tasks = new StepTasks({
+      ...this.#source,
+      opened,
+      ledger,
+      waiting,
+      conditions,
+      stopped: new Promise((resolve) => {
+        this.#onStop = resolve;
+      }),
+      run: this,
+      mayStart: (call) => this.#stop === undefined && open.fateOf(call) === "go",
+      onIdle: (call) => open.add(call),
+      onWaiting: (call, deadline) => open.addWaiting(call, deadline),
+      onOutcome: (call) => this.#outcomes.add(call),
+      onThrown: (call, error) => this.#reject(call, error),
+      onTaskEnd: () => this.#wake?.(),
+      onError: (error) => this.halt(error),
+    });
+    const open: OpenSteps = new OpenSteps({
+      state,
+      ledger,
+      tasks,
+      waiting,
+      onPass: (call, number) =>
+        this.#resolve(
+          call,
+          placeholder(number, () => this.isOnPlaceholders),
+        ),
+    });
+    const call = (name: string, request: StepRequest, lostTo: string | undefined) =>
+      this.shield(this.root, (scope) => this.call(name, request, scope, lostTo));
+    const hasFailedCleanUp = (child: StepChild) => tasks.during(this.beforeOutcomes(host.hasFailedCleanUp(child)));
+    const undos = new Undos({ id, journal, tasks, call, hasFailedCleanUp });
+    const stopOwnChildren = async (): Promise<void> => {
+      if (!(await host.cancelChildren(undefined, this.#cancel.reason ?? "the job is ending"))) return;
+      await this.callInternal("clean-up", ALL_CHILDREN, this.root).catch(() => {});
+    };
+    return {
+      stopOwnChildren,
+      id,
+      host,
+      opened,
+      state,
+      ledger,
+      tasks,
+      open,
+      undos,
+      conditions,
+      causes: this.causes,
+      waiting,
+      outcomes: this.#outcomes,
+      sideCalls: this.#sideCalls,
+    };
+  }
+
+  #createDriver(parts: RunParts): StepDriver {
+    return new StepDriver(parts, {
+      clock: this.#source.ports.clock,
+      countCalls: () => this.#names.size,
+      idle: (ms) => this.#idle(ms),
+      nextTurn: () => this.#nextTurn(),
+      onCancel: this.#source.onCancel,
+      onSearch: () => this.#finishWith(dryRun(parts, () => this.#handlerEnding)),
+      onThrown: (call, error) => this.#reject(call, error),
+      onReleased: (calls) => {
+        this.#finish({ error: new ParkedError() });
+        this.#suspendedAt = calls;
+        if (this.#mustYield) this.#noteActivity();
+      },
+    });
+  }
+
+  /** Does the most urgent thing, or waits until there is one. */
+  async #advance(parts: RunParts, driver: StepDriver): Promise<void> {
+    if (this.#mustYield) {
+      await this.#nextTurn();
+      this.#mustYield = false;
+      return;
+    }
+    if (this.#called.length > 0) return this.#admit(parts);
+    if (parts.conditions.check()) return this.#noteChange();
+    const next = this.#outcomes.first;
+    if (next === undefined) return await driver.advance(this.#hasLosers);
+    if (this.#sideCalls.holdsOutcome()) return await this.#idle(NEVER);
+    await (driver.mustCatchUp(next) ? driver.letCatchUp() : this.#deliver(parts, next));
+  }
+
+  #admit({ ledger, open, undos, tasks }: RunParts): void {
+    let hasHitLimit = false;
+    for (const call of this.#called.splice(0)) {
+      if (this.#hasAdmitted && call.entry.kind !== "undo" && call.entry.kind !== "race")
+        call.entry = { ...call.entry, staggered: true };
+      try {
+        ledger.admit(call, this.#waiting.now);
+      } catch (error) {
+        hasHitLimit ||= isEchoMQError(error, "step_limit");
+        this.#reject(call, error);
+        continue;
+      }
+      const { state, failed, child } = call.entry;
+      undos.declare(call);
+      this.causes.noteCalled(call);
+      // A deploy has given an undo to a step that had started without one.
+      const hasRun = state === "completed" || failed !== undefined || child !== undefined;
+      if (hasRun && needsUndoMark(call)) tasks.spawn(tasks.declareUndo(call));
+      if (state === "waiting") open.add(call);
+      else this.#outcomes.add(call);
+    }
+    this.#hasAdmitted = this.root.steps > 0;
+    if (hasHitLimit) ledger.allowCleanUp();
+  }
+
+  async #deliver({ state, ledger, tasks, undos, opened, open }: RunParts, call: StepCall): Promise<void> {
+    this.#outcomes.take();
+    this.#sideCalls.noteDelivered();
+    const { name, entry } = call;
+    const { message } = entry;
+    const isValue = entry.state === "completed";
+    let data: unknown;
+    try {
+      if (isValue) data = (call.decoded ?? { value: await tasks.values.decode(entry) }).value;
+    } catch (error) {
+      // No later run can read it, so the undos that have been declared so far must run now.
+      if (state.phase === "collecting" && opened.isLastAttempt) return this.#reject(call, error);
+      throw error;
+    }
+    if (this.#stop !== undefined) return;
+    call.decoded = undefined;
+    state.position.noteDelivered(entry);
+    this.causes.noteDelivered(call);
+    if (endedByCancel(entry)) ledger.allowCleanUp();
+    if (!isValue && isInTheWay(call, state)) return open.skip(call);
+    if (entry.state === "cancelled") return this.#deliverCancelled(call, ledger);
+    if (entry.state !== "failed") {
+      const isTimeout = entry.kind === "children" && !isValue;
+      return this.#resolve(
+        call,
+        isTimeout ? "timed_out" : message === undefined || !isValue ? data : { name: message, data },
+      );
+    }
+    const error = stepFailed(name, entry);
+    if (error.code === "step_limit" || ledger.isFull) ledger.allowCleanUp();
+    if (entry.childCompleted !== true || entry.failures?.at(-1)?.error.code !== "step_deadline")
+      return this.#reject(call, error);
+    // The handler goes on as if the child had done nothing, so its work is undone first.
+    this.#mustYield = true;
+    void undos.run([call], name).then(([failure]) => this.#reject(call, failure ?? error));
+  }
+
+  #deliverCancelled(call: StepCall, { journal }: StepLedger): void {
+    const { lostTo, order = 0 } = call.entry;
+    if (lostTo !== undefined) return this.#reject(call, lostRace(lostTo));
+    if (this.#cancel.reason !== undefined) {
+      // A step that a deploy has added can hold up the branch that received it first.
+      this.#cancel.order ??= Math.min(order, cancelOrderOf(journal));
+      this.#source.onCancel(this.#cancel.error);
+    } else if (call.request !== ALL_CHILDREN) {
+      // The job is ending for another reason, which its handler must not take for a cancellation.
+      return this.#noteChange();
+    }
+    this.#reject(call, this.#cancel.error);
+  }
+
+  #resolve(call: StepCall, value: unknown): void {
+    call.scope.count("steps", -1);
+    this.#hasAdmitted = false;
+    call.resolve(value);
+    this.#noteChange();
+  }
+
+  #reject(call: StepCall, error: unknown): void {
+    call.scope.count("steps", -1);
+    tolerateRejection(error, this.#source.ports);
+    this.#hasAdmitted = false;
+    call.reject(error);
+    this.#noteChange();
+  }
+
+  /**
+   * The handler went on. If its job is suspended, it was not waiting for its steps after all, as when it awaits a wait
+   * later than it starts it, and nothing else would resume the job in time.
+   */
+  #noteActivity(): void {
+    this.#driver?.noteActivity();
+    this.#noteChange();
+    if (this.#suspendedAt !== undefined) this.#source.host.resume(this.#suspendedAt).catch(() => {});
+    this.#suspendedAt = undefined;
+  }
+
+  /** Lets the code that a change has set off run before the loop decides again. */
+  #noteChange(): void {
+    this.#mustYield = true;
+    this.#wake?.();
+  }
+
+  #finishWith(work: Promise<Ending>): void {
+    work.then(
+      (ending) => this.#finish(ending),
+      (error: unknown) => this.halt(error),
+    );
+  }
+
+  #finish(ending: Ending): void {
+    this.#stop ??= ending;
+    this.#onStop?.();
+    const error = "error" in ending ? ending.error : undefined;
+    this.#parts?.tasks.abortRunning(() => {
+      if (isEchoMQError(error) && error.code !== "step_failed") return error;
+      if (error === undefined) return new EchoMQError("cancelled", "The handler ended without waiting for this step");
+      return new EchoMQError("closing", "The job is being requeued");
+    });
+    this.#wake?.();
+  }
+
+  #nextTurn(): Promise<void> {
+    return new Promise((resolve) => this.#source.ports.later(resolve));
+  }
+
+  /** Waits until something happens, for at most `ms`. */
+  #idle(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = ms === NEVER ? undefined : this.#source.ports.clock.after(ms, resolve);
+      this.#wake = () => {
+        timer?.cancel();
+        resolve();
+      };
+    });
+  }
+}

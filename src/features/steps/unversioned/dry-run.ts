@@ -1,0 +1,110 @@
+/**
+ * Finds out where the unknown steps of a cancelled job stand, without starting any.
+ *
+ * A deploy may have added such a step before the place where the job was, and the replay must get past it to reach the
+ * clean-up. Or it has removed that place, and the step must not run. A dry run tells the two apart: it skips unknown
+ * steps until the handler calls a stored one, or ends. It stores its findings, and the job is replayed again.
+ */
+
+import { type Finding, SKIPS_MAX } from "../clean-up/cancellation.ts";
+import { replayLimitMs, runAgain } from "../clean-up/run-phases.ts";
+import type { Ending } from "../execution/running-step.ts";
+import { counterOf } from "../journal/journal.ts";
+import type { Role } from "../replay/replay-position.ts";
+import type { RunParts } from "../replay/run-parts.ts";
+import type { StepCall } from "../replay/step-call.ts";
+import { PLACEHOLDERS } from "./placeholders.ts";
+
+/** How long a branch that awaits something other than a step gets before a step of another branch is skipped. */
+const TURN_MS = 200;
+
+/** How long it gets if the other branches are at stored steps. */
+const BRANCH_MS = 5000;
+
+/** What a dry run has seen. */
+interface Trace {
+  /** The kind of stored step that the handler reached, or why it reached none. */
+  end: Role | "returned" | "threw" | "endless";
+  /** Skipped steps that each led to the next, up to the latest. */
+  chain: readonly StepCall[];
+  skips: number;
+  /** Whether the handler took its time after a skip, so that what followed may have come from another branch. */
+  wasSlow: boolean;
+}
+
+/** Makes the rest of this run a dry run, and returns how the run ends. */
+export async function dryRun(run: RunParts, handlerEnding: () => Ending | undefined): Promise<Ending> {
+  const { state, ledger, open } = run;
+  const { position } = state;
+  const unknown = open.withFate("search");
+  const hasOutcome = position.hasAhead("outcome");
+  const inSequence = position.hasSlowBranch ? [] : unknown.filter(({ entry }) => position.mayPrecedeOutcome(entry));
+  const tries = counterOf(ledger.journal, "w:tries");
+  state.phase = "searching";
+  const { end, chain, skips, wasSlow } = await skipAhead(run, unknown, tries, handlerEnding);
+  // A `finally` block is also reached by going past a removed place.
+  const hasReturned = end === "returned" || end === "cleanUp" || ledger.journal.fields.has("w:returned");
+  let findings: [StepCall, Finding][] = [];
+  if (end === "outcome" || end === "place") {
+    const isCertain = !wasSlow || (skips === chain.length && inSequence.some((call) => call === chain[0]));
+    // If a completed step was passed over, one of them may be that step under a new name.
+    findings = findingsOnTheWay(chain, isCertain && (end === "outcome" || !hasOutcome), tries);
+  } else if (hasOutcome ? tries + 1 >= PLACEHOLDERS : end === "returned" || tries > 0) {
+    // The last placeholder passes most checks of the handler's, so it is used only to reach a completed step. If the
+    // handler has rejected them all, only a real result leads to the undos.
+    const needsResult = hasOutcome && !hasReturned && end === "threw" && position.lacksUndo && chain.every(isFunction);
+    findings = needsResult
+      ? findingsOnTheWay(chain.slice(0, 1), true, tries)
+      : unknown.map((call) => [call, hasReturned ? "behind" : "unclear"]);
+  }
+  const isOver = findings.length > 0;
+  const marks = [
+    ledger.mark("w:found", state.cancel.withFindings(findings)),
+    ledger.mark("w:tries", isOver ? "" : String(tries + 1)),
+    ledger.mark("w:returned", hasReturned && !isOver ? "1" : ""),
+  ];
+  return await runAgain(run, [marks]);
+}
+
+/** Skips one step at a time, so that it is known which of them led to a stored step. */
+async function skipAhead(
+  { state, open, conditions, sideCalls, host, opened }: RunParts,
+  unknown: readonly StepCall[],
+  placeholder: number,
+  handlerEnding: () => Ending | undefined,
+): Promise<Trace> {
+  const reached = state.position.watch();
+  const seen = new Set(open.unstored);
+  const successors = () => open.unstored.filter((call) => !seen.has(call));
+  const hasMoved = () => reached() !== undefined || handlerEnding() !== undefined || successors().length > 0;
+  const limitMs = replayLimitMs(opened);
+  const trace: Trace = { end: "returned", chain: [], skips: 0, wasSlow: false };
+  const queue = unknown.map((call) => ({ call, chain: [call] }));
+  for (const { call, chain } of queue) {
+    if (call.entry.kind === "restart") break;
+    if (++trace.skips > SKIPS_MAX) return { ...trace, end: "endless" };
+    trace.chain = chain;
+    host.extendTimeout(2 * limitMs + BRANCH_MS);
+    open.skip(call, placeholder);
+    await conditions.until(() => !sideCalls.isBusy, limitMs);
+    const patienceMs = trace.skips < queue.length ? TURN_MS : state.root.steps > 0 ? BRANCH_MS : limitMs;
+    if (!hasMoved() && (await conditions.until(hasMoved, patienceMs))) trace.wasSlow = true;
+    const ending = handlerEnding();
+    const end = reached() ?? (ending && ("error" in ending ? "threw" : "returned"));
+    if (end !== undefined) return { ...trace, end };
+    for (const next of successors()) {
+      seen.add(next);
+      queue.push({ call: next, chain: [...chain, next] });
+    }
+  }
+  return trace;
+}
+
+/** Functions run if they may, because later code and the clean-up can need their results. */
+function findingsOnTheWay(chain: readonly StepCall[], mayRun: boolean, placeholder: number): [StepCall, Finding][] {
+  return chain.map((call) => [call, { mayRun: mayRun && isFunction(call), placeholder }]);
+}
+
+function isFunction({ entry }: StepCall): boolean {
+  return entry.kind === "run";
+}
