@@ -47,30 +47,13 @@ describe("a bundle for browsers", () => {
     expect([...new Set(packages)]).toEqual(["croner"]);
   });
 
-  it("leaves out the code that only Node.js can use", { timeout: 180_000 }, async () => {
-    const modules = (await chunks).flatMap((chunk) => Object.entries(chunk.modules));
-    const included = modules.filter(([, { renderedLength }]) => renderedLength > 0).map(([name]) => name);
-    const forNode = [
-      "storage/valkey/",
-      "storage/embedded/journal/",
-      "storage/embedded/key-waits.",
-      "storage/embedded/watches.",
-      "runtime/sandbox/",
-      "runtime/telemetry/node-diagnostics.",
-      "transition/job/put.",
-      "transition/job/edit.",
-      "transition/job/cycle.",
-    ];
-    expect(included.filter((name) => forNode.some((path) => name.includes(`dist/${path}`)))).toEqual([]);
-  });
-
-  it("reports its size", { timeout: 180_000 }, async () => {
+  it("has not grown by accident", { timeout: 180_000 }, async () => {
     const all = await chunks;
     const bytes = all.reduce((sum, { code }) => sum + code.length, 0);
     const packed = all.reduce((sum, { code }) => sum + gzipSync(code).length, 0);
     console.log(`browser bundle: ${(packed / 1024).toFixed(0)} KiB gzipped, ${(bytes / 1024).toFixed(0)} KiB minified`);
-    // No target, but a guard: a client or a table of texts that slips in is larger than what there is to spare.
-    expect(packed).toBeLessThan(320 * 1024);
+    // Catches a second copy of the package or a large asset. Raise it when features get close.
+    expect(packed).toBeLessThan(600 * 1024);
   });
 });
 

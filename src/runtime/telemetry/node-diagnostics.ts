@@ -2,7 +2,7 @@
  * Publishes queue and worker activity on `node:diagnostics_channel`.
  *
  * A channel without subscribers costs one comparison. The module is looked up through the global object so that this
- * file also loads in runtimes without it, where it publishes nothing. Browser bundles use browser-diagnostics.ts.
+ * file also loads in browsers, where it publishes nothing.
  */
 
 import type { ConnectionStatus, Engine, EngineState } from "../../core/engine/engine.ts";
