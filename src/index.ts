@@ -19,9 +19,10 @@ export { type ListQueuesOptions, listQueues } from "./api/list-queues.ts";
 export { Queue, type QueueOptions } from "./api/queue.ts";
 export { QueueEvents, type QueueEventsOptions } from "./api/queue-events.ts";
 export { Scheduler, type SchedulerOptions } from "./api/scheduler.ts";
+export { sendWatch } from "./api/send-watch.ts";
 export { EventStream, type EventStreamOptions, StreamConsumer, type StreamConsumerOptions } from "./api/stream.ts";
 export { copyQueues, type ExportOptions, exportQueues, type ImportOptions, importQueues } from "./api/transfer.ts";
-export { watchResponse } from "./api/watch-response.ts";
+export { type Watchable, watchResponse } from "./api/watch-response.ts";
 export { BatchWorker, type BatchWorkerOptions, Worker, type WorkerOptions } from "./api/worker.ts";
 export type { Engine, EngineState } from "./core/engine/engine.ts";
 export type { Clock, Logger, Ports, Timer } from "./core/engine/ports.ts";
@@ -314,6 +315,7 @@ export type { DurabilityOptions } from "./runtime/connection/durability-option.t
 export type { FileConnectionOptions } from "./runtime/connection/file-connection.ts";
 export {
   type Closable,
+  type ClosableApp,
   type ClosableServer,
   type CloseOnSignalOptions,
   closeOnSignal,

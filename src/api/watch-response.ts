@@ -4,9 +4,15 @@ import type { Signal } from "../core/support/signal.ts";
 import { parseCursor } from "../features/output/watch-cursor.ts";
 import type { WatchEvent, WatchOptions } from "../features/output/watch-event.ts";
 import { CONTEXT, type QueueContext } from "../features/queue/queue-context.ts";
-import { bytesFrom } from "../protocol/bytes.ts";
-import { isEchoMQError } from "../protocol/errors.ts";
+import { EchoMQError, isEchoMQError } from "../protocol/errors.ts";
 import { nodePorts } from "../runtime/platform/node-ports.ts";
+import { endAtShutdown } from "../runtime/platform/open-streams.ts";
+import { clientError, clientJson } from "./client-json.ts";
+
+/** A queue of any job types. */
+export interface Watchable {
+  watch(id: string, options?: WatchOptions): AsyncGenerator<WatchEvent, void, undefined>;
+}
 
 /** The consumer's `Response` type. It is inferred, so that programs without platform typings still compile. */
 type PlatformResponse = typeof globalThis extends { Response: { prototype: infer Instance } } ? Instance : unknown;
@@ -27,20 +33,25 @@ const HEADERS = {
 
 /**
  * Returns a response that streams the events of `queue.watch(id)` to an `EventSource`, each as a JSON message. It
- * continues after the request's `Last-Event-ID`, and stops when the client leaves. A dead job's `error` is cut to its
- * first line.
+ * continues after the request's `Last-Event-ID`, and stops when the client leaves or `closeOnSignal` gets its signal. A
+ * dead job's `error` is cut to its first line.
  *
  * It does no authorisation: check first that the caller may see the job.
  *
  * @returns status 200; 204 if the client has had the last event, so that it stops reconnecting; or 400 for a malformed
  *   ID or `Last-Event-ID`.
- * @throws EchoMQError `closed`.
+ * @throws EchoMQError `closed`, or `invalid_option` for a request of Node.js, which needs `sendWatch`.
  */
 export function watchResponse(
-  queue: { watch(id: string, options?: WatchOptions): AsyncGenerator<WatchEvent, void, undefined> },
+  queue: Watchable,
   id: string,
   request: { readonly headers: { get(name: string): string | null }; readonly signal: Signal },
 ): PlatformResponse {
+  if (typeof request?.headers?.get !== "function") {
+    const message =
+      "watchResponse takes a Fetch API Request. In Express, Fastify and node:http, use sendWatch(queue, id, response)";
+    throw new EchoMQError("invalid_option", message);
+  }
   const after = request.headers.get("last-event-id") || undefined;
   const leaving = new AbortController();
   let events: AsyncGenerator<WatchEvent, void, undefined>;
@@ -56,10 +67,12 @@ export function watchResponse(
   const { clock, logger } = context === undefined ? nodePorts() : { ...context.engine.ports, logger: context.logger };
   const encoder = new TextEncoder();
   let timer: { cancel(): void } | undefined;
+  let unregister: (() => void) | undefined;
   let isOpen = true;
   const leave = (): void => {
     leaving.abort();
     timer?.cancel();
+    unregister?.();
     request.signal.removeEventListener("abort", leave);
   };
   const keepAlive = (stream: ReadableStreamDefaultController<Uint8Array>): void => {
@@ -77,6 +90,7 @@ export function watchResponse(
     },
     async pull(stream: ReadableStreamDefaultController<Uint8Array>): Promise<void> {
       if (timer === undefined) keepAlive(stream);
+      unregister ??= endAtShutdown(leave);
       try {
         const { value } = await events.next();
         if (value !== undefined && isOpen) return stream.enqueue(encoder.encode(messageOf(value)));
@@ -98,13 +112,6 @@ export function watchResponse(
 
 /** JSON escapes line breaks, so a job's text cannot start a field or an event of its own. */
 function messageOf(event: WatchEvent): string {
-  const sent = event.type === "dead" ? { ...event, error: event.error.split(/[\r\n]/, 1)[0] } : event;
-  return `id: ${event.cursor}\ndata: ${JSON.stringify(sent, jsonValue)}\n\n`;
-}
-
-/** Converts values that a codec can return and JSON lacks. `this` has a `Buffer` as it was before its `toJSON`. */
-function jsonValue(this: Record<string, unknown>, key: string, value: unknown): unknown {
-  const original = this[key];
-  if (original instanceof Uint8Array) return btoa(bytesFrom(original));
-  return typeof value === "bigint" ? String(value) : value;
+  const sent = event.type === "dead" ? { ...event, error: clientError(event.error) } : event;
+  return `id: ${event.cursor}\ndata: ${clientJson(sent)}\n\n`;
 }

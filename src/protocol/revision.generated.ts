@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "a19acc4e81b264aa";
+export const REVISION: string = "ffe489d696dece4e";

@@ -45,9 +45,7 @@ describe.skipIf(whyNoChromium())(withReason("the assistant example", whyNoChromi
     const [web, page] = await Promise.all([startWeb({ ...env, PORT: "0" }), newPage()]);
     const { press, see } = controls(page);
     const answer = () => page.locator("#answer").textContent();
-    const statuses: number[] = [];
     page.setDefaultTimeout(60_000);
-    page.on("response", (response) => response.url().endsWith("/events") && statuses.push(response.status()));
     await page.goto(web.url.href);
     await page.getByLabel("Question").fill(QUESTION);
     await press("Ask");
@@ -66,7 +64,7 @@ describe.skipIf(whyNoChromium())(withReason("the assistant example", whyNoChromi
     await secondWeb.kill();
     await startWeb({ ...env, PORT: web.url.port });
     await press("Approve");
-    await expect.poll(() => statuses.at(-1), { timeout: 60_000 }).toBe(204);
+    await see(/^completed$/);
     expect([await answer(), await page.locator("img").count()]).toEqual([`${ANSWER}The refund is on its way.`, 0]);
 
     await page.context().clearCookies();

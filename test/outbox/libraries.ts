@@ -1,9 +1,9 @@
 /** Installs and loads the database libraries, which are kept out of the main package. */
 
 import { execFileSync } from "node:child_process";
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { installPackages } from "../support/install-packages.ts";
 
 export const LIBRARIES = fileURLToPath(new URL("libraries", import.meta.url));
 
@@ -18,17 +18,8 @@ const BUILD = {
   CXXFLAGS: "-O0",
 };
 
-function install(folder: string, build = "true"): void {
-  // Prisma's install script would download an engine that the tests do not need.
-  const steps = `npm ci --ignore-scripts && ${build} && cp package-lock.json node_modules/.installed`;
-  const script = `cmp -s package-lock.json node_modules/.installed || (${steps})`;
-  // Test files run in parallel, so they take turns where flock is available.
-  const [program, ...args] = [...(existsSync("/usr/bin/flock") ? ["flock", "."] : []), "sh", "-c", script];
-  execFileSync(program, args, { cwd: folder, env: { ...process.env, ...BUILD }, stdio: "pipe" });
-}
-
 export async function loadLibraries() {
-  install(LIBRARIES, "npm rebuild better-sqlite3");
+  installPackages(LIBRARIES, "npm rebuild better-sqlite3", BUILD);
   // oxlint-disable-next-line typescript/no-unsafe-return -- their types exist only after this install
   return await import(join(LIBRARIES, "clients.mjs"));
 }
@@ -45,7 +36,7 @@ export async function loadOrms() {
 
 /** Loads Prisma 8 and Drizzle 1.0. Call {@link loadLibraries} first, because they use its drivers. */
 export async function loadNextOrms() {
-  install(NEXT_LIBRARIES);
+  installPackages(NEXT_LIBRARIES);
   // oxlint-disable-next-line typescript/no-unsafe-return -- their types exist only after the install
   return await import(join(NEXT_LIBRARIES, "orms.mjs"));
 }

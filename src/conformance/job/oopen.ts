@@ -13,6 +13,8 @@ export const oopenScenarios: readonly ScenarioDraft[] = [
       same(await t.act("OOPEN", [id, "1"]), 0, "a job without output");
       await write(t, id, [1, "b1 p\0a"], [2, "b2 q\0b"], [3, "r2 p\0"]);
       same(await t.act("OOPEN", [id, "1"]), ["g", 3, "r2 p\0", ["q"]], "the end");
+      await write(t, id, [4, "r2 q\0"], [5, "x2 p\0"]);
+      same(await t.act("OOPEN", [id, "1"]), ["g", 5, "x2 p\0", ["p"]], "a part with only an omission");
     },
   },
   {

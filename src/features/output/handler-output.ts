@@ -28,7 +28,11 @@ export class HandlerOutput {
 
   constructor(access: OutputAccess) {
     this.#access = access;
-    if (access.isFirstRun) return;
+    if (access.isFirstRun) {
+      // There is nothing to discard yet. The call shows a sandbox's worker that the handler has taken `output`.
+      this.#begin(handlerPart(0));
+      return;
+    }
     const run = access.run();
     const resume = (journal: Journal | undefined): void => {
       this.#resuming = undefined;
@@ -42,6 +46,8 @@ export class HandlerOutput {
 
   /** Resolves once the chunk is stored, or at once in a replay. Its rejection is never an unhandled one. */
   write(data: unknown): Promise<void> {
+    // Model streams have deltas without text.
+    if (data === undefined) return Promise.resolve();
     const writing = this.#writeWhenResumed(data);
     // A handler need not await its output, and the worker logs a chunk that it cannot store.
     writing.catch(() => {});

@@ -20,8 +20,14 @@ export const KEEP_OUTPUT_MS_DEFAULT = 600_000;
 export const KEEP_OUTPUT_MS_MIN = 1000;
 export const KEEP_OUTPUT_MS_MAX = 2_592_000_000;
 
-/** `b`: the first chunk of a part. `o`: a further one. `r`: the reset of a part. `c`: the start after emptying. */
-export type EntryKind = "b" | "o" | "r" | "c";
+/**
+ * `b`: the first chunk of a part. `o`: a further one. `r`: the reset of a part. `c`: the start of an empty output. `x`:
+ * something of the part was left out.
+ */
+export type EntryKind = "b" | "o" | "r" | "c" | "x";
+
+/** The part of the `x` entry for a result that was too large to store. */
+export const RESULT_PART = "result";
 
 /** One element of the stored list. */
 export interface OutputEntry {

@@ -21,12 +21,19 @@ export type JobChange<Chunk = unknown> =
   | { readonly type: "progress"; readonly progress: unknown }
   | { readonly type: "output"; readonly data: Chunk; readonly step: string | undefined; readonly part: string }
   | { readonly type: "reset"; readonly step: string | undefined; readonly part: string | undefined }
+  | {
+      readonly type: "omitted";
+      readonly what: "output" | "result";
+      readonly step: string | undefined;
+      readonly part: string;
+    }
   | { readonly type: "completed"; readonly result: unknown }
   | { readonly type: "dead"; readonly error: string }
   | { readonly type: "gone" };
 
 /**
  * What `watch` yields. An `output` event has one chunk, and the `step` that wrote it, if any. On `reset`, discard the
- * chunks with the same `part`, or all of them if it is `undefined`. `completed`, `dead` and `gone` end the watch.
+ * chunks with the same `part`, or all of them if it is `undefined`. `omitted` stands for chunks or a result that could
+ * not be stored. `completed`, `dead` and `gone` end the watch.
  */
 export type WatchEvent<Chunk = unknown> = JobChange<Chunk> & { readonly cursor: string };

@@ -8,7 +8,7 @@ import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { type Outcome, outcomeOf } from "../command/result-outcome.ts";
 import { decodePayload } from "../payload/json-codec.ts";
 import { parseEntry, publicName } from "../steps/journal/journal.ts";
-import { parseOutputEntry, stepOfPart } from "./output-entry.ts";
+import { parseOutputEntry, RESULT_PART, stepOfPart } from "./output-entry.ts";
 import { formatCursor, type Position } from "./watch-cursor.ts";
 import type { JobChange, WatchEvent, WatchedState } from "./watch-event.ts";
 
@@ -114,7 +114,12 @@ export class WatchedJob {
     const { kind, part, chunk } = parseOutputEntry(stored);
     this.#position = { generation: this.#position.generation, length: this.#position.length + 1 };
     if (kind === "r") this.#emit({ type: "reset", step: stepOfPart(part), part });
+    else if (kind === "x") this.#omit(part);
     else if (kind === "b" || kind === "o") this.#emit({ type: "output", data: chunk, step: stepOfPart(part), part });
+  }
+
+  #omit(part: string): void {
+    this.#emit({ type: "omitted", what: part === RESULT_PART ? "result" : "output", step: stepOfPart(part), part });
   }
 
   #setState(state: WatchedState): void {
@@ -147,6 +152,7 @@ export class WatchedJob {
   #end(outcome: Outcome): void {
     const { kind } = outcome;
     if (kind !== "absent" && stateOf(outcome) === "completed" && this.#state !== "completed") this.#setState("active");
+    if (kind === "too-large") this.#omit(RESULT_PART);
     this.hasEnded = true;
     if (kind === "absent") this.#emit({ type: "gone" });
     else if (kind === "dead") this.#emit({ type: "dead", error: textOf(outcome.error) });

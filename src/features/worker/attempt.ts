@@ -46,6 +46,8 @@ export interface PendingOutput extends OutputHost {
   readonly pending: Promise<void> | undefined;
   /** If calls are pending, returns true and calls `end` after them. Only once, so that later calls cannot stall it. */
   deferEnd(end: () => void): boolean;
+  /** Shows watchers that something of this part was left out, once until its reset. Never rejects. */
+  omit(part: string): Promise<void>;
 }
 
 /** One claim of a job. */

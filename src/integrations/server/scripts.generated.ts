@@ -38,7 +38,7 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["a80713098ab97690b55fad24aa04ceb2f0640e04", "OVERDUE"],
   ["03580a2bd2541e782e9377596581e1af802adf95", "OWATCH"],
   ["42cca70ba037ffc5bd56717f03a26eb7c9c49bbe", "OWNED"],
-  ["e08e4e42d104e5a1b2bfd5c502e34870914f7ebe", "OWRITE"],
+  ["0e83caa4e371168aec9dbbb3bf275d95c5968fe8", "OWRITE"],
   ["f90dfc3bc13b5b3e3a48c3bfbe3ec715591cca74", "PROGRESS"],
   ["238b03dac188823903fa5ceee354b19433c0a700", "PROMOTE"],
   ["fc85278acd6dcf4b59008db7a264bd220397e898", "PUT"],

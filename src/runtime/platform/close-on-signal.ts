@@ -11,6 +11,7 @@ import { assertKnownOptions } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { nodePorts } from "./node-ports.ts";
+import { endStreams } from "./open-streams.ts";
 import { type DrainedServer, ServerDrain } from "./server-drain.ts";
 import { onShutdownSignal } from "./shutdown-signals.ts";
 
@@ -27,18 +28,27 @@ export interface ClosableServer {
   closeAllConnections?(): void;
 }
 
+/** A Fastify app. Its server is closed first, and then the app, which runs its hooks. */
+export interface ClosableApp {
+  readonly server: ClosableServer;
+  close(): PromiseLike<unknown>;
+}
+
 /** Options of {@link closeOnSignal}. */
 export interface CloseOnSignalOptions {
   /** The total time for closing; default 25 s. Keep it below your platform's termination grace period. */
   readonly timeout?: Duration;
   /** Signals to handle. Default `SIGTERM` and `SIGINT`. */
   readonly signals?: readonly `SIG${string}`[];
-  /** Called after shutdown with any close errors. Use it to flush logs or exit. */
+  /** Called after shutdown with any close errors, which are also logged. Use it to flush logs or exit. */
   readonly onClosed?: (faults: readonly unknown[]) => void;
 }
 
 /** Time that queues get even if the workers used the whole timeout, to send the adds of the last handlers. */
 const QUEUE_CLOSE_MS_MIN = 1000;
+
+/** A part that is still open this long after its timeout is logged. A worker may take one second. */
+const OVERDUE_MS = 2000;
 
 /** Conventional exit codes: 128 plus the signal number. */
 const EXIT_CODES: Readonly<Partial<Record<string, number>>> = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 };
@@ -46,6 +56,7 @@ const EXIT_CODES: Readonly<Partial<Record<string, number>>> = { SIGHUP: 129, SIG
 /**
  * Shuts down gracefully on the first signal. Closes workers and servers first, then queues, so running handlers and
  * requests can still add jobs. An HTTP server answers the requests that reach it, and ends its keep-alive connections.
+ * The streams of `watchResponse` and `sendWatch` end at once.
  *
  * @example
  * closeOnSignal([worker, queue], { timeout: "20s" });
@@ -53,19 +64,19 @@ const EXIT_CODES: Readonly<Partial<Record<string, number>>> = { SIGHUP: 129, SIG
  * @throws EchoMQError `invalid_option`, `unknown_option`.
  */
 export function closeOnSignal(
-  what: Closable | ClosableServer | readonly (Closable | ClosableServer)[],
+  what: Closable | ClosableServer | ClosableApp | readonly (Closable | ClosableServer | ClosableApp)[],
   options: CloseOnSignalOptions = {},
 ): () => void {
   assertKnownOptions(options, { owner: "closeOnSignal", known: ["timeout", "signals", "onClosed"] });
   const { signals = ["SIGTERM", "SIGINT"], onClosed } = options;
   const timeoutMs = durationMs(options.timeout ?? WORKER_CLOSE_MS_DEFAULT, "timeout");
-  const parts = checked(what);
-  const drains = parts.filter(isServer).map((server) => new ServerDrain(server, nodePorts().clock));
-  const all = [...parts.filter((one): one is Closable => !isServer(one)), ...drains.map(closableOf)];
+  const all = checked(what).map(closerOf);
+  let allowStreams: (() => void) | undefined;
   let isClosing = false;
   const stopListening = onShutdownSignal(signals, (signal) => {
     if (isClosing) process.exit(EXIT_CODES[signal] ?? 1);
     isClosing = true;
+    allowStreams = endStreams();
     void closeAll(all, timeoutMs).then((faults) => {
       stop();
       onClosed?.(faults);
@@ -73,12 +84,23 @@ export function closeOnSignal(
   });
   const stop = (): void => {
     stopListening();
-    for (const drain of drains) drain.detach();
+    allowStreams?.();
+    for (const { drain } of all) drain?.detach();
   };
   return stop;
 }
 
-type Part = Closable | ClosableServer;
+type Part = Closable | ClosableServer | ClosableApp;
+
+/** How one part is closed. */
+interface Closer {
+  /** Names the part in the log. */
+  readonly label: string;
+  /** Workers and servers close before queues. */
+  readonly isFirst: boolean;
+  readonly drain?: ServerDrain;
+  close(timeoutMs: number): Promise<void>;
+}
 
 function checked(what: Part | readonly Part[]): readonly Part[] {
   const all = (Array.isArray(what) ? what : [what]) as readonly Part[];
@@ -89,27 +111,57 @@ function checked(what: Part | readonly Part[]): readonly Part[] {
   return all;
 }
 
-function isServer(one: Part): one is ClosableServer & DrainedServer {
-  return "listening" in one && "getConnections" in one;
+function isServer(one: unknown): one is DrainedServer {
+  return typeof one === "object" && one !== null && "listening" in one && "getConnections" in one;
 }
 
-/** A server closes with the workers. */
-function closableOf(drain: ServerDrain): Closable {
-  return { isRunning: () => true, close: ({ timeout = 0 } = {}) => drain.close(durationMs(timeout, "timeout")) };
+/** Other objects with a `server`, such as a wrapper of your own, close it themselves. */
+function isFastify(one: Part): one is ClosableApp {
+  return "server" in one && "addHook" in one;
+}
+
+function closerOf(part: Part, index: number): Closer {
+  const { name } = part as { name?: unknown };
+  const label = `item ${index} of closeOnSignal${typeof name === "string" ? ` (${quote(name)})` : ""}`;
+  const server = isFastify(part) ? part.server : part;
+  if (!isServer(server)) {
+    const one = part as Closable;
+    return { label, isFirst: typeof one.isRunning === "function", close: (timeout) => one.close({ timeout }) };
+  }
+  const { clock, logger } = nodePorts();
+  const drain = new ServerDrain(server, clock);
+  const close = async (timeoutMs: number): Promise<void> => {
+    await drain.close(timeoutMs, () => logger.warn(`The server, ${label}, still had connections at the timeout`));
+    // Fastify takes any argument for a callback.
+    if (isFastify(part)) await part.close();
+  };
+  return { label, isFirst: true, drain, close };
 }
 
 /** Returns the close errors. */
-async function closeAll(all: readonly Closable[], timeoutMs: number): Promise<unknown[]> {
+async function closeAll(all: readonly Closer[], timeoutMs: number): Promise<unknown[]> {
   const faults: unknown[] = [];
   const { clock } = nodePorts();
   const deadlineAt = clock.now() + timeoutMs;
-  for (const isWorkers of [true, false]) {
+  for (const isFirst of [true, false]) {
     const leftMs = Math.max(deadlineAt - clock.now(), QUEUE_CLOSE_MS_MIN);
-    const timeout = isWorkers ? timeoutMs : Math.min(timeoutMs, leftMs);
-    const some = all.filter((one) => (typeof one.isRunning === "function") === isWorkers);
-    // Async, so that a synchronous throw does not prevent closing the others.
-    const ends = some.map(async (one) => await one.close({ timeout }));
+    const timeout = isFirst ? timeoutMs : Math.min(timeoutMs, leftMs);
+    const ends = all.filter((one) => one.isFirst === isFirst).map((one) => closeLogged(one, timeout));
     for (const end of await Promise.allSettled(ends)) if (end.status === "rejected") faults.push(end.reason);
   }
   return faults;
+}
+
+async function closeLogged(one: Closer, timeoutMs: number): Promise<void> {
+  const { clock, logger } = nodePorts();
+  const warn = () => logger.warn(`The timeout has passed, and ${one.label} is still closing`);
+  const timer = clock.after(timeoutMs + OVERDUE_MS, warn, { background: true });
+  try {
+    await one.close(timeoutMs);
+  } catch (error) {
+    logger.error(`Could not close ${one.label}`, { error });
+    throw error;
+  } finally {
+    timer.cancel();
+  }
 }

@@ -80,7 +80,7 @@ export class ServerDrain {
   }
 
   /** Resolves when every connection has ended. Requests that outlast `timeoutMs` lose their connection. */
-  async close(timeoutMs: number): Promise<void> {
+  async close(timeoutMs: number, onTimeout?: () => void): Promise<void> {
     const deadlineAt = this.#clock.now() + timeoutMs;
     this.#isDraining = true;
     this.#lastResponseAt = this.#clock.now();
@@ -91,6 +91,7 @@ export class ServerDrain {
       if (await within(this.#clock, closed, Math.min(leftMs, QUIET_MS / 4))) return;
       if (this.#responses.size === 0 && this.#clock.now() - this.#lastResponseAt >= QUIET_MS) this.#closeIdle();
     }
+    onTimeout?.();
     this.#server.closeAllConnections?.();
     for (const session of this.#sessions) session.destroy();
   }

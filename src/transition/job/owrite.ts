@@ -25,11 +25,11 @@ const WORKER = 0;
 const KEEP_MS = 1;
 const WRITES_AT = 2;
 
-/** Records the part of an entry that is its first chunk, or its reset. @cold */
+/** Records the part of an entry that is its first chunk, an omission or its reset. @cold */
 function notePart(s: Server, row: Bytes, entry: Bytes, kind: Bytes): void {
   const space = entry.indexOf(" ");
   const cut = entry.indexOf("\0");
-  if (space >= 0 && cut > space) markPart(s, row, s.between(entry, space + 1, cut), kind === "b");
+  if (space >= 0 && cut > space) markPart(s, row, s.between(entry, space + 1, cut), kind !== "r");
 }
 
 /** Applies the write at position `at`, and returns the length of the output after it. */
@@ -45,7 +45,7 @@ function append(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number, i
     return expected;
   }
   const kind = s.char(entry, 0);
-  if (kind === "b" || kind === "r") notePart(s, row, entry, kind);
+  if (kind === "b" || kind === "r" || kind === "x") notePart(s, row, entry, kind);
   if (length === 1) {
     beginOutput(s, row, generation, args[KEEP_MS]);
     markObserved(s, row, readField(s, row, "wait"));

@@ -1,7 +1,7 @@
 /** The server-sent events of `watchResponse`. */
 
 import { expect, it, vi } from "vitest";
-import { type WatchEvent, watchResponse } from "../../../src/index.ts";
+import { sendWatch, type WatchEvent, watchResponse } from "../../../src/index.ts";
 import { bytes } from "../../../src/integrations/codec/index.ts";
 import { stepWorld } from "../features/steps/step-world.ts";
 
@@ -63,4 +63,10 @@ it.each(["cancel", "abort"])("keeps a quiet connection open, and stops reading a
   const act = vi.spyOn(world.connection, "act");
   await world.clock.advance("20s");
   expect(act.mock.calls.filter(([command]) => command === "OWATCH")).toEqual([]);
+});
+
+it("names the right function for the other kind of framework", async () => {
+  const { queue } = stepWorld(() => {});
+  expect(() => watchResponse(queue, "a", { headers: {} } as never)).toThrow(/use sendWatch/);
+  await expect(sendWatch(queue, "a", request() as never)).rejects.toThrow(/use watchResponse/);
 });

@@ -36,6 +36,8 @@ interface OutputSource {
 interface Request {
   /** Adds its entries. Nothing else is prepared until a returned promise has settled. */
   readonly prepare: () => void | Promise<void>;
+  /** The part of the chunk that it writes, if any. */
+  readonly part: string | undefined;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
@@ -56,6 +58,8 @@ export class AttemptOutput implements PendingOutput {
   #length = 0;
   #totalBytes = 0;
   #parts = new Set<string>();
+  /** The parts that have an `x` entry from this run. */
+  readonly #omitted = new Set<string>();
   /** After a failed write, the stored output is unknown, so the run can write no more. */
   #failure: { readonly error: unknown } | undefined;
 
@@ -70,6 +74,7 @@ export class AttemptOutput implements PendingOutput {
   }
 
   deferEnd(end: () => void): boolean {
+    if (!this.#hasDeferredEnd) this.#leaveTrace();
     const pending = this.#hasDeferredEnd ? undefined : this.pending;
     this.#hasDeferredEnd = true;
     void pending?.then(end);
@@ -95,27 +100,41 @@ export class AttemptOutput implements PendingOutput {
       storing = this.#queue(part, encodeChunk(this.#source.codec, data));
     } catch (error) {
       this.#warn(error);
+      void this.omit(part);
       throw error;
     }
     await storing;
+  }
+
+  async omit(part: string): Promise<void> {
+    // A handler that writes without waiting must not grow a full list any further.
+    if (this.#requests.length <= OUTPUT_CHUNKS_MAX) await this.#request(() => this.#addOmission(part)).catch(() => {});
+  }
+
+  /** Starts an empty output if the job has none, so that a late watcher still finds the job's outcome. */
+  #leaveTrace(): void {
+    if (this.#length > 0 || this.#attempt.claimed.opts.includes('"output":1')) return;
+    void this.#request(() => {
+      if (this.#length + this.#entries.length === 0) this.#add("c", "", "");
+    });
   }
 
   #queue(part: string, chunk: Bytes | Promise<Bytes>): Promise<void> {
     if (typeof chunk !== "string") {
       chunk.catch(() => {});
       assertRoom(this.#requests.length, 0);
-      return this.#request(() => chunk.then((bytes) => this.#addChunk(part, bytes)));
+      return this.#request(() => chunk.then((bytes) => this.#addChunk(part, bytes)), part);
     }
     assertRoom(this.#requests.length, this.#queuedBytes + chunk.length);
     this.#queuedBytes += chunk.length;
     return this.#request(() => {
       this.#queuedBytes -= chunk.length;
       this.#addChunk(part, chunk);
-    });
+    }, part);
   }
 
-  #request(prepare: Request["prepare"]): Promise<void> {
-    const done = new Promise<void>((resolve, reject) => this.#requests.push({ prepare, resolve, reject }));
+  #request(prepare: Request["prepare"], part?: string): Promise<void> {
+    const done = new Promise<void>((resolve, reject) => this.#requests.push({ prepare, part, resolve, reject }));
     this.#latest = done.catch((error: unknown) => this.#warn(error));
     if (!this.#isWorking) void this.#work();
     return done;
@@ -131,6 +150,7 @@ export class AttemptOutput implements PendingOutput {
           if (preparing !== undefined) await preparing;
           prepared.push(request);
         } catch (error) {
+          if (request.part !== undefined) this.#addOmission(request.part);
           prepared.push({ ...request, resolve: () => request.reject(error) });
         }
       }
@@ -173,6 +193,7 @@ export class AttemptOutput implements PendingOutput {
   }
 
   #reset(part: string): void {
+    this.#omitted.delete(part);
     if (this.#parts.delete(part)) this.#add("r", part, "");
   }
 
@@ -180,6 +201,13 @@ export class AttemptOutput implements PendingOutput {
     assertRoom(this.#length + this.#entries.length, this.#totalBytes + chunk.length);
     this.#add(this.#parts.has(part) ? "o" : "b", part, chunk);
     this.#parts.add(part);
+  }
+
+  #addOmission(part: string): void {
+    if (this.#omitted.has(part)) return;
+    this.#omitted.add(part);
+    this.#parts.add(part);
+    this.#add("x", part, "");
   }
 
   #add(kind: EntryKind, part: string, chunk: Bytes): void {

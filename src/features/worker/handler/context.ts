@@ -44,8 +44,8 @@ export interface Context {
   readonly progress: (value: unknown) => Promise<"ok" | "gone">;
   /**
    * Appends a chunk to the job's output, for `queue.watch`. Chunks keep the order of their calls, and are stored before
-   * their step or job ends, even if you do not await them. Throws `lease_lost`, `invalid_payload`, `payload_too_large`
-   * above 256 KiB, and `full` above 100,000 chunks or 16 MiB per job.
+   * their step or job ends, even if you do not await them. `undefined` is skipped. Throws `lease_lost`,
+   * `invalid_payload`, `payload_too_large` above 256 KiB, and `full` above 100,000 chunks or 16 MiB per job.
    */
   readonly output: (chunk: unknown) => Promise<void>;
 }

@@ -78,6 +78,12 @@ function namesFile(handler: unknown): boolean {
   return typeof handler === "string" || Object.prototype.toString.call(handler) === "[object URL]";
 }
 
+/** Does not compare with `Object.prototype`, because each realm has its own. */
+function isInstance(value: object): boolean {
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return prototype !== null && Object.getPrototypeOf(prototype) !== null;
+}
+
 function checkedMap(handler: unknown): ReadonlyMap<string, AnyHandler> {
   if (namesFile(handler)) {
     throw invalid(
@@ -89,6 +95,12 @@ function checkedMap(handler: unknown): ReadonlyMap<string, AnyHandler> {
     throw invalid(`A worker needs ${CALL_FORM}, not ${quote(handler)}`);
   }
   const entries = Object.entries(handler as Readonly<Record<string, unknown>>);
+  if (isInstance(handler) && (entries.length === 0 || entries.some(([, value]) => typeof value !== "function"))) {
+    throw invalid(
+      "A worker does not call the methods of a class instance. Pass a plain object, " +
+        "such as { welcome: (job, context) => mailer.welcome(job, context) }",
+    );
+  }
   if (entries.length === 0) throw invalid(`A worker needs ${CALL_FORM}; this object has none`);
   if (entries.length > HANDLER_NAMES_MAX) throw invalid(`A worker can have at most ${HANDLER_NAMES_MAX} handlers`);
   for (const [name, value] of entries) {

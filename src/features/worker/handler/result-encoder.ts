@@ -8,12 +8,14 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import { errorBytes } from "../../../core/support/error-text.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { isEchoMQError } from "../../../protocol/errors.ts";
 import { rereadChildren } from "../../flow/flow-children.ts";
 import { readLinks } from "../../flow/flow-parents.ts";
+import { RESULT_PART } from "../../output/output-entry.ts";
 import { withCodecRetries } from "../../payload/codec-retries.ts";
 import { DROPPED_RESULT } from "../../payload/payload-codec.ts";
 import { isStepChild } from "../../steps/journal/journal.ts";
-import type { Attempt } from "../attempt.ts";
+import type { Attempt, PendingOutput } from "../attempt.ts";
 import type { WorkerSettings } from "../worker-options.ts";
 import type { HandlerCalls } from "./handler-calls.ts";
 import { withinTimeout } from "./within-timeout.ts";
@@ -25,6 +27,7 @@ export interface ResultSource {
   readonly settings: WorkerSettings;
   readonly calls: HandlerCalls;
   readonly log: ThrottledLog;
+  readonly outputOf: (attempt: Attempt) => PendingOutput;
 }
 
 /** Returns the bytes to store, if any. Never throws or rejects. */
@@ -63,6 +66,7 @@ async function finishEncoding(
     const advice = "Return plain data within sizeLimit, or nothing.";
     const message = `job ${attempt.id} completes without a result, because its return value cannot be stored.`;
     log.warn("dropped-result", `${message} ${advice}`, { error });
+    if (isEchoMQError(error, "payload_too_large")) await source.outputOf(attempt).omit(RESULT_PART);
     // If in doubt, it is reported: a workflow must not go on without the result.
     const isAwaited = await source.calls.retrying(attempt, () => isCalledByStep(source, attempt)).catch(() => true);
     return isAwaited ? DROPPED_RESULT + errorBytes(error) : undefined;

@@ -7,10 +7,9 @@ import type { Ports } from "../../../core/engine/ports.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
 import type { JobOverrides } from "../../job/stored-options.ts";
-import type { OutputHost } from "../../output/output-host.ts";
 import type { LimiterHost } from "../../permits/limiter-host.ts";
 import type { StepHost } from "../../steps/step-host.ts";
-import type { Attempt } from "../attempt.ts";
+import type { Attempt, PendingOutput } from "../attempt.ts";
 import type { PrefetchSizer } from "../claim/prefetch-size.ts";
 import type { WorkerCommands } from "../worker-commands.ts";
 import type { WorkerSettings } from "../worker-options.ts";
@@ -45,7 +44,7 @@ export interface HandlerRunnerOptions {
   readonly onActive: (job: WorkerJob) => void;
   readonly childrenOf: (attempt: Attempt) => ChildAccess;
   /** Returns the same object for every call with one attempt. */
-  readonly outputOf: (attempt: Attempt) => OutputHost;
+  readonly outputOf: (attempt: Attempt) => PendingOutput;
   readonly limiterHostOf: (attempt: Attempt) => LimiterHost;
   readonly stepHostOf: (attempt: Attempt, overrides: JobOverrides) => StepHost;
   /** Whether the engine can run steps. */

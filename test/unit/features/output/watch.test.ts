@@ -206,3 +206,38 @@ it("advises splitting a chunk that is too large", async () => {
   const { started, result } = stepWorld((_, { output }) => output("x".repeat(300_000)).catch(String));
   expect(await result(await started())).toMatch(/limited to 262144 bytes. Split it/);
 });
+
+it("skips an empty delta, and a late watcher gets the result of a handler that wrote nothing", async () => {
+  const { queue, started } = stepWorld((_, { output }) => output(undefined).then(() => 42), DELETING);
+  await started({ jobId: "ada/1" });
+  expect(lines(await collect(queue.watch("ada/1")).done)).toEqual(["completed", "end 42"]);
+});
+
+it.each([
+  ["1 MiB", {}, 2 ** 20],
+  ["the worker's sizeLimit", { sizeLimit: 100 }, 100],
+])("reports a result that is left out for exceeding %s", async (_, worker, length) => {
+  const { queue, started } = stepWorld(() => "x".repeat(length), { worker: { ...DELETING.worker, ...worker } });
+  const { id } = await started({ keepResult: "1m" });
+  expect(lines(await collect(queue.watch(id)).done)).toEqual(["completed", "omitted result", "end undefined"]);
+});
+
+it("reports left-out chunks once, in their place, and resets the report with its step", async () => {
+  const tries = [["a", "x".repeat(300_000), "b", 1n], [1n]];
+  const { queue, started, finished } = stepWorld((_, { step, output }) =>
+    step.run("draft", () => {
+      for (const chunk of tries.pop() ?? []) void output(chunk);
+      if (tries.length > 0) throw new Error("again");
+    }),
+  );
+  const { id } = await finished(await started());
+  const seen = lines(await collect(queue.watch(id)).done, "output", "omitted", "reset");
+  expect(seen).toEqual(["omitted output", "reset draft", "a", "omitted output", "b"]);
+});
+
+it("reports that the output is full", async () => {
+  const { queue, started } = stepWorld(async (_, { output }) => {
+    for (let count = 0; count < 66; count++) await output("x".repeat(260_000)).catch(() => {});
+  });
+  expect(lines(await collect(queue.watch((await started()).id)).done, "omitted")).toEqual(["omitted output"]);
+});

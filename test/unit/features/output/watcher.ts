@@ -33,6 +33,7 @@ function lineOf(event: WatchEvent): string {
   if (event.type === "progress") return `progress ${JSON.stringify(event.progress)}`;
   if (event.type === "output") return String(event.data);
   if (event.type === "reset") return `reset ${event.step ?? (event.part === undefined ? "all" : "handler")}`;
+  if (event.type === "omitted") return `omitted ${event.what}`;
   if (event.type === "completed") return `end ${JSON.stringify(event.result)}`;
   return event.type === "dead" ? `end ${event.error.split("\n")[0]}` : "gone";
 }

@@ -9,7 +9,7 @@ import { closeOnSignal } from "../../../../src/runtime/platform/close-on-signal.
 const SIGNAL = "SIGUSR2";
 
 describe("closeOnSignal", () => {
-  beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "Date"] }));
+  beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "Date"] }));
   afterEach(() => {
     vi.runAllTimers();
     vi.useRealTimers();
@@ -38,6 +38,20 @@ describe("closeOnSignal", () => {
     expect(process.listenerCount(SIGNAL)).toBe(1);
     vi.advanceTimersByTime(1000);
     expect(process.listenerCount(SIGNAL)).toBe(0);
+  });
+
+  it("logs a part that fails to close, and one that is overdue", async () => {
+    const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+    onTestFinished(() => write.mockRestore());
+    const failing = { name: "mail", close: () => Promise.reject(new Error("no")) };
+    const slow = { close: () => new Promise<void>((resolve) => setTimeout(resolve, 5000)) };
+    closeOnSignal([failing, slow], { signals: [SIGNAL], timeout: "1s" });
+    process.emit(SIGNAL);
+    await vi.advanceTimersByTimeAsync(5000);
+    expect(write.mock.calls.flat()).toEqual([
+      'echomq error: Could not close item 0 of closeOnSignal ("mail") error=no\n',
+      "echomq warn: The timeout has passed, and item 1 of closeOnSignal is still closing\n",
+    ]);
   });
 
   it.each(["finishes", "hangs"])("closes queues only after an HTTP server whose request %s", async (ending) => {

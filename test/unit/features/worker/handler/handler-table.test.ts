@@ -37,6 +37,18 @@ describe("a handler table", () => {
     },
   );
 
+  test("explains what to pass instead of a service, and accepts one that has only function fields", () => {
+    class Mailer {
+      transport = {};
+      welcome() {}
+    }
+    class Bound {
+      welcome = () => {};
+    }
+    expect(() => new HandlerTable(new Mailer())).toThrow(/class instance\. Pass a plain object/);
+    expect(new HandlerTable(new Bound()).names).toEqual(["welcome"]);
+  });
+
   test("handles every name with one function, and only the given names with several", () => {
     expect(new HandlerTable(() => {}).has("toString")).toBe(true);
     expect(new HandlerTable(() => {}).names).toBeUndefined();
