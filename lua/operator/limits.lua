@@ -5,10 +5,8 @@ function(a,b)local c if#a~=4 then c="ERR EMQ.LIMITS takes 4 keys"elseif#b~=6 the
 function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest")>0 and (
 function(a)if redis.call("TYPE",a.."rest").ok=="zset"and (
 function(a,b)local c=S("ZSCORE",a.."rest",b)return not c and 0 or tonumber(c)end)(a,"")>(T or (
-function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T end)())then return true end local b=S("HGET",a.."meta","concurrency")if b then b=b and s[2](b,0,9007199254740991)and tonumber(b)or 0 if b>0 and redis.call("TYPE",a.."active").ok=="zset"and S("ZCARD",a.."active")>=b then return true end end return false end)(a)then return end;s[3](c)end)(a,c)end for e,f in ipairs({nil,nil,nil,nil})do (
-function(a,b)local c=S("ZRANGE",a.."schedule",0,0)if(#c>0 and c[1]or"")==b then s[3](a.."wake")end end)(a,f)end return 1 end,
-function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 then return false end if string.find(a,"^[1-9]%d*$")then if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end elseif#a<4 or not string.find(a,"^[1-9]%.?%d*e%+%d%d?$")or a%1e8~=0 then return false end a=a+0 return a>=b and a<=c end,
-function(a)if S("EXISTS",a)==0 then S("LTRIM",a,0,62)S("LPUSH",a,"1")end end}
+function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T end)())then return true end local b=S("HGET",a.."meta","concurrency")if b then b=b and s[2](b,0,9007199254740991)and tonumber(b)or 0 if b>0 and redis.call("TYPE",a.."active").ok=="zset"and S("ZCARD",a.."active")>=b then return true end end return false end)(a)then return end if S("EXISTS",c)==0 then S("LTRIM",c,0,62)S("LPUSH",c,"1")end end)(a,c)end return 1 end,
+function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 then return false end if string.find(a,"^[1-9]%d*$")then if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end elseif#a<4 or not string.find(a,"^[1-9]%.?%d*e%+%d%d?$")or a%1e8~=0 then return false end a=a+0 return a>=b and a<=c end}
 local v=redis.REDIS_VERSION_NUM or 0
 if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
 for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end

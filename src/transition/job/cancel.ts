@@ -15,7 +15,7 @@ import { discard } from "../logic/remove/erase.ts";
 import { kill } from "../logic/retry/requeue.ts";
 import { beginCleanUp, CLEANING_UP, hasUndos } from "../logic/steps/clean-up.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange } from "../store/change.ts";
+import { beginChange, beginSilentChange, endChange, noteClaimable } from "../store/change.ts";
 import { emitJobEvent, findAudience } from "../store/events.ts";
 import { readHolder } from "../store/holder.ts";
 import { readField, readFields } from "../store/job.ts";
@@ -23,7 +23,6 @@ import { hasStarted } from "../store/journal.ts";
 import { jobKey } from "../store/keys.ts";
 import { endHold } from "../store/lanes/lane-hold.ts";
 import { isOpen } from "../store/settings.ts";
-import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -66,7 +65,9 @@ export function cancel(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (state !== "active" && !hasStarted(fields[STEPS])) {
     const failure = reason === "" ? `${DISCARDED_PREFIX}cancelled` : `${DISCARDED_PREFIX}cancelled: ${reason}`;
     discard(s, base, id, fields[LANE], fields[DEDUP], args.length > 2 ? failure : "");
-    if (fields[LANE] !== false) wakeIfClaimable(s, base, open);
+    const change = beginSilentChange(base, open);
+    if (fields[LANE] !== false) noteClaimable(change);
+    endChange(s, change);
     return 2;
   }
   if (!markCancelled(s, base, id, state, reason, open) || args.length < 4) return 1;

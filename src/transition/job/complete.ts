@@ -11,12 +11,12 @@ import { completedPolicy, type RetentionPolicy, readQueueRetention } from "../lo
 import { keepResultOf, readOptions } from "../logic/options/job-policy.ts";
 import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginSilentChange, endChange, noteClaimable } from "../store/change.ts";
 import { findAudience } from "../store/events.ts";
 import { dropOldest, findOldest } from "../store/finished.ts";
 import { JOB_LANE, readHolder } from "../store/holder.ts";
 import { dropLease } from "../store/leases.ts";
 import { hasSettingsOrListeners, isOpen } from "../store/settings.ts";
-import { wakeIfClaimable } from "../store/wake.ts";
 
 /**
  * Reads queue settings and subscribers for a completion. Returns whether finishing any job can unblock another.
@@ -46,14 +46,14 @@ export function completeWith(
   const open = !isConfigured || !frees || isOpen(s, base);
   const oldest = policy.doneCount > 0 ? findOldest(s, base, "completed", policy.doneCount, 1, 0) : false;
   const verdict = completeOne(s, base, id, args[1], holder, args.length > 2 ? args[2] : false, policy);
-  if (verdict === "0") {
-    if (dropLease(s, base, id) && frees) wakeIfClaimable(s, base, open);
-    return 0;
-  }
-  if (verdict !== "") return s.error(verdict);
-  if (oldest !== false) dropOldest(s, base, "completed", oldest);
-  if (frees) wakeIfClaimable(s, base, open);
-  return 1;
+  const isGone = verdict === "0";
+  if (!isGone && verdict !== "") return s.error(verdict);
+  if (!isGone && oldest !== false) dropOldest(s, base, "completed", oldest);
+  const hadLease = !isGone || dropLease(s, base, id);
+  const change = beginSilentChange(base, open);
+  if (hadLease && frees) noteClaimable(change);
+  endChange(s, change);
+  return isGone ? 0 : 1;
 }
 
 /**

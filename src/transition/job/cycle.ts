@@ -7,10 +7,20 @@ import { areChildless, endFinishing, finishDone, finishFailed, startFinishing } 
 import { type Taking, takeJobs } from "../logic/batch/cycle-take.ts";
 import { cycleWidth } from "../logic/batch/step-syntax.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginSilentChange, endChange, noteClaimable, noteWorkerNeeded } from "../store/change.ts";
 import { ALL } from "../store/finished.ts";
 import { hasReadyOrActiveJobs } from "../store/ready.ts";
 import { isOpen } from "../store/settings.ts";
-import { hasSignal, wakeIfClaimable } from "../store/wake.ts";
+import { hasSignal } from "../store/wake.ts";
+
+/** Leaves the remaining work to another worker. */
+function handOver(s: Server, base: Bytes, taking: Taking): void {
+  const change = beginSilentChange(base, isOpen(s, base));
+  noteClaimable(change);
+  // This worker may be busy when the next job is due, so an idle one must set a timer too.
+  if (taking.nextAt > 0 && taking.jobs.length > 0) noteWorkerNeeded(change);
+  endChange(s, change);
+}
 
 /** Runs a validated `CYCLE`. Tests turn off `usesShortcuts` to compare the results. */
 export function runCycle(s: Server, keys: Bytes[], args: Bytes[], usesShortcuts: boolean): TransitionReply {
@@ -47,7 +57,7 @@ export function runCycle(s: Server, keys: Bytes[], args: Bytes[], usesShortcuts:
   const isIdle = finished > 0 && taking.jobs.length + taking.limitedMs + taking.nextAt === 0;
   if (isIdle && !hasReadyOrActiveJobs(s, base)) logChange(batch, "drained", "", "", "");
   endBatch(s, batch);
-  if (!hasSignal(s, base)) wakeIfClaimable(s, base, isOpen(s, base));
+  if (!hasSignal(s, base)) handOver(s, base, taking);
   return [batch.signalled, verdicts, taking.jobs, taking.limitedMs, taking.nextAt];
 }
 

@@ -6,8 +6,8 @@ import { endBatch, startBatch } from "../logic/batch/batch.ts";
 import { REPLY_STATUS, runStep, startGroup } from "../logic/batch/edit-steps.ts";
 import { putSignature } from "../logic/batch/step-syntax.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginSilentChange, endChange, noteClaimable } from "../store/change.ts";
 import { isOpen } from "../store/settings.ts";
-import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Keys: base, pending. Arguments: the caller's time, then steps. */
 export function edit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -32,7 +32,11 @@ export function edit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     at += 1 + putSignature(op).length;
   }
   endBatch(s, batch);
-  if (wakes || batch.logged > 0) wakeIfClaimable(s, base, isOpen(s, base));
+  if (wakes || batch.logged > 0) {
+    const change = beginSilentChange(base, isOpen(s, base));
+    noteClaimable(change);
+    endChange(s, change);
+  }
   if (at > 1) replies[replies.length] = group.reply;
   return [batch.signalled, replies];
 }

@@ -14,6 +14,7 @@ import { jobPolicy, readOptions } from "../logic/options/job-policy.ts";
 import { jsonMember } from "../logic/options/json-member.ts";
 import { CLEANING_UP } from "../logic/steps/clean-up.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginSilentChange, endChange, noteClaimable } from "../store/change.ts";
 import { DEADLINE_REASON } from "../store/counters.ts";
 import { replaceDeadline } from "../store/deadlines.ts";
 import { emitJobEvent, findAudience } from "../store/events.ts";
@@ -29,7 +30,6 @@ import { hasStarted } from "../store/journal.ts";
 import { jobKey } from "../store/keys.ts";
 import { endHold } from "../store/lanes/lane-hold.ts";
 import { isOpen } from "../store/settings.ts";
-import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Jobs ended per call. As many in as many lanes block the server for a few milliseconds. */
 const DUE_MAX = 25;
@@ -66,7 +66,9 @@ function killWaiting(s: Server, base: Bytes, id: Bytes, lane: Bytes | false, arg
   applyOverdue(s, base, findOverdue(s, base, 1, policy), policy);
   if (lane === false) return;
   endHold(s, base, id, lane);
-  wakeIfClaimable(s, base, isOpen(s, base));
+  const change = beginSilentChange(base, isOpen(s, base));
+  noteClaimable(change);
+  endChange(s, change);
 }
 
 /** Ends a job if its deadline has passed and `mayEnd` is set, and brings its entry up to date. */

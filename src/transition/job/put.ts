@@ -8,10 +8,10 @@ import { plainPut } from "../logic/batch/plain-put.ts";
 import { flushTail, type Putting, putJob } from "../logic/batch/put-job.ts";
 import { isBareAdd, putSignature } from "../logic/batch/step-syntax.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginSilentChange, endChange, noteClaimable } from "../store/change.ts";
 import { wholeOr } from "../store/job.ts";
 import { typeCheckPending } from "../store/ready.ts";
 import { readSettings, writeSettings } from "../store/settings.ts";
-import { wakeIfClaimable } from "../store/wake.ts";
 
 /** @cold */
 function runOtherStep(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at: number): Bytes {
@@ -65,7 +65,9 @@ export function generalPut(s: Server, base: Bytes, args: Bytes[], from: number, 
   flushTail(s, base, putting);
   writeSettings(s, base, ["serial", putting.serial]);
   endBatch(s, batch);
-  wakeIfClaimable(s, base, settings[PAUSED] === false);
+  const change = beginSilentChange(base, settings[PAUSED] === false);
+  noteClaimable(change);
+  endChange(s, change);
   return batch.signalled;
 }
 

@@ -16,6 +16,7 @@ import { endRewoundCooldowns } from "../logic/rate-limit/clock-correction.ts";
 import { pruneResumed } from "../logic/rate-limit/resumed-jobs.ts";
 import { takeBack } from "../logic/retry/stalled.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginSilentChange, endChange, noteClaimable, noteWorkerNeeded } from "../store/change.ts";
 import { countDeadlines } from "../store/deadlines.ts";
 import { dropExpired, findExpired } from "../store/finished.ts";
 import { hasLaneIndex, reviewIndexExpiry } from "../store/lanes/lane-index.ts";
@@ -25,7 +26,6 @@ import { hasLines } from "../store/limits/lines.ts";
 import { hasSchedulers, repeatIn } from "../store/schedulers.ts";
 import { isOpen } from "../store/settings.ts";
 import { findSignals, findUpkeep, IMPLICIT_LANES, isAnythingDue, nextDeadlineIn } from "../store/upkeep.ts";
-import { wakeIfClaimable, wakeWorker } from "../store/wake.ts";
 
 /** How much of `limit` expired leases use first. Counted only if other work needs the remainder. */
 function stalledCount(s: Server, base: Bytes, limit: number): number {
@@ -77,8 +77,10 @@ export function sweepQueue(s: Server, base: Bytes, args: Bytes[], timedMax: numb
   const overdue = applyOverdue(s, base, entries, policy);
   const isRewound = hasCooldowns && endRewoundCooldowns(s, base);
   const hasResumed = args.length > 6 && pruneResumed(s, base) && hasCooldowns;
-  if (open && (due || isRewound || hasResumed)) wakeWorker(s, base);
-  else wakeIfClaimable(s, base, open);
+  const change = beginSilentChange(base, open);
+  noteClaimable(change);
+  if (open && (due || isRewound || hasResumed)) noteWorkerNeeded(change);
+  endChange(s, change);
   if (hasLaneIndex(s, base)) reviewIndexExpiry(s, base);
   if (args.length === 2) return [expiredLeases.recovered, expiredLeases.dead];
   const scanned = expiredLeases.recovered.length + expiredLeases.dead.length + expiredLeases.dropped;

@@ -32,18 +32,16 @@ import { endCooldowns } from "../logic/rate-limit/lane-cooldown.ts";
 import { claimResumed } from "../logic/rate-limit/resumed-jobs.ts";
 import { appendJournal } from "../logic/steps/resumed-journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginSilentChange, endChange, noteClaimable, noteWorkerNeeded } from "../store/change.ts";
 import { NO_AUDIENCE } from "../store/events.ts";
 import { clearCursor } from "../store/lanes/cursor.ts";
 import { countLaneKeysAndPending } from "../store/lanes/lane-settings.ts";
 import { RING_MAX, ringLength } from "../store/lanes/ring.ts";
 import { countActive, typeCheckLeases, unpackLeases } from "../store/leases.ts";
 import { peekReady } from "../store/ready.ts";
-import { pushSignal, wakeIfClaimable } from "../store/wake.ts";
 
 /** Positions of the keys and of the fixed arguments. */
 const PENDING = 0;
-
-const WAKE = 3;
 const BASE = 4;
 const WORKER = 0;
 const LEASE_MS = 1;
@@ -100,28 +98,32 @@ function releaseDue(s: Server, claim: Claim): number {
   return moved + ended;
 }
 
-/** Returns the ms until the first scheduled job is due, or -1. Wakes a worker if this call scheduled that job. @cold */
-function untilDue(s: Server, claim: Claim, wake: Bytes, scheduled: Bytes[] | false): number {
+/** Returns the ms until the first scheduled job is due, or -1. If this call scheduled it, a worker must wake. @cold */
+function untilDue(s: Server, claim: Claim, scheduled: Bytes[] | false): number {
   const features = claim.features;
   const effects = claim.effects;
   if (effects !== false && effects.scheduled.length + effects.expired > 0) readSchedule(s, claim.base, features);
   const first = features.firstScheduled;
   if (first === "") return -1;
-  if (scheduled !== false) for (const id of scheduled) if (id === first) pushSignal(s, wake);
-  if (effects !== false) for (const id of effects.scheduled) if (id === first) pushSignal(s, wake);
+  if (scheduled !== false) for (const id of scheduled) if (id === first) claim.needsWorker = true;
+  if (effects !== false) for (const id of effects.scheduled) if (id === first) claim.needsWorker = true;
   return Math.max(0, features.firstDueAt - s.now());
 }
 
 /** Wakes another worker if more jobs may be claimable, and tells subscribers if none is. */
-function announce(s: Server, claim: Claim, wake: Bytes, isSatisfied: boolean, want: number): void {
+function announce(s: Server, claim: Claim, isSatisfied: boolean, want: number): void {
   const features = claim.features;
   const effects = claim.effects;
   const hasMovedJobs = effects !== false && effects.routed + effects.expired > 0;
   const isEmpty = !claim.hasMore && !hasMovedJobs && features.lanes === 0;
+  const change = beginSilentChange(claim.base, true);
+  // A worker that leaves may have been the one waiting for the next due job, so another must take over.
+  if (claim.needsWorker || (claim.isLeaving && features.firstScheduled !== "")) noteWorkerNeeded(change);
   if (!isEmpty && !features.isPaused && (isSatisfied || hasMovedJobs)) {
-    if (features.restrictsClaims || (want === 0 && !claim.isPrefetch)) wakeIfClaimable(s, claim.base, true);
-    else pushSignal(s, wake);
+    if (features.restrictsClaims || (want === 0 && !claim.isPrefetch)) noteClaimable(change);
+    else noteWorkerNeeded(change);
   }
+  endChange(s, change);
   if (features.audience !== NO_AUDIENCE && (isEmpty || features.restrictsClaims)) emitIfDrained(s, claim, isEmpty);
 }
 
@@ -143,10 +145,9 @@ function claimAndReply(s: Server, keys: Bytes[], claim: Claim, settled: Settled,
   let limitedMs = endClaim(s, claim);
   if (features.hasCooldowns) limitedMs = claimResumed(s, claim, want, limitedMs);
   const effects = claim.effects;
-  let due =
-    features.firstScheduled === "" && effects === false ? -1 : untilDue(s, claim, keys[WAKE], settled.scheduled);
+  let due = features.firstScheduled === "" && effects === false ? -1 : untilDue(s, claim, settled.scheduled);
   if (limitedMs >= 0 && (due < 0 || limitedMs < due)) due = limitedMs;
-  announce(s, claim, keys[WAKE], isSatisfied, want);
+  announce(s, claim, isSatisfied, want);
   if (settled.ahead < 0) return [settled.exceptions, due, moved, claim.jobs];
   const reply: TransitionReply[] = [settled.exceptions, due, moved, claim.jobs, -1, granted];
   if (effects === false) return reply;
@@ -183,6 +184,7 @@ export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     s.num(args[LEASE_MS]),
   );
   if (!settled.hasMovedJobs) claim.head = head;
+  claim.isLeaving = registers && args[CONCURRENCY] === "0";
   claim.scans = settled.count;
   claim.laneBatch = settled.laneBatch;
   claim.needsRouting = !settled.handlesAllNames;
@@ -193,9 +195,6 @@ export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const mayUnpack = claim.jobs.length > 0 && Math.floor(s.now() / UNPACK_MS) * UNPACK_MS === s.now();
   if (mayUnpack && countActive(s, base) >= UNPACK_MIN) unpackLeases(s, base);
   if (settled.journalMax > 0 && settled.ahead >= 0) appendJournal(s, claim, reply, settled.journalMax);
-  if (!registers) return reply;
-  // A worker that leaves may have been the one waiting for the next due job, so wake another to take over.
-  if (args[CONCURRENCY] === "0" && claim.features.firstScheduled !== "") pushSignal(s, keys[WAKE]);
-  reply[4] = presence;
+  if (registers) reply[4] = presence;
   return reply;
 }

@@ -9,6 +9,7 @@ import { checkLinenext } from "../check/limiter/linenext.generated.ts";
 import { laneWeight } from "../logic/lane/serve-lane.ts";
 import { resumeNow } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginSilentChange, endChange, noteClaimable } from "../store/change.ts";
 import { readField, readFields, wholeOr } from "../store/job.ts";
 import { jobKey } from "../store/keys.ts";
 import { isLanePaused } from "../store/lanes/lane-settings.ts";
@@ -31,7 +32,6 @@ import {
 import { noteReleased } from "../store/limits/resumed.ts";
 import { peekReady, placeReturned, restoreOrder, waitingKey } from "../store/ready.ts";
 import { isOpen } from "../store/settings.ts";
-import { wakeIfClaimable } from "../store/wake.ts";
 
 /** Positions in the arguments. */
 const LINE = 0;
@@ -181,7 +181,9 @@ export function linenext(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
     next = findNext(s, search, isQueueOpen);
   }
   if (released.length > 1) restoreOrder(s, base, released);
-  if (released.length > 0) wakeIfClaimable(s, base, true);
+  const change = beginSilentChange(base, true);
+  if (released.length > 0) noteClaimable(change);
+  endChange(s, change);
   if (next !== false) return [released.length, Math.max(1, lineLength(s, base, line)), next.limiterWait.waitCost, 0];
   const isCutShort = search.dropped > 0 && search.dropped + search.blocked >= SKIPS_MAX;
   const length = planCheck(s, base, line, checkAt) ? Math.max(1, lineLength(s, base, line)) : 0;

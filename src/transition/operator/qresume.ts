@@ -5,14 +5,16 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkQresume } from "../check/operator/qresume.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginSilentChange, endChange, noteWorkerNeeded } from "../store/change.ts";
 import { clearSetting } from "../store/settings.ts";
-import { wakeWorker } from "../store/wake.ts";
 
 /** Keys: meta, wake. No arguments. Returns 1. */
 export function qresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkQresume(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const base = keys[0].slice(0, -4);
-  if (clearSetting(s, base, "paused")) wakeWorker(s, base);
+  const change = beginSilentChange(base, true);
+  if (clearSetting(s, base, "paused")) noteWorkerNeeded(change);
+  endChange(s, change);
   return 1;
 }

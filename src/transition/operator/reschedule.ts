@@ -10,13 +10,13 @@ import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { checkReschedule } from "../check/operator/reschedule.generated.ts";
 import { isSuccessor } from "../logic/deduplication/successor.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { beginSilentChange, endChange, noteDue } from "../store/change.ts";
 import { moveTime, typeCheckDeadlines } from "../store/deadlines.ts";
 import { type Attribute, readFields, replaceField } from "../store/job.ts";
 import { isSuspended, moveSleeps } from "../store/journal.ts";
 import { jobKey } from "../store/keys.ts";
 import { isListedAsLimited, relistAsDelayed } from "../store/lanes/away-jobs.ts";
 import { readDueTime, scheduleJob, unscheduleJob } from "../store/schedule.ts";
-import { wakeIfFirstDue } from "../store/wake.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -85,6 +85,8 @@ export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   // A new due time takes a job out of a limiter's line.
   if (isLimited && at !== s.num(before)) relistAsDelayed(s, base, id, lane, at);
   if (expires !== false) moveTime(s, base, id, expires, due - s.num(before));
-  wakeIfFirstDue(s, base, id);
+  const change = beginSilentChange(base, false);
+  noteDue(change, id);
+  endChange(s, change);
   return 1;
 }

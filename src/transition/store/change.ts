@@ -9,7 +9,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import type { Server } from "../server.ts";
 import { findAudience, NO_AUDIENCE } from "./events.ts";
 import { hasSetting, isOpen } from "./settings.ts";
-import { wakeIfClaimable, wakeIfFirstDue } from "./wake.ts";
+import { wakeForNewJobs, wakeIfClaimable, wakeIfFirstDue, wakeWorker } from "./wake.ts";
 
 export interface Change {
   readonly base: Bytes;
@@ -24,7 +24,12 @@ export interface Change {
   /** Whether a lease ended, which matters under a concurrency limit. */
   hasFreeSlot: boolean;
   /** The jobs that entered the schedule. */
-  readonly scheduledIds: Bytes[];
+  scheduledIds: Bytes[] | false;
+  /** Whether new jobs are known to be in a claimable set, and whether their queue may be paused or limited. */
+  hasNewJobs: boolean;
+  mayBlockNewJobs: boolean;
+  /** Whether a worker must wake even if it can claim nothing. */
+  needsWorker: boolean;
 }
 
 const NOT_READ = -1;
@@ -39,13 +44,16 @@ export function beginChange(s: Server, base: Bytes): Change {
     listeners: NOT_READ,
     hasClaimableJob: false,
     hasFreeSlot: false,
-    scheduledIds: [],
+    scheduledIds: false,
+    hasNewJobs: false,
+    mayBlockNewJobs: false,
+    needsWorker: false,
   };
 }
 
 /**
- * Stands in for {@link beginChange} inside a command that wakes workers by its own rule, as the claim commands and
- * `SWEEP` do. With `NO_AUDIENCE`, the changes emit no events either.
+ * Stands in for {@link beginChange} inside a command that moves many jobs and notes their effect once, as the claim
+ * commands and `SWEEP` do. With `NO_AUDIENCE`, the changes emit no events either.
  *
  * @inline
  */
@@ -57,7 +65,10 @@ export function nestedChange(base: Bytes, audience: number): Change {
     listeners: audience,
     hasClaimableJob: false,
     hasFreeSlot: false,
-    scheduledIds: [],
+    scheduledIds: false,
+    hasNewJobs: false,
+    mayBlockNewJobs: false,
+    needsWorker: false,
   };
 }
 
@@ -84,21 +95,41 @@ export function noteFreeSlot(change: Change, lane: Bytes | false): void {
 export function noteDue(change: Change, id: Bytes): void {
   if (change.isOutermost) {
     const ids = change.scheduledIds;
-    ids[ids.length] = id;
+    if (ids === false) change.scheduledIds = [id];
+    else ids[ids.length] = id;
   }
+}
+
+/**
+ * Like {@link noteClaimable}, for an add that has written jobs to `pending` or a servable lane. Knowing that, and
+ * whether the queue has settings, saves reads.
+ *
+ * @inline
+ */
+export function noteNewJobs(change: Change, hasSettings: boolean): void {
+  change.hasNewJobs = true;
+  change.mayBlockNewJobs = hasSettings;
+}
+
+/** Notes that the command has already found work for another worker, or a timer that one must set. @inline */
+export function noteWorkerNeeded(change: Change): void {
+  change.needsWorker = true;
 }
 
 /** Wakes a worker if the changes gave it something to claim, or an earlier time to wait for. @inline */
 export function endChange(s: Server, change: Change): void {
   const base = change.base;
-  if (change.hasClaimableJob || (change.hasFreeSlot && hasSetting(s, base, "concurrency")))
+  if (change.needsWorker) wakeWorker(s, base);
+  else if (change.hasNewJobs) wakeForNewJobs(s, base, change.mayBlockNewJobs);
+  else if (change.hasClaimableJob || (change.hasFreeSlot && hasSetting(s, base, "concurrency")))
     wakeIfClaimable(s, base, change.isQueueOpen);
-  for (const id of change.scheduledIds) wakeIfFirstDue(s, base, id);
+  const ids = change.scheduledIds;
+  if (ids !== false) for (const id of ids) wakeIfFirstDue(s, base, id);
 }
 
 /**
  * Like {@link beginChange}, for changes that emit no events of their own. `isQueueOpen` is the result of `isOpen` from
- * before the first write; if it is false, only a new first job in the schedule wakes a worker.
+ * before the first write; if it is false, {@link noteClaimable} has no effect.
  *
  * @inline
  */
@@ -110,6 +141,9 @@ export function beginSilentChange(base: Bytes, isQueueOpen: boolean): Change {
     listeners: NO_AUDIENCE,
     hasClaimableJob: false,
     hasFreeSlot: false,
-    scheduledIds: [],
+    scheduledIds: false,
+    hasNewJobs: false,
+    mayBlockNewJobs: false,
+    needsWorker: false,
   };
 }

@@ -8,10 +8,11 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { Server } from "../server.ts";
+import { beginSilentChange, endChange, noteDue } from "./change.ts";
 import { clearFields, readFields } from "./job.ts";
 import { deduplicationKey, jobKey } from "./keys.ts";
 import { readDueTime, scheduleJob } from "./schedule.ts";
-import { typeCheckSignals, wakeIfFirstDue } from "./wake.ts";
+import { typeCheckSignals } from "./wake.ts";
 
 /** The schedule score of a successor. It is never due, until its predecessor finishes or it is promoted. */
 export const PARKED_AT = 9007199254740991;
@@ -99,7 +100,9 @@ function startNext(s: Server, base: Bytes, names: Names): void {
   if (names.key !== "") call("SET", names.key, next);
   if (names.alias !== "") call("SET", names.alias, next);
   scheduleJob(s, base, next, names.at === false ? now : Math.max(now, s.num(names.at)));
-  wakeIfFirstDue(s, base, next);
+  const change = beginSilentChange(base, false);
+  noteDue(change, next);
+  endChange(s, change);
 }
 
 /** Releases a finished job's names and its successor. */

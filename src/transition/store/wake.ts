@@ -1,8 +1,8 @@
 /**
  * Wakes workers by pushing one signal to `wake` if it is empty (docs/protocol/wake.md).
  *
- * The signal follows the writes that made work claimable, in the same atomic operation. Most commands leave this to
- * `endChange` (change.ts).
+ * The signal follows the writes that made work claimable, in the same atomic operation. Only `endChange`
+ * (change.ts) decides to push one.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -18,7 +18,7 @@ const LAST_KEPT = 62;
  * Pushes a signal unless one is pending. The no-op trim counts as a write, which allows the push at `maxmemory`, where
  * acknowledgements must still work.
  */
-export function pushSignal(s: Server, wake: Bytes): void {
+function pushSignal(s: Server, wake: Bytes): void {
   const call = s.call;
   if (call("EXISTS", wake) === 0) {
     call("LTRIM", wake, 0, LAST_KEPT);
@@ -53,7 +53,7 @@ export function wakeIfClaimable(s: Server, base: Bytes, open: boolean): void {
   pushSignal(s, wake);
 }
 
-/** Pushes unconditionally, up to 64 signals, as in protocol 3. For commands that cannot read the queue's state. */
+/** Pushes unconditionally, up to 64 signals, as in protocol 3. Only for `GENQUEUE`. */
 export function wakeUnconditionally(s: Server, wake: Bytes): void {
   s.call("LPUSH", wake, "1");
   s.call("LTRIM", wake, 0, LAST_KEPT + 1);
@@ -74,18 +74,12 @@ export function takeSignal(s: Server, wake: Bytes): void {
 }
 
 /**
- * Wakes a worker for a job that this call added to a claimable set of an unpaused queue, unless limits block claims.
- * It follows a write, so unlike {@link pushSignal} it needs no trim.
+ * Wakes a worker for jobs that this call added to a claimable set, unless the queue is paused or limited. It follows a
+ * write, so unlike {@link pushSignal} it needs no trim.
  *
  * @inline
  */
 export function wakeForNewJobs(s: Server, base: Bytes, hasSettings: boolean): void {
-  const wake = wakeKey(base);
-  if (s.call("EXISTS", wake) === 0 && !(hasSettings && isLimited(s, base))) s.call("LPUSH", wake, "1");
-}
-
-/** Like {@link wakeForNewJobs}, for a caller that has not checked the pause. */
-export function wakeForNewJobIfOpen(s: Server, base: Bytes, hasSettings: boolean): void {
   const wake = wakeKey(base);
   if (hasSettings ? needsSignal(s, base, wake) : s.call("EXISTS", wake) === 0) s.call("LPUSH", wake, "1");
 }

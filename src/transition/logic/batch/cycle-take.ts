@@ -3,6 +3,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server, TransitionReply } from "../../server.ts";
+import { beginSilentChange, endChange, noteWorkerNeeded } from "../../store/change.ts";
 import { NO_AUDIENCE } from "../../store/events.ts";
 import { clearField, countFields, readFields, wholeOr, writeFields } from "../../store/job.ts";
 import type { JobField } from "../../store/job-field.generated.ts";
@@ -11,7 +12,6 @@ import { addLeasesFor, typeCheckLeases, unpackLeases } from "../../store/leases.
 import { readWindowCount, windowTtl, writeWindowCount } from "../../store/limits/rates.ts";
 import { peekReady, popReady, waitingKey } from "../../store/ready.ts";
 import { markActive } from "../../store/state.ts";
-import { wakeWorker } from "../../store/wake.ts";
 import { claimFrom } from "../claim/claim.ts";
 import {
   CLAIMED_NAME,
@@ -143,6 +143,9 @@ function takeAny(s: Server, batch: Batch, taking: Taking, args: Bytes[], found: 
   if (room > 0 && features.lanes > 0) claimRound(s, claim, room);
   else claimFrom(s, claim, waitingKey(base, false), "", room);
   const limitedMs = endClaim(s, claim);
+  const change = beginSilentChange(base, false);
+  if (claim.needsWorker) noteWorkerNeeded(change);
+  endChange(s, change);
   const charged = assignTokens(s, batch, taking, claim, args);
   if (max > 0 && queueMax === false && charged > 0) {
     writeWindowCount(s, base, used + charged, Math.max(1, used > 0 ? windowTtl(s, base) : s.num(args[RATE_MS])));
@@ -238,6 +241,4 @@ export function takeJobs(s: Server, batch: Batch, taking: Taking, args: Bytes[],
   const isSimple = args[RATE_MAX] === "0" && due > batch.now && !deniesTakeFresh(features);
   if (!usesShortcut || !isSimple || !takeFresh(s, batch, taking, args)) takeAny(s, batch, taking, args, features);
   else if (due < NUMBER_MAX) taking.nextAt = due;
-  // This worker may be busy by then, so wake an idle one to set a timer too.
-  if (taking.nextAt > 0 && taking.jobs.length > 0) wakeWorker(s, base);
 }

@@ -4,7 +4,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { unlistAwaiting } from "../../store/awaiting.ts";
-import { nestedChange } from "../../store/change.ts";
+import { beginSilentChange, endChange, nestedChange } from "../../store/change.ts";
 import { toAwaiting, toImported, toReadyAt, toSchedule } from "../../store/destination.ts";
 import { NO_AUDIENCE } from "../../store/events.ts";
 import { JOB_LANE, JOB_PRIORITY, JOB_STATE, readHolder } from "../../store/holder.ts";
@@ -14,7 +14,6 @@ import { fromNoSet, leaveAnyState } from "../../store/origin.ts";
 import { readPlace, sideOf } from "../../store/ready.ts";
 import { findDueJobs, unscheduleJob } from "../../store/schedule.ts";
 import { changeState, typeCheckState } from "../../store/state.ts";
-import { wakeIfFirstDue } from "../../store/wake.ts";
 import { promoteJob } from "../claim/promote-due.ts";
 import { type Batch, logChange, publishChange, refOf } from "./batch.ts";
 
@@ -44,9 +43,10 @@ function moveHolder(s: Server, batch: Batch, id: Bytes, holder: (Bytes | false)[
     changeState(s, change, from, toReadyAt(sideOf("fifo", true, target === "front")), []);
     if (previous !== "active" && previous !== "pending") writeField(s, jobKey(base, id), "ready_at", s.now());
   } else if (state === "scheduled") {
-    changeState(s, change, from, toSchedule(at), []);
+    const delay = beginSilentChange(base, false);
+    changeState(s, delay, from, toSchedule(at), []);
     publishChange(s, batch, "scheduled", id, ["dueAt", s.text(at)]);
-    wakeIfFirstDue(s, base, id);
+    endChange(s, delay);
   } else changeState(s, change, from, toAwaiting(at), []);
 }
 

@@ -6,12 +6,12 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server, TransitionReply } from "../../server.ts";
 import { areDistinct } from "../../store/bulk.ts";
+import { beginSilentChange, endChange, noteClaimable } from "../../store/change.ts";
 import { appendEnqueued } from "../../store/change-log.ts";
 import { wholeOr } from "../../store/job.ts";
 import { FREE_WITH_LISTENERS, listNewJob, probeNewJobs, SOME_TAKEN } from "../../store/names.ts";
 import { appendNewJobs } from "../../store/position.ts";
 import { readSettings, writeSettings } from "../../store/settings.ts";
-import { wakeIfClaimable } from "../../store/wake.ts";
 import { publishByRef, startBatch } from "./batch.ts";
 import { storeNew } from "./put-job.ts";
 import { BARE_ADD_WIDTH, isBareAdd } from "./step-syntax.ts";
@@ -68,7 +68,9 @@ export function plainPut(s: Server, keys: Bytes[], args: Bytes[], from: number, 
   }
   writeSettings(s, base, ["serial", serial + count, "changes_left", left]);
   appendEnqueued(s, base, changes);
-  wakeIfClaimable(s, base, settings[PAUSED] === false);
+  const change = beginSilentChange(base, settings[PAUSED] === false);
+  noteClaimable(change);
+  endChange(s, change);
   if (found === FREE_WITH_LISTENERS) publishAdded(s, base, args[0], ids, changes);
   return at;
 }

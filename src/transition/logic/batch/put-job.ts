@@ -4,7 +4,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { listAwaiting } from "../../store/awaiting.ts";
-import { nestedChange } from "../../store/change.ts";
+import { beginSilentChange, endChange, nestedChange, noteDue } from "../../store/change.ts";
 import { toSchedule } from "../../store/destination.ts";
 import { NO_AUDIENCE } from "../../store/events.ts";
 import { registerChild, writeOpenCount } from "../../store/flows/children.ts";
@@ -16,7 +16,6 @@ import { fromNoSet } from "../../store/origin.ts";
 import { FRONT, placeAll, placeOne, sideOf } from "../../store/ready.ts";
 import { scheduleJob } from "../../store/schedule.ts";
 import { changeState, typeCheckState } from "../../store/state.ts";
-import { wakeIfFirstDue } from "../../store/wake.ts";
 import { type Batch, logChange, publishByRef, refOf, resolveRef } from "./batch.ts";
 import { adoptChild, reportAndResume, UNSEALED, unlinkParent } from "./dependencies.ts";
 import type { StepGroup } from "./edit-steps.ts";
@@ -86,7 +85,9 @@ function placeElsewhere(s: Server, batch: Batch, putting: Putting, ref: Bytes, a
   } else if (state === "scheduled") {
     due = s.text(Math.min(s.num(args[at + 7]) + s.num(args[at + 8]), NUMBER_MAX - 1));
     scheduleJob(s, base, id, due);
-    wakeIfFirstDue(s, base, id);
+    const change = beginSilentChange(base, false);
+    noteDue(change, id);
+    endChange(s, change);
   } else {
     listAwaiting(s, base, id, args[at + 7]);
     registerChild(s, jobKey(base, id), UNSEALED, "wt\0");

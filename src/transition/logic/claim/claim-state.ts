@@ -43,6 +43,10 @@ export interface Claim {
   isPrefetch: boolean;
   /** Whether claims write `started_at`, which turns on the job's history. */
   recordsStart: boolean;
+  /** Whether the claim leaves work or a timer that another worker must wake for. */
+  needsWorker: boolean;
+  /** Whether its worker deregisters. */
+  isLeaving: boolean;
   /** The fewest jobs in one turn of a lane, for a worker that batches by lane; otherwise 0. */
   laneBatch: number;
   /** Whether the worker's names must be looked up, to skip the lanes whose next job is for others. */
@@ -99,6 +103,8 @@ export function startClaim(base: Bytes, features: Features, worker: Bytes, lease
     stop: RUNNING,
     isPrefetch: false,
     recordsStart: false,
+    needsWorker: false,
+    isLeaving: false,
     laneBatch: 0,
     needsRouting: true,
     isLaneOrdered: false,

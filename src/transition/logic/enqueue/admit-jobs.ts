@@ -8,6 +8,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { countSettings, LISTENERS_WEIGHT } from "../../store/blocked.generated.ts";
+import { beginSilentChange, endChange, noteClaimable, noteNewJobs, noteWorkerNeeded } from "../../store/change.ts";
 import { limitTime, typeCheckDeadlines } from "../../store/deadlines.ts";
 import { LIVE_ONLY, NO_AUDIENCE } from "../../store/events.ts";
 import {
@@ -26,7 +27,6 @@ import { readLanes } from "../../store/lanes/lane.ts";
 import { placeNewJobs, placeNewLaneJobs, typeCheckPending } from "../../store/ready.ts";
 import { firstScheduledJob, scheduleJobs, typeCheckSchedule } from "../../store/schedule.ts";
 import { hasSetting, isOpen, readSetting } from "../../store/settings.ts";
-import { wakeForNewJobs, wakeIfClaimable, wakeWorker } from "../../store/wake.ts";
 import { judgeNamed, placeNamed, writeNamed } from "../deduplication/dedup-rows.ts";
 import { type Admission, type Arrival, addLetters, dueOf, except, passCaps, place, stateOf } from "./admission.ts";
 import { emitAddEvents } from "./admit-event.ts";
@@ -266,11 +266,13 @@ function writeRuns(s: Server, admission: Admission, pending: Bytes, args: Bytes[
   if (admission.arrivals.length > 0) placeArrivals(s, admission, args);
   if (named) writeNamed(s, admission, args);
   const isPending = admission.flat.length > 0 || (!named && admission.arrivals.length > 0 && admission.lastLane === "");
-  if (!isPending) wakeIfClaimable(s, base, open);
-  else if (open) wakeForNewJobs(s, base, hasSettings);
+  const change = beginSilentChange(base, open);
+  if (!isPending) noteClaimable(change);
+  else if (open) noteNewJobs(change, hasSettings);
   if (admission.later.length > 0) {
     if (admission.hasTenancy) countTowardsCaps(s, admission);
     const first = firstScheduledJob(s, base);
-    if (first !== "" && admission.admitted[first] === "scheduled") wakeWorker(s, base);
+    if (first !== "" && admission.admitted[first] === "scheduled") noteWorkerNeeded(change);
   }
+  endChange(s, change);
 }

@@ -13,7 +13,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn, NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { typeCheckAwaiting } from "../../store/awaiting.ts";
-import { beginSilentChange, endChange, nestedChange } from "../../store/change.ts";
+import { beginSilentChange, endChange, nestedChange, noteClaimable } from "../../store/change.ts";
 import { listDeadline, typeCheckDeadlines } from "../../store/deadlines.ts";
 import { toDead, toReady, toSchedule } from "../../store/destination.ts";
 import { emitDead, findAudience, NO_AUDIENCE } from "../../store/events.ts";
@@ -53,7 +53,6 @@ import { leaveOutcome, notifyWaiters, waitedUntil } from "../../store/results.ts
 import { typeCheckSchedule } from "../../store/schedule.ts";
 import { isOpen } from "../../store/settings.ts";
 import { changeState } from "../../store/state.ts";
-import { wakeIfClaimable } from "../../store/wake.ts";
 import { beginCleanUp, hasUndos } from "../steps/clean-up.ts";
 import { resumeNow, signalSteps } from "../steps/resume.ts";
 import {
@@ -194,7 +193,11 @@ function killParent(s: Server, base: Bytes, parent: Bytes, child: Bytes, error: 
   // `readKill` has emitted the event, before the first write.
   const change = nestedChange(base, NO_AUDIENCE);
   changeState(s, change, fromAwaiting(parent, lane, false), toDead(error, 0), ["failed_child", child]);
-  if (lane !== false && endHold(s, base, parent, lane)) wakeIfClaimable(s, base, isOpen(s, base));
+  if (lane !== false && endHold(s, base, parent, lane)) {
+    const opening = beginSilentChange(base, isOpen(s, base));
+    noteClaimable(opening);
+    endChange(s, opening);
+  }
   clearField(s, row, "expires");
   listDeadline(s, base, parent, s.now());
   if (until > 0) leaveOutcome(s, base, parent, `k${error}`, until);

@@ -6,11 +6,11 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { beginSilentChange, endChange, noteClaimable } from "../../store/change.ts";
 import { isJobId } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { FREE_WITH_LISTENERS, probeNewJobs, SOME_TAKEN } from "../../store/names.ts";
 import { isOpen } from "../../store/settings.ts";
-import { wakeIfClaimable } from "../../store/wake.ts";
 import { isPlainShape } from "../enqueue/admit-rows.ts";
 import { emitAdded, readJobPlace, widthOfJob, writeAlike } from "./flow-job.ts";
 import { linkFields } from "./link.ts";
@@ -74,6 +74,8 @@ export function addSiblings(
   readJobPlace(s, base, args, job);
   if (found === FREE_WITH_LISTENERS) for (const at of jobs) emitAdded(s, base, args, at, "pending");
   writeAlike(s, base, args, jobs, linkFields(base, args, first + LINK, ""));
-  wakeIfClaimable(s, base, open);
+  const change = beginSilentChange(base, open);
+  noteClaimable(change);
+  endChange(s, change);
   return true;
 }

@@ -7,11 +7,11 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { beginSilentChange, endChange, noteDue, noteWorkerNeeded } from "../../store/change.ts";
 import { NO_AUDIENCE } from "../../store/events.ts";
 import { dropFirstOnRing, firstOnRing, refillAfter, rotateRing } from "../../store/lanes/ring.ts";
 import { typeCheckLeases } from "../../store/leases.ts";
 import { waitingKey } from "../../store/ready.ts";
-import { wakeIfFirstDue } from "../../store/wake.ts";
 import { claimFrom } from "../claim/claim.ts";
 import {
   CLAIMED_LANE,
@@ -43,7 +43,10 @@ function startOwnerless(s: Server, base: Bytes, leaseMs: number): Claim {
 /** Ends a claim. Returns its jobs as (id, payload, token), each followed by its lane if `withLanes`. */
 function finishOwnerless(s: Server, claim: Claim, withLanes: boolean): (Bytes | number)[][] {
   endClaim(s, claim);
-  if (claim.effects !== false) for (const id of claim.effects.scheduled) wakeIfFirstDue(s, claim.base, id);
+  const change = beginSilentChange(claim.base, false);
+  if (claim.needsWorker) noteWorkerNeeded(change);
+  if (claim.effects !== false) for (const id of claim.effects.scheduled) noteDue(change, id);
+  endChange(s, change);
   if (claim.features.audience !== NO_AUDIENCE) emitIfDrained(s, claim, false);
   const out: (Bytes | number)[][] = [];
   const jobs = claim.jobs;

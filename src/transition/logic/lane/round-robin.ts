@@ -34,7 +34,6 @@ import {
   skipFirstOnRing,
 } from "../../store/lanes/ring.ts";
 import { countPending, waitingKey } from "../../store/ready.ts";
-import { wakeWorker } from "../../store/wake.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-state.ts";
 import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts";
@@ -129,13 +128,14 @@ function skipHead(s: Server, routing: Routing, round: Round): boolean {
 }
 
 /** Ends a claim that skipped lanes, the last `skips` of them in a row. @cold */
-function endSkips(s: Server, base: Bytes, round: Round, skipped: Bytes[], skips: number, hasMovedJobs: boolean): void {
+function endSkips(s: Server, claim: Claim, round: Round, skipped: Bytes[], skips: number, hasMovedJobs: boolean): void {
+  const base = claim.base;
   // After too many skips the ring stays rotated, so that the next claim looks further.
   if (skips < SKIPS_MAX) restoreSkipped(s, base, skipped);
   else if (round.service.isRingFull) deferSkipped(s, base, skipped);
   // Wake a worker that can run the skipped jobs, but only if this call moved jobs. Otherwise, workers that all lack
   // the handler would wake each other forever.
-  if (hasMovedJobs) wakeWorker(s, base);
+  if (hasMovedJobs) claim.needsWorker = true;
 }
 
 /** Returns the cursor's `ahead`; -1 if `pending` was empty. */
@@ -224,7 +224,7 @@ function claimInTurns(
   }
   claim.hasMore = hasPending;
   claim.features.lanes = round.lanes;
-  if (round.skipped !== false) endSkips(s, base, round, round.skipped, skips, hasMovedJobs);
+  if (round.skipped !== false) endSkips(s, claim, round, round.skipped, skips, hasMovedJobs);
   if (needsCursor(round, hasPending)) saveCursor(s, base, round, place, hasPending);
   else if (place !== false) clearCursor(s, base);
 }

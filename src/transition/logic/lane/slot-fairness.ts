@@ -16,7 +16,6 @@ import { storedLaneWeights } from "../../store/lanes/lane-settings.ts";
 import { appendToRing, joinBehindRing, lanesOnRing, takeOffRing } from "../../store/lanes/ring.ts";
 import { countActive } from "../../store/leases.ts";
 import { waitingKey } from "../../store/ready.ts";
-import { wakeWorker } from "../../store/wake.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-state.ts";
 import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts";
@@ -200,7 +199,7 @@ export function claimBySlots(
   claim.hasMore = sharing.hasPending;
   // Wake a worker that can run the skipped jobs, but only if this call moved jobs. Otherwise, workers that all lack
   // the handler would wake each other forever.
-  if (sharing.hasSkipped && hasMovedJobs) wakeWorker(s, base);
+  if (sharing.hasSkipped && hasMovedJobs) claim.needsWorker = true;
   const needsCursor = claim.features.lanes > 0 || (sharing.hasPending && sharing.passed > 0);
   if (needsCursor && hasPending && sharing.room < want) writeCursorPassed(s, base, sharing.passed);
   else if (!needsCursor && stored !== false) clearCursor(s, base);

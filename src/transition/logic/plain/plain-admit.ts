@@ -10,11 +10,11 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { countSettings, LISTENERS_WEIGHT } from "../../store/blocked.generated.ts";
 import { areDistinct } from "../../store/bulk.ts";
+import { beginSilentChange, endChange, noteNewJobs } from "../../store/change.ts";
 import { eventField, publishEvent } from "../../store/events.ts";
 import { countJobs, createPendingJob, isJobId, writeFields } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { placeFewNewJobs } from "../../store/ready.ts";
-import { wakeForNewJobs } from "../../store/wake.ts";
 import { isPlainShape } from "../enqueue/admit-rows.ts";
 import { admitSingle } from "./single-admit.ts";
 
@@ -68,6 +68,8 @@ export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]
     );
     if (isAwaited) writeFields(s, rows[i], ["wait", s.now() + s.num(args[at + width - 1]), "waiters", "1"]);
   }
-  wakeForNewJobs(s, base, false);
+  const change = beginSilentChange(base, true);
+  noteNewJobs(change, false);
+  endChange(s, change);
   return true;
 }

@@ -9,6 +9,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn } from "../../bound.ts";
 import type { Argument, Server } from "../../server.ts";
+import { beginSilentChange, endChange, noteClaimable, noteNewJobs } from "../../store/change.ts";
 import { listDeadline, typeCheckDeadlines } from "../../store/deadlines.ts";
 import { createJob, isJobId } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
@@ -16,7 +17,6 @@ import { assignName, isJobOrNameTaken } from "../../store/names.ts";
 import { placeInOrder } from "../../store/position.ts";
 import { waitingKey } from "../../store/ready.ts";
 import { isOpen, readSetting } from "../../store/settings.ts";
-import { wakeForNewJobIfOpen, wakeIfClaimable } from "../../store/wake.ts";
 import { emitAdded } from "../enqueue/admit-event.ts";
 import { hasTenancy, readBacklog, takeRoom } from "../enqueue/backlog.ts";
 import { type Run, startRun } from "../enqueue/run.ts";
@@ -106,7 +106,10 @@ export function admitSingle(
   writeJob(s, base, row, run, args);
   if (dedup !== "") assignName(s, base, dedup, id);
   if (alias !== "") assignName(s, base, alias, id);
-  if (entry !== false && entry.mayBeBlocked && !entry.opens) wakeIfClaimable(s, base, isOpen(s, base));
-  else wakeForNewJobIfOpen(s, base, hasSettings);
+  const mayBeBlocked = entry !== false && entry.mayBeBlocked && !entry.opens;
+  const change = beginSilentChange(base, mayBeBlocked && isOpen(s, base));
+  if (mayBeBlocked) noteClaimable(change);
+  else noteNewJobs(change, hasSettings);
+  endChange(s, change);
   return true;
 }

@@ -18,7 +18,6 @@ import {
   firstCooldown,
   firstThrottled,
 } from "../../store/limits/cooldowns.ts";
-import { wakeWorker } from "../../store/wake.ts";
 import { type Claim, effectsOf } from "../claim/claim-state.ts";
 import type { Features } from "../claim/features.generated.ts";
 
@@ -69,7 +68,7 @@ export function untilCooldownEnds(s: Server, claim: Claim): number {
   const head = claim.features.lanes < RING_MAX ? firstThrottled(s, base) : firstCooldown(s, base);
   if (head.length === 0) return -1;
   for (const subject of started) {
-    if (subject === head[0]) wakeWorker(s, base);
+    if (subject === head[0]) claim.needsWorker = true;
   }
   return Math.max(0, s.num(head[1]) - s.now());
 }

@@ -20,7 +20,6 @@ import { backoffEnd, rateLimitedUntil } from "../../store/limits/cooldowns.ts";
 import { countResumed, dueResumed, listResumed, nextResumedIn, unlistResumed } from "../../store/limits/resumed.ts";
 import { peekReady, stopWaiting, waitingKey } from "../../store/ready.ts";
 import { hasSetting } from "../../store/settings.ts";
-import { wakeWorker } from "../../store/wake.ts";
 import { claimFrom, NO_SET } from "../claim/claim.ts";
 import { BUDGET_SPENT, CLAIMED_WIDTH, type Claim, RUNNING } from "../claim/claim-state.ts";
 import { roomUnderCeiling } from "./concurrency-limit.ts";
@@ -115,7 +114,7 @@ function claimListed(s: Server, claim: Claim, want: number): number {
   }
   claim.hasMore = hasMore;
   claim.features.lanes = ringLength(s, base);
-  if (hasRest || claim.stop !== RUNNING) wakeWorker(s, base);
+  if (hasRest || claim.stop !== RUNNING) claim.needsWorker = true;
   return nextResumedIn(s, base);
 }
 

@@ -5,13 +5,13 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { unlistAwaiting } from "../../store/awaiting.ts";
+import { beginSilentChange, endChange, noteClaimable, noteDue } from "../../store/change.ts";
 import { readChildEntry } from "../../store/flows/children.ts";
 import { readFields } from "../../store/job.ts";
 import { advanceVersion, isSuspended, noteChildEnd } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
 import { readPlace } from "../../store/ready.ts";
 import { readDueTime, scheduleJob, unscheduleJob } from "../../store/schedule.ts";
-import { wakeIfClaimable, wakeIfFirstDue } from "../../store/wake.ts";
 import { promoteJob } from "../claim/promote-due.ts";
 
 /** Positions in the fields that `promoteJob` takes. */
@@ -32,7 +32,9 @@ export function resumeNow(s: Server, base: Bytes, id: Bytes, open: boolean): voi
   unscheduleJob(s, base, id);
   if (fields[STATE] === "awaiting_children") unlistAwaiting(s, base, id);
   promoteJob(s, base, id, fields);
-  wakeIfClaimable(s, base, open);
+  const change = beginSilentChange(base, open);
+  noteClaimable(change);
+  endChange(s, change);
 }
 
 /** Makes a job ready if it is suspended at a step. @cold */
@@ -48,7 +50,9 @@ export function resumeSoon(s: Server, base: Bytes, id: Bytes): void {
   const soon = s.now() + SOON_MS;
   if (due === false || !isSuspended(fields[STEPS], fields[ATTEMPTS]) || s.num(due) <= soon) return;
   scheduleJob(s, base, id, soon);
-  wakeIfFirstDue(s, base, id);
+  const change = beginSilentChange(base, false);
+  noteDue(change, id);
+  endChange(s, change);
 }
 
 /** Records that some children of a job with steps have just finished, and resumes the job. @cold */

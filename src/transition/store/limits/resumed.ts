@@ -8,11 +8,11 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { beginSilentChange, endChange, noteWorkerNeeded } from "../change.ts";
 import { readFields } from "../job.ts";
 import { isSuspended } from "../journal.ts";
 import { jobKey, resumedKey } from "../keys.ts";
 import { hasSetting } from "../settings.ts";
-import { wakeWorker } from "../wake.ts";
 import { countThrottled } from "./cooldowns.ts";
 import { hasOwnRate, typeOfRates } from "./rates.ts";
 
@@ -39,14 +39,18 @@ export function noteResumed(s: Server, base: Bytes, id: Bytes, lane: Bytes | fal
   if (!mayBeRated(s, base, lane) || !isResumed(s, base, id)) return;
   listResumed(s, base, id, s.now());
   // During a cooldown, the command's own wake-up is skipped.
-  if (countThrottled(s, base) > 0) wakeWorker(s, base);
+  const change = beginSilentChange(base, true);
+  if (countThrottled(s, base) > 0) noteWorkerNeeded(change);
+  endChange(s, change);
 }
 
 /** Lists a job that has left a limiter's line, if it is under a rate limit. */
 export function noteReleased(s: Server, base: Bytes, id: Bytes, lane: Bytes | false): void {
   if (!mayBeRated(s, base, lane)) return;
   listResumed(s, base, id, s.now());
-  if (countThrottled(s, base) > 0) wakeWorker(s, base);
+  const change = beginSilentChange(base, true);
+  if (countThrottled(s, base) > 0) noteWorkerNeeded(change);
+  endChange(s, change);
 }
 
 export function listResumed(s: Server, base: Bytes, id: Bytes, at: number): void {
