@@ -20,8 +20,21 @@ import type { WorkerJob } from "./handler/worker-job.ts";
 /** `buffered`: not started. `settled`: the outcome is decided but unacknowledged. `over`: finished. */
 export type Phase = "buffered" | "running" | "settled" | "over";
 
-/** The protocol letter of a settlement (docs/protocol/jobs.md). */
-export type SettlementOp = "c" | "r" | "f" | "k" | "d" | "a" | "b" | "l" | "g" | "u";
+/** The ways to end an attempt, and the letter of each in a `TURN` (docs/protocol/jobs.md). */
+export const SETTLEMENT_LETTERS = {
+complete: "c",
+completeWithResult: "r",
+fail: "f",
+kill: "k",
+delay: "d",
+delayUntil: "a",
+requeue: "b",
+limitQueue: "l",
+limitLane: "g",
+unclaim: "u",
+} as const;
+
+export type SettlementOp = keyof typeof SETTLEMENT_LETTERS;
 
 /** When a job's TTL ends: on the server's clock, and at the earliest on the client's. */
 export interface Expiry {

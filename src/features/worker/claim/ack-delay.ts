@@ -51,7 +51,7 @@ export class AckDelay {
 
   /** Delays a settlement if it is a completion outside a lane. Returns whether it did. */
   add({ op, claimed, runMs, startedAt }: Attempt): boolean {
-    if ((op !== "c" && op !== "r") || claimed.lane !== "") return false;
+    if ((op !== "complete" && op !== "completeWithResult") || claimed.lane !== "") return false;
     const delayMs = Math.min(Math.floor(runMs / RUN_TIME_FACTOR), ACK_DELAY_MS_MAX);
     return delayMs > 0 && this.#endWithin(startedAt + runMs, delayMs);
   }

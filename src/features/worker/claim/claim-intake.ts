@@ -99,7 +99,7 @@ export class ClaimIntake {
     // claim uses up that fencing token, so that the server rejects the writes of the old run.
     const isTokenInUse = older?.phase === "running" && older.claimed.token === job.token;
     // A job has one claim at a time, so the older attempt has lost its lease, unless the worker undid its claim.
-    if (older !== undefined && older.op !== "u") onSuperseded(older);
+    if (older !== undefined && older.op !== "unclaim") onSuperseded(older);
     const attempt = new Attempt(job, times.repliedAt, sentAt + leaseMs);
     leased.add(attempt, older);
     if (isTokenInUse) buffer.requeue(attempt);

@@ -8,7 +8,7 @@ import { Ring } from "../../../core/support/ring-buffer.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { RetentionPolicy } from "../../command/retention-policy.ts";
 import { completionPolicyArguments, policyArguments } from "../../command/turn-call.ts";
-import type { Attempt, SettlementOp } from "../attempt.ts";
+import { type Attempt, type SettlementOp, SETTLEMENT_LETTERS } from "../attempt.ts";
 
 /** Together with the claims, this stays well below the protocol limit of 1000. */
 export const SETTLEMENTS_PER_TURN_MAX = 128;
@@ -24,10 +24,10 @@ const COST_BESIDE_CLAIMS_MAX = 500;
  * lanes, so that 128 fit in one TURN, which keeps their order.
  */
 function costOf({ op, claimed }: Attempt): number {
-  if (op === "c" || op === "r") return 0;
-  if (op === "b" || op === "u") return 7;
+  if (op === "complete" || op === "completeWithResult") return 0;
+  if (op === "requeue" || op === "unclaim") return 7;
   if (claimed.lane === "") return 16;
-  return op === "g" ? 50 : 24;
+  return op === "limitLane" ? 50 : 24;
 }
 
 /** Result and error bytes per TURN. A single settlement may exceed it (docs/protocol/calls.md). */
@@ -35,7 +35,7 @@ export const SETTLEMENT_BYTES_MAX = 2 ** 20;
 
 /** Whether a job with a TTL returns to the queue although its handler never started. */
 function keepsExpiry({ expiry, op }: Attempt): boolean {
-  return expiry !== undefined && (op === "b" || op === "d");
+  return expiry !== undefined && (op === "requeue" || op === "delay");
 }
 
 /** Encodes the `x` run, which restores TTLs and must precede the jobs' settlements. */
@@ -98,7 +98,7 @@ export class SettlementQueue {
         }
         op = next.op;
         count = 0;
-        countAt = args.push(op as Bytes, "") - 1;
+        countAt = args.push(SETTLEMENT_LETTERS[op as SettlementOp], "") - 1;
       }
       args.push(next.claimed.id, String(next.claimed.token));
       for (const value of next.values) args.push(value);
@@ -116,8 +116,8 @@ export class SettlementQueue {
     { op, retention = this.#retention }: Attempt,
     sent: RetentionPolicy | undefined,
   ): RetentionPolicy | undefined {
-    if (op === "d" || op === "a" || op === "b" || op === "l" || op === "g" || op === "u") return undefined;
-    if (sent === undefined) return retention.isPlain && (op === "c" || op === "r") ? undefined : retention;
+    if (op === "delay" || op === "delayUntil" || op === "requeue" || op === "limitQueue" || op === "limitLane" || op === "unclaim") return undefined;
+    if (sent === undefined) return retention.isPlain && (op === "complete" || op === "completeWithResult") ? undefined : retention;
     return sent === retention || sent.key === retention.key ? undefined : retention;
   }
 }

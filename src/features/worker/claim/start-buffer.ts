@@ -107,7 +107,7 @@ export class StartBuffer {
   /** Requeues one job unless it has started. The claim of a prefetched job is undone. */
   requeue(attempt: Attempt): void {
     if (attempt.phase !== "buffered") return;
-    if (attempt.isPrefetched) attempt.op = "u";
+    if (attempt.isPrefetched) attempt.op = "unclaim";
     else settleGivenBack(attempt);
     this.#options.onRequeued(attempt);
   }

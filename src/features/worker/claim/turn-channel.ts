@@ -235,7 +235,7 @@ export class TurnChannel {
     if (turn.hasPresence) presence.failed();
     for (const attempt of turn.settlements) {
       attempt.wasSent ||= mayHaveRun;
-      if (attempt.op === "u" && mayHaveRun) {
+      if (attempt.op === "unclaim" && mayHaveRun) {
         // Undoing a claim frees its fencing token for the next claim, which a second undo would then cancel. If the
         // first one did not run, the recovery finds the job.
         leased.end(attempt);
@@ -258,5 +258,5 @@ export class TurnChannel {
 
 /** Whether a settlement delays its job or the queue. */
 function schedules(op: SettlementOp | undefined): boolean {
-  return op === "f" || op === "d" || op === "a" || op === "l" || op === "g";
+  return op === "fail" || op === "delay" || op === "delayUntil" || op === "limitQueue" || op === "limitLane";
 }

@@ -312,7 +312,7 @@ export class TurnLoop {
     const isDelayed = this.#delaySettlement(attempt);
     this.#channel.settlements.push(attempt);
     // The handler has asked the whole queue to back off, so no prefetched job may take its slot.
-    if (attempt.op === "l") this.#buffer.recall();
+    if (attempt.op === "limitQueue") this.#buffer.recall();
     if (!isDelayed) ackDelay.cancel();
     else if (this.#leased.buffered === 0) return;
     if (this.#leased.running === 0 || this.#leased.buffered > 0 || engine.kind === "embedded") this.wakeUp();

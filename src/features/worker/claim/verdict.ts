@@ -15,6 +15,9 @@ export type Judgement =
   | { readonly kind: "returned" }
   | { readonly kind: "lost"; readonly why: string };
 
+/** The verdict of a completion whose job does not exist. */
+export const JOB_GONE = "0";
+
 /** Matches verdicts for a job that is missing, reclaimed or no longer active. */
 const NOT_HELD = /^(?:0$|EMQSTALE|EMQSTATE)/;
 
@@ -30,17 +33,17 @@ export function judgeSettlement(attempt: Attempt, verdict: string | undefined, n
   // The server has requeued the job instead, so that its undos run before it dies.
   if (verdict === "clean_up") return { kind: "returned" };
   switch (attempt.op) {
-    case "c":
-    case "r":
+    case "complete":
+    case "completeWithResult":
       // A repeated completion finds the job gone or inactive.
-      if (verdict === undefined || (isOurOwn && (verdict === "0" || verdict.startsWith("EMQSTATE")))) {
+      if (verdict === undefined || (isOurOwn && (verdict === JOB_GONE || verdict.startsWith("EMQSTATE")))) {
         return COMPLETED;
       }
       return lost(attempt, verdict);
-    case "f":
+    case "fail":
       if (verdict === undefined || verdict === "dead") return failed(verdict === "dead");
       return isOurOwn ? failed(hasSpentAll(attempt)) : lost(attempt, verdict);
-    case "k":
+    case "kill":
       if (verdict === undefined || verdict === "dead" || isOurOwn) return failed(true);
       return lost(attempt, verdict);
     default:
@@ -63,6 +66,6 @@ function hasSpentAll(attempt: Attempt): boolean {
 }
 
 function lost(attempt: Attempt, verdict: string): Judgement {
-  const reason = verdict === "0" ? "the job no longer exists" : verdict;
+  const reason = verdict === JOB_GONE ? "the job no longer exists" : verdict;
   return { kind: "lost", why: attempt.wasSent ? `${reason}; an earlier acknowledgement may have succeeded` : reason };
 }

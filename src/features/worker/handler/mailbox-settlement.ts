@@ -38,7 +38,7 @@ const VERDICTS: Readonly<Record<string, string>> = {
 
 /** Whether an attempt completes or fails a job that `send` has added. */
 export function mayEndMailbox({ op, claimed }: Attempt): boolean {
-  return (op === "c" || op === "r" || op === "f" || op === "k") && claimed.opts.includes('"mailbox":1');
+  return (op === "complete" || op === "completeWithResult" || op === "fail" || op === "kill") && claimed.opts.includes('"mailbox":1');
 }
 
 /** Resolves to the settlement's verdict, and waits out an outage. Never rejects: the job then stalls and runs again. */
@@ -49,7 +49,7 @@ export async function settleWithMailbox(source: MailboxSettlement, attempt: Atte
       const reply = await send(source, attempt);
       const { id } = attempt;
       if (reply === "unread") log.warn("unread-messages", `job ${id} ended without reading its messages.`, { id });
-      return VERDICTS[reply] ?? (attempt.op === "f" && reply !== "scheduled" ? "dead" : undefined);
+      return VERDICTS[reply] ?? (attempt.op === "fail" && reply !== "scheduled" ? "dead" : undefined);
     } catch (error) {
       if (hasStopped() || !(isServerTrouble(error) || isEchoMQError(error, "overloaded"))) return causeText(error);
       attempt.wasSent = true;
@@ -72,7 +72,7 @@ async function send({ engine, keys, retention, generateId }: MailboxSettlement, 
 /** The arguments of `SFINISH` from the retention on. */
 function outcomeArguments({ op, values }: Attempt, retention: RetentionPolicy): Bytes[] {
   const [keepCount = "", keepMs = "0", deadCount = "", deadMs = "0", resultMs = "0"] = retention.args;
-  if (op === "c" || op === "r") return [keepCount, keepMs, resultMs, ...values];
-  const [delayMs = "0", attempts = "0", error = ""] = op === "f" ? values : ["0", "0", ...values];
+  if (op === "complete" || op === "completeWithResult") return [keepCount, keepMs, resultMs, ...values];
+  const [delayMs = "0", attempts = "0", error = ""] = op === "fail" ? values : ["0", "0", ...values];
   return [deadCount, deadMs, resultMs, error, attempts, delayMs];
 }

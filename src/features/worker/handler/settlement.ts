@@ -29,7 +29,7 @@ export function retentionFor(
 /** Records a successful attempt. `bytes` is the encoded `value`, or `undefined` to store no result. */
 export function settleReturned(attempt: Attempt, value: unknown, bytes: Bytes | undefined): void {
   attempt.values = bytes === undefined ? NO_VALUES : [bytes];
-  attempt.op = bytes === undefined ? "c" : "r";
+  attempt.op = bytes === undefined ? "complete" : "completeWithResult";
   attempt.outcome = value;
 }
 
@@ -40,7 +40,7 @@ export function settleCancelled(attempt: Attempt, reason: EchoMQError): void {
 
 /** Marks a job dead with this `lastError`. Listeners get `error`. */
 export function settleDead(attempt: Attempt, text: Bytes, error: unknown): void {
-  attempt.op = "k";
+  attempt.op = "kill";
   attempt.values = [text];
   attempt.outcome = error;
 }
@@ -51,13 +51,13 @@ export function settleGivenBack(attempt: Attempt): void {
     settleCancelled(attempt, attempt.stopReason);
     return;
   }
-  attempt.op = "b";
+  attempt.op = "requeue";
   attempt.values = NO_VALUES;
 }
 
 /** Delays a job without using an attempt. */
 export function settleDelayed(attempt: Attempt, delayMs: number): void {
-  attempt.op = "d";
+  attempt.op = "delay";
   attempt.values = [String(delayMs)];
 }
 
@@ -73,11 +73,11 @@ export function settleControlled(attempt: Attempt, error: unknown, control: Cont
       return;
     case "limit":
     case "limitLane":
-      attempt.op = control.kind === "limit" ? "l" : "g";
+      attempt.op = control.kind === "limit" ? "limitQueue" : "limitLane";
       attempt.values = [String(control.ms)];
       return;
     case "delayUntil":
-      attempt.op = "a";
+      attempt.op = "delayUntil";
       attempt.values = [String(control.atMs)];
       return;
     case "giveBack":
@@ -92,7 +92,7 @@ export function settleFailed(
   error: unknown,
   { delayMs, attempts }: { readonly delayMs: number; readonly attempts: number },
 ): void {
-  attempt.op = "f";
+  attempt.op = "fail";
   attempt.values = [String(delayMs), String(attempts), errorBytes(error)];
   attempt.outcome = error;
 }

@@ -24,22 +24,22 @@ function setup() {
 
 describe("the retention policy of a TURN", () => {
   it.each<[SettlementOp, string[]]>([
-    ["b", []],
-    ["d", ["50"]],
-    ["a", ["50"]],
-    ["l", ["50"]],
-  ])("are omitted for a job that is not finished (%s)", (op, values) => {
+    ["requeue", "b", []],
+    ["delay", "d", ["50"]],
+    ["delayUntil", "a", ["50"]],
+    ["limitQueue", "l", ["50"]],
+  ])("are omitted for a job that is not finished (%s)", (op, letter, values) => {
     const { push, take } = setup();
     push("a", op, values);
-    expect(take()).toEqual([op, "1", "a", "1", ...values]);
+    expect(take()).toEqual([letter, "1", "a", "1", ...values]);
   });
 
   it("are sent once, before the first run of finished jobs", () => {
     const { push, take } = setup();
-    push("a", "l", ["50"]);
-    push("b", "c");
-    push("c", "c");
-    push("d", "k", ["it broke"]);
+    push("a", "limitQueue", ["50"]);
+    push("b", "complete");
+    push("c", "complete");
+    push("d", "kill", ["it broke"]);
     const args = take();
     expect(args.filter((arg) => arg === "t")).toHaveLength(1);
     expect(args.slice(0, 6)).toEqual(["l", "1", "a", "1", "50", "t"]);
