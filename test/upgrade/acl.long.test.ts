@@ -4,16 +4,33 @@ import { expect, it } from "vitest";
 import { currentBuild, RELEASES, releasedBuild } from "./release.ts";
 import { closing, PATIENCE, startValkey } from "./resources.ts";
 
-it.each(RELEASES)("current clients work with the ACL users that %s documented", async (release) => {
-  const { folder } = await releasedBuild(release);
+/** Starts a server with these users, and returns a function that gives the options of one. */
+async function createUsers(rules: string) {
   const server = await startValkey({ tcp: true });
-  // Since 0.3.0, the page only adds to the users' files.
-  const files = existsSync(join(folder, "acl")) ? readdirSync(join(folder, "acl")).map((name) => `acl/${name}`) : [];
-  const rules = [...files, "docs/operate/access.md"].map((path) => readFileSync(join(folder, path), "utf8")).join("\n");
   for (const line of rules.match(/^ACL SETUSER .*/gm) ?? []) {
     await server.command(...[...line.matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => quoted ?? word));
   }
-  const as = (user: string) => ({ connection: server.url.replace("//", `//${user}:PASSWORD@`) });
+  return (user: string) => ({ connection: server.url.replace("//", `//${user}:PASSWORD@`) });
+}
+
+it("the basic worker of 0.4.0, which cannot reserve IDs, passes unread messages to a successor", async () => {
+  const { folder } = await releasedBuild("0.4.0");
+  const as = await createUsers(readFileSync(join(folder, "acl/worker.txt"), "utf8"));
+  const { Queue, Worker } = currentBuild().api;
+  const queue = closing(new Queue("mail", as("default")));
+  for (const item of ["tea", "milk"]) await queue.send("cart", "item", item, { add: { name: "cart", data: 1 } });
+  const handled: unknown[] = [];
+  closing(new Worker("mail", async (_, { step }) => handled.push((await step.wait("item")).data), as("worker")));
+  await expect.poll(() => queue.getJobCounts("completed"), PATIENCE).toEqual({ completed: 2 });
+  expect(handled).toEqual(["tea", "milk"]);
+});
+
+it.each(RELEASES)("current clients work with the ACL users that %s documented", async (release) => {
+  const { folder } = await releasedBuild(release);
+  // Since 0.3.0, the page only adds to the users' files.
+  const files = existsSync(join(folder, "acl")) ? readdirSync(join(folder, "acl")).map((name) => `acl/${name}`) : [];
+  const rules = [...files, "docs/operate/access.md"].map((path) => readFileSync(join(folder, path), "utf8")).join("\n");
+  const as = await createUsers(rules);
   const { Queue, Worker } = currentBuild().api;
   const operator = closing(new Queue("mail", as("operator")));
   await operator.lane("ordered").ordered(true);

@@ -26,6 +26,8 @@ export interface JobOverrides {
   readonly occurrence?: Occurrence;
   /** The batch outcome that this callback requires. Otherwise it is removed without running. */
   readonly runsIf?: BatchEnd;
+  /** Set if `send` has added the job, whose unread messages then go to a successor. */
+  readonly hasMailbox?: boolean;
 }
 
 /** A batch's outcome. `success` requires every job to succeed. */
@@ -81,8 +83,8 @@ export function readOverrides(opts: string, onInvalid: (error: unknown) => void 
     }
   };
   const { attempts, backoff, timeout, keepLogs, removeOnComplete, removeOnFail, keepResult, delay, ...own } =
-    stored as StoredOptions & Readonly<Record<"trace" | "repeat" | "slot" | "runsIf", unknown>>;
-  const { trace, repeat, slot, runsIf } = own;
+    stored as StoredOptions & Readonly<Record<"trace" | "repeat" | "slot" | "runsIf" | "mailbox", unknown>>;
+  const { trace, repeat, slot, runsIf, mailbox } = own;
   return {
     ...readable("attempts", () => whole(attempts, "attempts", ATTEMPTS_MAX)),
     ...readable("backoff", () => (backoff === undefined ? undefined : checkedBackoff(backoff))),
@@ -92,10 +94,16 @@ export function readOverrides(opts: string, onInvalid: (error: unknown) => void 
     ...readable("keepDead", () => checkedRetention(removeOnFail, "removeOnFail")),
     ...readable("keepResultMs", () => (keepResult === undefined ? undefined : keepResultMs(keepResult))),
     ...readable("delayMs", () => (delay === undefined ? undefined : durationMs(delay, "delay"))),
+    ...readable("hasMailbox", () => (mailbox === 1 ? true : undefined)),
     ...readable("trace", () => boundedCarrier(trace)),
     ...readable("occurrence", () => occurrenceOf(repeat, slot)),
     ...readable("runsIf", () => (runsIf === "success" || runsIf === "failure" ? runsIf : undefined)),
   };
+}
+
+/** Whether `send` has added a job. It runs for every job, so it parses only options that mention a mailbox. */
+export function hasMailbox(opts: string): boolean {
+  return opts.includes("mailbox") && readOverrides(opts).hasMailbox === true;
 }
 
 function occurrenceOf(repeat: unknown, slot: unknown): Occurrence | undefined {

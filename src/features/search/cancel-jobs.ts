@@ -20,6 +20,7 @@ import { QueueKeys } from "../command/queue-keys.ts";
 import type { ListedState } from "../command/state-names.ts";
 import { isUnfinished, type JobPlace, keyOf, readEach, readFields } from "../flow/job-place.ts";
 import { DEADLINE_REASON } from "../job/job-deadline.ts";
+import { hasMailbox } from "../job/stored-options.ts";
 import { cancelWorkflow } from "../steps/operator/cancel-workflow.ts";
 import type { BulkOptions } from "./bulk-actions.ts";
 import { checkFilter, type JobFilter } from "./job-filter.ts";
@@ -87,7 +88,7 @@ function statesOf(filter: JobFilter): ListedState[] {
 /** Whether a job that is ending would pass messages to a successor, which a cancellation prevents. */
 async function mayGetSuccessor(engine: Engine, job: JobPlace): Promise<boolean> {
   const [opts, reason] = await readFields(engine, job, "opts", "cancel");
-  if (opts?.includes('"mailbox":1') !== true) return false;
+  if (!hasMailbox(opts ?? "")) return false;
   const journal = `${new QueueKeys(job.queueName).row(job.id)}:steps`;
   const [buffered, first] = listOf(await engine.command(["HMGET", journal, "buffered", "next_from"]));
   return Number(buffered) > 0 && (reason === undefined || reason === DEADLINE_REASON || first !== null);

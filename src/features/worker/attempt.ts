@@ -22,16 +22,16 @@ export type Phase = "buffered" | "running" | "settled" | "over";
 
 /** The ways to end an attempt, and the letter of each in a `TURN` (docs/protocol/jobs.md). */
 export const SETTLEMENT_LETTERS = {
-complete: "c",
-completeWithResult: "r",
-fail: "f",
-kill: "k",
-delay: "d",
-delayUntil: "a",
-requeue: "b",
-limitQueue: "l",
-limitLane: "g",
-unclaim: "u",
+  complete: "c",
+  completeWithResult: "r",
+  fail: "f",
+  kill: "k",
+  delay: "d",
+  delayUntil: "a",
+  requeue: "b",
+  limitQueue: "l",
+  limitLane: "g",
+  unclaim: "u",
 } as const;
 
 export type SettlementOp = keyof typeof SETTLEMENT_LETTERS;

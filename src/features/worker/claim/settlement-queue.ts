@@ -8,7 +8,7 @@ import { Ring } from "../../../core/support/ring-buffer.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { RetentionPolicy } from "../../command/retention-policy.ts";
 import { completionPolicyArguments, policyArguments } from "../../command/turn-call.ts";
-import { type Attempt, type SettlementOp, SETTLEMENT_LETTERS } from "../attempt.ts";
+import { type Attempt, SETTLEMENT_LETTERS, type SettlementOp } from "../attempt.ts";
 
 /** Together with the claims, this stays well below the protocol limit of 1000. */
 export const SETTLEMENTS_PER_TURN_MAX = 128;
@@ -116,8 +116,17 @@ export class SettlementQueue {
     { op, retention = this.#retention }: Attempt,
     sent: RetentionPolicy | undefined,
   ): RetentionPolicy | undefined {
-    if (op === "delay" || op === "delayUntil" || op === "requeue" || op === "limitQueue" || op === "limitLane" || op === "unclaim") return undefined;
-    if (sent === undefined) return retention.isPlain && (op === "complete" || op === "completeWithResult") ? undefined : retention;
+    if (
+      op === "delay" ||
+      op === "delayUntil" ||
+      op === "requeue" ||
+      op === "limitQueue" ||
+      op === "limitLane" ||
+      op === "unclaim"
+    )
+      return undefined;
+    if (sent === undefined)
+      return retention.isPlain && (op === "complete" || op === "completeWithResult") ? undefined : retention;
     return sent === retention || sent.key === retention.key ? undefined : retention;
   }
 }

@@ -10,11 +10,14 @@ import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
+import { createIdGenerator, NODE_MAX } from "../../../protocol/id-generator.ts";
 import { actOrRejection } from "../../command/command-call.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import type { RetentionPolicy } from "../../command/retention-policy.ts";
+import { hasMailbox } from "../../job/stored-options.ts";
 import type { Attempt } from "../attempt.ts";
 import { OUTAGE_DELAY_MS_MAX, OUTAGE_DELAY_MS_MIN } from "../claim/outage.ts";
+import { JOB_GONE } from "../claim/verdict.ts";
 
 /** Dependencies of {@link settleWithMailbox}. */
 export interface MailboxSettlement {
@@ -30,7 +33,7 @@ export interface MailboxSettlement {
 
 /** The verdicts that a `TURN` has for the same outcomes. */
 const VERDICTS: Readonly<Record<string, string>> = {
-  gone: "0",
+  gone: JOB_GONE,
   stale: "EMQSTALE complete token mismatch",
   state: "EMQSTATE job is not active",
   clean_up: "clean_up",
@@ -38,7 +41,9 @@ const VERDICTS: Readonly<Record<string, string>> = {
 
 /** Whether an attempt completes or fails a job that `send` has added. */
 export function mayEndMailbox({ op, claimed }: Attempt): boolean {
-  return (op === "complete" || op === "completeWithResult" || op === "fail" || op === "kill") && claimed.opts.includes('"mailbox":1');
+  return (
+    (op === "complete" || op === "completeWithResult" || op === "fail" || op === "kill") && hasMailbox(claimed.opts)
+  );
 }
 
 /** Resolves to the settlement's verdict, and waits out an outage. Never rejects: the job then stalls and runs again. */
@@ -59,13 +64,25 @@ export async function settleWithMailbox(source: MailboxSettlement, attempt: Atte
 }
 
 /** Generates an ID only once the server asks for one, because most jobs need no successor. */
-async function send({ engine, keys, retention, generateId }: MailboxSettlement, attempt: Attempt): Promise<string> {
+async function send(source: MailboxSettlement, attempt: Attempt): Promise<string> {
+  const { engine, keys, retention } = source;
   const rest = outcomeArguments(attempt, attempt.retention ?? retention);
-  for (let next = ""; ; next = await generateId()) {
+  for (let next = ""; ; next = await successorId(source)) {
     const args = [attempt.id, String(attempt.claimed.token), next, ...rest];
     const call = { command: "SFINISH", keys: [keys.row(attempt.id), keys.base], args } as const;
     const reply = String(await actOrRejection(engine, call, ["stale", "state"]));
     if (reply !== "needs_id") return reply;
+  }
+}
+
+/** A worker's ACL may forbid reserving IDs. A random node will do, because the server rejects an ID that is in use. */
+async function successorId({ engine: { ports }, generateId }: MailboxSettlement): Promise<string> {
+  try {
+    return await generateId();
+  } catch (error) {
+    if (!isEchoMQError(error, "permission")) throw error;
+    const node = Math.floor(ports.random() * (NODE_MAX + 1));
+    return createIdGenerator({ node, clock: () => ports.clock.now() })("JOB");
   }
 }
 

@@ -11,7 +11,11 @@ import { mayEndMailbox } from "./mailbox-settlement.ts";
 /** Call it before the settlement is sent, which may delete the messages. It does not delay that. */
 export function warnOfUnread(engine: Engine, queueName: string, attempt: Attempt, log: ThrottledLog): void {
   const { id, op, values, failureNumber } = attempt;
-  const isLast = op === "complete" || op === "completeWithResult" || op === "kill" || (op === "fail" && failureNumber >= Number(values[1]));
+  const isLast =
+    op === "complete" ||
+    op === "completeWithResult" ||
+    op === "kill" ||
+    (op === "fail" && failureNumber >= Number(values[1]));
   if (!isLast || mayEndMailbox(attempt)) return;
   const warn = (count: number): void => {
     if (count > 0) log.warn("unread-messages", `job ${id} ended with ${count} unread message(s).`, { id, count });

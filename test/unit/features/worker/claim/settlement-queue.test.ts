@@ -23,7 +23,7 @@ function setup() {
 }
 
 describe("the retention policy of a TURN", () => {
-  it.each<[SettlementOp, string[]]>([
+  it.each<[SettlementOp, string, string[]]>([
     ["requeue", "b", []],
     ["delay", "d", ["50"]],
     ["delayUntil", "a", ["50"]],
