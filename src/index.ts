@@ -80,6 +80,7 @@ export type { FlowRemoval } from "./features/flow/flow-removal.ts";
 export type { FlowRetry } from "./features/flow/flow-retry.ts";
 export type { FlowTree, FlowTreeOptions } from "./features/flow/flow-tree.ts";
 export type { CancelOutcome } from "./features/flow/job-actions.ts";
+export type { BlockedState, Mismatch } from "./features/job/blocked-state.ts";
 export type { CleanUpState } from "./features/job/clean-up-state.ts";
 export { AddedJob, type AddOutcome, type ExistingJob, Job, StoredJob } from "./features/job/job.ts";
 export type {

@@ -1754,7 +1754,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "wake",
   ],
   SREWIND: [],
-  SSAVE: [],
+  SSAVE: ["blocked"],
   SSEND: [
     "control",
     "gactive",

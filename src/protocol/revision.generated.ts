@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "57dc4085cdb3d478";
+export const REVISION: string = "a972118d8746887b";

@@ -4842,7 +4842,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     moreKeys: [],
     args: [
       { name: "id", kind: "bytes" },
-      { name: "state", kind: "word", words: ["dead", "completed"] },
+      { name: "state", kind: "word", words: ["dead", "completed", "blocked"] },
       { name: "step", kind: "name", empty: true },
     ],
     optional: [{ name: "only", kind: "word", words: ["clean_up"] }],
@@ -4864,7 +4864,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     ],
     optional: [],
     rest: { kind: "changes" },
-    uses: ["job:<id>:dependencies", "job:<id>:sent", "job:<id>:steps", "watch:<id>"],
+    uses: ["blocked", "job:<id>:dependencies", "job:<id>:sent", "job:<id>:steps", "watch:<id>"],
   },
   SSEND: {
     plane: "steps",

@@ -22,6 +22,7 @@ const WORKFLOW_EFFECTS: Partial<Record<keyof typeof CHANGES, string>> = {
 const SKIPS = {
   cancelled: "The workflow was cancelled.",
   clean_up_failed: "The workflow's clean-up failed.",
+  rejected: "The workflow ended itself with UnrecoverableError.",
   rolled_back: "The workflow may have rolled back its work.",
 };
 

@@ -96,6 +96,8 @@ export interface Engine extends ConnectionStatus {
   readonly isLegacyServer?: boolean;
   /** The server's release, if it is an earlier `echomq serve`. Known once connected. */
   readonly outdatedServer?: OutdatedRelease | undefined;
+  /** Whether the store exists only in this process's memory. */
+  readonly isInMemory?: boolean | undefined;
   /** Whether the keys are spread over the primaries of a cluster. */
   readonly isCluster?: boolean | undefined;
   /** The configured host and port, or socket path, for telemetry. For a cluster or Sentinel, the first one listed. */

@@ -142,6 +142,7 @@ function stepWords({ completed, waiting, at, cleanUp }: Extract<Reason, { kind: 
       undo: "waits to retry its undo",
       children: "waits for children",
       race: "waits for its branches",
+      rollback: "rolls back",
       restart: "waits to restart",
     }[kind];
     return `Step ${quote(name)} ${action}${dueAt === undefined ? "" : ` until ${isoOf(dueAt)}`}.`;

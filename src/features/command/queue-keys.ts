@@ -14,6 +14,8 @@ export class QueueKeys {
   readonly schedule: Bytes;
   /** The jobs that wait for their children. */
   readonly awaiting: Bytes;
+  /** The workflows that wait for matching code. */
+  readonly blocked: Bytes;
   readonly dead: Bytes;
   readonly meta: Bytes;
   readonly wake: Bytes;
@@ -37,6 +39,7 @@ export class QueueKeys {
     this.active = `${base}active`;
     this.schedule = `${base}schedule`;
     this.awaiting = `${base}awaiting`;
+    this.blocked = `${base}blocked`;
     this.dead = `${base}dead`;
     this.meta = `${base}meta`;
     this.wake = `${base}wake`;

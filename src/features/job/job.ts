@@ -15,6 +15,7 @@ import type { PriorityOptions } from "../command/queue-order.ts";
 import { aliasText, dedupText } from "../deduplication/dedup-name.ts";
 import { decodePayload, encodePayload } from "../payload/json-codec.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
+import { type BlockedState, blockedOf } from "./blocked-state.ts";
 import { type CleanUpState, cleanUpOf, isCrashError } from "./clean-up-state.ts";
 import type { RemoveOptions, RetryOptions, RetryOutcome, RetryState } from "./job-arguments.ts";
 import { DEADLINE_REASON } from "./job-deadline.ts";
@@ -303,6 +304,8 @@ export class StoredJob<Data = unknown, Name extends string = string> extends Job
   readonly cancelReason: string | undefined;
   /** How far its clean-up is. `undefined` if none has begun, or if it had no undo and nothing failed. */
   readonly cleanUp: CleanUpState | undefined;
+  /** Set while the job is a workflow whose handler does not match its stored steps. */
+  readonly blocked: BlockedState | undefined;
   /** The worker that holds or held it. */
   readonly owner: string | undefined;
   /** The worker options that the job overrides. */
@@ -332,6 +335,7 @@ export class StoredJob<Data = unknown, Name extends string = string> extends Job
     this.deathReason = deathReason(row);
     this.cancelReason = text(row, "cancel");
     this.cleanUp = cleanUpOf(row.get("state"), row.get("clean_up"));
+    this.blocked = blockedOf(row.get("state"), row.get("blocked"));
     this.owner = text(row, "owner");
     this.options = readOverrides(text(row, "opts") ?? "");
     this.#row = row;

@@ -5,6 +5,7 @@
  */
 
 import { assertName } from "../../core/support/option-check.ts";
+import { runRollback } from "./clean-up/step-rollback.ts";
 import { StepPromise } from "./replay/step-promise.ts";
 import { assertBranches, runRace } from "./replay/step-race.ts";
 import type { StepRun } from "./replay/step-run.ts";
@@ -39,6 +40,7 @@ export function handlerSteps(access: StepAccess, bound?: Scope): Step {
       return action(run, scope);
     });
   return {
+    version: (current) => guarded((run) => run.declareVersion(current)),
     run: (name, work, options) =>
       named(name, (run, scope) => run.call(name, runRequest(work, options as never), scope)),
     sleep: (name, until) => named(name, (run, scope) => run.call(name, sleepRequest(until), scope)),
@@ -53,6 +55,11 @@ export function handlerSteps(access: StepAccess, bound?: Scope): Step {
           ([key, branch]) => [key, (own: Scope) => branch(handlerSteps(access, own))] as const,
         );
         return runRace(run, { name, scope, branches: new Map(entries) });
+      }),
+    rollback: (name) =>
+      named(name, (run, scope) => {
+        run.assertCallable(name);
+        return runRollback(run, name, scope);
       }),
     shield: (work) =>
       guarded((run, scope) => {

@@ -5,6 +5,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { FlowJob } from "../flow/flow-literal.ts";
+import type { Mismatch } from "../job/blocked-state.ts";
 import type { Change, Journal, StepChild, StepEntry } from "./journal/journal.ts";
 import type { PollRequest, Signals, Suspension } from "./journal/step-commands.ts";
 
@@ -40,6 +41,10 @@ export interface StepHost {
   poll(request: PollRequest): Promise<Signals>;
   /** Releases the job. Returns false, and keeps it, if there are new signals. */
   suspend(suspension: Suspension): Promise<boolean>;
+  /** Like `suspend`, until the next try of a blocked job. `isCancelled`: the run knew of a cancellation. */
+  block(mismatch: Mismatch, isCancelled: boolean): Promise<boolean>;
+  /** Logs that the handler does something unsafe, once for each job name and topic. */
+  warn(topic: string, problem: string): void;
   /** Releases the job with an empty journal. Returns false, and keeps it, if it was cancelled. */
   restart(data: unknown): Promise<boolean>;
   /** Resumes the job, because its handler went on after a suspension at `calls` steps. Retains no job data. */

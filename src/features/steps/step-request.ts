@@ -29,6 +29,7 @@ export interface RunRequest extends RetryOptions {
   readonly kind: "run" | "undo";
   readonly work: (context: StepContext) => unknown;
   readonly undo?: Undo | undefined;
+  readonly undoAttempts?: number | undefined;
 }
 
 /** The arguments of `step.call`. */
@@ -37,6 +38,7 @@ export interface CallRequest {
   readonly job: FlowJob;
   readonly deadline: Deadline | undefined;
   readonly undo: Undo | undefined;
+  readonly undoAttempts: number | undefined;
 }
 
 /** A wait for the children that were added with `context.children`. */
@@ -59,17 +61,18 @@ export type StepRequest =
   | { readonly kind: "sleep"; readonly deadline: Deadline }
   | { readonly kind: "wait"; readonly deadline: Deadline | undefined; readonly names: readonly string[] }
   | { readonly kind: "race"; readonly winner: string; readonly startedAfter: number }
+  | { readonly kind: "rollback" }
   | { readonly kind: "restart"; readonly data: unknown };
 
 const RUN_TABLE = {
   owner: "step.run",
-  known: ["attempts", "backoff", "timeout", "undo"],
+  known: ["attempts", "backoff", "timeout", "undo", "undoAttempts"],
   foreign: { retries: "use attempts, which counts the first run too", rollback: "use undo", compensate: "use undo" },
 };
 
 const CALL_TABLE = {
   owner: "step.call",
-  known: ["deadline", "undo"],
+  known: ["deadline", "undo", "undoAttempts"],
   foreign: { timeout: "use deadline", attempts: "put it in the child's opts" },
 };
 
@@ -88,7 +91,7 @@ export function runRequest(work: RunRequest["work"], options: StepRunOptions = {
   return {
     kind: "run",
     work,
-    undo: checkedUndo(options.undo),
+    ...checkedUndo(options),
     attempts,
     backoff: backoff === undefined ? undefined : checkedBackoff(backoff),
     timeoutMs: timeout === undefined ? undefined : durationMs(timeout, "timeout"),
@@ -119,7 +122,7 @@ export function callRequest(job: FlowJob, own: StepCallOptions = {}): StepReques
     kind: "call",
     job: { ...job, opts: { ...options, onFailure: "ignore" } },
     deadline: own.deadline === undefined ? undefined : deadlineOf(own.deadline, "deadline"),
-    undo: checkedUndo(own.undo),
+    ...checkedUndo(own),
   };
 }
 
@@ -133,9 +136,10 @@ export function assertFunction(value: unknown, usage: string): void {
   if (typeof value !== "function") throw invalid(`${usage}, not ${quote(value)}`);
 }
 
-function checkedUndo(undo: Undo | undefined): Undo | undefined {
+function checkedUndo({ undo, undoAttempts }: StepCallOptions): Pick<CallRequest, "undo" | "undoAttempts"> {
   if (undo !== undefined) assertFunction(undo, "undo must be a function");
-  return undo;
+  if (undoAttempts !== undefined) assertWhole(undoAttempts, "undoAttempts", { min: 1, max: ATTEMPTS_MAX });
+  return { undo, undoAttempts };
 }
 
 function deadlineOf(until: Duration | Date, option: string): Deadline {

@@ -30,8 +30,10 @@ export type Undo<Result = unknown> = (context: UndoContext<Result>) => unknown;
 
 /** Options of {@link Step.run}. The defaults are the job's. */
 export interface StepRunOptions<Result = unknown> {
-  /** Runs before the job dies, or when the step's branch loses a race. It gets the same options as its step. */
+  /** Runs before the job dies, in a rollback, or when the step's branch loses a race. It gets its step's options. */
   readonly undo?: Undo<Result> | undefined;
+  /** How often the undo may fail, including its first run. Default: the step's `attempts`. */
+  readonly undoAttempts?: number | undefined;
   /** How often the step may fail, including the first run. */
   readonly attempts?: number | undefined;
   /** The delay before each retry. */
@@ -44,6 +46,8 @@ export interface StepRunOptions<Result = unknown> {
 export interface StepCallOptions<Result = unknown> {
   /** Like the `undo` of {@link Step.run}, but runs only if the child completed. */
   readonly undo?: Undo<Result> | undefined;
+  /** How often the undo may fail, including its first run. Default: this job's `attempts`. */
+  readonly undoAttempts?: number | undefined;
   /** How long the child may take, or until when. It is then cancelled, and the step throws. Default: no limit. */
   readonly deadline?: Duration | Date | undefined;
 }
@@ -77,6 +81,17 @@ export type StepMessage<Messages = Record<string, unknown>> = {
  * `cancelled` if the job is cancelled before the step ends. A suspended job leaves its promises pending.
  */
 export interface Step {
+  /**
+   * Declares the version of this handler, a whole number from 1, and returns the version on which the job started. That
+   * is 0 if it started without one. Call it once, before any other step.
+   *
+   * A job whose stored steps do not match the handler is then blocked until matching code is deployed.
+   *
+   * @example
+   * const version = await step.version(2);
+   * if (version >= 2) await step.run("fraud", check);
+   */
+  version(current: number): Promise<number>;
   /**
    * Runs a function until it succeeds, stores its result and returns it as the codec decodes it.
    *
@@ -112,6 +127,13 @@ export interface Step {
    * @throws the winner's error; EchoMQError `step_failed` if an undo fails.
    */
   race<Branches extends RaceBranches>(name: string, branches: Branches): Promise<RaceResult<Branches>>;
+  /**
+   * Waits for the functions and calls in progress, runs the undos of all steps so far, latest first, and lets the
+   * handler go on. A cancellation does not interrupt the undos.
+   *
+   * @throws EchoMQError `step_failed` if an undo fails. The others have still run.
+   */
+  rollback(name: string): Promise<void>;
   /** Runs steps that a cancellation must not interrupt. It waits until `work` has ended. */
   shield<Result>(work: (step: Step) => Result): Promise<Awaited<Result>>;
   /**

@@ -49,6 +49,8 @@ export interface AttemptContext {
   abort(reason: EchoMQError): void;
   /** Tells a job with steps of its cancellation. */
   cancel(reason: EchoMQError): void;
+  /** Asks a versioned workflow to start no further function, and to go back to the queue. */
+  handOver(): void;
   /** The run of a handler in this thread, if its job may have steps. */
   stepsIfAny?(): StepRun | undefined;
 }

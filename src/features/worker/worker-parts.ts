@@ -30,6 +30,7 @@ import { OutputCommands } from "../output/output-commands.ts";
 import type { CheckedSchemas } from "../payload/schema.ts";
 import { SchedulerLoop } from "../scheduler/scheduler-loop.ts";
 import { StatsRecorder } from "../stats/stats-recorder.ts";
+import { tryBlockedJobs } from "../steps/operator/blocked-jobs.ts";
 import type { Attempt, PendingOutput } from "./attempt.ts";
 import { Outage } from "./claim/outage.ts";
 import { PollPace } from "./claim/poll-pace.ts";
@@ -45,7 +46,9 @@ import type { HandlerHost } from "./handler/handler-host.ts";
 import { HandlerRunner } from "./handler/handler-runner.ts";
 import type { HandlerTable } from "./handler/handler-table.ts";
 import { mayEndMailbox, settleWithMailbox } from "./handler/mailbox-settlement.ts";
+import type { HandlerRunnerOptions } from "./handler/runner-options.ts";
 import { warnOfUnread } from "./handler/unread-messages.ts";
+import { WorkflowWarnings } from "./handler/workflow-warnings.ts";
 import { DeadlineKeeper, hasDeadline } from "./lease/deadline-keeper.ts";
 import { LeaseKeeper } from "./lease/lease-keeper.ts";
 import { diesOfCrashes, type PoisonHook, PoisonReporter } from "./lease/poison-reporter.ts";
@@ -172,6 +175,14 @@ export class WorkerParts {
   /** Makes the queue discoverable before it has any job. */
   registerQueue(): void {
     new NamedQueues(this.#engine).note(this.#options.queue);
+  }
+
+  /** This worker may have the code that the queue's blocked jobs wait for. */
+  tryBlockedJobs(): void {
+    const { engine, queue, isClosing } = this.#options;
+    tryBlockedJobs(engine, queue, isClosing).catch((error: unknown) =>
+      this.#onServiceError("resuming blocked jobs", error),
+    );
   }
 
   #acknowledged(attempt: Attempt, verdict: string | undefined): void {
@@ -303,12 +314,7 @@ export class WorkerParts {
       childrenOf: (attempt) => new AttemptChildren(family, attempt),
       outputOf: this.#outputsOf(family),
       limiterHostOf: (attempt) => this.lines.hostOf(attempt),
-      stepHostOf: (attempt, overrides) => {
-        const onOpen = () => this.loop.expectSteps();
-        const onUndo = () => this.#olderWorkers.noteUndo();
-        const source = { ...family, settings: this.#settings, schemas, runner, lines: this.lines, onOpen, onUndo };
-        return new AttemptSteps(source, attempt, overrides);
-      },
+      stepHostOf: this.#stepHostsOf(family, schemas),
       allowsSteps: !isSharedMode(this.#engine),
       onUnread: (attempt) => warnOfUnread(this.#engine, this.#options.queue, attempt, this.#reporter.log),
       isBatchDone: ({ id }) => isBatchDone(this.#engine, this.#options.queue, id),
@@ -318,6 +324,25 @@ export class WorkerParts {
       onDropped: (attempt) => this.loop.drop(attempt),
     });
     return runner;
+  }
+
+  #stepHostsOf(family: ChildrenSource, schemas: CheckedSchemas | undefined): HandlerRunnerOptions["stepHostOf"] {
+    const warnings = new WorkflowWarnings(this.#ports.clock, this.#settings.logger, this.#reporter.subject);
+    return (attempt, overrides) => {
+      const onOpen = () => this.loop.expectSteps();
+      const onUndo = () => this.#olderWorkers.noteUndo();
+      const source = {
+        ...family,
+        settings: this.#settings,
+        schemas,
+        runner: this.runner,
+        lines: this.lines,
+        warnings,
+        onOpen,
+        onUndo,
+      };
+      return new AttemptSteps(source, attempt, overrides);
+    };
   }
 
   #settle(attempt: Attempt): void {

@@ -70,6 +70,10 @@ export class DeferredEngine implements Engine {
     return this.#engine?.isCluster;
   }
 
+  get isInMemory(): boolean | undefined {
+    return this.#engine?.isInMemory;
+  }
+
   get outdatedServer(): OutdatedRelease | undefined {
     return this.#engine?.outdatedServer;
   }

@@ -68,6 +68,7 @@ export type ToSandbox =
   | ({ readonly emq: "reply"; readonly call: number } & Outcome)
   /** `cancel` is for a job with steps, which goes on to clean up. */
   | { readonly emq: "abort" | "cancel"; readonly reason: PackedError }
+  | { readonly emq: "handOver" }
   | { readonly emq: "exit" };
 
 /** A message from a sandbox. */

@@ -83,10 +83,13 @@ export class SandboxPool {
       const trace = this.#owner.worker.isTraced ? captureTrace() : undefined;
       const task: Task = { run, trace, resolve, reject, sandbox: undefined };
       this.#waiting.add(task);
-      run.context.forwardAbort((reason) => {
-        if (!run.isCleaningUp() && this.#waiting.delete(task)) task.reject(reason);
-        else task.sandbox?.abort(task, reason);
-      });
+      run.context.forwardAbort(
+        (reason) => {
+          if (!run.isCleaningUp() && this.#waiting.delete(task)) task.reject(reason);
+          else task.sandbox?.abort(task, reason);
+        },
+        () => task.sandbox?.handOver(task),
+      );
       this.#assign();
     });
   }

@@ -119,6 +119,11 @@ export class Sandbox {
     this.#killAfter(this.#owner.worker.stopGraceMs, "was stopped because its handler ignored the abort signal");
   }
 
+  /** Asks a versioned workflow to start no further function. */
+  handOver(task: Task): void {
+    if (task === this.#task) this.#child.send({ emq: "handOver" });
+  }
+
   /** Lets an idle sandbox exit, and kills any other. */
   end(): void {
     if (this.#isEnding) return;

@@ -151,6 +151,10 @@ export class EmbeddedEngine implements Engine {
     return engine;
   }
 
+  get isInMemory(): boolean {
+    return this.#journal === undefined;
+  }
+
   get state(): EngineState {
     return this.#state;
   }

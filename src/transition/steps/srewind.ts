@@ -1,5 +1,5 @@
 /**
- * `SREWIND`: chooses the step from which a finished job's next manual retry continues.
+ * `SREWIND`: chooses the step from which a blocked job, or a finished job's next manual retry, continues.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -11,6 +11,7 @@ import { hasStarted, hasStep, markJournal } from "../store/journal.ts";
 /** Positions in the job's fields. */
 const STATE = 0;
 const STEPS = 1;
+const BLOCKED = 2;
 
 /** The value of `from` that repeats only a failed clean-up. No step can have this name. */
 const FROM_CLEAN_UP = "{}";
@@ -25,9 +26,10 @@ export function srewind(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const row = keys[0];
   const step = args[2];
   const from = args.length > 3 ? FROM_CLEAN_UP : step;
-  const fields = readFields(s, row, ["state", "steps"]);
+  const fields = readFields(s, row, ["state", "steps", "blocked"]);
   if (fields[STATE] === false) return "gone";
-  if (fields[STATE] !== args[1]) return "wrong_state";
+  const isBlocked = fields[BLOCKED] !== false && (fields[STATE] === "scheduled" || fields[STATE] === "pending");
+  if (args[1] === "blocked" ? !isBlocked : fields[STATE] !== args[1]) return "wrong_state";
   if (from !== "" && !hasStarted(fields[STEPS])) return "no_step";
   if (step !== "" && !hasStep(s, row, step)) return "no_step";
   markJournal(s, row, "from", from);

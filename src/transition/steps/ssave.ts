@@ -11,11 +11,12 @@ import { endOfChanges } from "../logic/steps/change-syntax.ts";
 import { forgiveCrashes } from "../logic/steps/clean-up.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { hasOtherOwner, isCurrent } from "../store/holder.ts";
-import { readFields, wholeOr, writeField, writeFields } from "../store/job.ts";
+import { noteInOptions, readFields, wholeOr, writeField, writeFields } from "../store/job.ts";
 import {
   createJournal,
   deleteFromJournal,
   hasStarted,
+  markBlocked,
   readJournalFields,
   STARTED,
   writeJournal,
@@ -38,12 +39,14 @@ const CHANGES_AT = 3;
 const WRITES = 0;
 const BUFFERED = 1;
 
-/** Applies the changes up to position `stop`. Two of them are fields of the job hash. */
-function applyChanges(s: Server, row: Bytes, args: Bytes[], stop: number): void {
+/** Applies the changes up to position `stop`. Two of them are fields of the job hash, and two also show there. */
+function applyChanges(s: Server, base: Bytes, row: Bytes, args: Bytes[], stop: number): void {
   const pairs: Bytes[] = ["writes", args[2]];
   for (let at = CHANGES_AT; at < stop; at += 2) {
     const field = args[at];
     const value = args[at + 1];
+    if (field === "w:blocked") markBlocked(s, base, row, args[0], value);
+    else if (field === "w:version") noteInOptions(s, row, '"versioned":1');
     if (field === "clean_up" || field === "cancel") writeField(s, row, field, value);
     else if (value !== "") {
       pairs[pairs.length] = field;
@@ -83,7 +86,7 @@ export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (wholeOr(s, counters[WRITES], 0) < s.num(args[2])) {
     forgiveCrashes(s, row, fields[STALLED]);
     if (!hasStarted(fields[STEPS])) writeFields(s, row, ["steps", STARTED, "suspended", "1"]);
-    applyChanges(s, row, args, stop);
+    applyChanges(s, keys[1], row, args, stop);
     const notices = fields[WATCH];
     if (notices !== false) announceSteps(s, keys, args, stop, notices);
     if (buffered !== false && buffered !== "0") buffered = readJournalFields(s, row, ["buffered"])[0];

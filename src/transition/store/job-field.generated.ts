@@ -57,6 +57,7 @@ export type JobField =
   | "suspended"
   | "steps"
   | "clean_up"
+  | "blocked"
   | "awaited_by"
   | "failed_child"
   | "wait_until"

@@ -175,6 +175,15 @@ export function wholeOr(s: Server, field: Bytes | false, fallback: number): numb
   return field !== false && s.int(field, 0, NUMBER_MAX) ? s.num(field) : fallback;
 }
 
+/** Adds a JSON member for the job's later runs. Every claim returns the options, so other jobs pay nothing. */
+export function noteInOptions(s: Server, row: Bytes, member: Bytes): void {
+  const opts = orEmpty(readField(s, row, "opts"));
+  const last = opts.length - 1;
+  if (opts === "" || opts === "{}") writeField(s, row, "opts", `{${member}}`);
+  else if (s.char(opts, last) === "}" && opts.indexOf(member) < 0)
+    writeField(s, row, "opts", `${s.between(opts, 0, last)},${member}}`);
+}
+
 /** Sets a counter field, or deletes it at 0. */
 export function setCount(s: Server, row: Bytes, field: Attribute, count: number): void {
   if (count > 0) s.call("HSET", row, field, count);

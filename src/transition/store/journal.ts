@@ -10,7 +10,7 @@ import type { Argument, Server } from "../server.ts";
 import { addMembers, writePairs } from "./bulk.ts";
 import { ensureOpenCount } from "./flows/children.ts";
 import { clearField, orEmpty, readField, wholeOr, writeField, writeFields } from "./job.ts";
-import { sentKey, stepsKey } from "./keys.ts";
+import { blockedKey, sentKey, stepsKey } from "./keys.ts";
 
 /** Values of the field `steps`. While the job is suspended, the value is its fencing token instead. */
 export const ONLY_MESSAGES = "messages";
@@ -89,13 +89,14 @@ export function deleteFromJournal(s: Server, row: Bytes, field: Bytes): void {
   s.call("HINCRBY", journal, "buffered_bytes", 0 - message.length);
 }
 
-/** Returns the fields and values that outlast a restart: the mailbox, and the next epoch. */
+/** Returns the fields and values that outlast a restart: the mailbox, the lowest version and the next epoch. */
 export function readLastingFields(s: Server, row: Bytes): Bytes[] {
   const journal = stepsKey(row);
   const kept: Bytes[] = ["epoch", s.text(wholeOr(s, s.call("HGET", journal, "epoch"), 0) + 1)];
   for (const field of s.call("HKEYS", journal)) {
     const isCounter = field === "sent" || field === "buffered" || field === "buffered_bytes" || field === "version";
-    const value = isCounter || field.slice(0, 2) === "m:" ? s.call("HGET", journal, field) : false;
+    const value =
+      isCounter || field === "w:lowest" || field.slice(0, 2) === "m:" ? s.call("HGET", journal, field) : false;
     if (value !== false) {
       kept[kept.length] = field;
       kept[kept.length] = value;
@@ -184,6 +185,17 @@ export function readMessagesAfter(s: Server, row: Bytes, seen: number, sent: num
     }
   }
   return messages;
+}
+
+/** Records why a job is blocked and lists it, or takes both back if `reason` is empty. @cold */
+export function markBlocked(s: Server, base: Bytes, row: Bytes, id: Bytes, reason: Bytes): void {
+  if (reason === "") {
+    s.call("ZREM", blockedKey(base), id);
+    clearField(s, row, "blocked");
+  } else {
+    s.call("ZADD", blockedKey(base), 0, id);
+    writeField(s, row, "blocked", reason);
+  }
 }
 
 /** Records that a wait may have ended. A worker suspends a job only at the version that it has seen. */

@@ -48,6 +48,11 @@ export function ttlKey(base: Bytes): Bytes {
   return `${base}ttl`;
 }
 
+/** Workflows that wait for matching code. */
+export function blockedKey(base: Bytes): Bytes {
+  return `${base}blocked`;
+}
+
 /** Jobs that must finish by a deadline. */
 export function deadlinesKey(base: Bytes): Bytes {
   return `${base}deadlines`;

@@ -7,7 +7,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { Server } from "../server.ts";
-import { orEmpty, readField, wholeOr, writeField } from "./job.ts";
+import { noteInOptions, wholeOr, writeField } from "./job.ts";
 import { jobKey, outputKey, outputNameKey, watchKey } from "./keys.ts";
 import { WATCH_ALIAS, WATCH_KEEP_MS, WATCH_NOTICES } from "./watchers.ts";
 
@@ -78,20 +78,11 @@ export function reviveOutput(s: Server, row: Bytes): void {
   holdOutput(s, row);
 }
 
-/** Tells the job's later runs that it has output. Every claim returns the options, so other jobs pay nothing. */
-function noteInOptions(s: Server, row: Bytes): void {
-  const opts = orEmpty(readField(s, row, "opts"));
-  const last = opts.length - 1;
-  if (opts === "" || opts === "{}") writeField(s, row, "opts", `{${HAS_OUTPUT}}`);
-  else if (s.char(opts, last) === "}" && opts.indexOf(HAS_OUTPUT) < 0)
-    writeField(s, row, "opts", `${s.between(opts, 0, last)},${HAS_OUTPUT}}`);
-}
-
 /** Describes an output that has just got its first entry. It stays for `keepMs` after its job ends. */
 export function beginOutput(s: Server, row: Bytes, generation: Bytes, keepMs: Bytes): void {
   s.call("HSET", watchKey(row), "generation", generation);
   writeField(s, row, "output", keepMs);
-  noteInOptions(s, row);
+  noteInOptions(s, row, HAS_OUTPUT);
   holdOutput(s, row);
 }
 

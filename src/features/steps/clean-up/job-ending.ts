@@ -14,12 +14,12 @@ import { controlOf } from "../../retry/control-error.ts";
 import type { Ending } from "../execution/running-step.ts";
 import { type Change, counterOf, hasUndos, publicName } from "../journal/journal.ts";
 import { hasStale } from "../journal/stale-steps.ts";
-import { mayReopenCaught, NEXT_RETRY, reopenCaught } from "../operator/retry-changes.ts";
+import { mayReopenCaught, NEXT_RETRY, REJECTED, reopenCaught } from "../operator/retry-changes.ts";
 import type { RunParts } from "../replay/run-parts.ts";
 import { finalStepError, findError, isInterruption } from "../step-errors.ts";
-import { PLACEHOLDERS } from "../unversioned/placeholders.ts";
-import { SKIPS_MAX } from "./cancellation.ts";
-import { problemMarks } from "./clean-up-problems.ts";
+import { block, unblock } from "../versions/blocking.ts";
+import { isBehind, mismatchOf } from "../versions/mismatch.ts";
+import { MISSED_PLACE, problemMarks } from "./clean-up-problems.ts";
 import { enterPhase, isQuiet, replayLimitMs, runAgain } from "./run-phases.ts";
 
 /** How much longer a replay that collects undos gets once it waits at a step, for its parallel branches. */
@@ -32,14 +32,14 @@ const FAILURES_LISTED = 3;
 export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
   const { state, ledger, tasks, opened } = run;
   const { cancel } = state;
-  // No stored step has followed these waits, so they were not from before the job's first step after all.
-  if ("value" in ending && cancel.isPending && cancel.firstWaits.length > 0 && state.position.lastOrder === 0) {
-    const findings = cancel.withFindings(cancel.firstWaits.map((call) => [call, "behind"]));
-    return await runAgain(run, [[ledger.mark("w:found", findings)]]);
-  }
+  const notes = state.guesses?.reviewEnding(ending);
+  if (notes !== undefined) return await runAgain(run, [notes]);
   ledger.noteHandlerEnded();
+  const mayBeBehind = isBehind(state) || (state.version.isStrict && state.position.outcomesLeft > 0);
   // Not even a handler that has returned interrupts a shield, or the undos of a race's losers.
-  if ("error" in ending || cancel.reason !== undefined || state.root.shields > 0) await enterPhase(run, "ending");
+  if ("error" in ending || cancel.reason !== undefined || state.root.shields > 0 || mayBeBehind)
+    await enterPhase(run, "ending");
+  await unblock(run);
   if ("value" in ending && cancel.reason === undefined) return ending;
   const error = "error" in ending ? ending.error : cancel.error;
   const final = finalStepError(error);
@@ -53,24 +53,67 @@ export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
   if (escaped !== undefined) await tasks.save(escapeMarks(run, escaped));
   const isCancel = cancel.reason !== undefined && findError(error, ["cancelled"]) !== undefined;
   if (!isCancel && !isFinal(error) && !opened.isLastAttempt && !wasCancelledBetweenAttempts(run)) return { error };
-  if (cancel.reason === undefined)
-    return hasUndos(run.ledger.journal) ? await beginCleanUp(run, error, errorBytes(error)) : { error };
-  const ownError = isCancel || final !== undefined ? "" : `\nThe handler then threw ${errorText(error)}`;
+  if (cancel.reason === undefined) return await dieOf(run, error);
+  const ownError = isCancel || final !== undefined ? [] : [`The handler then threw ${errorText(error)}`];
   const marks = problemMarks(run, error, isCancel);
   if (marks.length > 0) await tasks.save(marks);
-  const skipped = state.madeUp.slice(0, FAILURES_LISTED).map((name) => `\nStep ${quote(publicName(name))} was skipped`);
-  const text = [cancel.error.details["reason"], ownError, ...skipped].join("");
-  return await beginCleanUp(run, cancel.error, errorBytes(text));
+  const skipped = (state.guesses?.madeUp ?? [])
+    .slice(0, FAILURES_LISTED)
+    .map((name) => `Step ${quote(publicName(name))} was skipped`);
+  return await dieCancelled(run, [...ownError, ...skipped, ...cancel.refused.notes]);
+}
+
+/**
+ * Returns how the run ends if its versioned handler stays behind its stored steps. `ending` is the handler's, if any.
+ */
+export async function endBehind(run: RunParts, ending: Ending | undefined): Promise<Ending> {
+  const { state, ledger, tasks, opened } = run;
+  const { cancel, version, position } = state;
+  state.phase = "stopped";
+  const failure = ending !== undefined && "error" in ending ? ending : undefined;
+  const isRejected = isUnrecoverable(failure?.error);
+  if (failure !== undefined && !isFinal(failure.error) && !opened.isLastAttempt) return failure;
+  if (cancel.reason === undefined) return await (isRejected ? dieOf(run, failure?.error) : block(run, ending));
+  // A job of version 0 may refund in a `catch` block, so its undos need not be its clean-up.
+  if (!isRejected && !(version.isMet && version.isNumbered && !position.lacksUndo)) return await block(run, ending);
+  // Nothing tells whether a shield would have run, so that part is reported, and left for a retry of the clean-up.
+  await tasks.save([ledger.mark("w:unclean", errorBytes(MISSED_PLACE))]);
+  return await dieCancelled(run, [mismatchOf(run, ending).message]);
 }
 
 /** Replays the handler of a dying job until it has declared its undos, runs them, and returns how the run ends. */
 export async function resumeCleanUp(run: RunParts, handlerEnding: () => Ending | undefined): Promise<Ending> {
-  const { state, ledger, opened, conditions, host } = run;
+  const { state, ledger, opened } = run;
   const { position, cancel } = state;
   const text = ledger.journal.fields.get("dying") ?? "";
+  const isInTime = await collectUndos(run, handlerEnding);
+  const ending = handlerEnding() ?? (isInTime ? { value: undefined } : { error: tooSlow(replayLimitMs(opened)) });
+  const notes = state.guesses?.reviewEnding(handlerEnding());
+  if (notes !== undefined) return await runAgain(run, [notes]);
+  if (position.lacksUndo && "error" in ending) {
+    const mayPass = !isFinal(ending.error) && findError(ending.error, ["cancelled"]) === undefined;
+    if (isInterruption(ending.error) || (mayPass && !opened.isLastAttempt)) return ending;
+  }
+  const isRejected = "error" in ending && isUnrecoverable(ending.error);
+  if (position.lacksUndo && isBehind(state) && !isRejected)
+    return await block(run, isInTime ? handlerEnding() : ending);
+  const isSame = "error" in ending && headline(errorBytes(ending.error)) === headline(text);
+  const cause = isSame ? ending.error : new EchoMQError("job_failed", headline(text), { details: { id: run.id } });
+  return await finishCleanUp(
+    run,
+    cancel.reason === undefined ? cause : cancel.error,
+    text,
+    "error" in ending ? ending.error : undefined,
+  );
+}
+
+/** Waits until the replay has declared its undos or gets no further. Returns false if its time ran out instead. */
+async function collectUndos(run: RunParts, handlerEnding: () => Ending | undefined): Promise<boolean> {
+  const { ledger, opened, conditions, host } = run;
+  const { position } = run.state;
   // The code after the last outcome may be what crashes the process, so a second try stops short of it.
   const hasSandboxCrashed = ledger.journal.fields.has("w:crashed");
-  const spare = Number(hasSandboxCrashed || (text === "stalled" && opened.hasCrashed));
+  const spare = Number(hasSandboxCrashed || (ledger.journal.fields.get("dying") === "stalled" && opened.hasCrashed));
   if (!hasSandboxCrashed) host.saveOnCrash("w:crashed", "1");
   const isComplete = () => !position.lacksUndo && position.outcomesLeft <= spare;
   const isOver = () => isComplete() || (handlerEnding() !== undefined && isQuiet(run));
@@ -83,23 +126,7 @@ export async function resumeCleanUp(run: RunParts, handlerEnding: () => Ending |
     await conditions.until(() => !position.lacksUndo, limitMs);
   }
   host.saveOnCrash("w:crashed", undefined);
-  const ending = handlerEnding() ?? (isInTime ? { value: undefined } : { error: tooSlow(limitMs) });
-  const tries = counterOf(ledger.journal, "w:tries") + 1;
-  const wasRejected = state.skipped >= (handlerEnding() === undefined ? SKIPS_MAX : 1);
-  if (position.seeksUndo && wasRejected && tries < PLACEHOLDERS)
-    return await runAgain(run, [[ledger.mark("w:tries", String(tries))]]);
-  if (position.lacksUndo && "error" in ending) {
-    const mayPass = !isFinal(ending.error) && findError(ending.error, ["cancelled"]) === undefined;
-    if (isInterruption(ending.error) || (mayPass && !opened.isLastAttempt)) return ending;
-  }
-  const isSame = "error" in ending && headline(errorBytes(ending.error)) === headline(text);
-  const cause = isSame ? ending.error : new EchoMQError("job_failed", headline(text), { details: { id: run.id } });
-  return await finishCleanUp(
-    run,
-    cancel.reason === undefined ? cause : cancel.error,
-    text,
-    "error" in ending ? ending.error : undefined,
-  );
+  return isInTime;
 }
 
 /**
@@ -110,7 +137,7 @@ function failureToReopen({ ledger: { journal }, state }: RunParts, escaped: stri
   if (escaped === undefined) {
     // A parallel failure can end the handler before a reopened step has run at all.
     const isStuck = mayReopenCaught(journal) || (hasStale(journal) && journal.fields.has("w:caught"));
-    return isStuck && !state.position.hasAhead("outcome") ? Math.max(...state.endCauses) : undefined;
+    return isStuck && state.guesses?.hasAhead("outcome") !== true ? Math.max(...state.endCauses) : undefined;
   }
   const order = journal.entries.get(escaped)?.order;
   return order !== undefined && order <= counterOf(journal, "w:caught") ? order : undefined;
@@ -132,9 +159,20 @@ function escapeMarks({ ledger, state }: RunParts, escaped: string): Change[] {
   return [ledger.mark("escaped", bytesOf(escaped)), ledger.mark("w:first", isFirst ? "1" : "")];
 }
 
+async function dieOf(run: RunParts, error: unknown): Promise<Ending> {
+  return hasUndos(run.ledger.journal) ? await beginCleanUp(run, error, errorBytes(error)) : { error };
+}
+
+/** `notes` are further lines of `lastError`. */
+function dieCancelled(run: RunParts, notes: readonly string[]): Promise<Ending> {
+  const { error } = run.state.cancel;
+  return beginCleanUp(run, error, errorBytes([error.details["reason"], ...notes].join("\n")));
+}
+
 async function beginCleanUp(run: RunParts, error: unknown, text: Bytes): Promise<Ending> {
   if (hasUndos(run.ledger.journal)) {
     const marks: Change[] = [run.ledger.mark("dying", text), ["clean_up", "running"]];
+    if (run.state.version.isStrict && isUnrecoverable(error)) marks.push(run.ledger.mark(REJECTED, "1"));
     if (run.state.position.lacksUndo) return await runAgain(run, [marks]);
     await run.tasks.save(marks);
   }
@@ -146,6 +184,7 @@ async function finishCleanUp(run: RunParts, error: unknown, text: Bytes, replayE
   const { entries, fields } = ledger.journal;
   tasks.extendTimeout();
   await enterPhase(run, "undoing");
+  await unblock(run);
   await run.stopOwnChildren();
   const errors = await run.undos.runAll(replayError);
   const problems = [
@@ -169,7 +208,11 @@ async function finishCleanUp(run: RunParts, error: unknown, text: Bytes, replayE
 
 /** Whether another attempt could not help. */
 function isFinal(error: unknown): boolean {
-  return finalStepError(error) !== undefined || controlOf(error)?.kind === "unrecoverable";
+  return finalStepError(error) !== undefined || isUnrecoverable(error);
+}
+
+function isUnrecoverable(error: unknown): boolean {
+  return controlOf(error)?.kind === "unrecoverable";
 }
 
 function tooSlow(timeoutMs: number): EchoMQError {

@@ -7,6 +7,7 @@ import type { Ending } from "../execution/running-step.ts";
 import type { Change } from "../journal/journal.ts";
 import type { RunParts } from "../replay/run-parts.ts";
 import type { OpenedJournal } from "../step-host.ts";
+import { isBehind } from "../versions/mismatch.ts";
 
 /** How long a replay may take to declare the undos, and clean-up code may take between steps, without a job timeout. */
 export const CLEAN_UP_MS_DEFAULT = 60_000;
@@ -19,13 +20,17 @@ export function isQuiet({ outcomes, tasks, waiting, open }: RunParts): boolean {
   return outcomes.first === undefined && tasks.count + waiting.calls.size === 0 && open.isAllHeld;
 }
 
-/** Changes the phase, and resolves when the steps that it lets go on have ended. */
+/**
+ * Changes the phase, and resolves when the steps that it lets go on have ended. It stays pending if a mismatch ends the
+ * run instead.
+ */
 export async function enterPhase(run: RunParts, phase: "ending" | "undoing"): Promise<void> {
   const { state, conditions, sideCalls } = run;
   // A replay that stopped short of its last outcome must not deliver it after all.
   if (state.phase === "collecting") run.outcomes.keepOnly(({ entry }) => entry.kind === "undo");
   Object.assign(state, { phase, endCauses: run.causes.chain() });
-  const isSettled = () => isQuiet(run) && (phase === "undoing" || state.root.shields === 0);
+  const isSettled = () =>
+    state.phase === phase && isQuiet(run) && (phase === "undoing" || (state.root.shields === 0 && !isBehind(state)));
   const limitMs = state.cancel.reason === undefined ? SIDE_CALL_MS_MAX : CLEAN_UP_MS_DEFAULT;
   await conditions.until(isSettled);
   if (phase === "undoing") return;

@@ -12,7 +12,7 @@ import type { StepCall } from "../replay/step-call.ts";
 import type { Scope } from "../replay/step-scope.ts";
 import type { StepContext } from "../step.ts";
 import { invalidStep } from "../step-errors.ts";
-import { type RunRequest, undoOf } from "../step-request.ts";
+import { type RetryOptions, type RunRequest, undoOf } from "../step-request.ts";
 
 /** Dependencies of {@link Undos}. */
 export interface UndosSource {
@@ -44,10 +44,15 @@ export class Undos {
     return [...this.#declared.values()].filter((call) => scopes.some((scope) => call.scope.isWithin(scope)));
   }
 
+  /** Those of the named steps that may have something to undo. */
+  named(names: readonly string[]): StepCall[] {
+    return names.flatMap((name) => this.#declared.get(name) ?? []);
+  }
+
   /**
    * Undoes those of the steps that may have had an effect, latest first, and returns the errors.
    *
-   * @param lostTo the race or call that they are undone for, unless the job is dying.
+   * @param lostTo the race, call or rollback that they are undone for, unless the job is dying.
    */
   async run(calls: Iterable<StepCall>, lostTo?: string): Promise<unknown[]> {
     const all = [...calls];
@@ -98,8 +103,9 @@ export class Undos {
       await undoOf(request)?.({ result, stepKey: keyOf(id, call), key, attempt, signal });
       if (!hasEnded) throw new UnrecoverableError("The step ignored its signal and may still have its effect");
     };
-    const retries = request.kind === "run" ? request : {};
-    const undo = { ...retries, kind: "undo", work, undo: undefined } as const;
+    const retries: RetryOptions = request.kind === "run" ? request : {};
+    const attempts = ("undoAttempts" in request ? request.undoAttempts : undefined) ?? retries.attempts;
+    const undo = { ...retries, attempts, kind: "undo", work, undo: undefined } as const;
     return await this.#source.call(internalName("undo", call.name), undo, lostTo);
   }
 }

@@ -10,10 +10,13 @@ import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
 
 /** The method that created a step. `children` is a wait of `context.children`. */
-export type StepKind = "run" | "sleep" | "wait" | "call" | "race" | "undo" | "children" | "restart";
+export type StepKind = "run" | "sleep" | "wait" | "call" | "race" | "rollback" | "undo" | "children" | "restart";
 
 /** The value of the journal field `from` that asks a retry to repeat only the failed clean-up. */
 export const FROM_CLEAN_UP = "{}";
+
+/** The journal field that says why a job is blocked. The server copies it to the job hash, and lists the job. */
+export const BLOCKED = "w:blocked";
 
 /** `waiting` includes a step that waits for its next attempt. */
 export type StepState = "waiting" | "completed" | "timed_out" | "failed" | "cancelled";
@@ -72,7 +75,7 @@ export interface StepEntry {
   readonly limiter?: string | undefined;
   /** Set while a sleep or wait is `waiting`, but has lost a `Promise.race`. */
   readonly lost?: true | undefined;
-  /** The `step.race` or the call with a deadline for which it was cancelled, or for which an undo ran. */
+  /** The race, rollback or call with a deadline for which it was cancelled, or for which an undo ran. */
   readonly lostTo?: string | undefined;
   /** The winning branch of a race. */
   readonly winner?: string | undefined;
@@ -86,6 +89,10 @@ export interface StepEntry {
   readonly early?: true | undefined;
   /** It was called later than a parallel step, with no outcome between them, so its branch awaited something else. */
   readonly staggered?: true | undefined;
+  /** The handler awaited something other than a step before it called this one. */
+  readonly delayed?: true | undefined;
+  /** A retry has kept it only for its undo, so a replay need not come to it. */
+  readonly optional?: true | undefined;
   /** How often an undo's worker has crashed. */
   readonly crashes?: number | undefined;
   /** The innermost branch of a race that it is in. */
@@ -135,12 +142,15 @@ export function internalName(kind: "undo" | "children" | "restart", name: string
   return `{${kind}}${name}`;
 }
 
+/** The label of the wait for every child of a job that is ending. */
+export const CLEAN_UP_WAIT = "clean-up";
+
 /** A step's name without the prefix of {@link internalName}. */
 export function publicName(name: string): string {
   return name.slice(name.indexOf("}") + 1);
 }
 
-/** The journal field that holds a step. Release 0.3 reads only the fields that start with `s:`. */
+/** The journal field that holds a step. */
 export function entryField(name: string): Bytes {
   return `${name.startsWith("{") ? "i" : "s"}:${bytesOf(name)}`;
 }

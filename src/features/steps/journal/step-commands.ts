@@ -193,7 +193,10 @@ export class StepCommands {
   }
 
   /** Marks where the next retry continues. An empty `step` removes the mark. */
-  async rewind(state: "dead" | "completed", step: string): Promise<"ok" | "gone" | "wrong_state" | "no_step"> {
+  async rewind(
+    state: "dead" | "completed" | "blocked",
+    step: string,
+  ): Promise<"ok" | "gone" | "wrong_state" | "no_step"> {
     const from = step === FROM_CLEAN_UP ? ["", "clean_up"] : [bytesOf(step)];
     return (await this.#engine.act("SREWIND", [this.#row, this.#base], [this.#id, state, ...from])) as "ok";
   }

@@ -4,12 +4,17 @@
  * The server only marks the request. The job's next run stores the result, and readers compute the same view.
  */
 
-import { type Change, counterOf, entryChange, type Journal } from "../journal/journal.ts";
-import { applyRetry } from "./retry-changes.ts";
+import { BLOCKED, type Change, counterOf, entryChange, type Journal } from "../journal/journal.ts";
+import { applyOverride, applyRetry } from "./retry-changes.ts";
 
 /** Updates `journal`, and returns the changes to store in groups that must each be atomic. */
 export function applyOperatorChanges(journal: Journal): Change[][] {
   if (journal.fields.has("retry")) return applyRetry(journal);
+  if (journal.fields.has(BLOCKED)) {
+    if (journal.fields.has("from")) return applyOverride(journal);
+    // Promoting a blocked job only tries it again.
+    return journal.fields.delete("due") ? [[["due", ""]]] : [];
+  }
   return journal.fields.has("due") ? moveSleeps(journal) : [];
 }
 

@@ -6,7 +6,9 @@
  */
 
 import { textOf } from "../../../protocol/bytes.ts";
+import { blockedOf } from "../../job/blocked-state.ts";
 import {
+  BLOCKED,
   type Change,
   cancelOrderOf,
   counterOf,
@@ -21,8 +23,10 @@ import {
 } from "../journal/journal.ts";
 import { staleMark } from "../journal/stale-steps.ts";
 import { BASE_EPOCH, newKey, raisedEpoch } from "../journal/step-epochs.ts";
+import { LOWEST_VERSION } from "../versions/workflow-version.ts";
 import {
   discarded,
+  discardRolledBack,
   type Named,
   reopened,
   reopenLosers,
@@ -33,6 +37,9 @@ import {
 } from "./retry-updates.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
+
+/** The journal field that marks a versioned job whose handler threw `UnrecoverableError`. Bulk retries skip it. */
+export const REJECTED = "w:rejected";
 
 /** The fields that describe how the job died, or ask for its retry. */
 const MARKS = [
@@ -52,8 +59,11 @@ const MARKS = [
   "w:first",
   "w:caught",
   "w:reopen",
+  BLOCKED,
 ];
-const CANCEL_MARKS = ["cancelled", "w:found"];
+
+/** Those that a retry of the clean-up keeps. */
+const CAUSE_MARKS = ["cancelled", "w:found", REJECTED];
 
 /**
  * A single retry notes in `w:caught` the latest failure that it leaves in place, and may yet reopen. After an error of
@@ -76,7 +86,7 @@ export function applyRetry(journal: Journal): Change[][] {
     return apply(
       journal,
       new Map([...entries.keys()].map((name) => [name, undefined])),
-      cleared(CANCEL_MARKS, ["w:stale", BASE_EPOCH]),
+      cleared(CAUSE_MARKS, ["w:stale", BASE_EPOCH]),
     );
   }
   // No retry goes on over a failed clean-up unless it names a step.
@@ -86,6 +96,17 @@ export function applyRetry(journal: Journal): Change[][] {
     return apply(journal, updates, [...cleared(), ...keptCancel(journal)]);
   }
   return retryForward(journal, target);
+}
+
+/** Applies `fromStep` to a blocked job. If it was blocked for its version, any code may run it from now on. */
+export function applyOverride(journal: Journal): Change[][] {
+  const { fields } = journal;
+  const from = textOf(fields.get("from") ?? "");
+  const updates = discarded(journal, (_, name) => name === from);
+  discardRolledBack(journal, updates, NEVER);
+  reopenLosers(journal, updates);
+  const isForVersion = blockedOf("active", fields.get(BLOCKED))?.reason === "version";
+  return apply(journal, updates, isForVersion ? [...cleared(), [LOWEST_VERSION, "0"]] : cleared());
 }
 
 /**
@@ -99,6 +120,7 @@ export function reopenCaught(journal: Journal, cause: number): Change[][] | unde
   const isOwed = ([name, entry]: Named) => entry.after >= first && owesUndo(journal, name);
   if (caught.length === 0 || [...journal.entries].some(isOwed)) return undefined;
   const updates: Updates = new Map(caught.map(([name, entry]) => [name, reopened(journal, name, entry)]));
+  discardRolledBack(journal, updates, first);
   return apply(journal, updates, [["w:reopen", ""]], first);
 }
 
@@ -153,12 +175,13 @@ function retryForward(journal: Journal, target: StepEntry | undefined): Change[]
     )
       updates.set(name, reopened(journal, name, entry));
   }
+  discardRolledBack(journal, updates, first);
   reopenLosers(journal, updates);
   for (const [name, entry] of entries) {
     if (entry.kind === "undo" && entry.state !== "completed") updates.set(name, undefined);
   }
   const marks = target === undefined ? caughtMarks(journal, updates) : [];
-  return apply(journal, updates, [...cleared(CANCEL_MARKS), ...marks], first);
+  return apply(journal, updates, [...cleared(CAUSE_MARKS), ...marks], first);
 }
 
 /**

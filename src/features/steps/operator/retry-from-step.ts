@@ -7,10 +7,12 @@ import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { retryJob, retryWithoutChildren } from "../../flow/flow-retry.ts";
 import { type JobPlace, readFields } from "../../flow/job-place.ts";
+import { blockedOf } from "../../job/blocked-state.ts";
 import type { RetryOutcome, RetryRequest } from "../../job/job-arguments.ts";
 import { FROM_CLEAN_UP, mayNeedUndo, owesUndo } from "../journal/journal.ts";
 import { StepCommands } from "../journal/step-commands.ts";
 import { invalidStep } from "../step-errors.ts";
+import { tryBlockedJob } from "./blocked-jobs.ts";
 import { discarded, undoOf, wasUndoneAtDeath } from "./retry-updates.ts";
 
 /**
@@ -26,9 +28,11 @@ export async function retryFromStep(engine: Engine, job: JobPlace, request: Retr
   if (from === undefined) return await retryJob(engine, job, request);
   if (fromStep !== undefined && (await readFields(engine, job, "state"))[0] === "dead")
     await assertNoUndoInDoubt(commands, job.id, fromStep);
-  const marked = await commands.rewind(state, from);
+  const isOverride = fromStep !== undefined && (await isOverridable(engine, job));
+  const marked = await commands.rewind(isOverride ? "blocked" : state, from);
   if (marked === "no_step") throw invalidStep(from, `is not a step of job ${job.id}. List them with getSteps.`);
   if (marked !== "ok") return marked === "gone" ? marked : `not_${state}`;
+  if (isOverride) return await tryBlockedJob(engine, job).then(() => "ok");
   let outcome: RetryOutcome | undefined;
   try {
     outcome = await (cleanUp ? retryWithoutChildren(engine, job) : retryJob(engine, job, request));
@@ -37,6 +41,15 @@ export async function retryFromStep(engine: Engine, job: JobPlace, request: Retr
     // Otherwise a later plain retry would discard results. This changes nothing if the retry did happen.
     if (outcome !== "ok") await commands.rewind(state, "").catch(() => {});
   }
+}
+
+/** Whether a job is blocked. Throws if it is also ending, because discarding its steps would lose their undos. */
+async function isOverridable(engine: Engine, job: JobPlace): Promise<boolean> {
+  const [state, blocked, cancel, cleanUp] = await readFields(engine, job, "state", "blocked", "cancel", "clean_up");
+  if (blockedOf(state, blocked) === undefined) return false;
+  if (cancel === undefined && cleanUp !== "running") return true;
+  const message = `Job ${job.id} is blocked before its clean-up. Deploy matching code, or cancel it with force first.`;
+  throw new EchoMQError("invalid_option", message, { details: { id: job.id } });
 }
 
 /**

@@ -14,7 +14,7 @@ import { isRequired } from "../../flow/retry-plan.ts";
 import { type CleanUpState, cleanUpOf } from "../../job/clean-up-state.ts";
 import type { Journal, StepState } from "../journal/journal.ts";
 import { StepCommands } from "../journal/step-commands.ts";
-import { applyRetry, hasFailedCleanUp, mayHaveRolledBack } from "./retry-changes.ts";
+import { applyRetry, hasFailedCleanUp, mayHaveRolledBack, REJECTED } from "./retry-changes.ts";
 
 /**
  * Why a bulk retry skips a job.
@@ -22,8 +22,9 @@ import { applyRetry, hasFailedCleanUp, mayHaveRolledBack } from "./retry-changes
  * - `cancelled`: a workflow was cancelled.
  * - `clean_up_failed`: its clean-up failed.
  * - `rolled_back`: its handler ran further steps between a failure and its end, which may have undone earlier work.
+ * - `rejected`: its versioned handler threw `UnrecoverableError`, and its steps were undone.
  */
-export type RetrySkipReason = "cancelled" | "clean_up_failed" | "rolled_back";
+export type RetrySkipReason = "cancelled" | "clean_up_failed" | "rolled_back" | "rejected";
 
 /** A dead job that a bulk retry has skipped. You can still retry it on its own. */
 export interface RetrySkip {
@@ -118,6 +119,7 @@ async function readFacts(engine: Engine, job: JobPlace): Promise<Facts> {
   const journal = await readJournal(engine, job);
   if (journal === undefined) return { state, parent };
   if (hasFailedCleanUp(journal)) return { state, reason: "clean_up_failed" };
+  if (journal.fields.has(REJECTED)) return { state, reason: "rejected" };
   if (mayHaveRolledBack(journal)) return { state, reason: "rolled_back" };
   // Tries the retry on this copy of the journal.
   journal.fields.set("retry", "dead");

@@ -19,6 +19,19 @@ export function discarded(journal: Journal, isStart: (entry: StepEntry, name: st
   return updates;
 }
 
+/**
+ * No retry goes on over an undone step. If it discards a rollback, or reopens the outcome `reopenedAt` before one, the
+ * steps which that rollback undid run again.
+ */
+export function discardRolledBack(journal: Journal, updates: Updates, reopenedAt: number): void {
+  const isRedone = (_: StepEntry, name: string): boolean => {
+    const { lostTo = "" } = undoOf(journal, name) ?? {};
+    const owner = journal.entries.get(lostTo);
+    return owner?.kind === "rollback" && isUndone(journal, name) && (updates.has(lostTo) || owner.after >= reopenedAt);
+  };
+  for (const name of discarded(journal, isRedone).keys()) updates.set(name, undefined);
+}
+
 /** A race that is discarded is open again, and a call that is reopened has a new deadline. Their losers run again. */
 export function reopenLosers(journal: Journal, updates: Updates): void {
   const losers = new Map<string | undefined, Named[]>();
@@ -87,7 +100,7 @@ export function isUndone(journal: Journal, name: string): boolean {
   return undoOf(journal, name)?.state === "completed";
 }
 
-/** The losers of a race and late calls are undone earlier, while the job goes on. */
+/** The losers of a race, late calls and the steps before a rollback are undone earlier, while the job goes on. */
 export function wasUndoneAtDeath(journal: Journal, name: string): boolean {
   return isUndone(journal, name) && undoOf(journal, name)?.lostTo === undefined;
 }

@@ -8,21 +8,24 @@ import { bytesOf } from "../../../protocol/bytes.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
 import type { StepTasks } from "../execution/step-tasks.ts";
 import type { EndedWait, WaitingSteps } from "../execution/waiting-steps.ts";
-import { type Change, counterOf, type StepEntry } from "../journal/journal.ts";
+import type { Change, StepEntry } from "../journal/journal.ts";
 import { deadlineMissed, lostRace, withFailure } from "../step-errors.ts";
 import type { Deadline } from "../step-request.ts";
-import { hasChildren, hasLost, isFirstWait, outlastsCancel, type StepCall } from "./step-call.ts";
-import { type Circumstances, type Fate, fateOf } from "./step-fate.ts";
+import type { Fate } from "./step-call.ts";
+import { hasChildren, hasLost, outlastsCancel, type StepCall } from "./step-call.ts";
+import { fateOf, type RunState } from "./step-fate.ts";
 import type { StepLedger } from "./step-ledger.ts";
 
 /** Dependencies of {@link OpenSteps}. */
 export interface OpenStepsSource {
-  readonly state: Circumstances;
+  readonly state: RunState;
   readonly ledger: StepLedger;
   readonly tasks: StepTasks;
   readonly waiting: WaitingSteps;
-  /** The step returns the placeholder with this number, and nothing is stored. */
-  readonly onPass: (call: StepCall, placeholder: number) => void;
+  /** The step returns this value, and nothing is stored. */
+  readonly onPass: (call: StepCall, value: unknown) => void;
+  /** Whether functions are left to another worker, because this one is closing. */
+  readonly isHandingOver: () => boolean;
 }
 
 /** The open steps of one run. Each is idle, lost, waiting, releasing the job, or the subject of a task. */
@@ -50,12 +53,13 @@ export class OpenSteps {
     return this.#idle.filter(({ isStored }) => !isStored);
   }
 
-  /** The idle steps with a fate. Those that have taken the position of an uncalled stored step come first. */
-  withFate(fate: Fate): StepCall[] {
-    const calls = this.#idle.filter((call) => this.fateOf(call) === fate);
-    if (calls.length < 2) return calls;
-    const indexes = new Set([...this.#source.state.position.uncalled.values()].map(({ index }) => index));
-    return calls.sort((a, b) => Number(indexes.has(b.entry.index)) - Number(indexes.has(a.entry.index)));
+  get idle(): readonly StepCall[] {
+    return this.#idle;
+  }
+
+  /** Whether a function could start, but is left to another worker. */
+  get hasHandedOver(): boolean {
+    return this.#idle.some((call) => this.#isHandedOver(call) && this.fateOf(call) === "go");
   }
 
   get isAllHeld(): boolean {
@@ -63,7 +67,8 @@ export class OpenSteps {
   }
 
   fateOf(call: StepCall): Fate {
-    return fateOf(call, this.#source.state);
+    const { state } = this.#source;
+    return state.guesses?.fateOf(call) ?? fateOf(call, state);
   }
 
   add(call: StepCall): void {
@@ -87,26 +92,20 @@ export class OpenSteps {
     let hasChanged = all && this.#recall();
     for (const call of this.#idle.splice(0)) {
       const fate = this.fateOf(call);
-      if (fate === "go") this.#start(call);
-      else if (fate === "cancel") this.#cancel(call);
-      else this.#idle.push(call);
-      hasChanged ||= fate === "go" || fate === "cancel";
+      if (fate === "cancel" || (fate === "go" && !this.#isHandedOver(call))) {
+        this.#source.state.guesses?.noteDecided(call, fate);
+        if (fate === "go") this.#start(call);
+        else this.#cancel(call);
+        hasChanged = true;
+      } else this.#idle.push(call);
     }
     return hasChanged;
   }
 
-  /** Lets an idle step return a placeholder. Waits for children before the first step end together. */
-  skip(call: StepCall, placeholder: number = this.#placeholderFor(call)): void {
-    const { state, onPass } = this.#source;
-    const firstWaits = isFirstWait(call)
-      ? this.#idle.filter((each) => isFirstWait(each) && this.fateOf(each) === "skip")
-      : [];
-    const skipped = new Set([...firstWaits, call]);
-    this.#idle = this.#idle.filter((other) => !skipped.has(other));
-    state.skipped += 1;
-    if (firstWaits.length === 0) state.madeUp.push(call.name);
-    state.cancel.firstWaits.push(...firstWaits);
-    for (const each of skipped) onPass(each, placeholder);
+  /** Lets an idle step return a value without storing it. */
+  pass(call: StepCall, value: unknown): void {
+    this.#idle = this.#idle.filter((other) => other !== call);
+    this.#source.onPass(call, value);
   }
 
   /**
@@ -163,13 +162,13 @@ export class OpenSteps {
   endChildren(call: StepCall, entry: StepEntry): void {
     const { tasks, onPass, state } = this.#source;
     const isNamed = call.request.kind === "children" && call.request.add !== undefined;
-    if ((isNamed && !state.position.isBeforeStoredSteps) || call.isStored) tasks.spawn(tasks.record(call, entry));
-    else onPass(call, 0);
+    if ((isNamed && !state.position.isBeforeStoredSteps) || call.isStored || state.version.isNumbered)
+      tasks.spawn(tasks.record(call, entry));
+    else onPass(call, undefined);
   }
 
-  #placeholderFor(call: StepCall): number {
-    const { state, ledger } = this.#source;
-    return state.cancel.passageOf(call)?.placeholder ?? counterOf(ledger.journal, "w:tries");
+  #isHandedOver({ entry }: StepCall): boolean {
+    return (entry.kind === "run" || entry.kind === "undo") && this.#source.isHandingOver();
   }
 
   /** Takes back the steps that are in progress but may not go on. */
@@ -191,7 +190,6 @@ export class OpenSteps {
 
   #start(call: StepCall): void {
     const { tasks, waiting, state } = this.#source;
-    this.#noteInserted(call);
     const { request, entry } = call;
     // Once the handler has ended, only clean-up in a parallel branch gets here without its child.
     const isCleanUp = state.phase === "ending" && request.kind === "call" && entry.child === undefined;
@@ -223,6 +221,9 @@ export class OpenSteps {
           }),
         );
         return;
+      case "rollback":
+        tasks.spawn(tasks.record(call, { ...entry, state: "completed" }));
+        return;
       case "restart":
         this.releasing ??= call;
         return;
@@ -233,14 +234,8 @@ export class OpenSteps {
     }
   }
 
-  #noteInserted(call: StepCall): void {
-    if (call.isStored || call.entry.kind === "undo" || !this.#source.state.position.seeksUndo) return;
-    call.entry = { ...call.entry, inserted: true };
-  }
-
   #cancel(call: StepCall): void {
     const { tasks, ledger, state } = this.#source;
-    this.#noteInserted(call);
     const reason = String(this.#reasonFor(call).details["reason"]);
     const lostTo = call.scope.lostBranch?.lostRace;
     if (hasChildren(call) && call.isStopped !== true) {

@@ -1,12 +1,14 @@
 /**
  * How far a replay has come through the steps that were stored when its run began.
  *
- * New code may have removed some of them, so every answer has to stay useful if they are never called.
+ * Each stored step names the outcome after which it was first called. Unchanged code calls it again once it has
+ * received that outcome, so from then on the step is expected.
  */
 
 import {
+  CLEAN_UP_WAIT,
   cancelOrderOf,
-  endedByCancel,
+  internalName,
   type Journal,
   mayNeedUndo,
   owesUndo,
@@ -14,16 +16,12 @@ import {
 } from "../journal/journal.ts";
 import { isStale } from "../journal/stale-steps.ts";
 
-/**
- * What a stored step is to a replay that has yet to reach it: one with an `outcome`, the `place` at which the job was
- * waiting or was cancelled, or `cleanUp` after that.
- */
-export type Role = "outcome" | "place" | "cleanUp";
-
 /** The position of one run. */
 export class ReplayPosition {
   /** The stored steps that the handler has not called. */
   readonly uncalled: Map<string, StepEntry>;
+  /** Those that it should have called by now. */
+  readonly expected: Map<string, StepEntry> = new Map();
   /** Whether the code that runs now has run before. */
   isReplaying: boolean;
   /** The highest `order` that the handler has received. */
@@ -35,23 +33,21 @@ export class ReplayPosition {
   /** Called before the handler receives an outcome that this run has stored. */
   onNewOutcome: (() => void) | undefined;
   readonly #journal: Journal;
+  /** The steps that become expected, by the outcome that leads to them. */
+  readonly #successors = new Map<number, string[]>();
   /** The number of uncalled steps by the outcome after which they were first called. */
   readonly #followers = new Map<number, number>();
   /** The outcomes after which parallel branches called their steps at different times. */
   readonly #staggered = new Set<number>();
-  /** The `after` of each uncalled step at which the job was. */
-  readonly #places = new Map<string, number>();
   /** The steps that have a running child or owe an undo, by their race. */
   readonly #unfinished = new Map<string, string[]>();
   #storedOrders = 0;
   /** Like `lastOrder`, without the outcomes that are new in this run. */
-  #lastStoredOrder = 0;
+  lastStoredOrder = 0;
   #wasWaiting = false;
   /** How many stored outcomes of undos have not been delivered. The code before an undo has run. */
   #undosLeft = 0;
   #latestOrder = 0;
-  /** The highest `after` among the called steps. An uncalled step from before that was removed from the code. */
-  #passed = 0;
 
   constructor(journal: Journal) {
     this.#journal = journal;
@@ -61,7 +57,7 @@ export class ReplayPosition {
     for (const [name, entry] of journal.entries) {
       const { kind, order } = entry;
       if (entry.staggered === true) this.#staggered.add(entry.after);
-      if (isPlace(entry) && this.#roleOf(entry) !== undefined) this.#places.set(name, entry.after);
+      if (isAlwaysReplayed(journal, name, entry)) this.#noteSuccessor(name, entry);
       this.#noteUnfinished(name, entry);
       this.#storedOrders = Math.max(this.#storedOrders, order ?? 0);
       if (isCalledByHandler(journal, entry)) this.#follow(entry, 1);
@@ -71,20 +67,9 @@ export class ReplayPosition {
     }
   }
 
-  /** Whether the replay has yet to reach a step with this role, or with any. */
-  hasAhead(wanted?: Role): boolean {
-    for (const entry of this.uncalled.values()) {
-      const role = this.#roleOf(entry);
-      if (role !== undefined && role === (wanted ?? role)) return true;
-    }
-    return false;
-  }
-
-  /** Returns a function that tells which kind of the steps now ahead the handler has called since. */
-  watch(): () => Role | undefined {
-    const steps = [...this.uncalled].map(([name, entry]) => ({ name, role: this.#roleOf(entry) }));
-    const isCalled = (wanted: Role) => steps.some(({ name, role }) => role === wanted && !this.uncalled.has(name));
-    return () => (["outcome", "place", "cleanUp"] as const).find(isCalled);
+  /** The expected step that was first called earliest. */
+  get nextExpected(): [string, StepEntry] | undefined {
+    return [...this.expected].sort(([, a], [, b]) => a.after - b.after || a.index - b.index)[0];
   }
 
   /**
@@ -107,39 +92,7 @@ export class ReplayPosition {
 
   /** Whether a step that may need its undo is still uncalled. */
   get lacksUndo(): boolean {
-    return this.#owed().length > 0;
-  }
-
-  /** Whether such a step may be behind one that a deploy has added. A stale step is behind a reopened one instead. */
-  get seeksUndo(): boolean {
-    return [...this.uncalled].some(([name, entry]) => owesUndo(this.#journal, name) && !isStale(this.#journal, entry));
-  }
-
-  /** Whether a deploy may have put this step in front of such a step. A rollback can restore a wait that it passed. */
-  mayHideUndo({ inserted, kind }: StepEntry): boolean {
-    return inserted ?? ((kind === "wait" || kind === "sleep") && this.#owed().some(({ early }) => early));
-  }
-
-  /** Whether such a step follows from this outcome. Otherwise one that is older than the outcome may be behind it. */
-  leadsToUndo({ order = 0 }: StepEntry): boolean {
-    const owed = this.#owed();
-    if (owed.every(({ after }) => after >= order)) return true;
-    const causeOf = new Map([...this.#journal.entries.values()].map((entry) => [entry.order, entry.after]));
-    return owed.some(({ after }) => {
-      let cause = after;
-      while (cause > order) cause = Math.min(cause - 1, causeOf.get(cause) ?? 0);
-      return cause === order;
-    });
-  }
-
-  /**
-   * Whether a new step can be what keeps the replay from a stored outcome. It cannot if the outcomes ahead were all
-   * called for before the one that led to it, because it is then the next step of another branch.
-   */
-  mayPrecedeOutcome({ after }: StepEntry): boolean {
-    const since = Math.min(after, this.#lastStoredOrder);
-    const isBehind = (entry: StepEntry) => entry.order !== undefined && entry.kind !== "undo" && entry.after >= since;
-    return [...this.uncalled.values()].some(isBehind);
+    return [...this.uncalled.values()].some(mayNeedUndo);
   }
 
   /** The outcome after which an earlier run began a race, which a deploy may have put new steps in front of. */
@@ -159,20 +112,12 @@ export class ReplayPosition {
     });
   }
 
-  /** Returns the stored step of a call, if there is one. */
+  /** Returns a stored step that was uncalled, and stops expecting it. */
   take(name: string): StepEntry | undefined {
-    const entry = this.forget(name);
-    if (entry !== undefined && entry.kind !== "undo" && entry.early !== true)
-      this.#passed = Math.max(this.#passed, entry.after);
-    return entry;
-  }
-
-  /** Stops expecting a call of a stored step. */
-  forget(name: string): StepEntry | undefined {
     const entry = this.uncalled.get(name);
     if (entry === undefined) return undefined;
     this.uncalled.delete(name);
-    this.#places.delete(name);
+    this.expected.delete(name);
     if (isCalledByHandler(this.#journal, entry)) this.#follow(entry, -1);
     return entry;
   }
@@ -188,25 +133,26 @@ export class ReplayPosition {
 
   noteDelivered({ kind, order = 0 }: StepEntry): void {
     const isStored = order <= this.#storedOrders;
+    for (const name of this.#successors.get(order) ?? []) this.expect(name);
     this.#latestOrder = order;
     this.lastOrder = Math.max(this.lastOrder, order);
-    if (isStored) this.#lastStoredOrder = Math.max(this.#lastStoredOrder, order);
+    if (isStored) this.lastStoredOrder = Math.max(this.lastStoredOrder, order);
     if (isStored && kind === "undo") this.#undosLeft -= 1;
     else if (isStored) this.outcomesLeft -= 1;
     this.isReplaying = isStored && (this.outcomesLeft + this.#undosLeft > 0 || this.#wasWaiting);
     if (!isStored) this.onNewOutcome?.();
   }
 
-  /** `undefined` if the handler is not expected to call it any more. */
-  #roleOf(entry: StepEntry): Role | undefined {
-    if (entry.lost === true || !isCalledByHandler(this.#journal, entry)) return undefined;
-    const { after, order = 0 } = entry;
-    // Only a parallel branch gets further than a step that waits, and it has not passed the steps before that one.
-    const isInOtherBranch = (place: number) => order <= place && place < this.#passed;
-    const isAhead = isPlace(entry) || order > this.#passed || [...this.#places.values()].some(isInOtherBranch);
-    if (!isAhead) return undefined;
-    if (after >= this.cancelOrder) return "cleanUp";
-    return isPlace(entry) ? "place" : "outcome";
+  /** Expects a stored step until it is called. */
+  expect(name: string): void {
+    const entry = this.uncalled.get(name);
+    if (entry !== undefined) this.expected.set(name, entry);
+  }
+
+  #noteSuccessor(name: string, { after }: StepEntry): void {
+    if (after === 0) this.expect(name);
+    else if (this.#successors.has(after)) this.#successors.get(after)?.push(name);
+    else this.#successors.set(after, [name]);
   }
 
   #noteUnfinished(name: string, entry: StepEntry): void {
@@ -216,10 +162,6 @@ export class ReplayPosition {
     const race = branch.slice(1, branch.indexOf("}"));
     if (!this.#unfinished.has(race)) this.#unfinished.set(race, []);
     this.#unfinished.get(race)?.push(name);
-  }
-
-  #owed(): StepEntry[] {
-    return [...this.uncalled.values()].filter(mayNeedUndo);
   }
 
   #hasFollowers(order: number): boolean {
@@ -232,10 +174,13 @@ export class ReplayPosition {
 }
 
 /** Whether the handler's own code calls a stored step again. The engine calls undos, and a race once it is decided. */
-function isCalledByHandler(journal: Journal, entry: StepEntry): boolean {
+export function isCalledByHandler(journal: Journal, entry: StepEntry): boolean {
   return entry.kind !== "undo" && entry.kind !== "race" && !isStale(journal, entry);
 }
 
-function isPlace(entry: StepEntry): boolean {
-  return entry.state === "waiting" || endedByCancel(entry);
+/** Whether every replay of unchanged code comes to a stored step, unlike those that only the job's end calls for. */
+function isAlwaysReplayed(journal: Journal, name: string, entry: StepEntry): boolean {
+  if (entry.optional === true || isStale(journal, entry)) return false;
+  if (entry.kind === "undo") return entry.lostTo !== undefined;
+  return !name.startsWith(internalName("children", CLEAN_UP_WAIT));
 }

@@ -11,7 +11,7 @@ import type { FailureCauses } from "./failure-causes.ts";
 import type { OpenSteps } from "./open-steps.ts";
 import type { SideCalls } from "./side-calls.ts";
 import type { OutcomeQueue } from "./step-call.ts";
-import type { Circumstances } from "./step-fate.ts";
+import type { RunState } from "./step-fate.ts";
 import type { StepLedger } from "./step-ledger.ts";
 
 /** The parts of one run. */
@@ -20,7 +20,7 @@ export interface RunParts {
   readonly id: string;
   readonly host: StepHost;
   readonly opened: OpenedJournal;
-  readonly state: Circumstances;
+  readonly state: RunState;
   readonly ledger: StepLedger;
   readonly tasks: StepTasks;
   readonly open: OpenSteps;

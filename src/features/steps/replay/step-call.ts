@@ -8,6 +8,16 @@ import type { StepRequest } from "../step-request.ts";
 import type { StepPromise } from "./step-promise.ts";
 import type { Scope } from "./step-scope.ts";
 
+/**
+ * What is to become of a step without an outcome:
+ *
+ * - `go`: it starts, or keeps waiting.
+ * - `hold`: it does nothing for now.
+ * - `cancel`: it is stopped, and throws `cancelled`.
+ * - `guess`: it is left to the guesses of an unversioned run.
+ */
+export type Fate = "go" | "hold" | "cancel" | "guess";
+
 /** A step between its call and the delivery of its outcome. */
 export interface StepCall {
   readonly name: string;

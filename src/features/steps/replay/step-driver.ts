@@ -12,8 +12,11 @@ import type { Cancellation } from "../clean-up/cancellation.ts";
 import { CLEAN_UP_MS_DEFAULT } from "../clean-up/run-phases.ts";
 import type { WaitingSteps } from "../execution/waiting-steps.ts";
 import { counterOf } from "../journal/journal.ts";
+import { unblock } from "../versions/blocking.ts";
+import { isBehind, mayCatchUp } from "../versions/mismatch.ts";
+import { LOWEST_VERSION } from "../versions/workflow-version.ts";
 import type { RunParts } from "./run-parts.ts";
-import { outlastsCancel, type StepCall } from "./step-call.ts";
+import { isFirstWait, type StepCall } from "./step-call.ts";
 
 /** How long a run waits for a handler that an earlier run found busy outside its steps, before it suspends anyway. */
 const LINGER_MS_MAX = 60_000;
@@ -33,12 +36,14 @@ export interface DriverOwner {
   readonly countCalls: () => number;
   /** Waits until something happens, for at most `ms`. */
   readonly idle: (ms: number) => Promise<void>;
-  /** Waits for the next turn of the event loop. */
-  readonly nextTurn: () => Promise<void>;
+  /** Waits for the next turn of the event loop, and returns whether nothing has happened meanwhile. */
+  readonly staysStill: () => Promise<boolean>;
   /** Aborts the handler's signal. */
   readonly onCancel: (reason: EchoMQError) => void;
-  /** Makes the rest of the run a dry run. */
-  readonly onSearch: () => void;
+  /** A versioned handler does not match its stored steps. */
+  readonly onMismatch: () => void;
+  /** The job must go back to the queue, because this worker is closing. */
+  readonly onHandOver: () => void;
   /** The step throws an error that is not stored. */
   readonly onThrown: (call: StepCall, error: unknown) => void;
   /** The worker no longer holds the job. For a suspension, `calls` is the number of steps by then. */
@@ -70,11 +75,16 @@ export class StepDriver {
   async advance(hasLosers: boolean): Promise<void> {
     const { state, open, tasks, sideCalls } = this.#parts;
     const isCancelDue = this.#cancel.isPending && state.phase === "forward";
+    if (isBehind(state) && state.phase !== "undoing") return await this.#awaitExpected();
+    const unblocking = state.phase === "forward" && state.root.steps > 0 ? unblock(this.#parts) : undefined;
+    if (unblocking !== undefined) return await unblocking;
     // Before the review, which would start the functions again that a restart has aborted.
     if (open.releasing !== undefined) return await this.#release(open.releasing);
     if (open.review(hasLosers || this.#cancel.reason !== undefined || state.phase !== "forward")) return;
     if (open.deadlines.size > 0) return await this.#poll();
-    if (tasks.count === 0 && !sideCalls.isBusy && this.#obstacle() !== undefined) return await this.#getPast();
+    if (tasks.count === 0 && open.hasHandedOver) return this.#owner.onHandOver();
+    const guessing = tasks.count === 0 && !sideCalls.isBusy ? state.guesses?.getPast(this) : undefined;
+    if (guessing !== undefined) return await guessing;
     open.setLosersAside();
     const work = this.#waiting.calls.size > 0 && tasks.adding === 0 && this.#endWaits(isCancelDue);
     if (work !== false) return await work;
@@ -86,24 +96,29 @@ export class StepDriver {
     this.#lingerUntil = undefined;
   }
 
-  /** A step that may stand between the replay and a stored step. A wait that goes on may lead there by itself. */
-  #obstacle(): StepCall | undefined {
-    const { open } = this.#parts;
-    const maySearch = this.#cancel.isPending && ![...this.#waiting.calls].some(outlastsCancel);
-    return open.withFate("skip")[0] ?? (maySearch ? open.withFate("search")[0] : undefined);
+  /** Whether the run still has time to wait for a branch that awaits something other than a step. */
+  get mayHold(): boolean {
+    return this.#catchUpLeftMs > 0;
   }
 
-  /** Skips one step or starts a dry run, but only if the handler does not reach a stored step by itself. */
-  async #getPast(): Promise<void> {
-    const { open, tasks, state } = this.#parts;
-    const calls = this.#owner.countCalls();
-    await this.#owner.nextTurn();
-    const call = this.#obstacle();
-    if (call === undefined || tasks.count > 0 || calls !== this.#owner.countCalls()) return;
-    if (open.fateOf(call) === "skip") open.skip(call);
-    else if (this.mustCatchUp(call) || (this.#catchUpLeftMs > 0 && state.position.hasSlowBranch))
-      await this.letCatchUp();
-    else this.#owner.onSearch();
+  /** Whether a turn of the event loop passes in which neither the handler nor a task goes on. */
+  async staysStill(): Promise<boolean> {
+    return (await this.#owner.staysStill()) && this.#parts.tasks.count === 0;
+  }
+
+  /** Starts nothing while a versioned handler may still call an expected step, and then reports the mismatch. */
+  async #awaitExpected(): Promise<void> {
+    const { state, open, tasks, sideCalls } = this.#parts;
+    const { phase, version, root } = state;
+    // A job of version 0 did not store every wait for children. The stored steps that follow one show that it ended.
+    const ended = version.isNumbered || phase === "stopped" ? undefined : open.unstored.find(mayBeUnrecorded);
+    if (ended !== undefined) return open.pass(ended, undefined);
+    const isAtStep = phase === "ending" || (phase === "forward" && root.steps > 0);
+    if (!isAtStep || tasks.count > 0 || sideCalls.isBusy) return await this.#owner.idle(NEVER);
+    if (!(await this.staysStill())) return;
+    if (this.mayHold && mayCatchUp(this.#parts)) return await this.letCatchUp();
+    if (phase === "forward" && this.#mustLinger()) return await this.#owner.idle(LINGER_MS_MAX);
+    this.#owner.onMismatch();
   }
 
   /** Takes a new snapshot, and starts the deadlines that were waiting for the server's time. */
@@ -140,7 +155,10 @@ export class StepDriver {
     if (calls.some((call) => this.mustCatchUp(call))) return this.letCatchUp();
     // The server would also wait for the child of a call that the replay has yet to reach.
     const mayPark = !hasTasks && !isCancelDue && calls.every(waitsOnlyForChildren) && !state.position.hasCallAhead;
-    if (first !== undefined && mayPark) {
+    // The server's own timeout would leave no outcome, which a versioned replay needs to get past the wait.
+    const needsOutcome =
+      state.version.isNumbered && calls.some(({ request }) => "deadline" in request && request.deadline !== undefined);
+    if (first !== undefined && mayPark && !needsOutcome) {
       waiting.calls.delete(first);
       return this.#release(first);
     }
@@ -170,7 +188,7 @@ export class StepDriver {
       return true;
     }
     // A handler that is busy outside its steps, or a function that uses the handler's signal, can only be aborted.
-    const isOnTheWay = state.position.isReplaying || (this.#cancel.findings.size > 0 && state.position.hasAhead());
+    const isOnTheWay = state.position.isReplaying || (state.guesses?.hasFindings === true && state.guesses.hasAhead());
     const isOutside = isStill && !isOnTheWay && !sideCalls.holdsOutcome();
     if (tasks.isAborting || isOutside) this.#owner.onCancel(this.#cancel.error);
     return false;
@@ -208,14 +226,17 @@ export class StepDriver {
     open.releasing = undefined;
     if (open.fateOf(call) !== "go") return open.add(call);
     if (request.kind === "restart") {
+      const { declared = 0 } = state.version;
+      // Older code must not start over on this code's data. The field outlasts the restart.
+      if (declared > 0) await tasks.save([ledger.mark(LOWEST_VERSION, String(declared))]);
       if (await host.restart(request.data)) return this.#owner.onReleased(undefined);
       await this.#poll();
       return open.add(call);
     }
     await this.#acceptCancel();
     // The entry tells a replay that the code before this wait has run.
-    const needsEntry = !call.isStored && ledger.journal.entries.size > 0 && !state.position.isBeforeStoredSteps;
-    if (needsEntry) await tasks.record(call, call.entry);
+    const followsStep = ledger.journal.entries.size > 0 && !state.position.isBeforeStoredSteps;
+    if (!call.isStored && (followsStep || state.version.isNumbered)) await tasks.record(call, call.entry);
     try {
       if (request.kind === "children") await request.park();
       open.endChildren(call, { ...call.entry, state: "completed" });
@@ -237,7 +258,7 @@ export class StepDriver {
   /** Whether the outcome of a step must wait for a handler that is still reacting to an earlier one. */
   mustCatchUp({ entry }: StepCall): boolean {
     const { state } = this.#parts;
-    return this.#catchUpLeftMs > 0 && state.position.wouldOvertake(entry);
+    return this.mayHold && state.position.wouldOvertake(entry);
   }
 
   async letCatchUp(): Promise<void> {
@@ -251,4 +272,8 @@ export class StepDriver {
 /** Whether the server can wait for this step's children without the journal. */
 function waitsOnlyForChildren({ entry, isStopping }: StepCall): boolean {
   return entry.kind === "children" && entry.dueAt === undefined && isStopping !== true;
+}
+
+function mayBeUnrecorded(call: StepCall): boolean {
+  return isFirstWait(call) || (call.request.kind === "children" && call.request.add === undefined);
 }

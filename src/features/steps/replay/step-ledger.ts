@@ -20,8 +20,8 @@ import { dropsStale, isStale } from "../journal/stale-steps.ts";
 import { epochFor, newKey, wasJustDiscarded } from "../journal/step-epochs.ts";
 import { mayReopenCaught } from "../operator/retry-changes.ts";
 import { invalidStep, resultTooLarge, withFailure } from "../step-errors.ts";
-import type { ReplayPosition } from "./replay-position.ts";
 import type { StepCall } from "./step-call.ts";
+import type { RunState } from "./step-fate.ts";
 
 /** The limits of a journal, and the higher ones that leave room for clean-up. Undos have no limit of their own. */
 const LIMITS = { steps: 25_000, bytes: 16 * 2 ** 20 };
@@ -33,7 +33,7 @@ export class StepLedger {
   readonly journal: Journal;
   /** Whether the journal exists on the server. */
   hasStarted: boolean;
-  readonly #position: ReplayPosition;
+  readonly #state: RunState;
   /** While a caught failure may yet be reopened: the state in which each step was stored. */
   #mayReopen: ReadonlyMap<string, StepState> | undefined;
   #count: number;
@@ -41,10 +41,10 @@ export class StepLedger {
   #lastOrder: number;
   #isCleaningUp = false;
 
-  constructor(journal: Journal, position: ReplayPosition) {
+  constructor(journal: Journal, state: RunState) {
     this.journal = journal;
     this.hasStarted = journal.fields.has("writes");
-    this.#position = position;
+    this.#state = state;
     this.#mayReopen = mayReopenCaught(journal)
       ? new Map([...journal.entries].map(([name, { state }]) => [name, state]))
       : undefined;
@@ -79,7 +79,13 @@ export class StepLedger {
    */
   admit(call: StepCall, now: number): void {
     const { name, entry } = call;
-    const stored = this.#position.take(name);
+    const { position, version } = this.#state;
+    // The stored step stays expected, which blocks the job. The handler could catch an error.
+    if (version.isStrict && (position.uncalled.get(name) ?? entry).kind !== entry.kind) {
+      position.expect(name);
+      return;
+    }
+    const stored = position.take(name);
     if (stored !== undefined) {
       if (stored.kind !== entry.kind) {
         throw invalidStep(name, `is stored as step.${stored.kind}, but was called as step.${entry.kind}. Rename it.`);
@@ -112,7 +118,7 @@ export class StepLedger {
 
   /** Returns the change that stores a step's entry as it is. */
   rewrite(call: StepCall): Change {
-    const isEarly = call.isStored ? this.journal.entries.get(call.name)?.early : this.#position.hasAhead();
+    const isEarly = call.isStored ? this.journal.entries.get(call.name)?.early : this.#state.guesses?.hasAhead();
     if (isEarly === true) call.entry = { ...call.entry, early: true };
     const { name, entry } = call;
     const before = this.journal.entries.get(name);
@@ -139,7 +145,7 @@ export class StepLedger {
     if (this.#mayReopen === undefined || kind === "undo" || wasJustDiscarded(this.journal, name)) return false;
     // A deploy may have added the step before the failure.
     const caught = counterOf(this.journal, "w:caught");
-    if ([...this.#position.uncalled.values()].some(({ order }) => order === caught)) return false;
+    if ([...this.#state.position.uncalled.values()].some(({ order }) => order === caught)) return false;
     return !this.#mayReopen.has(name) || (state === "completed" && this.#mayReopen.get(name) === "waiting");
   }
 
@@ -152,17 +158,24 @@ export class StepLedger {
     return { ...withFailure(entry, failure), state: "failed", result: undefined, childCompleted };
   }
 
+  #keepForUndo(name: string, entry: StepEntry): Change {
+    const kept = { ...entry, optional: true } as const;
+    this.journal.entries.set(name, kept);
+    return entryChange(name, kept);
+  }
+
   #dropStale(outcome: StepEntry): Change[] {
     if (!dropsStale(this.journal, outcome)) return [];
-    const { uncalled } = this.#position;
+    const { uncalled } = this.#state.position;
     // A step whose effect has not been undone keeps its result, so that its undo is not forgotten.
     const isDropped = (name: string, entry: StepEntry) => isStale(this.journal, entry) && !owesUndo(this.journal, name);
     const stale = new Set([...uncalled].flatMap(([name, entry]) => (isDropped(name, entry) ? name : [])));
     const changes: Change[] = [];
     for (const [name, entry] of uncalled) {
+      if (isStale(this.journal, entry) && owesUndo(this.journal, name)) changes.push(this.#keepForUndo(name, entry));
       // An undo goes with its step.
       if (!stale.has(entry.kind === "undo" ? publicName(name) : name)) continue;
-      this.#position.forget(name);
+      this.#state.position.take(name);
       this.journal.entries.delete(name);
       this.#count -= 1;
       this.#bytes -= sizeOf(entryChange(name, entry));

@@ -76,10 +76,16 @@ export async function runRace(run: StepRun, { name, scope, branches }: Race): Pr
   const startedAfter = stored === undefined ? Math.min(lastOrder, state.position.startOfRace(name)) : lastOrder;
   const key = stored ?? (await Promise.race(runners.map(({ ended }) => ended))).key;
   const winner = runners.find((runner) => runner.key === key);
+  if (winner === undefined && state.version.isStrict) {
+    // The stored race stays expected, which blocks the job.
+    state.position.expect(name);
+    scope.count("steps", 1);
+    return await conditions.until(() => false);
+  }
   if (winner === undefined) throw invalidStep(name, `was won by the branch ${quote(key)}, which it no longer has`);
   // If the job's cancellation has ended every branch, or a step was skipped, a retry must find the race open.
   const staysOpen = stored === undefined && ((run.hasThrownCancel && !wasCancelled) || run.placeholders > placeholders);
-  if (staysOpen || state.phase === "searching") return { winner: key, value: await winner.result };
+  if (staysOpen || state.phase === "stopped") return { winner: key, value: await winner.result };
   const losers = runners.filter((runner) => runner !== winner).map((runner) => runner.scope);
   run.lose(losers, name);
   const { cause } = await winner.ended;

@@ -10,10 +10,11 @@
 import { captureContext } from "../../../core/engine/context-ports.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
 import { tolerateRejection } from "../../../core/engine/rejection-ports.ts";
+import { assertWhole } from "../../../core/support/option-check.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
-import { ParkedError } from "../../retry/control-error.ts";
+import { ParkedError, RequeueError } from "../../retry/control-error.ts";
 import { Cancellation } from "../clean-up/cancellation.ts";
-import { endJob, resumeCleanUp } from "../clean-up/job-ending.ts";
+import { endBehind, endJob, resumeCleanUp } from "../clean-up/job-ending.ts";
 import { replayLimitMs } from "../clean-up/run-phases.ts";
 import { Undos } from "../clean-up/undos.ts";
 import { type Ending, RunningStep } from "../execution/running-step.ts";
@@ -21,6 +22,7 @@ import { needsUndoMark, StepTasks } from "../execution/step-tasks.ts";
 import type { BeginStep } from "../execution/step-trace.ts";
 import { WaitingSteps } from "../execution/waiting-steps.ts";
 import {
+  CLEAN_UP_WAIT,
   cancelOrderOf,
   counterOf,
   endedByCancel,
@@ -33,8 +35,10 @@ import {
 import { invalidStep, isInterruption, lostRace, stepFailed } from "../step-errors.ts";
 import type { OpenedJournal, StepHost } from "../step-host.ts";
 import type { StepRequest } from "../step-request.ts";
-import { dryRun } from "../unversioned/dry-run.ts";
-import { placeholder } from "../unversioned/placeholders.ts";
+import { UnversionedGuesses } from "../unversioned/unversioned-guesses.ts";
+import { block } from "../versions/blocking.ts";
+import { isBehind } from "../versions/mismatch.ts";
+import { WorkflowVersion } from "../versions/workflow-version.ts";
 import { Conditions } from "./conditions.ts";
 import { FailureCauses } from "./failure-causes.ts";
 import { OpenSteps } from "./open-steps.ts";
@@ -43,7 +47,7 @@ import type { RunParts } from "./run-parts.ts";
 import { SideCalls } from "./side-calls.ts";
 import { OutcomeQueue, type StepCall } from "./step-call.ts";
 import { StepDriver } from "./step-driver.ts";
-import { type Circumstances, isInTheWay } from "./step-fate.ts";
+import { isRefused, isWork, type RunState } from "./step-fate.ts";
 import { StepLedger } from "./step-ledger.ts";
 import { StepPromise } from "./step-promise.ts";
 import { Scope } from "./step-scope.ts";
@@ -67,6 +71,8 @@ export interface StepRunSource {
   readonly host: StepHost;
   readonly ports: Ports;
   readonly beginStep: BeginStep | undefined;
+  /** Whether the worker is closing, and another one can take the job. */
+  readonly isHandingOver: () => boolean;
   /** The handler has reached its job's cancellation, so its signal must be aborted. */
   readonly onCancel: (reason: EchoMQError) => void;
   /** The function of the step with this name in the journal is about to be called. */
@@ -85,7 +91,14 @@ export class StepRun {
   readonly parts: Promise<RunParts>;
   /** Resolves once the journal has been read, or that has failed. */
   readonly opening: Promise<unknown>;
+  /** How many functions and calls the handler waits for. */
+  openWork = 0;
   readonly #source: StepRunSource;
+  readonly #version = new WorkflowVersion();
+  /** Set while the handler waits for the result of `step.version`. */
+  #onVersion: ((version: number) => void) | undefined;
+  /** Rejects the steps that were called after the cancellation, in the loop's next turn. */
+  #refusals: (() => void)[] = [];
   readonly #names = new Set<string>();
   /** A call moves from `called` to `outcomes`, through the open steps unless its outcome is stored. */
   #called: StepCall[] = [];
@@ -94,6 +107,7 @@ export class StepRun {
   readonly #cancel = new Cancellation();
   #parts: RunParts | undefined;
   #hasLosers = false;
+  #hasUnreadableResult = false;
   /** Whether steps have been admitted since a step last settled. */
   #hasAdmitted = false;
   /** The handler runs only to declare its undos, so even the code after its last step is a replay. */
@@ -149,7 +163,7 @@ export class StepRun {
 
   /** How many results were made up. */
   get placeholders(): number {
-    return this.#parts?.state.madeUp.length ?? 0;
+    return this.#parts?.state.guesses?.madeUp.length ?? 0;
   }
 
   /** Whether the calling code runs on placeholders only to reach stored steps. Nothing it asks for may be stored. */
@@ -167,6 +181,7 @@ export class StepRun {
     const ledger = this.#parts?.ledger;
     return (
       this.#names.size + this.root.shields > 0 ||
+      this.#version.isStrict ||
       (ledger !== undefined && (ledger.hasStarted || hasUsedSteps(ledger.journal)))
     );
   }
@@ -180,8 +195,28 @@ export class StepRun {
     if (this.#names.has(name)) throw invalidStep(name, "was called twice. Give each step its own name.");
   }
 
+  /** Implements `step.version`. Throws `invalid_step` and `invalid_option`. */
+  declareVersion(current: number): Promise<number> {
+    const isFirst = this.#version.declared === undefined && this.#names.size === 0;
+    // Even a wrong call counts, so that deploying one blocks the jobs in progress instead of ending them.
+    this.#version.declared ??= 0;
+    if (this.#parts !== undefined) this.#parts.state.guesses = undefined;
+    this.#source.host.noteUse();
+    if (!isFirst) throw new EchoMQError("invalid_step", "Call step.version once, before any other step");
+    assertWhole(current, "version", { min: 1, max: Number.MAX_SAFE_INTEGER });
+    this.#version.declared = current;
+    this.root.count("steps", 1);
+    this.#noteActivity();
+    return new Promise((resolve) => {
+      this.#onVersion = resolve;
+    });
+  }
+
   /** Registers a step and returns its outcome. Throws `invalid_step`. */
   call(name: string, request: StepRequest, scope: Scope, lostTo?: string): Promise<unknown> {
+    const state = this.#parts?.state;
+    const mayRefuse = state !== undefined && request !== ALL_CHILDREN && !state.position.uncalled.has(name);
+    if (mayRefuse && isRefused(scope, this.lastOrder, state)) return this.#refuse(name, scope);
     this.assertCallable(name);
     const lost = request.kind === "undo" ? undefined : scope.lostBranch;
     if (lost !== undefined && ++lost.thrown > THROWS_MAX) return new Promise(() => {});
@@ -194,6 +229,7 @@ export class StepRun {
       startedAt: 0,
       lostTo,
       branch: scope.branch,
+      delayed: this.#mustYield ? undefined : true,
       // Later copies set these. V8 copies an object much faster if no property is added to the copy.
       epoch: undefined,
       limiter: undefined,
@@ -214,6 +250,7 @@ export class StepRun {
     const inContext = captureContext();
     const call: StepCall = { name, request, entry, isStored: false, outcome, scope, cause, inContext, resolve, reject };
     this.#called.push(call);
+    this.openWork += Number(isWork(call));
     scope.count("steps", 1);
     this.#noteActivity();
     return outcome;
@@ -276,7 +313,7 @@ export class StepRun {
     // Only a handler that is outside its steps, and can be aborted at once, must stop within the grace period.
     const isOutside = this.root.steps + this.root.shields === 0 && this.#cancel.isPending && !isReplaying;
     if (parts === undefined) this.#source.host.extendTimeout(0);
-    else if (parts.state.phase === "collecting" || parts.state.phase === "searching")
+    else if (parts.state.phase === "collecting" || parts.state.phase === "stopped")
       parts.host.extendTimeout(replayLimitMs(parts.opened));
     else if (!isOutside) parts.tasks.extendTimeout();
     this.#wake?.();
@@ -289,6 +326,7 @@ export class StepRun {
 
   /** Notes that the handler has ended. The run may still have to clean up. */
   end(ending: Ending): void {
+    if (this.#handlerEnding !== undefined) return;
     this.#handlerEnding = ending;
     this.#noteActivity();
     void this.parts.then(async (parts) => {
@@ -307,7 +345,7 @@ export class StepRun {
     } catch (error) {
       this.halt(error);
     }
-    const stop = this.#stop ?? { value: undefined };
+    const stop = await this.#blockIfReplayFailed(this.#stop ?? { value: undefined });
     // A handler that timed out between steps keeps its slot until it stops, so that a retry does not overlap it.
     const isBusy = (error: unknown): boolean =>
       this.#handlerEnding === undefined &&
@@ -319,12 +357,28 @@ export class StepRun {
     this.#source.onExit(stop);
   }
 
+  /** A timeout, or a stored result that cannot be decoded, fails a replay without ending its handler. */
+  async #blockIfReplayFailed(stop: Ending): Promise<Ending> {
+    const parts = this.#parts;
+    if (parts?.state.phase !== "forward" || !parts.opened.isLastAttempt || !("error" in stop)) return stop;
+    const hasFailed = isEchoMQError(stop.error, "job_timeout") ? isBehind(parts.state) : this.#hasUnreadableResult;
+    return hasFailed && this.#version.isStrict ? await block(parts, stop).catch((error: unknown) => ({ error })) : stop;
+  }
+
   #open(opened: OpenedJournal): RunParts {
     const { journal, now, cancel } = opened;
     const parts = this.#createParts(opened);
     if (cancel !== undefined) this.#cancel.note(cancel, true);
     this.#cancel.load(journal);
+    this.#version.load(journal);
     this.#parts = parts;
+    if (!this.#version.isStrict) {
+      parts.state.guesses = new UnversionedGuesses(parts, {
+        isOnPlaceholders: () => this.isOnPlaceholders,
+        handlerEnding: () => this.#handlerEnding,
+        finishWith: (work) => this.#finishWith(work),
+      });
+    }
     this.#waiting.journalFields = journal.fields;
     if (now !== undefined) {
       const version = counterOf(journal, "version");
@@ -345,16 +399,16 @@ export class StepRun {
     const { journal } = opened;
     const waiting = this.#waiting;
     const position = new ReplayPosition(journal);
-    const state: Circumstances = {
+    const state: RunState = {
       phase: "forward",
       endCauses: new Set(),
       root: this.root,
-      skipped: 0,
-      madeUp: [],
+      version: this.#version,
+      guesses: undefined,
       cancel: this.#cancel,
       position,
     };
-    const ledger = new StepLedger(journal, position);
+    const ledger = new StepLedger(journal, state);
     const conditions = new Conditions(ports.clock, () => this.#noteChange());
     const tasks = new StepTasks({
       ...this.#source,
@@ -379,11 +433,9 @@ export class StepRun {
       ledger,
       tasks,
       waiting,
-      onPass: (call, number) =>
-        this.#resolve(
-          call,
-          placeholder(number, () => this.isOnPlaceholders),
-        ),
+      onPass: (call, value) => this.#resolve(call, value),
+      // The error that has ended a handler is not stored until its undos begin.
+      isHandingOver: () => this.#source.isHandingOver() && this.#version.isStrict && state.phase !== "ending",
     });
     const call = (name: string, request: StepRequest, lostTo: string | undefined) =>
       this.shield(this.root, (scope) => this.call(name, request, scope, lostTo));
@@ -391,7 +443,7 @@ export class StepRun {
     const undos = new Undos({ id, journal, tasks, call, hasFailedCleanUp });
     const stopOwnChildren = async (): Promise<void> => {
       if (!(await host.cancelChildren(undefined, this.#cancel.reason ?? "the job is ending"))) return;
-      await this.callInternal("clean-up", ALL_CHILDREN, this.root).catch(() => {});
+      await this.callInternal(CLEAN_UP_WAIT, ALL_CHILDREN, this.root).catch(() => {});
     };
     return {
       stopOwnChildren,
@@ -416,9 +468,10 @@ export class StepRun {
       clock: this.#source.ports.clock,
       countCalls: () => this.#names.size,
       idle: (ms) => this.#idle(ms),
-      nextTurn: () => this.#nextTurn(),
+      staysStill: () => this.#nextTurn().then(() => !this.#mustYield),
       onCancel: this.#source.onCancel,
-      onSearch: () => this.#finishWith(dryRun(parts, () => this.#handlerEnding)),
+      onMismatch: () => this.#endBehind(parts),
+      onHandOver: () => this.halt(new RequeueError()),
       onThrown: (call, error) => this.#reject(call, error),
       onReleased: (calls) => {
         this.#finish({ error: new ParkedError() });
@@ -435,7 +488,14 @@ export class StepRun {
       this.#mustYield = false;
       return;
     }
-    if (this.#called.length > 0) return this.#admit(parts);
+    if (this.#onVersion !== undefined || this.#called.length > 0) {
+      if (!this.#version.isMet) return this.#finish(await block(parts, undefined));
+      return this.#onVersion === undefined ? this.#admit(parts) : await this.#returnVersion(parts);
+    }
+    if (this.#refusals.length > 0) {
+      for (const reject of this.#refusals.splice(0)) reject();
+      return this.#noteChange();
+    }
     if (parts.conditions.check()) return this.#noteChange();
     const next = this.#outcomes.first;
     if (next === undefined) return await driver.advance(this.#hasLosers);
@@ -443,7 +503,44 @@ export class StepRun {
     await (driver.mustCatchUp(next) ? driver.letCatchUp() : this.#deliver(parts, next));
   }
 
-  #admit({ ledger, open, undos, tasks }: RunParts): void {
+  /** A new job's version is stored before its first step starts, which could otherwise run again under other code. */
+  async #returnVersion({ ledger, tasks }: RunParts): Promise<void> {
+    const changes = this.#version.start(ledger.journal);
+    if (changes.length > 0) await tasks.save(changes.map((change) => ledger.mark(...change)));
+    if (this.#stop !== undefined) return;
+    this.root.count("steps", -1);
+    this.#onVersion?.(this.#version.startedOn);
+    this.#onVersion = undefined;
+    this.#noteChange();
+  }
+
+  #endBehind(parts: RunParts): void {
+    const calls = this.#names.size;
+    const noteBlocked = (ending: Ending): Ending => {
+      // If the handler goes on after all, it was only slow, and the job is resumed.
+      if ("error" in ending && ending.error instanceof ParkedError) this.#suspendedAt = calls;
+      return ending;
+    };
+    this.#finishWith(endBehind(parts, this.#handlerEnding).then(noteBlocked));
+  }
+
+  /** Throws the cancellation at a step that follows it. A handler that never stops calling such steps is ended. */
+  #refuse(name: string, scope: Scope): Promise<unknown> {
+    const { refused, error } = this.#cancel;
+    refused.add(name, this.lastOrder, this.#source.ports.clock.now());
+    scope.count("steps", 1);
+    this.#noteActivity();
+    return new Promise((_, reject) => {
+      if (refused.isEndless) return this.end({ error });
+      this.#refusals.push(() => {
+        scope.count("steps", -1);
+        tolerateRejection(error, this.#source.ports);
+        reject(error);
+      });
+    });
+  }
+
+  #admit({ state: { guesses }, ledger, open, undos, tasks }: RunParts): void {
     let hasHitLimit = false;
     for (const call of this.#called.splice(0)) {
       if (this.#hasAdmitted && call.entry.kind !== "undo" && call.entry.kind !== "race")
@@ -456,6 +553,7 @@ export class StepRun {
         continue;
       }
       const { state, failed, child } = call.entry;
+      guesses?.noteCalled(call);
       undos.declare(call);
       this.causes.noteCalled(call);
       // A deploy has given an undo to a step that had started without one.
@@ -468,7 +566,7 @@ export class StepRun {
     if (hasHitLimit) ledger.allowCleanUp();
   }
 
-  async #deliver({ state, ledger, tasks, undos, opened, open }: RunParts, call: StepCall): Promise<void> {
+  async #deliver({ state, ledger, tasks, undos, opened }: RunParts, call: StepCall): Promise<void> {
     this.#outcomes.take();
     this.#sideCalls.noteDelivered();
     const { name, entry } = call;
@@ -480,6 +578,7 @@ export class StepRun {
     } catch (error) {
       // No later run can read it, so the undos that have been declared so far must run now.
       if (state.phase === "collecting" && opened.isLastAttempt) return this.#reject(call, error);
+      this.#hasUnreadableResult = true;
       throw error;
     }
     if (this.#stop !== undefined) return;
@@ -487,7 +586,7 @@ export class StepRun {
     state.position.noteDelivered(entry);
     this.causes.noteDelivered(call);
     if (endedByCancel(entry)) ledger.allowCleanUp();
-    if (!isValue && isInTheWay(call, state)) return open.skip(call);
+    if (!isValue && state.guesses?.skipIfInTheWay(call) === true) return;
     if (entry.state === "cancelled") return this.#deliverCancelled(call, ledger);
     if (entry.state !== "failed") {
       const isTimeout = entry.kind === "children" && !isValue;
@@ -521,6 +620,7 @@ export class StepRun {
 
   #resolve(call: StepCall, value: unknown): void {
     call.scope.count("steps", -1);
+    this.openWork -= Number(isWork(call));
     this.#hasAdmitted = false;
     call.resolve(value);
     this.#noteChange();
@@ -528,6 +628,7 @@ export class StepRun {
 
   #reject(call: StepCall, error: unknown): void {
     call.scope.count("steps", -1);
+    this.openWork -= Number(isWork(call));
     tolerateRejection(error, this.#source.ports);
     this.#hasAdmitted = false;
     call.reject(error);

@@ -6,14 +6,15 @@
  * steps until the handler calls a stored one, or ends. It stores its findings, and the job is replayed again.
  */
 
-import { type Finding, SKIPS_MAX } from "../clean-up/cancellation.ts";
 import { replayLimitMs, runAgain } from "../clean-up/run-phases.ts";
 import type { Ending } from "../execution/running-step.ts";
 import { counterOf } from "../journal/journal.ts";
-import type { Role } from "../replay/replay-position.ts";
+import type { Role } from "../replay/guesses.ts";
 import type { RunParts } from "../replay/run-parts.ts";
 import type { StepCall } from "../replay/step-call.ts";
+import { type Finding, SKIPS_MAX, withFindings } from "./findings.ts";
 import { PLACEHOLDERS } from "./placeholders.ts";
+import type { SkippedSteps } from "./skipped-steps.ts";
 
 /** How long a branch that awaits something other than a step gets before a step of another branch is skipped. */
 const TURN_MS = 200;
@@ -33,15 +34,21 @@ interface Trace {
 }
 
 /** Makes the rest of this run a dry run, and returns how the run ends. */
-export async function dryRun(run: RunParts, handlerEnding: () => Ending | undefined): Promise<Ending> {
-  const { state, ledger, open } = run;
+export async function dryRun(
+  run: RunParts,
+  skipped: SkippedSteps,
+  handlerEnding: () => Ending | undefined,
+): Promise<Ending> {
+  const { state, ledger } = run;
   const { position } = state;
-  const unknown = open.withFate("search");
-  const hasOutcome = position.hasAhead("outcome");
-  const inSequence = position.hasSlowBranch ? [] : unknown.filter(({ entry }) => position.mayPrecedeOutcome(entry));
+  const unknown = skipped.withVerdict("search");
+  const hasOutcome = skipped.ahead.hasAhead("outcome");
+  const inSequence = position.hasSlowBranch
+    ? []
+    : unknown.filter(({ entry }) => skipped.ahead.mayPrecedeOutcome(entry));
   const tries = counterOf(ledger.journal, "w:tries");
-  state.phase = "searching";
-  const { end, chain, skips, wasSlow } = await skipAhead(run, unknown, tries, handlerEnding);
+  state.phase = "stopped";
+  const { end, chain, skips, wasSlow } = await skipAhead(run, { skipped, unknown, placeholder: tries }, handlerEnding);
   // A `finally` block is also reached by going past a removed place.
   const hasReturned = end === "returned" || end === "cleanUp" || ledger.journal.fields.has("w:returned");
   let findings: [StepCall, Finding][] = [];
@@ -59,7 +66,7 @@ export async function dryRun(run: RunParts, handlerEnding: () => Ending | undefi
   }
   const isOver = findings.length > 0;
   const marks = [
-    ledger.mark("w:found", state.cancel.withFindings(findings)),
+    ledger.mark("w:found", withFindings(skipped.findings, findings)),
     ledger.mark("w:tries", isOver ? "" : String(tries + 1)),
     ledger.mark("w:returned", hasReturned && !isOver ? "1" : ""),
   ];
@@ -69,11 +76,10 @@ export async function dryRun(run: RunParts, handlerEnding: () => Ending | undefi
 /** Skips one step at a time, so that it is known which of them led to a stored step. */
 async function skipAhead(
   { state, open, conditions, sideCalls, host, opened }: RunParts,
-  unknown: readonly StepCall[],
-  placeholder: number,
+  { skipped, unknown, placeholder }: { skipped: SkippedSteps; unknown: readonly StepCall[]; placeholder: number },
   handlerEnding: () => Ending | undefined,
 ): Promise<Trace> {
-  const reached = state.position.watch();
+  const reached = skipped.ahead.watch();
   const seen = new Set(open.unstored);
   const successors = () => open.unstored.filter((call) => !seen.has(call));
   const hasMoved = () => reached() !== undefined || handlerEnding() !== undefined || successors().length > 0;
@@ -85,7 +91,7 @@ async function skipAhead(
     if (++trace.skips > SKIPS_MAX) return { ...trace, end: "endless" };
     trace.chain = chain;
     host.extendTimeout(2 * limitMs + BRANCH_MS);
-    open.skip(call, placeholder);
+    skipped.skip(call, placeholder);
     await conditions.until(() => !sideCalls.isBusy, limitMs);
     const patienceMs = trace.skips < queue.length ? TURN_MS : state.root.steps > 0 ? BRANCH_MS : limitMs;
     if (!hasMoved() && (await conditions.until(hasMoved, patienceMs))) trace.wasSlow = true;

@@ -25,12 +25,14 @@ import type { FlowJob } from "../../flow/flow-literal.ts";
 import { readEach, readFields } from "../../flow/job-place.ts";
 import { isOwnChild } from "../../flow/own-child.ts";
 import { retryDeadChildren } from "../../flow/retry-children.ts";
+import type { Mismatch } from "../../job/blocked-state.ts";
 import { cleanUpOf } from "../../job/clean-up-state.ts";
 import { assertValidUpdate } from "../../job/job-schema.ts";
 import type { JobOverrides } from "../../job/stored-options.ts";
 import { withCodecRetries } from "../../payload/codec-retries.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import type { CheckedSchemas } from "../../payload/schema.ts";
+import type { Journal } from "../../steps/journal/journal.ts";
 import {
   type Change,
   counterOf,
@@ -58,6 +60,7 @@ import { applyOperatorChanges } from "../../steps/operator/operator-changes.ts";
 import { removeSuperseded, supersededChildren } from "../../steps/operator/superseded-children.ts";
 import { cancelledError } from "../../steps/step-errors.ts";
 import type { Death, OpenedJournal, StepHost } from "../../steps/step-host.ts";
+import { blockedMarks } from "../../steps/versions/blocking.ts";
 import type { Attempt } from "../attempt.ts";
 import { inSharedTick } from "../claim/shared-tick.ts";
 import type { LineKeeper } from "../line-keeper.ts";
@@ -67,6 +70,7 @@ import { expectChildren } from "./expect-children.ts";
 import type { HandlerCalls } from "./handler-calls.ts";
 import { BACKOFF_RESULT_MS_MAX, type HandlerRunner } from "./handler-runner.ts";
 import { retryDelayMs } from "./settlement.ts";
+import type { WorkflowWarnings } from "./workflow-warnings.ts";
 
 /** A journal that came with the claim is read again after this long, because it also tells the server's time. */
 const JOURNAL_AGE_MS_MAX = 50;
@@ -92,6 +96,7 @@ export interface StepsSource {
   readonly codecOf: (queue: string) => PayloadCodec;
   readonly runner: Pick<HandlerRunner, "cancel" | "park" | "extendTimeout">;
   readonly lines: Pick<LineKeeper, "join">;
+  readonly warnings: WorkflowWarnings;
   /** Called when a handler starts to use steps. */
   readonly onOpen: () => void;
   /** Called when a job declares an undo. */
@@ -112,6 +117,7 @@ export class AttemptSteps implements StepHost {
   readonly #crashChanges = new Map<Bytes, Bytes>();
   /** The steps whose dead child this run has retried. Their add is repeated after a codec error. */
   readonly #retriedCalls = new Set<string>();
+  #journal: Journal = parseJournal(new Map());
   #writeCount = 0;
   #childCount = 0;
   #refusedCalls = 0;
@@ -133,8 +139,9 @@ export class AttemptSteps implements StepHost {
     const { attempts = settings.attempts } = this.#overrides;
     const isFirstRun = attempt.claimed.token === 1;
     const { journal, now, cancel } = isFirstRun
-      ? { journal: parseJournal(new Map()), now: undefined, cancel: undefined }
+      ? { journal: this.#journal, now: undefined, cancel: undefined }
       : await this.#readJournal();
+    this.#journal = journal;
     attempt.isDying = journal.fields.has("dying");
     return {
       journal,
@@ -212,6 +219,29 @@ export class AttemptSteps implements StepHost {
       if (reply === true && suspension.hasChildren) await markIfHolding(engine, { id, queueName }).catch(() => {});
       return reply;
     });
+  }
+
+  async block(mismatch: Mismatch, isCancelled: boolean): Promise<boolean> {
+    const journal = this.#journal;
+    const seen = counterOf(journal, "sent");
+    const { now, version } = await this.poll({
+      seen,
+      childIds: [],
+      wantsTimes: false,
+      wantsOwnChildren: false,
+      stopping: [],
+    });
+    const { changes, retryAt } = blockedMarks(journal, mismatch, now);
+    await this.save(isCancelled ? [...changes, ["cancel_seen", "1"]] : changes);
+    this.#source.warnings.blocked(this.#attempt.claimed, mismatch);
+    const hasChildren = [...journal.entries.values()].some(
+      ({ state, kind }) => state === "waiting" && (kind === "call" || kind === "children"),
+    );
+    return await this.suspend({ version, dueAt: retryAt, otherDueAt: retryAt, hasChildren, messages: [], permits: [] });
+  }
+
+  warn(topic: string, problem: string): void {
+    this.#source.warnings.once(this.#attempt.claimed, topic, problem);
   }
 
   async restart(data: unknown): Promise<boolean> {
@@ -347,11 +377,15 @@ export class AttemptSteps implements StepHost {
     const { journal } = stored;
     this.#writeCount = counterOf(journal, "writes");
     this.#attempt.mayHaveUnread ||= journal.messages.length > 0;
-    const before = journal.fields.has("retry") ? new Map(journal.entries) : undefined;
+    const isOverride = journal.fields.has("from") && !journal.fields.has("retry");
+    const before = isOverride || journal.fields.has("retry") ? new Map(journal.entries) : undefined;
     const groups = applyOperatorChanges(journal);
     if (before !== undefined) {
       const { engine, calls } = this.#source;
-      await calls.retrying(this.#attempt, () => removeSuperseded(engine, supersededChildren(before, journal.entries)));
+      const superseded = supersededChildren(before, journal.entries);
+      // The children of a blocked job can still be at work.
+      if (isOverride) await readEach(superseded, (child) => this.cancelChildren(child, "its step is being redone"));
+      await calls.retrying(this.#attempt, () => removeSuperseded(engine, superseded));
     }
     await Promise.all(groups.map((changes) => this.save(changes)));
     this.#attempt.retriesOwnChildren = journal.fields.has(BASE_EPOCH);

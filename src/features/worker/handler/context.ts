@@ -15,6 +15,7 @@ import { RunningStep } from "../../steps/execution/running-step.ts";
 import { handlerSteps } from "../../steps/handler-steps.ts";
 import type { StepRun, StepRunSource } from "../../steps/replay/step-run.ts";
 import type { Step } from "../../steps/step.ts";
+import { isVersioned } from "../../steps/versions/workflow-version.ts";
 import type { Attempt, AttemptContext } from "../attempt.ts";
 import type { ChildAccess, Children } from "./children.ts";
 import { childrenBesideSteps } from "./children-beside-steps.ts";
@@ -51,7 +52,7 @@ export interface Context {
 }
 
 /** How a context hears from its steps. */
-export type StepHooks = Pick<StepRunSource, "onCancel" | "onAttempt" | "onAbandon">;
+export type StepHooks = Pick<StepRunSource, "onCancel" | "onAttempt" | "onAbandon" | "isHandingOver">;
 
 /** Creates the members of a context that reach the server. */
 export interface ContextParts {
@@ -75,6 +76,7 @@ export class JobContext implements Context, AttemptContext {
   #stopReason: EchoMQError | undefined;
   readonly #attempt: Attempt;
   readonly #parts: ContextParts;
+  #isHandingOver = false;
   #step: Step | undefined;
   #children: Children | undefined;
   #log: Context["log"] | undefined;
@@ -155,7 +157,11 @@ export class JobContext implements Context, AttemptContext {
     const { steps, cancelReason, phase } = this.#attempt;
     const names = this.#parts.workflowNames;
     if (steps !== undefined || this.token === 1 || names === undefined) return steps;
-    const mayHaveSteps = this.#step !== undefined || cancelReason !== undefined || names.has(this.#job.name);
+    const mayHaveSteps =
+      this.#step !== undefined ||
+      cancelReason !== undefined ||
+      names.has(this.#job.name) ||
+      isVersioned(this.#attempt.claimed.opts);
     return mayHaveSteps && this.#stopReason === undefined && phase === "running" ? this.#run() : undefined;
   }
 
@@ -176,9 +182,13 @@ export class JobContext implements Context, AttemptContext {
     });
   }
 
+  handOver(): void {
+    this.#isHandingOver = true;
+  }
+
   /** Sends aborts to a handler that runs elsewhere, without the cost of creating the signal here. */
-  forwardAbort(abort: (reason: EchoMQError) => void): void {
-    this.#attempt.context = { isWatched: true, abort, cancel: abort };
+  forwardAbort(abort: (reason: EchoMQError) => void, handOver: () => void = () => {}): void {
+    this.#attempt.context = { isWatched: true, abort, cancel: abort, handOver };
     if (this.#reason !== undefined) abort(this.#reason);
   }
 
@@ -218,6 +228,7 @@ export class JobContext implements Context, AttemptContext {
     const hooks = {
       onCancel: (reason: EchoMQError) => this.#abortSignal(reason),
       onAttempt: (name: string) => this.#output?.parts.noteAttempt(name),
+      isHandingOver: () => this.#isHandingOver,
       onAbandon: () => this.#callSuspendListeners(),
     };
     const start = () => this.#parts.stepsOf(attempt, hooks);

@@ -17,10 +17,13 @@ import type { BatchEnd, JobOverrides } from "../../job/stored-options.ts";
 import type { Telemetry, TracedRun } from "../../job/telemetry.ts";
 import { isCodecError, withCodecRetries } from "../../payload/codec-retries.ts";
 import { type StandardSchema, validated } from "../../payload/schema.ts";
+import { RequeueError } from "../../retry/control-error.ts";
 import { CLEAN_UP_MS_DEFAULT } from "../../steps/clean-up/run-phases.ts";
 import { StepRun } from "../../steps/replay/step-run.ts";
 import { finalStepError, findError } from "../../steps/step-errors.ts";
 import type { StepHost } from "../../steps/step-host.ts";
+import { errorMismatch } from "../../steps/versions/mismatch.ts";
+import { isVersioned } from "../../steps/versions/workflow-version.ts";
 import type { Attempt } from "../attempt.ts";
 import type { ChildAccess } from "./children.ts";
 import { type ContextParts, JobContext, type StepHooks } from "./context.ts";
@@ -250,7 +253,6 @@ export class HandlerRunner {
     this.#options.onSettled(attempt);
   }
 
-  /** Fails an attempt whose payload cannot be decoded, so that an operator can repair it. */
   /** Tries again for a job with steps, because a passing failure must not end a workflow that has done some work. */
   #decodeFailed(attempt: Attempt, error: unknown, overrides: JobOverrides): void {
     if (attempt.claimed.token === 1 || !isCodecError(error)) {
@@ -271,7 +273,22 @@ export class HandlerRunner {
 
   #undecoded(attempt: Attempt, error: unknown, overrides: JobOverrides): void {
     attempt.job = new WorkerJob(this.#options, attempt, undefined, overrides);
-    this.#threw(attempt, error);
+    void this.#rejectData(attempt, error, false);
+  }
+
+  /**
+   * Fails a job whose data is unusable. A versioned workflow has already run on it, so it is blocked rather than ended.
+   */
+  async #rejectData(attempt: Attempt, error: unknown, isInvalid: boolean): Promise<void> {
+    if (!isVersioned(attempt.claimed.opts)) return this.#threw(attempt, error, isInvalid);
+    try {
+      const host = this.#stepHostOf(attempt);
+      const { isLastAttempt, cancel } = await host.open();
+      if (!isInvalid && !isLastAttempt) throw error;
+      if (!(await host.block(errorMismatch(error, "its handler"), cancel !== undefined))) throw new RequeueError();
+    } catch (thrown) {
+      this.#threw(attempt, thrown);
+    }
   }
 
   #decoded(attempt: Attempt, data: unknown, overrides: JobOverrides): void {
@@ -295,7 +312,7 @@ export class HandlerRunner {
       );
     } catch (error) {
       // The same data would fail again. A validator that throws may succeed next time.
-      this.#threw(attempt, error, isEchoMQError(error, "invalid_payload"));
+      await this.#rejectData(attempt, error, isEchoMQError(error, "invalid_payload"));
       return;
     }
     if (attempt.phase !== "running") return;

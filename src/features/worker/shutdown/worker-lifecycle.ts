@@ -143,6 +143,7 @@ export class WorkerLifecycle {
     this.#parts.repeats?.start();
     this.#parts.repairer?.start();
     this.#parts.registerQueue();
+    this.#parts.tryBlockedJobs();
   }
 
   /** Reports a fatal error and lets the process exit. */
@@ -197,6 +198,9 @@ export class WorkerLifecycle {
     this.#state = "closing";
     this.#parts.loop.leave();
     if (hasBegun) {
+      // A store in memory ends with its process, so no later worker would finish its workflows.
+      if (this.#lease.engine.isInMemory !== true)
+        for (const { context } of this.#parts.loop.leased()) context?.handOver();
       await deadline.waitFor(this.#parts.loop.quiet());
       await this.#stopHandlers();
       await this.#flush({ deadlineAt: deadline.at, endAt: deadline.at + CLOSE_FLUSH_MS_MAX });

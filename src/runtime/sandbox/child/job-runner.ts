@@ -48,6 +48,7 @@ export class JobRunner {
     if (message.emq === "run") void runInCleanContext(() => this.#run(message));
     else if (message.emq === "abort") this.#context?.abort(unpackError(message.reason) as EchoMQError);
     else if (message.emq === "cancel") this.#context?.cancel(unpackError(message.reason) as EchoMQError);
+    else if (message.emq === "handOver") this.#context?.handOver();
     else if (message.emq === "reply") this.#calls.onReply(message.call, message);
   }
 

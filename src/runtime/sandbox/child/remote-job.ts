@@ -104,6 +104,8 @@ function remoteStepHost(run: number, forward: Forward): StepHost {
     save: remote("save"),
     poll: remote("poll"),
     suspend: remote("suspend"),
+    block: remote("block"),
+    warn: (topic, problem) => void remote("warn")(topic, problem).catch(() => {}),
     restart: remote("restart"),
     resume: remote("resume"),
     encode: remote("encode"),

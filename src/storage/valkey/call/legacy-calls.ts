@@ -29,6 +29,7 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 /** How to turn each changed command into its released form. */
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
+  SREWIND: (args) => (args[1] === "blocked" ? undefined : args),
 };
 
 /** Returns the operation as the latest release accepts it, or `undefined` if it has no such form. */

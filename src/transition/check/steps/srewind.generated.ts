@@ -9,7 +9,8 @@ import type { Server } from "../../server.ts";
 export function checkSrewind(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (keys.length !== 2) return "ERR EMQ.SREWIND takes 2 keys";
   if (args.length < 3 || args.length > 4) return "ERR wrong number of arguments for 'EMQ.SREWIND' command";
-  if (args[1] !== "dead" && args[1] !== "completed") return "ERR EMQ.SREWIND bad argument state";
+  if (args[1] !== "dead" && args[1] !== "completed" && args[1] !== "blocked")
+    return "ERR EMQ.SREWIND bad argument state";
   if (args[2] !== "" && !s.name(args[2])) return "ERR EMQ.SREWIND bad argument step";
   if (args.length > 3 && args[3] !== "clean_up") return "ERR EMQ.SREWIND bad argument only";
   const base = keys[1];

@@ -1,0 +1,39 @@
+/**
+ * Finds the blocked jobs of a queue, and has them tried again.
+ *
+ * The index `blocked` can also list jobs that have finished or are gone, so the job hash decides.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { isValidId } from "../../../protocol/id.ts";
+import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+import { type JobPlace, readEach, readFields } from "../../flow/job-place.ts";
+import { blockedOf } from "../../job/blocked-state.ts";
+import { StepCommands } from "../journal/step-commands.ts";
+
+const PAGE_JOBS = 200;
+
+/** Makes a job ready if it is blocked, and returns whether it is. Unlike a promotion, this never ends a sleep. */
+export async function tryBlockedJob(engine: Engine, job: JobPlace): Promise<boolean> {
+  const [state, blocked, token] = await readFields(engine, job, "state", "blocked", "attempts");
+  if (blockedOf(state, blocked) === undefined) return false;
+  await new StepCommands(engine, job).resume(Number(token), 0);
+  return true;
+}
+
+/** Makes every blocked job ready until `isStopped`, and drops the other entries of the index. */
+export async function tryBlockedJobs(engine: Engine, queueName: string, isStopped: () => boolean): Promise<void> {
+  const key = new QueueKeys(queueName).blocked;
+  // From the end, because the entries that leave meanwhile would make a forward walk skip others.
+  for (let end = numberReply(await engine.command(["ZCARD", key])); end > 0 && !isStopped(); end -= PAGE_JOBS) {
+    const page = listOf(await engine.command(["ZRANGE", key, String(Math.max(0, end - PAGE_JOBS)), String(end - 1)]));
+    await readEach(
+      page.map((id) => bytesReply(id)),
+      async (id) => {
+        const isBlocked = isValidId(id) && (await tryBlockedJob(engine, { id, queueName }));
+        if (!isBlocked) await engine.command(["ZREM", key, id]);
+      },
+    );
+  }
+}

@@ -1,0 +1,54 @@
+/** Blocks a job whose handler does not match its stored steps, and decides when it is tried again. */
+
+import { bytesOf } from "../../../protocol/bytes.ts";
+import { blockedOf, type Mismatch } from "../../job/blocked-state.ts";
+import { ParkedError, RequeueError } from "../../retry/control-error.ts";
+import type { Ending } from "../execution/running-step.ts";
+import { BLOCKED, type Change, counterOf, type Journal } from "../journal/journal.ts";
+import type { RunParts } from "../replay/run-parts.ts";
+import { mismatchOf } from "./mismatch.ts";
+
+/** The journal field with the latest interval between two tries. */
+const INTERVAL = "w:interval";
+
+/** In a rolling deploy, another worker already has the version, so those tries start sooner and slow down later. */
+const VERSION_TRIES = { firstMs: 50, growth: 1.3 };
+const OTHER_TRIES = { firstMs: 1000, growth: 2 };
+const INTERVAL_MS_MAX = 600_000;
+
+/** Releases the job as blocked, and returns how its run ends. */
+export async function block(run: RunParts, handlerEnding: Ending | undefined): Promise<Ending> {
+  run.state.phase = "stopped";
+  const isBlocked = await run.host.block(mismatchOf(run, handlerEnding), run.state.cancel.reason !== undefined);
+  return { error: isBlocked ? new ParkedError() : new RequeueError() };
+}
+
+/** Records that a blocked job goes on. Returns the write, if one is needed. */
+export function unblock({ ledger, tasks }: RunParts): Promise<void> | undefined {
+  if (!ledger.journal.fields.has(BLOCKED)) return undefined;
+  return tasks.save([ledger.mark(BLOCKED, ""), ledger.mark(INTERVAL, "")]);
+}
+
+/**
+ * Returns the changes that block a job, and the time of its next try. A job that was woken early starts its intervals
+ * again, because the worker that it was woken for may not be the one that claimed it.
+ */
+export function blockedMarks(
+  journal: Journal,
+  mismatch: Mismatch,
+  now: number,
+): { changes: Change[]; retryAt: number } {
+  const before = blockedOf("active", journal.fields.get(BLOCKED));
+  const { firstMs, growth } = mismatch.reason === "version" ? VERSION_TRIES : OTHER_TRIES;
+  const grownMs = before !== undefined && now >= before.retryAt ? counterOf(journal, INTERVAL) * growth : 0;
+  const intervalMs = Math.ceil(Math.min(Math.max(grownMs, firstMs), INTERVAL_MS_MAX));
+  const retryAt = now + intervalMs;
+  const record = bytesOf(JSON.stringify({ ...mismatch, since: before?.since ?? now, retryAt }));
+  return {
+    changes: [
+      [BLOCKED, record],
+      [INTERVAL, String(intervalMs)],
+    ],
+    retryAt,
+  };
+}

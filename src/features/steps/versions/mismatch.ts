@@ -1,0 +1,70 @@
+/** Tells whether a versioned handler has called every stored step that is due, and describes the difference. */
+
+import { causeText } from "../../../protocol/cause-text.ts";
+import { quote } from "../../../protocol/quote.ts";
+import type { Mismatch } from "../../job/blocked-state.ts";
+import type { Ending } from "../execution/running-step.ts";
+import { publicName, type StepKind } from "../journal/journal.ts";
+import type { RunParts } from "../replay/run-parts.ts";
+import type { RunState } from "../replay/step-fate.ts";
+
+/** How much of an error's text is stored. */
+const ERROR_CHARACTERS_MAX = 500;
+
+const ADVICE =
+  "Put changed steps behind a check of step.version. If the code is unchanged, it depends on something that it reads outside a step, such as a feature flag, the time or job.attempt.";
+
+/** Whether a versioned run has yet to reach what its journal holds. No step starts meanwhile. */
+export function isBehind({ version, position }: RunState): boolean {
+  return version.isStrict && (!version.isMet || position.expected.size > 0);
+}
+
+/**
+ * Whether a run that is behind could still catch up, because a parallel branch may await something other than a step.
+ */
+export function mayCatchUp({ state: { position, version }, ledger: { journal } }: RunParts): boolean {
+  if (!version.isMet) return false;
+  const { after = 0 } = position.nextExpected?.[1] ?? {};
+  return [...journal.entries].some(([name, entry]) => {
+    const isParallel = entry.after <= after && (entry.order ?? Number.POSITIVE_INFINITY) > after;
+    return entry.delayed === true || entry.staggered === true || (isParallel && !position.uncalled.has(name));
+  });
+}
+
+/** Describes a run that stays behind. `ending` is how its handler has ended, if it has. */
+export function mismatchOf({ state: { version, position }, open }: RunParts, ending: Ending | undefined): Mismatch {
+  if (!version.isMet && (ending === undefined || (version.declared ?? 0) > 0)) {
+    const has = version.declared === undefined ? "no version" : `version ${version.declared}`;
+    return {
+      reason: "version",
+      message: `It needs version ${version.lowest} or later, but the handler declares ${has}.`,
+    };
+  }
+  const [name, entry] = position.nextExpected ?? [];
+  const expected = name && publicName(name);
+  const goal = version.isMet ? entry && label(entry.kind, expected ?? "") : "step.version";
+  if (ending !== undefined && "error" in ending) return { ...errorMismatch(ending.error, goal), expected };
+  if (ending !== undefined)
+    return { reason: "step", expected, message: `The handler returned before it called ${goal}. ${ADVICE}` };
+  const [call] = [...open.unstored, ...open.idle];
+  const called = call && publicName(call.name);
+  const winner = entry?.winner === undefined ? "" : ` with the branch ${quote(entry.winner)}`;
+  const actual = call === undefined ? "did not call it" : `called ${label(call.entry.kind, called ?? "")}`;
+  return {
+    reason: "step",
+    expected,
+    called,
+    message: `Expected ${goal}${winner}, but the handler ${actual}. ${ADVICE}`,
+  };
+}
+
+/** Describes a replay that has thrown. */
+export function errorMismatch(error: unknown, goal = "the end of its stored steps"): Mismatch {
+  const text = causeText(error).slice(0, ERROR_CHARACTERS_MAX);
+  return { reason: "error", message: `The replay failed before it reached ${goal}: ${text}` };
+}
+
+function label(kind: StepKind, name: string): string {
+  if (kind === "undo") return `the undo of ${quote(name)}`;
+  return kind === "children" ? `a wait for the children ${quote(name)}` : `step.${kind}(${quote(name)})`;
+}

@@ -1,0 +1,44 @@
+/** A worker's log lines about workflows that do not match their code. */
+
+import type { Clock, Logger } from "../../../core/engine/ports.ts";
+import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
+import { ThrottledLog } from "../../../core/support/throttled-log.ts";
+import { quote } from "../../../protocol/quote.ts";
+import type { TurnJob } from "../../command/turn-call.ts";
+import type { Mismatch } from "../../job/blocked-state.ts";
+
+/** How many pairs of a job name and a topic are reported. */
+const WARNINGS_MAX = 1000;
+
+/** The warnings of one worker. */
+export class WorkflowWarnings {
+  readonly #logger: Logger;
+  readonly #subject: string;
+  readonly #blocked: ThrottledLog<Mismatch["reason"]>;
+  readonly #given = new Set<string>();
+
+  constructor(clock: Clock, logger: Logger, subject: string) {
+    this.#logger = logger;
+    this.#subject = subject;
+    this.#blocked = new ThrottledLog(clock, logger, subject);
+  }
+
+  /** Warns at most once a minute for each reason, and logs every try at the debug level. */
+  blocked(job: TurnJob, { message, ...fields }: Mismatch): void {
+    const text = `${labelOf(job)} is blocked. ${message}`;
+    this.#logger.debug(`${this.#subject}: ${text}`, { id: job.id, ...fields });
+    this.#blocked.warn(fields.reason, text, { id: job.id, ...fields });
+  }
+
+  /** Logs once for each job name and topic. */
+  once(job: TurnJob, topic: string, problem: string): void {
+    const key = `${topic} ${job.name}`;
+    if (this.#given.has(key) || this.#given.size >= WARNINGS_MAX) return;
+    this.#given.add(key);
+    this.#logger.warn(`${this.#subject}: ${labelOf(job)} ${problem}`, { id: job.id });
+  }
+}
+
+function labelOf({ id, name }: TurnJob): string {
+  return `job ${id} (${quote(name || NAME_DEFAULT)})`;
+}

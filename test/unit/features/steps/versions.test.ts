@@ -1,0 +1,280 @@
+/** Workflows that declare a version: deploys, blocked jobs and the lasting cancellation. */
+
+import { describe, expect, test } from "vitest";
+import { z } from "zod";
+import { type Handler, type RetrySkip, type Step, UnrecoverableError } from "../../../../src/index.ts";
+import { always, effectLog, failing, stepWorld } from "./step-world.ts";
+
+type Code = (step: Step, version: number) => Promise<unknown>;
+
+const versioned =
+  (current: number, code: Code): Handler =>
+  async (_job, { step }) =>
+    await code(step, await step.version(current));
+
+function orderSteps() {
+  const { done, effect } = effectLog();
+  const charge = (step: Step, name = "charge") => step.run(name, effect(name), { undo: effect("refund") });
+  const rest = (step: Step) => step.wait("packed").then(() => step.run("ship", effect("ship")));
+  const order: Code = (step) => charge(step).then(() => rest(step));
+  return { done, effect, charge, rest, order };
+}
+
+type Steps = ReturnType<typeof orderSteps>;
+
+/** An order that has been charged and waits. */
+async function setup(first: (steps: Steps) => Handler = ({ order }) => versioned(1, order)) {
+  const steps = orderSteps();
+  const base = stepWorld(first(steps));
+  const job = await base.started();
+  let { worker } = base;
+  const pass = (time = 20_000) => base.world.clock.advance(time);
+  return {
+    ...steps,
+    ...base,
+    job,
+    pass,
+    stored: async () => (await base.queue.getJob(job.id))!,
+    pack: () => base.queue.send(job.id, "packed").then(() => pass()),
+    warnings: () => base.world.logger.lines.filter(({ level }) => level === "warn").map(({ message }) => message),
+    async deploy(handler?: Handler) {
+      await worker.close();
+      worker = base.start(handler);
+      await pass(10);
+    },
+  };
+}
+
+describe("a deploy", () => {
+  test.each([0, 1])("with a guard changes only new jobs, not one of version %i", async (old) => {
+    const t = await setup(({ order }) => (old === 0 ? (_job, { step }) => order(step, 0) : versioned(1, order)));
+    await t.deploy(
+      versioned(2, async (step, version) => {
+        if (version >= 2) await step.run("fraud", t.effect("fraud"));
+        await t.order(step, version);
+        return version;
+      }),
+    );
+    await t.pack();
+    expect(await t.result(t.job)).toBe(old);
+    await t.started();
+    expect(t.done).toEqual(["charge", "ship", "fraud", "charge"]);
+  });
+
+  const changes: [string, (t: Steps) => Handler, object][] = [
+    [
+      "adds a step",
+      (t) => versioned(2, (step) => step.run("fraud", t.effect("fraud")).then(() => t.order(step, 2))),
+      { reason: "step", expected: "charge", called: "fraud" },
+    ],
+    [
+      "renames a step",
+      (t) => versioned(2, (step) => t.charge(step, "bill").then(() => t.rest(step))),
+      { expected: "charge", called: "bill" },
+    ],
+    ["removes a step", (t) => versioned(2, t.rest), { expected: "charge", called: "packed" }],
+    [
+      "changes a step's kind",
+      (t) => versioned(2, (step) => step.sleep("charge", 1).catch(() => t.rest(step))),
+      { expected: "charge", called: "charge" },
+    ],
+    ["returns early", (t) => versioned(2, (step) => t.charge(step)), { reason: "step", expected: "packed" }],
+    [
+      "throws on an old result",
+      (t) => versioned(1, (step) => t.charge(step).then(failing("bug"))),
+      { reason: "error", expected: "packed" },
+    ],
+    ["throws before it takes step", () => failing("bug"), { reason: "error" }],
+    ["declares an invalid version", (t) => versioned(1.5, t.order), { reason: "error" }],
+    [
+      "drops the version",
+      (t) =>
+        (_job, { step }) =>
+          t.order(step, 0),
+      { reason: "version" },
+    ],
+  ];
+
+  test.each(changes)("that %s blocks the job until a rollback", async (_, changed, blocked) => {
+    const t = await setup();
+    await t.deploy(changed(t));
+    await t.pack();
+    expect(await t.stored()).toMatchObject({ state: "scheduled", blocked });
+    expect(t.done).toEqual(["charge"]);
+    expect(t.warnings()).toContainEqual(expect.stringContaining("is blocked"));
+    await t.deploy();
+    expect(await t.stored()).toMatchObject({ state: "completed", blocked: undefined });
+    expect(t.done).toEqual(["charge", "ship"]);
+  });
+
+  test("of a stricter schema blocks the job", async () => {
+    const t = await setup();
+    await t.worker.close();
+    t.world.worker("q", versioned(1, t.order), { schemas: { flow: z.object({ total: z.number() }) } });
+    await t.pack();
+    expect(await t.stored()).toMatchObject({ state: "scheduled", cleanUp: undefined, blocked: { reason: "error" } });
+  });
+
+  test("that renames a race's winner blocks the job", async () => {
+    const code = (t: Steps, branch: string) =>
+      versioned(1, (step) => step.race("race", { [branch]: (own) => t.charge(own) }).then(() => t.rest(step)));
+    const t = await setup((steps) => code(steps, "a"));
+    await t.deploy(code(t, "b"));
+    await t.pack();
+    expect((await t.stored()).blocked?.message).toContain('step.race("race") with the branch "a"');
+  });
+
+  test("takes effect at a restart, and older code then leaves the job alone", async () => {
+    const seen: number[] = [];
+    const loop: Code = async (step, version) => {
+      await step.run("note", () => void seen.push(version));
+      await step.wait("packed");
+      await step.restart();
+    };
+    const t = await setup(() => versioned(1, loop));
+    await t.deploy(versioned(2, loop));
+    await t.pack();
+    await t.deploy();
+    await t.pack();
+    expect(seen).toEqual([1, 2]);
+    expect((await t.stored()).blocked?.reason).toBe("version");
+  });
+
+  test("without a version is reported once for each job name", async () => {
+    const t = await setup(
+      ({ order }) =>
+        (_job, { step }) =>
+          order(step, 0),
+    );
+    const other = await t.started();
+    await t.deploy((_job, { step }) => t.charge(step, "bill").then(() => t.rest(step)));
+    await t.queue.send(other.id, "packed");
+    await t.pack();
+    expect(t.warnings()).toEqual([
+      expect.stringContaining('started step "bill"'),
+      expect.stringContaining('its stored step "charge"'),
+    ]);
+  });
+
+  test("lets the running step end, and hands the rest over", async () => {
+    const { done, effect } = effectLog();
+    const { world, worker, queue, start, finished } = stepWorld(
+      versioned(1, async (step) => {
+        await step.run("first", () =>
+          new Promise<void>((resolve) => world.clock.after(4000, resolve)).then(effect("first")),
+        );
+        await step.run("second", effect("second"));
+      }),
+    );
+    const job = await queue.add("flow", {}, { attempts: 1 });
+    await world.clock.advance(10);
+    await Promise.all([worker.close(), world.clock.advance(4000)]);
+    expect(done).toEqual(["first"]);
+    start();
+    await finished(job);
+    expect(done).toEqual(["first", "second"]);
+  });
+});
+
+describe("a blocked job", () => {
+  async function blocked() {
+    const t = await setup();
+    await t.deploy(versioned(2, (step) => t.charge(step, "bill").then(() => t.rest(step))));
+    await t.pack();
+    return t;
+  }
+
+  test("is tried at growing intervals, without using an attempt", async () => {
+    const t = await blocked();
+    await t.pass(600_000);
+    expect(await t.stored()).toMatchObject({ attempts: 11, failures: 0 });
+  });
+
+  test("keeps its sleep when it is promoted", async () => {
+    const t = await setup(() => versioned(1, (step) => step.sleep("month", "30d")));
+    await t.deploy(versioned(2, (step) => step.sleep("renamed", "30d")));
+    await t.pack();
+    await t.queue.promote(t.job.id);
+    await t.deploy();
+    expect(await t.stored()).toMatchObject({ state: "scheduled", blocked: undefined });
+  });
+
+  test("runs the new code after fromStep", async () => {
+    const t = await blocked();
+    expect(await t.queue.retry(t.job.id, { fromStep: "charge" })).toBe("ok");
+    await t.finished(t.job);
+    expect(t.done).toEqual(["charge", "bill", "ship"]);
+  });
+
+  test("is ended by force", async () => {
+    const t = await blocked();
+    await t.queue.cancel(t.job.id, "stop", { force: true });
+    expect(await t.stored()).toMatchObject({ state: "dead", cleanUp: "failed", blocked: undefined });
+  });
+
+  test("that is cancelled refunds once its undo is back", async () => {
+    const t = await blocked();
+    await t.queue.cancel(t.job.id);
+    await t.pass();
+    await expect(t.queue.retry(t.job.id, { fromStep: "charge" })).rejects.toMatchObject({ code: "invalid_option" });
+    await t.deploy();
+    expect(await t.stored()).toMatchObject({ state: "dead", cleanUp: "done" });
+    expect(t.done).toEqual(["charge", "refund"]);
+  });
+});
+
+describe("a cancellation", () => {
+  const stop = (t: Steps, step: Step) => step.shield(() => step.run("stop", t.effect("stop")));
+
+  test("runs known undos in spite of a mismatch, and leaves the shields for a retry", async () => {
+    const t = await setup((steps) => versioned(1, (step) => always(steps.order(step, 1), () => stop(steps, step))));
+    await t.deploy(versioned(2, (step) => t.charge(step).then(() => step.run("mail", t.effect("mail")))));
+    await t.queue.cancel(t.job.id);
+    expect(await t.finished(t.job, "dead")).toMatchObject({ cleanUp: "failed" });
+    expect(t.done).toEqual(["charge", "refund"]);
+    await t.deploy();
+    await t.queue.retry(t.job.id, { cleanUp: true });
+    expect(await t.finished(t.job, "dead")).toMatchObject({ cleanUp: "done" });
+    expect(t.done).toEqual(["charge", "refund", "stop"]);
+  });
+
+  test.each([
+    [500, ["charge", "stop", "refund"]],
+    [Number.POSITIVE_INFINITY, ["charge", "refund"]],
+  ])("ends a loop of %d turns that swallows it", async (turns, effects) => {
+    const t = await setup((steps) =>
+      versioned(1, async (step) => {
+        await steps.order(step, 1).catch(() => {});
+        for (let turn = 0; turn < turns; turn++) await step.run(`tool-${turn}`, steps.effect("tool")).catch(() => {});
+        await stop(steps, step);
+      }),
+    );
+    await t.queue.cancel(t.job.id);
+    expect((await t.finished(t.job, "dead")).lastError).toContain('refused after the cancellation: "tool-0", "tool-1"');
+    expect(t.done).toEqual(effects);
+  });
+
+  test("still runs the catch block of a job of version 0", async () => {
+    const code = (t: Steps, step: Step) => t.rest(step).catch(() => step.run("refund", t.effect("refund")));
+    const t = await setup(
+      (steps) =>
+        (_job, { step }) =>
+          code(steps, step),
+    );
+    await t.deploy(versioned(1, (step) => code(t, step)));
+    await t.queue.cancel(t.job.id);
+    await t.finished(t.job, "dead");
+    expect(t.done).toEqual(["refund"]);
+  });
+});
+
+test("UnrecoverableError ends a job before its stored steps, and a bulk retry skips it", async () => {
+  const t = await setup();
+  await t.deploy(versioned(2, (step) => t.charge(step).then(() => Promise.reject(new UnrecoverableError("rejected")))));
+  await t.pack();
+  const skips: RetrySkip[] = [];
+  await t.queue.retryJobs({}, { onSkip: (skip) => void skips.push(skip) });
+  await t.pass();
+  expect(skips).toMatchObject([{ reason: "rejected" }]);
+  expect(t.done).toEqual(["charge", "refund"]);
+});
