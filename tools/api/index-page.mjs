@@ -6,11 +6,23 @@ export const INTRODUCTIONS = {
   "echomq/deprecated": "These names are exported by `echomq` and keep working. Each entry names its replacement.",
 };
 
-export const INDEX_PAGE = `# API reference
+function rowsOf(sections) {
+  const link = ({ name, title, label = title }) => `[${label}](${name.replace("/", ".")}.md)`;
+  return sections.map(({ title, pages }) => `| ${title} | ${pages.map(link).join(", ")} |`).join("\n");
+}
+
+export const indexPage = (sections) => `# API reference
+
+Import these from \`echomq\`:
+
+| Task | Pages |
+| --- | --- |
+${rowsOf(sections)}
+
+The other entry points have one page each:
 
 | Page | Contents |
 | --- | --- |
-| [echomq](echomq.md) | \`Queue\`, \`Worker\` and the other classes, by task |
 | [echomq/testing](echomq.testing.md) | The fake clock, faults and assertions |
 | [echomq/outbox](echomq.outbox.md) | The transactional outbox |
 | [echomq/codec](echomq.codec.md) | Compression and encryption |

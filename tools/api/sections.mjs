@@ -1,4 +1,4 @@
-/** Arranges the exports of `echomq` by task, and moves deprecated names to their own page. */
+/** Splits the exports of `echomq` into a page for each class, a page for each task, and one for deprecated names. */
 
 import { DeclarationReflection, ReflectionGroup, ReflectionKind } from "typedoc";
 
@@ -6,7 +6,8 @@ import { DeclarationReflection, ReflectionGroup, ReflectionKind } from "typedoc"
 const SECTIONS = [
   ["Queue and Worker", /#(?:Queue|Worker)(?:Options)?$/],
   ["Adding jobs and reading results", /\/(?:job|deduplication|id)\/|\/queue\/queue/],
-  ["Handling jobs", /\/(?:worker|retry|sandbox|platform)\/|api\/worker|\/steps?\//],
+  ["Workflows", /\/steps?\/|replay/],
+  ["Handling jobs", /\/(?:worker|retry|sandbox|platform)\/|api\/worker/],
   ["Lanes and limits", /\/(?:lane|rate-limit|pool)\/|\/rate\.|limiter|#Lane/],
   ["Flows", /\/flow/],
   ["Cron jobs", /\/scheduler/],
@@ -16,30 +17,41 @@ const SECTIONS = [
   ["Connections, IDs, errors and telemetry", /./],
 ];
 
-const FIRST = ["Queue", "QueueOptions", "Worker", "WorkerOptions"];
+/** Types that users call like classes, and that therefore get a page too. */
+const CLASS_LIKE = ["Step", "Lane"];
 const KINDS = [ReflectionKind.Class, ReflectionKind.Function, ReflectionKind.Variable];
 
+/** Moves every export of `echomq` to a page. Returns the sections, each with the name and title of its pages. */
 export function arrange(project) {
   const main = project.getChildByName("echomq");
   const placeOf = (child) => `${project.getSymbolIdFromReflection(child)?.packagePath}#${child.name}`;
   // The deprecated re-exports of `echomq/low-level` are on that entry point's page.
   for (const child of main.children.filter((each) => each.isReference())) project.removeReflection(child);
-  moveOut(main, "echomq/deprecated", isDeprecated);
-  const titleOf = (child) => SECTIONS.find(([, pattern]) => pattern.test(placeOf(child)))[0];
-  main.groups = SECTIONS.map(([title]) =>
-    groupOf(
-      main,
-      title,
-      main.children.filter((child) => titleOf(child) === title),
-    ),
-  );
+  moveOut(main, "deprecated", isDeprecated);
+  const sectionOf = (child) => SECTIONS.find(([, pattern]) => pattern.test(placeOf(child)))[0];
+  const sections = SECTIONS.map(([title]) => {
+    const classes = main.children.filter((child) => sectionOf(child) === title && hasOwnPage(child));
+    const pages = classes.map(({ name }) => moveOut(main, name, (child) => child.name.replace(/Options$/, "") === name));
+    return { title, pages };
+  });
+  for (const { title, pages } of sections) {
+    const isLeft = (child) => sectionOf(child) === title;
+    if (main.children?.some(isLeft)) pages.push({ ...moveOut(main, title, isLeft), label: "Functions and types" });
+  }
+  main.groups = [];
+  return sections;
+}
+
+function hasOwnPage({ kind, name }) {
+  return CLASS_LIKE.includes(name) || (kind === ReflectionKind.Class && !name.endsWith("Error"));
 }
 
 function isDeprecated(child) {
   return [child, ...(child.signatures ?? [])].some(({ comment }) => comment?.getTag("@deprecated") !== undefined);
 }
 
-function moveOut(from, name, isMoved) {
+function moveOut(from, title, isMoved) {
+  const name = `echomq/${title.replaceAll(/\W+|(?<=[a-z])(?=[A-Z])/g, "-").toLowerCase()}`;
   const { project } = from;
   const page = new DeclarationReflection(name, ReflectionKind.Module, project);
   project.registerReflection(page, undefined, undefined);
@@ -52,6 +64,7 @@ function moveOut(from, name, isMoved) {
     page.addChild(child);
   }
   page.groups = [groupOf(page, "Exports", moved)];
+  return { name, title };
 }
 
 function groupOf(owner, title, children) {
@@ -59,7 +72,6 @@ function groupOf(owner, title, children) {
   const group = new ReflectionGroup(title, owner);
   group.children = children.toSorted(
     (one, other) =>
-      rank(FIRST, one.name) - rank(FIRST, other.name) ||
       rank(KINDS, one.kind) - rank(KINDS, other.kind) ||
       one.name.localeCompare(other.name, "en"),
   );
