@@ -26,8 +26,9 @@ export function checkVersions(read) {
   const date = /^\S+ - (\d{4}-\d\d-\d\d|Unreleased)\n/.exec(newest)?.[1];
   if (date === undefined) problems.push(`The changelog's first heading must be "${version} - YYYY-MM-DD"`);
   if (!/^- /m.test(newest)) problems.push(`The changelog lists no changes for ${version}`);
-  const notes = `docs/operate/upgrading-to-${version.split(".", 2).join(".")}.md`;
-  if (read(notes) === "") problems.push(`${notes} is missing`);
+  const series = version.split(".", 2).join(".");
+  const notes = "docs/operate/upgrading.md";
+  if (!read(notes).includes(`## Upgrade to ${series}\n`)) problems.push(`${notes} has no steps for ${series}`);
   if (read(`test/upgrade/fixtures/${version}/names.txt`) !== "") {
     problems.push(`${version} is already released: test/upgrade has its fixtures`);
   }

@@ -89,7 +89,7 @@ describe("pnpm", () => {
   it("installs from a git URL with the allow-list entry in the guide", async () => {
     const project = emptyProject();
     const url = await gitUrl(project);
-    const [, settings] = /^```yaml\n([^`]+)/m.exec(readText("docs/start/getting-started.md"))!;
+    const [, settings] = /^```yaml\n([^`]+)/m.exec(readText("docs/operate/compatibility.md"))!;
     project.write("pnpm-workspace.yaml", settings!.replace("git+URL#COMMIT", url));
     await project.run(full.bin("pnpm"), "add", `--store-dir=${join(folder, "store")}`, url);
     expect(await project.json(node, "app.mjs")).toEqual(RESULTS);
