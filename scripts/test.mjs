@@ -3,7 +3,7 @@
  * and `npm run test:explore` (`--explore`, with a new random seed).
  *
  * Every step runs even if an earlier one fails. Each step and each test counts once in the last line,
- * `N passed, N failed[, N skipped]`. `--only=name,name` selects steps.
+ * `N passed, N failed[, N skipped]`. `--only=name,name` selects steps, and `--shard=2/6` the second sixth of the test files.
  */
 
 import { spawn } from "node:child_process";
@@ -57,6 +57,7 @@ async function main(args) {
     ?.slice("--only=".length)
     .split(",");
   const seed = args.includes("--explore") ? freshSeed() : undefined;
+  const shard = args.filter((arg) => arg.startsWith("--shard="));
   const isStress = args.includes("--stress");
   const isLong = args.includes("--long") || isStress || seed !== undefined;
   const env = isStress ? { ECHOMQ_STRESS: "1" } : {};
@@ -72,8 +73,8 @@ async function main(args) {
   await runGroup("build");
   await Promise.all([server, runGroup("style"), runGroup("other")]);
   await native.built;
-  if (seed !== undefined) add(total, await explore(seed));
-  else if (only === undefined || only.includes("vitest")) add(total, await runVitest({ root, isLong, env }));
+  if (seed !== undefined) add(total, await explore(seed, shard));
+  else if (only === undefined || only.includes("vitest")) add(total, await runVitest({ root, isLong, filters: shard, env }));
   for (const result of await native.results) add(total, result);
   const lines = total.failed === 0 ? listed("skip", total.skips) : listed("FAIL", shortened(total.failures));
   for (const line of lines) console.log(line);
@@ -87,11 +88,11 @@ function freshSeed() {
 }
 
 /** Runs all randomised tests, including long ones, and prints the seed before and after. */
-async function explore(seed) {
+async function explore(seed, shard) {
   const again = `ECHOMQ_SEED=${seed} npm run test:explore reproduces this run`;
   console.log(`running with seed ${seed}; ${again}`);
   const env = { ECHOMQ_EXPLORE: "1", ECHOMQ_SEED: seed };
-  const result = await runVitest({ root, isLong: true, files: randomFiles(root), env });
+  const result = await runVitest({ root, isLong: true, filters: [...shard, ...randomFiles(root)], env });
   console.log(`ran with seed ${seed}; ${again}`);
   return result;
 }

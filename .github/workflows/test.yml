@@ -1,10 +1,11 @@
-# Runs the README's commands on each supported Node.js version. `npm test` includes the README's example.
+# Runs the README's commands on each supported Node.js version, and the long suite in parallel parts.
 name: Test
 
 on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
 
 permissions:
   contents: read
@@ -38,3 +39,22 @@ jobs:
       - run: npm ci
       - run: npm run demo
       - run: npm test
+
+  long:
+    name: Long suite, part ${{ matrix.part }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3, 4, 5, 6]
+    container:
+      image: node:20-bookworm
+      options: --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      - run: npm run test:long -- --shard=${{ matrix.part }}/${{ strategy.job-total }}

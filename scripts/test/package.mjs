@@ -1,5 +1,5 @@
 /**
- * Packs the package and checks it with publint. Also checks that it contains every entry point and only the expected
+ * Packs the package and checks it with publint. Also checks that it contains every entry point, every page that it cites, and only the expected
  * folders.
  */
 
@@ -19,8 +19,8 @@ const ALLOWED = [
   /^dist\/(?:cjs|entry)\/.+\.d\.ts$/,
   /^dist\/cjs\/package\.json$/,
   /^dist\/(?:playground\/.+|integrations\/dashboard\/LICENSES\.txt)$/,
-  /^(?:acl|lua|spec|docs\/protocol)\/.+/,
-  /^docs\/(?:reference\/\w+|internals\/glossary)\.md$/,
+  /^(?:acl|lua|spec)\/.+/,
+  /^docs\/(?!reference\/api\/).+\.md$/,
   /^(?:README|LICENSE|CHANGELOG)/,
 ];
 
@@ -43,6 +43,12 @@ function targetsOf(target) {
   return typeof target === "string" ? [target] : Object.values(target).flatMap(targetsOf);
 }
 
+/** The pages that the package's messages, comments and specifications cite. */
+function citedPages(paths) {
+  const texts = paths.filter((path) => /\.(?:js|json)$/.test(path)).map((path) => readFileSync(join(root, path), "utf8"));
+  return [...new Set(texts.flatMap((text) => text.match(/\bdocs\/[\w/.-]+\.md\b/g) ?? []))];
+}
+
 function problemsOf(paths, manifest) {
   const strange = paths.filter((path) => path !== "package.json" && !ALLOWED.some((pattern) => pattern.test(path)));
   const targets = targetsOf(manifest.exports);
@@ -53,6 +59,7 @@ function problemsOf(paths, manifest) {
   return [
     ...strange.map((path) => `${path} should not be in the package`),
     ...missing.map((path) => `${path} is listed in package.json but missing from the package`),
+    ...citedPages(paths).filter((page) => !paths.includes(page)).map((page) => `${page} is cited but missing from the package`),
     ...untyped.map((path) => `${path} has no declaration file`),
   ];
 }

@@ -18,24 +18,24 @@ const LONG_RUN_MS = 4_300_000;
 const STRESS_RUN_MS = 10_800_000;
 
 /**
- * Resolves to the counts of passed, failed and skipped tests, with the names of the last two. `files` restricts the
+ * Resolves to the counts of passed, failed and skipped tests, with the names of the last two. `filters` restrict the
  * run, and `env` adds environment variables.
  */
-export async function runVitest({ root, isLong, files = [], env = {} }) {
+export async function runVitest({ root, isLong, filters = [], env = {} }) {
   const folder = mkdtempSync(join(tmpdir(), "echomq-report-"));
   const report = join(folder, "report.json");
   try {
-    const code = await run({ root, isLong, report, files, env });
+    const code = await run({ root, isLong, report, filters, env });
     return count(read(report), code);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
-function run({ root, isLong, report, files, env }) {
+function run({ root, isLong, report, filters, env }) {
   const vitest = join(root, "node_modules", "vitest", "vitest.mjs");
   const reporters = [`--reporter=${isLong ? "default" : "minimal"}`, `--reporter=${REPORTER}`, "--silent=passed-only"];
-  const args = [vitest, "run", ...reporters, ...files];
+  const args = [vitest, "run", ...reporters, ...filters];
   return new Promise((resolve) => {
     const child = spawn(process.execPath, isLong ? [...args, "--passWithNoTests"] : args, {
       cwd: root,

@@ -1,5 +1,5 @@
 /**
- * Packs the native module for this platform: `npm run pack:native [-- --out <folder>]`.
+ * Packs the native module for this platform: `npm run pack:native [-- --out <folder> --repository <url>]`.
  *
  * Writes `echomq-trafikey-<platform>-<arch>[-<libc>]-<version>.tgz` to `--out` or the current folder. The package has
  * no scripts, and npm rejects it on other platforms. The module is built first unless you pass `--as-built`.
@@ -11,12 +11,14 @@ import { tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
+import { repositoryFields, repositoryUrl } from "../../scripts/release/published-page.mjs";
 import { MODULE_PATH } from "./module-path.mjs";
 
 const root = join(fileURLToPath(import.meta.url), "../../..");
 
 function main() {
-  const { values } = parseArgs({ options: { out: { type: "string", default: "." }, "as-built": { type: "boolean" } } });
+  const { values } = parseArgs({ options: { out: { type: "string", default: "." }, repository: { type: "string" }, "as-built": { type: "boolean" } } });
+  const links = values.repository === undefined ? {} : repositoryFields(repositoryUrl(values.repository));
   const isBuilt =
     values["as-built"] === true ||
     spawnSync(process.execPath, [join(root, "tools/rust/build.mjs")], { stdio: ["ignore", 2, 2] }).status === 0;
@@ -24,7 +26,7 @@ function main() {
     throw new Error("there is no module to pack; npm run build:native builds it");
   const folder = mkdtempSync(join(tmpdir(), "echomq-native-"));
   try {
-    const manifest = manifestOf();
+    const manifest = { ...manifestOf(), ...links };
     cpSync(MODULE_PATH, join(folder, manifest.main));
     copyFileSync(join(root, "LICENSE"), join(folder, "LICENSE"));
     writeFileSync(join(folder, "package.json"), `${JSON.stringify(manifest, undefined, 2)}\n`);
@@ -70,7 +72,7 @@ function readmeOf({ name, version, main }) {
     'valkey-server --loadmodule "$(npx echomq native)"',
     "```",
     "",
-    "Use the same version as your `echomq` package. See docs/operate/native-module.md in the EchoMQ repository.",
+    "Use the same version as your `echomq` package. See docs/operate/native-module.md in that package.",
     "",
   ].join("\n");
 }

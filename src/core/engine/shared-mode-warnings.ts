@@ -43,7 +43,7 @@ export function warnIfShared(engine: Pick<Engine, "wireVersion">, logger: Logger
   warned.set(logger, features.add(feature));
   logger.warn(
     `Shared mode: protocol 3 clients do not honour ${feature}: ${CONSEQUENCES[feature]}. ` +
-      "Keep their workers off this queue if you rely on it (docs/operate/shared-mode.md).",
+      "Keep their workers off this queue if you rely on it (node_modules/echomq/docs/operate/shared-mode.md).",
     { feature },
   );
 }

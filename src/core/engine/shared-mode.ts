@@ -28,7 +28,7 @@ export function assertOwnWire(engine: Pick<Engine, "wireVersion">, feature: stri
   throw new EchoMQError(
     "shared_mode",
     `${feature} cannot be used with wireVersion ${wireVersion}: clients of that version would ignore them. ` +
-      "Upgrade all clients of the server first (docs/operate/shared-mode.md).",
+      "Upgrade all clients of the server first (node_modules/echomq/docs/operate/shared-mode.md).",
     { details: { wireVersion } },
   );
 }

@@ -255,7 +255,7 @@ export function assertSameWire({ wire }: ExportHeader, wireVersion: string): voi
   throw new EchoMQError(
     "bad_export",
     `The export uses protocol ${quote(wire)}, but the target uses ${quote(wireVersion)}: migrate the source ` +
-      "to that version first (docs/operate/shared-mode.md)",
+      "to that version first (node_modules/echomq/docs/operate/shared-mode.md)",
     { details: { reason: "wire", wire, wireVersion, line: 1 } },
   );
 }

@@ -1,0 +1,22 @@
+name: Set up the long suite
+description: Installs the tools of the long suite in a Debian container with Node.js, then installs and builds EchoMQ.
+
+runs:
+  using: composite
+  steps:
+    - shell: bash
+      run: |
+        git config --global --add safe.directory "$GITHUB_WORKSPACE"
+        apt-get update -qq
+        apt-get install -y -qq --no-install-recommends chromium libclang-dev python3-venv
+        # A missing tool must fail its tests instead of skipping them.
+        printf 'ECHOMQ_%s=require\n' NATIVE BROWSER VERSIONS >>"$GITHUB_ENV"
+    - uses: dtolnay/rust-toolchain@v1
+      with:
+        toolchain: "1.95"
+        components: clippy, rustfmt
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none
+    - shell: bash
+      run: npm ci

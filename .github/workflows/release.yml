@@ -1,0 +1,124 @@
+# Pushing a version tag publishes the npm packages, the Python client and the site. A manual run is a dry run: it builds
+# and tries everything, and publishes nothing. CONTRIBUTING.md lists the settings that the owner makes once.
+name: Release
+
+on:
+  push:
+    tags: ["v*"]
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+env:
+  REPOSITORY: ${{ github.server_url }}/${{ github.repository }}
+
+jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+
+  packages:
+    name: Build and try the packages on ${{ matrix.arch }}
+    strategy:
+      matrix:
+        include:
+          - { arch: x64, runner: ubuntu-24.04, files: "release/*" }
+          - { arch: arm64, runner: ubuntu-24.04-arm, files: "release/echomq-trafikey-*" }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 40
+    container:
+      # The native module needs this image's glibc, 2.36, or a later one.
+      image: node:20-bookworm
+      options: --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      - run: npm run release -- --repository "$REPOSITORY" ${TAG:+--tag "$TAG"}
+        env:
+          TAG: ${{ github.event_name == 'push' && github.ref_name || '' }}
+      - uses: actions/upload-artifact@v4
+        with:
+          name: packages-${{ matrix.arch }}
+          path: ${{ matrix.files }}
+          if-no-files-found: error
+
+  site:
+    name: Build the site
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    permissions:
+      contents: read
+      pages: read
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: "24"
+      - id: pages
+        uses: actions/configure-pages@v5
+      - run: npm run docs:build -- --repository "$REPOSITORY" --base "$BASE/"
+        env:
+          BASE: ${{ steps.pages.outputs.base_path }}
+      - uses: actions/upload-pages-artifact@v4
+        with:
+          path: site/dist
+
+  publish-npm:
+    if: github.event_name == 'push'
+    needs: [test, packages, site]
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    environment: release
+    permissions:
+      id-token: write
+    steps:
+      - uses: actions/setup-node@v5
+        with:
+          node-version: "24"
+      - uses: actions/download-artifact@v5
+        with:
+          pattern: packages-*
+          merge-multiple: true
+      - name: Publish the packages that an earlier attempt has not
+        env:
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+        run: |
+          registry=$(npm config get registry)
+          if [ -n "$NPM_TOKEN" ]; then npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"; fi
+          for file in ./*.tgz; do
+            package=$(tar -xzOf "$file" package/package.json | jq -r '.name + "@" + .version')
+            if [ -z "$(npm view "$package" version 2>/dev/null)" ]; then
+              npm publish "$file" --provenance --access public
+            fi
+          done
+
+  publish-python:
+    needs: publish-npm
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    environment: release
+    permissions:
+      id-token: write
+    steps:
+      - uses: actions/download-artifact@v5
+        with:
+          name: packages-x64
+      - run: mkdir dist && mv ./*.whl ./*.tar.gz dist
+      - uses: pypa/gh-action-pypi-publish@release/v1
+        with:
+          skip-existing: true
+
+  publish-site:
+    needs: publish-npm
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    environment: github-pages
+    permissions:
+      id-token: write
+      pages: write
+    steps:
+      - uses: actions/deploy-pages@v4
