@@ -27,6 +27,7 @@ const SLOWEST = [
   "fault/outage-minutes.long",
   "simulation/flow-storm-stress.long",
   "conformance/valkey.long",
+  "browser/site.long",
   "journal/fault-stress.long",
   "upgrade/mixed-releases.long",
   "conformance/serve-clients.long",

@@ -49,7 +49,7 @@ class Terminals {
     const stop = this.#start(this.#project.bin("echomq"), "dashboard", "--port", "0");
     const address = () => /http:\/\/127\.0\.0\.1:\d+/.exec(this.#output)?.[0];
     await until(() => address() !== undefined || this.#output);
-    expect(await (await fetch(`${address()}/?api=/queues`)).text()).toContain('"shop"');
+    expect(await (await fetch(`${address()}/_api/overview?input={}`)).text()).toContain('"shop"');
     await stop();
   }
 
