@@ -1,8 +1,9 @@
 /**
  * `npm run release`: checks versions and the changelog, builds every package and tries each one. It publishes nothing.
  *
- * `--repository <url>` is the address that the packages link to. `--tag <name>` demands a release that is fit to publish under that tag.
- * `--out <folder>` replaces `release/`. `--as-built` packs the existing JavaScript and module instead of rebuilding.
+ * `--repository <url>` is the address that the packages link to. `--tag <name>` demands a release that is fit to
+ * publish under that tag. `--out <folder>` replaces `release/`. `--as-built` packs the existing JavaScript and module
+ * instead of rebuilding.
  */
 
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -19,7 +20,9 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 
 async function main(scratch) {
   const text = { type: "string" };
-  const { values } = parseArgs({ options: { out: text, repository: text, tag: text, "as-built": { type: "boolean" } } });
+  const { values } = parseArgs({
+    options: { out: text, repository: text, tag: text, "as-built": { type: "boolean" } },
+  });
   const repository = values.repository === undefined ? undefined : repositoryUrl(values.repository);
   const { version, isDated, problems } = checkVersions((path) => readOrEmpty(join(root, path)));
   const unfinished = [];
@@ -33,7 +36,14 @@ async function main(scratch) {
   console.log(`ok   every version is ${version}, and the changelog describes it`);
   const out = resolve(values.out ?? join(root, "release"));
   mkdirSync(out, { recursive: true });
-  const packages = await buildPackages({ root, out, scratch, version, repository, isBuilt: values["as-built"] === true });
+  const packages = await buildPackages({
+    root,
+    out,
+    scratch,
+    version,
+    repository,
+    isBuilt: values["as-built"] === true,
+  });
   await tryPackages(packages, scratch);
   console.log(`\nNothing was published. The packages are in ${relative(process.cwd(), out) || "."}.`);
   for (const step of unfinished) console.log(`This is a trial build. ${step}`);

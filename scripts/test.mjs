@@ -3,7 +3,8 @@
  * and `npm run test:explore` (`--explore`, with a new random seed).
  *
  * Every step runs even if an earlier one fails. Each step and each test counts once in the last line,
- * `N passed, N failed[, N skipped]`. `--only=name,name` selects steps, and `--shard=2/6` the second sixth of the test files.
+ * `N passed, N failed[, N skipped]`. `--only=name,name` selects steps, and `--shard=2/6` the second sixth of the test
+ * files.
  */
 
 import { spawn } from "node:child_process";
@@ -74,7 +75,8 @@ async function main(args) {
   await Promise.all([server, runGroup("style"), runGroup("other")]);
   await native.built;
   if (seed !== undefined) add(total, await explore(seed, shard));
-  else if (only === undefined || only.includes("vitest")) add(total, await runVitest({ root, isLong, filters: shard, env }));
+  else if (only === undefined || only.includes("vitest"))
+    add(total, await runVitest({ root, isLong, filters: shard, env }));
   for (const result of await native.results) add(total, result);
   const lines = total.failed === 0 ? listed("skip", total.skips) : listed("FAIL", shortened(total.failures));
   for (const line of lines) console.log(line);

@@ -1,4 +1,6 @@
-/** Builds the four packages of a release. The repository's address goes into copies, so the checkout stays unchanged. */
+/**
+ * Builds the four packages of a release. The repository's address goes into copies, so the checkout stays unchanged.
+ */
 
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";

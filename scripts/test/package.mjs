@@ -1,6 +1,6 @@
 /**
- * Packs the package and checks it with publint. Also checks that it contains every entry point, every page that it cites, and only the expected
- * folders.
+ * Packs the package and checks it with publint. Also checks that it contains every entry point, every page that it
+ * cites, and only the expected folders.
  */
 
 import { execFileSync } from "node:child_process";
@@ -45,7 +45,9 @@ function targetsOf(target) {
 
 /** The pages that the package's messages, comments and specifications cite. */
 function citedPages(paths) {
-  const texts = paths.filter((path) => /\.(?:js|json)$/.test(path)).map((path) => readFileSync(join(root, path), "utf8"));
+  const texts = paths
+    .filter((path) => /\.(?:js|json)$/.test(path))
+    .map((path) => readFileSync(join(root, path), "utf8"));
   return [...new Set(texts.flatMap((text) => text.match(/\bdocs\/[\w/.-]+\.md\b/g) ?? []))];
 }
 
@@ -59,7 +61,9 @@ function problemsOf(paths, manifest) {
   return [
     ...strange.map((path) => `${path} should not be in the package`),
     ...missing.map((path) => `${path} is listed in package.json but missing from the package`),
-    ...citedPages(paths).filter((page) => !paths.includes(page)).map((page) => `${page} is cited but missing from the package`),
+    ...citedPages(paths)
+      .filter((page) => !paths.includes(page))
+      .map((page) => `${page} is cited but missing from the package`),
     ...untyped.map((path) => `${path} has no declaration file`),
   ];
 }

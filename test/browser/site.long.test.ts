@@ -78,7 +78,8 @@ describe.skipIf(why !== undefined)(withReason("the site", why), () => {
       }))`);
     const targets = new Set(pages.flatMap(({ url, ids }) => [url, ...ids.map((id) => `${url}#${id}`)]));
     const { origin } = new URL(home);
-    const isBroken = (link: string) => link.startsWith(origin) && !targets.has(link.replace(/\/(?=#|$)/, "/index.html"));
+    const isBroken = (link: string) =>
+      link.startsWith(origin) && !targets.has(link.replace(/\/(?=#|$)/, "/index.html"));
     expect(pages.length).toBeGreaterThan(manual.length);
     expect(pages.flatMap(({ url, links }) => links.filter(isBroken).map((link) => `${url}: ${link}`))).toEqual([]);
   });

@@ -127,12 +127,4 @@ describe("pages", () => {
     });
     expect(long).toEqual([]);
   });
-
-  it("are listed in the guide or operations index", () => {
-    for (const part of ["guide", "operate"]) {
-      const list = readText(`docs/${part}/README.md`);
-      const others = written.filter((page) => page.startsWith(`docs/${part}/`) && !page.endsWith("README.md"));
-      for (const page of others) expect(list).toContain(`(${page.split("/").at(-1)})`);
-    }
-  });
 });

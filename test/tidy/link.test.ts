@@ -65,3 +65,12 @@ it("pages that sources point to exist", () => {
   );
   expect(faults).toEqual([]);
 });
+
+it("every page of the manual is in a table of its index, from which the site's sidebar is built", () => {
+  const listed = pages
+    .filter((page) => /^docs\/(?:.+\/)?README\.md$/.test(page))
+    .flatMap((index) =>
+      [...readText(index).matchAll(/(?<=^\|.*)\]\(([^)]+)\)/gm)].map(([, link]) => posix.join(index, "..", link!)),
+    );
+  expect(pages.filter((page) => /^docs\/(?!internals|README)/.test(page) && !listed.includes(page))).toEqual([]);
+});

@@ -31,7 +31,9 @@ export function arrange(project) {
   const sectionOf = (child) => SECTIONS.find(([, pattern]) => pattern.test(placeOf(child)))[0];
   const sections = SECTIONS.map(([title]) => {
     const classes = main.children.filter((child) => sectionOf(child) === title && hasOwnPage(child));
-    const pages = classes.map(({ name }) => moveOut(main, name, (child) => child.name.replace(/Options$/, "") === name));
+    const pages = classes.map(({ name }) =>
+      moveOut(main, name, (child) => child.name.replace(/Options$/, "") === name),
+    );
     return { title, pages };
   });
   for (const { title, pages } of sections) {
@@ -71,9 +73,7 @@ function groupOf(owner, title, children) {
   const rank = (list, value) => (list.includes(value) ? list.indexOf(value) : list.length);
   const group = new ReflectionGroup(title, owner);
   group.children = children.toSorted(
-    (one, other) =>
-      rank(KINDS, one.kind) - rank(KINDS, other.kind) ||
-      one.name.localeCompare(other.name, "en"),
+    (one, other) => rank(KINDS, one.kind) - rank(KINDS, other.kind) || one.name.localeCompare(other.name, "en"),
   );
   return group;
 }

@@ -17,7 +17,9 @@ import { MODULE_PATH } from "./module-path.mjs";
 const root = join(fileURLToPath(import.meta.url), "../../..");
 
 function main() {
-  const { values } = parseArgs({ options: { out: { type: "string", default: "." }, repository: { type: "string" }, "as-built": { type: "boolean" } } });
+  const { values } = parseArgs({
+    options: { out: { type: "string", default: "." }, repository: { type: "string" }, "as-built": { type: "boolean" } },
+  });
   const links = values.repository === undefined ? {} : repositoryFields(repositoryUrl(values.repository));
   const isBuilt =
     values["as-built"] === true ||
