@@ -230,6 +230,7 @@ export const RECORD_FIELDS = [
   "output",
   "suspended",
   "steps",
+  "kept",
   "clean_up",
   "blocked",
   "awaited_by",

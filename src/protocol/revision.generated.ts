@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "a972118d8746887b";
+export const REVISION: string = "2af5fe961c11ab92";

@@ -2370,6 +2370,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "horizon_ms", kind: "integer", min: 0, max: 2147483648 },
       { name: "report", kind: "word", words: ["upkeep"] },
       { name: "watch", kind: "word", words: ["deadlines"] },
+      { name: "describe", kind: "word", words: ["deaths"] },
     ],
     uses: [
       "meta",

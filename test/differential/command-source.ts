@@ -328,6 +328,7 @@ export class CommandSource {
         1,
         () => this.#act("SWEEP", ["3", "8", "5", "0", "0", String(this.#whole(0, 100_000)), ...this.#flag("upkeep")]),
       ],
+      [1, () => this.#act("SWEEP", ["2", "8", "10000", "0", "0", "0", "upkeep", "deadlines", "deaths"])],
       [2, () => this.#act("TAKE", [this.#one(WORKERS), this.#lease(), "1"])],
       [2, settle("ACK", text)],
       [2, settle("NACK", text, () => this.#one(["retry", "final"]))],

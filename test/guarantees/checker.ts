@@ -7,7 +7,7 @@ import { type Violation, violationsOf } from "./oracle.ts";
 import { type Program, programText } from "./program.ts";
 import { runProgram } from "./runner.ts";
 import { shrink, smallerPrograms } from "./shrinker.ts";
-import type { Target } from "./target.ts";
+import { isAtLeast, type Target } from "./target.ts";
 
 export interface Result {
   readonly program: Program;
@@ -19,11 +19,10 @@ export interface Result {
 const SHRINK_TRIES = { virtual: 500, real: 40 };
 
 /** The features that this target's build and clock can run. */
-export function featuresOf({ build, isVirtual }: Target): string[] {
-  const { version } = build.load("echomq/package.json") as { version: string };
+export function featuresOf(target: Target): string[] {
   const isAvailable = (name: string) => {
     const { since = "0", needsRealTime } = FEATURES[name]!;
-    return since.localeCompare(version, "en", { numeric: true }) <= 0 && !(needsRealTime && isVirtual);
+    return isAtLeast(target, since) && !(needsRealTime && target.isVirtual);
   };
   return Object.keys(FEATURES).filter(isAvailable);
 }

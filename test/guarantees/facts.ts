@@ -63,6 +63,7 @@ export class Facts {
   readonly final: readonly Sighting[];
   /** How late something may be, in ms. In real time there is no bound. */
   readonly slackMs: number;
+  readonly #runsById = new Map<string, Run[]>();
   readonly #byType = new Map<string, unknown[]>();
 
   constructor(program: Program, history: History) {
@@ -71,6 +72,7 @@ export class Facts {
     this.jobs = new Map(program.steps.flatMap(jobsOf).map((job) => [job.label, job]));
     this.edges = edgesOf(program);
     this.runs = runsOf(history);
+    for (const run of this.runs) this.#runsById.set(run.id, [...this.runsOf(run.id), run]);
     this.calls = callsOf(history);
     this.adds = this.eventsOf("stored").flatMap(({ label, id, outcome, call: number }) => {
       const call = this.calls.find((each) => each.call === number);
@@ -89,7 +91,7 @@ export class Facts {
   }
 
   runsOf(id: string): Run[] {
-    return this.runs.filter((run) => run.id === id);
+    return [...(this.#runsById.get(id) ?? [])];
   }
 
   worker(name: string): WorkerStep | undefined {

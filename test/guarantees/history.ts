@@ -74,6 +74,7 @@ export type Report =
   /** `health().stuck`, read while an aborted handler was still running after `stopGrace`. */
   | { readonly type: "health"; readonly run: string; readonly stuck: number }
   | { readonly type: "completed" | "lease-lost"; readonly worker: string; readonly id: string }
+  | { readonly type: "dead"; readonly worker: string; readonly id: string; readonly reason: string }
   | { readonly type: "crash"; readonly worker: string }
   | { readonly type: "fatal"; readonly worker: string; readonly message: string }
   /** The queue's unfinished jobs, right after a call that should have deleted some. */
@@ -94,6 +95,8 @@ export interface History {
   readonly isVirtual: boolean;
   /** The servers or the network failed meanwhile. */
   readonly isDisrupted?: boolean;
+  /** Whether the build has the worker event `dead`. */
+  readonly reportsDeaths?: boolean;
 }
 
 /** One line per event, for failure messages. */

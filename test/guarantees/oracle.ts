@@ -40,6 +40,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
     accounting.rejectedCallsStoreNothing,
     accounting.operatorCallsSucceed,
     accounting.noJobIsLost,
+    accounting.deathsAreReportedOnce,
     accounting.addAndWaitGetsItsResult,
     accounting.schemasAlwaysApply,
   ],

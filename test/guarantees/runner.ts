@@ -37,7 +37,12 @@ export async function runProgram(program: Program, target: Target): Promise<Hist
   };
   await session.stage.drive(run());
   const events = [...session.events, ...fromSandboxes].sort((one, other) => one.at - other.at);
-  return { events, isVirtual: session.hasExactTiming, isDisrupted: session.isDisrupted };
+  return {
+    events,
+    isVirtual: session.hasExactTiming,
+    isDisrupted: session.isDisrupted,
+    reportsDeaths: fleet.reportsDeaths,
+  };
 }
 
 class Run {
@@ -74,6 +79,7 @@ class Run {
     const isIdle = (await this.#untilIdle()) || ((await this.#retryInterruptedSpawns()) && (await this.#untilIdle()));
     // Callers poll for a result at least every 10 s.
     if (isIdle) await this.#within(12_000, Promise.all(waits));
+    if (isIdle && this.#fleet.reportsDeaths) await this.#patiently(() => this.#untilSwept());
     this.#session.report({ type: "final", jobs: await this.#patiently(() => this.#finalJobs()) });
     if (isIdle) await this.#patiently(() => this.#watchOutput());
     if (isIdle) this.#session.report({ type: "leftovers", names: await this.#patiently(() => this.#leftovers()) });
@@ -109,6 +115,16 @@ class Run {
       for (const queue of this.#queues) await this.#call({ queue, method: "promoteJobs", args: [{}] });
     }
     return false;
+  }
+
+  /** A death outside a handler is reported by a later sweep, and is listed in `ttl` until then. */
+  async #untilSwept(): Promise<void> {
+    const { program, stage, target } = this.#session;
+    const giveUpAt = stage.now() + target.patienceMs;
+    for (const queue of this.#queues) {
+      const isListed = async () => (await stage.engine.command(["EXISTS", `emq:{${stage.prefix}${queue}}:ttl`])) === 1;
+      while ((await isListed()) && stage.now() < giveUpAt) await this.#session.sleep(POLL_UNITS * program.unitMs);
+    }
   }
 
   /** As the flows guide says, a job that died in a nested `children.add` stores the rest when it is retried. */

@@ -65,3 +65,9 @@ function monotonicMs(): number {
 }
 
 export const SILENT: Api.Logger = { debug() {}, info() {}, warn() {}, error() {} };
+
+/** Whether the target's build has what release `since` introduced. */
+export function isAtLeast({ build }: Target, since: string): boolean {
+  const { version } = build.load("echomq/package.json") as { version: string };
+  return since.localeCompare(version, "en", { numeric: true }) <= 0;
+}

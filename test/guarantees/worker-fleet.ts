@@ -7,7 +7,7 @@ import { QUEUES, type QueueName, type WorkerStep } from "./program.ts";
 import { SandboxModules } from "./sandbox-module.ts";
 import type { Session } from "./session.ts";
 import type { SimulatedProcess } from "./simulated-process.ts";
-import { SILENT } from "./target.ts";
+import { isAtLeast, SILENT } from "./target.ts";
 
 interface Member {
   readonly step: WorkerStep;
@@ -34,6 +34,10 @@ export class WorkerFleet {
     this.#session = session;
   }
 
+  get reportsDeaths(): boolean {
+    return isAtLeast(this.#session.target, "0.5.0");
+  }
+
   get(name: string): Member | undefined {
     const member = this.#members.get(name);
     return member?.isGone ? undefined : member;
@@ -54,6 +58,8 @@ export class WorkerFleet {
     this.#members.set(step.worker, { step, worker, process, isGone: false });
     const report = (report: Report) => process.isCrashed || this.#session.report(report);
     worker.on("completed", ({ id }) => report({ type: "completed", worker: step.worker, id }));
+    if (this.reportsDeaths)
+      worker.on("dead", ({ id }, { reason }) => report({ type: "dead", worker: step.worker, id, reason }));
     worker.on("lease-lost", (_job, { id }) => report({ type: "lease-lost", worker: step.worker, id }));
     worker.on("error", (error) => {
       if (worker.health().reason === "failed") report({ type: "fatal", worker: step.worker, message: String(error) });

@@ -28,6 +28,10 @@ export const overdueScenarios: readonly ScenarioDraft[] = [
         "the waiting job",
       );
       same(await t.members("deadlines"), [inTime], "the remaining entries");
+      const sweep = ["3", "25", ...KEEP, "0", "0", "upkeep", "deadlines", "deaths"];
+      const reports = async () => ((await t.act("SWEEP", sweep)) as unknown[]).at(-1);
+      same(await reports(), [[waiting, "deadline", "deadline exceeded", "", "p", "", "", "", ""]], "the report");
+      same(await reports(), [], "the reports of the next sweep");
       await t.act("REPROCESS", [waiting]);
       await t.act("OVERDUE", [...KEEP, waiting]);
       same([await t.field(waiting, "state"), (await t.members("deadlines")).length], ["pending", 2], "the retried job");

@@ -7,12 +7,14 @@ import type { ScenarioDraft } from "../scenario.ts";
 export const owriteScenarios: readonly ScenarioDraft[] = [
   {
     name: "owrite_idempotent",
-    contract: "A write that is sent again is stored once, and only the token that holds the job can write.",
+    contract:
+      "A write that is sent again is stored once, one behind a gap is not stored, and only the token that holds the job can write.",
     async run(t) {
       const { id } = await t.active();
       same(await write(t, id, [1, "b1 p\0a"], [2, "o2 p\0b"]), [1, 2], "the lengths");
       same(await write(t, id, [1, "b1 p\0a"], [2, "o2 p\0b"], [3, "o3 p\0c"]), [1, 2, 3], "the lengths of a repeat");
       same(await t.act("OWRITE", ["w", "1000", id, "2", "g", "4", "o4 p\0d"]), [0], "another token");
+      same(await write(t, id, [5, "o5 p\0e"], [6, "o6 p\0f"]), [4, 4], "the place that a gap starts at");
       same(await outputOf(t, id), ["b1 p\0a", "o2 p\0b", "o3 p\0c"], "the output");
     },
   },

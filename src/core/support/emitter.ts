@@ -24,7 +24,7 @@ const FOREIGN: Readonly<Record<string, string>> = {
   drained: "listen on the Worker, or on QueueEvents from other processes",
   progress: "QueueEvents emits it, and queue.getJob(id) has it",
   stalled: "QueueEvents emits it, job.crashes counts it, and the Worker calls onPoison when a job reaches crashLimit",
-  dead: "the Worker emits it as failed with the outcome dead, QueueEvents as dead",
+  dead: "listen on the Worker, or on QueueEvents from other processes",
   added: "use the result of add(), or QueueEvents",
   waiting: "use the result of add(), or the added event of QueueEvents",
   delayed: "use the result of add(), or the added event of QueueEvents",
@@ -45,6 +45,15 @@ interface Entry {
   readonly isOnce: boolean;
 }
 
+/** Follows the calls of an emitter's listeners. */
+export interface ListenerWatch {
+  /** Called before and after the listeners of one event. */
+  begin(): void;
+  end(): void;
+  /** Resolves like the promise that a listener has returned. */
+  follow(reply: PromiseLike<unknown>): Promise<unknown>;
+}
+
 const passiveListeners = new WeakSet<object>();
 
 /** Marks one of the library's own listeners, which {@link Emitter.isHandled} does not count. */
@@ -58,12 +67,18 @@ export class Emitter<Events extends { [Name in keyof Events]: readonly unknown[]
   readonly #listeners = new Map<keyof Events, Entry[]>();
   readonly #names: readonly (keyof Events & string)[];
   readonly #onListenerError: (error: unknown) => void;
+  readonly #watch: ListenerWatch | undefined;
 
   /**
    * @param names the supported events.
    * @param onListenerError receives listener errors; must not throw.
    */
-  constructor(names: readonly (keyof Events & string)[], onListenerError: (error: unknown) => void) {
+  constructor(
+    names: readonly (keyof Events & string)[],
+    onListenerError: (error: unknown) => void,
+    watch?: ListenerWatch,
+  ) {
+    this.#watch = watch;
     this.#names = names;
     this.#onListenerError = onListenerError;
   }
@@ -101,17 +116,19 @@ export class Emitter<Events extends { [Name in keyof Events]: readonly unknown[]
   emit<Name extends keyof Events>(name: Name, ...args: Events[Name]): boolean {
     const entries = this.#listeners.get(name);
     if (entries === undefined || entries.length === 0) return false;
+    this.#watch?.begin();
     for (const entry of entries) {
       const { listener, isOnce } = entry;
       // A nested emit may already have called this listener.
       if (isOnce && !this.#remove(name, (other) => other === entry)) continue;
       try {
         const reply = runInCleanContext(listener as Listener<Events[Name]>, ...args);
-        if (isThenable(reply)) Promise.resolve(reply).catch(this.#onListenerError);
+        if (isThenable(reply)) (this.#watch?.follow(reply) ?? Promise.resolve(reply)).catch(this.#onListenerError);
       } catch (error) {
         this.#onListenerError(error);
       }
     }
+    this.#watch?.end();
     return true;
   }
 

@@ -28,9 +28,14 @@ export class HandlerTracker {
 
   /** Waits for `work`, unless a tracked handler awaits the returned promise. */
   async unlessHandlerWaits(work: Promise<void>): Promise<void> {
+    if (!(await this.isAwaited(work))) await work;
+  }
+
+  /** Whether a tracked handler awaits the returned promise. Resolves soon, and at the latest with `work`. */
+  async isAwaited(work: Promise<void>): Promise<boolean> {
     // The caller attaches to the promise within a few microtasks.
     await Promise.race([work, new Promise<void>((resolve) => this.#ports.later(resolve))]);
-    if (!currentStack().includes(this.#frameName)) await work;
+    return currentStack().includes(this.#frameName);
   }
 }
 

@@ -26,13 +26,15 @@ export interface Keep {
   readonly count: number;
   /** The maximum age in ms; 0 for no limit. */
   readonly ms: number;
+  /** Set if nobody chose this count, so that it spares the jobs that were asked to stay. */
+  readonly isDefault?: true;
 }
 
 /** The number that keeps all jobs. */
 export const KEEP_ALL: number = Number.MAX_SAFE_INTEGER;
 
 /** The default dead job retention. */
-export const DEAD_KEEP_DEFAULT: Keep = { count: DEAD_KEPT_DEFAULT, ms: 0 };
+export const DEAD_KEEP_DEFAULT: Keep = { count: DEAD_KEPT_DEFAULT, ms: 0, isDefault: true };
 
 const TABLE_KNOWN = ["count", "age"];
 const TABLE_FOREIGN = { limit: "remove it: each finished job deletes at most ten excess jobs" };
@@ -116,7 +118,7 @@ export class RetentionPolicy {
 
   constructor({ completed, dead, resultMs = 0 }: TermsSource) {
     const done = completed === undefined ? ["", "0"] : keepArguments(completed);
-    this.args = [...done, ...keepArguments(dead ?? { count: KEEP_ALL, ms: 0 }), String(resultMs)];
+    this.args = [...done, ...keepDeadArguments(dead ?? { count: KEEP_ALL, ms: 0 }), String(resultMs)];
     this.key = this.args.join();
     this.isPlain = completed === undefined && resultMs === 0;
     this.onlyCount = completed?.ms === 0 && resultMs === 0 ? done[0] : undefined;
@@ -126,4 +128,9 @@ export class RetentionPolicy {
 /** Encodes the retention count and age. */
 export function keepArguments({ count, ms }: Keep): Bytes[] {
   return [String(count), String(ms)];
+}
+
+/** Encodes the retention of dead jobs. The protocol reserves a value for a chosen count that equals the default. */
+export function keepDeadArguments({ count, ms, isDefault }: Keep): Bytes[] {
+  return keepArguments({ count: count === DEAD_KEPT_DEFAULT && !isDefault ? KEEP_ALL - 1 : count, ms });
 }

@@ -32,6 +32,7 @@ import { warnOfBareAge } from "../retention/bare-age-warning.ts";
 import { checkedBackoff, type JobBackoff, storedBackoff } from "../retry/backoff.ts";
 import { deadlineMs } from "./job-deadline.ts";
 import { keepResultMs } from "./stored-options.ts";
+import { warnOfTimestamp } from "./timestamp-warning.ts";
 
 /** Job options that can also be queue defaults. */
 export interface SharedJobOptions {
@@ -222,6 +223,7 @@ export class JobPlanner {
     this.#plain = planOf(this.#defaults);
     this.#logger = logger;
     warnOfBareAge(defaults, logger);
+    warnOfTimestamp(defaults, logger);
     warnOfIgnoredOptions(engine, logger, this.#plain);
   }
 
@@ -236,6 +238,7 @@ export class JobPlanner {
     if (this.#last !== undefined && isPlanOf(this.#last, options)) return this.#last.plan;
     const plan = this.#planAnew(options);
     warnOfBareAge(options, this.#logger);
+    warnOfTimestamp(options, this.#logger);
     warnOfIgnoredOptions(this.#engine, this.#logger, plan);
     this.#last = rememberedPlan(options, plan);
     return plan;

@@ -74,7 +74,7 @@ export class OutputCommands {
 
   /**
    * Appends up to {@link CALL_ENTRIES_MAX} entries to an output that has `length` of them, and returns its new length.
-   * Idempotent.
+   * If it has fewer, returns the first missing place instead. Idempotent.
    */
   append(
     { id, token }: Claim,

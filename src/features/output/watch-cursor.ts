@@ -8,20 +8,44 @@ export interface Position {
   /** Empty before the job's first chunk. */
   readonly generation: Bytes;
   readonly length: number;
+  /** The checksum of the last entry. After a failover, another run may have written a different one in its place. */
+  readonly checksum?: number | undefined;
   /** An earlier watch ended here, so it had all the output. */
   readonly isLast?: boolean;
 }
 
 const CURSOR = /^([0-9a-z]{0,16})-(\d{1,15})(-end)?$/;
 
+/**
+ * A cursor's number is the checksum times this, plus the length. Release 0.4.0 takes that for a place beyond the end,
+ * and starts again with a reset.
+ */
+const CHECKSUM_UNIT = 10_000_000;
+/** An entry starts with the size of all chunks so far, so its first bytes are enough to tell it from another. */
+const CHECKED_BYTES_MAX = 128;
+
+/** Returns a number from 1 to 999,983. */
+export function checksumOf(entry: Bytes): number {
+  let sum = 0;
+  for (let at = Math.min(entry.length, CHECKED_BYTES_MAX) - 1; at >= 0; at--)
+    sum = (sum * 257 + entry.charCodeAt(at)) % 999_983;
+  return sum + 1;
+}
+
 /** `isLast` marks the cursor of a watch's last event. */
-export function formatCursor({ generation, length }: Position, isLast = false): string {
-  return `${generation}-${length}${isLast ? "-end" : ""}`;
+export function formatCursor({ generation, length, checksum = 0 }: Position, isLast = false): string {
+  return `${generation}-${checksum * CHECKSUM_UNIT + length}${isLast ? "-end" : ""}`;
 }
 
 /** Throws `invalid_option` for anything but the cursor of an event. */
 export function parseCursor(cursor: unknown): Position & { readonly isLast: boolean } {
   const match = typeof cursor === "string" ? CURSOR.exec(cursor) : null;
   if (match === null) throw invalidOption("after", "the cursor of an event from watch()", cursor);
-  return { generation: match[1] ?? "", length: Number(match[2]), isLast: match[3] !== undefined };
+  const checksum = Math.floor(Number(match[2]) / CHECKSUM_UNIT) || undefined;
+  return {
+    generation: match[1] ?? "",
+    length: Number(match[2]) % CHECKSUM_UNIT,
+    checksum,
+    isLast: match[3] !== undefined,
+  };
 }

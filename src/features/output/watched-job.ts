@@ -9,7 +9,7 @@ import { type Outcome, outcomeOf } from "../command/result-outcome.ts";
 import { decodePayload } from "../payload/json-codec.ts";
 import { parseEntry, publicName } from "../steps/journal/journal.ts";
 import { parseOutputEntry, RESULT_PART, stepOfPart } from "./output-entry.ts";
-import { formatCursor, type Position } from "./watch-cursor.ts";
+import { checksumOf, formatCursor, type Position } from "./watch-cursor.ts";
 import type { JobChange, WatchEvent, WatchedState } from "./watch-event.ts";
 
 /** Entries per read. */
@@ -33,10 +33,11 @@ export class WatchedJob {
     this.#position = position;
   }
 
-  /** The arguments of the next `OWATCH`, after the ID. */
+  /** The arguments of the next `OWATCH`, after the ID. It reads the last entry again, to check it. */
   get readArguments(): Bytes[] {
-    const { generation, length } = this.#position;
-    return [generation, String(length), String(PAGE_ENTRIES), ...(this.#notices < 0 ? [] : [String(this.#notices)])];
+    const { generation, length, checksum } = this.#position;
+    const from = checksum === undefined ? length : length - 1;
+    return [generation, String(from), String(PAGE_ENTRIES), ...(this.#notices < 0 ? [] : [String(this.#notices)])];
   }
 
   /** Applies the reply of `OWATCH`. The first reports the job's state before its output, and later ones after it. */
@@ -56,9 +57,17 @@ export class WatchedJob {
         this.#setState(outcome === undefined ? (state as WatchedState) : stateOf(outcome));
       applyState();
     } else if (state === "active") this.#setState(state);
-    if (entries.length > 0 || (numberReply(length) === 0 && !this.#keepsChunks(outcome)))
+    const known = this.#position;
+    const overlaps =
+      known.checksum !== undefined && generation === known.generation && from === known.length - 1 && length !== 0;
+    if (overlaps && known.checksum !== checksumOf(bytesReply(entries[0] ?? ""))) {
+      this.#moveTo({ generation: "", length: 0 });
+      this.isBehind = true;
+      return this.#events.splice(0);
+    }
+    if (!overlaps && (entries.length > 0 || (numberReply(length) === 0 && !this.#keepsChunks(outcome))))
       this.#moveTo({ generation: bytesReply(generation), length: numberReply(from) });
-    for (const entry of entries) this.#addEntry(bytesReply(entry));
+    for (const entry of overlaps ? entries.slice(1) : entries) this.#addEntry(bytesReply(entry));
     this.isBehind = numberReply(from) + entries.length < numberReply(length);
     if (!this.isBehind && !isFirst) applyState();
     if (!this.isBehind && outcome !== undefined) this.#end(outcome);
@@ -112,7 +121,11 @@ export class WatchedJob {
 
   #addEntry(stored: Bytes): void {
     const { kind, part, chunk } = parseOutputEntry(stored);
-    this.#position = { generation: this.#position.generation, length: this.#position.length + 1 };
+    this.#position = {
+      generation: this.#position.generation,
+      length: this.#position.length + 1,
+      checksum: checksumOf(stored),
+    };
     if (kind === "r") this.#emit({ type: "reset", step: stepOfPart(part), part });
     else if (kind === "x") this.#omit(part);
     else if (kind === "b" || kind === "o") this.#emit({ type: "output", data: chunk, step: stepOfPart(part), part });

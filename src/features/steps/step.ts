@@ -15,6 +15,8 @@ export interface StepContext {
   readonly signal: Signal;
   /** The step's attempt number, starting at 1. */
   readonly attempt: number;
+  /** Whether the step fails for good if this attempt throws. */
+  readonly isLastAttempt: boolean;
 }
 
 /** The argument of an undo. Its `key` differs from that of its step. */

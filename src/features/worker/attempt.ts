@@ -63,6 +63,8 @@ export interface PendingOutput extends OutputHost {
   deferEnd(end: () => void): boolean;
   /** Shows watchers that something of this part was left out, once until its reset. Never rejects. */
   omit(part: string): Promise<void>;
+  /** Sends again what the server has confirmed and then lost. */
+  repair(): Promise<void>;
 }
 
 /** One claim of a job. */
@@ -86,6 +88,8 @@ export class Attempt {
   runMs = 0;
   /** `abandoned`: the handler outlasted its grace period and is still running. */
   handler: "idle" | "running" | "abandoned" = "idle";
+  /** Whether a failure would use up the job's attempts. */
+  isLast = false;
   hasThrown = false;
   isLost = false;
   /** The job is being suspended, so its lease is expected to end. */
@@ -122,6 +126,8 @@ export class Attempt {
   deathText: Bytes | undefined;
   /** Whether the job is cleaning up before it dies. */
   isDying = false;
+  /** Whether the job died as it began to wait for its children, because one had failed. */
+  isEndedByChild = false;
   /** Records in the journal what was running when the sandbox died. Set while there is something to record. */
   saveCrash: (() => Promise<void>) | undefined;
   /** A manual retry has left the dead children of `context.children` for the handler to retry when it adds them. */
@@ -133,6 +139,8 @@ export class Attempt {
   stepCalls = 0;
   /** Exists once the handler has used its output. */
   output: PendingOutput | undefined;
+  /** Set while a failover may have lost output. No outcome of the job or of a step may be sent before it resolves. */
+  outputRepair: Promise<void> | undefined;
   /** Calls a function in the async context of the handler's span. */
   inSpan: (<Result>(action: () => Result) => Result) | undefined;
   /** Ends the span of a traced handler that will never return. */

@@ -5,12 +5,18 @@
 import type { RequiredResult } from "../job/result-types.ts";
 import type { WorkflowStep } from "../steps/workflow-step.ts";
 import type { IfWorkflow } from "../steps/workflow-types.ts";
+import type { DeadJob, JobDeath } from "./death/dead-job.ts";
 import type { Context } from "./handler/context.ts";
 import type { WorkerJob } from "./handler/worker-job.ts";
 
 /** A job typed by the queue's map of names to payloads. */
 export type JobOf<Payloads> = {
   [Name in keyof Payloads & string]: WorkerJob<Payloads[Name], Name>;
+}[keyof Payloads & string];
+
+/** A dead job typed by the queue's map of names to payloads. */
+type DeadJobOf<Payloads> = {
+  [Name in keyof Payloads & string]: DeadJob<Payloads[Name], Name>;
 }[keyof Payloads & string];
 
 /** The second argument of a `Workflow`'s handler. You can pass it to a function that takes a plain {@link Context}. */
@@ -54,6 +60,8 @@ export interface WorkerEvents<Payloads = Record<string, unknown>, Result = unkno
   completed: [job: JobOf<Payloads>, result: Awaited<Result>];
   /** An attempt failed. The job is either `scheduled` for a retry or `dead`. */
   failed: [job: JobOf<Payloads>, error: unknown, outcome: "scheduled" | "dead"];
+  /** A job is dead, for any reason, even if no handler ran. One worker emits it. Logged if there is no listener. */
+  dead: [job: DeadJobOf<Payloads>, death: JobDeath];
   /** A job's handler is starting. */
   active: [job: JobOf<Payloads>];
   /** A server call or background service failed. Logged if there is no listener. */
@@ -72,7 +80,7 @@ export interface WorkerEvents<Payloads = Record<string, unknown>, Result = unkno
   closed: [];
 }
 
-/** A worker event listener. It may be async. */
+/** A worker event listener. It may be async, and `close` then waits for it. */
 export type WorkerListener<Payloads, Result, Name extends keyof WorkerEvents> = (
   ...args: WorkerEvents<Payloads, Result>[Name]
 ) => unknown;
@@ -81,6 +89,7 @@ export type WorkerListener<Payloads, Result, Name extends keyof WorkerEvents> = 
 export const WORKER_EVENT_NAMES = [
   "completed",
   "failed",
+  "dead",
   "active",
   "error",
   "drained",

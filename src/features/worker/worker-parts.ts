@@ -38,6 +38,7 @@ import { PrefetchSizer } from "./claim/prefetch-size.ts";
 import { TurnLoop } from "./claim/turn-loop.ts";
 import { WakeKeeper } from "./claim/wake-keeper.ts";
 import { ControlChannel } from "./control-channel.ts";
+import { DeathReporter } from "./death/death-reporter.ts";
 import { AttemptOutput } from "./handler/attempt-output.ts";
 import { AttemptSteps } from "./handler/attempt-steps.ts";
 import { AttemptChildren, type ChildrenSource } from "./handler/children.ts";
@@ -54,6 +55,7 @@ import { LeaseKeeper } from "./lease/lease-keeper.ts";
 import { diesOfCrashes, type PoisonHook, PoisonReporter } from "./lease/poison-reporter.ts";
 import { StalledJobSweeper } from "./lease/stalled-job-sweeper.ts";
 import { LineKeeper } from "./line-keeper.ts";
+import { OutputRepair } from "./output-repair.ts";
 import { SharedModeRepairer } from "./shared-mode/shared-mode-repairer.ts";
 import { WorkerCommands } from "./worker-commands.ts";
 import type { WorkerSettings } from "./worker-options.ts";
@@ -103,6 +105,8 @@ export class WorkerParts {
   readonly adder: ChildAdder;
   readonly longRuns: LongRunWatch<Attempt>;
   readonly poison: PoisonReporter | undefined;
+  readonly deaths: DeathReporter;
+  readonly outputRepair: OutputRepair;
   readonly #olderWorkers: OlderWorkerWatch;
   readonly #options: WorkerPartsOptions;
   readonly #engine: Engine;
@@ -135,6 +139,13 @@ export class WorkerParts {
     const actions = new WorkerCommands(engine, name, { codec, payloadBytesMax, schemas });
     this.poison =
       settings.onPoison === undefined ? undefined : this.#createPoisonReporter(settings.onPoison, jobs, actions);
+    this.deaths = new DeathReporter({ ...options, actions });
+    this.outputRepair = new OutputRepair({
+      clock: engine.ports.clock,
+      log: options.reporter.log,
+      leased: () => this.loop.leased(),
+      onRepaired: () => this.loop.wakeUp(),
+    });
     this.adder = this.#createChildAdder(schemas);
     const runner = this.#createRunner(handlers, { actions, schemas }, prefetchSizer);
     this.runner = runner;
@@ -152,6 +163,7 @@ export class WorkerParts {
       crashLimit: settings.crashLimit,
       laneBatch: this.host?.laneBatch ?? 0,
       outage: this.outage,
+      outputRepair: this.outputRepair,
       wake: this.wake,
       pace: this.pace,
       onStart: this.#createStarter(),
@@ -186,7 +198,7 @@ export class WorkerParts {
   }
 
   #acknowledged(attempt: Attempt, verdict: string | undefined): void {
-    this.#reporter.acknowledged(attempt, verdict, this.stats);
+    this.#reporter.acknowledged(attempt, verdict, this);
     if (attempt.permitWait !== undefined) this.lines.join(attempt, attempt.permitWait);
     if (diesOfCrashes(attempt)) this.poison?.report([attempt.id]);
     this.deadlines.noteEnd(attempt);
@@ -286,7 +298,7 @@ export class WorkerParts {
       onWaiting: (attempt, suspend) => runner.suspendAfterHandler(attempt, suspend),
       onParked: (attempt, outcome) => {
         runner.park(attempt);
-        if (outcome === "dead") this.#reporter.endedByChild(attempt);
+        if (outcome === "dead") this.#reporter.endedByChild(attempt, this);
       },
     };
     const runner: HandlerRunner = new HandlerRunner({
@@ -512,7 +524,12 @@ export class WorkerParts {
 
   #createDeadlineKeeper(keys: QueueKeys): DeadlineKeeper {
     const { keepDead } = this.#settings;
-    return new DeadlineKeeper({ ...this.#upkeepOptions("checking deadlines"), keys, keepDead });
+    return new DeadlineKeeper({
+      ...this.#upkeepOptions("checking deadlines"),
+      keys,
+      keepDead,
+      onDeaths: () => this.sweeper.kick(),
+    });
   }
 
   #createSweeper(keys: QueueKeys): StalledJobSweeper {
@@ -535,6 +552,7 @@ export class WorkerParts {
       onLines: () => this.lines.noteLines(),
       onRepeatIn: (ms) => this.repeats?.expect(ms),
       onRequeued: (ids) => void this.stats.recordStalls(ids, "requeued"),
+      onDeath: (report) => this.deaths.reportSwept(report),
       onDead: (ids) => {
         void this.stats.recordStalls(ids, "dead");
         this.poison?.report(ids);

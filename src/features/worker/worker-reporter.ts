@@ -4,17 +4,16 @@
 
 import type { Logger, Ports } from "../../core/engine/ports.ts";
 import { Emitter } from "../../core/support/emitter.ts";
-import { errorText } from "../../core/support/error-text.ts";
 import { ThrottledLog } from "../../core/support/throttled-log.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import { printable } from "../../protocol/printable.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { StatsRecorder } from "../stats/stats-recorder.ts";
 import type { Attempt } from "./attempt.ts";
 import { judgeSettlement } from "./claim/verdict.ts";
 import type { UnknownJob } from "./handler/runner-options.ts";
 import { LostLeaseLog } from "./lease/lost-lease-log.ts";
+import { RunningListeners } from "./shutdown/running-listeners.ts";
 import { WORKER_EVENT_NAMES, type WorkerEvents } from "./worker-events.ts";
 
 /** Minimum interval between log lines for one service. */
@@ -22,11 +21,18 @@ const SERVICE_LINE_EVERY_MS = 60_000;
 
 const UNKNOWN_NAMES_MAX = 1000;
 
+/** The other parts that learn how an attempt has ended. */
+interface Recorders {
+  readonly stats: StatsRecorder;
+  readonly deaths: { reportAttempt(attempt: Attempt, error: unknown, isHeard: boolean): void };
+}
+
 /** Emits a worker's events and writes its logs. */
 export class WorkerReporter {
   /** The prefix of log lines: `worker of queue "mail"`. */
   readonly subject: string;
   readonly events: Emitter<WorkerEvents>;
+  readonly listeners: RunningListeners;
   readonly logger: Logger;
   readonly log: ThrottledLog;
   readonly #ports: Ports;
@@ -35,10 +41,19 @@ export class WorkerReporter {
   /** Names already reported; at most {@link UNKNOWN_NAMES_MAX}. */
   readonly #unknownNames = new Set<string>();
 
-  constructor(queue: string, ports: Ports, logger: Logger) {
+  constructor(
+    { name: queue, id: workerId }: { readonly name: string; readonly id: string },
+    ports: Ports,
+    logger: Logger,
+  ) {
     const subject = `worker of queue ${quote(queue)}`;
     this.subject = subject;
-    this.events = new Emitter(WORKER_EVENT_NAMES, (error) => logger.error(`${subject}: a listener threw`, { error }));
+    this.listeners = new RunningListeners(ports, workerId);
+    this.events = new Emitter(
+      WORKER_EVENT_NAMES,
+      (error) => logger.error(`${subject}: a listener threw`, { error }),
+      this.listeners,
+    );
     this.logger = logger;
     this.log = new ThrottledLog(ports.clock, logger, subject);
     this.#ports = ports;
@@ -51,7 +66,7 @@ export class WorkerReporter {
   }
 
   /** Reports how a job ended, once the server has replied. */
-  acknowledged(attempt: Attempt, verdict: string | undefined, stats: StatsRecorder): void {
+  acknowledged(attempt: Attempt, verdict: string | undefined, { stats, deaths }: Recorders): void {
     // Skip the clock read in the common case.
     const now = verdict === undefined ? 0 : this.#ports.clock.now();
     const judgement = judgeSettlement(attempt, verdict, now);
@@ -62,8 +77,8 @@ export class WorkerReporter {
         return;
       case "failed":
         stats.record(attempt, judgement.outcome);
-        if (judgement.outcome === "dead") this.#logDeath(attempt, attempt.outcome);
-        if (attempt.job !== undefined) this.events.emit("failed", attempt.job, attempt.outcome, judgement.outcome);
+        if (judgement.outcome === "dead") this.#died(attempt, attempt.outcome, deaths);
+        else if (attempt.job !== undefined) this.events.emit("failed", attempt.job, attempt.outcome, "scheduled");
         return;
       case "returned":
         return;
@@ -74,20 +89,19 @@ export class WorkerReporter {
   }
 
   /** Reports a job that died because a required child failed. */
-  endedByChild(attempt: Attempt): void {
+  endedByChild(attempt: Attempt, { deaths }: Recorders): void {
+    attempt.isEndedByChild = true;
     const error = new EchoMQError("job_failed", `Job ${attempt.id} is dead, because one of its children failed`, {
       details: { id: attempt.id },
     });
-    this.#logDeath(attempt, error);
-    if (attempt.job !== undefined) this.events.emit("failed", attempt.job, error, "dead");
+    this.#died(attempt, error, deaths);
   }
 
-  /** Logs a dead job unless a `failed` listener gets it. Call before emitting, which removes `once` listeners. */
-  #logDeath({ id, job }: Attempt, error: unknown): void {
-    if (job !== undefined && this.events.isHandled("failed")) return;
-    const [headline = ""] = errorText(error).split("\n", 1);
-    const name = job === undefined ? "" : ` (${quote(job.name)})`;
-    this.logger.warn(`${this.subject}: job ${id}${name} is dead: ${printable(headline)}`);
+  #died(attempt: Attempt, error: unknown, deaths: Recorders["deaths"]): void {
+    const { job } = attempt;
+    // First, because a listener may retry the job, and emitting removes `once` listeners.
+    deaths.reportAttempt(attempt, error, job !== undefined && this.events.isHandled("failed"));
+    if (job !== undefined) this.events.emit("failed", job, error, "dead");
   }
 
   /** Reports a handler that ignored its abort signal and lost its slot. */

@@ -18,6 +18,7 @@ import { warnOfBareAge } from "../retention/bare-age-warning.ts";
 import { assertLeaseOutlastsConfirmation } from "./claim/claim-recovery.ts";
 import type { HandlerHost } from "./handler/handler-host.ts";
 import { HandlerTable } from "./handler/handler-table.ts";
+import type { RunningListeners } from "./shutdown/running-listeners.ts";
 import { WorkerLifecycle } from "./shutdown/worker-lifecycle.ts";
 import type { Handler, Handlers, WorkerEvents, WorkerListener } from "./worker-events.ts";
 import { judgeHealth, type WorkerHealth } from "./worker-health.ts";
@@ -33,6 +34,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
   readonly #engine: Engine;
   readonly #settings: WorkerSettings;
   readonly #events: Emitter<WorkerEvents>;
+  readonly #listeners: RunningListeners;
   readonly #parts: WorkerParts;
   readonly #life: WorkerLifecycle;
 
@@ -57,8 +59,9 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
     this.id = `${ports.processName}:${Math.floor(ports.random() * 36 ** 6).toString(36)}`;
     this.#engine = engine;
     this.#settings = settings;
-    const reporter = new WorkerReporter(name, ports, settings.logger);
+    const reporter = new WorkerReporter(this, ports, settings.logger);
     this.#events = reporter.events;
+    this.#listeners = reporter.listeners;
     this.#parts = new WorkerParts({
       queue: name,
       workerId: this.id,
@@ -135,7 +138,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
   }
 
   /**
-   * Shuts down gracefully: stops claiming, requeues unstarted jobs and waits for running handlers.
+   * Shuts down gracefully: stops claiming, requeues unstarted jobs and waits for running handlers and async listeners.
    *
    * At the deadline, handlers are aborted (`closing`) and their jobs requeued without using an attempt. It also
    * finishes during an outage; unacknowledged jobs run again when their leases expire. If one of this worker's
@@ -149,7 +152,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
     const timeoutMs = durationMs(options.timeout ?? WORKER_CLOSE_MS_DEFAULT, "timeout");
     const closed = this.#life.close(timeoutMs);
     this.requeueUnstarted();
-    return this.#unlessHandlerWaits(closed);
+    return this.#listeners.excuseCaller(closed, () => this.#unlessHandlerWaits(closed));
   }
 
   /** Calls {@link WorkerCore.close} when an `await using` scope ends. */

@@ -66,10 +66,13 @@ export class Outbox<Payloads extends PayloadMap<Payloads> = Record<string, unkno
     assertQueueName(name);
     assertKnownOptions(options, OPTIONS);
     this.name = name;
-    this.#drafter = new Drafter(new JobPlanner(options.defaultJobOptions), new PayloadCodec(options.codec));
+    this.#logger = checkedLogger(options.logger, nodePorts().logger);
+    this.#drafter = new Drafter(
+      new JobPlanner(options.defaultJobOptions, false, { logger: this.#logger }),
+      new PayloadCodec(options.codec),
+    );
     this.#schemas = checkedSchemas(options.schemas);
     this.#telemetry = checkedTelemetry(options.telemetry, {});
-    this.#logger = checkedLogger(options.logger, nodePorts().logger);
     this.#inserter = new RowInserter(name, schemaPrefix(options.databaseSchema));
   }
 

@@ -22,6 +22,7 @@ export interface Run {
   /** Without its payload, which the worker has decoded into `data`. */
   readonly claimed: Omit<TurnJob, "payload">;
   readonly data: unknown;
+  readonly isLastAttempt: boolean;
   readonly trace: Record<string, string> | undefined;
   readonly allowsSteps: boolean;
   readonly stopGraceMs: number;

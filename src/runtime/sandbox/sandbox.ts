@@ -93,6 +93,7 @@ export class Sandbox {
         queue: this.#owner.worker.queue,
         claimed: { ...claimed, bytes: "" },
         data: job.data,
+        isLastAttempt: job.isLastAttempt,
         trace: task.trace,
         allowsSteps: this.#owner.worker.allowsSteps,
         stopGraceMs: this.#owner.worker.stopGraceMs,

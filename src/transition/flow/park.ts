@@ -50,7 +50,7 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   if (failure.length > 0) {
     const policy = deadPolicy(s, args, 3);
     const isDead = kill(s, change, id, holder, failure[FAILED_ERROR], policy) === "dead";
-    if (policy.deadCount > 0 || !isDead) writeField(s, row, "failed_child", failure[FAILED_CHILD]);
+    if (policy.deadCount !== 0 || !isDead) writeField(s, row, "failed_child", failure[FAILED_CHILD]);
     endChange(s, change);
     return isDead ? "dead" : 1;
   }

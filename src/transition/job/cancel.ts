@@ -16,6 +16,7 @@ import { kill } from "../logic/retry/requeue.ts";
 import { beginCleanUp, CLEANING_UP, hasUndos } from "../logic/steps/clean-up.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, beginSilentChange, endChange, noteClaimable } from "../store/change.ts";
+import { leaveToSweep } from "../store/deadlines.ts";
 import { emitJobEvent, findAudience } from "../store/events.ts";
 import { readHolder } from "../store/holder.ts";
 import { readField, readFields } from "../store/job.ts";
@@ -40,6 +41,7 @@ function killAtOnce(s: Server, base: Bytes, id: Bytes, reason: Bytes): void {
   const isCutShort = readField(s, row, "clean_up") === CLEANING_UP;
   const text = isCutShort ? `the job was cancelled by force: ${error}` : error;
   kill(s, change, id, readHolder(s, row), text, defaultPolicy());
+  leaveToSweep(s, base, id);
   if (lane !== false) endHold(s, base, id, lane);
   endChange(s, change);
 }

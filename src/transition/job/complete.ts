@@ -44,7 +44,7 @@ export function completeWith(
   const isCapped = isConfigured && readForCompletion(s, base, policy);
   const frees = isCapped || holder[JOB_LANE] !== false;
   const open = !isConfigured || !frees || isOpen(s, base);
-  const oldest = policy.doneCount > 0 ? findOldest(s, base, "completed", policy.doneCount, 1, 0) : false;
+  const oldest = policy.doneCount > 0 ? findOldest(s, base, policy.doneCount) : false;
   const verdict = completeOne(s, base, id, args[1], holder, args.length > 2 ? args[2] : false, policy);
   const isGone = verdict === "0";
   if (!isGone && verdict !== "") return s.error(verdict);

@@ -2,7 +2,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkMaintain } from "../check/job/maintain.generated.ts";
-import { DEAD_KEPT } from "../logic/options/job-policy.ts";
+import { DEAD_KEPT } from "../logic/finish/retention.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readFlowSignal, typeCheckSignalList } from "../store/flows/signal-list.ts";
 import { sweepQueue } from "./sweep.ts";

@@ -7,11 +7,13 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkOverdue } from "../check/job/overdue.generated.ts";
-import { applyOverdue, findOverdue } from "../logic/claim/ttl.ts";
+import { readOverdue, readTimed } from "../logic/claim/ttl.ts";
+import { endWaiting, typeCheckWaiting } from "../logic/claim/ttl-sweep.ts";
 import { markCancelled } from "../logic/finish/cancellation.ts";
 import { deadPolicy } from "../logic/finish/retention.ts";
-import { jobPolicy, readOptions } from "../logic/options/job-policy.ts";
-import { jsonMember } from "../logic/options/json-member.ts";
+import { startNotified } from "../logic/flow/parent-links.ts";
+import { keepResultOf, ownDeadPolicy, readOptions } from "../logic/options/job-policy.ts";
+import { readDeaths, trimDead } from "../logic/retry/dead-trim.ts";
 import { CLEANING_UP } from "../logic/steps/clean-up.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginSilentChange, endChange, noteClaimable } from "../store/change.ts";
@@ -53,17 +55,23 @@ const DEDUP = 6;
 const IN_TIME = 0;
 const DROPPED = 1;
 const CANCELLED = 2;
+const KILLED = 3;
 
-/** Fails a waiting job through a TTL that has expired, which covers every place in which it can wait. */
+/** Fails a waiting job through a TTL that has expired, whose entry stays for the next sweep. */
 function killWaiting(s: Server, base: Bytes, id: Bytes, lane: Bytes | false, args: Bytes[]): void {
   const row = jobKey(base, id);
-  const opts = readOptions(s, row);
-  const own = jobPolicy(s, opts);
-  const policy = jsonMember(s, opts, "removeOnFail") === "" ? deadPolicy(s, args, 0) : own;
-  policy.resultMs = own.resultMs;
-  replaceDeadline(s, base, id, 0);
+  const policy = ownDeadPolicy(s, row, deadPolicy(s, args, 0));
+  policy.resultMs = keepResultOf(s, readOptions(s, row));
+  // The sweep deletes the job, after it has reported it.
+  if (policy.deadCount === 0) policy.deadCount = -1;
+  const lanes: Bytes[] = [];
+  if (lane !== false) lanes[0] = lane;
+  typeCheckWaiting(s, base, lanes);
+  const oldest = readDeaths(s, base, policy, 1, []);
+  replaceDeadline(s, base, id, s.now());
   writeFields(s, row, ["doomed", DEADLINE_REASON, "cancel", DEADLINE_REASON]);
-  applyOverdue(s, base, findOverdue(s, base, 1, policy), policy);
+  endWaiting(s, base, readOverdue(s, base, id, readTimed(s, base, id), policy, startNotified()));
+  if (oldest !== false) trimDead(s, base, oldest);
   if (lane === false) return;
   endHold(s, base, id, lane);
   const change = beginSilentChange(base, isOpen(s, base));
@@ -94,7 +102,7 @@ function review(s: Server, base: Bytes, id: Bytes, mayEnd: boolean, args: Bytes[
   if (isMarked) markCancelled(s, base, id, state, DEADLINE_REASON, isOpen(s, base));
   else killWaiting(s, base, id, job[LANE], args);
   unlistJobDeadline(s, base, id);
-  return isMarked ? CANCELLED : DROPPED;
+  return isMarked ? CANCELLED : KILLED;
 }
 
 /** Drops the stale entries of one sample. Returns whether that was most of a full one. */
@@ -109,6 +117,7 @@ function dropStale(s: Server, base: Bytes, args: Bytes[]): boolean {
 /**
  * Keys: base, deadlines. Arguments: dead_n, dead_ms, then the IDs to check; without any, the due jobs. Returns those of
  * them that are cancelled and unfinished, and the ms until the next call has work: 0 for now, -1 for never.
+ * It is also 0 after a death, for which the caller should sweep.
  */
 export function overdue(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkOverdue(s, keys, args);
@@ -120,7 +129,12 @@ export function overdue(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const ids = stop > FIXED ? named : findDueJobDeadlines(s, base, DUE_MAX);
   const terms: Bytes[] = [args[0], args[1]];
   const cancelled: Bytes[] = [];
-  for (const id of ids) if (review(s, base, id, true, terms) === CANCELLED) cancelled[cancelled.length] = id;
+  let hasKilled = false;
+  for (const id of ids) {
+    const found = review(s, base, id, true, terms);
+    if (found === CANCELLED) cancelled[cancelled.length] = id;
+    if (found === KILLED) hasKilled = true;
+  }
   const hasMore = stop === FIXED && dropStale(s, base, terms);
-  return [cancelled, hasMore ? 0 : nextJobDeadlineIn(s, base)];
+  return [cancelled, hasMore || hasKilled ? 0 : nextJobDeadlineIn(s, base)];
 }

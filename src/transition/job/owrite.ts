@@ -32,17 +32,17 @@ function notePart(s: Server, row: Bytes, entry: Bytes, kind: Bytes): void {
   if (space >= 0 && cut > space) markPart(s, row, s.between(entry, space + 1, cut), kind !== "r");
 }
 
-/** Applies the write at position `at`, and returns the length of the output after it. */
+/** Applies the write at position `at`, and returns the length of the output after it, or the first missing place. */
 function append(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number, isWatched: boolean): number {
   const generation = args[at + WRITE_GENERATION];
   const entry = args[at + WRITE_ENTRY];
   const expected = s.num(args[at + WRITE_LENGTH]);
   if (expected === 1 && readGeneration(s, row) !== generation) deleteOutput(s, row);
-  // Appending first saves a read. Only a write that is sent again after a lost reply has to be reverted.
+  // Appending first saves a read. Only a write that is sent again after a lost reply, or that would leave a gap after a failover, has to be reverted.
   const length = appendEntry(s, row, entry);
-  if (length > expected) {
+  if (length !== expected) {
     dropLastEntry(s, row);
-    return expected;
+    return Math.min(length, expected);
   }
   const kind = s.char(entry, 0);
   if (kind === "b" || kind === "r" || kind === "x") notePart(s, row, entry, kind);
@@ -51,7 +51,7 @@ function append(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number, i
     markObserved(s, row, readField(s, row, "wait"));
   }
   if (isWatched) {
-    publishEntry(s, base, args[at], generation, length === expected ? args[at + WRITE_LENGTH] : s.text(length), entry);
+    publishEntry(s, base, args[at], generation, args[at + WRITE_LENGTH], entry);
   }
   return length;
 }

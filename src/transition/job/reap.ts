@@ -15,7 +15,7 @@ export function reap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkReap(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const change = beginChange(s, keys[2]);
-  const expiredLeases = takeBack(s, keys[2], -1, s.num(args[0]), defaultPolicy());
+  const expiredLeases = takeBack(s, keys[2], -1, s.num(args[0]), defaultPolicy(), false);
   // Dropping a stale member may have freed a concurrency slot.
   if (expiredLeases.recovered.length + expiredLeases.dropped > 0) noteClaimable(change);
   endChange(s, change);

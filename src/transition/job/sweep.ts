@@ -9,11 +9,12 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { checkSweep } from "../check/job/sweep.generated.ts";
-import { applyOverdue, findOverdue } from "../logic/claim/ttl.ts";
+import { applyOverdue, findOverdue } from "../logic/claim/ttl-sweep.ts";
 import { hasLaneToCheck } from "../logic/deduplication/exclusive-lane.ts";
 import { deadPolicy } from "../logic/finish/retention.ts";
 import { endRewoundCooldowns } from "../logic/rate-limit/clock-correction.ts";
 import { pruneResumed } from "../logic/rate-limit/resumed-jobs.ts";
+import type { DeathReports } from "../logic/retry/death-report.ts";
 import { takeBack } from "../logic/retry/stalled.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginSilentChange, endChange, noteClaimable, noteWorkerNeeded } from "../store/change.ts";
@@ -53,7 +54,8 @@ function upkeepOf(s: Server, base: Bytes): number {
  *
  * With the additional argument horizon_ms, it also returns the time until the next deadline. With `upkeep`, it
  * also returns {@link upkeepOf}, and with `deadlines` whether `OVERDUE` has jobs to watch.
- * A last item, 1, then follows while jobs wait for a named limiter.
+ * A further item, 1, then follows while jobs wait for a named limiter. With `deaths`, that item is otherwise 0, and the
+ * reports of deaths follow.
  */
 export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSweep(s, keys, args);
@@ -73,8 +75,10 @@ export function sweepQueue(s: Server, base: Bytes, args: Bytes[], timedMax: numb
   const policy = deadPolicy(s, args, 2);
   const timed = args.length > 2 ? Math.min(timedMax, limit - stalledCount(s, base, limit)) : 0;
   const entries = findOverdue(s, base, timed, policy);
-  const expiredLeases = takeBack(s, base, s.num(args[0]), limit, policy);
-  const overdue = applyOverdue(s, base, entries, policy);
+  const deaths: Bytes[][] = [];
+  const reports: DeathReports = args.length > 8 ? deaths : false;
+  const expiredLeases = takeBack(s, base, s.num(args[0]), limit, policy, reports);
+  const overdue = applyOverdue(s, base, entries, reports);
   const isRewound = hasCooldowns && endRewoundCooldowns(s, base);
   const hasResumed = args.length > 6 && pruneResumed(s, base) && hasCooldowns;
   const change = beginSilentChange(base, open);
@@ -106,5 +110,7 @@ export function sweepQueue(s: Server, base: Bytes, args: Bytes[], timedMax: numb
   if (args.length > 6) reply[10] = upkeep;
   if (args.length > 7) reply[11] = hasJobDeadlines;
   if (args.length > 7 && hasLines(s, base)) reply[12] = 1;
+  else if (args.length > 8) reply[12] = 0;
+  if (args.length > 8) reply[13] = deaths;
   return reply;
 }

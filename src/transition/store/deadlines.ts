@@ -7,7 +7,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import type { Argument, Server } from "../server.ts";
 import { removeMembers } from "./bulk.ts";
-import { clearField, writeField } from "./job.ts";
+import { clearField, wholeOr, writeField } from "./job.ts";
 import { jobKey, ttlKey } from "./keys.ts";
 
 /** Raises `WRONGTYPE` if the index is damaged. */
@@ -68,4 +68,14 @@ export function moveTime(s: Server, base: Bytes, id: Bytes, expires: Bytes, byMs
 /** Returns when a sweep will examine a job, or `false`. */
 export function readListedDeadline(s: Server, base: Bytes, id: Bytes): Bytes | false {
   return s.call("ZSCORE", ttlKey(base), id);
+}
+
+/** Whether the next sweeps will examine a job. */
+export function isDeadlineDue(s: Server, base: Bytes, id: Bytes): boolean {
+  return wholeOr(s, readListedDeadline(s, base, id), NUMBER_MAX) <= s.now();
+}
+
+/** Leaves a job that has died outside a handler to the next sweep, which reports it and applies retention. */
+export function leaveToSweep(s: Server, base: Bytes, id: Bytes): void {
+  listDeadline(s, base, id, s.now());
 }

@@ -65,7 +65,7 @@ export function cancelExpiry(s: Server, base: Bytes, id: Bytes): boolean {
 }
 
 /** Maximum jobs that one acknowledgement evicts beyond those it adds. */
-const TRIM_MAX = 10;
+export const TRIM_MAX = 10;
 
 /** Retained jobs to evict, with their aliases. */
 export interface Leavers {
@@ -74,21 +74,19 @@ export interface Leavers {
 }
 
 /**
- * Finds the oldest members that exceed `count` after `adding` more are added. Returns only existing members, at most
- * nine more than `added`. It reads their hashes, so call it before the first write.
+ * Finds the oldest completed jobs that exceed `count` after one more is added. It reads their hashes, so call it before
+ * the first write.
  */
-export function findOldest(s: Server, base: Bytes, set: Bytes, count: number, adding: number, added: number): Leavers {
-  const call = s.call;
-  const key = queueKey(base, set);
-  const size = call("ZCARD", key);
+export function findOldest(s: Server, base: Bytes, count: number): Leavers {
+  const size = countFinished(s, base, "completed");
   typeCheckExpiry(s, base);
-  const excess = count >= ALL ? 0 : Math.min(size + adding - count, adding + added + TRIM_MAX - 1, size);
+  const excess = count >= ALL ? 0 : Math.min(size + 1 - count, TRIM_MAX, size);
   if (excess <= 0) return { ids: [], aliases: [] };
-  const ids = call("ZRANGE", key, 0, excess - 1);
+  const ids = listOldest(s, base, "completed", 0, excess - 1);
   return { ids, aliases: aliasesOf(s, base, ids) };
 }
 
-/** Evicts the jobs that {@link findOldest} returned. */
+/** Evicts retained jobs. */
 export function dropOldest(s: Server, base: Bytes, set: Bytes, leavers: Leavers): void {
   if (leavers.ids.length === 0) return;
   removeMembers(s, queueKey(base, set), leavers.ids);

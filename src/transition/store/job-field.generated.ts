@@ -56,6 +56,7 @@ export type JobField =
   | "output"
   | "suspended"
   | "steps"
+  | "kept"
   | "clean_up"
   | "blocked"
   | "awaited_by"

@@ -65,14 +65,50 @@ function mayBeDeleted(facts: Facts, job: JobSpec, id: string, added: Call): bool
   return isReplaceable || isCancelledWithParent || calls.some((call) => mayDelete(facts, call, job, id));
 }
 
-function mayForgetDeadJobs(facts: Facts): boolean {
-  return JSON.stringify(facts.program).includes('"removeOnFail"');
+/** Whether a `removeOnFail` applies to the job: its own, its queue's or a worker's, or the count of another job. */
+function mayBeForgotten({ program, jobs }: Facts, job: JobSpec): boolean {
+  const deletes = (options: unknown) => /"removeOnFail":(?!false)/.test(JSON.stringify(options ?? {}));
+  const standsIn = (other: JobSpec) =>
+    other === job || (sharedKeyOf(job) !== undefined && sharedKeyOf(job) === sharedKeyOf(other));
+  const applies = (other: JobSpec) =>
+    standsIn(other)
+      ? deletes(other.opts)
+      : other.queue === job.queue && typeof other.opts?.["removeOnFail"] === "number";
+  const workers = program.steps.filter((step) => step.do === "work" && step.queue === job.queue);
+  return deletes([program.queueOptions, workers]) || [...jobs.values()].some(applies);
 }
 
+/** Only a crash or a lost reply may lose the report of a death. */
+function reportsEveryDeath(facts: Facts): boolean {
+  return facts.history.reportsDeaths === true && !facts.hasLostReplies && facts.eventsOf("crash").length === 0;
+}
+
+function reasonsReported(facts: Facts, id: string): string[] {
+  return facts
+    .eventsOf("dead")
+    .filter((death) => death.id === id)
+    .map(({ reason }) => reason);
+}
+
+export function* deathsAreReportedOnce(facts: Facts): Iterable<string> {
+  if (!reportsEveryDeath(facts) || facts.eventsOf("leftovers").length === 0) return;
+  for (const job of facts.final) {
+    const reasons = reasonsReported(facts, job.id).map((reason) => (reason === "child" ? "failed" : reason));
+    const isRight = facts.mayHaveRetried(undefined, NEVER)
+      ? job.deathReason === undefined || reasons.includes(job.deathReason)
+      : reasons.join() === (job.deathReason ?? "");
+    if (!isRight)
+      yield `${nameOf(job)} ended as ${job.deathReason ?? job.state}, but was reported as [${reasons.join()}]`;
+  }
+}
+
+/** Every added job is still stored, has completed, or was deleted by a call or setting that asked for that. */
 export function* noJobIsLost(facts: Facts): Iterable<string> {
+  const known = new Set([...facts.final, ...facts.runs.filter(mayHaveCompleted)].map(({ id }) => id));
   for (const { job, id, outcome, call } of facts.adds) {
-    if (outcome !== "added" || mayBeDeleted(facts, job, id, call) || mayForgetDeadJobs(facts)) continue;
-    if (facts.final.some((each) => each.id === id) || facts.runsOf(id).some(mayHaveCompleted)) continue;
+    if (outcome !== "added" || known.has(id) || mayBeDeleted(facts, job, id, call)) continue;
+    const mayHaveDied = !reportsEveryDeath(facts) || reasonsReported(facts, id).length > 0;
+    if (mayHaveDied && mayBeForgotten(facts, job)) continue;
     // A callback that does not apply completes without running.
     if (job.callback === undefined || job.callback === "onComplete") yield `${nameOf({ ...job, id })} disappeared`;
   }
@@ -89,7 +125,7 @@ export function* addAndWaitGetsItsResult(facts: Facts): Iterable<string> {
       if (!ids.includes(result as string)) yield `addAndWait of ${job.label} returned ${String(result)}`;
     } else if (error.code === "job_removed") {
       const since = { ...call, begin: { order: -1, at: 0 } };
-      const isDeleted = mayBeDeleted(facts, job, String(error.details["id"]), since) || mayForgetDeadJobs(facts);
+      const isDeleted = mayBeDeleted(facts, job, String(error.details["id"]), since) || mayBeForgotten(facts, job);
       // A throttled add joins a job that may have finished and gone long before.
       const isThrottled = /^(?:throttle|once) /.test(sharedKeyOf(job) ?? "");
       // An outage can delay the read of a kept job until its retention has ended.
@@ -112,7 +148,7 @@ export function* retentionHolds(facts: Facts): Iterable<string> {
       !isOwn ||
       job.opts?.["removeOnComplete"] !== false ||
       mayBeDeleted(facts, job, id, call) ||
-      mayForgetDeadJobs(facts)
+      mayBeForgotten(facts, job)
     )
       continue;
     if (!facts.final.some((each) => each.id === id))

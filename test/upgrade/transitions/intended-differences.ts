@@ -30,7 +30,30 @@ export interface Difference extends Operation {
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
+  "A death outside a handler is left to a sweep, which can report it": ({ command, args, stored }) =>
+    (command === "SWEEP" && args[8] === "deaths") ||
+    (["CANCEL", "OVERDUE", "TURN"].includes(command) &&
+      stored.some(({ name, changed, current }) => name === "ttl" && changed.every((id) => id in current))),
+  "A count spares failed clean-ups and unreported deaths": ({ outcomes, stored }) =>
+    outcomes.length === 0 &&
+    stored.some(
+      ({ before, released, current }) =>
+        before["state"] === "dead" &&
+        !("state" in released) &&
+        "state" in current &&
+        (before["last_error"] === "expired" || ["clean_up", "failed_child", "cancel"].some((field) => field in before)),
+    ),
+  "Output is not stored behind a gap": ({ command, stored }) =>
+    command === "OWRITE" &&
+    stored.some(
+      ({ name, released, current }) =>
+        name.endsWith(":output") && JSON.stringify(current).length < JSON.stringify(released).length,
+    ),
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */
-export const NEW_DATA: readonly { readonly key: RegExp; readonly field: RegExp }[] = [];
+export const NEW_DATA: readonly { readonly key: RegExp; readonly field: RegExp }[] = [
+  // What retention spares.
+  { key: /^job:\w+$/, field: /^kept$/ },
+  { key: /^metrics:failed$/, field: /^spared/ },
+];

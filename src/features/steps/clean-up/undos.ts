@@ -98,9 +98,9 @@ export class Undos {
     const { request } = call;
     const hasEnded = await tasks.outlast(call);
     const work = async (context: StepContext): Promise<void> => {
-      const { key, attempt, signal } = context;
+      const { key, attempt, isLastAttempt, signal } = context;
       const result = await tasks.values.decode(call.entry);
-      await undoOf(request)?.({ result, stepKey: keyOf(id, call), key, attempt, signal });
+      await undoOf(request)?.({ result, stepKey: keyOf(id, call), key, attempt, isLastAttempt, signal });
       if (!hasEnded) throw new UnrecoverableError("The step ignored its signal and may still have its effect");
     };
     const retries: RetryOptions = request.kind === "run" ? request : {};

@@ -26,6 +26,7 @@ export interface RunningStepOptions {
   readonly journalName: string;
   readonly key: string;
   readonly attempt: number;
+  readonly isLastAttempt: boolean;
   readonly clock: Clock;
   readonly timeoutMs: number;
   readonly stopGraceMs: number;
@@ -89,12 +90,13 @@ export class RunningStep {
 
   /** Calls the function. Never rejects. */
   run(work: (context: StepContext) => unknown): Promise<Ending> {
-    const { key, attempt, timeoutMs } = this.#options;
+    const { key, attempt, isLastAttempt, timeoutMs } = this.#options;
     if (timeoutMs > 0) this.#limit(timeoutMs);
     const signalOf = () => this.signal;
     const context = {
       key,
       attempt,
+      isLastAttempt,
       get signal() {
         return signalOf();
       },

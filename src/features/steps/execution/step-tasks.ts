@@ -148,6 +148,7 @@ export class StepTasks {
       journalName: call.name,
       key: keyOf(id, call),
       attempt,
+      isLastAttempt: attempt >= (request.attempts ?? opened.attempts),
       clock: ports.clock,
       timeoutMs: request.timeoutMs ?? opened.timeoutMs,
       stopGraceMs: opened.stopGraceMs,

@@ -45,6 +45,8 @@ export interface TurnSettings {
   readonly retention: RetentionPolicy;
   /** The jobs to claim from one lane before the next; 0 for the fair share. */
   readonly laneBatch: number;
+  /** No outcome is sent while output is being repaired. */
+  readonly outputRepair: { readonly isPending: boolean };
 }
 
 /** Dependencies and callbacks of a {@link TurnChannel}. */
@@ -129,9 +131,10 @@ export class TurnChannel {
     return this.settlements.length + this.#settlementsInFlight;
   }
 
-  /** Whether the server is reachable, and neither a recovery nor a retry delay is in progress. */
+  /** Whether the server is reachable, and no recovery, repair or retry delay is in progress. */
   get isOpen(): boolean {
-    const { state, recovery, outage, status } = this.#options;
+    const { state, recovery, outage, status, outputRepair } = this.#options;
+    if (outputRepair.isPending) return false;
     return state.isActive && !recovery.isRunning && !outage.isWaiting && status.state === "ready";
   }
 

@@ -8,7 +8,8 @@ import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
-import { CALL_BYTES_MAX, CALL_ENTRIES_MAX, type OutputCommands } from "../../output/output-commands.ts";
+import { OutputAppender } from "../../output/output-appender.ts";
+import type { OutputCommands } from "../../output/output-commands.ts";
 import {
   CHUNK_BYTES_MAX,
   type EntryKind,
@@ -52,10 +53,9 @@ export class AttemptOutput implements PendingOutput {
   #latest: Promise<void> | undefined;
   #isWorking = false;
   #hasDeferredEnd = false;
-  /** The prepared entries that are not stored yet. The fields below count them, except for the length. */
-  #entries: Bytes[] = [];
+  /** The prepared entries that are stored or about to be. The fields below count them. */
+  #entries = new OutputAppender(0);
   #generation: Bytes;
-  #length = 0;
   #totalBytes = 0;
   #parts = new Set<string>();
   /** The parts that have an `x` entry from this run. */
@@ -89,6 +89,10 @@ export class AttemptOutput implements PendingOutput {
     );
   }
 
+  repair(): Promise<void> {
+    return this.#entries.repair((length, entries) => this.#append(length, entries));
+  }
+
   discard(part: string): Promise<void> {
     return this.#request(() => this.#reset(part));
   }
@@ -113,9 +117,9 @@ export class AttemptOutput implements PendingOutput {
 
   /** Starts an empty output if the job has none, so that a late watcher still finds the job's outcome. */
   #leaveTrace(): void {
-    if (this.#length > 0 || this.#attempt.claimed.opts.includes('"output":1')) return;
+    if (this.#entries.length > 0 || this.#attempt.claimed.opts.includes('"output":1')) return;
     void this.#request(() => {
-      if (this.#length + this.#entries.length === 0) this.#add("c", "", "");
+      if (this.#entries.length === 0) this.#add("c", "", "");
     });
   }
 
@@ -164,18 +168,22 @@ export class AttemptOutput implements PendingOutput {
   }
 
   async #store(): Promise<void> {
-    const all = this.#entries;
-    this.#entries = [];
+    if (this.#failure !== undefined) return;
     try {
-      for (let from = 0; from < all.length && this.#failure === undefined; ) {
-        const entries = firstCall(all, from);
-        const end = { generation: this.#generation, length: this.#length };
-        this.#length = await this.#call(() => this.#source.commands.append(this.#attempt.claimed, end, entries));
-        from += entries.length;
-      }
+      await this.#entries.store((length, entries) => this.#call(() => this.#append(length, entries)));
     } catch (error) {
       this.#failure = { error };
     }
+  }
+
+  async #append(length: number, entries: readonly Bytes[]): Promise<number> {
+    const reply = await this.#source.commands.append(
+      this.#attempt.claimed,
+      { generation: this.#generation, length },
+      entries,
+    );
+    if (reply === "lost") throw leaseLost();
+    return reply;
   }
 
   async #open(finished: FinishedWork): Promise<void> {
@@ -186,7 +194,7 @@ export class AttemptOutput implements PendingOutput {
     const isEmptied = finished.isStartingOver || end.parts.every((part) => !kept.has(part) && !stepOfPart(part));
     if (isEmptied && end.parts.length > 0) return this.#add("c", "", "");
     this.#generation = end.generation;
-    this.#length = end.length;
+    this.#entries = new OutputAppender(end.length);
     this.#totalBytes = end.totalBytes;
     this.#parts = new Set(end.parts);
     for (const part of [...end.parts].sort()) if (!kept.has(part)) this.#reset(part);
@@ -198,7 +206,7 @@ export class AttemptOutput implements PendingOutput {
   }
 
   #addChunk(part: string, chunk: Bytes): void {
-    assertRoom(this.#length + this.#entries.length, this.#totalBytes + chunk.length);
+    assertRoom(this.#entries.length, this.#totalBytes + chunk.length);
     this.#add(this.#parts.has(part) ? "o" : "b", part, chunk);
     this.#parts.add(part);
   }
@@ -212,7 +220,7 @@ export class AttemptOutput implements PendingOutput {
 
   #add(kind: EntryKind, part: string, chunk: Bytes): void {
     this.#totalBytes += chunk.length;
-    this.#entries.push(formatEntry({ kind, totalBytes: this.#totalBytes, part, chunk }));
+    this.#entries.add(formatEntry({ kind, totalBytes: this.#totalBytes, part, chunk }));
   }
 
   #call<Reply>(send: () => Promise<Reply | "lost">): Promise<Reply> {
@@ -252,18 +260,6 @@ function throwForChunk(error: unknown): never {
   if (!isEchoMQError(error, "payload_too_large")) throw error;
   const message = `A chunk of output is limited to ${CHUNK_BYTES_MAX} bytes. Split it into smaller chunks`;
   throw new EchoMQError("payload_too_large", message, { details: error.details });
-}
-
-/** The entries from `from` on that fit in one call. */
-function firstCall(entries: readonly Bytes[], from: number): Bytes[] {
-  const some: Bytes[] = [];
-  let bytes = 0;
-  for (const entry of entries.slice(from, from + CALL_ENTRIES_MAX)) {
-    if (bytes >= CALL_BYTES_MAX) break;
-    some.push(entry);
-    bytes += entry.length;
-  }
-  return some;
 }
 
 /** Throws `full` unless there is room for one more chunk, with which the output has `bytes`. */

@@ -11,6 +11,7 @@ import { isServerFull } from "../../../core/support/server-trouble.ts";
 import { within } from "../../../core/support/with-deadline.ts";
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
+import { PARKED_AT } from "../../../protocol/score.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { DEAD_KEEP_DEFAULT, RetentionPolicy } from "../../command/retention-policy.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
@@ -29,6 +30,7 @@ import type { Mismatch } from "../../job/blocked-state.ts";
 import { cleanUpOf } from "../../job/clean-up-state.ts";
 import { assertValidUpdate } from "../../job/job-schema.ts";
 import type { JobOverrides } from "../../job/stored-options.ts";
+import { warnOfDistantStep } from "../../job/timestamp-warning.ts";
 import { withCodecRetries } from "../../payload/codec-retries.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import type { CheckedSchemas } from "../../payload/schema.ts";
@@ -211,6 +213,8 @@ export class AttemptSteps implements StepHost {
   async suspend(suspension: Suspension): Promise<boolean> {
     const { engine, queue: queueName } = this.#source;
     const { id, claimed } = this.#attempt;
+    if (suspension.dueAt < PARKED_AT)
+      warnOfDistantStep(id, suspension.dueAt - engine.ports.clock.now(), this.#source.settings.logger);
     return await this.#release(async () => {
       const reply = await this.#commands.suspend(claimed.token, suspension);
       // Before the run ends, because a worker that is closing does not wait for what follows.
@@ -420,6 +424,7 @@ export class AttemptSteps implements StepHost {
     const attempt = this.#attempt;
     if (attempt.phase !== "running") throw leaseLost();
     const sendHeld = async (): Promise<Reply> => {
+      if (attempt.outputRepair !== undefined) await attempt.outputRepair;
       const reply = await send();
       if (typeof reply === "string") throw leaseLost();
       return reply;
@@ -440,6 +445,7 @@ export class AttemptSteps implements StepHost {
     if (attempt.phase !== "running") throw leaseLost();
     let mayBeReleased = false;
     const isReleased = await calls.retrying(attempt, async () => {
+      if (attempt.outputRepair !== undefined) await attempt.outputRepair;
       attempt.isParking = true;
       const reply = await send().catch((error: unknown) => {
         mayBeReleased ||= isUncertain(error);

@@ -370,6 +370,7 @@ export class AttemptChildren implements ChildAccess {
     let mayBeParked = false;
     while (this.#attempt.phase === phase) {
       try {
+        if (this.#attempt.outputRepair !== undefined) await this.#attempt.outputRepair;
         const reply = await flows.parkWith(queue, id, { token: claimed.token, timeoutMs, retention, hasHandlerEnded });
         if (reply === "parked" || reply === "dead" || reply === "open") return reply;
         if (mayBeParked) return "parked";

@@ -97,6 +97,7 @@ export class HandlerRunner {
     const { opts } = attempt.claimed;
     const { overrides, retention } = this.#parsed.read(opts, settings);
     attempt.retention = retention;
+    attempt.isLast = attempt.failureNumber >= (overrides.attempts ?? settings.attempts);
     if (overrides.runsIf === undefined) this.#begin(attempt, overrides);
     else void this.#beginIf(attempt, overrides, overrides.runsIf);
   };

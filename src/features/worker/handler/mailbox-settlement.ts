@@ -51,6 +51,7 @@ export async function settleWithMailbox(source: MailboxSettlement, attempt: Atte
   const { engine, log, hasStopped } = source;
   for (let delayMs = OUTAGE_DELAY_MS_MIN; ; delayMs = Math.min(delayMs * 2, OUTAGE_DELAY_MS_MAX)) {
     try {
+      if (attempt.outputRepair !== undefined) await attempt.outputRepair;
       const reply = await send(source, attempt);
       const { id } = attempt;
       if (reply === "unread") log.warn("unread-messages", `job ${id} ended without reading its messages.`, { id });

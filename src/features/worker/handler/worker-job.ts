@@ -19,6 +19,7 @@ import { safeToIgnore } from "./safe-to-ignore.ts";
 /** The part of an attempt that its job reads. */
 interface JobAttempt {
   readonly claimed: TurnJob;
+  readonly isLast?: boolean;
   readonly context?: { stepsIfAny?(): StepRun | undefined } | undefined;
 }
 
@@ -103,6 +104,11 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
   /** The attempt number: 1 plus the number of earlier failures. */
   get attempt(): number {
     return Math.max(1, this.token - this.stalled - this.deferred);
+  }
+
+  /** Whether the job dies if this run throws. A step counts its own attempts, and has its own `isLastAttempt`. */
+  get isLastAttempt(): boolean {
+    return this.#attempt.isLast === true;
   }
 
   /**
@@ -202,7 +208,7 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
 }
 
 /** The `jobId` in a job's stored options. Other clients may store anything there. */
-function jobIdOf(opts: string): string | undefined {
+export function jobIdOf(opts: string): string | undefined {
   if (opts === "") return undefined;
   try {
     const { jobId } = JSON.parse(opts) as { readonly jobId?: unknown };

@@ -10,7 +10,7 @@ import type { Timer } from "../../../core/engine/ports.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
 import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
-import { type Keep, keepArguments } from "../../command/retention-policy.ts";
+import { type Keep, keepDeadArguments } from "../../command/retention-policy.ts";
 import { readEach } from "../../flow/job-place.ts";
 import { DEADLINE_REASON } from "../../job/job-deadline.ts";
 import { cancelChildren } from "../../steps/operator/cancel-workflow.ts";
@@ -28,6 +28,8 @@ export interface DeadlineKeeperOptions extends PeriodicOptions {
   readonly keys: QueueKeys;
   /** Retention for dead jobs. */
   readonly keepDead: Keep;
+  /** Jobs may have died, which a sweep reports. */
+  readonly onDeaths: () => void;
 }
 
 /** Whether a claimed job has a deadline. */
@@ -106,9 +108,10 @@ export class DeadlineKeeper extends PeriodicService {
   async #call(ids: readonly string[]): Promise<string[]> {
     const { engine, keys, keepDead, onError } = this.#options;
     const [list = null, nextInMs] = listOf(
-      await engine.act("OVERDUE", [keys.base, `${keys.base}deadlines`], [...keepArguments(keepDead), ...ids]),
+      await engine.act("OVERDUE", [keys.base, `${keys.base}deadlines`], [...keepDeadArguments(keepDead), ...ids]),
     );
     this.#expect(numberReply(nextInMs));
+    if (nextInMs === 0 && ids.length === 0) this.#options.onDeaths();
     const cancelled = listOf(list).map((id) => bytesReply(id));
     // A running child can hold the lane or the slot that its parent needs to clean up.
     const stopChildren = (id: string) => cancelChildren(engine, { id, queueName: keys.queue }, DEADLINE_REASON, false);

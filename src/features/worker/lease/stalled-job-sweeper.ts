@@ -14,7 +14,7 @@ import type { Logger } from "../../../core/engine/ports.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
 import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
-import { type Keep, keepArguments } from "../../command/retention-policy.ts";
+import { type Keep, keepDeadArguments } from "../../command/retention-policy.ts";
 import type { PollPace } from "../claim/poll-pace.ts";
 
 /** Jobs per command. Ending this many in as many lanes blocks the server for a few milliseconds. */
@@ -25,9 +25,6 @@ export const SWEEPS_PER_ROUND_MAX = 40;
 
 /** An idle worker alternates sweeps and TURNs. */
 export const HEARTBEATS_PER_SWEEP = 2;
-
-/** Maximum IDs per log line. */
-const IDS_SHOWN = 5;
 
 /** Dependencies of {@link StalledJobSweeper}. */
 export interface StalledJobSweeperOptions extends PeriodicOptions {
@@ -58,6 +55,8 @@ export interface StalledJobSweeperOptions extends PeriodicOptions {
   readonly onRequeued: (ids: readonly string[]) => void;
   /** Jobs marked dead because they stalled too often or were cancelled. */
   readonly onDead: (ids: readonly string[]) => void;
+  /** Receives the report of each job that has died outside a handler. */
+  readonly onDeath: (report: Reply) => void;
 }
 
 /** Recovers the stalled jobs of one queue. */
@@ -86,6 +85,12 @@ export class StalledJobSweeper extends PeriodicService {
     return true;
   }
 
+  /** Stops after one more round, so that a closing worker reports the latest deaths. */
+  async finish(hasTime: () => boolean): Promise<void> {
+    await this.stop();
+    await this.#sweepRound(hasTime).catch(this.#options.onError);
+  }
+
   /** Moves the next round earlier if it was scheduled at the idle interval and the worker is now busy. */
   catchUp(): void {
     if (this.#plannedForMs > this.#options.pace.intervalMs()) this.sweepIfDue();
@@ -101,14 +106,18 @@ export class StalledJobSweeper extends PeriodicService {
     return this.#isBehind ? heartbeatMs : HEARTBEATS_PER_SWEEP * this.#plannedForMs;
   }
 
-  protected override async round(): Promise<void> {
+  protected override round(): Promise<void> {
+    return this.#sweepRound(() => this.isRunning);
+  }
+
+  async #sweepRound(mayContinue: () => boolean): Promise<void> {
     this.#beganAt = this.#options.clock.now();
     this.#isSweeping = true;
     this.#isBehind = false;
     try {
       for (let sweeps = 0; sweeps < SWEEPS_PER_ROUND_MAX && this.#isServerUp(); sweeps++) {
         // A full reply means that there may be more.
-        if ((await this.#sweep()) < JOBS_PER_SWEEP || !this.isRunning) return;
+        if ((await this.#sweep()) < JOBS_PER_SWEEP || !mayContinue()) return;
       }
       this.#isBehind = this.#isServerUp();
     } finally {
@@ -124,9 +133,9 @@ export class StalledJobSweeper extends PeriodicService {
   async #sweep(): Promise<number> {
     const { engine, keys, clock, crashLimit, keepDead, pace, onSent, onReplied } = this.#options;
     const places = [keys.active, keys.pending, keys.dead, keys.base];
-    const args = [String(crashLimit), String(JOBS_PER_SWEEP), ...keepArguments(keepDead)];
+    const args = [String(crashLimit), String(JOBS_PER_SWEEP), ...keepDeadArguments(keepDead)];
     const { horizonMs } = pace;
-    args.push("0", String(horizonMs), "upkeep", "deadlines");
+    args.push("0", String(horizonMs), "upkeep", "deadlines", "deaths");
     const sentAt = clock.now();
     onSent();
     const reply = listOf(await engine.act("SWEEP", places, args));
@@ -139,18 +148,21 @@ export class StalledJobSweeper extends PeriodicService {
     if (reply[12] === 1) this.#options.onLines();
     this.#options.onRepeatIn(numberReply(reply[8]));
     const [recovered, dead, dropped] = [listOf(reply[0] ?? null), listOf(reply[1] ?? null), numberReply(reply[3])];
+    if (reply[13] === undefined) this.#logUnreported(dead.length, listOf(reply[5] ?? null).length);
+    else for (const report of listOf(reply[13])) this.#options.onDeath(report);
     this.#logRecovered(recovered, dead, dropped);
-    this.#logExpired(listOf(reply[5] ?? null).length);
     return recovered.length + dead.length + dropped + numberReply(reply[2]) + numberReply(reply[6]);
   }
 
-  #logExpired(count: number): void {
+  /** The `echomq serve` of the previous release sends no reports. */
+  #logUnreported(crashed: number, expired: number): void {
     const { keys, logger } = this.#options;
-    if (count > 0) logger.warn(`queue ${keys.queue}: ${count} jobs expired before starting and are now dead`);
+    if (crashed > 0) logger.warn(`queue ${keys.queue}: ${crashed} jobs stalled too often and are now dead`);
+    if (expired > 0) logger.warn(`queue ${keys.queue}: ${expired} jobs expired before starting and are now dead`);
   }
 
   #logRecovered(recovered: readonly Reply[], dead: readonly Reply[], dropped: number): void {
-    const { keys, crashLimit, logger, onRequeued, onDead } = this.#options;
+    const { keys, logger, onRequeued, onDead } = this.#options;
     if (recovered.length > 0) {
       logger.info(`queue ${keys.queue}: requeued stalled jobs`, { jobs: recovered.length });
       onRequeued(recovered.map((id) => bytesReply(id)));
@@ -158,14 +170,6 @@ export class StalledJobSweeper extends PeriodicService {
     if (dropped > 0) {
       logger.warn(`queue ${keys.queue}: deleted expired leases of missing jobs`, { leases: dropped });
     }
-    if (dead.length > 0) {
-      const shown = dead.slice(0, IDS_SHOWN).map((id) => bytesReply(id));
-      logger.warn(`queue ${keys.queue}: jobs stalled too often and are now dead`, {
-        jobs: dead.length,
-        ids: shown,
-        crashLimit,
-      });
-      onDead(dead.map((id) => bytesReply(id)));
-    }
+    if (dead.length > 0) onDead(dead.map((id) => bytesReply(id)));
   }
 }

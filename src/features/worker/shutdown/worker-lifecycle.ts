@@ -169,6 +169,7 @@ export class WorkerLifecycle {
 
   #onEngineState(state: EngineState): void {
     if (this.#state !== "running" && this.#state !== "paused" && this.#state !== "closing") return;
+    this.#parts.outputRepair.onState(state);
     if (state === "ready") {
       // Wake-up signals and renewals may have been lost with the connection.
       this.#parts.wake.requireTurn();
@@ -212,14 +213,24 @@ export class WorkerLifecycle {
     const leftMs = () => deadline.at + CLOSE_FLUSH_MS_MAX - clock.now();
     // Deliver the last child results without relying on another process.
     if (hasBegun) await within(clock, this.#parts.flowRelay?.drained() ?? Promise.resolve(), leftMs());
+    if (hasBegun && this.#reporter.events.isHandled("dead")) {
+      await within(
+        clock,
+        this.#parts.sweeper.finish(() => clock.now() < deadline.at),
+        leftMs(),
+      );
+    }
     const services = Promise.all([...this.#stopServices(), this.#parts.adder.release()]);
     // A sweep in flight may have found more to report.
     await within(
       clock,
-      services.then(() => this.#parts.poison?.ended()),
+      services.then(() => Promise.all([this.#parts.poison?.ended(), this.#parts.deaths.ended()])),
       leftMs(),
     );
     this.#parts.poison?.abandon();
+    this.#parts.deaths.close();
+    // Listeners may still use their jobs, which need the connection.
+    await this.#waitForListeners(deadline);
     try {
       await this.#lease.release();
     } finally {
@@ -228,10 +239,19 @@ export class WorkerLifecycle {
       this.#reporter.events.emit("closed");
       this.#endRun();
     }
+    await this.#waitForListeners(deadline);
+    const { listeners, logger, subject } = this.#reporter;
+    if (listeners.count > 0) logger.warn(`${subject}: closed while ${listeners.count} event listeners were running`);
+  }
+
+  async #waitForListeners(deadline: CloseDeadline): Promise<void> {
+    const { listeners } = this.#reporter;
+    if (listeners.count > 0) await deadline.waitFor(listeners.ended());
   }
 
   #stopServices(): Promise<void>[] {
     this.#parts.longRuns.stop();
+    this.#parts.outputRepair.stop();
     const services = [
       this.#parts.wake,
       this.#parts.leases,

@@ -25,7 +25,7 @@ const GRACE_SHARE = 0.8;
 
 /** Builds a handler's arguments. */
 export function remoteJob(
-  { run, claimed, data, queue, stopGraceMs }: Run,
+  { run, claimed, data, isLastAttempt, queue, stopGraceMs }: Run,
   forward: Forward,
   steps: Pick<StepRunSource, "ports" | "beginStep" | "onExit"> & Pick<ContextParts, "workflowNames">,
 ): { job: WorkerJob; context: JobContext; attempt: Attempt } {
@@ -37,6 +37,7 @@ export function remoteJob(
         forward({ run, target: "job", method, args }),
   });
   const attempt = new Attempt({ ...claimed, payload: new Uint8Array(0) }, 0, 0);
+  attempt.isLast = isLastAttempt;
   const job = new WorkerJob({ actions, calls }, attempt, data, claimed.opts === "" ? {} : readOverrides(claimed.opts));
   const context = new JobContext(job, attempt, {
     childrenOf: () => remoteChildren(run, forward),

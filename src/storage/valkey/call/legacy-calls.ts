@@ -30,6 +30,7 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
   SREWIND: (args) => (args[1] === "blocked" ? undefined : args),
+  SWEEP: (args) => args.slice(0, 8),
 };
 
 /** Returns the operation as the latest release accepts it, or `undefined` if it has no such form. */

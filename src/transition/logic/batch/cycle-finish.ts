@@ -74,7 +74,7 @@ function finishLinked(s: Server, batch: Batch, run: Finishing, id: Bytes, isDone
   const next = readField(s, row, "next");
   const policy = defaultPolicy();
   policy.doneCount = run.count === 0 ? 0 : ALL;
-  policy.deadCount = policy.doneCount;
+  if (run.count === 0) policy.deadCount = 0;
   reportAndResume(s, batch, id, isDone ? "done" : "failed", value);
   if (!isDone && run.count === 0) reportAndResume(s, batch, id, "removed", "");
   // History records the worker instead of the lock token. The parents were already notified.

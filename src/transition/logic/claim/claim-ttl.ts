@@ -47,8 +47,7 @@ export function endTtls(s: Server, claim: Claim, pass: Pass): void {
   if (pass.started !== false) clearDeadlines(s, claim, pass.started);
   const expired = pass.expired;
   if (expired === false) return;
-  const policy = defaultPolicy();
-  for (const job of expired) endOverdue(s, claim.base, job, job.names, policy);
+  for (const job of expired) endOverdue(s, claim.base, job, job.names);
 }
 
 /**

@@ -8,6 +8,8 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { type Change, hasListeners } from "../../store/change.ts";
+import { DEADLINE_REASON } from "../../store/counters.ts";
+import { leaveToSweep, typeCheckDeadlines } from "../../store/deadlines.ts";
 import { emitRemoved, NO_AUDIENCE } from "../../store/events.ts";
 import {
   JOB_CANCEL,
@@ -34,9 +36,11 @@ import { hasStarted } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
 import { listNewestLeases } from "../../store/leases.ts";
 import { emitStart } from "../event/claim-event.ts";
+import { defaultPolicy } from "../finish/retention.ts";
 import { DISCARDED_ERROR } from "../flow/parent.ts";
+import { keepResultOf, readOptions } from "../options/job-policy.ts";
 import { discard } from "../remove/erase.ts";
-import { requeue } from "../retry/requeue.ts";
+import { kill, requeue } from "../retry/requeue.ts";
 
 /** The most active jobs that one drain checks for reservations. */
 const DRAIN_SCANS_MAX = 1000;
@@ -104,9 +108,19 @@ export function announceStarts(
   }
 }
 
+/** Fails a reserved job whose deadline has passed. @cold */
+function killReserved(s: Server, change: Change, id: Bytes, holder: (Bytes | false)[]): void {
+  const policy = defaultPolicy();
+  policy.resultMs = keepResultOf(s, readOptions(s, jobKey(change.base, id)));
+  typeCheckDeadlines(s, change.base);
+  kill(s, change, id, holder, DEADLINE_REASON, policy);
+  leaveToSweep(s, change.base, id);
+}
+
 /**
  * Undoes an accepted claim whose handler never started, and returns an error text or the empty string. A job that was
- * cancelled or drained meanwhile is deleted, as it would have been while waiting.
+ * cancelled or drained meanwhile is deleted, and one that has missed its deadline is dead, as it would have been while
+ * waiting.
  */
 export function unclaim(s: Server, change: Change, id: Bytes, holder: (Bytes | false)[], worker: Bytes): Bytes {
   const base = change.base;
@@ -117,7 +131,12 @@ export function unclaim(s: Server, change: Change, id: Bytes, holder: (Bytes | f
   if (!isOwner || holder[JOB_RESERVED] !== token) return "EMQSTATE job is not reserved";
   // A job with steps must still run its clean-up.
   const isCancelled = holder[JOB_CANCEL] !== false && !hasStarted(readField(s, row, "steps"));
-  if (isCancelled || readField(s, row, "drained") === token) {
+  const isDrained = readField(s, row, "drained") === token;
+  if (isCancelled && !isDrained && holder[JOB_CANCEL] === DEADLINE_REASON) {
+    killReserved(s, change, id, holder);
+    return "";
+  }
+  if (isCancelled || isDrained) {
     if (!isCancelled && hasListeners(s, change)) emitRemoved(s, base, id, holder[JOB_DEDUP], "pending");
     discard(s, base, id, holder[JOB_LANE], holder[JOB_DEDUP], DISCARDED_ERROR);
     return "";

@@ -5,30 +5,23 @@
  * children.
  *
  * An expired job is dead with the error `expired`. Claims do not know the retention policy, so they leave the `ttl`
- * entry for the next sweep to apply it. Parents failed by a child are handled the same way.
+ * entry for the next sweep to apply it and report the death (ttl-sweep.ts).
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { typeCheckAwaiting, unlistAwaiting } from "../../store/awaiting.ts";
-import { findDueDeadlines, limitTime, listDeadline, unlistDeadlines } from "../../store/deadlines.ts";
+import { limitTime } from "../../store/deadlines.ts";
 import { emitDead, emitJobEvent, findAudience } from "../../store/events.ts";
-import { dropOldest, expireAfter, isFinished, type Leavers, unlistFinished } from "../../store/finished.ts";
-import { clearFields, deleteKept, readField, readFields, writeField } from "../../store/job.ts";
+import { clearFields, readField, readFields, writeField } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { endAbsence } from "../../store/lanes/away-jobs.ts";
-import { readLanes, releaseLane } from "../../store/lanes/lane.ts";
-import { aliasesOf, type Names, readNames, releaseNames } from "../../store/name-release.ts";
-import { freeHeldNames } from "../../store/names.ts";
-import { stopWaiting, typeCheckPending } from "../../store/ready.ts";
+import { releaseLane } from "../../store/lanes/lane.ts";
+import { type Names, readNames, releaseNames } from "../../store/name-release.ts";
 import { notifyWaiters, waitedUntil } from "../../store/results.ts";
-import { typeCheckSchedule, unscheduleJob } from "../../store/schedule.ts";
-import { lastToken, rememberTokens } from "../../store/tokens.ts";
 import type { RetentionPolicy } from "../finish/retention.ts";
 import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
-import { type Notified, startNotified } from "../flow/parent-links.ts";
-import { deadKeepMs, deadLetter, readDeaths } from "../retry/dead-letter.ts";
+import type { Notified } from "../flow/parent-links.ts";
+import { deadKeepMs, deadLetter } from "../retry/dead-letter.ts";
 
 /** The error for a job whose TTL expired. */
 export const EXPIRED_ERROR = "expired";
@@ -49,11 +42,6 @@ export function doomJob(s: Server, base: Bytes, id: Bytes, reason: Bytes): void 
   if (state === "pending" || state === "scheduled") limitTime(s, base, id, -1, "0");
 }
 
-/** Whether `expires` has passed. */
-function isOver(s: Server, expires: Bytes | false): boolean {
-  return expires !== false && s.int(expires, 0, NUMBER_MAX) && s.num(expires) <= s.now();
-}
-
 /** An expired job and the data needed to fail it. */
 export interface Overdue {
   readonly id: Bytes;
@@ -70,6 +58,7 @@ export interface Overdue {
   /** When its stored outcome expires; 0 if not requested. */
   readonly until: number;
   readonly error: Bytes;
+  readonly retention: RetentionPolicy;
 }
 
 /** A `doomed` value with a NUL is the entry of a failed child. */
@@ -79,16 +68,17 @@ function errorOf(doomed: Bytes | false): Bytes {
 }
 
 /** Positions in the fields that {@link readTimed} returns. */
-const STATE = 0;
-const LANE = 1;
+export const TIMED_STATE = 0;
+export const TIMED_LANE = 1;
 const DEDUP = 2;
 const WAIT = 3;
-const EXPIRES = 4;
+export const TIMED_EXPIRES = 4;
 const PARENT = 5;
-const LAST_ERROR = 6;
-const FAILED_CHILD = 7;
+export const TIMED_LAST_ERROR = 6;
+export const TIMED_FAILED_CHILD = 7;
 const DOOMED = 8;
 const HELD = 9;
+export const TIMED_CANCEL = 10;
 
 /** Reads a job that has an entry in `ttl`. */
 export function readTimed(s: Server, base: Bytes, id: Bytes): (Bytes | false)[] {
@@ -103,6 +93,7 @@ export function readTimed(s: Server, base: Bytes, id: Bytes): (Bytes | false)[] 
     "failed_child",
     "doomed",
     "held",
+    "cancel",
   ]);
 }
 
@@ -126,8 +117,8 @@ export function readOverdue(
   }
   return {
     id,
-    state: fields[STATE],
-    group: fields[LANE],
+    state: fields[TIMED_STATE],
+    group: fields[TIMED_LANE],
     dedup: fields[DEDUP],
     blocksLane: fields[HELD] !== false,
     names,
@@ -135,11 +126,12 @@ export function readOverdue(
     notified,
     until,
     error,
+    retention: policy,
   };
 }
 
 /** Fails an expired job that has left its set, and releases its names. */
-export function endOverdue(s: Server, base: Bytes, job: Overdue, names: Names | false, policy: RetentionPolicy): void {
+export function endOverdue(s: Server, base: Bytes, job: Overdue, names: Names | false): void {
   clearFields(s, jobKey(base, job.id), ["expires", "owner", "doomed", "held"]);
   if (job.state === "scheduled" && job.group !== false) {
     endAbsence(s, base, job.id, job.group);
@@ -147,96 +139,7 @@ export function endOverdue(s: Server, base: Bytes, job: Overdue, names: Names | 
   }
   if (job.state === "awaiting_children" || job.error === CHILD_ERROR)
     writeField(s, jobKey(base, job.id), "failed_child", "");
-  deadLetter(s, base, job.id, job.error, deadKeepMs(policy, false), job.until);
+  deadLetter(s, base, job.id, job.error, deadKeepMs(job.retention, false), job.until);
   notifyDead(s, base, job.notice, job.error);
   releaseNames(s, base, names);
-}
-
-/** The due `ttl` entries that a sweep found. */
-export interface OverdueEntries {
-  /** All due IDs, in order. */
-  readonly ids: Bytes[];
-  readonly overdue: Overdue[];
-  /** Jobs that a claim expired and that still need retention applied, with their aliases. */
-  readonly ended: Bytes[];
-  readonly aliases: Bytes[];
-  /** IDs whose hash has a later deadline, with that deadline. */
-  readonly later: Bytes[];
-  readonly laterDeadlines: Bytes[];
-  /** Dead jobs to evict. */
-  readonly oldest: Leavers;
-}
-
-/** Finds up to `limit` due entries and notifies callers waiting for the expired jobs. */
-export function findOverdue(s: Server, base: Bytes, limit: number, policy: RetentionPolicy): OverdueEntries {
-  const none: Bytes[] = [];
-  const ids = limit > 0 ? findDueDeadlines(s, base, limit) : none;
-  const overdue: Overdue[] = [];
-  const ended: Bytes[] = [];
-  const later: Bytes[] = [];
-  const laterDeadlines: Bytes[] = [];
-  const waiting: Bytes[] = [];
-  const rows: (Bytes | false)[][] = [];
-  const lanes: Bytes[] = [];
-  for (const id of ids) {
-    const fields = readTimed(s, base, id);
-    const state = fields[STATE];
-    if (state === "pending" || state === "scheduled" || state === "awaiting_children") {
-      if (isOver(s, fields[EXPIRES])) {
-        waiting[waiting.length] = id;
-        rows[rows.length] = fields;
-        if (fields[LANE] !== false) lanes[lanes.length] = fields[LANE];
-      } else if (fields[EXPIRES] !== false && s.int(fields[EXPIRES], 0, NUMBER_MAX)) {
-        later[later.length] = id;
-        laterDeadlines[laterDeadlines.length] = fields[EXPIRES];
-      }
-    } else if (state === "dead" && (fields[LAST_ERROR] === EXPIRED_ERROR || fields[FAILED_CHILD] !== false))
-      ended[ended.length] = id;
-  }
-  if (waiting.length + ended.length === 0) {
-    return { ids, overdue, ended, aliases: [], later, laterDeadlines, oldest: { ids: [], aliases: [] } };
-  }
-  readLanes(s, base, lanes, 1);
-  typeCheckPending(s, base);
-  typeCheckSchedule(s, base);
-  typeCheckAwaiting(s, base);
-  const notified = startNotified();
-  const oldest = readDeaths(s, base, policy, waiting.length);
-  const aliases = policy.deadCount === 0 ? aliasesOf(s, base, ended) : [];
-  const stop = waiting.length;
-  for (let i = 0; i < stop; i += 1) overdue[i] = readOverdue(s, base, waiting[i], rows[i], policy, notified);
-  return { ids, overdue, ended, aliases, later, laterDeadlines, oldest };
-}
-
-/** Applies retention to a job that a claim expired. */
-function retainExpired(s: Server, base: Bytes, id: Bytes, policy: RetentionPolicy): void {
-  if (policy.deadCount === 0) {
-    const token = lastToken(s, base, readField(s, jobKey(base, id), "attempts"));
-    unlistFinished(s, base, "dead", id);
-    deleteKept(s, jobKey(base, id));
-    rememberTokens(s, base, [id], [token]);
-  } else if (policy.deadMs > 0 && isFinished(s, base, "dead", id)) {
-    expireAfter(s, base, id, policy.deadMs);
-  }
-}
-
-/** Applies the findings of {@link findOverdue} and returns the IDs of the newly dead jobs. */
-export function applyOverdue(s: Server, base: Bytes, found: OverdueEntries, policy: RetentionPolicy): Bytes[] {
-  const dead: Bytes[] = [];
-  unlistDeadlines(s, base, found.ids);
-  const stop = found.later.length;
-  for (let i = 0; i < stop; i += 1) listDeadline(s, base, found.later[i], found.laterDeadlines[i]);
-  for (const job of found.overdue) {
-    if (job.state === "awaiting_children") unlistAwaiting(s, base, job.id);
-    if (job.state === "scheduled" || job.state === "awaiting_children") unscheduleJob(s, base, job.id);
-    else stopWaiting(s, base, job.id, job.group);
-    // Read again: its predecessor may have finished and passed it a name.
-    const names = readNames(s, base, job.id, job.dedup, policy.deadCount === 0);
-    endOverdue(s, base, job, names, policy);
-    dead[dead.length] = job.id;
-  }
-  for (const id of found.ended) retainExpired(s, base, id, policy);
-  freeHeldNames(s, found.aliases);
-  dropOldest(s, base, "dead", found.oldest);
-  return dead;
 }

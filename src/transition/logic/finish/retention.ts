@@ -12,13 +12,18 @@ import type { Server } from "../../server.ts";
 import { ALL } from "../../store/finished.ts";
 import { readSettings } from "../../store/settings.ts";
 
+/** The `dead_n` of default retention, which spares the jobs that were asked to stay. */
+export const DEAD_KEPT = 10000;
+/** The `dead_n` of a user who has set the same count, which trims like any other. */
+const DEAD_KEPT_BY_CHOICE = 9007199254740990;
+
 /** Retention and notification settings for finishing jobs. */
 export interface RetentionPolicy {
   /** How many completed jobs to keep; 0 for none, -1 if unspecified. */
   doneCount: number;
   /** How long to keep a completed job, in ms; 0 for no limit. */
   doneMs: number;
-  /** How many dead jobs to keep; 0 for none. */
+  /** How many dead jobs to keep, as `dead_n`; 0 for none, -1 if unspecified. */
   deadCount: number;
   /** How long to keep a dead job, in ms; 0 for no limit. */
   deadMs: number;
@@ -32,7 +37,18 @@ export interface RetentionPolicy {
 
 /** The default policy. */
 export function defaultPolicy(): RetentionPolicy {
-  return { doneCount: -1, doneMs: 0, deadCount: ALL, deadMs: 0, resultMs: 0, audience: 0, wakes: true };
+  return { doneCount: -1, doneMs: 0, deadCount: -1, deadMs: 0, resultMs: 0, audience: 0, wakes: true };
+}
+
+/** Returns the `dead_n` for a count that a user has set. */
+export function chosenCount(count: number): number {
+  return count === DEAD_KEPT ? DEAD_KEPT_BY_CHOICE : count;
+}
+
+/** Returns the size to which a policy trims `dead`. One that deletes its own jobs trims no others. */
+export function deadLimit(policy: RetentionPolicy): number {
+  if (policy.deadCount <= 0) return ALL;
+  return policy.deadCount === DEAD_KEPT_BY_CHOICE ? DEAD_KEPT : policy.deadCount;
 }
 
 /** Parses a numeric argument. Returns `absent` if it is missing or empty. */
@@ -52,7 +68,7 @@ export function completedPolicy(s: Server, args: Bytes[], at: number): Retention
 /** Parses keep_n, keep_ms and result_ms for dead jobs, starting at `at`. */
 export function deadPolicy(s: Server, args: Bytes[], at: number): RetentionPolicy {
   const policy = defaultPolicy();
-  policy.deadCount = given(s, args, at, ALL);
+  policy.deadCount = given(s, args, at, -1);
   policy.deadMs = given(s, args, at + 1, 0);
   policy.resultMs = given(s, args, at + 2, 0);
   return policy;

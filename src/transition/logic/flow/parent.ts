@@ -14,7 +14,7 @@ import { dueIn, NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { typeCheckAwaiting } from "../../store/awaiting.ts";
 import { beginSilentChange, endChange, nestedChange, noteClaimable } from "../../store/change.ts";
-import { listDeadline, typeCheckDeadlines } from "../../store/deadlines.ts";
+import { leaveToSweep, typeCheckDeadlines } from "../../store/deadlines.ts";
 import { toDead, toReady, toSchedule } from "../../store/destination.ts";
 import { emitDead, findAudience, NO_AUDIENCE } from "../../store/events.ts";
 import { typeCheckFinished } from "../../store/finished.ts";
@@ -180,7 +180,7 @@ function releaseParent(s: Server, base: Bytes, parent: Bytes, fields: (Bytes | f
 
 /**
  * Fails a parent because of a child, and returns whether it has parents. They are all signalled through the signal
- * list, so one call fails one level. A `ttl` entry makes the next sweep apply retention.
+ * list, so one call fails one level.
  *
  * @cold
  */
@@ -199,7 +199,7 @@ function killParent(s: Server, base: Bytes, parent: Bytes, child: Bytes, error: 
     endChange(s, opening);
   }
   clearField(s, row, "expires");
-  listDeadline(s, base, parent, s.now());
+  leaveToSweep(s, base, parent);
   if (until > 0) leaveOutcome(s, base, parent, `k${error}`, until);
   const own = fields[READ_PARENT];
   if (own !== false) signalFailed(s, base, readParentLinks(s, base, parent, own, false), error);

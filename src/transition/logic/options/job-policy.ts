@@ -4,11 +4,8 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { ALL } from "../../store/finished.ts";
 import { readField } from "../../store/job.ts";
-import { defaultPolicy, type RetentionPolicy } from "../finish/retention.ts";
+import { chosenCount, DEAD_KEPT, defaultPolicy, type RetentionPolicy } from "../finish/retention.ts";
 import { integerMember, jsonMember } from "./json-member.ts";
-
-/** How many dead jobs are kept by default. */
-export const DEAD_KEPT = 10000;
 
 const KEEP_RESULT_MS_MAX = 86400000;
 
@@ -37,12 +34,32 @@ function retainedCount(s: Server, option: Bytes): number {
 export function jobPolicy(s: Server, opts: Bytes): RetentionPolicy {
   const policy = defaultPolicy();
   const completed = jsonMember(s, opts, "removeOnComplete");
-  const dead = jsonMember(s, opts, "removeOnFail");
   policy.doneCount = retainedCount(s, completed);
   if (policy.doneCount >= 0) policy.doneMs = integerMember(s, completed, "age", ALL, 0);
-  policy.deadCount = retainedCount(s, dead);
-  if (policy.deadCount >= 0) policy.deadMs = integerMember(s, dead, "age", ALL, 0);
-  else policy.deadCount = DEAD_KEPT;
+  policy.deadCount = DEAD_KEPT;
+  applyRemoveOnFail(s, policy, opts);
   policy.resultMs = keepResultOf(s, opts);
+  return policy;
+}
+
+/** Returns how many dead jobs the `removeOnFail` in a job's options keeps, or -1 if it has none. @cold */
+export function ownDeadCount(s: Server, opts: Bytes): number {
+  return retainedCount(s, jsonMember(s, opts, "removeOnFail"));
+}
+
+function applyRemoveOnFail(s: Server, policy: RetentionPolicy, opts: Bytes): void {
+  const count = ownDeadCount(s, opts);
+  if (count < 0) return;
+  policy.deadCount = chosenCount(count);
+  policy.deadMs = integerMember(s, jsonMember(s, opts, "removeOnFail"), "age", ALL, 0);
+}
+
+/** Returns the policy for a job that dies outside a handler: its own `removeOnFail`, or else the caller's. @cold */
+export function ownDeadPolicy(s: Server, row: Bytes, fallback: RetentionPolicy): RetentionPolicy {
+  const policy = defaultPolicy();
+  policy.deadCount = fallback.deadCount;
+  policy.deadMs = fallback.deadMs;
+  policy.resultMs = fallback.resultMs;
+  applyRemoveOnFail(s, policy, readOptions(s, row));
   return policy;
 }

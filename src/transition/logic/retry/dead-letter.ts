@@ -7,29 +7,17 @@ import type { Server } from "../../server.ts";
 import { nestedChange } from "../../store/change.ts";
 import { NOT_KEPT, toDead } from "../../store/destination.ts";
 import { NO_AUDIENCE } from "../../store/events.ts";
-import { ALL, findOldest, type Leavers } from "../../store/finished.ts";
 import { fromNoSet } from "../../store/origin.ts";
 import { leaveOutcome } from "../../store/results.ts";
 import { changeState } from "../../store/state.ts";
-import { typeCheckTokens } from "../../store/tokens.ts";
 import type { RetentionPolicy } from "../finish/retention.ts";
-import { CLEANING_UP } from "../steps/clean-up.ts";
-
-/**
- * Type-checks keys for `deaths` failures and returns the dead jobs to evict. A job is never evicted by the call that
- * fails it, so it can be inspected.
- */
-export function readDeaths(s: Server, base: Bytes, policy: RetentionPolicy, deaths: number): Leavers {
-  typeCheckTokens(s, base);
-  return findOldest(s, base, "dead", policy.deadCount === 0 ? ALL : policy.deadCount, deaths, 0);
-}
 
 /**
  * Returns how a policy retains a dead job, in the form that `toDead` takes. `cleanUp` is the job's field of that name.
- * A job whose clean-up is cut short is always kept, because it is the only record of what is left to undo.
+ * A job whose clean-up has failed is always kept, because it is the only record of what is left to undo.
  */
 export function deadKeepMs(policy: RetentionPolicy, cleanUp: Bytes | false): number {
-  return policy.deadCount === 0 && cleanUp !== CLEANING_UP ? NOT_KEPT : policy.deadMs;
+  return policy.deadCount === 0 && (cleanUp === false || cleanUp === "done") ? NOT_KEPT : policy.deadMs;
 }
 
 /**

@@ -10,7 +10,6 @@ import type { Argument, Server } from "../../server.ts";
 import { type Change, hasListeners } from "../../store/change.ts";
 import { NOT_KEPT, toDead, toReadyAgain, toSchedule } from "../../store/destination.ts";
 import { emitFailed } from "../../store/events.ts";
-import { dropOldest } from "../../store/finished.ts";
 import { recordAttempt } from "../../store/history.ts";
 import {
   JOB_CANCEL,
@@ -36,7 +35,8 @@ import { changeState } from "../../store/state.ts";
 import type { RetentionPolicy } from "../finish/retention.ts";
 import { noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { attemptsWith, beginCleanUp, DECLARED, deathError } from "../steps/clean-up.ts";
-import { deadKeepMs, readDeaths } from "./dead-letter.ts";
+import { deadKeepMs } from "./dead-letter.ts";
+import { markKept, readDeaths, trimDead } from "./dead-trim.ts";
 
 /** Schedules an acknowledged job, which goes on blocking an ordered lane, and sets one field. @inline */
 function scheduleAgain(
@@ -92,7 +92,7 @@ export function kill(
   }
   const error = deathError(cleanUp, cause);
   const keepMs = deadKeepMs(policy, cleanUp);
-  const oldest = readDeaths(s, base, policy, 1);
+  const oldest = readDeaths(s, base, policy, 1, []);
   if (holder[JOB_LANE] !== false) readLanes(s, base, [holder[JOB_LANE]], 1);
   const names = readNames(s, base, id, holder[JOB_DEDUP], keepMs === NOT_KEPT);
   const until = waitedUntil(s, holder[JOB_WAIT], policy.resultMs);
@@ -103,7 +103,8 @@ export function kill(
   if (keepMs !== NOT_KEPT) recordAttempt(s, jobKey(base, id), holder[JOB_OWNER], error);
   if (until > 0) leaveOutcome(s, base, id, `k${error}`, until);
   notifyDead(s, base, notice, error);
-  dropOldest(s, base, "dead", oldest);
+  markKept(s, base, id, policy);
+  if (oldest !== false) trimDead(s, base, oldest);
   releaseNames(s, base, names);
   return "dead";
 }

@@ -169,7 +169,7 @@ export function resetFinished(s: Server, base: Bytes, id: Bytes, fields: (Bytes 
   clearField(s, row, "suspended");
   if (hasStarted(fields[FINISHED_STEPS]))
     noteRetry(s, row, fields[FINISHED_STATE] === "completed" ? "completed" : "dead");
-  clearFields(s, row, ["last_error", "stalled", "cancel", "owner", "finished_at"]);
+  clearFields(s, row, ["last_error", "stalled", "cancel", "owner", "finished_at", "kept"]);
   if (attempts !== false) writeFields(s, row, ["deferred", attempts, "ready_at", s.now()]);
   if (attempts !== false && clearField(s, row, "started_at")) writeField(s, row, "retried_after", attempts);
   if (attempts === "0") clearField(s, row, "deferred");

@@ -11,7 +11,6 @@ import type { Server } from "../../server.ts";
 import { nestedChange } from "../../store/change.ts";
 import { NOT_KEPT, toReadyAgain } from "../../store/destination.ts";
 import { emitDead, emitJobEvent, findAudience, NO_AUDIENCE } from "../../store/events.ts";
-import { dropOldest } from "../../store/finished.ts";
 import { recordAttempt } from "../../store/history.ts";
 import { type Attribute, clearFields, countOf, readField, readFields, writeField } from "../../store/job.ts";
 import { hasStarted } from "../../store/journal.ts";
@@ -24,11 +23,14 @@ import { fromNoSet } from "../../store/origin.ts";
 import { restoreOrder, typeCheckPending } from "../../store/ready.ts";
 import { notifyWaiters, waitedUntil } from "../../store/results.ts";
 import { changeState } from "../../store/state.ts";
-import type { RetentionPolicy } from "../finish/retention.ts";
+import { DEAD_KEPT, type RetentionPolicy } from "../finish/retention.ts";
 import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { startNotified } from "../flow/parent-links.ts";
+import { ownDeadPolicy } from "../options/job-policy.ts";
 import { beginCleanUp, DECLARED, deathError } from "../steps/clean-up.ts";
-import { deadKeepMs, deadLetter, readDeaths } from "./dead-letter.ts";
+import { deadKeepMs, deadLetter } from "./dead-letter.ts";
+import { markKept, readDeaths, trimDead } from "./dead-trim.ts";
+import { type DeathReports, reportDeath } from "./death-report.ts";
 
 /** A sweep's results. */
 export interface StalledJobs {
@@ -44,15 +46,19 @@ function killStalled(
   base: Bytes,
   id: Bytes,
   stalled: number,
-  error: Bytes,
-  keepMs: number,
+  fields: (Bytes | false)[],
+  policy: RetentionPolicy,
   until: number,
 ): void {
   const row = jobKey(base, id);
   recordAttempt(s, row, readField(s, row, "owner"), false);
   clearFields(s, row, ["owner", "held"]);
   writeField(s, row, "stalled", stalled);
-  deadLetter(s, base, id, error, keepMs, until);
+  // Default retention spares a job with an age limit, so that limit must apply.
+  const keepMs =
+    policy.deadCount === DEAD_KEPT ? ownDeadPolicy(s, row, policy).deadMs : deadKeepMs(policy, fields[CLEAN_UP]);
+  deadLetter(s, base, id, lastError(fields), keepMs, until);
+  markKept(s, base, id, policy);
 }
 
 /** Positions in a stalled job's fields. */
@@ -225,6 +231,7 @@ export function takeBack(
   maxStalled: number,
   limit: number,
   policy: RetentionPolicy,
+  reports: DeathReports,
 ): StalledJobs {
   const expiredLeases: StalledJobs = { recovered: [], dead: [], dropped: 0 };
   if (limit === 0) return expiredLeases;
@@ -236,7 +243,7 @@ export function takeBack(
   const untils = notifyOfDeaths(s, base, ids, rows, policy);
   const notices = noteDeaths(s, base, ids, rows);
   const audience = findAudience(s, base);
-  const oldest = maxStalled >= 0 ? readDeaths(s, base, policy, countFatal(rows)) : false;
+  const oldest = maxStalled >= 0 ? readDeaths(s, base, policy, countFatal(rows), []) : false;
   if (audience > 0) emitStalled(s, base, ids, rows);
   dropLeases(s, base, ids);
   for (let i = 0; i < stop; i += 1) {
@@ -247,7 +254,8 @@ export function takeBack(
       const stalled = countOf(s, fields[STALLED]) + 1;
       if (group !== false) releaseLane(s, base, group);
       if (fields[IS_FATAL] !== false) {
-        killStalled(s, base, id, stalled, lastError(fields), deadKeepMs(policy, fields[CLEAN_UP]), untils[i]);
+        reportDeath(s, base, reports, id, "crashed", lastError(fields));
+        killStalled(s, base, id, stalled, fields, policy, untils[i]);
         notifyDead(s, base, notices[i], lastError(fields));
         releaseNames(s, base, names[i]);
         expiredLeases.dead[expiredLeases.dead.length] = id;
@@ -261,7 +269,7 @@ export function takeBack(
     }
   }
   restoreOrder(s, base, expiredLeases.recovered);
-  if (oldest !== false) dropOldest(s, base, "dead", oldest);
+  if (oldest !== false) trimDead(s, base, oldest);
   return expiredLeases;
 }
 

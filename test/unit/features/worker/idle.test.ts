@@ -311,7 +311,7 @@ describe("expired jobs", () => {
     await world.advance(HEARTBEATS_PER_SWEEP * HEARTBEAT_MS + 200);
     expect(await world.counts()).toMatchObject({ pending: 0, dead: 1 });
     expect(world.ports.logger.messages("warn")).toEqual([
-      `queue ${QUEUE}: 1 jobs expired before starting and are now dead`,
+      expect.stringMatching(/job \w+ \("default"\) is dead: expired before starting$/),
     ]);
     await world.closeAll();
   });

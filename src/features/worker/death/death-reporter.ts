@@ -1,0 +1,156 @@
+/**
+ * Emits `dead`, or logs a line, for each job that dies in one of this worker's attempts or that its sweep reports.
+ *
+ * The server hands each death to one worker, once. A crash or a lost reply after that loses the report, not the job.
+ */
+
+import type { Engine, Reply } from "../../../core/engine/engine.ts";
+import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
+import { errorText } from "../../../core/support/error-text.ts";
+import { within } from "../../../core/support/with-deadline.ts";
+import { type Bytes, textOf } from "../../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { printable } from "../../../protocol/printable.ts";
+import { quote } from "../../../protocol/quote.ts";
+import { bytesReply, listOf } from "../../command/command-reply.ts";
+import type { TurnJob } from "../../command/turn-call.ts";
+import { aliasText } from "../../deduplication/dedup-name.ts";
+import { readFields } from "../../flow/job-place.ts";
+import { cleanUpOf } from "../../job/clean-up-state.ts";
+import type { JobActions } from "../../job/job.ts";
+import { DEADLINE_REASON } from "../../job/job-deadline.ts";
+import { validated } from "../../payload/schema.ts";
+import type { Attempt } from "../attempt.ts";
+import { jobIdOf } from "../handler/worker-job.ts";
+import { diesOfCrashes } from "../lease/poison-reporter.ts";
+import type { WorkerSettings } from "../worker-options.ts";
+import type { WorkerReporter } from "../worker-reporter.ts";
+import { DeadJob, type JobDeath } from "./dead-job.ts";
+
+/** How long a report waits for the codec, the schema or the server. It is then made without what they add. */
+const DETAILS_MS_MAX = 10_000;
+
+/** Dependencies of {@link DeathReporter}. */
+interface DeathReporterOptions {
+  readonly engine: Engine;
+  readonly queue: string;
+  readonly settings: WorkerSettings;
+  readonly actions: JobActions;
+  readonly reporter: WorkerReporter;
+}
+
+/** A dead job, with its data if a run has decoded it. */
+interface Subject extends Pick<TurnJob, "id" | "name" | "lane" | "opts" | "bytes"> {
+  readonly jobId: string | undefined;
+  readonly decoded?: { readonly data: unknown } | undefined;
+}
+
+/** Reports the deaths that one worker learns of. */
+export class DeathReporter {
+  readonly #options: DeathReporterOptions;
+  readonly #pending = new Set<Promise<void>>();
+  #isClosed = false;
+
+  constructor(options: DeathReporterOptions) {
+    this.#options = options;
+  }
+
+  /** Resolves when the deaths so far have been reported. */
+  async ended(): Promise<void> {
+    await Promise.all(this.#pending);
+  }
+
+  /** From now on, deaths are logged, because `closed` is the last event. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  /** Reports an attempt whose job is dead. With `isHeard`, a `failed` listener has got it, so it needs no log line. */
+  reportAttempt(attempt: Attempt, error: unknown, isHeard: boolean): void {
+    const { id, name, lane, opts, bytes } = attempt.claimed;
+    if (!this.#options.reporter.events.isHandled("dead")) {
+      if (!isHeard) this.#log(attempt.claimed, errorText(error));
+      return;
+    }
+    const subject = { id, name, lane, opts, bytes, jobId: jobIdOf(opts), decoded: attempt.job };
+    this.#track(this.#deathOf(attempt, error).then((death) => this.#emit(subject, death)));
+  }
+
+  /** Reports an item of the last list in the reply of `SWEEP`. */
+  reportSwept(report: Reply): void {
+    const [id = "", cause, error = "", name = "", bytes = "", alias = "", lane = "", cleanUp, opts = ""] = listOf(
+      report,
+    ).map((value) => bytesReply(value));
+    const reason = cause as JobDeath["reason"];
+    const subject = { id, name: textOf(name), lane: textOf(lane), opts: textOf(opts), bytes, jobId: aliasText(alias) };
+    if (!this.#options.reporter.events.isHandled("dead")) {
+      this.#log(subject, describe(reason, textOf(error)));
+      return;
+    }
+    const death = {
+      reason,
+      error: new EchoMQError("job_failed", textOf(error), { details: { id } }),
+      hasFailedCleanUp: cleanUpOf("dead", cleanUp || undefined) === "failed",
+    };
+    this.#track(this.#emit(subject, death));
+  }
+
+  /** The server can know more than the attempt: of a late cancellation, or of the child that began a clean-up. */
+  async #deathOf(attempt: Attempt, error: unknown): Promise<JobDeath> {
+    const { engine, queue: queueName } = this.#options;
+    const reading = readFields(engine, { id: attempt.id, queueName }, "cancel", "failed_child", "clean_up");
+    const [storedCancel, child, cleanUp] = await this.#inTime(() => reading, []);
+    const abort = attempt.cancelReason ?? attempt.stopReason;
+    const cancel = storedCancel ?? (abort?.code === "cancelled" ? abort.details["reason"] : undefined);
+    let reason: JobDeath["reason"] = "failed";
+    if (cancel !== undefined) reason = cancel === DEADLINE_REASON ? "deadline" : "cancelled";
+    else if (child || attempt.isEndedByChild) reason = "child";
+    else if (diesOfCrashes(attempt)) reason = "crashed";
+    return {
+      reason,
+      error,
+      hasFailedCleanUp: cleanUpOf("dead", cleanUp) === "failed" || isEchoMQError(error, "clean_up_failed"),
+    };
+  }
+
+  async #emit(subject: Subject, death: JobDeath): Promise<void> {
+    const { actions, reporter } = this.#options;
+    const name = subject.name || NAME_DEFAULT;
+    const data = subject.decoded === undefined ? await this.#decode(name, subject.bytes) : subject.decoded.data;
+    const job = new DeadJob(actions, { ...subject, name, data, lane: subject.lane || undefined }, subject.opts);
+    if (this.#isClosed || !reporter.events.emit("dead", job, death)) this.#log(subject, errorText(death.error));
+  }
+
+  async #decode(name: string, bytes: Bytes): Promise<unknown> {
+    const { codec, resultBytesMax, schemas } = this.#options.settings;
+    const data = await this.#inTime(() => codec.decode(bytes, resultBytesMax), undefined);
+    const schema = schemas?.[name];
+    return schema === undefined ? data : await this.#inTime(() => validated(schema, data), data);
+  }
+
+  async #inTime<Value>(read: () => Value | Promise<Value>, fallback: Value): Promise<Value> {
+    const reading = Promise.resolve()
+      .then(read)
+      .catch(() => fallback);
+    return (await within(this.#options.engine.ports.clock, reading, DETAILS_MS_MAX)) ? await reading : fallback;
+  }
+
+  #track(reporting: Promise<void>): void {
+    this.#pending.add(reporting);
+    void reporting.then(() => this.#pending.delete(reporting));
+  }
+
+  #log({ id, name }: Pick<Subject, "id" | "name">, why: string): void {
+    const { logger, subject } = this.#options.reporter;
+    const [headline = ""] = why.split("\n", 1);
+    logger.warn(`${subject}: job ${id} (${quote(name || NAME_DEFAULT)}) is dead: ${printable(headline)}`);
+  }
+}
+
+/** The cause of a death outside a handler, for the log. */
+function describe(reason: JobDeath["reason"], error: string): string {
+  if (reason === "expired") return "expired before starting";
+  if (reason === "crashed") return `it reached the crash limit (${error})`;
+  if (reason === "child") return `a child failed: ${error}`;
+  return reason === "cancelled" ? `cancelled: ${error}` : error;
+}

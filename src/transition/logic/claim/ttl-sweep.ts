@@ -1,0 +1,179 @@
+/**
+ * Works through the due entries of `ttl`: waiting jobs expire, and jobs that have died outside a handler get their
+ * retention. Both are reported.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
+import type { Server } from "../../server.ts";
+import { typeCheckAwaiting, unlistAwaiting } from "../../store/awaiting.ts";
+import { findDueDeadlines, listDeadline, unlistDeadlines } from "../../store/deadlines.ts";
+import { expireAfter, isFinished, unlistFinished } from "../../store/finished.ts";
+import { deleteKept, orEmpty, readField } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
+import { readLanes } from "../../store/lanes/lane.ts";
+import { aliasesOf, readNames } from "../../store/name-release.ts";
+import { freeHeldNames } from "../../store/names.ts";
+import { stopWaiting, typeCheckPending } from "../../store/ready.ts";
+import { typeCheckSchedule, unscheduleJob } from "../../store/schedule.ts";
+import { lastToken, rememberTokens } from "../../store/tokens.ts";
+import { deadLimit, defaultPolicy, type RetentionPolicy } from "../finish/retention.ts";
+import { startNotified } from "../flow/parent-links.ts";
+import { ownDeadPolicy } from "../options/job-policy.ts";
+import { type DeadTrim, markKept, readDeaths, trimDead } from "../retry/dead-trim.ts";
+import { type DeathReports, reportDeath } from "../retry/death-report.ts";
+import { isUnclean } from "../steps/clean-up.ts";
+import {
+  EXPIRED_ERROR,
+  endOverdue,
+  type Overdue,
+  readOverdue,
+  readTimed,
+  TIMED_CANCEL,
+  TIMED_EXPIRES,
+  TIMED_FAILED_CHILD,
+  TIMED_LANE,
+  TIMED_LAST_ERROR,
+  TIMED_STATE,
+} from "./ttl.ts";
+
+/** Whether `expires` has passed. */
+function isOver(s: Server, expires: Bytes | false): boolean {
+  return expires !== false && s.int(expires, 0, NUMBER_MAX) && s.num(expires) <= s.now();
+}
+
+/** The due `ttl` entries that a sweep found. */
+export interface OverdueEntries {
+  /** All due IDs, in order. */
+  readonly ids: Bytes[];
+  readonly overdue: Overdue[];
+  /** Dead jobs that were left to a sweep, their policies, and the aliases of those to delete. */
+  readonly ended: Bytes[];
+  readonly endedPolicies: RetentionPolicy[];
+  readonly aliases: Bytes[];
+  /** IDs whose hash has a later deadline, with that deadline. */
+  readonly later: Bytes[];
+  readonly laterDeadlines: Bytes[];
+  /** Dead jobs to evict. */
+  readonly oldest: DeadTrim | false;
+}
+
+/** Tells a death outside a handler from a stale entry. */
+function wasLeftToSweep(fields: (Bytes | false)[]): boolean {
+  return (
+    fields[TIMED_LAST_ERROR] === EXPIRED_ERROR || fields[TIMED_FAILED_CHILD] !== false || fields[TIMED_CANCEL] !== false
+  );
+}
+
+/** Returns the policy of each job. @cold */
+function policiesOf(s: Server, base: Bytes, ids: Bytes[], fallback: RetentionPolicy): RetentionPolicy[] {
+  const policies: RetentionPolicy[] = [];
+  for (const id of ids) {
+    const policy = ownDeadPolicy(s, jobKey(base, id), fallback);
+    if (policy.deadCount === 0 && isUnclean(s, jobKey(base, id))) policy.deadCount = -1;
+    policies[policies.length] = policy;
+  }
+  return policies;
+}
+
+function strictestOf(first: RetentionPolicy, others: RetentionPolicy[]): RetentionPolicy {
+  let strictest = first;
+  for (const policy of others) if (deadLimit(policy) < deadLimit(strictest)) strictest = policy;
+  return strictest;
+}
+
+/** Finds up to `limit` due entries and notifies callers waiting for the expired jobs. */
+export function findOverdue(s: Server, base: Bytes, limit: number, policy: RetentionPolicy): OverdueEntries {
+  const none: Bytes[] = [];
+  const ids = limit > 0 ? findDueDeadlines(s, base, limit) : none;
+  const overdue: Overdue[] = [];
+  const ended: Bytes[] = [];
+  const later: Bytes[] = [];
+  const laterDeadlines: Bytes[] = [];
+  const waiting: Bytes[] = [];
+  const rows: (Bytes | false)[][] = [];
+  const lanes: Bytes[] = [];
+  for (const id of ids) {
+    const fields = readTimed(s, base, id);
+    const state = fields[TIMED_STATE];
+    if (state === "pending" || state === "scheduled" || state === "awaiting_children") {
+      if (isOver(s, fields[TIMED_EXPIRES])) {
+        waiting[waiting.length] = id;
+        rows[rows.length] = fields;
+        if (fields[TIMED_LANE] !== false) lanes[lanes.length] = fields[TIMED_LANE];
+      } else if (fields[TIMED_EXPIRES] !== false && s.int(fields[TIMED_EXPIRES], 0, NUMBER_MAX)) {
+        later[later.length] = id;
+        laterDeadlines[laterDeadlines.length] = fields[TIMED_EXPIRES];
+      }
+    } else if (state === "dead" && wasLeftToSweep(fields)) ended[ended.length] = id;
+  }
+  if (waiting.length + ended.length === 0) {
+    return { ids, overdue, ended, endedPolicies: [], aliases: [], later, laterDeadlines, oldest: false };
+  }
+  typeCheckWaiting(s, base, lanes);
+  const notified = startNotified();
+  const policies = policiesOf(s, base, waiting, policy);
+  const endedPolicies = policiesOf(s, base, ended, policy);
+  const strictest = strictestOf(strictestOf(defaultPolicy(), policies), endedPolicies);
+  const oldest = readDeaths(s, base, strictest, waiting.length, ended);
+  const deleted: Bytes[] = [];
+  const endedCount = ended.length;
+  for (let i = 0; i < endedCount; i += 1) if (endedPolicies[i].deadCount === 0) deleted[deleted.length] = ended[i];
+  const aliases = aliasesOf(s, base, deleted);
+  const stop = waiting.length;
+  for (let i = 0; i < stop; i += 1) overdue[i] = readOverdue(s, base, waiting[i], rows[i], policies[i], notified);
+  return { ids, overdue, ended, endedPolicies, aliases, later, laterDeadlines, oldest };
+}
+
+/** Reports a job that was left to the sweep, and applies its retention. */
+function retainEnded(s: Server, base: Bytes, id: Bytes, policy: RetentionPolicy, reports: DeathReports): void {
+  const error = orEmpty(readField(s, jobKey(base, id), "last_error"));
+  // A parent has the error of its child, which may have expired.
+  const isExpired = error === EXPIRED_ERROR && orEmpty(readField(s, jobKey(base, id), "failed_child")) === "";
+  reportDeath(s, base, reports, id, isExpired ? "expired" : "child", error);
+  markKept(s, base, id, policy);
+  if (policy.deadCount === 0) {
+    const token = lastToken(s, base, readField(s, jobKey(base, id), "attempts"));
+    unlistFinished(s, base, "dead", id);
+    deleteKept(s, jobKey(base, id));
+    rememberTokens(s, base, [id], [token]);
+  } else if (policy.deadMs > 0 && isFinished(s, base, "dead", id)) {
+    expireAfter(s, base, id, policy.deadMs);
+  }
+}
+
+/** Applies the findings of {@link findOverdue} and returns the IDs of the newly dead jobs. */
+export function applyOverdue(s: Server, base: Bytes, found: OverdueEntries, reports: DeathReports): Bytes[] {
+  const dead: Bytes[] = [];
+  unlistDeadlines(s, base, found.ids);
+  const stop = found.later.length;
+  for (let i = 0; i < stop; i += 1) listDeadline(s, base, found.later[i], found.laterDeadlines[i]);
+  for (const job of found.overdue) {
+    reportDeath(s, base, reports, job.id, job.error === EXPIRED_ERROR ? "expired" : "child", job.error);
+    endWaiting(s, base, job);
+    dead[dead.length] = job.id;
+  }
+  const endedCount = found.ended.length;
+  for (let i = 0; i < endedCount; i += 1) retainEnded(s, base, found.ended[i], found.endedPolicies[i], reports);
+  freeHeldNames(s, found.aliases);
+  if (found.oldest !== false) trimDead(s, base, found.oldest);
+  return dead;
+}
+
+/** Takes a job out of the place in which it waits, and fails it. */
+export function endWaiting(s: Server, base: Bytes, job: Overdue): void {
+  if (job.state === "awaiting_children") unlistAwaiting(s, base, job.id);
+  if (job.state === "scheduled" || job.state === "awaiting_children") unscheduleJob(s, base, job.id);
+  else stopWaiting(s, base, job.id, job.group);
+  // Read again: its predecessor may have finished and passed it a name.
+  endOverdue(s, base, job, readNames(s, base, job.id, job.dedup, job.retention.deadCount === 0));
+  markKept(s, base, job.id, job.retention);
+}
+
+/** Type-checks the places in which jobs of these lanes can wait. */
+export function typeCheckWaiting(s: Server, base: Bytes, lanes: Bytes[]): void {
+  readLanes(s, base, lanes, 1);
+  typeCheckPending(s, base);
+  typeCheckSchedule(s, base);
+  typeCheckAwaiting(s, base);
+}

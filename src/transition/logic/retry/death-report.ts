@@ -1,0 +1,34 @@
+/**
+ * Describes the jobs that die outside a handler, for the worker that sweeps. Retention may delete such a job in the
+ * same call, so the report has all that a listener gets.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { DEADLINE_REASON } from "../../store/counters.ts";
+import { orEmpty, readFields } from "../../store/job.ts";
+import { jobKey } from "../../store/keys.ts";
+
+/** Reports for the reply of `SWEEP`, or `false` if the caller wants none. */
+export type DeathReports = Bytes[][] | false;
+
+/** The position of `cancel` in the fields that are read below. */
+const CANCEL = 6;
+
+/** Adds a job whose hash still exists. A cancellation takes precedence over `cause`. @cold */
+export function reportDeath(
+  s: Server,
+  base: Bytes,
+  reports: DeathReports,
+  id: Bytes,
+  cause: Bytes,
+  error: Bytes,
+): void {
+  if (reports === false) return;
+  const job = readFields(s, jobKey(base, id), ["name", "payload", "alias", "group", "clean_up", "opts", "cancel"]);
+  let reason = cause;
+  if (job[CANCEL] !== false) reason = job[CANCEL] === DEADLINE_REASON ? "deadline" : "cancelled";
+  const report: Bytes[] = [id, reason, error];
+  for (let i = 0; i < CANCEL; i += 1) report[report.length] = orEmpty(job[i]);
+  reports[reports.length] = report;
+}
