@@ -116,6 +116,12 @@ export type { LocalQueueEvents } from "./features/queue/queue-reporter.ts";
 export type { AddedJobOf, BulkItem, StoredJobOf } from "./features/queue/queue-types.ts";
 export type { Fairness, LaneDefaults, TenantLimits, TenantLimitsChange } from "./features/rate-limit/lane-defaults.ts";
 export type { LimitsChange, QueueLimits } from "./features/rate-limit/limits.ts";
+export {
+  type CheckReplayOptions,
+  checkReplay,
+  type ReplayMismatch,
+  type ReplayReport,
+} from "./features/replay-check/check-replay.ts";
 export type { QueueRetention, RetentionChange } from "./features/retention/queue-retention.ts";
 export type { Backoff, BackoffFunction, BackoffPolicy, JobBackoff } from "./features/retry/backoff.ts";
 export {

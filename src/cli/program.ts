@@ -53,6 +53,7 @@ import { serveCommand } from "./server/serve.ts";
 import { printableLines } from "./terminal/printable.ts";
 import { exportCommand } from "./transfer/export.ts";
 import { importCommand } from "./transfer/import.ts";
+import { checkReplayCommand } from "./work/check-replay.ts";
 import { workCommand } from "./work/work.ts";
 
 const HELP_END = `
@@ -63,7 +64,7 @@ type CommandMaker = (context: CommandContext) => Command;
 
 /** Commands grouped and ordered as in `--help`. */
 const COMMANDS: readonly (readonly [heading: string, makers: readonly CommandMaker[]])[] = [
-  ["Work:", [addCommand, workCommand, relayCommand, resultCommand]],
+  ["Work:", [addCommand, workCommand, checkReplayCommand, relayCommand, resultCommand]],
   [
     "Look:",
     [

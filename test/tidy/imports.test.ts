@@ -38,7 +38,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["admin"],
     ["search", "stats"],
     ["queue", "worker"],
-    ["limiter"],
+    ["limiter", "replay-check"],
   ],
   runtime: [["platform"], ["telemetry"], ["sandbox"], ["connection"]],
   integrations: [["bullmq", "codec", "dashboard", "outbox", "server", "testing"]],

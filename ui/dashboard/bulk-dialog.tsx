@@ -125,6 +125,7 @@ export function Scope(props: Input<"jobs">) {
           "Clean-up": props.cleanUp,
           From: props.since && dateTime(props.since),
           Until: props.until && dateTime(props.until),
+          Blocked: props.blocked && "Yes",
           Only: props.retrying && "Jobs waiting for a retry",
         }}
       />

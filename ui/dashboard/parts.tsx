@@ -73,19 +73,21 @@ export function JobLink({
   name,
   activity,
   cleanUp,
+  blocked,
 }: {
   queue: string;
   id: string;
   name: string;
   activity?: string;
   cleanUp?: string;
+  blocked?: object;
 }) {
   return (
     <a href={href("job", { queue, id })} data-row>
       <strong class="clip">{name || "(unnamed)"}</strong>
       <code class="muted">{id}</code>
       {activity && (
-        <small class={`activity toned ${cleanUp === "failed" ? "bad" : "scheduled"}`} title={activity}>
+        <small class={`activity toned ${cleanUp === "failed" || blocked ? "bad" : "scheduled"}`} title={activity}>
           {activity}
         </small>
       )}

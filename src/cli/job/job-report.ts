@@ -69,7 +69,7 @@ const READ_FIELDS: ReadonlySet<string> = new Set(
 const HISTORY_FIELD = /^(?:started_at|worker|retried_after|(?:history|log)(?:_next|:\d+))$/;
 
 /** Job hash fields for which the page shows `activity`. */
-const WORKFLOW_FIELD = /^(?:steps|suspended|held|limiter(?:_wait)?|clean_up|cancel_\w+)$/;
+const WORKFLOW_FIELD = /^(?:steps|suspended|held|limiter(?:_wait)?|clean_up|blocked|cancel_\w+)$/;
 
 /** Job hash fields that only the JSON report has, because they say nothing to an operator. */
 const BOOKKEEPING_FIELD = /^(?:deadline_ms|first_payload|inherited|wait|waiters|watch|output)$/;

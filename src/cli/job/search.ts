@@ -66,6 +66,7 @@ export function searchCommand(context: CommandContext): Command {
     .option("--lane <name>", "exact lane name", once(String))
     .option("--error <text>", "text in the last error, ignoring case", once(givenText("the text to find")))
     .option("--payload <text>", "text in the stored payload, ignoring case", once(givenText("the text to find")))
+    .option("--blocked", "only workflows whose handler does not match their stored steps")
     .option("--retrying", "only jobs waiting for a retry")
     .option("--step <name>", "only workflows at this step", once(String))
     .option("--waits-for <name>", "only jobs waiting for this message or limiter", once(String))
@@ -124,10 +125,11 @@ function once(parse: (text: string) => string): (text: string, earlier: string |
 }
 
 async function filterOf(flags: Flags, engine: Engine): Promise<JobFilter> {
-  const { state, id, name, lane, error, payload, retrying, step, waitsFor, cleanUp, newerThan, olderThan } = flags;
+  const { state, id, name, lane, error, payload, retrying, blocked, step, waitsFor, cleanUp, newerThan, olderThan } =
+    flags;
   const now = await readServerNow(engine);
   const [since, until] = [newerThan, olderThan].map((age) => (age === undefined ? undefined : now - age));
-  return { state, id, name, lane, error, payload, retrying, step, waitsFor, cleanUp, since, until };
+  return { state, id, name, lane, error, payload, retrying, blocked, step, waitsFor, cleanUp, since, until };
 }
 
 async function listMatches(call: SearchCall): Promise<void> {

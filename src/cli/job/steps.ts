@@ -46,7 +46,13 @@ export function stepsCommand(context: CommandContext): Command {
         if (job === undefined) return undefined;
         const steps = await readSteps(engine, { id: job.id, queueName: queue }, (stored) => stored);
         if (steps === "gone") return undefined;
-        return { id: job.id, state: job.state, cleanUp: job.cleanUp, steps: steps.map(stepReport) };
+        return {
+          id: job.id,
+          state: job.state,
+          cleanUp: job.cleanUp,
+          blocked: job.blocked,
+          steps: steps.map(stepReport),
+        };
       });
       context.setExitCode(found === undefined ? EXIT.failed : EXIT.ok);
       if (options.json === true) return writeJson(host, { queue, ...(found ?? { id, state: "absent" }) });
@@ -56,6 +62,8 @@ export function stepsCommand(context: CommandContext): Command {
       const tone = found.cleanUp === "failed" ? "bad" : "note";
       const cleanUp = found.cleanUp === undefined ? "" : `  ${paint(host.out, tone, `clean-up ${found.cleanUp}`)}`;
       host.out.write(`${paint(host.out, "strong", found.id)}  ${found.state}${cleanUp}\n`);
+      if (found.blocked !== undefined)
+        host.out.write(`${paint(host.out, "bad", "blocked")}  ${printable(found.blocked.message)}\n`);
       for (const line of lines) host.out.write(`  ${isFull ? line : cut(line, host.out.columns - 2)}\n`);
     });
 }

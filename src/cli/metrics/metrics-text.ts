@@ -33,6 +33,11 @@ const FAMILIES: readonly Family[] = [
     ({ oldestMs = 0 }) => [[oldestMs / 1000]],
   ],
   ["echomq_queue_paused", "1 if the queue is paused, otherwise 0.", ({ isPaused }) => [[Number(isPaused)]]],
+  [
+    "echomq_queue_blocked_jobs",
+    "Workflows that wait for code that matches their stored steps.",
+    ({ blockedCount }) => [[blockedCount]],
+  ],
   ["echomq_queue_workers", "Number of live workers.", ({ workerCount }) => [[workerCount]]],
   ["echomq_queue_completed_jobs_total", "Jobs completed by all workers.", ({ counts }) => [[counts["completed"] ?? 0]]],
   [

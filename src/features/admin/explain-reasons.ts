@@ -1,6 +1,7 @@
 /** Diagnoses why a job is not running, from facts that were already read. Pure. */
 
 import type { ParentName } from "../flow/flow-parents.ts";
+import type { BlockedState } from "../job/blocked-state.ts";
 import { DEADLINE_REASON } from "../job/job-deadline.ts";
 import type { AwaitedLimiter } from "../permits/queue-limiters.ts";
 import type { StepInfo } from "../steps/operator/read-steps.ts";
@@ -23,6 +24,7 @@ import type { WorkerInfo } from "./worker-registry.ts";
  * - `delayed`: it is scheduled. If `inMs` is 0 or less, it is promoted when a worker next polls.
  * - `limiter`: it, or one of its steps, waits for a permit of the `Limiter` called `name`. `status` says who holds the
  *   permits and how many jobs wait. `delayed` follows if a worker of 0.3.0 rescheduled it.
+ * - `blocked`: it is a workflow whose handler does not match its stored steps.
  * - `follows`: it runs after job `id`, which has the same deduplication ID.
  * - `lane-paused`, `lane-full`: its lane is paused or at its concurrency limit. In an ordered lane (`isOrdered`), a
  *   job waiting for a retry counts as active.
@@ -77,6 +79,7 @@ export type Reason =
       readonly waiting: readonly Pick<StepInfo, "name" | "kind" | "dueAt" | "for" | "child" | "limiter">[];
     }
   | ({ readonly kind: "limiter" } & AwaitedLimiter)
+  | ({ readonly kind: "blocked" } & BlockedState)
   | { readonly kind: "follows"; readonly id: string }
   | { readonly kind: "lane-paused"; readonly lane: string }
   | { readonly kind: "lane-held"; readonly lane: string; readonly id: string }

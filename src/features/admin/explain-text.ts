@@ -35,6 +35,8 @@ export function wordsOf(reason: Reason): string {
       return limiterWords(reason);
     case "steps":
       return stepWords(reason);
+    case "blocked":
+      return `It has been blocked since ${isoOf(reason.since)}, and goes on once matching code is deployed. ${firstLine(reason.message)}.`;
     case "follows":
       return `It runs after job ${reason.id}, which has the same deduplication ID.`;
     case "lane-paused":

@@ -18,6 +18,7 @@ import { cleanUpOf, isCrashError } from "../job/clean-up-state.ts";
 import { type LimiterWait, parseLimiterWait } from "../permits/limiter-lines.ts";
 import { readAwaitedLimiter } from "../permits/queue-limiters.ts";
 import { StepCommands } from "../steps/journal/step-commands.ts";
+import { readBlocked } from "../steps/operator/blocked-jobs.ts";
 import { currentSteps } from "../steps/operator/current-steps.ts";
 import { listSteps } from "../steps/operator/read-steps.ts";
 import { withoutSuspended } from "../steps/operator/suspended-jobs.ts";
@@ -125,6 +126,9 @@ async function withWorkflowState(
   if (info.state === "absent" || info.state === "completed") return reasons;
   const [steps, field] = await readFields(engine, job, "steps", "clean_up");
   if (steps === undefined || steps === "messages") return reasons;
+  const blocked = await readBlocked(engine, job);
+  if (blocked !== undefined)
+    return [{ kind: "blocked", ...blocked }, ...reasons.filter(({ kind }) => kind !== "steps" && kind !== "next")];
   const cleanUp = cleanUpOf(info.state, field);
   const needsSteps = info.state !== "dead" && !reasons.some(({ kind }) => kind === "steps");
   return [...reasons, ...(needsSteps ? await progressReasons(engine, job) : [])].map((reason) => {

@@ -37,12 +37,12 @@ async function warnOfWorkersBefore({ engine, keys, logger }: WatchedQueue, minor
 /** Lets a running worker notice older ones. Each check runs in the background, at most once a minute. */
 export class OlderWorkerWatch {
   readonly #queue: WatchedQueue;
-  readonly #checkedAt: { lanes: number; undos: number };
+  readonly #checkedAt: { lanes: number; versions: number };
 
   constructor(engine: Engine, keys: QueueKeys, logger: Logger) {
     this.#queue = { engine, keys, logger };
     // Setting the lane defaults has made the first check of lanes.
-    this.#checkedAt = { lanes: engine.ports.clock.now(), undos: Number.NEGATIVE_INFINITY };
+    this.#checkedAt = { lanes: engine.ports.clock.now(), versions: Number.NEGATIVE_INFINITY };
   }
 
   /** A job of a lane is starting. */
@@ -51,12 +51,13 @@ export class OlderWorkerWatch {
     if (this.#isDue("lanes")) inBackground(warnOfOlderWorkers(engine, keys, logger));
   }
 
-  /** A job has declared an undo. */
-  noteUndo(): void {
-    if (this.#isDue("undos")) inBackground(warnOfWorkersBefore(this.#queue, 4, "let its jobs die without their undos"));
+  /** A versioned workflow is running. */
+  noteVersion(): void {
+    if (this.#isDue("versions"))
+      inBackground(warnOfWorkersBefore(this.#queue, 5, "ignore the versions of its workflows"));
   }
 
-  #isDue(feature: "lanes" | "undos"): boolean {
+  #isDue(feature: "lanes" | "versions"): boolean {
     const now = this.#queue.engine.ports.clock.now();
     if (Math.abs(now - this.#checkedAt[feature]) < CHECK_EVERY_MS) return false;
     this.#checkedAt[feature] = now;

@@ -33,6 +33,7 @@ export async function callWithPermits<Result>(
   action: () => Result | PromiseLike<Result>,
 ): Promise<Result> {
   const { run, signal } = caller;
+  if (run?.host.isCheck === true) return await action();
   const job = JobPermits.of(context);
   const outer = job.takeOuter(permits);
   const turn = outer?.turn ?? createTurn();

@@ -41,6 +41,8 @@ export interface RefusalWait {
 
 /** One attempt's access to its worker. */
 export interface LimiterHost {
+  /** The handler is only being replayed by `checkReplay`, so it takes no permits. */
+  readonly isCheck?: boolean;
   readonly queue: string;
   readonly jobId: string;
   readonly lane: string | undefined;

@@ -17,6 +17,7 @@ import type { JobFilter } from "../search/job-filter.ts";
 import { type SearchOptions, type SearchPage, searchJobs } from "../search/search-jobs.ts";
 import { type QueueOverview, readOverview } from "../stats/queue-overview.ts";
 import { type QueueStats, readStats, type StatsOptions } from "../stats/queue-stats.ts";
+import { countBlockedJobs } from "../steps/operator/blocked-jobs.ts";
 import { JobMethods } from "./job-methods.ts";
 import { CONTEXT } from "./queue-context.ts";
 import type { PayloadMap } from "./queue-options.ts";
@@ -89,6 +90,12 @@ export abstract class QueryMethods<Payloads extends PayloadMap<Payloads>> extend
     const { cancelled, failed_clean_ups, ...counts } = await context.jobs.getCounts(context.queue, ALL_COUNT_WORDS);
     const spellings = { scheduled: counts.schedule, awaiting_children: counts.awaiting };
     return withAliases(counts, { ...spellings, cancelled, failed_clean_ups });
+  }
+
+  /** Returns how many workflows wait for code that matches their stored steps. Above 1,000, it is an estimate. */
+  async getBlockedCount(): Promise<number> {
+    const context = this[CONTEXT].requireOpen();
+    return await countBlockedJobs(context.engine, context.queue);
   }
 
   /** Returns the number of pending and scheduled jobs, including those in lanes. */

@@ -46,6 +46,7 @@ export class QueueContext implements ScanSource, LimitsPlace {
   readonly actions: JobActions;
   readonly logger: Logger;
   readonly codec: PayloadCodec;
+  readonly codecOption: QueueOptions["codec"];
   readonly payloadBytesMax: number;
   readonly reporter: QueueReporter;
   readonly jobs: Jobs;
@@ -70,6 +71,7 @@ export class QueueContext implements ScanSource, LimitsPlace {
     this.actions = actions;
     this.logger = logger;
     this.codec = codec;
+    this.codecOption = options.codec;
     this.payloadBytesMax = payloadBytesMax;
     this.reporter = new QueueReporter(queue, engine.ports.clock, logger);
     this.jobs = jobs;

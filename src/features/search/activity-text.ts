@@ -1,6 +1,7 @@
 /** Says in a few words what a workflow is doing, for the lists of the command line and the dashboard. */
 
 import { quote } from "../../protocol/quote.ts";
+import type { Mismatch } from "../job/blocked-state.ts";
 import type { CurrentStep } from "../steps/operator/current-steps.ts";
 import type { JobSummary } from "./job-summary.ts";
 
@@ -9,6 +10,7 @@ export function activityText(job: JobSummary, hasTime: boolean): string | undefi
   const { state, cleanUp, limiter, steps: [step, ...others] = [] } = job;
   if (state === "completed") return undefined;
   if (state === "dead") return deathText(job);
+  if (job.blocked !== undefined) return `blocked: ${mismatchText(job.blocked)}`;
   const more = others.length > 0 ? ` and ${others.length} more` : "";
   const dueAt = hasTime && job.isSuspended && step?.limiter === undefined ? step?.dueAt : undefined;
   const until = dueAt === undefined ? "" : ` until ${timeText(dueAt)}`;
@@ -18,6 +20,13 @@ export function activityText(job: JobSummary, hasTime: boolean): string | undefi
     step === undefined ? job.isSuspended && "suspended" : `${stepText(step, job)}${until}${more}`,
   ];
   return parts.filter(Boolean).join(", ") || undefined;
+}
+
+function mismatchText({ reason, expected, called }: Mismatch): string {
+  if (reason === "version") return "needs a later version";
+  const actual =
+    reason === "error" ? "the replay failed" : `called ${called === undefined ? "no step" : quote(called)}`;
+  return expected === undefined ? actual : `expected ${quote(expected)}, but ${actual}`;
 }
 
 function stepText({ name, kind, state, for: names = [], limiter }: CurrentStep, job: JobSummary): string {

@@ -27,6 +27,8 @@ export interface JobFilter {
   readonly step?: string | undefined;
   /** The exact name of a message or a `Limiter` that the job waits for. */
   readonly waitsFor?: string | undefined;
+  /** Whether the job is a workflow whose handler does not match its stored steps. */
+  readonly blocked?: boolean | undefined;
   /** How far a workflow's clean-up is. */
   readonly cleanUp?: CleanUpState | undefined;
   /** The earliest finish time of a finished job, or creation time of any other. Inclusive. */
@@ -47,7 +49,7 @@ export function checkFilter(filter: JobFilter): ListedState[] {
   if (filter === undefined) throw badOption("filter", filter, "must be an object; {} matches every job");
   assertKnownOptions(filter, {
     owner: "a job filter",
-    known: ["state", "retrying", "cleanUp", ...TEXTS, ...TIMES],
+    known: ["state", "retrying", "blocked", "cleanUp", ...TEXTS, ...TIMES],
     foreign: { data: "use payload", jobId: "use id", limit: "pass it in the second argument" },
   });
   for (const name of TEXTS) {
@@ -56,6 +58,7 @@ export function checkFilter(filter: JobFilter): ListedState[] {
   }
   for (const name of TIMES) assertTime(name, filter[name]);
   if (filter.lane !== undefined) assertLane(filter.lane);
+  if (filter.blocked !== undefined) assertBoolean(filter.blocked, "blocked");
   if (filter.retrying !== undefined) assertBoolean(filter.retrying, "retrying");
   if (filter.cleanUp !== undefined && !CLEAN_UP_STATES.includes(filter.cleanUp))
     throw badOption("cleanUp", filter.cleanUp, "must be running, done or failed");
@@ -82,6 +85,7 @@ export function matches({ job, lastError }: Candidate, filter: JobFilter): boole
   const { name = job.name, lane = job.lane, retrying = job.isRetrying, since = time, until = time, error } = filter;
   if (name !== job.name || lane !== job.lane || retrying !== job.isRetrying) return false;
   if (filter.cleanUp !== undefined && filter.cleanUp !== job.cleanUp) return false;
+  if (filter.blocked !== undefined && filter.blocked !== (job.blocked !== undefined)) return false;
   return Number(since) <= time && time <= Number(until) && (error === undefined || containsText(lastError, error));
 }
 

@@ -9,6 +9,7 @@ import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 import { LISTED_STATES, type ListedState } from "../command/state-names.ts";
 import { aliasText } from "../deduplication/dedup-name.ts";
+import { type BlockedState, blockedOf } from "../job/blocked-state.ts";
 import { type CleanUpState, cleanUpOf } from "../job/clean-up-state.ts";
 import { lastRun } from "../job/job-history.ts";
 import type { CurrentStep } from "../steps/operator/current-steps.ts";
@@ -29,6 +30,8 @@ export interface JobSummary {
   readonly isWorkflow?: true;
   /** Present if it was cancelled. It may still be running or cleaning up. */
   readonly isCancelled?: true;
+  /** Present if it is a workflow whose handler does not match its stored steps. */
+  readonly blocked?: BlockedState;
   /** How far a workflow's clean-up is, if it has begun. */
   readonly cleanUp?: CleanUpState;
   /**
@@ -62,7 +65,7 @@ export interface Candidate {
 
 const FIELDS = [
   ..."state name attempts priority alias group owner worker last_error started_at finished_at".split(" "),
-  ..."steps cancel clean_up limiter".split(" "),
+  ..."steps cancel clean_up blocked limiter".split(" "),
 ];
 
 const HEADLINE_MAX = 500;
@@ -104,12 +107,14 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
 function workflowFields(row: ReadonlyMap<string, Bytes>, state: ListedState): Partial<JobSummary> {
   const steps = row.get("steps");
   const cleanUp = cleanUpOf(state, row.get("clean_up"));
+  const blocked = blockedOf(state, row.get("blocked"));
   const ofLastRun = `${row.get("attempts")} `;
   const note = row.get("limiter");
   return {
     ...(state === "scheduled" && steps !== undefined && steps === row.get("attempts") && { isSuspended: true }),
     ...(steps !== undefined && steps !== "messages" && { isWorkflow: true }),
     ...(row.has("cancel") && { isCancelled: true }),
+    ...(blocked !== undefined && { blocked }),
     ...(cleanUp !== undefined && { cleanUp }),
     ...(state === "scheduled" && note?.startsWith(ofLastRun) && { limiter: textOf(note.slice(ofLastRun.length)) }),
   };

@@ -342,7 +342,7 @@ export class WorkerParts {
     const warnings = new WorkflowWarnings(this.#ports.clock, this.#settings.logger, this.#reporter.subject);
     return (attempt, overrides) => {
       const onOpen = () => this.loop.expectSteps();
-      const onUndo = () => this.#olderWorkers.noteUndo();
+      const onVersion = () => this.#olderWorkers.noteVersion();
       const source = {
         ...family,
         settings: this.#settings,
@@ -351,7 +351,7 @@ export class WorkerParts {
         lines: this.lines,
         warnings,
         onOpen,
-        onUndo,
+        onVersion,
       };
       return new AttemptSteps(source, attempt, overrides);
     };

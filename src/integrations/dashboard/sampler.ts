@@ -34,6 +34,7 @@ export const HISTORY_MINUTES = 60;
 /** The latest reading of one queue. */
 export interface QueueSample extends QueueOverview {
   readonly name: string;
+  readonly blockedCount: number;
   readonly workers: readonly (Omit<WorkerInfo, "lastSeenAt" | "heartbeatInterval"> & { readonly isSilent: boolean })[];
   /** Only the minutes in which jobs finished. */
   readonly minutes: readonly MinuteCount[];
@@ -85,7 +86,11 @@ export class Sampler {
   /** Reads one queue now. */
   async read(name: string): Promise<QueueSample> {
     const queue = await this.#directory.get(name);
-    const [overview, workers] = await Promise.all([queue.getOverview(), queue.workers()]);
+    const [overview, workers, blockedCount] = await Promise.all([
+      queue.getOverview(),
+      queue.workers(),
+      queue.getBlockedCount(),
+    ]);
     const known = this.samples.get(name) ?? { completedTotal: 0, deadTotal: 0, minutes: [] };
     const isUnchanged = known.completedTotal === overview.completedTotal && known.deadTotal === overview.deadTotal;
     const minutes = isUnchanged ? known.minutes : await queue.throughput({ minutes: HISTORY_MINUTES });
@@ -96,6 +101,7 @@ export class Sampler {
     const sample = {
       ...overview,
       name,
+      blockedCount,
       minutes: minutes.filter(({ completed, failed }) => completed + failed > 0),
       // A fully busy worker reports every five heartbeats.
       workers: workers.map((worker) => ({

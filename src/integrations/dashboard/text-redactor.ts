@@ -1,5 +1,6 @@
 /** Redacts error messages and log lines. They often quote payload values, and have no fields to select. */
 
+import type { Mismatch } from "../../features/job/blocked-state.ts";
 import { activityText } from "../../features/search/activity-text.ts";
 import type { JobError, JobSummary } from "../../index.ts";
 import type { DashboardOptions } from "./options.ts";
@@ -40,7 +41,18 @@ export class TextRedactor {
   /** A redacted message shows the error's code, which is all that tells its causes apart. */
   summary({ errorCode = "", ...job }: JobSummary): ShownJob {
     const code = this.isActive && ERROR_CODE.test(errorCode) ? ` (code ${errorCode})` : "";
-    return { ...job, error: job.error && this.errorText(job.error) + code, activity: activityText(job, false) };
+    const blocked = job.blocked && { blocked: this.mismatch(job.blocked) };
+    return {
+      ...job,
+      ...blocked,
+      error: job.error && this.errorText(job.error) + code,
+      activity: activityText(job, false),
+    };
+  }
+
+  /** The message of a failed replay quotes its error. */
+  mismatch<Found extends Mismatch>(found: Found): Found {
+    return found.reason === "error" ? { ...found, message: this.text(found.message) } : found;
   }
 
   error(error: JobError): JobError {

@@ -29,6 +29,7 @@ export interface MeasuredQueue {
   oldestPendingAge(): Promise<number | undefined>;
   isPaused(): Promise<boolean>;
   workers(): Promise<readonly unknown[]>;
+  getBlockedCount?(): Promise<number>;
   limiters?(): Promise<readonly QueueLimiter[]>;
 }
 
@@ -228,6 +229,7 @@ const QUEUE_NAMES = [
   "echomq_queue_died_jobs_total",
   "echomq_queue_cancelled_jobs_total",
   "echomq_queue_failed_clean_ups_total",
+  "echomq_queue_blocked_jobs",
 ] as const;
 
 /** A queue's state in one scrape; `undefined` on timeout. */
@@ -238,6 +240,7 @@ interface QueueReading {
         readonly counts: Awaited<ReturnType<MeasuredQueue["getJobCounts"]>>;
         readonly oldestMs: number | undefined;
         readonly isPaused: boolean;
+        readonly blockedCount: number;
         readonly workerCount: number;
         readonly limiters: readonly QueueLimiter[];
       }
@@ -281,8 +284,8 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
       },
     });
   };
-  const [up, jobs, oldest, paused, workers, completed, died, completedTotal, diedTotal, cancelled, failedCleanUps] =
-    QUEUE_NAMES;
+  const [up, jobs, oldest, paused, workers, completed, died, ...rest] = QUEUE_NAMES;
+  const [completedTotal, diedTotal, cancelled, failedCleanUps, blocked] = rest;
   gauge(up, "1 if the queue was scraped successfully, otherwise 0.", (made, { queue, found }) =>
     made.set({ queue }, found === undefined ? 0 : 1),
   );
@@ -306,6 +309,7 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
     });
   single(oldest, "Age of the oldest pending job, or 0 if there is none.", ({ oldestMs }) => (oldestMs ?? 0) / 1000);
   single(paused, "1 if the queue is paused, otherwise 0.", ({ isPaused }) => (isPaused ? 1 : 0));
+  single(blocked, "Workflows that wait for code that matches their stored steps.", ({ blockedCount }) => blockedCount);
   single(workers, "Number of live workers.", ({ workerCount }) => workerCount);
   single(completed, "Jobs completed by all workers.", ({ counts }) => counts.completed);
   single(died, "Jobs that failed permanently, across all workers.", ({ counts }) => counts.failed);
@@ -337,14 +341,15 @@ async function readQueue(queue: MeasuredQueue, timeoutMs: number): Promise<Queue
   });
   const timer = nodePorts().clock.after(timeoutMs, giveUp);
   const found = (async () => {
-    const [counts, oldestMs, isPaused, workers, limiters = []] = await Promise.all([
+    const [counts, oldestMs, isPaused, workers, limiters = [], blockedCount = 0] = await Promise.all([
       queue.getJobCounts(...ALL_COUNT_WORDS),
       queue.oldestPendingAge(),
       queue.isPaused(),
       queue.workers(),
       queue.limiters?.(),
+      queue.getBlockedCount?.(),
     ]);
-    return { counts, oldestMs, isPaused, workerCount: workers.length, limiters };
+    return { counts, oldestMs, isPaused, workerCount: workers.length, limiters, blockedCount };
   })();
   try {
     return { queue: queue.name, found: await Promise.race([found, late]) };

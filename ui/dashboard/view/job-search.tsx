@@ -22,6 +22,7 @@ const LABELS = {
   since: "From",
   until: "Until",
   retrying: "Retrying",
+  blocked: "Blocked",
   cleanUp: "Clean-up",
 };
 const CLEAN_UPS = ["running", "done", "failed"] as const;
@@ -36,6 +37,7 @@ export function filterOf({
   since,
   until,
   retrying,
+  blocked,
   step,
   waitsFor,
   cleanUp,
@@ -49,6 +51,7 @@ export function filterOf({
     cause,
     since: since ? Number(since) : undefined,
     until: until ? Number(until) : undefined,
+    blocked: blocked ? true : undefined,
     retrying: retrying ? true : undefined,
     step,
     waitsFor,
@@ -57,8 +60,9 @@ export function filterOf({
 }
 
 function onSubmit(event: Event): void {
-  const { field = "", text, since, until, retrying, cleanUp } = submitted(event);
+  const { field = "", text, since, until, retrying, blocked, cleanUp } = submitted(event);
   const changes: Params = retrying ? { retrying } : {};
+  if (blocked) Object.assign(changes, { blocked, state: "scheduled" });
   if (cleanUp) Object.assign(changes, { cleanUp, state: cleanUp === "running" ? "all" : "dead" });
   // A pasted job ID needs neither a field nor a state.
   if (text && (field === "id" || isJobId(text.trim()))) Object.assign(changes, { id: text.trim(), state: "all" });
@@ -109,6 +113,10 @@ export function JobSearch({ params }: { params: Params }) {
           <label class="row">
             <input type="checkbox" name="retrying" value="only" />
             Only jobs waiting for a retry
+          </label>
+          <label class="row">
+            <input type="checkbox" name="blocked" value="only" />
+            Only blocked workflows
           </label>
         </div>
       </details>

@@ -48,7 +48,10 @@ const CLEAN_UPS = {
   failed: ["Clean-up failed", "bad"],
 } as const;
 
+const isBlocked = ({ reasons }: Job): boolean => reasons.some(({ kind }) => kind === "blocked");
+
 function headlineOf(job: Job): string {
+  if (isBlocked(job)) return "This workflow is blocked";
   if (job.cleanUp === "failed") return "This workflow may have left work behind";
   if (job.cleanUp === "running") return "This workflow is cleaning up";
   if (waitsForPermit(job)) return "This job waits for a permit";
@@ -163,7 +166,7 @@ function Explanation({ queue, job }: { queue: string; job: Job }) {
     </a>
   ));
   return (
-    <Notice tone={state} title={headlineOf(job)} tools={links}>
+    <Notice tone={isBlocked(job) ? "bad" : state} title={headlineOf(job)} tools={links}>
       {reasons.map(({ text, blockers }) => (
         <p key={text} class="row">
           {text}
@@ -246,6 +249,7 @@ export function JobPage(place: Place) {
           <>
             <Heading title={job.details?.name || id} tools={job.details && <Actions {...place} job={job} />}>
               <StateBadge state={job.state} />
+              {isBlocked(job) && <Badge tone="bad">Blocked</Badge>}
               {job.isCancelled && <Badge tone="awaiting_children">Cancelled</Badge>}
               {job.cleanUp && <Badge tone={CLEAN_UPS[job.cleanUp][1]}>{CLEAN_UPS[job.cleanUp][0]}</Badge>}
             </Heading>

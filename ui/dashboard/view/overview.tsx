@@ -24,6 +24,11 @@ export const CONCERNS = {
     label: "Clean-up failed",
     text: ({ failedCleanUps }: Summary) => `${plural(failedCleanUps, "clean-up")} failed in the last hour`,
   },
+  blocked: {
+    tone: "bad",
+    label: "Blocked",
+    text: ({ blockedCount }: Summary) => `The deployed code does not match ${plural(blockedCount, "workflow")}`,
+  },
   failing: {
     tone: "warn",
     label: "Failing",
@@ -51,6 +56,7 @@ export function ConcernBadge({ name, concern, counts }: Pick<Summary, "name" | "
 
 function concernLink({ name: queue, concern }: Summary): string {
   if (concern === "clean-up") return href("jobs", { queue, state: "dead", cleanUp: "failed" });
+  if (concern === "blocked") return href("jobs", { queue, state: "scheduled", blocked: "only" });
   return href(concern === "failing" ? "failures" : "jobs", { queue });
 }
 

@@ -9,10 +9,30 @@ import { isValidId } from "../../../protocol/id.ts";
 import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { type JobPlace, readEach, readFields } from "../../flow/job-place.ts";
+import type { BlockedState } from "../../job/blocked-state.ts";
 import { blockedOf } from "../../job/blocked-state.ts";
 import { StepCommands } from "../journal/step-commands.ts";
 
 const PAGE_JOBS = 200;
+
+/** How many entries of the index a count verifies. The rest are estimated from those. */
+const COUNTED_MAX = 1000;
+
+/** Counts a queue's blocked jobs. It costs one command if there are none. */
+export async function countBlockedJobs(engine: Engine, queueName: string): Promise<number> {
+  const key = new QueueKeys(queueName).blocked;
+  const ids = listOf(await engine.command(["ZRANGE", key, String(-COUNTED_MAX), "-1"])).map((id) => bytesReply(id));
+  const found = await readEach(ids, async (id) => isValidId(id) && (await readBlocked(engine, { id, queueName })));
+  const count = found.filter(Boolean).length;
+  if (ids.length < COUNTED_MAX) return count;
+  return Math.ceil((count * numberReply(await engine.command(["ZCARD", key]))) / COUNTED_MAX);
+}
+
+/** Returns why a job is blocked, if it is. */
+export async function readBlocked(engine: Engine, job: JobPlace): Promise<BlockedState | undefined> {
+  const [state, blocked] = await readFields(engine, job, "state", "blocked");
+  return blockedOf(state, blocked);
+}
 
 /** Makes a job ready if it is blocked, and returns whether it is. Unlike a promotion, this never ends a sleep. */
 export async function tryBlockedJob(engine: Engine, job: JobPlace): Promise<boolean> {

@@ -71,6 +71,8 @@ export interface StepRunSource {
   readonly host: StepHost;
   readonly ports: Ports;
   readonly beginStep: BeginStep | undefined;
+  /** Only compares the handler with the journal. A mismatch is passed to the host's `block`. */
+  readonly isCheck?: boolean;
   /** Whether the worker is closing, and another one can take the job. */
   readonly isHandingOver: () => boolean;
   /** The handler has reached its job's cancellation, so its signal must be aborted. */
@@ -125,6 +127,7 @@ export class StepRun {
 
   constructor(source: StepRunSource) {
     this.#source = source;
+    this.#version.isCheck = source.isCheck === true;
     this.#waiting = new WaitingSteps(source.ports.clock);
     const opening = source.host.open().then((opened) => this.#open(opened));
     this.opening = opening.catch(() => {});
@@ -331,6 +334,10 @@ export class StepRun {
     this.#noteActivity();
     void this.parts.then(async (parts) => {
       if (parts.state.phase !== "forward" || this.#stop !== undefined) return;
+      if (this.#version.isCheck) {
+        parts.state.phase = "ending";
+        return;
+      }
       const isPlain = !this.hasSteps || ("error" in ending && isInterruption(ending.error));
       this.#finish(isPlain ? ending : await endJob(parts, ending).catch((error: unknown) => ({ error })));
     });
@@ -386,7 +393,7 @@ export class StepRun {
       this.#waiting.seen = counterOf(journal, "sent");
       this.#waiting.isStale = false;
     }
-    if (journal.fields.has("dying")) {
+    if (journal.fields.has("dying") && !this.#version.isCheck) {
       parts.state.phase = "collecting";
       this.#isCollecting = true;
       this.#finishWith(resumeCleanUp(parts, () => this.#handlerEnding));
@@ -498,6 +505,10 @@ export class StepRun {
     }
     if (parts.conditions.check()) return this.#noteChange();
     const next = this.#outcomes.first;
+    if (this.#version.isCheck && !isBehind(parts.state)) {
+      // The last outcomes are not delivered, because the code after them may never have run.
+      if (next === undefined || parts.state.position.uncalled.size === 0) return this.#finish({ value: undefined });
+    }
     if (next === undefined) return await driver.advance(this.#hasLosers);
     if (this.#sideCalls.holdsOutcome()) return await this.#idle(NEVER);
     await (driver.mustCatchUp(next) ? driver.letCatchUp() : this.#deliver(parts, next));
@@ -521,7 +532,7 @@ export class StepRun {
       if ("error" in ending && ending.error instanceof ParkedError) this.#suspendedAt = calls;
       return ending;
     };
-    this.#finishWith(endBehind(parts, this.#handlerEnding).then(noteBlocked));
+    this.#finishWith((this.#version.isCheck ? block : endBehind)(parts, this.#handlerEnding).then(noteBlocked));
   }
 
   /** Throws the cancellation at a step that follows it. A handler that never stops calling such steps is ended. */

@@ -20,10 +20,12 @@ export class WorkflowVersion {
   startedOn = 0;
   /** The lowest version that may run the job. */
   lowest = 0;
+  /** The run belongs to `checkReplay`. It ends once the handler has called the stored steps, and starts nothing. */
+  isCheck = false;
 
   /** Whether the handler must match the stored steps. Otherwise the engine guesses what changed code means. */
   get isStrict(): boolean {
-    return this.declared !== undefined || this.lowest > 0;
+    return this.declared !== undefined || this.lowest > 0 || this.isCheck;
   }
 
   /** Whether the handler may run the job. */

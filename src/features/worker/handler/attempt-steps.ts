@@ -63,6 +63,7 @@ import { removeSuperseded, supersededChildren } from "../../steps/operator/super
 import { cancelledError } from "../../steps/step-errors.ts";
 import type { Death, OpenedJournal, StepHost } from "../../steps/step-host.ts";
 import { blockedMarks } from "../../steps/versions/blocking.ts";
+import { STARTED_ON } from "../../steps/versions/workflow-version.ts";
 import type { Attempt } from "../attempt.ts";
 import { inSharedTick } from "../claim/shared-tick.ts";
 import type { LineKeeper } from "../line-keeper.ts";
@@ -101,8 +102,8 @@ export interface StepsSource {
   readonly warnings: WorkflowWarnings;
   /** Called when a handler starts to use steps. */
   readonly onOpen: () => void;
-  /** Called when a job declares an undo. */
-  readonly onUndo: () => void;
+  /** Called when a versioned job starts or resumes. */
+  readonly onVersion: () => void;
 }
 
 /** Implements {@link StepHost} for one attempt. */
@@ -144,6 +145,7 @@ export class AttemptSteps implements StepHost {
       ? { journal: this.#journal, now: undefined, cancel: undefined }
       : await this.#readJournal();
     this.#journal = journal;
+    if (journal.fields.has(STARTED_ON)) this.#source.onVersion();
     attempt.isDying = journal.fields.has("dying");
     return {
       journal,
@@ -187,7 +189,7 @@ export class AttemptSteps implements StepHost {
   }
 
   save(changes: readonly Change[]): Promise<void> {
-    if (changes.some(([field, value]) => field === "clean_up" && value === "declared")) this.#source.onUndo();
+    if (changes.some(([field]) => field === STARTED_ON)) this.#source.onVersion();
     return this.#writer.save(changes);
   }
 

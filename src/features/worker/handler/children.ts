@@ -387,7 +387,8 @@ export class AttemptChildren implements ChildAccess {
   }
 }
 
-function nameOf({ id, queueName, key }: Child): ChildName {
+/** How a handler sees a child. */
+export function nameOf({ id, queueName, key }: Child): ChildName {
   return { id, queueName, key };
 }
 

@@ -190,6 +190,7 @@ function abridged(reason: Reason, { redactor, directory }: Services): Reason {
   }
   if (reason.kind === "awaiting_children") return { ...reason, children: [] };
   if (reason.kind === "limiter") return { ...reason, status: reason.status && { ...reason.status, holders: [] } };
+  if (reason.kind === "blocked") return redactor.mismatch(reason);
   if (reason.kind === "dead") return { ...reason, error: redactor.errorText(reason.error) };
   if (reason.kind !== "delayed" || !reason.lastError) return reason;
   return { ...reason, lastError: redactor.errorText(reason.lastError) };

@@ -44,6 +44,7 @@ const FILTER = {
   error: OPTIONAL_TEXT,
   payload: OPTIONAL_TEXT,
   cause: OPTIONAL_TEXT,
+  blocked: v.exactOptional(v.boolean()),
   retrying: v.exactOptional(v.boolean()),
   step: OPTIONAL_TEXT,
   waitsFor: OPTIONAL_TEXT,

@@ -17,7 +17,7 @@ const FAILING_JOBS = 10;
 const FAILING_SHARE = 0.02;
 
 /** Most urgent first. */
-const CONCERNS = ["no-workers", "clean-up", "failing", "backlog", "paused", "none"] as const;
+const CONCERNS = ["no-workers", "clean-up", "blocked", "failing", "backlog", "paused", "none"] as const;
 
 /** It reads only the sampler, which viewers already share. */
 export const overview = {
@@ -62,7 +62,7 @@ export const overview = {
 };
 
 /** A queue's counts and its most urgent concern. */
-export function summaryOf({ name, counts, isPaused, workers, minutes }: QueueSample, now: number) {
+export function summaryOf({ name, counts, isPaused, workers, minutes, blockedCount }: QueueSample, now: number) {
   const recent = minutes.filter(({ atMs }) => atMs > now - RECENT_MINUTES * MINUTE_MS);
   const recentDead = recent.reduce((sum, { failed, cancelled }) => sum + failed - cancelled, 0);
   const failedCleanUps = minutes
@@ -74,6 +74,7 @@ export function summaryOf({ name, counts, isPaused, workers, minutes }: QueueSam
   const applies = {
     "no-workers": !isPaused && counts.pending > 0 && workerCount === 0,
     "clean-up": failedCleanUps > 0 && counts.dead > 0,
+    blocked: blockedCount > 0,
     failing: recentDead > 0 && recentDead >= failingFrom && counts.dead > 0,
     backlog: !isPaused && counts.pending > Math.max(100, recentCompleted + recentDead),
     paused: isPaused,
@@ -84,6 +85,7 @@ export function summaryOf({ name, counts, isPaused, workers, minutes }: QueueSam
     counts,
     isPaused,
     workerCount,
+    blockedCount,
     recentDead,
     /** In the last hour. */
     failedCleanUps,

@@ -3,6 +3,7 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import type { Handler, StepInfo, WorkerOptions } from "../../../../src/index.ts";
+import { writeModule } from "../../../integration/sandbox/sandboxed.ts";
 import { until } from "../../../support/until.ts";
 import { setupStore } from "../store.ts";
 
@@ -201,4 +202,36 @@ it("remove --force deletes the output that a deleted job has left under its jobI
   await until(async () => (await queue.getState(id)) === "absent");
   await run(["remove", "mail", "order", "--force"]);
   for await (const { type } of queue.watch(id)) expect(type).toBe("gone");
+});
+
+it("check-replay fails for code that would block a job, on a server and on an export", async () => {
+  const { run, id } = await workflow("review", (_, { step }) => step.version(1).then(() => step.wait("review")));
+  const moduleFor = (name: string) =>
+    writeModule(`export default (_, { step }) => step.version(2).then(() => step.wait("${name}"));`);
+  const file = writeModule((await run(["export", "mail"])).out);
+  for (const flags of [[], ["--export", file]]) {
+    expect(await run(["check-replay", "mail", moduleFor("review"), ...flags])).toMatchObject({
+      code: 0,
+      out: "flow  version 1  one job\nchecked one job: 0 would be blocked\n",
+    });
+    expect(await run(["check-replay", "mail", moduleFor("check"), ...flags])).toMatchObject({
+      code: 1,
+      out: expect.stringContaining(`${id}  flow  Expected step.wait("review")`),
+    });
+    expect((await run(["check-replay", "mial", moduleFor("review"), ...flags])).code).not.toBe(0);
+  }
+});
+
+it("search, job and steps say why a job is blocked", async () => {
+  let name = "review";
+  const { run, queue, id } = await workflow("review", (_, { step }) => step.version(1).then(() => step.wait(name)));
+  name = "check";
+  await queue.send(id, "review");
+  await until(async () => (await queue.getBlockedCount()) === 1);
+  for (const command of [
+    ["search", "mail", "--blocked"],
+    ["job", "mail", id],
+    ["steps", "mail", id],
+  ])
+    expect((await run(command)).out).toMatch(/blocked.*"review".*"check"/);
 });

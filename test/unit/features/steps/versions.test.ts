@@ -2,7 +2,8 @@
 
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
-import { type Handler, type RetrySkip, type Step, UnrecoverableError } from "../../../../src/index.ts";
+import { checkReplay, type Handler, type RetrySkip, type Step, UnrecoverableError } from "../../../../src/index.ts";
+import { prometheusMetrics } from "../../../../src/runtime/telemetry/prometheus.ts";
 import { always, effectLog, failing, stepWorld } from "./step-world.ts";
 
 type Code = (step: Step, version: number) => Promise<unknown>;
@@ -97,6 +98,7 @@ describe("a deploy", () => {
 
   test.each(changes)("that %s blocks the job until a rollback", async (_, changed, blocked) => {
     const t = await setup();
+    expect(await checkReplay(t.queue, changed(t))).toMatchObject({ blocked: [{ id: t.job.id, ...blocked }] });
     await t.deploy(changed(t));
     await t.pack();
     expect(await t.stored()).toMatchObject({ state: "scheduled", blocked });
@@ -188,6 +190,23 @@ describe("a blocked job", () => {
     const t = await blocked();
     await t.pass(600_000);
     expect(await t.stored()).toMatchObject({ attempts: 11, failures: 0 });
+  });
+
+  test("is explained, listed and counted until it is removed", async () => {
+    const { queue, job, started } = await blocked();
+    await started();
+    expect((await queue.explain(job.id)).text).toContain(
+      'Expected step.run("charge"), but the handler called step.run("bill")',
+    );
+    expect((await queue.searchJobs({ blocked: true })).jobs).toMatchObject([
+      { id: job.id, blocked: { called: "bill" } },
+    ]);
+    expect(await queue.getBlockedCount()).toBe(1);
+    const metrics = prometheusMetrics({ queues: [queue] });
+    const text = await metrics.registry.metrics().finally(() => metrics.stop());
+    expect(text).toContain('echomq_queue_blocked_jobs{queue="q"} 1');
+    await queue.remove(job.id);
+    expect(await queue.getBlockedCount()).toBe(0);
   });
 
   test("keeps its sleep when it is promoted", async () => {

@@ -1,0 +1,97 @@
+/** `echomq check-replay`: lists the workflows that a handler module would block, before it is deployed. */
+
+import type { Command } from "commander";
+import { borrowed } from "../../core/support/engine-lease.ts";
+import { importChunks } from "../../features/admin/transfer/import-queues.ts";
+import { QueueCore } from "../../features/queue/queue.ts";
+import { checkReplay, type ReplayReport } from "../../features/replay-check/check-replay.ts";
+import { nodePorts } from "../../runtime/platform/node-ports.ts";
+import { EmbeddedEngine } from "../../storage/embedded/embedded-engine.ts";
+import type { CommandContext } from "../command-context.ts";
+import {
+  type ServerCommandSpec,
+  type ServerOptions,
+  serverCommand,
+  withQueue,
+  writeJson,
+} from "../connection/server-command.ts";
+import { EXIT } from "../exit-codes.ts";
+import { type Host, paint } from "../host.ts";
+import { withinHeap } from "../input/heap-limit.ts";
+import { textChunks } from "../input/text-input.ts";
+import { jobCount, printable } from "../terminal/printable.ts";
+import { loadHandler, type ModuleHandlers } from "./handler-module.ts";
+
+const CHECK_REPLAY: ServerCommandSpec = {
+  name: "check-replay",
+  summary: "check new code against running workflows",
+  description:
+    "Replay a queue's unfinished workflows against a handler module, as echomq work loads it. List those that would " +
+    "be blocked, exit with 1 if there are any, and count jobs by version. The code between steps runs, but no step's " +
+    "function does, and nothing is written. Steps that a job has not reached are not checked.",
+  example: "check-replay orders ./order.mjs",
+  memory: "blind",
+  isReadonly: true,
+};
+
+/** How long the module may keep the process alive after the check, in ms. */
+const END_MS = 1000;
+
+/** How many mismatches the text lists. */
+const LISTED_MAX = 20;
+
+/** Creates the `echomq check-replay` command. */
+export function checkReplayCommand(context: CommandContext): Command {
+  return serverCommand(CHECK_REPLAY)
+    .argument("<queue>", "queue name")
+    .argument("<module>", "path of the module")
+    .option("--export <file>", "read the queue from a file that echomq export wrote, instead of a server")
+    .action(async (queue: string, module: string, options: ServerOptions & { readonly export?: string }) => {
+      const { host } = context;
+      const handler = await loadHandler(module);
+      let code: number = EXIT.failed;
+      try {
+        const report =
+          options.export === undefined
+            ? await withQueue({ context, spec: CHECK_REPLAY, options, queue }, (core) => checkReplay(core, handler))
+            : await checkExport(withinHeap(textChunks(options.export, host)), queue, handler);
+        if (options.json === true) writeJson(host, { queue, ...report });
+        else host.out.write(reportText(report, host));
+        if (report.blockedCount === 0) code = EXIT.ok;
+        context.setExitCode(code);
+      } finally {
+        host.abandonAfter(END_MS, code);
+      }
+    });
+}
+
+async function checkExport(
+  chunks: AsyncIterable<Uint8Array>,
+  name: string,
+  handler: ModuleHandlers,
+): Promise<ReplayReport> {
+  const engine = new EmbeddedEngine({ ports: nodePorts() });
+  const queue = new QueueCore(name, borrowed(engine));
+  try {
+    await importChunks(engine, chunks, { queues: [name] });
+    return await checkReplay(queue, handler);
+  } finally {
+    await queue.close();
+    await engine.close();
+  }
+}
+
+function reportText({ checked, blockedCount, blocked, versions, unhandledNames }: ReplayReport, { out }: Host): string {
+  const lines = [
+    ...versions.map(({ name, version, count }) => `${name}  version ${version}  ${jobCount(count)}`),
+    ...unhandledNames.map((name) => `${name}  not checked: the module has no handler for it`),
+    ...blocked.slice(0, LISTED_MAX).map(({ id, name, message }) => `${id}  ${name}  ${message}`),
+    ...(blockedCount > LISTED_MAX ? [`and ${blockedCount - LISTED_MAX} more`] : []),
+  ];
+  const verdict = paint(
+    out,
+    blockedCount === 0 ? "good" : "bad",
+    `checked ${jobCount(checked)}: ${blockedCount} would be blocked`,
+  );
+  return `${[...lines.map((line) => printable(line)), verdict].join("\n")}\n`;
+}

@@ -1,0 +1,104 @@
+/** Replays a queue's unfinished workflows against new code, before that code is deployed. */
+
+import { NAME_DEFAULT, PAYLOAD_BYTES_MAX } from "../../core/support/defaults.ts";
+import type { Duration } from "../../core/support/duration.ts";
+import { assertKnownOptions } from "../../core/support/option-check.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { isValidId } from "../../protocol/id.ts";
+import { keyPages } from "../command/key-pages.ts";
+import type { Mismatch } from "../job/blocked-state.ts";
+import type { QueueCore } from "../queue/queue.ts";
+import { CONTEXT, type QueueContext } from "../queue/queue-context.ts";
+import type { PayloadMap } from "../queue/queue-options.ts";
+import { HandlerTable } from "../worker/handler/handler-table.ts";
+import type { Handler, Handlers } from "../worker/worker-events.ts";
+import { type WorkerOptions, workerSettings } from "../worker/worker-options.ts";
+import { readUnfinishedWorkflow, replayJob } from "./replay-job.ts";
+
+/** How many mismatches a report lists, and how many jobs are replayed at once. */
+const LISTED_MAX = 1000;
+const JOBS_AT_ONCE = 50;
+
+const TIMEOUT_MS_DEFAULT = 30_000;
+
+/** Options of {@link checkReplay}. Pass the worker's `schemas` and `queues` if it has any. The codec is the queue's. */
+export interface CheckReplayOptions extends Pick<WorkerOptions, "schemas" | "queues"> {
+  /** How long one job's replay may take. Default: 30 seconds. */
+  readonly timeout?: Duration | undefined;
+}
+
+/** A job that the handler does not match. `version` is the one on which it started. */
+export interface ReplayMismatch extends Mismatch {
+  readonly id: string;
+  readonly name: string;
+  readonly version: number;
+}
+
+/** The result of {@link checkReplay}. */
+export interface ReplayReport {
+  /** How many workflows were replayed. */
+  readonly checked: number;
+  /** How many of them do not match, and the first 1,000 of those. */
+  readonly blockedCount: number;
+  readonly blocked: readonly ReplayMismatch[];
+  /** How many of them started on each version, by job name. */
+  readonly versions: readonly { readonly name: string; readonly version: number; readonly count: number }[];
+  /** The names of workflows that were not replayed, because there is no handler for them. */
+  readonly unhandledNames: readonly string[];
+}
+
+/**
+ * Lists the unfinished workflows that would be blocked if `handler` were deployed. It runs the code between steps, but
+ * no step's function, and writes nothing.
+ *
+ * @throws EchoMQError `invalid_handler`, `invalid_option`, `unknown_option`.
+ * @example
+ * const report = await checkReplay(queue, handler);
+ * if (report.blockedCount > 0) process.exitCode = 1;
+ */
+export async function checkReplay<Payloads extends PayloadMap<Payloads>>(
+  queue: QueueCore<Payloads>,
+  handler: NoInfer<Handler<Payloads, unknown> | Handlers<Payloads, unknown>>,
+  options: CheckReplayOptions = {},
+): Promise<ReplayReport> {
+  const context = queue?.[CONTEXT]?.requireOpen();
+  if (context === undefined) throw new EchoMQError("invalid_option", "checkReplay takes a Queue and a handler");
+  assertKnownOptions(options, { owner: "checkReplay", known: ["schemas", "queues", "timeout"] });
+  const { engine, codecOption: codec } = context;
+  const { timeout = TIMEOUT_MS_DEFAULT } = options;
+  const settings = workerSettings(
+    { ...options, timeout, ...(codec !== undefined && { codec }), sizeLimit: PAYLOAD_BYTES_MAX },
+    engine,
+  );
+  const source = { engine, queue: context.queue, settings, handlers: new HandlerTable(handler) };
+  const blocked: ReplayMismatch[] = [];
+  const counts = new Map<string, ReplayReport["versions"][number]>();
+  const unhandledNames = new Set<string>();
+  let [checked, blockedCount] = [0, 0];
+  const check = async (id: string): Promise<void> => {
+    const job = await readUnfinishedWorkflow(source, id);
+    if (job === undefined) return;
+    const name = job.name || NAME_DEFAULT;
+    if (!source.handlers.has(name)) return void unhandledNames.add(name);
+    const { version, mismatch } = await replayJob(source, job);
+    const key = `${version} ${name}`;
+    checked += 1;
+    counts.set(key, { name, version, count: (counts.get(key)?.count ?? 0) + 1 });
+    if (mismatch !== undefined && ++blockedCount <= LISTED_MAX) blocked.push({ id, name, version, ...mismatch });
+  };
+  for await (const ids of jobIds(context)) await Promise.all(ids.map(check));
+  const versions = [...counts.values()].sort((a, b) => a.name.localeCompare(b.name) || a.version - b.version);
+  return { checked, blockedCount, blocked, versions, unhandledNames: [...unhandledNames].sort() };
+}
+
+/** Scans the job hashes, because a job that changes its state meanwhile could be missed in the state sets. */
+async function* jobIds({ engine, keys }: QueueContext): AsyncGenerator<string[]> {
+  const prefix = `${keys.base}job:`;
+  const seen = new Set<string>();
+  for await (const page of keyPages(engine, prefix)) {
+    const ids = page
+      .map((key) => key.slice(prefix.length))
+      .filter((id) => isValidId(id) && !seen.has(id) && seen.add(id));
+    while (ids.length > 0) yield ids.splice(0, JOBS_AT_ONCE);
+  }
+}

@@ -1,0 +1,130 @@
+/** What a handler reaches during `checkReplay`. Reads return the stored data, and writes are dropped. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { type Child, childResult, readResults } from "../flow/flow-children.ts";
+import type { Mismatch } from "../job/blocked-state.ts";
+import type { PayloadCodec } from "../payload/payload-codec.ts";
+import { readOwnChildren, type StoredJournal } from "../steps/journal/step-commands.ts";
+import type { StepHost } from "../steps/step-host.ts";
+import { type ChildAccess, type ChildResult, nameOf } from "../worker/handler/children.ts";
+import type { ContextParts } from "../worker/handler/context.ts";
+import type { HandlerTable } from "../worker/handler/handler-table.ts";
+import type { WorkerJob } from "../worker/handler/worker-job.ts";
+import { WorkerCommands } from "../worker/worker-commands.ts";
+import type { WorkerSettings } from "../worker/worker-options.ts";
+
+/** The queue and the code to check. */
+export interface ReplaySource {
+  readonly engine: Engine;
+  readonly queue: string;
+  readonly settings: WorkerSettings;
+  readonly handlers: HandlerTable;
+}
+
+const ignore = (): void => {};
+const drop = async (): Promise<undefined> => {};
+const unreachable = (): Promise<never> => Promise.reject(new EchoMQError("internal", "A replay check starts no step"));
+
+export function readOnlyJobAccess({
+  engine,
+  queue,
+  settings,
+}: ReplaySource): ConstructorParameters<typeof WorkerJob>[0] {
+  const real = new WorkerCommands(engine, queue, {
+    codec: settings.codec,
+    payloadBytesMax: settings.resultBytesMax,
+    schemas: undefined,
+  });
+  const actions = new Proxy(real, {
+    get: (_, method) => (method === "getState" || method === "getLogs" ? real[method].bind(real) : async () => "ok"),
+  });
+  return { actions, calls: { bestEffort: async (_, _write, fallback) => fallback, retrying: (_, call) => call() } };
+}
+
+export function readOnlyContextParts(
+  source: ReplaySource,
+  { id, name, lane }: WorkerJob,
+): Omit<ContextParts, "stepsOf"> {
+  const limiterCalls = { introduce: ignore, readPlace: drop, excuse: ignore, noteRefusal: ignore };
+  return {
+    childrenOf: () => readOnlyChildren(source, id),
+    outputOf: () => ({ resume: drop, discard: drop, write: drop }),
+    limiterHostOf: () => ({ isCheck: true, queue: source.queue, jobId: id, lane, stopGraceMs: 0, ...limiterCalls }),
+    workflowNames: new Set([name]),
+    onListenerError: ignore,
+  };
+}
+
+export function readOnlyStepHost(
+  source: ReplaySource,
+  stored: StoredJournal,
+  onBlock: (mismatch: Mismatch) => void,
+): StepHost {
+  const { attempts, stopGraceMs, resultBytesMax } = source.settings;
+  // This mark would make a mismatch wait a minute for the handler.
+  stored.journal.fields.delete("busy");
+  return {
+    open: async () => ({ ...stored, attempts, stopGraceMs, timeoutMs: 0, isLastAttempt: true, hasCrashed: false }),
+    decode: async (bytes, queue) => await codecOf(source, queue).decodeResult(bytes, resultBytesMax),
+    async block(mismatch) {
+      onBlock(mismatch);
+      return true;
+    },
+    cancelChildren: async () => false,
+    hasFailedCleanUp: async () => false,
+    save: drop,
+    resume: drop,
+    warn: ignore,
+    saveOnCrash: ignore,
+    noteUse: ignore,
+    extendTimeout: ignore,
+    poll: unreachable,
+    suspend: unreachable,
+    restart: unreachable,
+    encode: unreachable,
+    backoffMs: unreachable,
+    addChild: unreachable,
+    die: unreachable,
+  };
+}
+
+function readOnlyChildren(source: ReplaySource, id: string): ChildAccess {
+  const { engine, settings } = source;
+  const job = { id, queueName: source.queue };
+  const read = (...states: Child["state"][]) => readOwnChildren(engine, job, ...states);
+  async function results<Result>(): Promise<ChildResult<Result>[]> {
+    const done = await read("done");
+    const stored = await readResults(
+      engine,
+      job,
+      done.map((child) => child.id),
+    );
+    const decode = (child: Child, at: number) =>
+      childResult({ ...child, result: stored[at] }, codecOf(source, child.queueName), settings.resultBytesMax);
+    return await Promise.all(
+      done.map(async (child, at) => ({ ...nameOf(child), result: (await decode(child, at)) as Result })),
+    );
+  }
+  return {
+    results,
+    failures: async () =>
+      (await read("failed", "ignored")).map((child) => ({
+        ...nameOf(child),
+        error: child.error ?? "",
+        policy: child.policy,
+      })),
+    pending: async () => (await read("open")).map(nameOf),
+    async resultsByKey(keys) {
+      const resultOf = new Map((await results()).map(({ key, result }) => [key, result]));
+      return Object.fromEntries(keys.map((key) => [key, resultOf.get(key)]));
+    },
+    add: drop,
+    wait: unreachable,
+    wouldDeadlock: unreachable,
+  };
+}
+
+function codecOf({ settings }: ReplaySource, queue: string | undefined): PayloadCodec {
+  return (queue === undefined ? undefined : settings.queues.get(queue)?.codec) ?? settings.codec;
+}

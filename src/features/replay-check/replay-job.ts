@@ -1,0 +1,99 @@
+/** Replays one stored workflow with the real step engine, on hosts that write nothing. */
+
+import { runInCleanContext } from "../../core/engine/context-ports.ts";
+import { NAME_DEFAULT } from "../../core/support/defaults.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
+import { TurnJob } from "../command/turn-call.ts";
+import { isUnfinished, readFields } from "../flow/job-place.ts";
+import type { Mismatch } from "../job/blocked-state.ts";
+import { readOverrides } from "../job/stored-options.ts";
+import { validated } from "../payload/schema.ts";
+import { counterOf } from "../steps/journal/journal.ts";
+import { StepCommands, type StoredJournal } from "../steps/journal/step-commands.ts";
+import { applyOperatorChanges } from "../steps/operator/operator-changes.ts";
+import { hasStartedStep } from "../steps/operator/suspended-jobs.ts";
+import { StepRun } from "../steps/replay/step-run.ts";
+import { errorMismatch } from "../steps/versions/mismatch.ts";
+import { STARTED_ON } from "../steps/versions/workflow-version.ts";
+import { Attempt } from "../worker/attempt.ts";
+import { JobContext } from "../worker/handler/context.ts";
+import { withinTimeout } from "../worker/handler/within-timeout.ts";
+import { WorkerJob } from "../worker/handler/worker-job.ts";
+import { type ReplaySource, readOnlyContextParts, readOnlyJobAccess, readOnlyStepHost } from "./read-only-hosts.ts";
+
+/** Returns a job as its next claim would, or `undefined` unless it is an unfinished workflow. */
+export async function readUnfinishedWorkflow(
+  { engine, queue }: ReplaySource,
+  id: string,
+): Promise<TurnJob | undefined> {
+  const job = { id, queueName: queue };
+  const [state, steps, token] = await readFields(engine, job, "state", "steps", "attempts");
+  if (!isUnfinished(state) || !hasStartedStep(steps)) return undefined;
+  const [payload, name = "", opts = "", lane = "", ...counts] = await readFields(
+    engine,
+    job,
+    "payload",
+    "name",
+    "opts",
+    "group",
+    "stalled",
+    "deferred",
+  );
+  return payload === undefined
+    ? undefined
+    : new TurnJob([id, Number(token) + 1, payload, name, opts, lane, ...counts.map((count = "0") => Number(count))], 0);
+}
+
+/** Returns the version on which a job started, and how the handler differs from its steps, if it does. */
+export async function replayJob(
+  source: ReplaySource,
+  claimed: TurnJob,
+): Promise<{ version: number; mismatch?: Mismatch | undefined }> {
+  const { engine, queue: queueName, settings } = source;
+  let stored: StoredJournal | "gone";
+  try {
+    stored = await new StepCommands(engine, { id: claimed.id, queueName }).read();
+  } catch (error) {
+    if (isEchoMQError(error, "invalid_step")) return { version: 0, mismatch: errorMismatch(error) };
+    throw error;
+  }
+  if (stored === "gone") return { version: 0 };
+  applyOperatorChanges(stored.journal);
+  const version = counterOf(stored.journal, STARTED_ON);
+  const replaying = runInCleanContext(() => replay(source, claimed, stored));
+  const mismatch = await withinTimeout(engine.ports.clock, replaying, settings.timeoutMs, "The replay").catch(
+    errorMismatch,
+  );
+  return { version, mismatch };
+}
+
+async function replay(source: ReplaySource, claimed: TurnJob, stored: StoredJournal): Promise<Mismatch | undefined> {
+  const { engine, settings, handlers } = source;
+  const decoded = await settings.codec.decode(claimed.bytes, settings.resultBytesMax);
+  const schema = settings.schemas?.[claimed.name || NAME_DEFAULT];
+  const data = schema === undefined ? decoded : await validated(schema, decoded);
+  const attempt = new Attempt(claimed, 0, 0);
+  const job = new WorkerJob(readOnlyJobAccess(source), attempt, data, readOverrides(claimed.opts));
+  return await new Promise((resolve) => {
+    const context = new JobContext(job, attempt, {
+      ...readOnlyContextParts(source, job),
+      stepsOf: (_, hooks) =>
+        new StepRun({
+          ...hooks,
+          id: claimed.id,
+          ports: engine.ports,
+          host: readOnlyStepHost(source, stored, resolve),
+          isCheck: true,
+          beginStep: undefined,
+          onExit: (ending) => resolve("error" in ending ? errorMismatch(ending.error) : undefined),
+        }),
+    });
+    attempt.context = context;
+    attempt.phase = "running";
+    const run = context.stepsIfAny();
+    new Promise((settle) => settle(handlers.run(job, context))).then(
+      (value) => run?.end({ value }),
+      (error: unknown) => run?.end({ error }),
+    );
+  });
+}
