@@ -8,6 +8,7 @@
 import type { Reply } from "../../core/engine/engine.ts";
 import { readIndexed, UNINDEXED_MAX } from "../../features/flow/child-pages.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { resolveRef } from "./job-reads.ts";
 import { fullIdOf, isShortened } from "./long-ids.ts";
 import { childKeyOf, qualifiedNameOf } from "./names.ts";
 import { type QueueStore, recordOf } from "./queue-store.ts";
@@ -46,10 +47,14 @@ const READ_MAX = 500;
 const isRegistered = (id: Bytes, entry: Bytes | null | undefined): entry is Bytes =>
   typeof entry === "string" && id !== UNSEALED && !entry.startsWith("-");
 
+type Hash = Record<string, Bytes>;
+
 /** Some IDs of children, and the number of all children with their status. */
 interface IdPage {
   readonly ids: Bytes[];
   readonly total: number;
+  /** Their entries in `children`, if those were read too. */
+  readonly entries?: Hash;
 }
 
 const sliceOf = (ids: Bytes[], from: number, count: number): IdPage => ({
@@ -69,8 +74,7 @@ export class Dependencies {
 
   /** A job that does not exist has no children. */
   static async of(store: QueueStore, ref: Bytes): Promise<Dependencies> {
-    const parent = ref.startsWith("%") ? await store.command<Bytes | null>("GET", `de:${ref}`) : ref;
-    return new Dependencies(store, parent ?? UNSEALED);
+    return new Dependencies(store, (await resolveRef(store, ref)) ?? UNSEALED);
   }
 
   async count(status: ChildStatus): Promise<number> {
@@ -85,12 +89,31 @@ export class Dependencies {
 
   /** Returns the children of a status in the order in which they were added. */
   async list(status: ChildStatus): Promise<Child[]> {
-    return await this.#load(status, await this.#ids(status));
+    if (status === "unprocessed") return await this.#load(status, await this.#ids(status));
+    const values = await this.#hash(OUTCOME_KEYS[status]);
+    return await this.#load(status, Object.keys(values).sort(), { values });
+  }
+
+  /** {@link Dependencies.list} for every status, with one read of each key. */
+  async lists(): Promise<Record<ChildStatus, Child[]>> {
+    const [entries = {}, processed = {}, ignored = {}, failed = {}] = await Promise.all(
+      ["children", OUTCOME_KEYS.processed, OUTCOME_KEYS.ignored, OUTCOME_KEYS.failed].map((key) => this.#hash(key)),
+    );
+    const finished = (status: ChildStatus, values: Hash) =>
+      this.#load(status, Object.keys(values).sort(), { entries, values });
+    const open = Object.keys(entries).filter((id) => !(id in processed || id in ignored || id in failed));
+    const hasOpen = open.length > 0 && (await this.count("unprocessed")) > 0;
+    return {
+      processed: await finished("processed", processed),
+      unprocessed: hasOpen ? await this.#load("unprocessed", open.sort(), { entries }) : [],
+      ignored: await finished("ignored", ignored),
+      failed: await finished("failed", failed),
+    };
   }
 
   /** Returns the children of every status, without their values. */
   async all(): Promise<Child[]> {
-    const entries = Object.entries(recordOf(await this.#read<Bytes[]>("HGETALL", "children")));
+    const entries = Object.entries(await this.#hash("children"));
     return entries
       .filter(([id, entry]) => isRegistered(id, entry))
       .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -108,7 +131,7 @@ export class Dependencies {
   /** `end` is inclusive, or negative for the last child. Without an index, a large set is scanned up to `end`. */
   async range(status: ChildStatus, start: number, end: number): Promise<Child[]> {
     const indexed = await this.#indexed(status, start, end < 0 ? Number.POSITIVE_INFINITY : end + 1 - start);
-    if (indexed !== undefined) return await this.#load(status, indexed.ids);
+    if (indexed !== undefined) return await this.#load(status, indexed.ids, indexed);
     if (end < 0 || !(await this.#isScanned(status)))
       return await this.#load(status, (await this.#ids(status)).slice(start, end < 0 ? undefined : end + 1));
     return (await this.#scan(status, 0, end + 1)).children.slice(start, end + 1);
@@ -116,12 +139,19 @@ export class Dependencies {
 
   /** A scan for unprocessed children passes the others, so it is used only while they are common. */
   async #isScanned(status: ChildStatus): Promise<boolean> {
-    const size = await this.count(status);
-    return size > READ_MAX && (status !== "unprocessed" || size * 10 >= (await this.#read<number>("HLEN", "children")));
+    const [size, listed] = await Promise.all([
+      this.count(status),
+      status === "unprocessed" ? this.#read<number>("HLEN", "children") : 0,
+    ]);
+    return size > READ_MAX && size * 10 >= listed;
   }
 
   #read<Result extends Reply>(command: string, suffix: string, ...args: (Bytes | number)[]): Promise<Result> {
     return this.#store.command<Result>(command, `job:${this.#parent}:${suffix}`, ...args);
+  }
+
+  async #hash(suffix: string): Promise<Hash> {
+    return recordOf(await this.#read<Bytes[]>("HGETALL", suffix));
   }
 
   /** Reads a range of IDs from the index of a wide parent; `undefined` if it has none or the range is invalid. */
@@ -136,7 +166,9 @@ export class Dependencies {
     const parent = { id: this.#parent, queueName: this.#store.name };
     const range = { state: INDEX_STATES[status], offset: from + unsealed, limit };
     const page = await readIndexed(this.#store.session.engine, parent, range);
-    return page && { ids: [...page.entries.keys()], total: page.count - unsealed };
+    return (
+      page && { ids: [...page.entries.keys()], total: page.count - unsealed, entries: Object.fromEntries(page.entries) }
+    );
   }
 
   async #ids(status: ChildStatus): Promise<Bytes[]> {
@@ -159,25 +191,36 @@ export class Dependencies {
     const suffix = status === "unprocessed" ? "children" : OUTCOME_KEYS[status];
     let cursor = String(from);
     let ids: Bytes[] = [];
+    let scanned = 0;
     do {
-      const size = Math.min(Math.max(1, count - ids.length), READ_MAX);
-      const [next, pairs] = await this.#read<[Bytes, Bytes[]]>("HSCAN", suffix, cursor, "COUNT", size);
+      // Asking for only the rest would take many round trips where most children have finished.
+      const scannedPerFound = (scanned + 1) / (ids.length + 1);
+      const size = Math.min(Math.max(1, Math.ceil((count - ids.length) * scannedPerFound)), READ_MAX);
+      const [[next, pairs], outcomeKeys] = await Promise.all([
+        this.#read<[Bytes, Bytes[]]>("HSCAN", suffix, cursor, "COUNT", size),
+        status === "unprocessed" ? this.#usedOutcomeKeys() : [],
+      ]);
       const page = recordOf(pairs);
       const fresh = Object.keys(page).filter((id) => !(id in found));
+      scanned += fresh.length;
       Object.assign(found, page);
-      ids = ids.concat(status === "unprocessed" ? await this.#withoutFinished(fresh, page) : fresh);
+      ids = ids.concat(status === "unprocessed" ? await this.#withoutFinished(fresh, page, outcomeKeys) : fresh);
       cursor = next;
     } while (cursor !== "0" && ids.length < count);
-    const children = await this.#load(status, ids, status === "unprocessed" ? undefined : found);
+    const children = await this.#load(status, ids, status === "unprocessed" ? { entries: found } : { values: found });
     return { children, cursor: cursor === "0" ? 0 : SCAN_BASE + Number(cursor) };
   }
 
-  async #withoutFinished(ids: readonly Bytes[], entries: Record<string, Bytes>): Promise<Bytes[]> {
+  async #usedOutcomeKeys(): Promise<string[]> {
+    const suffixes = Object.values(OUTCOME_KEYS);
+    const sizes = await Promise.all(suffixes.map((suffix) => this.#read<number>("HLEN", suffix)));
+    return suffixes.filter((_, at) => sizes[at] !== 0);
+  }
+
+  async #withoutFinished(ids: readonly Bytes[], entries: Hash, outcomeKeys: readonly string[]): Promise<Bytes[]> {
     const registered = ids.filter((id) => isRegistered(id, entries[id]));
     const outcomes = await Promise.all(
-      registered.map((id) =>
-        Promise.all(Object.values(OUTCOME_KEYS).map((suffix) => this.#read<number>("HEXISTS", suffix, id))),
-      ),
+      registered.map((id) => Promise.all(outcomeKeys.map((suffix) => this.#read<number>("HEXISTS", suffix, id)))),
     );
     return registered.filter((_, at) => !outcomes[at]?.includes(1));
   }
@@ -189,12 +232,16 @@ export class Dependencies {
     return (await Promise.all(reads)).flat();
   }
 
-  /** `scanned` has the values if they were read already. */
-  async #load(status: ChildStatus, ids: readonly Bytes[], scanned?: Record<string, Bytes>): Promise<Child[]> {
-    const readsValues = scanned === undefined && (status === "processed" || status === "ignored");
+  /** `known` has what was read already. */
+  async #load(
+    status: ChildStatus,
+    ids: readonly Bytes[],
+    known: { entries?: Hash; values?: Hash } = {},
+  ): Promise<Child[]> {
+    const readsValues = known.values === undefined && (status === "processed" || status === "ignored");
     const [entries, values] = await Promise.all([
-      this.#values("children", ids),
-      readsValues ? this.#values(OUTCOME_KEYS[status], ids) : ids.map((id) => scanned?.[id]),
+      known.entries === undefined ? this.#values("children", ids) : ids.map((id) => known.entries?.[id]),
+      readsValues ? this.#values(OUTCOME_KEYS[status], ids) : ids.map((id) => known.values?.[id]),
     ]);
     const children = ids.flatMap((id, at) => {
       const entry = entries[at];

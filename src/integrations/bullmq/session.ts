@@ -9,6 +9,7 @@ import { generateIds, type IdGeneratorSource, openIdGenerator } from "../../feat
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
 import { CallSender, FIRST_CONNECTION_MS, type SenderOptions } from "./call-sender.ts";
 import { connectionClosed, translateError } from "./errors.ts";
+import { ReadWaves } from "./read-waves.ts";
 
 export interface SessionOptions extends SenderOptions {
   /** The queue whose server the session waits for; `undefined` for a flow producer, which has none. */
@@ -34,6 +35,7 @@ const LINGER_MS = 100;
 
 export class Session {
   readonly report: (error: unknown) => void;
+  readonly reads = new ReadWaves();
   readonly #open: () => EngineLease;
   readonly #mayReconnect: (() => boolean) | undefined;
   readonly #queue: string | undefined;

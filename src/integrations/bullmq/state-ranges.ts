@@ -1,7 +1,9 @@
 /** Counts and lists the jobs of a BullMQ state, which is a score range of one of the queue's sorted sets. */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { readHash } from "./job-reads.ts";
 import type { QueueStore, StoredJob } from "./queue-store.ts";
+import type { RefReader } from "./ref-reader.ts";
 
 type Range = readonly [key: string, min: string, max: string];
 
@@ -34,7 +36,7 @@ export async function countState(store: QueueStore, type: string): Promise<numbe
 }
 
 /** `start` and `end` are inclusive, and count from the end if negative. */
-export async function listStateIds(
+async function listStateIds(
   store: QueueStore,
   type: string,
   start: number,
@@ -57,14 +59,28 @@ export async function listStateIds(
   return await store.command<Bytes[]>("ZRANGE", key, ...bounds, "LIMIT", first, count);
 }
 
+/** Like {@link listStateIds}, but returns each job's alias if it has one. */
+export async function listStateRefs(
+  reader: RefReader,
+  type: string,
+  { start, end, asc }: { start: number; end: number; asc: boolean },
+): Promise<Bytes[]> {
+  const range = RANGES.get(type);
+  if (range === undefined) return [];
+  const [key, min, max] = range;
+  const { store } = reader;
+  // Every lower bound is inclusive, and every upper bound exclusive.
+  const outside = asc ? ["-inf", `(${min}`] : [max.slice(1), "+inf"];
+  const [ids, ahead, size] = await Promise.all([
+    listStateIds(store, type, start, end, asc),
+    (asc ? min : max).endsWith("inf") ? 0 : store.command<number>("ZCOUNT", key, ...outside),
+    start < 0 ? countState(store, type) : 0,
+  ]);
+  return await reader.read(type, ids, { key, rank: ahead + Math.max(0, size + start), asc });
+}
+
 /** What a sweep's visitors read. A plain command costs the server a fraction of a `peek` step. */
 const SWEPT_FIELDS = ["state", "alias", "opts", "started_at", "finished_at", "parent", "parent_queue", "parent_as"];
-
-async function readSwept(store: QueueStore, id: Bytes): Promise<StoredJob[]> {
-  const values = await store.command<(Bytes | null)[]>("HMGET", `job:${id}`, ...SWEPT_FIELDS);
-  const fields = SWEPT_FIELDS.flatMap((name, at) => (values[at] === null ? [] : [[name, values[at]]]));
-  return fields.length === 0 ? [] : [{ ...(Object.fromEntries(fields) as object), id }];
-}
 
 /**
  * Visits the jobs of a state in pages, oldest first, until `limit` have left it. `visit` returns whether its job left.
@@ -81,7 +97,9 @@ export async function sweepState(
   for (let pageSize = PAGE_MIN; unseen > 0 && left < limit; pageSize = Math.min(pageSize * 4, PAGE_MAX)) {
     const size = Math.min(unseen, pageSize, limit - left);
     const ids = await listStateIds(store, type, kept, kept + size - 1, true);
-    const page = (await Promise.all(ids.map((id) => readSwept(store, id)))).flat();
+    const page = (await Promise.all(ids.map((id) => readHash(store, id, SWEPT_FIELDS)))).filter(
+      (job) => job !== undefined,
+    );
     const jobs = page.filter((job) => !(Number(job.finished_at) > finishedBy));
     const gone = (await Promise.all(jobs.map(visit))).filter(Boolean).length;
     if (jobs.length < page.length) return;

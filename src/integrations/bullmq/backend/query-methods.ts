@@ -6,11 +6,13 @@ import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { type Child, type ChildStatus, Dependencies } from "../dependencies.ts";
 import { jobError } from "../errors.ts";
+import { readJob, resolveRef } from "../job-reads.ts";
 import { jobJsonOf, parseOr } from "../job-record.ts";
 import { isShortened } from "../long-ids.ts";
 import { jobIdOf, refOf, stateNameOf } from "../names.ts";
 import type { QueueStore } from "../queue-store.ts";
-import { countState, listStateIds } from "../state-ranges.ts";
+import { RefReader } from "../ref-reader.ts";
+import { countState, listStateRefs } from "../state-ranges.ts";
 import type { BackendConnection } from "./backend-connection.ts";
 
 type DependencyLists = Awaited<ReturnType<IQueueBackend["getDependencies"]>>;
@@ -40,19 +42,21 @@ function shapeOf(children: readonly Child[], status: ChildStatus): unknown {
 export class QueryMethods {
   readonly #store: QueueStore;
   readonly #connection: BackendConnection;
+  readonly #refs: RefReader;
 
   constructor(connection: BackendConnection) {
     this.#store = connection.store;
+    this.#refs = new RefReader(connection.store);
     this.#connection = connection;
   }
 
   async getJobData(jobId: string): Promise<JobJson | undefined> {
-    const job = await this.#store.job(refOf(jobId), "read");
+    const job = await readJob(this.#store, refOf(jobId));
     return job === undefined || job.follows !== undefined ? undefined : jobJsonOf(job, this.#store.name);
   }
 
   async getState(jobId: string): Promise<JobState | "unknown"> {
-    const job = await this.#store.job(refOf(jobId));
+    const job = await readJob(this.#store, refOf(jobId), ["state", "priority"]);
     return stateNameOf(job?.state, job?.priority);
   }
 
@@ -72,9 +76,9 @@ export class QueryMethods {
     end: number,
     asc: boolean,
   ): Promise<{ logs: string[]; count: number }> {
-    const job = await this.#store.job(refOf(jobId));
-    if (job === undefined) return { logs: [], count: 0 };
-    const key = `job:${job.id}:logs`;
+    const id = await resolveRef(this.#store, refOf(jobId));
+    if (id === undefined) return { logs: [], count: 0 };
+    const key = `job:${id}:logs`;
     const [lines, count] = await Promise.all([
       this.#store.command<Bytes[]>("LRANGE", key, ...(asc ? [start, end] : [-end - 1, -start - 1])),
       this.#store.command<number>("LLEN", key),
@@ -103,11 +107,9 @@ export class QueryMethods {
   getRanges(types: JobType[], start = 0, end = 1, asc = false): Promise<[string][]> {
     this.#connection.keyNames.excuse();
     const pages = types.map(async (type) => {
-      const stored = await listStateIds(this.#store, type, numberOf(start), numberOf(end), asc);
-      const ids = (await this.#store.jobs(stored)).map((job) => {
-        const id = jobIdOf(job.alias ?? job.id);
-        return isShortened(id) ? jobJsonOf(job, "").id : id;
-      });
+      const refs = await listStateRefs(this.#refs, type, { start: numberOf(start), end: numberOf(end), asc });
+      const ids = refs.map(jobIdOf);
+      if (ids.some(isShortened)) await this.#restoreLongIds(ids);
       return (asc && LISTS.has(type) ? ids.reverse() : ids) as [string];
     });
     return Promise.all(pages);
@@ -124,8 +126,11 @@ export class QueryMethods {
     const dependencies = await this.#dependenciesOf(jobId);
     const statuses = Object.keys(CURSORS) as ChildStatus[];
     const isPaged = statuses.some((status) => opts[status]);
+    if (!isPaged) {
+      const lists = await dependencies.lists();
+      return Object.fromEntries(statuses.map((status) => [status, shapeOf(lists[status], status)]));
+    }
     const reads = statuses.map(async (status): Promise<[string, unknown][]> => {
-      if (!isPaged) return [[status, shapeOf(await dependencies.list(status), status)]];
       if (!opts[status]) return [];
       const { cursor = 0, count = 20 } = opts[status];
       const page = await dependencies.page(status, numberOf(cursor), numberOf(count));
@@ -162,7 +167,7 @@ export class QueryMethods {
       dependencies.count(wanted),
     ]);
     const jobs = (opts.fetchJobs ? page : []).map(async ({ store, id }) =>
-      jobJsonOf((await store.job(id, "read")) ?? { id }, store.name),
+      jobJsonOf((await readJob(store, id)) ?? { id }, store.name),
     );
     const items = page.map((child) =>
       wanted === "processed" ? { id: child.key, v: resultOf(child) } : { id: child.key },
@@ -176,6 +181,14 @@ export class QueryMethods {
       this.#store.command<string[]>("LRANGE", `metrics:${type}:points`, start, end),
       this.#store.command<number>("LLEN", `metrics:${type}:points`),
     ]);
+  }
+
+  async #restoreLongIds(ids: string[]): Promise<void> {
+    const reads = ids.map(async (id, at) => {
+      const job = isShortened(id) ? await this.#store.job(refOf(id)) : undefined;
+      if (job !== undefined) ids[at] = jobJsonOf(job, "").id;
+    });
+    await Promise.all(reads);
   }
 
   #dependenciesOf(jobId: string | undefined): Promise<Dependencies> {
