@@ -19,7 +19,7 @@ const SAMPLE_US = 3000;
 
 const STATES = ["Waiting", "Prioritized", "Delayed", "Active", "Completed", "Failed", "WaitingChildren"];
 
-/** The object, its method and the arguments. */
+/** @type {[object: string, method: string, ...args: unknown[]][]} */
 const GETTERS = [
   ["queue", "getRanges", ["waiting"], 0, -1],
   ["queue", "getRanges", ["prioritized"], 0, -1],

@@ -5,6 +5,7 @@
 import { Command } from "commander";
 import type { CommandContext } from "./command-context.ts";
 import { completionCommand } from "./completion/completion.ts";
+import { resolveBullMQNames } from "./connection/bullmq-names.ts";
 import { dashboardCommand } from "./dashboard/dashboard.ts";
 import { demoCommand } from "./demo/demo.ts";
 import { addCommand } from "./job/add.ts";
@@ -121,6 +122,7 @@ export function createProgram(context: CommandContext, options: { readonly isJso
     .description("A job queue for Node.js that runs in-process or on Valkey or Redis.")
     .version(packageVersion())
     .enablePositionalOptions()
+    .hook("preAction", (_root, command) => resolveBullMQNames(context, command))
     .addHelpText("after", HELP_END);
   for (const [heading, makers] of COMMANDS) {
     root.commandsGroup(heading);

@@ -56,6 +56,7 @@ export type ErrorCode =
   | "queue_absent"
   | "queue_unsound"
   | "queue_not_empty"
+  | "split_flow"
   | "bad_export"
   | "kind"
   | "stale"
@@ -149,6 +150,7 @@ export const ERROR_CODES: Readonly<Record<ErrorCode, { readonly retryable: boole
   queue_absent: { retryable: false },
   queue_unsound: { retryable: false },
   queue_not_empty: { retryable: false },
+  split_flow: { retryable: false },
   bad_export: { retryable: false },
   kind: { retryable: false },
   stale: { retryable: false },

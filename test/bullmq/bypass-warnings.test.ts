@@ -65,3 +65,20 @@ it.each([
   const expected = { code: "bullmq_second_copy", paths: expect.stringContaining(paths[1]!) };
   expect(named).toMatchObject(Array.from({ length: count }, () => expected));
 });
+
+it("warns once about each option that BullMQ 6 ignores", async () => {
+  const { app, warnings } = open("ignored");
+  const repeat = { pattern: "0 0 1 7 *", utc: true };
+  for (let use = 0; use < 2; use++) {
+    await app.otherQueue("main").add("job", {}, { repeat } as object);
+    await app.queue.addBulk([{ name: "job", data: {}, opts: { timeout: 1 } as object }]);
+    await app.queue.upsertJobScheduler("yearly", repeat);
+  }
+  expect(warnings()).toEqual(
+    ["upsertJobScheduler", "time limit", "tz"].map((word) => ({
+      code: "bullmq_option_ignored",
+      queue: "ignored:main",
+      action: expect.stringContaining(word),
+    })),
+  );
+});

@@ -15,6 +15,8 @@ it.each(CASES)("%s", async (name, prefix) => {
     observe(name, new Application(factory, { prefix, connection: connectionTo(server()) }));
   const expected = await run(createRedisBackend);
   expect(expected.events).not.toEqual({});
+  // Beside BullMQ's own keys, the backend would generate other IDs.
+  for (const key of (await server().command("KEYS", `${prefix}:*`)) as string[]) await server().command("DEL", key);
   expect(await run(createBackend()), "on Valkey").toEqual(expected);
   expect(await run(createBackend({ connection: "memory:bullmq" })), "in memory").toEqual(expected);
   for (const queue of ["main", "other"]) {

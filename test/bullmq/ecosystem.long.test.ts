@@ -39,6 +39,8 @@ it.each([
   const output = (backend: string) => run(process.execPath, [program, backend, server().url]);
   const expected = await output("redis");
   expect(expected).toContain(part);
+  // Beside BullMQ's own keys, the backend would generate other IDs.
+  await server().command("FLUSHALL");
   expect(await output("valkey")).toBe(expected);
   expect(await output("memory")).toBe(expected);
 });

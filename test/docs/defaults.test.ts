@@ -51,7 +51,7 @@ const concurrency = count(CONCURRENCY_DEFAULT);
 
 /** By page, the rows of its tables: a part of the cells that name the option, and the cell that has the number. */
 const PAGES: Readonly<Record<string, readonly (readonly [name: string, cell: string])[]>> = {
-  "docs/start/from-bullmq.md": [
+  "docs/reference/bullmq-api.md": [
     ["`attempts`", attempts],
     ["`backoff`", backoff],
     ["`sizeLimit`", sizeLimit],

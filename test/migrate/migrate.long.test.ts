@@ -6,14 +6,17 @@ import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import * as bullmq6 from "bullmq";
 import { beforeAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
+import { Worker } from "../../src/index.ts";
 import { createBackend } from "../../src/integrations/bullmq/index.ts";
 import { queueNameOf } from "../../src/integrations/bullmq/names.ts";
 import { bytesOf } from "../../src/protocol/bytes.ts";
 import { Application, connectionTo, emitted, take } from "../bullmq/application.ts";
 import { useServer } from "../server/use-server.ts";
 import { tempFolder } from "../support/temp-folder.ts";
+import { readText } from "../tidy/repository.ts";
 import { fill, snapshot } from "./bullmq-data.ts";
 
 vi.setConfig({ testTimeout: 120_000 });
@@ -25,7 +28,7 @@ const source = useServer({ tcp: true });
 const target = useServer({ tcp: true });
 
 beforeAll(async () => {
-  if (!existsSync(join(OLD, "node_modules/bullmq")))
+  if (!existsSync(join(OLD, "node_modules/bull")))
     execFileSync("npm", ["ci", "--ignore-scripts", "--omit=optional"], { cwd: OLD });
   // Every migration in this file logs in as a user who cannot write to the source.
   await source().command("ACL", "SETUSER", "reader", "on", ">secret", "~*", "+@read", "+@connection", "+info");
@@ -88,6 +91,8 @@ it.each([
     outcome: "migrated",
     problems: [],
     problemCount: 0,
+    notes: [],
+    noteCount: 0,
     queues: expect.any(Array),
   });
   for (const name of ["main", "parents", "children"]) {
@@ -140,7 +145,9 @@ it("stops while a job is active, and copies it first once its lock is gone", asy
   });
   expect(await target().command("KEYS", "emq:*")).toEqual([]);
   await source().command("DEL", "bull:main:1:lock");
-  expect((await migrate()).out).toContain("bull:main -> main  waiting 2 (paused)");
+  const { out, error } = await migrate();
+  expect(out).toContain("bull:main -> main  waiting 2 (paused)");
+  expect(error).toContain("note: bull:main: job 1: its worker has stopped");
   const { queue } = open(target().url);
   expect((await queue.getWaiting()).map(({ name }) => name)).toEqual(["first", "second"]);
   expect(await queue.isPaused()).toBe(true);
@@ -189,6 +196,10 @@ it("turns BullMQ 5's repeatable jobs into schedulers that keep their data, optio
     code: 1,
     outcome: "migrated",
     problems: [{ kind: "scheduler", id: "ended::::1000", reason: expect.stringContaining("no next run") }],
+    notes: expect.arrayContaining([
+      expect.objectContaining({ id: "own", reason: expect.stringContaining('"every" becomes a scheduler') }),
+      expect.objectContaining({ kind: "job", reason: expect.stringContaining(`it gets the ID repeat:${oldKey}`) }),
+    ]),
   });
   const after = open(target().url);
   expect(await after.queue.getJobScheduler(oldKey)).toMatchObject({ name: "é:old", pattern: "* * * * * *", limit: 3 });
@@ -274,6 +285,7 @@ it("resumes after SIGKILL without duplicates, and stays paused while a copy diff
   await vi.waitUntil(() => target().command("EXISTS", "emq:{main}:pending"), { interval: 1, timeout: 60_000 });
   killed.kill();
   expect((await killed).code).toBe("SIGKILL");
+  expect(await target().command("PEXPIRE", "{emq}:migration", "500", "LT")).toBe(1);
   const after = open(target().url).queue;
   const job = (await after.getJob("2"))!;
   await job.updateData("changed");
@@ -288,4 +300,97 @@ it("resumes after SIGKILL without duplicates, and stays paused while a copy diff
   expect((await after.getWaiting()).map(({ data }) => data as number)).toEqual(numbers);
   expect((await after.getJobLogs("1")).logs).toEqual(["once"]);
   expect(await after.isPaused()).toBe(false);
+});
+
+it("names the queues of other prefixes, and takes them all in both directions", async () => {
+  const prefixes = ["app:queue:main", "bull", "{app:main}", "{main}"];
+  for (const prefix of prefixes) await open(undefined, prefix).queue.add(prefix, {});
+  await source().command("MSET", "user:1:meta", "text", "user:2:id", "7");
+  await source().command("HSET", "user:3:meta", "version", "1");
+  const others = prefixes.filter((prefix) => prefix !== "bull").map((prefix) => ({ queue: `${prefix}:main` }));
+  expect(await report("--dry-run", "bull:main")).toMatchObject({ code: 0, notes: others });
+  expect(await report()).toMatchObject({ code: 1, outcome: "migrated", problems: others });
+  expect(await report("--all-prefixes")).toMatchObject({
+    code: 0,
+    notes: [],
+    queues: prefixes.map((prefix) => ({ source: `${prefix}:main` })),
+  });
+  expect(await report()).toMatchObject({ code: 0, outcome: "already-migrated" });
+  for (const prefix of ["bull", "{app:main}"]) {
+    expect(await cli("pause", `${prefix}:main`)).toMatchObject({ code: 0 });
+    expect(await open(target().url, prefix).queue.isPaused()).toBe(true);
+  }
+  expect(await rollBack("--all-prefixes")).toMatchObject({
+    code: 0,
+    out: expect.stringContaining("4 jobs in 4 queues"),
+  });
+  expect(await target().command("KEYS", "{emq}:migrat*")).toEqual([]);
+});
+
+it("recognises Bull's queues, whose jobs the guide's program forwards", async () => {
+  const require = createRequire(join(OLD, "package.json"));
+  const url = `redis://127.0.0.1:${source().port}`;
+  const bull = new (require("bull") as new (name: string, url: string) => bullmq6.Queue)("orders", url);
+  await bull.add("charge", { order: 1 });
+  await bull.add("later", { order: 2 }, { delay: 100 });
+  await bull.close();
+  expect((await migrate()).error).toContain('belong to Bull, whose data cannot be copied: "bull:orders"');
+  await open().queue.add("job", {});
+  expect(await report("--all-prefixes")).toMatchObject({
+    code: 1,
+    queues: [{ queue: "main" }],
+    problems: [{ queue: "bull:orders", reason: expect.stringMatching(/unfinished jobs: 2.*belongs to Bull/) }],
+  });
+
+  const [, sample = ""] = /```js\n(import Bull.*?)```/s.exec(readText("docs/start/from-bullmq.md")) ?? [];
+  expect(sample).toContain("redis://localhost:6379");
+  const code = sample
+    .replace("redis://localhost:6379", url)
+    .replace('"bull"', JSON.stringify(pathToFileURL(require.resolve("bull"))));
+  const forwarder = execFile(process.execPath, ["--input-type=module", "-e", code], { cwd: import.meta.dirname });
+  onTestFinished(() => void forwarder.kill());
+  const ran: Record<string, unknown> = {};
+  const worker = new Worker("orders", async (job) => void Object.assign(ran, { [job.name]: job.data }), {
+    connection: url,
+  });
+  onTestFinished(async () => void (await worker.close()));
+  await expect.poll(() => ran, { timeout: 60_000 }).toEqual({ charge: { order: 1 }, later: { order: 2 } });
+});
+
+it("copies BullMQ 5's jobs and flows for EchoMQ's own worker", async () => {
+  const flows = new (bullmq5().FlowProducer)({ connection: connectionTo(source()) });
+  const child = { name: "child", queueName: "main", opts: { attempts: 2, delay: 50 } };
+  await flows.add({ name: "parent", queueName: "main", children: [child] });
+  await flows.close();
+  expect(await migrate()).toMatchObject({ code: 0 });
+  const ran: string[] = [];
+  const handler = async ({ name }: { name: string }) => {
+    if (ran.push(name) === 1) throw new Error("again");
+  };
+  await using worker = new Worker("main", handler, { connection: target().url });
+  worker.on("failed", () => undefined);
+  await expect.poll(() => ran, { timeout: 60_000 }).toEqual(["child", "child", "parent"]);
+});
+
+it.each([5, 6])("BullMQ %i behaves as the upgrade checklist says", async (version) => {
+  const queue = new (version === 5 ? bullmq5() : bullmq6).Queue("main", { connection: connectionTo(source()) });
+  onTestFinished(() => queue.close());
+  const job = await queue.add("yearly", {}, { repeat: { pattern: "0 0 1 7 *", utc: true } } as object);
+  await queue.pause();
+  const works = [
+    (await queue.getJobSchedulersCount()) === 1,
+    "paused" in (await queue.getJobCounts()),
+    "discard" in job,
+    ...["client", "getRepeatableJobs", "removeRepeatable", "removeRepeatableByKey"].map((name) => name in queue),
+    await queue.add("job", {}, { debounce: { id: "a" } } as object).then(Boolean, () => false),
+  ];
+  expect(works).toEqual(works.map(() => version === 5));
+  const program = `const { getNextMillis, defaultRepeatStrategy = getNextMillis } = require("bullmq");
+    console.log(String(new Date(defaultRepeatStrategy(1e12, { pattern: "0 12 * * *", utc: true })).getUTCHours()))`;
+  const hour = execFileSync(process.execPath, ["-e", program], {
+    cwd: version === 5 ? OLD : import.meta.dirname,
+    env: { TZ: "Asia/Tokyo" },
+  });
+  expect(Number(String(hour))).toBe(version === 5 ? 12 : 3);
+  expect((await migrate("--dry-run")).error.includes("ignores its utc option")).toBe(version === 5);
 });

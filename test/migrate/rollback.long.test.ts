@@ -4,16 +4,16 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import * as bullmq from "bullmq";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { migrate } from "../../src/cli/migrate/migration.ts";
-import type { Problem } from "../../src/cli/migrate/problems.ts";
-import { findBackendQueues } from "../../src/cli/migrate/rollback/backend-queue.ts";
-import { previewRollback, rollBack } from "../../src/cli/migrate/rollback/rollback.ts";
-import { findQueues } from "../../src/cli/migrate/source-queue.ts";
-import { type Observer, type Phase, surveyQueues } from "../../src/cli/migrate/survey.ts";
 import type { Engine } from "../../src/core/engine/engine.ts";
 import { borrowed } from "../../src/core/support/engine-lease.ts";
 import { Queue } from "../../src/index.ts";
 import { createBackend } from "../../src/integrations/bullmq/index.ts";
+import { migrate } from "../../src/integrations/bullmq/migration/migration.ts";
+import type { Problem } from "../../src/integrations/bullmq/migration/problems.ts";
+import { findBackendQueues } from "../../src/integrations/bullmq/migration/rollback/backend-queue.ts";
+import { previewRollback, rollBack } from "../../src/integrations/bullmq/migration/rollback/rollback.ts";
+import { findQueues } from "../../src/integrations/bullmq/migration/source-queue.ts";
+import { type Observer, type Phase, surveyQueues } from "../../src/integrations/bullmq/migration/survey.ts";
 import { Session } from "../../src/integrations/bullmq/session.ts";
 import { connectWithRealClock } from "../../src/runtime/connection/real-clock.ts";
 import { Application, connectionTo, take } from "../bullmq/application.ts";
@@ -37,7 +37,7 @@ const cli = (...args: string[]) =>
 
 interface RunOptions {
   readonly names?: string[];
-  readonly onProgress?: (phase: Phase) => void;
+  readonly onProgress?: (phase: Phase, jobs: number) => void;
   /** Called before each command. If it throws, the command is not sent. */
   readonly onCommand?: (parts: readonly string[]) => unknown;
 }
@@ -62,7 +62,10 @@ async function run<Result>(
   });
   const session = new Session(() => borrowed(engine), { report: () => undefined });
   const problems: Problem[] = [];
-  const observer: Observer = { onProblem: (found) => void problems.push(found), onProgress: (at) => onProgress?.(at) };
+  const observer: Observer = {
+    onProblem: (found) => void problems.push(found),
+    onProgress: (at, jobs) => onProgress?.(at, jobs),
+  };
   try {
     return { ...(await work(engine, session, observer)), problems };
   } finally {
@@ -73,7 +76,7 @@ async function run<Result>(
 
 const forward = (options: RunOptions = {}) =>
   run(options, async (from, session, observer) => {
-    const surveys = await surveyQueues(from, await findQueues(from, ALL), observer);
+    const surveys = await surveyQueues(from, (await findQueues(from, ALL)).sources, observer);
     return { outcome: await migrate({ ...observer, from, session, surveys }) };
   });
 
@@ -129,7 +132,14 @@ async function fillOn(backend: "redis" | "echomq"): Promise<void> {
 
 const keys = async (pattern: string) => ((await server().command("KEYS", pattern)) as string[]).sort();
 const dump = async (pattern: string) =>
-  await Promise.all((await keys(pattern)).map(async (key) => [key, await server().command("DUMP", key)]));
+  await Promise.all((await keys(pattern)).map(async (key) => [key, await contentOf(key)]));
+
+/** Even a read can change the order in which the server dumps the fields of a hash. */
+async function contentOf(key: string): Promise<unknown> {
+  if ((await server().command("TYPE", key)) !== "hash") return await server().command("DUMP", key);
+  const fields = ((await server().command("HKEYS", key)) as string[]).sort();
+  return [fields, await server().command("HMGET", key, ...fields)];
+}
 
 async function expectNothingLeft(): Promise<void> {
   expect([await keys("emq:*:job:*"), await keys("emq:*:de:[^%]*"), await keys("bull:*:echomq:*")]).toEqual([
@@ -224,6 +234,17 @@ describe("after a migration", () => {
     expect(await old.work()).toEqual(["stray", "waits", "added"]);
   });
 
+  it("counts each side's jobs once in its progress", async () => {
+    await open("redis").add("a b c");
+    await forward();
+    const done: Record<string, number> = {};
+    await back(
+      { onProgress: (phase, jobs) => Object.assign(done, { [phase]: (done[phase] ?? 0) + jobs }) },
+      previewRollback,
+    );
+    expect(done).toEqual({ reading: 3, checking: 3 });
+  });
+
   it("understands the marker of release 0.3.0", async () => {
     const [moved, old] = [open("echomq"), open("redis")];
     await old.add("ran waits", { removeOnComplete: true, timestamp: 1000 });
@@ -299,13 +320,25 @@ describe("after a switch without a copy", () => {
     await old.queue.upsertJobScheduler("both", { pattern: "0 0 1 8 *" });
     await old.queue.upsertJobScheduler("same", { pattern: "0 0 1 9 *" });
     await old.queue.setGlobalConcurrency(5);
-    await moved.add("new1", { deduplication: { id: "key" } });
+    await old.add("old-first", { jobId: "first" });
+    await moved.add("new1", { jobId: "first", deduplication: { id: "key" } });
     const children = [{ name: "child", queueName: "main", opts: { jobId: "child" } }];
     await moved.app.flows.add({ name: "parent", queueName: "main", opts: { jobId: "custom" }, children });
     await moved.queue.upsertJobScheduler("both", { pattern: "0 0 1 10 *" });
     await moved.queue.upsertJobScheduler("same", { pattern: "0 0 1 9 *" });
 
-    expect(await back()).toMatchObject({ queues: [{ outdated: 2, kept: 5, renumbered: 2 }], problems: [] });
+    const { stderr } = await cli("--rollback", "--dry-run");
+    expect(stderr).toContain("job custom: each side has a different job with this ID");
+    expect(stderr).toContain("job 3: only BullMQ has it");
+    expect(stderr).toContain("scheduler both: EchoMQ's version replaces");
+    expect(stderr).toContain("scheduler only-old: BullMQ's version stays");
+    expect(JSON.parse((await cli("--rollback", "--json")).stdout)).toMatchObject({
+      queues: [{ outdated: 2, kept: 6, renumbered: 2 }],
+      problems: [],
+      notes: expect.arrayContaining([
+        expect.objectContaining({ id: "custom", reason: expect.stringMatching(/^it gets the ID \d+$/) }),
+      ]),
+    });
     const schedulers = await old.queue.getJobSchedulers(0, -1, true);
     expect(Object.fromEntries(schedulers.map(({ key, pattern }) => [key, pattern]))).toEqual({
       "only-old": "0 0 1 7 *",
@@ -317,7 +350,7 @@ describe("after a switch without a copy", () => {
     );
     expect((await old.queue.getJob((await old.queue.getDeduplicationJobId("key"))!))!.name).toBe("new1");
     expect(await old.queue.getGlobalConcurrency()).toBe(5);
-    expect(await old.work()).toEqual(["old1", "old2", "old-custom", "new1", "child", "parent(child)"]);
+    expect(await old.work()).toEqual(["old1", "old2", "old-custom", "old-first", "new1", "child", "parent(child)"]);
     expect(await old.queue.getDeduplicationJobId("key")).toBeNull();
     await old.add("next");
     expect(await old.work()).toEqual(["next"]);
@@ -460,11 +493,14 @@ describe("a rollback", () => {
 
   it("leaves a job that a producer adds or changes meanwhile, and moves it in the next run", async () => {
     const [moved, old] = [open("echomq"), open("redis")];
-    await moved.add("plain changed");
+    await moved.add("plain");
+    await moved.add("changed", { jobId: "changed" });
     const onCommand = (parts: readonly string[]) =>
       parts.some((part) => part.includes('"removing"')) &&
-      moved.add("late").then(async () => await (await moved.queue.getJob("2"))!.updateData("new"));
-    expect(await back({ onCommand })).toMatchObject({ problems: [{ id: "2" }, { id: "3" }] });
+      moved
+        .add("late", { jobId: "late" })
+        .then(async () => await (await moved.queue.getJob("changed"))!.updateData("new"));
+    expect(await back({ onCommand })).toMatchObject({ problems: [{ id: "changed" }, { id: "late" }] });
     expect(await back()).toMatchObject({ problems: [] });
     expect((await old.queue.getWaiting()).map(({ name, data }) => [name, data as unknown])).toEqual([
       ["plain", {}],

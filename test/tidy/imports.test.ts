@@ -58,12 +58,12 @@ const PACKAGES: Readonly<Record<string, RegExp>> = {
   platform: /^node:.+$/,
   connection: /^node:.+$/,
   telemetry: /^(?:prom-client|@opentelemetry\/api|node:.+)$/,
-  bullmq: /^(?:bullmq|node:events)$/,
+  bullmq: /^(?:bullmq|node:(?:crypto|events|util))$/,
   dashboard: /^(?:hono(?:\/.+)?|@hono\/node-server(?:\/.+)?|valibot|node:.+)$/,
   sandbox: /^(?:@opentelemetry\/api|node:.+)$/,
   codec: /^node:zlib$/,
   server: /^node:.+$/,
-  cli: /^(?:bullmq|commander|csv-parse(?:\/sync)?|node:.+)$/,
+  cli: /^(?:commander|csv-parse(?:\/sync)?|node:.+)$/,
 };
 
 const groupOf = (folder: string) => Object.keys(GROUPS).find((name) => GROUPS[name]?.flat().includes(folder)) ?? folder;

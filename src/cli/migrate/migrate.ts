@@ -1,10 +1,19 @@
 /** `echomq migrate bullmq`: copies BullMQ's queues, or moves them back (docs/start/from-bullmq.md). */
 
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import type { Engine } from "../../core/engine/engine.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
-import { DEFAULT_PREFIX } from "../../integrations/bullmq/names.ts";
-import { Session } from "../../integrations/bullmq/session.ts";
+import { reportLeftOnBullMQ, reportLeftOnEchoMQ } from "../../integrations/bullmq/migration/left-queues.ts";
+import { migrate } from "../../integrations/bullmq/migration/migration.ts";
+import { MigrationSession } from "../../integrations/bullmq/migration/migration-session.ts";
+import { LISTED_MAX, type Problem, problemText } from "../../integrations/bullmq/migration/problems.ts";
+import { countBackendJobs } from "../../integrations/bullmq/migration/rollback/backend-jobs.ts";
+import { findBackendQueues } from "../../integrations/bullmq/migration/rollback/backend-queue.ts";
+import { previewRollback, rollBack } from "../../integrations/bullmq/migration/rollback/rollback.ts";
+import type { Selection } from "../../integrations/bullmq/migration/selection.ts";
+import { countJobs } from "../../integrations/bullmq/migration/source-jobs.ts";
+import { findQueues } from "../../integrations/bullmq/migration/source-queue.ts";
+import { type Observer, type Phase, surveyQueues } from "../../integrations/bullmq/migration/survey.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { readConnectionText } from "../../runtime/connection/connection-text.ts";
 import { withoutAbsent } from "../argument/without-absent.ts";
@@ -24,17 +33,7 @@ import { EXIT } from "../exit-codes.ts";
 import { SILENT_LOGGER } from "../terminal/host-logger.ts";
 import { printable } from "../terminal/printable.ts";
 import { untilInterrupted } from "../terminal/until-interrupted.ts";
-import { migrate } from "./migration.ts";
-import type { Problem } from "./problems.ts";
 import { migrationReport, type Report, rollbackReport, sum } from "./report.ts";
-import { countBackendJobs } from "./rollback/backend-jobs.ts";
-import { findBackendQueues } from "./rollback/backend-queue.ts";
-import { reportOtherPrefixes } from "./rollback/other-prefixes.ts";
-import { previewRollback, rollBack } from "./rollback/rollback.ts";
-import type { Selection } from "./selection.ts";
-import { countJobs } from "./source-jobs.ts";
-import { findQueues } from "./source-queue.ts";
-import { type Observer, surveyQueues } from "./survey.ts";
 
 const BULLMQ: ServerCommandSpec = {
   name: "bullmq",
@@ -53,6 +52,7 @@ type SourceTlsFlags = { readonly [Name in keyof TlsFlags as `from${Capitalize<Na
 interface MigrateOptions extends ServerOptions, SourceTlsFlags {
   readonly from: string;
   readonly prefix?: readonly string[];
+  readonly allPrefixes?: boolean;
   readonly dryRun?: boolean;
   readonly rollback?: boolean;
 }
@@ -63,29 +63,30 @@ interface MigrateCall extends ServerCall {
   readonly selection: Selection;
 }
 
-/** How many problems the JSON document lists. Further ones go to stderr. */
-const PROBLEMS_MAX = 1000;
+/** Phases of a rollback that go through BullMQ's jobs, which the total does not count. */
+const UNCOUNTED: ReadonlySet<Phase> = new Set(["checking", "clearing"]);
 
 /** Creates the `echomq migrate` command. */
 export function migrateCommand(context: CommandContext): Command {
   const bullmq = withTlsFlags(serverCommand(BULLMQ), "--from-tls")
-    .argument("[queues...]", "BullMQ queue names (default: all queues with the prefix)")
+    .argument("[queues...]", "BullMQ queues, as name or prefix:name (default: all queues with the prefix)")
     .requiredOption("--from <url>", "URL of BullMQ's server")
     .option(
       "--prefix <prefix>",
       "BullMQ's key prefix; repeat for several (default: bull)",
       (prefix, earlier: string[] | undefined) => [...(earlier ?? []), prefix],
     )
+    .addOption(new Option("--all-prefixes", "take the queues of every prefix").conflicts("prefix"))
     .option("--rollback", "move the queues from --url back to BullMQ's keys at --from")
     .option("--dry-run", "check and count without writing; a migration does not connect to the target")
     .action(async (names: string[], options: MigrateOptions) => {
-      const { prefix = [DEFAULT_PREFIX] } = options;
+      const prefixes = options.allPrefixes === true ? "all" : options.prefix;
       const from = openSource(context, options);
       try {
         // A scan waits for the connection without a time limit.
         await firstContact(from).catch(throwWithSourceFlags);
         const run = options.rollback === true ? runRollback : runMigration;
-        await run({ context, spec: BULLMQ, options, from, selection: { prefixes: prefix, names } });
+        await run({ context, spec: BULLMQ, options, from, selection: { prefixes, names } });
       } finally {
         await from.close();
       }
@@ -126,10 +127,13 @@ function throwWithSourceFlags(cause: unknown): never {
   throw new CliError("usage", cause.message.replaceAll("--tls-", "--from-tls-"), { code: cause.code, cause });
 }
 
-async function withSession<Result>(call: ServerCall, work: (session: Session) => Promise<Result>): Promise<Result> {
+async function withSession<Result>(
+  call: ServerCall,
+  work: (session: MigrationSession) => Promise<Result>,
+): Promise<Result> {
   return await withEngine(call, async (engine) => {
     await firstContact(engine);
-    const session = new Session(() => borrowed(engine), {
+    const session = new MigrationSession(() => borrowed(engine), {
       report: (error) => call.context.host.error.write(`${printable(String(error))}\n`),
     });
     try {
@@ -141,13 +145,20 @@ async function withSession<Result>(call: ServerCall, work: (session: Session) =>
 }
 
 async function runMigration(call: MigrateCall): Promise<void> {
-  const { from } = call;
-  const sources = await findQueues(from, call.selection);
+  const { from, selection } = call;
+  const { sources, found } = await findQueues(from, selection);
   await runWithProgress(call, sum(await Promise.all(sources.map(countJobs))), async (observer) => {
-    if (call.options.dryRun === true) return migrationReport("dry-run", await surveyQueues(from, sources, observer));
+    if (call.options.dryRun === true) {
+      await reportLeftOnBullMQ({ from, found }, selection, observer);
+      return migrationReport("dry-run", await surveyQueues(from, sources, observer));
+    }
     return await withSession(call, async (session) => {
-      const surveys = await surveyQueues(from, sources, observer);
-      return migrationReport(await migrate({ ...observer, from, session, surveys }), surveys);
+      await reportLeftOnBullMQ({ from, found, session }, selection, observer);
+      const copy = async () => {
+        const surveys = await surveyQueues(from, sources, observer);
+        return migrationReport(await migrate({ ...observer, from, session, surveys }), surveys);
+      };
+      return await session.exclusively(copy, () => observer.onProgress("waiting", 0));
     });
   });
 }
@@ -157,9 +168,8 @@ async function runRollback(call: MigrateCall): Promise<void> {
     const queues = await findBackendQueues(session, call.from, call.selection);
     const total = sum(await Promise.all(queues.map(({ store }) => countBackendJobs(store))));
     const run = call.options.dryRun === true ? previewRollback : rollBack;
-    const isUnspecified = call.options.prefix === undefined && call.selection.names.length === 0;
     await runWithProgress(call, total, async (observer) => {
-      if (isUnspecified) await reportOtherPrefixes(session, queues, observer.onProblem);
+      await reportLeftOnEchoMQ(session, call.selection, observer);
       return rollbackReport(await run(queues, observer));
     });
   });
@@ -171,25 +181,25 @@ async function runWithProgress(
   run: (observer: Observer) => Promise<Report>,
 ): Promise<void> {
   const { host } = context;
-  const problems: Problem[] = [];
-  let problemCount = 0;
-  const onProblem = (problem: Problem) => {
-    const { queue, kind, id, reason } = problem;
-    if (++problemCount <= PROBLEMS_MAX && json) problems.push(problem);
-    else
-      host.error.write(
-        `${host.error.isTerminal ? "\r\u001b[2K" : ""}${printable(`${queue}: ${kind} ${id}: ${reason}`)}\n`,
-      );
+  const lists = { problem: [] as Problem[], note: [] as Problem[] };
+  const counts = { problem: 0, note: 0 };
+  const listAs = (type: keyof typeof lists) => (item: Problem) => {
+    const line = printable(`${type === "note" ? "note: " : ""}${problemText(item)}`);
+    if (++counts[type] <= LISTED_MAX && json) lists[type].push(item);
+    else host.error.write(`${host.error.isTerminal ? "\r\u001b[2K" : ""}${line}\n`);
   };
-  let [phase, done] = ["reading", 0];
+  const doneIn: Partial<Record<Phase, number>> = {};
+  let phase: Phase = "reading";
   const { result } = await untilInterrupted(host, {
     shownOn: json ? undefined : host,
-    progress: () => ({ share: done / Math.max(total, done, 1), text: `${phase}: ${done} of ${total} jobs` }),
+    progress: () => progressOf(phase, { done: doneIn[phase] ?? 0, total }),
     work: (checkInterrupt) =>
       run({
-        onProblem,
+        onProblem: listAs("problem"),
+        onNote: listAs("note"),
         onProgress(current, jobs) {
-          done = current === phase ? done + jobs : jobs;
+          const done = (doneIn[current] ?? 0) + jobs;
+          doneIn[current] = done;
           phase = current;
           checkInterrupt(done);
         },
@@ -199,7 +209,21 @@ async function runWithProgress(
     host.error.write("interrupted: rerun the command to continue\n");
     return context.setExitCode(EXIT.interrupted);
   }
-  if (problemCount > 0) context.setExitCode(EXIT.failed);
-  if (json) writeJson(host, { outcome: result.outcome, queues: result.queues, problemCount, problems });
-  else host.out.write(result.text(problemCount));
+  if (counts.problem > 0) context.setExitCode(EXIT.failed);
+  if (!json) return host.out.write(result.text(counts.problem));
+  const { outcome, queues } = result;
+  writeJson(host, {
+    outcome,
+    queues,
+    problemCount: counts.problem,
+    problems: lists.problem,
+    noteCount: counts.note,
+    notes: lists.note,
+  });
+}
+
+function progressOf(phase: Phase, { done, total }: { done: number; total: number }): { share: number; text: string } {
+  if (phase === "waiting") return { share: 0, text: "waiting for another migration, or for its lock to expire" };
+  if (UNCOUNTED.has(phase)) return { share: 0, text: `${phase}: ${done} jobs on BullMQ` };
+  return { share: done / Math.max(total, done, 1), text: `${phase}: ${done} of ${Math.max(total, done)} jobs` };
 }

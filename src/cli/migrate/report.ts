@@ -1,22 +1,15 @@
 /** What a migration or a rollback prints at its end. */
 
+import type { Outcome } from "../../integrations/bullmq/migration/migration.ts";
+import type { RollbackResult } from "../../integrations/bullmq/migration/rollback/rollback.ts";
+import { type MigratedQueue, type Survey, summaryOf } from "../../integrations/bullmq/migration/survey.ts";
 import { jobCount, printable, queueCount } from "../terminal/printable.ts";
-import type { Outcome } from "./migration.ts";
-import type { RollbackResult } from "./rollback/rollback.ts";
-import type { Survey } from "./survey.ts";
 
 export interface Report {
   readonly outcome: string;
   /** The `queues` of the JSON document. */
   readonly queues: readonly object[];
   readonly text: (problemCount: number) => string;
-}
-
-interface Contents {
-  readonly jobs: Readonly<Record<string, number>>;
-  readonly schedulers: number;
-  readonly deduplicationKeys: number;
-  readonly isPaused: boolean;
 }
 
 export const sum = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0);
@@ -27,26 +20,19 @@ function countsText(counts: Readonly<Record<string, number>>): string {
     .join(", ");
 }
 
-function contentsText({ jobs, schedulers, deduplicationKeys, isPaused }: Contents): string {
+function contentsText({ jobs, schedulers, deduplicationKeys, isPaused }: MigratedQueue): string {
   const counts = countsText({ ...jobs, schedulers, "deduplication keys": deduplicationKeys });
   return `${counts || "empty"}${isPaused ? " (paused)" : ""}`;
 }
 
-function totalText(queues: readonly Contents[]): string {
+function totalText(queues: readonly MigratedQueue[]): string {
   return `${jobCount(sum(queues.flatMap(({ jobs }) => Object.values(jobs))))} in ${queueCount(queues.length)}`;
 }
 
 const linesText = (lines: readonly string[]) => `${lines.map((line) => printable(line)).join("\n")}\n`;
 
 export function migrationReport(outcome: Outcome | "dry-run", surveys: readonly Survey[]): Report {
-  const queues = surveys.map(({ source, jobs, schedulers, deduplicationKeys, settings }) => ({
-    source: source.name,
-    queue: source.target,
-    jobs,
-    schedulers,
-    deduplicationKeys,
-    isPaused: settings.isPaused,
-  }));
+  const queues = surveys.map(summaryOf);
   const endings = {
     "dry-run": `Would copy ${totalText(queues)}. Nothing was written.`,
     migrated: `Copied ${totalText(queues)}. The copies match the source.`,
@@ -58,7 +44,7 @@ export function migrationReport(outcome: Outcome | "dry-run", surveys: readonly 
     linesText([
       ...queues.map((queue) => `${queue.source} -> ${queue.queue}  ${contentsText(queue)}`),
       endings[outcome],
-      ...(problemCount > 0 && outcome !== "different" ? [`Skipped: ${problemCount}, listed above.`] : []),
+      ...(problemCount > 0 && outcome !== "different" ? [`Problems: ${problemCount}, listed above.`] : []),
     ]);
   return { outcome, queues, text };
 }

@@ -53,7 +53,7 @@ export async function readQueueNames(engine: Engine, options: QueueNamesOptions 
 /**
  * Whether a queue is registered or has any key. Scans only as a last resort.
  */
-async function queueExists(engine: Engine, queue: string): Promise<boolean> {
+export async function queueExists(engine: Engine, queue: string): Promise<boolean> {
   if (await isListed(engine, queue)) return true;
   const base = baseKey(bytesOf(queue));
   if ((await engine.command(["EXISTS", ...SINGLE_TYPES.map((type) => base + type)])) !== 0) return true;

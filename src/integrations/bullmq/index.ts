@@ -7,7 +7,11 @@ import { connectWithRealClock } from "../../runtime/connection/real-clock.ts";
 import { assembleBackend } from "./backend/echomq-backend.ts";
 import { warnOfOtherCopies, warnOfSelect } from "./bypass-warnings.ts";
 import { connectionOf, isClientInstance, isClientOpen, withTimeouts } from "./connection-options.ts";
+import { Warnings } from "./warnings.ts";
 
+export { type MigrationOptions, type MigrationResult, migrateFromBullMQ } from "./migrate-from-bullmq.ts";
+export type { Problem as MigrationItem } from "./migration/problems.ts";
+export type { MigratedQueue } from "./migration/survey.ts";
 export { serverInfo } from "./server-info.ts";
 
 export interface BackendOptions {
@@ -23,6 +27,7 @@ export interface BackendOptions {
  */
 export function createBackend(options: BackendOptions = {}): BackendFactory {
   assertKnownOptions(options, { owner: "createBackend", known: ["connection"] });
+  const warnings = new Warnings();
   let hasCheckedCopies = false;
   let hasWarnedOfSelect = false;
   return (name, opts, { blocking = false, withBlockingConnection = false } = {}) => {
@@ -33,6 +38,7 @@ export function createBackend(options: BackendOptions = {}): BackendFactory {
     const backend = assembleBackend({
       name,
       opts,
+      warnings,
       isWorker,
       failsFast: (connection as { offline?: unknown }).offline === "fail",
       source: () => connectWithRealClock(connection),

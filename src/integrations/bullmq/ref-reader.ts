@@ -16,7 +16,9 @@ interface Position {
   readonly asc: boolean;
 }
 
-/** Engines that reject `SORT_RO` with a pattern: older servers and clusters, and users with access to only some keys. */
+/**
+ * Engines that reject `SORT_RO` with a pattern: older servers and clusters, and users with access to only some keys.
+ */
 const withoutSort = new WeakSet<Engine>();
 
 /** The most jobs in one `SORT_RO`. */

@@ -8,6 +8,7 @@ import { bytesOf } from "../../../protocol/bytes.ts";
 import { assertQueueName } from "../../../protocol/key.ts";
 import { KeyNames } from "../bypass-warnings.ts";
 import { CHANGES, lastEventIdOf, trimChanges } from "../change-log.ts";
+import { Coexistence } from "../coexistence.ts";
 import { CycleBatcher } from "../cycle-batcher.ts";
 import { connectionClosed, translateError } from "../errors.ts";
 import { EventReader } from "../event-reader.ts";
@@ -17,10 +18,12 @@ import { Presence, readClientList } from "../presence.ts";
 import { QueueStore, whole } from "../queue-store.ts";
 import { Session } from "../session.ts";
 import { Wakeup } from "../wakeup.ts";
+import type { Warnings } from "../warnings.ts";
 
 export interface BackendSetup {
   readonly name: string;
   readonly opts: Partial<WorkerOptions>;
+  readonly warnings: Warnings;
   /** Opens the connection. A backend from `forQueue` shares that of another store instead. */
   readonly source: QueueStore | (() => EngineLease);
   readonly mayReconnect?: (() => boolean) | undefined;
@@ -42,6 +45,8 @@ export class BackendConnection extends EventEmitter {
   readonly opts: Partial<WorkerOptions>;
   readonly store: QueueStore;
   readonly cycles: CycleBatcher;
+  readonly warnings: Warnings;
+  readonly coexistence: Coexistence;
   readonly held: HeldJobs;
   presence: Presence | undefined;
   readonly wakeup: Wakeup;
@@ -51,7 +56,7 @@ export class BackendConnection extends EventEmitter {
   #isInterrupted = false;
   #hasStarted = false;
 
-  constructor({ name, opts, source, mayReconnect, failsFast, isWorker }: BackendSetup) {
+  constructor({ name, opts, warnings, source, mayReconnect, failsFast, isWorker }: BackendSetup) {
     super();
     this.name = name;
     this.opts = opts;
@@ -76,6 +81,8 @@ export class BackendConnection extends EventEmitter {
     const { engine, status } = this.store.session;
     this.keyNames = new KeyNames(this.qualifiedName, engine.ports);
     this.keys = this.keyNames.keys;
+    this.warnings = warnings;
+    this.coexistence = new Coexistence(this.store, this.qualifiedName, warnings);
     this.held = new HeldJobs(this.store);
     this.cycles = new CycleBatcher(this.store, opts, this.held);
     this.wakeup = new Wakeup(engine.ports.clock);
@@ -118,6 +125,8 @@ export class BackendConnection extends EventEmitter {
       // `waitUntilFinished` cannot pass this rejection on to its caller.
       if (this.closing === undefined) throw translateError(error);
     });
+    // Nothing waits for this advice, and an ACL may forbid its reads.
+    if (this.name !== "") this.coexistence.warnOfBacklog().catch(() => undefined);
     await Promise.all([this.presence?.ready, this.#reader?.ready]);
     this.#hasStarted = true;
   }

@@ -15,14 +15,14 @@ const SIBLINGS_MAX = 1000;
 
 export function assembleBackend(setup: BackendSetup): BackendConnection & IQueueBackend {
   const connection = new BackendConnection(setup);
-  const { store, opts } = connection;
+  const { store, opts, warnings } = connection;
   const siblings = new Map<string, IQueueBackend>();
   let scheduler: JobScheduler | undefined;
 
   function forQueue(name: string, prefix = connection.prefix): IQueueBackend {
     const key = `${prefix}\0${name}`;
     if (siblings.size >= SIBLINGS_MAX) siblings.clear();
-    const sibling = siblings.get(key) ?? assembleBackend({ name, opts: { ...opts, prefix }, source: store });
+    const sibling = siblings.get(key) ?? assembleBackend({ name, opts: { ...opts, prefix }, warnings, source: store });
     siblings.set(key, sibling);
     return sibling;
   }
@@ -49,7 +49,7 @@ export function assembleBackend(setup: BackendSetup): BackendConnection & IQueue
     ...methodsOf(new JobMethods(connection)),
     ...methodsOf(new WorkerMethods(connection)),
     ...methodsOf(new BulkMethods(store)),
-    ...methodsOf(new SchedulerMethods(store)),
+    ...methodsOf(new SchedulerMethods(store, warnings)),
     forQueue,
     moveStalledJobsToWait,
   });

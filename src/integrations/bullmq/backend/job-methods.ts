@@ -6,6 +6,7 @@ import { addAll, addAlone } from "../add-jobs.ts";
 import { hasLockedDescendant, readChildren, removeChildren, removeJob } from "../children.ts";
 import { Dependencies } from "../dependencies.ts";
 import { jobError } from "../errors.ts";
+import { warnOfIgnored } from "../ignored-options.ts";
 import { changeJob, PROMOTE_STEPS, rerunJob } from "../job-changes.ts";
 import { dedupNameOf, priorityOf } from "../job-record.ts";
 import { fullIdOf } from "../long-ids.ts";
@@ -24,8 +25,10 @@ export class JobMethods {
   }
 
   addJob(job: JobJson, jobId: string, parentKeyOpts: ParentKeyOpts = {}): Promise<string> {
-    if (!job.parent && !parentKeyOpts.addToWaitingChildren) return addAlone(this.#store, job, jobId);
-    return this.addJobs([{ job, jobId, parentKeyOpts }]).then(([id = ""]) => id);
+    if (job.parent || parentKeyOpts.addToWaitingChildren)
+      return this.addJobs([{ job, jobId, parentKeyOpts }]).then(([id = ""]) => id);
+    this.#checkOptions(job);
+    return this.#connection.coexistence.withDistinctIds(() => addAlone(this.#store, job, jobId));
   }
 
   async addJobs(
@@ -33,15 +36,14 @@ export class JobMethods {
     onJobAdded?: (index: number, id: string) => void,
   ): Promise<string[]> {
     const queue = this.#store.name;
-    const results = await addAll(
-      this.#store,
-      entries.map(({ job, jobId, parentKeyOpts }) => ({
-        queue,
-        job,
-        jobId,
-        isParent: parentKeyOpts?.addToWaitingChildren === true,
-      })),
-    );
+    for (const { job } of entries) this.#checkOptions(job);
+    const additions = entries.map(({ job, jobId, parentKeyOpts }) => ({
+      queue,
+      job,
+      jobId,
+      isParent: parentKeyOpts?.addToWaitingChildren === true,
+    }));
+    const results = await this.#connection.coexistence.withDistinctIds(() => addAll(this.#store, additions));
     for (const [index, result] of results.entries()) if (typeof result === "string") onJobAdded?.(index, result);
     return results.map((result) => {
       if (typeof result !== "string") throw result;
@@ -56,6 +58,7 @@ export class JobMethods {
       jobId,
       isParent: parentKeyOpts.addToWaitingChildren === true,
     }));
+    for (const { job, queue } of additions) this.#checkOptions(job, this.#store.other(queue));
     return (await addAll(this.#store, additions)).map((result) => [
       null,
       typeof result === "string" ? result : result.code,
@@ -137,7 +140,7 @@ export class JobMethods {
   async remove(jobId: string, withChildren: boolean): Promise<number> {
     const store = this.#store;
     const job = await store.job(refOf(jobId));
-    if (job === undefined) return 1;
+    if (job === undefined) return (await this.#connection.coexistence.blocksRemoval(jobId)) ? 0 : 1;
     if (await isNextRun(store, job)) throw jobError("scheduler", { command: "removeJob", jobId });
     const children = withChildren ? await readChildren(store, job.id, "all") : [];
     if (children.length > 0 && (await hasLockedDescendant(await readChildren(store, job.id, "unprocessed")))) return 0;
@@ -167,11 +170,15 @@ export class JobMethods {
 
   async getDeduplicationJobId(deduplicationId: string): Promise<string | null> {
     const name = dedupNameOf(deduplicationId);
-    const [id, noted] = await Promise.all(
-      [name, `%of:${name}`].map((key) => this.#store.command<Bytes | null>("GET", `de:${key}`)),
+    const [id, noted] = await this.#store.command<(Bytes | null)[]>(
+      "MGET",
+      `de:${name}`,
+      `${this.#store.base}de:%of:${name}`,
     );
     if (!id) return null;
-    const ref = noted?.startsWith(id) ? noted.slice(id.length) : ((await this.#store.job(id))?.alias ?? id);
+    const ref = noted?.startsWith(id)
+      ? noted.slice(id.length)
+      : ((await this.#store.command<Bytes | null>("HGET", `job:${id}`, "alias")) ?? id);
     return await fullIdOf(this.#store, jobIdOf(ref));
   }
 
@@ -186,5 +193,9 @@ export class JobMethods {
 
   async deleteDeduplicationKey(deduplicationId: string): Promise<number> {
     return await this.#store.command<number>("DEL", `de:${dedupNameOf(deduplicationId)}`);
+  }
+
+  #checkOptions(job: JobJson, store = this.#store): void {
+    warnOfIgnored(this.#connection.warnings, store, { kind: "job", options: job.opts });
   }
 }

@@ -2,20 +2,26 @@
 
 import type { IQueueBackend, JobsOptions } from "bullmq";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
+import { warnOfIgnored } from "../ignored-options.ts";
 import type { QueueStore } from "../queue-store.ts";
 import { advanceScheduler, readScheduler, removeScheduler, upsertScheduler } from "../schedulers.ts";
 import { countState } from "../state-ranges.ts";
+import type { Warnings } from "../warnings.ts";
 
 export class SchedulerMethods {
   readonly #store: QueueStore;
+  readonly #warnings: Warnings;
 
-  constructor(store: QueueStore) {
+  constructor(store: QueueStore, warnings: Warnings) {
+    this.#warnings = warnings;
     this.#store = store;
   }
 
   addJobScheduler(
     ...[id, next, data, templateOpts, repeat, jobOpts]: Parameters<IQueueBackend["addJobScheduler"]>
   ): Promise<[string, number]> {
+    const options = (jobOpts as { repeat?: object }).repeat;
+    warnOfIgnored(this.#warnings, this.#store, { kind: "scheduler", options });
     const given = Object.entries({ ...repeat, data, opts: JSON.stringify(templateOpts) });
     const fields = given.filter(([, value]) => value !== undefined && value !== null && value !== "{}");
     return upsertScheduler(

@@ -1,0 +1,158 @@
+/**
+ * Runs a migration. Each target queue records its stage in a marker (marker.ts).
+ *
+ * While `copying`, the queue is paused and every write can be repeated. From `verified` on, nothing is copied again,
+ * because workers may have finished and removed jobs.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { borrowed } from "../../../core/support/engine-lease.ts";
+import { Jobs } from "../../../features/command/job-commands.ts";
+import { QueueCore } from "../../../features/queue/queue.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { quote } from "../../../protocol/quote.ts";
+import { QueueStore } from "../queue-store.ts";
+import type { Session } from "../session.ts";
+import { compareQueue } from "./compare.ts";
+import { copyJobs, type QueuePair } from "./copy-jobs.ts";
+import { copyDedupKey, dedupPages, isDedupKeyCopied } from "./deduplication.ts";
+import { linkFlows } from "./flows.ts";
+import { type Marker, readMarker, recordCopy, type Stage, writeMarker } from "./marker.ts";
+import type { OnProblem } from "./problems.ts";
+import { copySchedulers } from "./schedulers.ts";
+import { copySettings, readSettings } from "./settings.ts";
+import { jobPages, STATES } from "./source-jobs.ts";
+import type { Observer, Survey } from "./survey.ts";
+
+export type Outcome = "migrated" | "already-migrated" | "different";
+
+interface Migration extends Observer {
+  readonly from: Engine;
+  readonly session: Session;
+  readonly surveys: readonly Survey[];
+}
+
+type Move = Survey & QueuePair;
+
+/** Whether an EchoMQ queue has a job in any state. */
+export async function hasJobs(store: QueueStore): Promise<boolean> {
+  if ((await store.command("EXISTS", "active", ...STATES.map(({ set }) => store.base + set))) !== 0) return true;
+  // Jobs in lanes are in none of those sets.
+  const queue = new QueueCore(store.name, borrowed(store.session.engine));
+  try {
+    return (await queue.count()) > 0;
+  } finally {
+    await queue.close();
+  }
+}
+
+async function stageOf({ source, store, digest }: Move): Promise<Stage> {
+  const [marker, [rollback, paused]] = await Promise.all([
+    readMarker(store),
+    store.command<(Bytes | null)[]>("HMGET", "meta", "rollback", "paused"),
+  ]);
+  if (rollback !== null) {
+    throw new EchoMQError(
+      "queue_changed",
+      `The rollback of ${quote(source.name)} has not finished. Rerun it with --rollback first.`,
+    );
+  }
+  const advice = "To start over without losing a job, run echomq migrate bullmq --rollback first.";
+  if (marker === undefined) {
+    if (!(await hasJobs(store))) return "copying";
+    throw new EchoMQError("queue_not_empty", `The target queue ${quote(store.name)} already has jobs. ${advice}`);
+  }
+  if (marker.digest !== digest) {
+    throw new EchoMQError(
+      "queue_changed",
+      `The source queue ${quote(source.name)} has changed since the earlier migration. ${advice}`,
+    );
+  }
+  if (marker.stage === "copying" && paused === null) {
+    throw new EchoMQError(
+      "queue_changed",
+      `The target queue ${quote(store.name)} was resumed during the migration, so jobs may have run. ${advice}`,
+    );
+  }
+  return marker.stage;
+}
+
+const mark = ({ store, digest, newestAt }: Move, stage: Stage) => writeMarker(store, { stage, digest, newestAt });
+
+async function copy({ from, session, surveys, onProgress }: Migration, moves: readonly Move[]): Promise<void> {
+  for (const move of moves) {
+    await mark(move, "copying");
+    session.names.note(move.store.name);
+    for await (const [state, jobs] of jobPages(move.source)) {
+      await copyJobs(move, state, jobs);
+      onProgress("copying", jobs.length);
+    }
+    await copySchedulers(move);
+    await copySettings(move, move.settings.fields);
+    // Listeners must not replay the copies as new jobs.
+    await move.store.command("DEL", "stream:changes");
+  }
+  for await (const page of dedupPages(
+    from,
+    moves.map(({ source }) => source),
+  )) {
+    await Promise.all(page.map((key) => copyDedupKey(new QueueStore(session, key.source.target), key)));
+    onProgress("copying", 0);
+  }
+  const sources = surveys.map(({ source }) => source);
+  for (const move of moves.filter(({ related }) => related.size > 0)) {
+    for await (const [, jobs] of jobPages(move.source)) {
+      await linkFlows(move, jobs, sources);
+      onProgress("linking", jobs.length);
+    }
+  }
+}
+
+async function matches(migration: Migration, moves: readonly Move[]): Promise<boolean> {
+  const { from, session, onProgress } = migration;
+  let isEqual = true;
+  const onProblem: OnProblem = (problem) => {
+    isEqual = false;
+    migration.onProblem(problem);
+  };
+  for await (const page of dedupPages(
+    from,
+    moves.map(({ source }) => source),
+  )) {
+    const checks = page.map(async (key) => {
+      if (await isDedupKeyCopied(new QueueStore(session, key.source.target), key)) return;
+      onProblem({ queue: key.source.name, kind: "deduplication", id: key.id, reason: "it differs" });
+    });
+    await Promise.all(checks);
+    onProgress("comparing", 0);
+  }
+  for (const move of moves) await compareQueue(move, { onProblem, onProgress });
+  for (const { source } of moves) await source.assertIdle();
+  return isEqual;
+}
+
+/** Reports differences to `onProblem`. If there are any, the queues stay paused. */
+export async function migrate(migration: Migration): Promise<Outcome> {
+  const { session, surveys } = migration;
+  const moves: Record<Stage, Move[]> = { copying: [], verified: [], done: [] };
+  for (const survey of surveys) {
+    const move = { ...survey, store: new QueueStore(session, survey.source.target) };
+    moves[await stageOf(move)].push(move);
+  }
+  if (moves.done.length === surveys.length) return "already-migrated";
+  await copy(migration, moves.copying);
+  if (!(await matches(migration, moves.copying))) return "different";
+  for (const move of moves.copying) await mark(move, "verified");
+  for (const move of [...moves.verified, ...moves.copying]) await activate(move, move);
+  return "migrated";
+}
+
+/** Hands a verified queue over to its workers. */
+export async function activate(pair: QueuePair, { digest, newestAt }: Omit<Marker, "stage">): Promise<void> {
+  const { source, store } = pair;
+  const { session } = store;
+  await recordCopy(pair);
+  if (!(await readSettings(source)).isPaused) await session.call(() => new Jobs(session.engine).resume(store.name));
+  await writeMarker(store, { stage: "done", digest, newestAt });
+}
