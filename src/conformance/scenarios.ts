@@ -71,6 +71,7 @@ import { grouteScenarios } from "./lane/groute.ts";
 import { gwclaimScenarios } from "./lane/gwclaim.ts";
 import { gweightScenarios } from "./lane/gweight.ts";
 import { lanecountsScenarios } from "./lane/lanecounts.ts";
+import { lanejobsScenarios } from "./lane/lanejobs.ts";
 import { lanesScenarios } from "./lane/lanes.ts";
 import { lanestatusScenarios } from "./lane/lanestatus.ts";
 import { acquireScenarios } from "./limiter/acquire.ts";
@@ -205,6 +206,7 @@ const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[
     greapScenarios,
     lanesScenarios,
     lanecountsScenarios,
+    lanejobsScenarios,
     gindexScenarios,
     gdefaultsScenarios,
     greviewScenarios,

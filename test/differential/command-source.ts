@@ -479,6 +479,7 @@ export class CommandSource {
       [0.2, () => this.#act("GORDER", [lane(), "off", "inherit"])],
       [0.3, () => this.#act("GPAUSE", [lane()], { more: [""] })],
       [1, () => this.#act("LANESTATUS", this.#some(4, lane))],
+      [1, () => this.#act("LANEJOBS", [lane(), "5"])],
       [1, () => this.#act("LANECOUNTS", this.#some(4, lane))],
     ];
   }

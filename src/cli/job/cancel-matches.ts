@@ -20,9 +20,8 @@ export async function cancelMatches(call: CancelCall, filterOf: (engine: Engine)
   const { limit, yes = false, dryRun = false, reason = "cancelled by echomq search" } = options;
   if (!dryRun) assertCanConfirm(call, { isSure: yes, advice: "preview with --dry-run" });
   const end = await withQueue({ ...call, spec: { ...call.spec, isReadonly: dryRun } }, async (core, engine) => {
-    const given = Object.entries(await filterOf(engine)).filter(([, value]) => value !== undefined);
-    const filter: JobFilter = Object.fromEntries(given);
-    if (given.length === 0)
+    const filter = await filterOf(engine);
+    if (Object.keys(filter).length === 0)
       throw new CliError("usage", "--cancel needs a state or a filter. To cancel every job, use --older-than 0s");
     const total = await core.cancelJobs(filter, { limit, reason, dryRun: true });
     if (dryRun || total === 0) return { done: total, isInterrupted: false };

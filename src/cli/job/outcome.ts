@@ -2,6 +2,7 @@
  * Runs single-job operations and reports the outcome. A missing job exits with 1 so that scripts notice.
  */
 
+import type { Engine } from "../../core/engine/engine.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
 import { type QueueCall, withQueue, writeJson } from "../connection/server-command.ts";
@@ -26,7 +27,7 @@ export const GONE: OutcomeMeaning = {
 /** A single-job operation and its possible outcomes. */
 export interface OutcomeRequest<Outcome extends string> {
   readonly id: string;
-  readonly change: (queue: QueueCore) => Promise<Outcome>;
+  readonly change: (queue: QueueCore, engine: Engine) => Promise<Outcome>;
   readonly meanings: Readonly<Record<Outcome, OutcomeMeaning>>;
 }
 

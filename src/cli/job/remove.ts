@@ -4,6 +4,7 @@
 
 import type { Command } from "commander";
 import { findId } from "../../features/command/id-lookup.ts";
+import { readFields } from "../../features/flow/job-place.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";
 import { GONE, reportOutcome } from "./outcome.ts";
@@ -11,11 +12,14 @@ import { GONE, reportOutcome } from "./outcome.ts";
 const REMOVE: ServerCommandSpec = {
   name: "remove",
   summary: "remove a job",
-  description: "Remove a job in any state, with its logs. If the job is running, its handler's signal is aborted.",
+  description: "Remove a job in any state, with its logs. If the job is running, its handler's signal is aborted. " +
+    "A workflow's undos will not run: use echomq cancel to let it clean up.",
   example: "remove mail JOB0Nb1VTbfnu4",
   memory: "blind",
   isReadonly: false,
 };
+
+const UNDOS_LOST = "The job's remaining undos will not run. To let a workflow clean up, use echomq cancel instead.\n";
 
 /** Creates the `echomq remove` command. */
 export function removeCommand(context: CommandContext): Command {
@@ -28,12 +32,14 @@ export function removeCommand(context: CommandContext): Command {
         { context, spec: REMOVE, options, queue },
         {
           id,
-          change: async (core) => {
-            const outcome = await core.remove(id);
-            if (outcome !== "locked" || options.force !== true) return outcome;
-            const { jobs } = core;
-            const own = await findId(jobs, queue, id);
-            return await jobs.removeJob(queue, own, "", { force: true });
+          change: async (core, engine) => {
+            const own = await findId(core.jobs, queue, id);
+            const [state, cleanUp = "done"] = await readFields(engine, { id: own, queueName: queue }, "state", "clean_up");
+            let outcome = await core.remove(own);
+            if (outcome === "locked" && options.force === true)
+              outcome = await core.jobs.removeJob(queue, own, "", { force: true });
+            if (outcome === "ok" && state !== "completed" && cleanUp !== "done") context.host.err.write(UNDOS_LOST);
+            return outcome;
           },
           meanings: {
             ok: { isGood: true, text: "was removed" },

@@ -129,7 +129,8 @@ async function filterOf(flags: Flags, engine: Engine): Promise<JobFilter> {
     flags;
   const now = await readServerNow(engine);
   const [since, until] = [newerThan, olderThan].map((age) => (age === undefined ? undefined : now - age));
-  return { state, id, name, lane, error, payload, retrying, blocked, step, waitsFor, cleanUp, since, until };
+  const all = { state, id, name, lane, error, payload, retrying, blocked, step, waitsFor, cleanUp, since, until };
+  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
 }
 
 async function listMatches(call: SearchCall): Promise<void> {

@@ -29,6 +29,8 @@ import { deliverSignals, flushSignals } from "../flow/flow-delivery.ts";
 import { discardJobs, FAIL_PARENTS, removalWord } from "../flow/job-actions.ts";
 import { drainAroundWorkflows, drainLane } from "../lane/drain-waiting.ts";
 import { drainLines } from "../permits/drain-lines.ts";
+import { applyToJobs, type BulkSource } from "../search/bulk-actions.ts";
+import { assertValues } from "../search/missing-values.ts";
 import { BulkRetry, type BulkRetryOptions } from "../steps/operator/bulk-retry.ts";
 import { withoutWorkflows } from "../steps/operator/suspended-jobs.ts";
 import { hiddenJobPages } from "./hidden-jobs.ts";
@@ -122,7 +124,7 @@ export class Operator {
     const keepsSuspended = scheduled && spares;
     const schedule = scheduled && !keepsSuspended;
     // A scheduled job can block its lane. Removing it first would let a worker take the jobs behind it.
-    let drained = keepsSuspended ? await this.#drainBusyLanes(lanes, onProgress) : 0;
+    let drained = scheduled || lanes ? await this.#drainBusyLanes({ lanes, spares }, onProgress) : 0;
     const from = (before: number) => (more: number) => onProgress(before + more);
     if (keepsSuspended) drained += await this.#drainUnsuspended(from(drained));
     const counts = await this.#jobs.getCounts(this.#queue, ["pending", "schedule", "lanes"]);
@@ -176,7 +178,7 @@ export class Operator {
   }
 
   /** Removes jobs in a state by age and returns the count. */
-  async clean(options: CleanOptions): Promise<number> {
+  async clean(source: BulkSource, options: CleanOptions): Promise<number> {
     assertKnownOptions(options, {
       owner: "clean",
       known: ["state", "olderThan", "limit", "lane", "suspended", "dryRun", "onProgress"],
@@ -192,6 +194,11 @@ export class Operator {
     const olderThanMs = durationMs(options.olderThan ?? 0, "olderThan");
     const bornBefore = (await readServerNow(this.#engine)) - olderThanMs;
     const key = listKey(this.#keys, state, options.lane);
+    assertValues(options, ["lane"]);
+    if (options.lane !== undefined) {
+      const filter = { state, lane: options.lane, until: new Date(Math.max(0, bornBefore)) };
+      return await applyToJobs(source, "removeJobs", { filter, options: { limit, suspended, dryRun, onProgress } });
+    }
     const slice = { key, limit: OPERATOR_BUDGET_DEFAULT, ascending: true };
     let [scanned, removed] = [0, 0];
     const cleanPage = async (ids: readonly string[]): Promise<void> => {
@@ -213,7 +220,7 @@ export class Operator {
       const last = places[slice.limit - 1];
       cursor = last === undefined ? undefined : cursorAfter(last);
     } while (cursor !== undefined && !isDone());
-    if (state !== "pending" || options.lane !== undefined) return removed;
+    if (state !== "pending") return removed;
     for await (const ids of hiddenJobPages(this.#engine, this.#keys, { implicit: true, delayed: false })) {
       if (isDone()) break;
       await cleanPage(ids);
@@ -265,11 +272,11 @@ export class Operator {
   }
 
   /** Drains the lanes that a job runs in or blocks. Without `lanes`, drains only the jobs that count as laneless. */
-  async #drainBusyLanes(lanes: boolean, onProgress: (done: number) => void): Promise<number> {
+  async #drainBusyLanes({ lanes, spares }: { readonly lanes: boolean; readonly spares: boolean }, onProgress: (done: number) => void): Promise<number> {
     const busy = `${this.#keys.base}gactive`;
     if ((await this.#engine.command(["EXISTS", busy])) === 0) return 0;
-    if (!lanes) return await this.#drainHidden({ spares: true, delayed: true }, onProgress);
-    const how = { spares: true, most: Number.POSITIVE_INFINITY };
+    if (!lanes) return await this.#drainHidden({ spares, delayed: true }, onProgress);
+    const how = { spares, most: Number.POSITIVE_INFINITY };
     return await this.#drainLanes(namePages(this.#engine, busy, "hash"), how, onProgress);
   }
 

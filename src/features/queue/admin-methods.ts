@@ -58,7 +58,7 @@ export abstract class AdminMethods<Payloads extends PayloadMap<Payloads>> extend
    */
   async retryJobs(filter: JobFilter, options: RetryJobsOptions = {}): Promise<number> {
     const context = this[CONTEXT].requireOpen();
-    return await applyToJobs(context, "retryJobs", filter, options);
+    return await applyToJobs(context, "retryJobs", { filter, options });
   }
 
   /**
@@ -73,7 +73,7 @@ export abstract class AdminMethods<Payloads extends PayloadMap<Payloads>> extend
   /** Makes the scheduled jobs that match a filter ready and returns the count. */
   async promoteJobs(filter: JobFilter, options: BulkOptions = {}): Promise<number> {
     const context = this[CONTEXT].requireOpen();
-    return await applyToJobs(context, "promoteJobs", filter, options);
+    return await applyToJobs(context, "promoteJobs", { filter, options });
   }
 
   /**
@@ -81,7 +81,7 @@ export abstract class AdminMethods<Payloads extends PayloadMap<Payloads>> extend
    * state meanwhile is neither missed nor counted twice. It does not wait for clean-ups, and skips the jobs that are
    * already cancelled or cleaning up.
    *
-   * @throws EchoMQError `invalid_option` for a filter without a condition, or with one that is `undefined`.
+   * @throws EchoMQError `invalid_option` for a filter without a condition, or with one that is `undefined` or empty.
    * @example
    * await queue.cancelJobs({ lane: "tenant-7" }, { reason: "account closed" });
    */
@@ -90,10 +90,14 @@ export abstract class AdminMethods<Payloads extends PayloadMap<Payloads>> extend
     return await cancelJobs(context, filter, options);
   }
 
-  /** Removes the jobs that match a filter and returns the count. `state` is required and cannot be `active`. */
+  /**
+   * Removes the jobs that match a filter and returns the count. `state` is required and cannot be `active`.
+   *
+   * @throws EchoMQError `invalid_option` for a lane, ID, name or search text that is present, but `undefined` or empty.
+   */
   async removeJobs(filter: JobFilter, options: BulkOptions = {}): Promise<number> {
     const context = this[CONTEXT].requireOpen();
-    return await applyToJobs(context, "removeJobs", filter, options);
+    return await applyToJobs(context, "removeJobs", { filter, options });
   }
 
   /**
@@ -103,7 +107,7 @@ export abstract class AdminMethods<Payloads extends PayloadMap<Payloads>> extend
    */
   async clean(options: CleanOptions): Promise<number> {
     const context = this[CONTEXT].requireOpen();
-    return await context.operator.clean(options);
+    return await context.operator.clean(context, options);
   }
 
   /**

@@ -1,23 +1,23 @@
 /**
  * Retries, promotes or removes the jobs that match a filter.
  *
- * The server rechecks each job's state, so a job that has moved on is left alone. Each state is scanned for at most
- * as many matches as it had jobs at the start, so an action ends even if jobs keep arriving.
+ * The server rechecks each job's state, so a job that has moved on is left alone.
  */
 
+import type { Logger } from "../../core/engine/ports.ts";
 import { assertBoolean, assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { progressHook, type SliceOptions } from "../../core/support/slice-options.ts";
-import { hiddenJobPages } from "../admin/hidden-jobs.ts";
 import { badOption } from "../admin/list-key.ts";
-import { findId } from "../command/id-lookup.ts";
 import { CLEANED_STATES, type CleanedState } from "../command/operator-commands.ts";
-import { QueueKeys } from "../command/queue-keys.ts";
 import { discardJobs, promoteJob } from "../flow/job-actions.ts";
+import { isUnfinished } from "../flow/job-place.ts";
 import { BulkRetry, type BulkRetryOptions } from "../steps/operator/bulk-retry.ts";
-import { withoutSuspended, withoutWorkflows } from "../steps/operator/suspended-jobs.ts";
+import { BulkScan, type MatchPages } from "./bulk-scan.ts";
 import { checkFilter, type JobFilter } from "./job-filter.ts";
-import { JobScan, type ScanSource } from "./job-scan.ts";
-import { walkAllLanes } from "./lane-walk.ts";
+import type { ScanSource } from "./job-scan.ts";
+import type { JobSummary } from "./job-summary.ts";
+import { backToFront, type Match } from "./lane-order.ts";
+import { checkValues } from "./missing-values.ts";
 
 /** Options of a bulk action. */
 export interface BulkOptions extends SliceOptions {
@@ -35,109 +35,70 @@ export interface BulkOptions extends SliceOptions {
 /** Options of `retryJobs`. */
 export interface RetryJobsOptions extends BulkOptions, BulkRetryOptions {}
 
-interface Action {
-  readonly states: readonly CleanedState[];
-  /** Returns the number of jobs changed. */
-  apply(
-    source: ScanSource,
-    ids: string[],
-    state: CleanedState,
-    how: { retry: BulkRetry; suspended: boolean },
-  ): Promise<number>;
+/** The queue that an action changes. */
+export interface BulkSource extends ScanSource {
+  readonly logger: Logger;
 }
 
+/** One call of an action, with its options validated. */
+interface Run {
+  readonly source: BulkSource;
+  readonly states: readonly CleanedState[];
+  readonly pages: MatchPages | readonly JobSummary[][];
+  readonly limit: number;
+  readonly suspended: boolean;
+  readonly dryRun: boolean;
+  readonly report: (done: number) => void;
+  readonly retryOptions: BulkRetryOptions;
+}
+
+/** Each `apply` returns the number of jobs changed. */
 const ACTIONS = {
-  retryJobs: { states: ["dead"], apply: (_source, ids, _state, { retry }) => retry.add(ids) },
-  removeJobs: {
-    states: CLEANED_STATES,
-    apply: ({ engine, queue }, ids, state, { suspended }) => discardJobs(engine, queue, state, ids, !suspended),
-  },
-  promoteJobs: {
-    states: ["scheduled"],
-    async apply({ engine, queue }, ids) {
-      const outcomes = await Promise.all(ids.map((id) => promoteJob(engine, { id, queueName: queue })));
-      return outcomes.filter((outcome) => outcome === "ok").length;
-    },
-  },
-} satisfies Record<string, Action>;
+  retryJobs: { states: ["dead"], apply: retryAll },
+  removeJobs: { states: CLEANED_STATES, apply: removeAll },
+  promoteJobs: { states: ["scheduled"], apply: promoteAll },
+} as const;
 
 type ActionName = keyof typeof ACTIONS;
 
-/** Applies an action and returns the number of jobs changed. */
+/** Jobs per removal from lanes. Removing the last job of a lane searches the whole ring. */
+const LANE_CHUNK_JOBS = 20;
+
+/**
+ * Applies an action and returns the number of jobs changed. A caller that pages through the matches by itself passes
+ * each page as `found`.
+ */
 export async function applyToJobs(
-  source: ScanSource,
+  source: BulkSource,
   name: ActionName,
-  filter: JobFilter,
-  options: RetryJobsOptions,
+  { filter, options, found }: { filter: JobFilter; options: RetryJobsOptions; found?: JobSummary[] },
 ): Promise<number> {
   const states = statesOf(name, filter);
+  checkValues(name, filter, source.logger);
   const own = name === "retryJobs" ? ["skipFailedChildren", "onSkip"] : [];
   assertKnownOptions(options, { owner: name, known: ["limit", "suspended", "dryRun", "onProgress", ...own] });
   const { limit = Number.MAX_SAFE_INTEGER, dryRun = false, suspended = filter.id !== undefined } = options;
   assertBoolean(suspended, "suspended");
-  const retry = new BulkRetry(source.engine, source.queue, options);
   assertWhole(limit, "limit", { min: 1, max: Number.MAX_SAFE_INTEGER });
   assertBoolean(dryRun, "dryRun");
   const report = progressHook(options);
-  const count: Action["apply"] = async (_, ids) => (name === "retryJobs" ? await retry.preview(ids) : ids.length);
-  const apply = dryRun ? count : ACTIONS[name].apply;
-  let done = 0;
-  // A retried or promoted job can fail again and reappear ahead of the cursor.
-  const changed = new Set<string>();
-  const applyInState = async (state: CleanedState): Promise<void> => {
-    const most = Math.min(limit, done + (await sizeOf(source, state)));
-    const scan = new JobScan(source, { ...filter, state }, { walk: walkAllLanes, ascending: true });
-    while (scan.cursor !== undefined && done + retry.deferredCount < most) {
-      const found = (await scan.step(most - done - retry.deferredCount))
-        .map(({ id }) => id)
-        .filter((id) => !changed.has(id));
-      const ids = suspended ? found : await withoutSpared(source, name, state, found);
-      if (ids.length > 0) done += await apply(source, ids, state, { retry, suspended });
-      for (const id of ids) changed.add(id);
-      report(done);
+  async function* matches(): MatchPages {
+    const scan = new BulkScan(source, filter);
+    if (name === "promoteJobs") {
+      // A delayed job moves to the schedule when it becomes first in its ordered lane, so the schedule is scanned last.
+      // Under a limit it is also scanned first, because the jobs behind a lane's first one cannot run before it.
+      if (options.limit !== undefined) yield* scan.inState("scheduled");
+      yield* scan.delayedInLanes();
     }
-  };
-  if (name === "promoteJobs") {
-    // A delayed job moves to the schedule when it becomes first in its ordered lane, so the schedule is scanned last.
-    // Under a limit it is also scanned first, because the jobs behind a lane's first one cannot run before it.
-    if (options.limit !== undefined && !dryRun) await applyInState("scheduled");
-    for await (const ids of delayedInLanes(source, filter)) {
-      if (done >= limit) break;
-      done += await apply(source, ids.slice(0, limit - done), "pending", { retry, suspended });
-      report(done);
-    }
+    for (const state of states) yield* scan.inState(state);
   }
-  for (const state of states) {
-    await applyInState(state);
-    changed.clear();
-  }
-  return done + (await retry.finish((parents) => report(done + parents)));
-}
-
-/** Promoting a workflow that waits for a retry does no harm, but it would cut a sleep short. */
-function withoutSpared(
-  { engine, queue }: ScanSource,
-  name: ActionName,
-  state: CleanedState,
-  ids: string[],
-): Promise<string[]> {
-  return name === "promoteJobs" ? withoutSuspended(engine, queue, ids) : withoutWorkflows(engine, queue, state, ids);
-}
-
-/** Yields the matching jobs that spend their delay in an ordered lane, where their state is `pending`. */
-async function* delayedInLanes(source: ScanSource, filter: JobFilter): AsyncGenerator<string[]> {
-  const { engine, jobs, queue } = source;
-  const only = filter.id === undefined ? undefined : await findId(jobs, queue, filter.id);
-  const scan = new JobScan(source, filter, { walk: walkAllLanes, ascending: true });
-  for await (const ids of hiddenJobPages(engine, new QueueKeys(queue), { implicit: false, delayed: true })) {
-    const found = await scan.select(only === undefined ? ids : ids.filter((id) => id === only), ["pending"]);
-    yield found.map(({ id }) => id);
-  }
+  const pages = found === undefined ? matches() : [found];
+  return await ACTIONS[name].apply({ source, states, pages, limit, suspended, dryRun, report, retryOptions: options });
 }
 
 function statesOf(name: ActionName, filter: JobFilter): CleanedState[] {
   checkFilter(filter);
-  const { states }: Action = ACTIONS[name];
+  const states: readonly CleanedState[] = ACTIONS[name].states;
   // Removal needs an explicit state, so that an empty filter cannot empty the queue.
   const wanted = filter.state ?? (name === "removeJobs" ? undefined : states);
   return [...new Set([wanted].flat())].map((state) => {
@@ -147,8 +108,75 @@ function statesOf(name: ActionName, filter: JobFilter): CleanedState[] {
   });
 }
 
-async function sizeOf({ jobs, queue }: ScanSource, state: CleanedState): Promise<number> {
-  if (state !== "pending") return (await jobs.getSizes(queue, [state]))[state];
-  const { pending, lanes } = await jobs.getCounts(queue, ["pending", "lanes"]);
-  return pending + lanes;
+/** Yields the matches in chunks that fit under the limit. `taken` counts the jobs that have used it up so far. */
+async function* chunksOf({ pages, limit }: Run, taken: () => number): MatchPages {
+  for await (const page of pages) {
+    const left = [...page];
+    do {
+      yield left.splice(0, limit - taken());
+      if (taken() >= limit) return;
+    } while (left.length > 0);
+  }
+}
+
+async function retryAll(run: Run): Promise<number> {
+  const retry = new BulkRetry(run.source.engine, run.source.queue, run.retryOptions);
+  let done = 0;
+  for await (const jobs of chunksOf(run, () => done + retry.deferredCount)) {
+    const ids = jobs.map(({ id }) => id);
+    done += await (run.dryRun ? retry.preview(ids) : retry.add(ids));
+    run.report(done);
+  }
+  return done + (await retry.finish((parents) => run.report(done + parents)));
+}
+
+/** Promoting a workflow that waits for a retry does no harm, but it would cut a sleep short. */
+async function promoteAll(run: Run): Promise<number> {
+  const { engine, queue: queueName } = run.source;
+  const promote = async ({ id }: Match) => run.dryRun || (await promoteJob(engine, { id, queueName })) === "ok";
+  let done = 0;
+  for await (const jobs of chunksOf(run, () => done)) {
+    const outcomes = await Promise.all(jobs.filter((job) => run.suspended || !job.isSuspended).map(promote));
+    done += outcomes.filter(Boolean).length;
+    run.report(done);
+  }
+  return done;
+}
+
+/** Unfinished jobs in lanes are collected first, because their order matters. */
+async function removeAll(run: Run): Promise<number> {
+  const inLanes: Match[] = [];
+  let done = 0;
+  const removeFromLanes = async (): Promise<void> => {
+    const ordered = await backToFront(run.source, inLanes.splice(0));
+    for (let at = 0; at < ordered.length; at += LANE_CHUNK_JOBS) {
+      done += await remove(run, ordered.slice(at, at + LANE_CHUNK_JOBS));
+      run.report(done);
+    }
+  };
+  for await (const jobs of chunksOf(run, () => done + inLanes.length)) {
+    const others: Match[] = [];
+    for (const { id, state, lane, isWorkflow } of jobs) {
+      if (isUnfinished(state) && isWorkflow && !run.suspended) continue;
+      (isUnfinished(state) && lane !== undefined && !run.dryRun ? inLanes : others).push({ id, state, lane });
+    }
+    done += run.dryRun ? others.length : await remove(run, others);
+    // Some may be locked or have started, which leaves room for further matches.
+    if (done + inLanes.length >= run.limit) await removeFromLanes();
+    run.report(done);
+  }
+  await removeFromLanes();
+  return done;
+}
+
+/** A job may have moved to another of the filter's states since it was found. */
+async function remove({ source, states, suspended }: Run, jobs: readonly Match[]): Promise<number> {
+  const ids = jobs.map(({ id }) => id);
+  let removed = 0;
+  for (const found of new Set([...jobs.map((job) => job.state), ...states.filter(isUnfinished)])) {
+    const state = states.find((each) => each === found);
+    if (state !== undefined && removed < ids.length)
+      removed += await discardJobs(source.engine, source.queue, state, ids, !suspended);
+  }
+  return removed;
 }

@@ -1,8 +1,7 @@
 /**
  * Cancels the jobs that match a filter.
  *
- * A scan of the state sets misses a job that moves between them, as workflows do all the time. So this scans the job
- * hashes, which stay in place. It finds all matches before it cancels any, because the order matters: a parent that
+ * It finds all matches before it cancels any, because the order matters: a parent that
  * sees its child fail would take that for an ordinary failure, and a running job that stops makes room for the next.
  */
 
@@ -14,18 +13,17 @@ import { isValidId } from "../../protocol/id.ts";
 import { assertReason } from "../admin/control-arguments.ts";
 import { badOption } from "../admin/list-key.ts";
 import { listOf } from "../command/command-reply.ts";
-import { findId } from "../command/id-lookup.ts";
-import { keyPages } from "../command/key-pages.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import type { ListedState } from "../command/state-names.ts";
 import { isUnfinished, type JobPlace, keyOf, readEach, readFields } from "../flow/job-place.ts";
 import { DEADLINE_REASON } from "../job/job-deadline.ts";
 import { hasMailbox } from "../job/stored-options.ts";
 import { cancelWorkflow } from "../steps/operator/cancel-workflow.ts";
-import type { BulkOptions } from "./bulk-actions.ts";
+import type { BulkOptions, BulkSource } from "./bulk-actions.ts";
+import { BulkScan } from "./bulk-scan.ts";
 import { checkFilter, type JobFilter } from "./job-filter.ts";
-import { JobScan, type ScanSource } from "./job-scan.ts";
-import { walkAllLanes } from "./lane-walk.ts";
+import { backToFront, type Match } from "./lane-order.ts";
+import { checkValues } from "./missing-values.ts";
 
 /** Options of `cancelJobs`. */
 export interface CancelJobsOptions extends Omit<BulkOptions, "suspended"> {
@@ -36,22 +34,20 @@ export interface CancelJobsOptions extends Omit<BulkOptions, "suspended"> {
 /** The states in which a job can be cancelled, in the order in which jobs of equal depth are. */
 const CANCELLED_STATES: readonly ListedState[] = ["awaiting_children", "pending", "scheduled", "active"];
 
-/** Jobs in flight at once. Payloads can be large, so fewer are fetched at once. */
+/** Jobs in flight at once. */
 const CHUNK_JOBS = 100;
-const CHUNK_PAYLOADS = 10;
 
 /** Bounds the walk up a damaged flow whose links form a cycle. */
 const DEPTH_MAX = 1000;
 
-interface Match extends JobPlace {
-  /** Its position in {@link CANCELLED_STATES}. */
-  readonly rank: number;
+interface Target extends JobPlace, Match {
   readonly ancestors: readonly JobPlace[];
 }
 
 /** Cancels the matching jobs, and returns their number. */
-export async function cancelJobs(source: ScanSource, filter: JobFilter, options: CancelJobsOptions): Promise<number> {
+export async function cancelJobs(source: BulkSource, filter: JobFilter, options: CancelJobsOptions): Promise<number> {
   const states = statesOf(filter);
+  checkValues("cancelJobs", filter, source.logger);
   assertKnownOptions(options, { owner: "cancelJobs", known: ["reason", "limit", "dryRun", "onProgress"] });
   const { reason = "", limit = Number.MAX_SAFE_INTEGER, dryRun = false } = options;
   assertReason(reason);
@@ -59,9 +55,9 @@ export async function cancelJobs(source: ScanSource, filter: JobFilter, options:
   assertBoolean(dryRun, "dryRun");
   const report = progressHook(options);
   const matches = await findMatches(source, filter, states, () => report(0));
-  matches.sort((a, b) => a.ancestors.length - b.ancestors.length || a.rank - b.rank);
-  const chosen = matches.slice(0, limit);
-  if (dryRun) return chosen.length;
+  if (dryRun) return Math.min(matches.length, limit);
+  matches.sort((a, b) => CANCELLED_STATES.indexOf(a.state) - CANCELLED_STATES.indexOf(b.state));
+  const chosen = (await backToFront(source, matches)).sort(parentsFirst).slice(0, limit);
   const cancelled = new Set<string>();
   for (const chunk of chunksOf(chosen)) {
     const outcomes = await readEach(chunk, (job) => cancelMatch(source.engine, job, reason, cancelled));
@@ -71,13 +67,14 @@ export async function cancelJobs(source: ScanSource, filter: JobFilter, options:
   return cancelled.size;
 }
 
+/** A shared child's depth is that below its first parent, so another parent can have the same depth. */
+function parentsFirst(a: Target, b: Target): number {
+  const isInnerParent = ({ state, ancestors }: Target) => Number(state === "awaiting_children" && ancestors.length > 0);
+  return a.ancestors.length - b.ancestors.length || isInnerParent(b) - isInnerParent(a);
+}
+
 function statesOf(filter: JobFilter): ListedState[] {
   const states = checkFilter(filter);
-  // A tenant that is missing by mistake must not cancel the jobs of all the others.
-  for (const [name, value] of Object.entries(filter)) {
-    if (value === undefined || (name === "payload" && value === ""))
-      throw badOption(name, value, "would match every job; give it a value, or leave it out of the filter");
-  }
   if (Object.keys(filter).length === 0)
     throw badOption("filter", filter, "needs a condition; to cancel every job, pass { since: new Date(0) }");
   const finished = filter.state === undefined ? undefined : states.find((state) => !isUnfinished(state));
@@ -96,40 +93,23 @@ async function mayGetSuccessor(engine: Engine, job: JobPlace): Promise<boolean> 
 
 /** Leaves out the jobs whose work is already ending, and the children that clean up for them. */
 async function findMatches(
-  source: ScanSource,
+  source: BulkSource,
   filter: JobFilter,
   states: readonly ListedState[],
   onPage: () => void,
-): Promise<Match[]> {
+): Promise<Target[]> {
   const { engine, queue: queueName } = source;
-  const scan = new JobScan(source, filter, { walk: walkAllLanes, ascending: true });
-  const size = filter.payload === undefined ? CHUNK_JOBS : CHUNK_PAYLOADS;
-  // The scan may return a key twice.
-  const matches = new Map<string, Match>();
-  for await (const ids of idPages(source, filter)) {
-    for (let at = 0; at < ids.length; at += size) {
-      const found = await scan.select(ids.slice(at, at + size), states);
-      await readEach(found, async ({ id, state, isCancelled, cleanUp }) => {
-        const isEnding = isCancelled || cleanUp !== undefined;
-        if (isEnding && !(await mayGetSuccessor(engine, { id, queueName }))) return;
-        const ancestors = await ancestorsOf(engine, { id, queueName });
-        const rank = CANCELLED_STATES.indexOf(state);
-        if (!(await hasEndingWorkflow(engine, ancestors))) matches.set(id, { id, queueName, rank, ancestors });
-      });
-    }
+  const matches: Target[] = [];
+  for await (const found of new BulkScan(source, filter).acrossStates(states)) {
+    await readEach(found, async ({ id, state, lane, isCancelled, cleanUp }) => {
+      const isEnding = isCancelled || cleanUp !== undefined;
+      if (isEnding && !(await mayGetSuccessor(engine, { id, queueName }))) return;
+      const ancestors = await ancestorsOf(engine, { id, queueName });
+      if (!(await hasEndingWorkflow(engine, ancestors))) matches.push({ id, queueName, state, lane, ancestors });
+    });
     onPage();
   }
-  return [...matches.values()];
-}
-
-async function* idPages({ engine, jobs, queue }: ScanSource, { id }: JobFilter): AsyncGenerator<string[]> {
-  if (id !== undefined) {
-    yield [await findId(jobs, queue, id)];
-    return;
-  }
-  const prefix = `${new QueueKeys(queue).base}job:`;
-  for await (const keys of keyPages(engine, prefix))
-    yield keys.map((key) => key.slice(prefix.length)).filter(isValidId);
+  return matches;
 }
 
 /** The job's parent, that one's parent, and so on. */
@@ -158,8 +138,8 @@ async function hasEndingWorkflow(engine: Engine, ancestors: readonly JobPlace[])
 }
 
 /** Splits sorted matches so that no job is in one chunk with its parent. */
-function* chunksOf(matches: readonly Match[]): Generator<Match[]> {
-  let chunk: Match[] = [];
+function* chunksOf(matches: readonly Target[]): Generator<Target[]> {
+  let chunk: Target[] = [];
   for (const job of matches) {
     if (chunk.length === CHUNK_JOBS || (chunk[0] ?? job).ancestors.length !== job.ancestors.length) {
       yield chunk;
@@ -171,7 +151,7 @@ function* chunksOf(matches: readonly Match[]): Generator<Match[]> {
 }
 
 /** Returns whether this call has cancelled the job, directly or through one of the `cancelled` ancestors. */
-async function cancelMatch(engine: Engine, job: Match, reason: string, cancelled: Set<string>): Promise<boolean> {
+async function cancelMatch(engine: Engine, job: Target, reason: string, cancelled: Set<string>): Promise<boolean> {
   const isLeft = await hasEndingWorkflow(engine, job.ancestors);
   if (!isLeft && (await cancelWorkflow(engine, job, reason)) !== "gone") return true;
   if (!job.ancestors.some((ancestor) => cancelled.has(keyOf(ancestor)))) return false;

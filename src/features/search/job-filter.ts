@@ -37,22 +37,26 @@ export interface JobFilter {
   readonly until?: Date | number | undefined;
 }
 
-const TEXTS = ["id", "name", "lane", "error", "payload", "step", "waitsFor"] as const;
+/** The conditions whose value is a name or a search text. */
+export const TEXT_CONDITIONS = ["id", "name", "lane", "error", "payload", "step", "waitsFor"] as const;
 
 /** The values of the condition `cleanUp`. */
 export const CLEAN_UP_STATES = ["running", "done", "failed"] as const;
 
 const TIMES = ["since", "until"] as const;
 
+/** Every condition except `state`. */
+export const CONDITIONS = ["retrying", "blocked", "cleanUp", ...TEXT_CONDITIONS, ...TIMES] as const;
+
 /** Validates a filter and returns the states to scan, in order. */
 export function checkFilter(filter: JobFilter): ListedState[] {
   if (filter === undefined) throw badOption("filter", filter, "must be an object; {} matches every job");
   assertKnownOptions(filter, {
     owner: "a job filter",
-    known: ["state", "retrying", "blocked", "cleanUp", ...TEXTS, ...TIMES],
+    known: ["state", ...CONDITIONS],
     foreign: { data: "use payload", jobId: "use id", limit: "pass it in the second argument" },
   });
-  for (const name of TEXTS) {
+  for (const name of TEXT_CONDITIONS) {
     if (filter[name] !== undefined && typeof filter[name] !== "string")
       throw badOption(name, filter[name], "must be a string");
   }

@@ -65,6 +65,11 @@ export class JobScan {
     return this.#position === undefined ? undefined : formatCursor(this.#position);
   }
 
+  /** How many jobs to examine at once. */
+  get jobsPerStep(): number {
+    return this.#filter.payload === undefined ? STEP_JOBS : STEP_PAYLOADS;
+  }
+
   /** Examines up to `most` jobs of one set and returns up to `wanted` matches. */
   async step(wanted: number, most = STEP_JOBS): Promise<JobSummary[]> {
     const { engine, jobs, queue } = this.#source;
@@ -76,7 +81,7 @@ export class JobScan {
     }
     const { state, lane, after } = position;
     const key = lane === "" ? listKey(this.#keys, state, undefined) : laneKey(this.#keys, lane);
-    const limit = Math.min(most, this.#filter.payload === undefined ? STEP_JOBS : STEP_PAYLOADS);
+    const limit = Math.min(most, this.jobsPerStep);
     const page = await readScoredPage(engine, { key, cursor: after, limit, ascending: this.#ascending });
     const found = await this.select(
       page.map(({ id }) => id),

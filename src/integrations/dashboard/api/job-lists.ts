@@ -4,16 +4,20 @@
  */
 
 import * as v from "valibot";
-import { CLEANED_STATES, type CleanedState } from "../../../features/command/operator-commands.ts";
+import { CLEANED_STATES } from "../../../features/command/operator-commands.ts";
 import { readServerNow } from "../../../features/command/server-clock.ts";
 import { LISTED_STATES } from "../../../features/command/state-names.ts";
-import { discardJobs } from "../../../features/flow/job-actions.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
+import { CONTEXT, type QueueContext } from "../../../features/queue/queue-context.ts";
+import { applyToJobs } from "../../../features/search/bulk-actions.ts";
+import { findId } from "../../../features/command/id-lookup.ts";
+import { QueueKeys } from "../../../features/command/queue-keys.ts";
+import { type JobSummary, readCandidate } from "../../../features/search/job-summary.ts";
+import { backToFront } from "../../../features/search/lane-order.ts";
+import { assertValues } from "../../../features/search/missing-values.ts";
 import { CLEAN_UP_STATES } from "../../../features/search/job-filter.ts";
 import { countByStep } from "../../../features/search/step-counts.ts";
-import { BulkRetry } from "../../../features/steps/operator/bulk-retry.ts";
 import type { RetrySkip, RetrySkipReason } from "../../../features/steps/operator/retry-skips.ts";
-import { withoutSuspended, withoutWorkflows } from "../../../features/steps/operator/suspended-jobs.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { hasCause } from "../failure-cause.ts";
 import {
@@ -28,9 +32,6 @@ import {
 
 const PAGE_JOBS = 50;
 const BATCH_JOBS = 200;
-
-/** Jobs per server call. Removing the last job of a lane searches the whole ring. */
-const CALL_JOBS = 20;
 
 /** The search budget of the counts by step, and how many of them are shown. */
 const STEP_COUNT_BUDGET = 2000;
@@ -63,11 +64,11 @@ function assertSearchable(filter: InputOf<typeof FILTER>, services: Services): v
 
 async function search(
   queue: QueueCore,
-  { cause, cursor, limit, ...filter }: InputOf<typeof FILTER> & { limit: number },
+  { cause, cursor, limit, end, ...filter }: InputOf<typeof FILTER> & { limit: number; end?: "first" | "last" },
   services: Services,
 ) {
   assertSearchable(filter, services);
-  const from = filter.state === "dead" || filter.state === "completed" ? "last" : "first";
+  const from = end ?? (filter.state === "dead" || filter.state === "completed" ? "last" : "first");
   const page = await queue.searchJobs(filter, { limit, from, ...(cursor === undefined ? {} : { cursor }) });
   const shown = page.jobs.map((job) => services.redactor.summary(job));
   return { ...page, jobs: shown.filter((job) => cause === undefined || hasCause(job.error, cause)) };
@@ -114,21 +115,19 @@ export const bulk = queueEndpoint(
     suspended: v.exactOptional(v.boolean()),
     ids: v.exactOptional(v.pipe(v.array(TEXT), v.maxLength(BATCH_JOBS))),
   },
-  async (queue, { change, limit, ids, suspended, ...filter }, services) => {
-    const page = ids === undefined ? await search(queue, { ...filter, limit: BATCH_JOBS }, services) : undefined;
-    const found = ids ?? page?.jobs.map(({ id }) => id) ?? [];
-    const withoutSpared = () =>
-      change === "promote"
-        ? withoutSuspended(services.engine, queue.name, found)
-        : withoutWorkflows(services.engine, queue.name, filter.state, found);
-    const chosen = (suspended ? found : await withoutSpared()).slice(0, limit);
+  async (queue, { change, limit, ids, suspended = false, ...input }, services) => {
+    const { cause: _, cursor: __, ...filter } = input;
+    if (change === "remove") assertValues(input, ["cause"]);
+    // An ordered lane is emptied from the back, and filled from the front.
+    const end = change === "remove" ? "last" : "first";
+    const page = ids === undefined ? await search(queue, { ...input, end, limit: BATCH_JOBS }, services) : undefined;
+    const found = page?.jobs ?? (await readSelected(queue, ids ?? [])).filter(({ state }) => state === filter.state);
     const skipped: Partial<Record<RetrySkipReason, number>> = {};
     const onSkip = ({ reason }: RetrySkip): void => {
       skipped[reason] = (skipped[reason] ?? 0) + 1;
     };
-    const target = { queue, engine: services.engine, onSkip, spares: !suspended };
-    let changed = 0;
-    while (chosen.length > 0) changed += await apply(target, change, filter.state, chosen.splice(0, CALL_JOBS));
+    const request = { filter, found, options: { limit, suspended, ...(change === "retry" && { onSkip }) } };
+    const changed = limit === 0 ? 0 : await applyToJobs(contextOf(queue), `${change}Jobs`, request);
     return { count: changed, ...(Object.keys(skipped).length > 0 && { skipped }), cursor: page?.cursor };
   },
 );
@@ -151,28 +150,22 @@ export const cancelJobs = queueEndpoint(
   async (queue, { ids, ...filter }, services) => {
     assertSearchable(filter, services);
     let cancelled = 0;
-    for (const each of ids?.map((id) => ({ id })) ?? [filter])
+    const selected = ids && (await backToFront(contextOf(queue), await readSelected(queue, ids)));
+    for (const each of selected?.map(({ id }) => ({ id })) ?? [filter])
       cancelled += await queue.cancelJobs(each, { reason: "Cancelled from the dashboard" });
     return { count: cancelled };
   },
 );
 
-/** The server checks each job's state, so one that has moved since it was listed is left alone. */
-async function apply(
-  {
-    queue,
-    engine,
-    onSkip,
-    spares,
-  }: { queue: QueueCore; engine: Services["engine"]; onSkip: (skip: RetrySkip) => void; spares: boolean },
-  change: string,
-  state: CleanedState,
-  ids: string[],
-): Promise<number> {
-  if (change === "remove") return await discardJobs(engine, queue.name, state, ids, spares);
-  if (change === "retry") {
-    const retry = new BulkRetry(engine, queue.name, { onSkip });
-    return (await retry.add(ids)) + (await retry.finish());
-  }
-  return (await Promise.all(ids.map((id) => queue.promote(id)))).filter((outcome) => outcome === "ok").length;
+/** Reads the selected jobs that still exist. Finished ones are in the order in which they ended. */
+async function readSelected(queue: QueueCore, ids: readonly string[]): Promise<JobSummary[]> {
+  const context = contextOf(queue);
+  const keys = new QueueKeys(queue.name);
+  const read = async (id: string) => readCandidate(context.engine, keys, await findId(context.jobs, queue.name, id));
+  const found = (await Promise.all(ids.map(read))).flatMap((each) => each?.job ?? []);
+  return found.sort((a, b) => (a.finishedAt ?? 0) - (b.finishedAt ?? 0) || (a.id < b.id ? -1 : 1));
+}
+
+function contextOf(queue: object): QueueContext {
+  return (queue as { [CONTEXT]: QueueContext })[CONTEXT];
 }

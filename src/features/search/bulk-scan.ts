@@ -1,0 +1,115 @@
+/**
+ * Finds the jobs of a bulk action, in the cheapest place that cannot miss one.
+ *
+ * An action on jobs in a state walks that state's sets. One that follows jobs from state to state cannot, because a
+ * job can move to a set that was already read. It takes a snapshot of the sets that can hold a lane's jobs, or else
+ * scans the job hashes, which stay in place.
+ */
+
+import { bytesOf } from "../../protocol/bytes.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
+import { isValidId } from "../../protocol/id.ts";
+import { hiddenJobPages } from "../admin/hidden-jobs.ts";
+import { bytesReply, listOf } from "../command/command-reply.ts";
+import { findId } from "../command/id-lookup.ts";
+import { keyPages } from "../command/key-pages.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import type { ListedState } from "../command/state-names.ts";
+import { CONDITIONS, type JobFilter } from "./job-filter.ts";
+import { JobScan, type ScanSource } from "./job-scan.ts";
+import type { JobSummary } from "./job-summary.ts";
+import { walkAllLanes } from "./lane-walk.ts";
+
+/** The most IDs in a snapshot, which is read in one command. */
+const SNAPSHOT_JOBS_MAX = 10_000;
+
+/** Pages of up to 100 matches. A page can be empty. */
+export type MatchPages = AsyncGenerator<JobSummary[]>;
+
+/** The matches of one filter. Each job is yielded once, even if it moves ahead of the scan. */
+export class BulkScan {
+  readonly #source: ScanSource;
+  readonly #keys: QueueKeys;
+  readonly #filter: JobFilter;
+  readonly #seen = new Set<string>();
+
+  constructor(source: ScanSource, filter: JobFilter) {
+    this.#source = source;
+    this.#keys = new QueueKeys(source.queue);
+    this.#filter = filter;
+  }
+
+  /** Yields in queue order at most as many jobs as the state has now, so it ends even if jobs keep arriving. */
+  async *inState(state: ListedState): MatchPages {
+    const scan = this.#start(state);
+    for (let left = await this.#sizeOf(state); scan.cursor !== undefined && left > 0; ) {
+      const page = this.#unseen(await scan.step(left));
+      left -= page.length;
+      yield page;
+    }
+  }
+
+  /** Yields the jobs that stay within the unfinished `states`, however they move between them. */
+  acrossStates(states: readonly ListedState[]): MatchPages {
+    return this.#among(this.#unfinishedIds(), states);
+  }
+
+  /** Yields the jobs that spend their delay in an ordered lane, where their state is `pending`. */
+  delayedInLanes(): MatchPages {
+    const pages = hiddenJobPages(this.#source.engine, this.#keys, { implicit: false, delayed: true });
+    return this.#among(pages, ["pending"]);
+  }
+
+  async *#among(pages: AsyncIterable<string[]>, states: readonly ListedState[]): MatchPages {
+    const scan = this.#start(states);
+    const only = await this.#onlyId();
+    for await (const page of pages) {
+      const ids = page.filter((id) => isValidId(id) && (only === undefined || id === only));
+      do yield this.#unseen(await scan.select(ids.splice(0, scan.jobsPerStep), states));
+      while (ids.length > 0);
+    }
+  }
+
+  async *#unfinishedIds(): AsyncGenerator<string[]> {
+    const only = await this.#onlyId();
+    const known = only === undefined ? await this.#laneSnapshot() : [only];
+    if (known !== undefined) return yield known;
+    const prefix = `${this.#keys.base}job:`;
+    for await (const keys of keyPages(this.#source.engine, prefix)) yield keys.map((key) => key.slice(prefix.length));
+  }
+
+  async #laneSnapshot(): Promise<string[] | undefined> {
+    const { lane } = this.#filter;
+    if (lane === undefined) return undefined;
+    const { active, base } = this.#keys;
+    try {
+      const ids = await this.#source.engine.act("LANEJOBS", [active, base], [bytesOf(lane), String(SNAPSHOT_JOBS_MAX)]);
+      return ids === -1 ? undefined : listOf(ids).map((id) => bytesReply(id));
+    } catch (error) {
+      if (isEchoMQError(error, "unsupported")) return undefined;
+      throw error;
+    }
+  }
+
+  async #onlyId(): Promise<string | undefined> {
+    const { id } = this.#filter;
+    return id === undefined ? undefined : await findId(this.#source.jobs, this.#source.queue, id);
+  }
+
+  #start(state: JobFilter["state"]): JobScan {
+    // A spread would drop the conditions that are getters of a class.
+    const conditions: JobFilter = Object.fromEntries(CONDITIONS.map((name) => [name, this.#filter[name]]));
+    return new JobScan(this.#source, { ...conditions, state }, { walk: walkAllLanes, ascending: true });
+  }
+
+  #unseen(jobs: readonly JobSummary[]): JobSummary[] {
+    return jobs.filter(({ id }) => !this.#seen.has(id) && this.#seen.add(id));
+  }
+
+  async #sizeOf(state: ListedState): Promise<number> {
+    const { jobs, queue } = this.#source;
+    if (state !== "pending") return (await jobs.getSizes(queue, [state]))[state];
+    const { pending, lanes } = await jobs.getCounts(queue, ["pending", "lanes"]);
+    return pending + lanes;
+  }
+}

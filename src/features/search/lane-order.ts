@@ -1,0 +1,30 @@
+/**
+ * The order in which a bulk action takes jobs out of lanes that workers are serving.
+ *
+ * Waiting jobs go from the back, and the job that blocks a lane goes last. So the action never lets a match start, and
+ * no match of an ordered lane runs after an earlier one was dropped.
+ */
+
+import { bytesOf } from "../../protocol/bytes.ts";
+import { laneKey } from "../admin/list-key.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { readEach } from "../flow/job-place.ts";
+import type { ScanSource } from "./job-scan.ts";
+import type { JobSummary } from "./job-summary.ts";
+
+/** What an action keeps of a match. */
+export type Match = Pick<JobSummary, "id" | "state" | "lane">;
+
+/** Returns the jobs that wait in a lane, last first, and then the others in their given order. */
+export async function backToFront<Job extends Match>({ engine, queue }: ScanSource, jobs: readonly Job[]): Promise<Job[]> {
+  const keys = new QueueKeys(queue);
+  // Ranks would shift with every claim.
+  const places = await readEach(jobs, async (job) => {
+    const { id, state, lane } = job;
+    const isInLane = state === "pending" && lane !== undefined;
+    return { job, score: isInLane ? await engine.command(["ZSCORE", laneKey(keys, bytesOf(lane)), id]) : null };
+  });
+  const waiting = places.filter(({ score }) => score !== null);
+  waiting.sort((a, b) => Number(b.score) - Number(a.score) || (a.job.id < b.job.id ? 1 : -1));
+  return [...waiting, ...places.filter(({ score }) => score === null)].map(({ job }) => job);
+}
