@@ -354,6 +354,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
   },
   GWEIGHT: { enum: [1] },
   LANECOUNTS: { type: "array", items: { type: "integer" } },
+  LANEJOBS: { anyOf: [{ enum: [-1] }, { type: "array", items: { type: "string" } }] },
   LANES: { type: "array", items: { type: ["integer", "string"] } },
   LANESTATUS: {
     type: "array",
@@ -554,6 +555,7 @@ export const REFUSALS: Readonly<Record<Verb, readonly string[]>> = {
   GWCLAIM: [],
   GWEIGHT: ["EMQFULL settings of lanes"],
   LANECOUNTS: [],
+  LANEJOBS: [],
   LANES: [],
   LANESTATUS: [],
   ACQUIRE: [],

@@ -1287,6 +1287,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
   ],
   GWEIGHT: [],
   LANECOUNTS: ["gactive", "gexempt", "gheld", "ginherited", "glimit", "gordered", "gweight", "meta", "paused", "rest"],
+  LANEJOBS: ["awaiting", "schedule"],
   LANES: ["rest"],
   LANESTATUS: [
     "gactive",

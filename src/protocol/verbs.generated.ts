@@ -74,6 +74,7 @@ export type Verb =
   | "GWCLAIM"
   | "GWEIGHT"
   | "LANECOUNTS"
+  | "LANEJOBS"
   | "LANES"
   | "LANESTATUS"
   | "ACQUIRE"
@@ -3342,6 +3343,22 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "rest",
     ],
   },
+  LANEJOBS: {
+    plane: "lane",
+    access: "read",
+    grows: false,
+    keys: [
+      { name: "active", type: "active" },
+      { name: "base", type: "" },
+    ],
+    moreKeys: [],
+    args: [
+      { name: "group", kind: "name" },
+      { name: "most", kind: "integer", min: 1, max: 10000 },
+    ],
+    optional: [],
+    uses: ["awaiting", "g:<group>:pending", "schedule"],
+  },
   LANES: {
     plane: "lane",
     access: "read",
@@ -4882,7 +4899,11 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "data", kind: "bytes" },
       { name: "key", kind: "name", empty: true },
     ],
-    optional: [{ name: "resume", kind: "word", words: ["any"] }],
+    optional: [
+      { name: "resume", kind: "word", words: ["any"] },
+      { name: "receipt", kind: "name" },
+      { name: "receipt_ms", kind: "integer", min: 1, max: 9007199254740991 },
+    ],
     uses: [
       "meta",
       "gexempt",
@@ -4894,6 +4915,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "rate",
       "resumed",
       "control",
+      "de:<dedup>",
       "g:<group>:hold",
       "g:<group>:pending",
       "gactive",

@@ -70,6 +70,7 @@ import { groute } from "./lane/groute.ts";
 import { gwclaim } from "./lane/gwclaim.ts";
 import { gweight } from "./lane/gweight.ts";
 import { lanecounts } from "./lane/lanecounts.ts";
+import { lanejobs } from "./lane/lanejobs.ts";
 import { lanes } from "./lane/lanes.ts";
 import { lanestatus } from "./lane/lanestatus.ts";
 import { acquire } from "./limiter/acquire.ts";
@@ -192,6 +193,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   GWCLAIM: gwclaim,
   GWEIGHT: gweight,
   LANECOUNTS: lanecounts,
+  LANEJOBS: lanejobs,
   LANES: lanes,
   LANESTATUS: lanestatus,
   ACQUIRE: acquire,

@@ -99,7 +99,7 @@ export class Caller {
       .map(({ name, data, opts = {} }) => ({ name, data, opts }));
     const { name, data, opts } = items[0]!;
     if (step.do === "addAndWait") return await queue.addAndWait(name, data, { opts, timeout: RESULT_WAIT_MS });
-    if (step.do === "send") return await this.#sendAll(first, step.gapsMs ?? [], { name, data, opts });
+    if (step.do === "send") return await this.#sendAll(first, step, { name, data, opts });
     const added = await (step.do === "add"
       ? queue.add(name, data, opts)
       : step.do === "addBulk"
@@ -112,13 +112,15 @@ export class Caller {
   }
 
   /** Returns the messages that were accepted. */
-  async #sendAll({ queue, label }: JobSpec, gapsMs: readonly number[], add: Api.JobToAdd): Promise<string[]> {
+  async #sendAll({ queue, label }: JobSpec, { gapsMs = [], keyTtl }: AddStep, add: Api.JobToAdd): Promise<string[]> {
     const sent: string[] = [];
     for (const [at, ms] of gapsMs.entries()) {
       await this.#session.sleep(ms);
-      const key = `${label}-${at}`;
-      const sending = this.#session.queues[queue].send(label, "go", key, { key, add });
-      if ((await sending.catch(String)) === "sent") sent.push(key);
+      for (const number of keyTtl === undefined ? [at] : [at, 0]) {
+        const key = `${label}-${number}`;
+        const sending = this.#session.queues[queue].send(label, "go", key, { key, add, ...(keyTtl && { keyTtl }) });
+        if ((await sending.catch(String)) === "sent") sent.push(key);
+      }
     }
     return sent;
   }

@@ -265,6 +265,28 @@ const ADDS: Record<string, Feature> = {
       return [{ do: "send", jobs: [t.job("parent", { workflow })], gapsMs: t.times(1, 6, () => t.ms(0, 6)) }];
     },
   },
+  "redelivered messages": {
+    since: "0.5.0",
+    covers: "SendOptions.keyTtl",
+    adds: (t) => {
+      const workflow = { failures: 0, run: {}, sleepMs: t.ms(0, 3), wait: { for: "go", timeout: t.ms(1, 4) } };
+      const gapsMs = t.times(2, 5, () => t.ms(0, 12));
+      return [{ do: "send", jobs: [t.job("parent", { workflow })], gapsMs, keyTtl: 86_400_000 }];
+    },
+  },
+  "outage of a key": {
+    since: "0.5.0",
+    needs: ["retry in bulk"],
+    adds: (t) => {
+      const workflow = {
+        failures: 1,
+        run: { attempts: 1 },
+        sleepMs: t.ms(1, 3),
+        wait: { for: "go", timeout: t.ms(1, 4) },
+      };
+      return [{ do: "send", jobs: [t.job("parent", { workflow })], gapsMs: t.times(2, 4, () => t.ms(0, 2)) }];
+    },
+  },
   "add and wait": { covers: "AddAndWaitOptions.*", adds: (t) => [{ do: "addAndWait", jobs: [t.job("single")] }] },
   flow: { weight: 4, adds: (t) => [{ do: "flow", jobs: [t.job("parent", { children: t.times(1, 3, t.child) })] }] },
   chain: { adds: (t) => [{ do: "chain", jobs: t.times(2, 4, (at) => t.job(at === 0 ? "leaf" : "parent")) }] },

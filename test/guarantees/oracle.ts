@@ -49,7 +49,13 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
   8: [accounting.streamsAcceptSeveralWriters],
   9: [identity.workHasOneId],
   10: [identity.tokensAreUnique, identity.completedJobsStayCompleted],
-  11: [steps.storedStepsAreFinal, steps.stepKeysAreConstant, steps.messagesArriveOnce, steps.addingSendsLoseNothing],
+  11: [
+    steps.storedStepsAreFinal,
+    steps.stepKeysAreConstant,
+    steps.messagesArriveOnce,
+    steps.addingSendsLoseNothing,
+    steps.keysOutlastJobs,
+  ],
   12: [output.outputHasNoGapOrRepeat],
 };
 

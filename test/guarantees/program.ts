@@ -60,6 +60,8 @@ export interface AddStep {
   readonly jobs: readonly JobSpec[];
   /** `send` sends one message after each of these pauses, with the job's label as its `jobId`. */
   readonly gapsMs?: readonly number[];
+  /** With this, each message is followed by a redelivery of the first. */
+  readonly keyTtl?: number;
 }
 
 /** Creates a scheduler whose ID is the label of its template. */

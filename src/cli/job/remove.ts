@@ -12,7 +12,8 @@ import { GONE, reportOutcome } from "./outcome.ts";
 const REMOVE: ServerCommandSpec = {
   name: "remove",
   summary: "remove a job",
-  description: "Remove a job in any state, with its logs. If the job is running, its handler's signal is aborted. " +
+  description:
+    "Remove a job in any state, with its logs. If the job is running, its handler's signal is aborted. " +
     "A workflow's undos will not run: use echomq cancel to let it clean up.",
   example: "remove mail JOB0Nb1VTbfnu4",
   memory: "blind",
@@ -34,11 +35,16 @@ export function removeCommand(context: CommandContext): Command {
           id,
           change: async (core, engine) => {
             const own = await findId(core.jobs, queue, id);
-            const [state, cleanUp = "done"] = await readFields(engine, { id: own, queueName: queue }, "state", "clean_up");
+            const [state, cleanUp = "done"] = await readFields(
+              engine,
+              { id: own, queueName: queue },
+              "state",
+              "clean_up",
+            );
             let outcome = await core.remove(own);
             if (outcome === "locked" && options.force === true)
               outcome = await core.jobs.removeJob(queue, own, "", { force: true });
-            if (outcome === "ok" && state !== "completed" && cleanUp !== "done") context.host.err.write(UNDOS_LOST);
+            if (outcome === "ok" && state !== "completed" && cleanUp !== "done") context.host.error.write(UNDOS_LOST);
             return outcome;
           },
           meanings: {

@@ -1,6 +1,7 @@
 /** `echomq send`: sends a message to a job's `step.wait`. */
 
 import type { Command } from "commander";
+import { durationOption } from "../argument/duration-option.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";
 import { readJsonArgument } from "../input/json-document.ts";
@@ -28,6 +29,7 @@ type Arguments = [queue: string, id: string, name: string, data: string | undefi
 
 interface SendOptions extends ServerOptions {
   readonly key?: string;
+  readonly keyTtl?: number;
 }
 
 /** Creates the `echomq send` command. */
@@ -38,11 +40,16 @@ export function sendCommand(context: CommandContext): Command {
     .argument("<name>", "message name")
     .argument("[data]", "JSON data, or - for stdin (default: none)")
     .option("--key <text>", "identifies the message, so that sending it again has no effect")
+    .option("--key-ttl <duration>", "remember the key this long, even if the job ends", durationOption("--key-ttl"))
     .action(async (...[queue, id, name, text, options]: Arguments) => {
       const data = text === undefined ? undefined : await readJsonArgument(text, "the data", context.host);
       await reportOutcome(
         { context, spec: SEND, options, queue },
-        { id, change: (core) => core.send(id, name, data, { key: options.key }), meanings: MEANINGS },
+        {
+          id,
+          change: (core) => core.send(id, name, data, { key: options.key, keyTtl: options.keyTtl }),
+          meanings: MEANINGS,
+        },
       );
     });
 }

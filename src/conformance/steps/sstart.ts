@@ -31,4 +31,16 @@ export const sstartScenarios: readonly ScenarioDraft[] = [
       same([await t.field(first, "state"), await t.command("GET", t.key("de:ada"))], ["dead", second], "the alias");
     },
   },
+  {
+    name: "sstart_receipt",
+    contract: "A message's receipt makes it a duplicate for both commands after its job is gone.",
+    async run(t) {
+      const id = t.id();
+      const start = () => t.act("SSTART", ["go", "d", "k", "dtj", "1", id, "p", "receipt", "600000", "ada"]);
+      same(await start(), "added", "the first send");
+      await t.act("CANCEL", [id, ""]);
+      same(await start(), "duplicate", "the repeat");
+      same(await t.act("SSEND", [id, "go", "d", "k", "any", "receipt", "600000"]), "duplicate", "one without a job");
+    },
+  },
 ];

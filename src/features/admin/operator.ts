@@ -229,14 +229,14 @@ export class Operator {
   }
 
   /** Requeues all dead jobs and returns the count. */
-  async retryDead(options: RetryDeadOptions = {}): Promise<number> {
+  async retryDead(source: BulkSource, options: RetryDeadOptions = {}): Promise<number> {
     assertKnownOptions(options, {
       owner: "retryDead",
       known: ["onProgress", "onSkip", "skipFailedChildren"],
       foreign: { filter: "use retryJobs(filter)", limit: "use retryJobs({}, { limit })" },
     });
     const onProgress = progressHook(options);
-    const retry = new BulkRetry(this.#engine, this.#queue, options);
+    const retry = new BulkRetry(source, options);
     const key = this.#keys.dead;
     // Stop at the initial count, so that jobs that keep dying cannot cause an infinite loop.
     let left = (await this.#jobs.getCounts(this.#queue, ["dead"])).dead;
@@ -272,7 +272,10 @@ export class Operator {
   }
 
   /** Drains the lanes that a job runs in or blocks. Without `lanes`, drains only the jobs that count as laneless. */
-  async #drainBusyLanes({ lanes, spares }: { readonly lanes: boolean; readonly spares: boolean }, onProgress: (done: number) => void): Promise<number> {
+  async #drainBusyLanes(
+    { lanes, spares }: { readonly lanes: boolean; readonly spares: boolean },
+    onProgress: (done: number) => void,
+  ): Promise<number> {
     const busy = `${this.#keys.base}gactive`;
     if ((await this.#engine.command(["EXISTS", busy])) === 0) return 0;
     if (!lanes) return await this.#drainHidden({ spares, delayed: true }, onProgress);

@@ -94,6 +94,11 @@ export function outputAliasName(jobId: unknown): Bytes {
   return `%op:${aliasName(jobId).slice(ALIAS_PREFIX.length)}`;
 }
 
+/** The name that remembers a message's key for an ID or `jobId`; `undefined` if both together are too long. */
+export function messageKeyName(id: string, key: string): Bytes | undefined {
+  return nameOf("%mk:", `${id}\0${key}`);
+}
+
 /** Decodes an alias. Returns `undefined` for other names. */
 export function aliasText(name: Bytes): string | undefined {
   if (!name.startsWith(ALIAS_PREFIX)) return undefined;

@@ -33,7 +33,8 @@ export async function drainLane(drain: WaitingDrain, lane: Bytes): Promise<numbe
   const queueKeys = new QueueKeys(queue);
   const key = `${queueKeys.base}g:${lane}:pending`;
   const keys = [key, `${queueKeys.base}ring`, queueKeys.base];
-  const needsOrder = most > OPERATOR_BUDGET_DEFAULT && (await new Lanes(engine).counts(queue, [textOf(lane)]))[0]?.isOrdered;
+  const needsOrder =
+    most > OPERATOR_BUDGET_DEFAULT && (await new Lanes(engine).counts(queue, [textOf(lane)]))[0]?.isOrdered;
   let drained = needsOrder ? await drainById(drain, { key, ascending: false }) : 0;
   while (drained < most) {
     const budget = Math.min(most - drained, OPERATOR_BUDGET_DEFAULT);

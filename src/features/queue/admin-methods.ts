@@ -67,7 +67,7 @@ export abstract class AdminMethods<Payloads extends PayloadMap<Payloads>> extend
    */
   async retryDead(options: RetryDeadOptions = {}): Promise<number> {
     const context = this[CONTEXT].requireOpen();
-    return await context.operator.retryDead(options);
+    return await context.operator.retryDead(context, options);
   }
 
   /** Makes the scheduled jobs that match a filter ready and returns the count. */

@@ -31,6 +31,7 @@ import { readOverrides } from "../job/stored-options.ts";
 import type { WatchEvent, WatchOptions } from "../output/watch-event.ts";
 import { encodePayload } from "../payload/json-codec.ts";
 import type { SendOutcome } from "../steps/journal/step-commands.ts";
+import { warnOfHeld } from "../steps/messages/held-retries.ts";
 import type { MessageFor } from "../steps/messages/send-message.ts";
 import { cancelWorkflow } from "../steps/operator/cancel-workflow.ts";
 import { readSteps, type StepInfo } from "../steps/operator/read-steps.ts";
@@ -105,7 +106,7 @@ export abstract class JobMethods<Payloads extends PayloadMap<Payloads>> extends 
     const { engine, queue, adder } = context;
     const locate = () => context.placeOf(id);
     return await context.messages.send(
-      { engine, locate, encode, addTarget: { engine, queue, adder, jobId: id } },
+      { engine, id, locate, encode, addTarget: { engine, queue, adder, jobId: id } },
       message,
     );
   }
@@ -162,7 +163,10 @@ export abstract class JobMethods<Payloads extends PayloadMap<Payloads>> extends 
   async retry(id: string, state?: RetryState | RetryOptions): Promise<RetryOutcome> {
     const context = this[CONTEXT].requireOpen();
     const request = checkedRetry(state);
-    return await retryFromStep(context.engine, await context.placeOf(id), request);
+    const job = await context.placeOf(id);
+    const outcome = await retryFromStep(context.engine, job, request);
+    if (outcome === "ok") await warnOfHeld(context, [job.id]);
+    return outcome;
   }
 
   /** Retries the flow that contains a job: its dead ancestors, and all their dead required descendants. */

@@ -78,6 +78,7 @@ export function readOnlyStepHost(
     warn: ignore,
     saveOnCrash: ignore,
     noteUse: ignore,
+    noteEmptied: ignore,
     extendTimeout: ignore,
     poll: unreachable,
     suspend: unreachable,

@@ -120,7 +120,7 @@ async function* chunksOf({ pages, limit }: Run, taken: () => number): MatchPages
 }
 
 async function retryAll(run: Run): Promise<number> {
-  const retry = new BulkRetry(run.source.engine, run.source.queue, run.retryOptions);
+  const retry = new BulkRetry(run.source, run.retryOptions);
   let done = 0;
   for await (const jobs of chunksOf(run, () => done + retry.deferredCount)) {
     const ids = jobs.map(({ id }) => id);

@@ -51,7 +51,8 @@ export class BulkScan {
 
   /** Yields the jobs that stay within the unfinished `states`, however they move between them. */
   acrossStates(states: readonly ListedState[]): MatchPages {
-    return this.#among(this.#unfinishedIds(), states);
+    const isIndexed = this.#filter.lane !== undefined && states.join() === "pending";
+    return isIndexed ? this.inState("pending") : this.#among(this.#unfinishedIds(), states);
   }
 
   /** Yields the jobs that spend their delay in an ordered lane, where their state is `pending`. */
@@ -73,7 +74,10 @@ export class BulkScan {
   async *#unfinishedIds(): AsyncGenerator<string[]> {
     const only = await this.#onlyId();
     const known = only === undefined ? await this.#laneSnapshot() : [only];
-    if (known !== undefined) return yield known;
+    if (known !== undefined) {
+      yield known;
+      return;
+    }
     const prefix = `${this.#keys.base}job:`;
     for await (const keys of keyPages(this.#source.engine, prefix)) yield keys.map((key) => key.slice(prefix.length));
   }

@@ -16,7 +16,10 @@ import type { JobSummary } from "./job-summary.ts";
 export type Match = Pick<JobSummary, "id" | "state" | "lane">;
 
 /** Returns the jobs that wait in a lane, last first, and then the others in their given order. */
-export async function backToFront<Job extends Match>({ engine, queue }: ScanSource, jobs: readonly Job[]): Promise<Job[]> {
+export async function backToFront<Job extends Match>(
+  { engine, queue }: ScanSource,
+  jobs: readonly Job[],
+): Promise<Job[]> {
   const keys = new QueueKeys(queue);
   // Ranks would shift with every claim.
   const places = await readEach(jobs, async (job) => {

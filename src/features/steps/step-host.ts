@@ -71,6 +71,8 @@ export interface StepHost {
   saveOnCrash(field: Bytes, value: Bytes | undefined): void;
   /** Records that the handler has called a step. */
   noteUse(): void;
+  /** Reports that storing a step's result dropped the data of an instance of this class. */
+  noteEmptied(step: string, className: string): void;
   /** Restarts the job's timeout, extended by the time for which running steps may still run; 0 if there are none. */
   extendTimeout(ms: number): void;
 }

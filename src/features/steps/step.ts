@@ -104,8 +104,11 @@ export interface Step {
     work: (context: StepContext) => Result,
     options?: StepRunOptions<NoInfer<Awaited<Result>>>,
   ): Promise<Awaited<Result>>;
-  /** Suspends the job for a duration, or until a date by the server's clock. */
-  sleep(name: string, until: Duration | Date): Promise<void>;
+  /** Suspends the job for a duration, or until a `Date` or its ISO string by the server's clock. */
+  sleep<Text extends string = never>(
+    name: string,
+    until: Duration | Date | `${number}-${number}-${number}T${string}` | (string extends Text ? Text : never),
+  ): Promise<void>;
   /** Suspends the job until a message from `queue.send` arrives. Earlier messages are kept for it. */
   wait<Messages = Record<string, unknown>>(
     name: string,

@@ -42,6 +42,7 @@ import { DeathReporter } from "./death/death-reporter.ts";
 import { AttemptOutput } from "./handler/attempt-output.ts";
 import { AttemptSteps } from "./handler/attempt-steps.ts";
 import { AttemptChildren, type ChildrenSource } from "./handler/children.ts";
+import { EmptiedResults } from "./handler/emptied-results.ts";
 import { HandlerCalls } from "./handler/handler-calls.ts";
 import type { HandlerHost } from "./handler/handler-host.ts";
 import { HandlerRunner } from "./handler/handler-runner.ts";
@@ -340,6 +341,7 @@ export class WorkerParts {
 
   #stepHostsOf(family: ChildrenSource, schemas: CheckedSchemas | undefined): HandlerRunnerOptions["stepHostOf"] {
     const warnings = new WorkflowWarnings(this.#ports.clock, this.#settings.logger, this.#reporter.subject);
+    const emptied = new EmptiedResults(this.#settings.logger);
     return (attempt, overrides) => {
       const onOpen = () => this.loop.expectSteps();
       const onVersion = () => this.#olderWorkers.noteVersion();
@@ -350,6 +352,7 @@ export class WorkerParts {
         runner: this.runner,
         lines: this.lines,
         warnings,
+        emptied,
         onOpen,
         onVersion,
       };

@@ -4,7 +4,7 @@
  * The successor is the job as it was added, so it makes no difference whether a message arrives just before the end or
  * just after it. One that neither takes nor receives a message has no successor itself, or a message that the handler
  * never reads would start jobs forever. Nor has a job that dies with nothing but its first message, which would only
- * double its attempts.
+ * double its attempts. If a retried job has been waiting for the alias, that one is the successor.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -15,26 +15,29 @@ import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
 import { completedPolicy, deadPolicy } from "../logic/finish/retention.ts";
 import { integerMember } from "../logic/options/json-member.ts";
 import { fail } from "../logic/retry/requeue.ts";
-import { FIRST_MARK, hasUnread, mailboxMark, readLeftMessages } from "../logic/steps/unread-messages.ts";
+import { holderOf } from "../logic/steps/alias-holder.ts";
+import { resumeSoon } from "../logic/steps/resume.ts";
+import { FIRST_MARK, hasUnread, mailboxMark, passMessages, readLeftMessages } from "../logic/steps/unread-messages.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, endChange } from "../store/change.ts";
 import { judge, readHolder } from "../store/holder.ts";
-import { isJobId, jobExists, NO_JOB_ID, orEmpty, readField, readFields, writeFields } from "../store/job.ts";
+import { isJobId, jobExists, NO_JOB_ID, orEmpty, readFields, writeFields } from "../store/job.ts";
 import { moveMailbox } from "../store/journal.ts";
 import { jobKey } from "../store/keys.ts";
-import { freeName, nameOwner } from "../store/names.ts";
+import { freeName } from "../store/names.ts";
 import { waitingKey } from "../store/ready.ts";
 
 /** Positions in the fields that {@link successorRun} reads, which are in the order of {@link LETTERS}. */
 const OPTS = 3;
 const DELAY = 4;
-const ALIAS = 5;
 const LETTERS = "npgoijce";
 
 /** Positions in the job's fields. */
 const STEPS = 0;
 const FIRST_PAYLOAD = 1;
 const INHERITED = 2;
+const FOLLOWER = 3;
+const ALIAS = 4;
 
 /** Positions in the arguments. */
 const NEXT_ID = 2;
@@ -43,15 +46,12 @@ const OUTCOME = 6;
 const MAX_ATTEMPTS = 7;
 const DELAY_MS = 8;
 
-/** Builds the `ADMIT` run of a successor. It has no alias if another job has taken that over. */
+/** Builds the `ADMIT` run of a successor. */
 function successorRun(s: Server, base: Bytes, id: Bytes, next: Bytes, payload: Bytes): Bytes[] {
   const row = jobKey(base, id);
   const values = readFields(s, row, ["name", "priority", "group", "opts", "delay", "alias", "cost", "deadline_ms"]);
   const delay = integerMember(s, orEmpty(values[OPTS]), "delay", NUMBER_MAX, 0);
   values[DELAY] = delay > 0 ? s.text(delay) : false;
-  const alias = values[ALIAS];
-  const owner = alias === false ? false : nameOwner(s, base, alias);
-  if (owner !== false && owner !== id) values[ALIAS] = false;
   const run: Bytes[] = ["", "1", next, payload];
   const stop = LETTERS.length;
   for (let i = 0; i < stop; i += 1) {
@@ -92,21 +92,30 @@ export function sfinish(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const next = args[NEXT_ID];
   const verdict = judge(readHolder(s, row), args[1], "gone", "EMQSTALE complete token mismatch");
   if (verdict !== "") return verdict === "gone" ? verdict : s.error(verdict);
-  const job = readFields(s, row, ["steps", "first_payload", "inherited"]);
+  const job = readFields(s, row, ["steps", "first_payload", "inherited", "next", "alias"]);
   const isUnread = job[STEPS] !== false && hasUnread(s, row);
   const mark = isUnread ? mailboxMark(s, row) : "";
   const isStuck = job[INHERITED] === mark || (args.length > MAX_ATTEMPTS && mark === FIRST_MARK);
-  const mailbox = isUnread && !isStuck && job[FIRST_PAYLOAD] !== false ? readLeftMessages(s, row) : false;
+  const mailbox =
+    isUnread && (!isStuck || job[FOLLOWER] !== false) && job[FIRST_PAYLOAD] !== false
+      ? readLeftMessages(s, row)
+      : false;
   const payload = orEmpty(job[FIRST_PAYLOAD]);
   const nextRow = jobKey(base, next);
   if (mailbox !== false && next !== "" && !(s.branded(next) && isJobId(next))) return s.error(NO_JOB_ID);
   if (mailbox !== false && (next === "" || jobExists(s, nextRow))) return "needs_id";
   const run: Bytes[] = mailbox === false ? [""] : successorRun(s, base, args[0], next, payload);
-  const alias = run[0].indexOf("j") >= 0 ? readField(s, row, "alias") : false;
+  const alias = job[ALIAS];
 
   const state = endAttempt(s, base, row, args);
   if (state !== "completed" && state !== "dead") return state;
   if (mailbox === false) return isUnread ? "unread" : state;
+  const holder = holderOf(s, base, alias);
+  if (holder !== "") {
+    passMessages(s, row, jobKey(base, holder), mailbox);
+    resumeSoon(s, base, holder);
+    return "passed_on";
+  }
   if (alias !== false) freeName(s, base, alias);
   const admission = startAdmission(base);
   // The messages were accepted, so a backlog cap must not lose them.

@@ -9,6 +9,7 @@ import { checkSsave } from "../check/steps/ssave.generated.ts";
 import { stepHeaders } from "../logic/output/step-headers.ts";
 import { endOfChanges } from "../logic/steps/change-syntax.ts";
 import { forgiveCrashes } from "../logic/steps/clean-up.ts";
+import { reopenKeys } from "../logic/steps/reopened-keys.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { hasOtherOwner, isCurrent } from "../store/holder.ts";
 import { noteInOptions, readFields, wholeOr, writeField, writeFields } from "../store/job.ts";
@@ -38,6 +39,7 @@ const CHANGES_AT = 3;
 /** Positions in the journal's fields. */
 const WRITES = 0;
 const BUFFERED = 1;
+const RETRY = 2;
 
 /** Applies the changes up to position `stop`. Two of them are fields of the job hash, and two also show there. */
 function applyChanges(s: Server, base: Bytes, row: Bytes, args: Bytes[], stop: number): void {
@@ -80,12 +82,13 @@ export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (stop < args.length && hasOtherOwner(fields[OWNER], args[stop + 1]))
     return s.error("EMQSTALE step token mismatch");
   if (fields[STEPS] === false) createJournal(s, row);
-  const counters = readJournalFields(s, row, ["writes", "buffered"]);
+  const counters = readJournalFields(s, row, ["writes", "buffered", "retry"]);
   let buffered = counters[BUFFERED];
   // A write that timed out can arrive after its successors.
   if (wholeOr(s, counters[WRITES], 0) < s.num(args[2])) {
     forgiveCrashes(s, row, fields[STALLED]);
     if (!hasStarted(fields[STEPS])) writeFields(s, row, ["steps", STARTED, "suspended", "1"]);
+    if (buffered !== false) reopenKeys(s, row, args, CHANGES_AT, stop, counters[RETRY] !== false);
     applyChanges(s, keys[1], row, args, stop);
     const notices = fields[WATCH];
     if (notices !== false) announceSteps(s, keys, args, stop, notices);

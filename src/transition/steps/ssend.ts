@@ -12,13 +12,17 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSsend } from "../check/steps/ssend.generated.ts";
 import { bufferMessage, MAILBOX_FULL } from "../logic/steps/mailbox.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { assignNameFor } from "../store/names.ts";
 
 /**
- * Keys: row, base. Arguments: id, name, data, key, optionally `any`. Returns `sent`, `duplicate`, `finished` or `gone`.
+ * Keys: row, base. Arguments: id, name, data, key, optionally `any`, receipt and receipt_ms. Returns `sent`,
+ * `duplicate`, `finished` or `gone`.
  */
 export function ssend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSsend(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const outcome = bufferMessage(s, keys[1], args[0], args[1], args[2], args[3], args.length > 4);
+  const receipt = args.length > 6 ? args[5] : "";
+  const outcome = bufferMessage(s, keys[1], args[0], args[1], args[2], args[3], receipt, args.length > 4);
+  if (outcome === "sent" && receipt !== "") assignNameFor(s, keys[1], receipt, args[0], s.num(args[6]));
   return outcome === MAILBOX_FULL ? s.error(outcome) : outcome;
 }

@@ -7,16 +7,16 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSstart } from "../check/steps/sstart.generated.ts";
-import { EXPIRED_ERROR } from "../logic/claim/ttl.ts";
 import { BACKLOG_FULL } from "../logic/enqueue/admission.ts";
 import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
 import { bufferMessage, fitsMailbox, MAILBOX_FULL } from "../logic/steps/mailbox.ts";
-import { mailboxMark, noteWantedJob, readLeftMessages } from "../logic/steps/unread-messages.ts";
+import { isRepeat } from "../logic/steps/message-keys.ts";
+import { mailboxMark, noteWantedJob, readLeftByDead } from "../logic/steps/unread-messages.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isJobId, jobExists, NO_JOB_ID, orEmpty, readFields, writeField } from "../store/job.ts";
-import { type Mailbox, moveMailbox } from "../store/journal.ts";
+import { isJobId, jobExists, NO_JOB_ID, orEmpty, writeField } from "../store/job.ts";
+import { moveMailbox } from "../store/journal.ts";
 import { jobKey } from "../store/keys.ts";
-import { assignName, nameOwner } from "../store/names.ts";
+import { assignName, assignNameFor, nameOwner } from "../store/names.ts";
 import { waitingKey } from "../store/ready.ts";
 
 /** The position of the job's run in the arguments, and positions in that run. */
@@ -26,11 +26,6 @@ const COUNT = 1;
 const ID = 2;
 const PAYLOAD = 3;
 const VALUES = 4;
-
-/** Positions in the fields of a finished job. */
-const STATE = 0;
-const STEPS = 1;
-const LAST_ERROR = 2;
 
 /** The shape letters that the job may have. */
 const LETTERS = "npgoaijxcfe";
@@ -43,12 +38,15 @@ function isOneAliasedJob(s: Server, run: Bytes[]): boolean {
   return run[COUNT] === "1" && run.length === VALUES + stop && shape.indexOf("j") >= 0;
 }
 
-/** Returns the messages of a dead job, unless it has expired or they leave no room for a new message. */
-function readLeftByDead(s: Server, row: Bytes, name: Bytes, data: Bytes): Mailbox | false {
-  const job = readFields(s, row, ["state", "steps", "last_error"]);
-  if (job[STATE] !== "dead" || job[STEPS] === false || job[LAST_ERROR] === EXPIRED_ERROR) return false;
-  const left = readLeftMessages(s, row);
-  return left !== false && fitsMailbox(left.count, left.bytes, name, data) ? left : false;
+/** Returns the run without the letters `dt` at position `at` of its shape, if any. They belong to the message. */
+function withoutReceipt(s: Server, args: Bytes[], at: number): Bytes[] {
+  const shape = args[RUN_AT];
+  const run: Bytes[] = [at < 0 ? shape : `${s.between(shape, 0, at)}${s.between(shape, at + 2, shape.length)}`];
+  const stop = args.length - RUN_AT;
+  for (let i = COUNT; i < stop; i += 1) {
+    if (at < 0 || i < VALUES + at || i > VALUES + at + 1) run[run.length] = args[RUN_AT + i];
+  }
+  return run;
 }
 
 /** Adds the job of a run. Returns an error, a reply of the command, or an empty string if it has added the job. */
@@ -65,6 +63,32 @@ function addJob(s: Server, base: Bytes, run: Bytes[], alias: Bytes, finished: By
   return exception[1] === "lane" ? "lane_full" : "queue_full";
 }
 
+/** Returns the command's reply, which is one word, or an error. */
+function sendOrAdd(s: Server, base: Bytes, args: Bytes[], run: Bytes[], receipt: Bytes): Bytes {
+  const id = run[ID];
+  const alias = run[VALUES + run[SHAPE].indexOf("j")];
+  const owner = nameOwner(s, base, alias);
+  if (owner === false && isRepeat(s, base, "", args[2], receipt)) return "duplicate";
+  const outcome = owner === false ? "gone" : bufferMessage(s, base, owner, args[0], args[1], args[2], receipt, true);
+  if (outcome === MAILBOX_FULL) return outcome;
+  const ownerRow = jobKey(base, orEmpty(owner));
+  if (outcome === "sent") noteWantedJob(s, ownerRow);
+  if (outcome === "sent" || outcome === "duplicate") return outcome;
+  const row = jobKey(base, id);
+  if (jobExists(s, row)) return "id_taken";
+  let left = outcome === "finished" ? readLeftByDead(s, ownerRow) : false;
+  if (left !== false && !fitsMailbox(left.count, left.bytes, args[0], args[1])) left = false;
+
+  const finished = outcome === "finished" ? owner : false;
+  const failure = addJob(s, base, run, alias, finished);
+  if (failure !== "") return failure;
+  writeField(s, row, "first_payload", run[PAYLOAD]);
+  if (left !== false) moveMailbox(s, ownerRow, row, left);
+  bufferMessage(s, base, id, args[0], args[1], args[2], "", false);
+  if (left !== false) writeField(s, row, "inherited", mailboxMark(s, row));
+  return "added";
+}
+
 /**
  * Keys: base, pending. Arguments: name, data, key, then one run of `ADMIT`. Returns `sent`, `duplicate`, `added`,
  * `id_taken`, `queue_full` or `lane_full`.
@@ -73,30 +97,15 @@ export function sstart(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const rejection = checkSstart(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const base = keys[0];
-  const run: Bytes[] = [];
-  const stop = args.length;
-  for (let i = RUN_AT; i < stop; i += 1) run[i - RUN_AT] = args[i];
+  const receiptAt = args[RUN_AT].indexOf("dt");
+  const run = withoutReceipt(s, args, receiptAt);
   if (!isOneAliasedJob(s, run)) return s.error("ERR EMQ.SSTART bad argument shape");
   const id = run[ID];
   if (!isJobId(id)) return s.error(NO_JOB_ID);
   if (!fitsMailbox(0, 0, args[0], args[1])) return s.error(MAILBOX_FULL);
-  const alias = run[VALUES + run[SHAPE].indexOf("j")];
-  const owner = nameOwner(s, base, alias);
-  const outcome = owner === false ? "gone" : bufferMessage(s, base, owner, args[0], args[1], args[2], true);
-  if (outcome === MAILBOX_FULL) return s.error(outcome);
-  const ownerRow = jobKey(base, orEmpty(owner));
-  if (outcome === "sent") noteWantedJob(s, ownerRow);
-  if (outcome === "sent" || outcome === "duplicate") return outcome;
-  const row = jobKey(base, id);
-  if (jobExists(s, row)) return "id_taken";
-  const left = outcome === "finished" ? readLeftByDead(s, ownerRow, args[0], args[1]) : false;
-
-  const failure = addJob(s, base, run, alias, outcome === "finished" ? owner : false);
-  if (failure === "id_taken" || failure === "lane_full" || failure === "queue_full") return failure;
-  if (failure !== "") return s.error(failure);
-  writeField(s, row, "first_payload", run[PAYLOAD]);
-  if (left !== false) moveMailbox(s, ownerRow, row, left);
-  bufferMessage(s, base, id, args[0], args[1], args[2], false);
-  if (left !== false) writeField(s, row, "inherited", mailboxMark(s, row));
-  return "added";
+  const receipt = receiptAt < 0 ? "" : args[RUN_AT + VALUES + receiptAt];
+  const outcome = sendOrAdd(s, base, args, run, receipt);
+  if (receipt !== "" && (outcome === "sent" || outcome === "added"))
+    assignNameFor(s, base, receipt, id, s.num(args[RUN_AT + VALUES + receiptAt + 1]));
+  return outcome.indexOf(" ") < 0 ? outcome : s.error(outcome);
 }

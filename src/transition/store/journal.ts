@@ -163,9 +163,67 @@ export function moveMailbox(s: Server, from: Bytes, to: Bytes, mailbox: Mailbox)
   addMembers(s, sentKey(to), mailbox.messageKeys);
 }
 
-/** Whether a message with this key is among the latest ones. */
-export function hasMessageKey(s: Server, row: Bytes, key: Bytes): boolean {
-  return s.call("ZSCORE", sentKey(row), key) !== false;
+/**
+ * Moves the messages that {@link readMailbox} has read behind those of an existing job, with their keys. Returns the
+ * new number of the first. They were accepted, so the job takes them even if its mailbox is full.
+ *
+ * @cold
+ */
+export function appendMailbox(s: Server, from: Bytes, to: Bytes, mailbox: Mailbox): number {
+  if (readField(s, to, "steps") === false) {
+    writeField(s, to, "steps", ONLY_MESSAGES);
+    createJournal(s, to);
+  }
+  const journal = stepsKey(to);
+  const messages = mailbox.messages;
+  const stop = messages.length;
+  const last = wholeOr(s, mailbox.sent, 0);
+  let first = last;
+  for (let i = 0; i < stop; i += 2) first = Math.min(first, wholeOr(s, messages[i].slice(2), 0));
+  const shift = wholeOr(s, s.call("HGET", journal, "sent"), 0) + 1 - first;
+  for (let i = 0; i < stop; i += 2) {
+    deleteFromJournal(s, from, messages[i]);
+    s.call("HSET", journal, `m:${s.text(wholeOr(s, messages[i].slice(2), 0) + shift)}`, messages[i + 1]);
+  }
+  s.call("HSET", journal, "sent", last + shift);
+  s.call("HINCRBY", journal, "buffered", mailbox.count);
+  s.call("HINCRBY", journal, "buffered_bytes", mailbox.bytes);
+  advanceVersion(s, to);
+  const keys = mailbox.messageKeys;
+  const keysStop = keys.length;
+  for (let i = 0; i < keysStop; i += 2) {
+    const number = keys[i] as number;
+    const key = keys[i + 1] as Bytes;
+    if (number >= first) s.call("ZADD", sentKey(to), number + shift, key);
+  }
+  return first + shift;
+}
+
+/** What {@link numberOfKey} returns for a key that the job has not seen, and for one that a retry has reopened. */
+export const UNKNOWN_KEY = -1;
+export const REOPENED_KEY = 0;
+
+/** Returns the number of the message with this key, if it is among the latest ones. */
+export function numberOfKey(s: Server, row: Bytes, key: Bytes): number {
+  const score = s.call("ZSCORE", sentKey(row), key);
+  return score === false ? UNKNOWN_KEY : s.scaled(score, 1);
+}
+
+/** Returns the key of a message, or an empty string. */
+export function keyOfNumber(s: Server, row: Bytes, number: number): Bytes {
+  const found = s.call("ZRANGEBYSCORE", sentKey(row), number, number, "LIMIT", 0, 1);
+  return found.length === 0 ? "" : found[0];
+}
+
+/** Buffers a message in its stored form, and returns its number. */
+export function appendMessage(s: Server, row: Bytes, message: Bytes): number {
+  const journal = stepsKey(row);
+  const number = s.call("HINCRBY", journal, "sent", 1);
+  s.call("HSET", journal, `m:${s.text(number)}`, message);
+  s.call("HINCRBY", journal, "buffered", 1);
+  s.call("HINCRBY", journal, "buffered_bytes", message.length);
+  advanceVersion(s, row);
+  return number;
 }
 
 export function rememberMessageKey(s: Server, row: Bytes, key: Bytes, number: number): void {

@@ -9,7 +9,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { Server } from "../server.ts";
 import { beginSilentChange, endChange, noteDue } from "./change.ts";
-import { clearFields, readFields } from "./job.ts";
+import { clearFields, readField, readFields, writeField } from "./job.ts";
 import { deduplicationKey, jobKey } from "./keys.ts";
 import { readDueTime, scheduleJob } from "./schedule.ts";
 import { typeCheckSignals } from "./wake.ts";
@@ -28,6 +28,8 @@ export interface Names {
   readonly at: Bytes | false;
   /** The alias key that the successor waits for; empty for none. */
   readonly alias: Bytes;
+  /** The job that the successor follows from now on, because this one was still waiting for it; empty for none. */
+  readonly leader: Bytes;
 }
 
 /** Whether a key is free once the job `id` has finished. */
@@ -63,20 +65,22 @@ function readNamesOf(s: Server, base: Bytes, id: Bytes, dedup: Bytes, rowGoes: b
     if (call("GET", alias) === id) keys[keys.length] = alias;
   }
   const next = own[OWN_NEXT];
-  if (next === false) return { keys, key, next: "", at: false, alias: "" };
+  if (next === false) return { keys, key, next: "", at: false, alias: "", leader: "" };
   const fields = readFields(s, jobKey(base, next), ["state", "alias", "follow_at", "dedup"]);
   // A successor under another name (this job's alias) would never release this one.
   if (fields[NEXT_DEDUP] !== dedup) key = "";
   const score = readDueTime(s, base, next);
   if (fields[NEXT_STATE] !== "scheduled" || score === false || s.num(score) !== PARKED_AT) {
-    return { keys, key, next: "", at: false, alias: "" };
+    return { keys, key, next: "", at: false, alias: "", leader: "" };
   }
   let alias = "";
   if (fields[NEXT_ALIAS] !== false && fields[NEXT_ALIAS] !== "") {
     alias = deduplicationKey(base, fields[NEXT_ALIAS]);
     if (!isFree(call("GET", alias), id)) alias = "";
   }
-  return { keys, key, next, at: fields[NEXT_FOLLOW_AT], alias };
+  const follows = readField(s, jobKey(base, id), "follows");
+  const leader = follows !== false && readField(s, jobKey(base, follows), "next") === id ? follows : "";
+  return { keys, key, next, at: fields[NEXT_FOLLOW_AT], alias, leader };
 }
 
 /**
@@ -88,13 +92,20 @@ export function readNames(s: Server, base: Bytes, id: Bytes, dedup: Bytes | fals
 }
 
 /**
- * Makes a successor due and passes it the name. Normal promotion moves it, so this step need not handle lanes.
+ * Makes a successor due and passes it the name, unless an earlier job is still ahead of it. Normal promotion moves it,
+ * so this step need not handle lanes.
  *
  * @cold
  */
 function startNext(s: Server, base: Bytes, names: Names): void {
   const call = s.call;
   const next = names.next;
+  const state = names.leader === "" ? false : readField(s, jobKey(base, names.leader), "state");
+  if (state !== false && state !== "dead" && state !== "completed") {
+    writeField(s, jobKey(base, names.leader), "next", next);
+    writeField(s, jobKey(base, next), "follows", names.leader);
+    return;
+  }
   const now = s.now();
   clearFields(s, jobKey(base, next), ["follows", "follow_at"]);
   if (names.key !== "") call("SET", names.key, next);
@@ -144,7 +155,7 @@ export function readStray(s: Server, base: Bytes, id: Bytes): Names | false {
   if (key !== "" && !isFree(call("GET", key), owner)) key = "";
   if (alias !== "" && !isFree(call("GET", alias), owner)) alias = "";
   typeCheckSignals(s, base);
-  return { keys: [], key, next: id, at: own[STRAY_FOLLOW_AT], alias };
+  return { keys: [], key, next: id, at: own[STRAY_FOLLOW_AT], alias, leader: "" };
 }
 
 /** Positions in the fields that {@link aliasesOf} reads. */

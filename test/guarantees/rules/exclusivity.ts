@@ -9,6 +9,8 @@ function groupsOf(facts: Facts, run: Run): string[] {
   const job = facts.jobs.get(run.label);
   // Reassigning a job asks for the rules of its new lane instead of those of a lane that EchoMQ chose.
   if (job === undefined || isMoved(facts, run.id, "reassign")) return groups;
+  if (facts.program.steps.some((step) => step.do === "send" && step.jobs[0] === job))
+    groups.push(`the key ${job.label}`);
   const mode = job.opts?.["deduplication"] as Options | undefined;
   if (mode !== undefined && mode["ttl"] === undefined && mode["policy"] !== "short") {
     groups.push(`the deduplication ID ${sharedKeyOf(job)}`);

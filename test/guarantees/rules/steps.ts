@@ -64,3 +64,12 @@ export function* addingSendsLoseNothing(facts: Facts): Iterable<string> {
       if (!received.some((value) => value.includes(`"${key}"`))) yield `the message ${key} was lost`;
   }
 }
+
+/** Within its `keyTtl`, a key is accepted once, unless a retry may have discarded its wait. */
+export function* keysOutlastJobs(facts: Facts): Iterable<string> {
+  if (facts.history.isDisrupted === true || facts.callsTo("retry").some(({ args }) => args.length > 1)) return;
+  for (const { step, result = [] } of facts.callsTo("send")) {
+    const keys = step.do === "send" ? (result as string[]) : [];
+    for (const key of keys.filter((each, at) => keys.indexOf(each) < at)) yield `the message ${key} was accepted twice`;
+  }
+}

@@ -9,6 +9,13 @@ import { setupStore } from "./store.ts";
 const ABSENT = "JOB0Nb1VTbfnu4";
 
 describe("one job", () => {
+  it("is removed with a warning if it has undos", async () => {
+    const { run, queue, engine } = setupStore();
+    const { id } = await queue.add("order", {});
+    await engine.command(["HSET", `emq:{mail}:job:${id}`, "clean_up", "declared"]);
+    expect((await run(["remove", "mail", id])).err).toContain("undos will not run");
+  });
+
   it("can be removed", async () => {
     const { run, runJson, queue } = setupStore();
     const { id } = await queue.add("welcome", {});

@@ -3,6 +3,7 @@
  */
 
 import { isServerTrouble } from "../../../core/support/server-trouble.ts";
+import { emptiedClasses } from "../../payload/emptied-classes.ts";
 import { backoffDelayMs } from "../../retry/backoff.ts";
 import { controlOf, type PermitWait } from "../../retry/control-error.ts";
 import type { StepEntry } from "../journal/journal.ts";
@@ -17,6 +18,7 @@ const TROUBLE_DELAY_MS = 1000;
 
 /** A finished attempt. */
 export interface EndedAttempt {
+  readonly name: string;
   readonly entry: StepEntry;
   readonly request: RunRequest;
   readonly ending: Ending;
@@ -38,7 +40,7 @@ export interface RetryDefaults {
  * @throws the function's error if it asks for the whole job to be requeued or rate-limited.
  */
 export async function judgeAttempt(
-  { entry: before, request, ending, startedAt, finishedAt }: EndedAttempt,
+  { name, entry: before, request, ending, startedAt, finishedAt }: EndedAttempt,
   { host, values, attempts, random }: RetryDefaults,
 ): Promise<{
   readonly entry: StepEntry;
@@ -52,7 +54,9 @@ export async function judgeAttempt(
     try {
       const result = ending.value === undefined ? undefined : await values.encode(ending.value);
       const completed = { ...entry, state: "completed", result } as const;
-      return { entry: completed, value: await values.decode(completed) };
+      const value = await values.decode(completed);
+      for (const className of emptiedClasses(ending.value, value)) host.noteEmptied(name, className);
+      return { entry: completed, value };
     } catch (error) {
       // The work is done, so a result that cannot be stored must not make it run again.
       return { entry: { ...failedWith(error), state: "failed" } };

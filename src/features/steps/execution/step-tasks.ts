@@ -174,7 +174,7 @@ export class StepTasks {
       if (!call.isStored && step.stopReason.code !== "lease_lost") await this.record(call, entry);
       return this.#owner.onIdle(call);
     }
-    const ended = { entry, request, ending, startedAt, finishedAt: waiting.now };
+    const ended = { name, entry, request, ending, startedAt, finishedAt: waiting.now };
     const policy = { host, values: this.values, attempts: opened.attempts, random: () => ports.random() };
     const next = await judgeAttempt(ended, policy);
     call.decoded = { value: next.value };

@@ -227,7 +227,11 @@ export class WaitingSteps {
     if (request.kind === "wait") {
       const message = this.#messages.find(({ name, sentAt }) => request.names.includes(name) && sentAt <= dueAt);
       if (message !== undefined && message.number <= (cancel?.sent ?? NEVER)) {
-        const received = { message: message.name, result: message.data === "" ? undefined : message.data };
+        const received = {
+          message: message.name,
+          messageNumber: message.number,
+          result: message.data === "" ? undefined : message.data,
+        };
         return { call, at: message.sentAt, message, entry: { ...entry, state: "completed", ...received } };
       }
     }

@@ -111,6 +111,8 @@ export interface StepEntry {
   /** The message names that it accepts, and the one that it received. */
   readonly for?: readonly string[] | undefined;
   readonly message?: string | undefined;
+  /** That message's number. The server accepts its key again when a retry discards the step. */
+  readonly messageNumber?: number | undefined;
   readonly child?: StepChild | undefined;
   readonly result?: Bytes | undefined;
 }

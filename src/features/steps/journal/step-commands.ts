@@ -103,6 +103,8 @@ export interface SentMessage {
   readonly name: string;
   readonly data: Bytes;
   readonly key: string;
+  /** The name and lifetime in ms of a key that outlasts the job. */
+  readonly receipt?: readonly [name: Bytes, ms: Bytes] | undefined;
 }
 
 /** The result of `send`. `finished` means that the job is completed or dead, and `gone` that it does not exist. */
@@ -188,7 +190,14 @@ export class StepCommands {
   }
 
   async send(message: SentMessage): Promise<SendOutcome> {
-    const args = [this.#id, bytesOf(message.name), message.data, bytesOf(message.key), "any"];
+    const args = [
+      this.#id,
+      bytesOf(message.name),
+      message.data,
+      bytesOf(message.key),
+      "any",
+      ...(message.receipt ?? []),
+    ];
     return (await this.#engine.act("SSEND", [this.#row, this.#base], args)) as SendOutcome;
   }
 

@@ -62,7 +62,7 @@ export async function sendAndAdd(target: AddTarget, job: AdmitBytesRow, message:
   const { engine, queue, adder } = target;
   const head = [bytesOf(message.name), message.data, bytesOf(message.key)];
   const { base, pending } = new QueueKeys(queue);
-  let row = job;
+  let row = withReceipt(job, message);
   for (let collisions = 1; ; collisions++) {
     const reply = await engine.act("SSTART", [base, pending], [...head, ...admitArguments([row])]);
     if (reply === "queue_full") throw backlogFull(queue, undefined);
@@ -71,4 +71,11 @@ export async function sendAndAdd(target: AddTarget, job: AdmitBytesRow, message:
     if (collisions > COLLISIONS_MAX) throw idCollision(row.id);
     row = { ...row, id: await adder.generateId(collisions) };
   }
+}
+
+/** `SSTART` takes the receipt as the job's deduplication ID and its duration, which precede the alias. */
+function withReceipt(job: AdmitBytesRow, { receipt }: SentMessage): AdmitBytesRow {
+  if (receipt === undefined) return job;
+  const values = job.values.toSpliced(job.shape.indexOf("j"), 0, ...receipt);
+  return { ...job, shape: job.shape.replace("j", "dtj"), values };
 }

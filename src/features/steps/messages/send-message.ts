@@ -3,10 +3,12 @@
  */
 
 import type { Engine } from "../../../core/engine/engine.ts";
+import { type Duration, durationMs } from "../../../core/support/duration.ts";
 import { assertKnownOptions, assertName } from "../../../core/support/option-check.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
+import { messageKeyName } from "../../deduplication/dedup-name.ts";
 import type { JobPlace } from "../../flow/job-place.ts";
 import { claimAfterAdd } from "../../job/local-workers.ts";
 import { type SendOutcome, type SentMessage, StepCommands } from "../journal/step-commands.ts";
@@ -17,6 +19,11 @@ import { type AddTarget, type JobToAdd, prepareAdd, sendAndAdd } from "./send-an
 export interface SendOptions<Job = never> {
   /** Identifies the message, so that sending it again has no effect. A job remembers its latest 10,000 keys. */
   readonly key?: string | undefined;
+  /**
+   * Also remembers `key` for this long after the message was accepted, even if its job ends. A repeat must use the same
+   * ID or `jobId`, and this option. The ID and key can have 249 bytes together. Default: the key ends with the job.
+   */
+  readonly keyTtl?: Duration | undefined;
   /**
    * Adds this job under the `jobId`, together with the message, unless an unfinished job has that ID. If it completes
    * or dies with unread messages, it is added again and holds them.
@@ -48,6 +55,8 @@ export type MessageFor<Payloads, Messages> = IfWorkflow<
 /** Where a message goes, and how its data is encoded. */
 export interface MessageTarget {
   readonly engine: Engine;
+  /** The ID or `jobId`, as the caller gave it. */
+  readonly id: string;
   /** Needed for the option `add`. */
   readonly addTarget?: AddTarget;
   /** Finds the job. */
@@ -55,7 +64,11 @@ export interface MessageTarget {
   readonly encode: (data: unknown) => Bytes | Promise<Bytes>;
 }
 
-const SEND_TABLE = { owner: "send", known: ["key", "add"], foreign: { id: "use key", idempotencyKey: "use key" } };
+const SEND_TABLE = {
+  owner: "send",
+  known: ["key", "keyTtl", "add"],
+  foreign: { id: "use key", idempotencyKey: "use key" },
+};
 
 /** Sends messages, and keeps those for one job in call order, however long their lookup and encoding take. */
 export class MessageSender {
@@ -75,10 +88,11 @@ export class MessageSender {
     assertName(name, "message name", { mayBeEmpty: false });
     assertKnownOptions(options, SEND_TABLE);
     if (options.key !== undefined) assertName(options.key, "message key", { mayBeEmpty: false });
+    const receipt = receiptOf(target.id, options);
     const encoding = Promise.resolve(value === undefined ? "" : encode(value));
     // Its failure is reported when the message has its turn.
     encoding.catch(() => {});
-    const encoded = async (): Promise<SentMessage> => ({ name, data: await encoding, key: options.key ?? "" });
+    const encoded = async (): Promise<SentMessage> => ({ name, data: await encoding, key: options.key ?? "", receipt });
     if (options.add !== undefined && addTarget !== undefined)
       return await this.#sendAndAdd(addTarget, options.add, encoded());
     const lookup = Promise.allSettled([this.#added.then(locate), this.#located]);
@@ -119,6 +133,18 @@ export class MessageSender {
     this.#lines.set(id, last);
     return result;
   }
+}
+
+function receiptOf(id: string, { key, keyTtl }: SendOptions<JobToAdd>): SentMessage["receipt"] {
+  if (keyTtl === undefined) return undefined;
+  const invalid = (why: string) =>
+    new EchoMQError("invalid_option", `keyTtl ${why}`, { details: { option: "keyTtl" } });
+  const ms = durationMs(keyTtl, "keyTtl");
+  if (ms === 0) throw invalid("must be at least 1 ms");
+  if (key === undefined) throw invalid("needs a key");
+  const name = messageKeyName(id, key);
+  if (name === undefined) throw invalid("needs a jobId and key of at most 249 bytes together: use a hash as the key");
+  return [name, String(ms)];
 }
 
 /** Follows a command that has just been sent. */

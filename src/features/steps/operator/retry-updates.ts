@@ -89,7 +89,7 @@ export function reopened(journal: Journal, name: string, entry: StepEntry): Step
     return { ...open, failed: undefined, dueAt: undefined, failures: entry.failures ?? [] };
   return entry.dueAt === undefined
     ? undefined
-    : { ...open, failed: undefined, failures: undefined, message: undefined };
+    : { ...open, failed: undefined, failures: undefined, message: undefined, messageNumber: undefined };
 }
 
 export function undoOf({ entries }: Journal, name: string): StepEntry | undefined {

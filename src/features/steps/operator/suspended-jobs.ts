@@ -11,6 +11,15 @@ import { readEach, readFields } from "../../flow/job-place.ts";
 
 const PAGE_JOBS = 1000;
 
+/** Returns those of the scheduled jobs `ids` that are not suspended at a step. */
+export async function withoutSuspended(engine: Engine, queueName: string, ids: readonly string[]): Promise<string[]> {
+  const kept = await readEach(ids, async (id) => {
+    const [steps, token] = await readFields(engine, { id, queueName }, "steps", "attempts");
+    return steps !== undefined && steps === token ? [] : [id];
+  });
+  return kept.flat();
+}
+
 /** Whether a job has started a step, given its field `steps`. */
 export function hasStartedStep(steps: Bytes | undefined): boolean {
   return steps !== undefined && steps !== "messages";

@@ -69,6 +69,7 @@ import { inSharedTick } from "../claim/shared-tick.ts";
 import type { LineKeeper } from "../line-keeper.ts";
 import type { WorkerSettings } from "../worker-options.ts";
 import { leaseLost } from "./child-reader.ts";
+import type { EmptiedResults } from "./emptied-results.ts";
 import { expectChildren } from "./expect-children.ts";
 import type { HandlerCalls } from "./handler-calls.ts";
 import { BACKOFF_RESULT_MS_MAX, type HandlerRunner } from "./handler-runner.ts";
@@ -98,6 +99,7 @@ export interface StepsSource {
   /** The codec of a child's queue. */
   readonly codecOf: (queue: string) => PayloadCodec;
   readonly runner: Pick<HandlerRunner, "cancel" | "park" | "extendTimeout">;
+  readonly emptied: EmptiedResults;
   readonly lines: Pick<LineKeeper, "join">;
   readonly warnings: WorkflowWarnings;
   /** Called when a handler starts to use steps. */
@@ -257,6 +259,10 @@ export class AttemptSteps implements StepHost {
     const payload = data === undefined ? undefined : await withCodecRetries(this.#source.engine.ports.clock, encode);
     if (data !== undefined) await assertValidUpdate(this.#source, id, data);
     return await this.#release(() => this.#commands.restart(claimed.token, payload));
+  }
+
+  noteEmptied(step: string, className: string): void {
+    this.#source.emptied.report({ id: this.#attempt.id, step, className });
   }
 
   async encode(value: unknown): Promise<Bytes> {

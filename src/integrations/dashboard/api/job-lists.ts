@@ -4,18 +4,18 @@
  */
 
 import * as v from "valibot";
+import { findId } from "../../../features/command/id-lookup.ts";
 import { CLEANED_STATES } from "../../../features/command/operator-commands.ts";
+import { QueueKeys } from "../../../features/command/queue-keys.ts";
 import { readServerNow } from "../../../features/command/server-clock.ts";
 import { LISTED_STATES } from "../../../features/command/state-names.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import { CONTEXT, type QueueContext } from "../../../features/queue/queue-context.ts";
 import { applyToJobs } from "../../../features/search/bulk-actions.ts";
-import { findId } from "../../../features/command/id-lookup.ts";
-import { QueueKeys } from "../../../features/command/queue-keys.ts";
+import { CLEAN_UP_STATES } from "../../../features/search/job-filter.ts";
 import { type JobSummary, readCandidate } from "../../../features/search/job-summary.ts";
 import { backToFront } from "../../../features/search/lane-order.ts";
 import { assertValues } from "../../../features/search/missing-values.ts";
-import { CLEAN_UP_STATES } from "../../../features/search/job-filter.ts";
 import { countByStep } from "../../../features/search/step-counts.ts";
 import type { RetrySkip, RetrySkipReason } from "../../../features/steps/operator/retry-skips.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";

@@ -79,7 +79,7 @@ export const sendMessage = queueEndpoint(
   async ({ name: queueName }, { id, name, payload, key }, services) => {
     const encode = () => encodeText(payload ?? "", codecOf(services, queueName), "encodeResult");
     const outcome = await new MessageSender().send(
-      { engine: services.engine, locate: () => ({ id, queueName }), encode },
+      { engine: services.engine, id, locate: () => ({ id, queueName }), encode },
       [name, payload, { key }],
     );
     if (outcome === "duplicate") throw new EchoMQError("state", "This message was already sent.");

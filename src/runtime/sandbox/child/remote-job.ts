@@ -117,6 +117,7 @@ function remoteStepHost(run: number, forward: Forward): StepHost {
     hasFailedCleanUp: remote("hasFailedCleanUp"),
     die: remote("die"),
     saveOnCrash: (field, value) => void remote("saveOnCrash")(field, value).catch(() => {}),
+    noteEmptied: (step, className) => void remote("noteEmptied")(step, className).catch(() => {}),
     noteUse: () => void remote("noteUse")().catch(() => {}),
     extendTimeout: (ms) => void remote("extendTimeout")(ms).catch(() => {}),
   };

@@ -30,6 +30,8 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
   SREWIND: (args) => (args[1] === "blocked" ? undefined : args),
+  SSEND: (args) => (args.length > 5 ? undefined : args),
+  SSTART: (args) => (args[3]?.includes("dt") ? undefined : args),
   SWEEP: (args) => args.slice(0, 8),
 };
 

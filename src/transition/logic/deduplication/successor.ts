@@ -34,7 +34,7 @@ export function predecessorOf(s: Server, base: Bytes, id: Bytes): Bytes {
   return follows !== false && isSuccessor(s, base, id) ? follows : "";
 }
 
-function isUnfinished(s: Server, base: Bytes, id: Bytes): boolean {
+export function isUnfinished(s: Server, base: Bytes, id: Bytes): boolean {
   const state = s.branded(id) ? readField(s, jobKey(base, id), "state") : false;
   return state !== false && state !== "dead" && state !== "completed";
 }

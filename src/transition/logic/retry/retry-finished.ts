@@ -16,6 +16,7 @@ import { hasStarted } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
 import { deleteOutcome } from "../../store/results.ts";
 import { followJob, reclaimExclusivity } from "../deduplication/successor.ts";
+import { reclaimAlias } from "../steps/alias-holder.ts";
 import {
   awaitChildren,
   FINISHED_ATTEMPTS,
@@ -55,7 +56,8 @@ export function retryFinished(s: Server, base: Bytes, id: Bytes, mode: Bytes, ta
   typeCheckFinished(s, base, from);
   resetFinished(s, base, id, fields);
   if (from === "completed") unlistFinished(s, base, "completed", id);
-  const first = reclaimExclusivity(s, base, id, fields[FINISHED_DEDUP], fields[FINISHED_OPTS]);
+  let first = reclaimExclusivity(s, base, id, fields[FINISHED_DEDUP], fields[FINISHED_OPTS]);
+  if (first === "" && fields[FINISHED_STEPS] !== false) first = reclaimAlias(s, base, id);
   if (hasOpen) markFailures(s, row, CHILD_OPEN);
   deleteOutcome(s, row);
   clearAllChildFailures(s, row);

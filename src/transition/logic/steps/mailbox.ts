@@ -6,7 +6,6 @@ import { notifyWorkers } from "../../store/events.ts";
 import { allowAtMaxmemory, readFields, wholeOr, writeField } from "../../store/job.ts";
 import {
   createJournal,
-  hasMessageKey,
   hasStarted,
   MESSAGE_BYTES_MAX,
   MESSAGES_MAX,
@@ -18,6 +17,8 @@ import {
 import { jobKey } from "../../store/keys.ts";
 import { readPlace } from "../../store/ready.ts";
 import { isOpen } from "../../store/settings.ts";
+import { isRepeat } from "./message-keys.ts";
+import { setRepeatAside } from "./reopened-keys.ts";
 import { resumeNow, resumeSoon, resumeSteps } from "./resume.ts";
 
 /** Positions in the job's fields. */
@@ -57,19 +58,22 @@ export function bufferMessage(
   name: Bytes,
   data: Bytes,
   key: Bytes,
+  receipt: Bytes,
   resumesAny: boolean,
 ): Bytes {
   const row = jobKey(base, id);
   const fields = readFields(s, row, ["state", "steps", "group"]);
   const state = fields[STATE];
-  if (state === false) return "gone";
   const isFirst = fields[STEPS] === false;
-  if (!isFirst && key !== "" && hasMessageKey(s, row, key)) return "duplicate";
-  if (state === "dead" || state === "completed") return "finished";
+  const isFinished = state === "dead" || state === "completed";
+  const message = `${s.text(s.now())}\0${name}\0${data}`;
+  if (key !== "" && isRepeat(s, base, id, key, receipt))
+    return isFirst || isFinished || setRepeatAside(s, row, key, message) ? "duplicate" : MAILBOX_FULL;
+  if (state === false) return "gone";
+  if (isFinished) return "finished";
   const journal: (Bytes | false)[] = isFirst
     ? [false, false, false, false, false, false]
     : readJournalFields(s, row, ["sent", "buffered", "buffered_bytes", "version", "awaits", "retry"]);
-  const message = `${s.text(s.now())}\0${name}\0${data}`;
   const buffered = wholeOr(s, journal[BUFFERED], 0) + 1;
   const bytes = wholeOr(s, journal[BUFFERED_BYTES], 0) + message.length;
   if (buffered > MESSAGES_MAX || bytes > MESSAGE_BYTES_MAX) return MAILBOX_FULL;

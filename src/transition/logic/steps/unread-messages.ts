@@ -8,8 +8,9 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { DEADLINE_REASON } from "../../store/counters.ts";
-import { orEmpty, readField, wholeOr } from "../../store/job.ts";
-import { type Mailbox, markJournal, readJournalFields, readMailbox } from "../../store/journal.ts";
+import { orEmpty, readField, readFields, wholeOr } from "../../store/job.ts";
+import { appendMailbox, type Mailbox, markJournal, readJournalFields, readMailbox } from "../../store/journal.ts";
+import { EXPIRED_ERROR } from "../claim/ttl.ts";
 
 /** Positions in the journal's fields. */
 const SENT = 0;
@@ -51,4 +52,22 @@ export function readLeftMessages(s: Server, row: Bytes): Mailbox | false {
   if (!isCancelled(s, row)) return readMailbox(s, row, 0);
   const first = readCounters(s, row)[NEXT_FROM];
   return first === false ? false : readMailbox(s, row, wholeOr(s, first, 0));
+}
+
+/** Positions in the fields of a finished job. */
+const STATE = 0;
+const STEPS = 1;
+const LAST_ERROR = 2;
+
+/** Returns the messages that a dead job leaves, unless it has expired. */
+export function readLeftByDead(s: Server, row: Bytes): Mailbox | false {
+  const job = readFields(s, row, ["state", "steps", "last_error"]);
+  if (job[STATE] !== "dead" || job[STEPS] === false || job[LAST_ERROR] === EXPIRED_ERROR) return false;
+  return readLeftMessages(s, row);
+}
+
+/** Gives messages to an existing job. If that was cancelled, it passes them on in turn. */
+export function passMessages(s: Server, from: Bytes, to: Bytes, mailbox: Mailbox): void {
+  const first = appendMailbox(s, from, to, mailbox);
+  if (isCancelled(s, to) && readCounters(s, to)[NEXT_FROM] === false) markJournal(s, to, "next_from", first);
 }

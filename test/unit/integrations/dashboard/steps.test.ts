@@ -232,3 +232,15 @@ it("shows a job's deadline", async () => {
   expect(details.deadlineAt - details.createdAt).toBe(3_600_000);
   expect((await get("job", { id: (await started()).id })).details.deadlineAt).toBeUndefined();
 });
+
+it.each([false, true])("a bulk retry keeps the order of an ordered lane; selected: %s", async (isSelected) => {
+  const ran: string[] = [];
+  const { queue, world, post, started } = setup((job) => (ran.push(job.id) <= 3 ? failing("down")() : 1));
+  await queue.lane("a").ordered(true);
+  for (let n = 0; n < 3; n++) await started({ lane: "a", attempts: 1 });
+  const all = { state: "dead", limit: 3 };
+  expect(JSON.stringify(await post("bulk", { ...all, change: "remove", error: "" }))).toContain("invalid_option");
+  await post("bulk", { ...all, change: "retry", ...(isSelected && { ids: ran.toReversed() }) });
+  await world.drain();
+  expect(ran.slice(3)).toEqual(ran.slice(0, 3));
+});

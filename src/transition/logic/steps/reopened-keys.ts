@@ -1,0 +1,91 @@
+/**
+ * Accepts a message again once a retry has discarded the wait that took it.
+ *
+ * Only the job's next run knows which waits a retry discards. A repeat that arrives before then is set aside, and is
+ * delivered if its wait is among them.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
+import type { Server } from "../../server.ts";
+import { orEmpty, wholeOr } from "../../store/job.ts";
+import {
+  appendMessage,
+  deleteFromJournal,
+  keyOfNumber,
+  MESSAGE_BYTES_MAX,
+  MESSAGES_MAX,
+  numberOfKey,
+  REOPENED_KEY,
+  readJournalFields,
+  rememberMessageKey,
+  writeJournal,
+} from "../../store/journal.ts";
+import { integerMember } from "../options/json-member.ts";
+
+/** Positions in the fields that {@link setRepeatAside} reads. */
+const RETRY = 0;
+const BYTES = 1;
+const COUNT = 2;
+const FROM = 3;
+
+/** Keeps a repeated message while a retry is pending. Returns false if there is no room. @cold */
+export function setRepeatAside(s: Server, row: Bytes, key: Bytes, message: Bytes): boolean {
+  const known = readJournalFields(s, row, ["retry", "repeat_bytes", "repeats", "from"]);
+  // The retry of a blocked job sets only `from`.
+  if (known[RETRY] === false && known[FROM] === false) return true;
+  const count = wholeOr(s, known[COUNT], 0);
+  const bytes = wholeOr(s, known[BYTES], 0) + message.length;
+  if (count >= MESSAGES_MAX || bytes > MESSAGE_BYTES_MAX) return false;
+  const field = `repeat:${s.text(count)}`;
+  writeJournal(s, row, [field, `${key}\0${message}`, "repeats", s.text(count + 1), "repeat_bytes", s.text(bytes)]);
+  return true;
+}
+
+/** Ends a retry: buffers the repeats whose keys it has reopened, and drops the others. @cold */
+function deliverRepeats(s: Server, row: Bytes): void {
+  const stop = Math.min(wholeOr(s, readJournalFields(s, row, ["repeats"])[0], 0), MESSAGES_MAX);
+  for (let i = 0; i < stop; i += 1) {
+    const field = `repeat:${s.text(i)}`;
+    const repeat = orEmpty(readJournalFields(s, row, [field])[0]);
+    const split = Math.max(0, repeat.indexOf("\0"));
+    const key = s.between(repeat, 0, split);
+    deleteFromJournal(s, row, field);
+    if (numberOfKey(s, row, key) === REOPENED_KEY)
+      rememberMessageKey(s, row, key, appendMessage(s, row, s.between(repeat, split + 1, repeat.length)));
+  }
+  for (const counter of ["repeats", "repeat_bytes"]) deleteFromJournal(s, row, counter);
+}
+
+/** Returns the number of the message that a stored step has taken, or 0. */
+function takenBy(s: Server, step: Bytes): number {
+  const stop = step.indexOf("\n");
+  return integerMember(s, stop < 0 ? step : s.between(step, 0, stop), "messageNumber", NUMBER_MAX, 0);
+}
+
+/**
+ * Reopens the keys of the messages whose waits some changes of `SSAVE` delete or, during a retry, replace. Call it
+ * before they are applied.
+ *
+ * @cold
+ */
+export function reopenKeys(
+  s: Server,
+  row: Bytes,
+  changes: Bytes[],
+  from: number,
+  stop: number,
+  isRetry: boolean,
+): void {
+  let endsRetry = false;
+  for (let at = from; at < stop; at += 2) {
+    const field = changes[at];
+    if (field === "retry" || field === "from") endsRetry = true;
+    if (field.slice(0, 2) === "s:" && (isRetry || changes[at + 1] === "")) {
+      const number = takenBy(s, orEmpty(readJournalFields(s, row, [field])[0]));
+      const key = number > 0 && number !== takenBy(s, changes[at + 1]) ? keyOfNumber(s, row, number) : "";
+      if (key !== "") rememberMessageKey(s, row, key, REOPENED_KEY);
+    }
+  }
+  if (endsRetry) deliverRepeats(s, row);
+}

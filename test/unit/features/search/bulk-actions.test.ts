@@ -1,0 +1,67 @@
+/** Bulk actions change only the jobs that were meant, in an order that is safe for a running lane. */
+
+import { expect, it, vi } from "vitest";
+import { TEXT_CONDITIONS } from "../../../../src/features/search/job-filter.ts";
+import type { Queue } from "../../../../src/index.ts";
+import { stepWorld } from "../steps/step-world.ts";
+
+const jobsIn = (lane: string, length: number) =>
+  Array.from({ length }, (_, n) => ({ name: "job", data: { n }, opts: { lane } }));
+
+it("a missing value stops a removal or cancellation, and is logged by other actions", async () => {
+  const warn = vi.fn();
+  const { queue } = stepWorld(() => {}, { queue: { logger: { debug() {}, info() {}, warn, error() {} } } });
+  await queue.add("job", {}, { lane: "other", delay: "1h" });
+  for (const name of TEXT_CONDITIONS) {
+    for (const value of [undefined, ""]) {
+      const code = name === "lane" && value === "" ? "invalid_lane" : "invalid_option";
+      await expect(queue.removeJobs({ state: "scheduled", [name]: value })).rejects.toMatchObject({ code });
+      await expect(queue.cancelJobs({ state: "scheduled", [name]: value })).rejects.toMatchObject({ code });
+    }
+  }
+  await expect(queue.clean({ state: "scheduled", lane: undefined as never })).rejects.toMatchObject({
+    code: "invalid_option",
+  });
+  expect((await queue.searchJobs({ lane: undefined })).jobs).toHaveLength(1);
+  expect([await queue.retryJobs({}), warn.mock.calls.length]).toEqual([0, 0]);
+  expect([await queue.retryJobs({ error: "" }), await queue.promoteJobs({ lane: undefined })]).toEqual([0, 1]);
+  expect(warn.mock.calls.join()).toMatch(/^retryJobs: error "" .*promoteJobs: lane undefined /);
+});
+
+it.each<[string, (queue: Queue, options: { onProgress: (done: number) => void }) => Promise<number>]>([
+  ["cancelJobs", (queue, options) => queue.cancelJobs({ name: "job" }, options)],
+  ["removeJobs", (queue, options) => queue.removeJobs({ state: ["scheduled", "pending"] }, options)],
+  ["clean", (queue, options) => queue.clean({ state: "pending", lane: "a", ...options })],
+  ["drain", (queue, options) => queue.drain({ lanes: true, ...options })],
+  ["lane.drain", (queue, options) => queue.lane("a").drain(options)],
+])("%s leaves no gap in an ordered lane between two chunks", async (_name, act) => {
+  const ran: number[] = [];
+  const { queue, world } = stepWorld(
+    (job) => {
+      const { n } = job.data as { n: number };
+      if (n === 0 && job.attempt === 1) throw new Error("later");
+      ran.push(n);
+    },
+    { queue: { defaultJobOptions: { attempts: 2, backoff: 1000 } } },
+  );
+  await queue.lane("a").ordered(true);
+  await queue.addBulk(jobsIn("a", 110));
+  await world.clock.advance(10);
+  const onProgress = (done: number) => {
+    if (done > 0) throw new Error("stop");
+  };
+  await expect(act(queue, { onProgress })).rejects.toThrow("stop");
+  await world.clock.advance("2s");
+  expect(ran.length).toBeGreaterThan(1);
+  expect(ran).toEqual([...ran.keys()]);
+});
+
+it("cancelJobs on a lane does not read the pending jobs of others", async () => {
+  const { queue, worker } = stepWorld(() => {});
+  await worker.close();
+  await queue.addBulk([...jobsIn("small", 10), ...jobsIn("large", 500)]);
+  const onProgress = vi.fn();
+  expect(await queue.cancelJobs({ lane: "small" }, { onProgress })).toBe(10);
+  // One call for each page that is read, and one for each that is cancelled.
+  expect(onProgress.mock.calls).toEqual([[0], [10]]);
+});
