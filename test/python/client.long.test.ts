@@ -304,6 +304,25 @@ for (const [kind, start] of Object.entries(SERVERS)) {
         expect(await queue.getJob(unfinished.id)).toMatchObject({ state: "pending" });
       });
 
+      it("ends waiting, delayed and running jobs at their deadline", async (context) => {
+        const { queue, work } = setUp(connection, context);
+        // More than one call can end, so that the worker also claims overdue jobs.
+        const late = await queue.addBulk(
+          Array.from({ length: 60 }, () => ({ name: "stoppable", data: 0, opts: { deadline: 1 } })),
+        );
+        work();
+        expect(await queue.addAndWait("flaky", 1, { opts: { deadline: "1h" } })).toBe(1);
+        const delayed = await queue.add("echo", 0, { delay: "1h", deadline: "2h" });
+        const retrying = await queue.add("flaky", 9, { deadline: "2s", backoff: { type: "fixed", delay: "1h" } });
+        const running = await queue.add("hangs", 0, { deadline: "2s" });
+        for (const job of [...late, retrying, running]) {
+          expect(await job.result().catch(String)).toContain("deadline exceeded");
+          const dead = await queue.getJob(job.id);
+          expect([dead?.deathReason, dead?.progress === "started"]).toEqual(["deadline", false]);
+        }
+        expect(await queue.getState(delayed.id)).toBe("scheduled");
+      });
+
       it("finishes a running job after SIGTERM", async (context) => {
         const { queue, work, started } = setUp(connection, context);
         const worker = work();

@@ -35,11 +35,15 @@ class Attempt:
         with suppress(EchoMQError):
             if isinstance(options := decode(stored_options), dict):
                 self._options = options
-        self._is_cancelled = False
+        self.is_cancelled = False
+        self.has_deadline = "deadline" in self._options
         self._started_at = time.monotonic()
         self._wait_ms = self._time_waited()
 
     def run(self, handler: Handler) -> None:
+        if self.is_cancelled:
+            self._report("job/nack")
+            return
         timer = self._start_timer()
         try:
             result = self._call(handler)
@@ -61,7 +65,7 @@ class Attempt:
             if not is_stale(error):
                 raise
             reply = -1
-        self._is_cancelled |= reply == 2
+        self.is_cancelled |= reply == 2
         if reply == -1:
             self.lease.lose()
         elif reply != 1:
@@ -107,7 +111,7 @@ class Attempt:
             return
         job = self.job
         self.lease.stop_handler()
-        if self._is_cancelled:
+        if self.is_cancelled:
             command, args = "job/nack", ("cancelled",)
         ended_at = time.monotonic()
         while True:

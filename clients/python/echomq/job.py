@@ -27,7 +27,7 @@ class Job:
         self.attempt: int = token - int(stalled or 0) - int(deferred or 0)
         """1 plus the number of earlier failures."""
         self.stopped: threading.Event = lease.stopped
-        """Set after a cancellation, a timeout, a lost lease or the shutdown deadline. The handler should return."""
+        """Set after a cancellation, a timeout, a deadline, a lost lease or a shutdown. The handler should return."""
 
     def progress(self, value: object) -> None:
         """Stores and publishes any JSON value as the job's progress. It is skipped if the server fails.

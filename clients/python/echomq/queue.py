@@ -102,13 +102,7 @@ class Queue:
 
     def _deliver(self, target: str, name: str, payload: bytes | str, key: str) -> str:
         """Passes `any`, which resumes a suspended job whatever it waited for: new code may wait for other names."""
-        try:
-            reply = self._connection.call("steps/ssend", target, name, payload, key, "any", job=target)
-        except ResponseError as error:
-            # The module of release 0.3 does not take that argument.
-            if "wrong number of arguments" not in str(error):
-                raise
-            reply = self._connection.call("steps/ssend", target, name, payload, key, job=target)
+        reply = self._connection.call("steps/ssend", target, name, payload, key, "any", job=target)
         return cast(bytes, reply).decode()
 
     def _find(self, job_id: str | int) -> str | None:

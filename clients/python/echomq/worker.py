@@ -23,6 +23,7 @@ from .stats import Stats
 from .version import VERSION
 
 CLAIM_WIDTH = 8
+DEAD_KEPT = 10_000
 NAMES_BYTES_MAX = 1024
 SCHEDULER_CHECK_SECONDS = 10
 STATS_SECONDS = 10
@@ -63,6 +64,7 @@ class Worker:
         self._running: set[Attempt] = set()
         self._slot_freed = threading.Event()
         self._next_heartbeat = 0.0
+        self._next_deadline = math.inf
         self._next_scheduler_check = 0.0
         self._next_stats = 0.0
         self._recover_until = 0.0
@@ -113,9 +115,12 @@ class Worker:
             self._is_failing = False
 
     def _keep_alive(self) -> None:
-        if time.monotonic() < self._next_heartbeat:
+        if time.monotonic() < min(self._next_heartbeat, self._next_deadline):
             return
-        # Renew first, so that maintenance after an outage does not count this worker's jobs as stalled.
+        self._next_deadline = math.inf
+        if self._connection.send("EXISTS", f"{self._connection.prefix}deadlines"):
+            self._end_overdue()
+        # Renew before maintenance, which after an outage would count this worker's jobs as stalled.
         for attempt in self._running.copy():
             attempt.renew(self._lease_ms)
         self._requeue_unknown_claims()
@@ -125,6 +130,12 @@ class Worker:
             self._stats.flush()
         if not self._maintain():
             self._next_heartbeat = time.monotonic() + self._heartbeat
+
+    def _end_overdue(self, *job_ids: str) -> bool:
+        """Ends these jobs, or else any, if their deadline has passed. Returns whether that cancelled one."""
+        cancelled, next_ms = self._connection.call("job/overdue", DEAD_KEPT, 0, *job_ids)
+        self._next_deadline = math.inf if next_ms < 0 else time.monotonic() + next_ms / 1000
+        return bool(cancelled)
 
     def _requeue_unknown_claims(self) -> None:
         """Requeues the jobs of a claim whose reply was lost, which would otherwise count as stalled.
@@ -177,9 +188,10 @@ class Worker:
         _, due_ms, _, claims, is_paused, _ = self._take(free, self._concurrency)
         for start in range(0, len(claims), CLAIM_WIDTH):
             attempt = Attempt(self._connection, claims[start : start + CLAIM_WIDTH], self._stats)
+            attempt.is_cancelled = attempt.has_deadline and self._end_overdue(attempt.job.id)
             self._running.add(attempt)
             threading.Thread(target=self._process, args=[attempt], daemon=True).start()
-        wait = self._next_heartbeat - time.monotonic()
+        wait = min(self._next_heartbeat, self._next_deadline) - time.monotonic()
         if is_paused or len(claims) == free * CLAIM_WIDTH:
             self._slot_freed.wait(wait)
         else:
