@@ -22,17 +22,16 @@ import { until } from "../../support/until.ts";
 import { DAMAGE, Patient } from "../../unit/features/doctor/damage.ts";
 import { collect, shown } from "../../unit/features/output/watcher.ts";
 import { errorOf, openEngine, recordingPorts } from "../valkey/setup-engine.ts";
-import { accessCommands, PASSWORD } from "./access-lines.ts";
+import { accessHeadings, PASSWORD, rulesWith } from "./access-lines.ts";
 import { inspectAsOperator, newIds, operate, produce, read, work } from "./whole-api.ts";
 
 const QUEUE = "mail";
-const BASIC_PRODUCER = accessCommands(QUEUE, ["acl/producer.txt"]);
 
-/** A server with only the page's users and the default user, which the test itself uses. */
-async function setup() {
+/** A server with the basic users, these sections' rules, and the default user, which the test itself uses. */
+async function setup(...sections: string[]) {
   const server = await startServer({ tcp: true });
   onTestFinished(() => server.stop());
-  for (const parts of accessCommands(QUEUE)) await server.command(...parts);
+  for (const parts of rulesWith(sections)) await server.command(...parts);
   const connectionOf = (username: string) => ({ url: server.url, username, password: PASSWORD });
   const engineOf = (username: string) => {
     const ports = recordingPorts();
@@ -61,9 +60,7 @@ describe("a user with the documented ACL rules", () => {
     { deduplication: { id: "d", ttl: "1h" } },
     { delay: "1h", deduplication: { id: "d", ttl: "1h", extend: true } },
   ] as const)("can add twice with %j under the basic producer rule", async (options) => {
-    const { server, connectionOf } = await setup();
-    // The first rule resets what the later ones granted.
-    for (const rule of BASIC_PRODUCER) await server.command(...rule);
+    const { connectionOf } = await setup();
     const queue = new Queue(QUEUE, { connection: connectionOf("producer") });
     onTestFinished(() => queue.close());
     expect((await queue.add("a", 1, options)).outcome).toBe("added");
@@ -71,8 +68,7 @@ describe("a user with the documented ACL rules", () => {
   });
 
   it("can replace a job as a producer with the extra permissions", async () => {
-    const { server, connectionOf } = await setup();
-    for (const rule of BASIC_PRODUCER) await server.command(...rule, "+hdel", "+lrem", "+zrem");
+    const { connectionOf } = await setup("Replacing jobs");
     const queue = new Queue(QUEUE, { connection: connectionOf("producer") });
     onTestFinished(() => queue.close());
     const add = (delay: number) => queue.add("a", delay, { delay, deduplication: { id: "d", replace: true } });
@@ -82,7 +78,6 @@ describe("a user with the documented ACL rules", () => {
 
   it("keeps the lane index current in every role, and counts without it as a reader", async () => {
     const { server, engineOf } = await setup();
-    for (const rule of BASIC_PRODUCER) await server.command(...rule);
     const [producer, operator, reader] = ["producer", "operator", "reader"].map((user) => {
       const queue = new Queue(QUEUE, { connection: engineOf(user) });
       onTestFinished(() => queue.close());
@@ -100,7 +95,7 @@ describe("a user with the documented ACL rules", () => {
   });
 
   it("can use lane defaults, caps and slot fairness, and remove lanes of a full ring", async () => {
-    const { server, connectionOf, engineOf } = await setup();
+    const { server, connectionOf, engineOf } = await setup("Tenants");
     const [producer, operator, reader] = ["producer", "operator", "reader"].map((user) => {
       const queue = new Queue(QUEUE, { connection: engineOf(user) });
       onTestFinished(() => queue.close());
@@ -136,7 +131,7 @@ describe("a user with the documented ACL rules", () => {
   });
 
   it("can wait for a result as a producer with the extra permissions", async () => {
-    const { connectionOf, admin } = await setup();
+    const { connectionOf, admin } = await setup("Waiting for results");
     const jobs = new Jobs(admin);
     const queue = new Queue(QUEUE, { connection: connectionOf("producer") });
     onTestFinished(() => queue.close());
@@ -151,9 +146,7 @@ describe("a user with the documented ACL rules", () => {
   });
 
   it("can write output as a worker, watch it as a watcher, and remove it as an operator", async () => {
-    const { server, connectionOf } = await setup();
-    for (const rule of BASIC_PRODUCER) await server.command(...rule.with(2, "watcher"));
-    await server.command(...accessCommands(QUEUE).find((rule) => rule[2] === "watcher")!);
+    const { server, connectionOf } = await setup("Live output");
     const watcher = new Queue(QUEUE, { connection: connectionOf("watcher") });
     const operator = new Queue(QUEUE, { connection: connectionOf("operator") });
     await watcher.add("flow", {}, { jobId: "mine", backoff: 0 });
@@ -174,10 +167,7 @@ describe("a user with the documented ACL rules", () => {
   });
 
   it("can run steps as a worker, send messages as a sender, and read steps as a reader", async () => {
-    const { server, connectionOf, admin } = await setup();
-    const rules = accessCommands(QUEUE);
-    for (const rule of BASIC_PRODUCER) await server.command(...rule.with(2, "sender"));
-    await server.command(...rules.find((rule) => rule[2] === "sender")!);
+    const { connectionOf, admin } = await setup("Steps", "Flows");
     const [producer, reader, operator] = [
       connectionOf("sender"),
       { ...connectionOf("reader"), isReadonly: true },
@@ -214,7 +204,7 @@ describe("a user with the documented ACL rules", () => {
   });
 
   it("can listen as a reader to the events of producers and workers", async () => {
-    const { connectionOf } = await setup();
+    const { connectionOf } = await setup("Reader", "Publishing events");
     const events = new QueueEvents(QUEUE, { connection: { ...connectionOf("reader"), isReadonly: true } });
     onTestFinished(() => events.close());
     const received: string[] = [];
@@ -246,7 +236,7 @@ describe("a user with the documented ACL rules", () => {
   });
 
   it("can append to a stream as a producer, read it as a group as a worker, and follow it as a reader", async () => {
-    const { connectionOf, admin } = await setup();
+    const { connectionOf, admin } = await setup("Streams");
     const stream = new EventStream(QUEUE, "paid", { connection: connectionOf("producer"), maxLength: 1 });
     const inspector = new EventStream(QUEUE, "paid", {
       connection: { ...connectionOf("reader"), isReadonly: true },
@@ -362,7 +352,7 @@ describe("a user with the documented ACL rules", () => {
   });
 
   it("can store events in a stream as a producer and a worker", async () => {
-    const { connectionOf, server } = await setup();
+    const { connectionOf, server } = await setup("Stored events", "Streams");
     const operator = new Queue(QUEUE, { connection: server.url });
     await operator.keepEvents({});
     const queue = new Queue(QUEUE, { connection: connectionOf("producer") });
@@ -381,7 +371,7 @@ describe("a user with the documented ACL rules", () => {
   });
 
   it("can add a cross-queue flow as a producer, and run and relay it as a worker", async () => {
-    const { connectionOf, admin, server } = await setup();
+    const { connectionOf, admin, server } = await setup("Flows", "Reader");
     const flows = new FlowProducer({ connection: connectionOf("producer") });
     onTestFinished(() => flows.close());
     const seen: unknown[] = [];
@@ -439,7 +429,7 @@ describe("a user with the documented ACL rules", () => {
   });
 
   it("can add and remove schedulers as a producer, fire them as a worker, and read them as a reader", async () => {
-    const { connectionOf } = await setup();
+    const { connectionOf } = await setup("Cron jobs");
     const queue = new Queue(QUEUE, { connection: connectionOf("producer") });
     const inspector = new Queue(QUEUE, { connection: { ...connectionOf("reader"), isReadonly: true } });
     const fired: string[] = [];
@@ -469,7 +459,7 @@ describe("a user with the documented ACL rules", () => {
   });
 
   it("can take, wait for and release the permits of a limiter as a worker", async () => {
-    const { connectionOf, server } = await setup();
+    const { connectionOf, server } = await setup("Limiters");
     const options = { concurrency: 1, rate: { max: 2, duration: "1h" }, maxWait: "1m" } as const;
     const limiter = new Limiter("stripe", { connection: connectionOf("worker"), ...options });
     onTestFinished(() => limiter.close());
@@ -482,7 +472,7 @@ describe("a user with the documented ACL rules", () => {
   });
 
   it("can unblock a wait and kill a stale connection as a worker", async () => {
-    const { engineOf, server } = await setup();
+    const { engineOf, server } = await setup("Worker");
     const engine = engineOf("worker");
     const counter = { tokens: 0 };
     const listener = { onToken: () => counter.tokens++, onLost() {} };
@@ -534,6 +524,9 @@ describe("a user with the documented ACL rules", () => {
 });
 
 describe("an operation outside a user's role", () => {
+  /** Every section but the one that lets a producer remove jobs. */
+  const EXTRAS = accessHeadings().filter((heading) => heading !== "Replacing jobs");
+
   /** Commands that the user may not run. Each is tried on a queue with a job in every state. */
   type Try = (
     jobs: Jobs,
@@ -555,7 +548,7 @@ describe("an operation outside a user's role", () => {
   ];
 
   it.each(TRIES)("is rejected for a %s with the code permission, before any write", async (name, tries) => {
-    const { engineOf, admin } = await setup();
+    const { engineOf, admin } = await setup(...EXTRAS);
     const all = new Jobs(admin);
     const newId = newIds();
     const ids = { pending: newId(), active: newId(), dead: newId(), scheduled: newId() };
@@ -584,7 +577,7 @@ describe("an operation outside a user's role", () => {
   });
 
   it("no user can administer the server or access other data", async () => {
-    const { engineOf } = await setup();
+    const { engineOf } = await setup(...EXTRAS);
     for (const name of ["producer", "worker", "operator", "reader"]) {
       const engine = engineOf(name);
       for (const parts of [["FLUSHALL"], ["CONFIG", "GET", "*"], ["KEYS", "*"], ["GET", "other"], ["ACL", "LIST"]]) {
