@@ -1,3 +1,4 @@
+import { writeOrders, expectOrdersFinish } from "./sample-orders.ts";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -158,12 +159,14 @@ describe(`beside release ${LATEST_RELEASE}`, () => {
     const { url } = await SERVERS[server]();
     await writeWorkflows(first, url);
     await expectWorkflowsFinish(second, url);
+    await writeOrders(first, url, by === "old");
+    await expectOrdersFinish(second, url, by === "old");
     await writeTenants(first, url);
     await expectTenantsRun(second, url);
   });
 
   it("new clients refuse the serve of an earlier release", async () => {
-    const { url } = await startServe(await releasedBuild("0.2.0"));
+    const { url } = await startServe(await releasedBuild("0.3.0"));
     const queue = closing(new current.api.Queue("mail", { connection: url }));
     await expect(queue.add("welcome", 1)).rejects.toMatchObject({ code: "unsuitable_server" });
   });

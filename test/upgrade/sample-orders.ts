@@ -85,7 +85,8 @@ async function afterCharge(name: string, { step, output }: Context): Promise<unk
   }
 }
 
-export function writeOrders(build: Build, connection: string): Promise<void> {
+/** Without `hasAddedStep`, the two cancelled jobs get no dry run, which only 0.4.0 has. */
+export function writeOrders(build: Build, connection: string, hasAddedStep = true): Promise<void> {
   return withoutStackTraces(async () => {
     const queue = new build.api.Queue("orders", { connection });
     for (const name of NAMES.filter((one) => one !== "cart")) {
@@ -101,7 +102,8 @@ export function writeOrders(build: Build, connection: string): Promise<void> {
     // Eleven jobs charge, and two try to refund.
     await untilIdle(queue, ran, 13);
     await worker.close();
-    await interruptDryRuns(build, connection, queue);
+  for (const name of REDEPLOYED) expect(await queue.cancel(name, "changed my mind")).toBe("marked");
+    if (hasAddedStep) await interruptDryRuns(build, connection, queue);
     await prolongOutput(build, connection);
     expect(await statesOf(queue, NAMES)).toEqual(LEFT);
     await queue.close();
@@ -110,7 +112,6 @@ export function writeOrders(build: Build, connection: string): Promise<void> {
 
 /** Gives each cancelled job one run of the changed handler, and leaves the queue paused. */
 async function interruptDryRuns(build: Build, connection: string, queue: Queue): Promise<void> {
-  for (const name of REDEPLOYED) expect(await queue.cancel(name, "changed my mind")).toBe("marked");
   let runs = 0;
   const onRun = async () => {
     if (++runs === REDEPLOYED.length) await queue.pause();
@@ -132,7 +133,7 @@ async function prolongOutput({ api, testing }: Build, connection: string): Promi
 }
 
 /** Checks that each workflow continues where it was, and that every job that dies is refunded once. */
-export async function expectOrdersFinish(build: Build, connection: string): Promise<void> {
+export async function expectOrdersFinish(build: Build, connection: string, hasAddedStep = true): Promise<void> {
   const queue = closing(new build.api.Queue("orders", { connection }));
   expect(await statesOf(queue, NAMES)).toEqual(LEFT);
   expect(await queue.getJob("unclean")).toMatchObject({ cleanUp: "failed" });
@@ -144,7 +145,7 @@ export async function expectOrdersFinish(build: Build, connection: string): Prom
   const completing = ["racing", "raced", "streaming", "deadline", "cart"];
   for (const name of [...completing, "cart"]) expect(await queue.send(name, "go", 2)).toBe("sent");
   await queue.resume();
-  const { worker, ran } = startWorker(build, connection, { hasAddedStep: true });
+  const { worker, ran } = startWorker(build, connection, { hasAddedStep });
   const finished = Object.fromEntries(NAMES.map((name) => [name, completing.includes(name) ? "completed" : "dead"]));
   await expect.poll(() => statesOf(queue, NAMES), PATIENCE).toEqual(finished);
   await worker.close();

@@ -11,12 +11,6 @@ const CHECK_EVERY_MS = 60_000;
 /** Worker IDs named in one warning. */
 const LISTED_MAX = 5;
 
-/** Logs a warning if the queue has tenancy settings and a registered worker of an older release. */
-export async function warnOfOlderWorkers(engine: Engine, keys: QueueKeys, logger: Logger): Promise<void> {
-  if ((await engine.command(["HEXISTS", keys.meta, "tenancy"])) !== 1) return;
-  await warnOfWorkersBefore({ engine, keys, logger }, 3, "ignore its lane defaults, backlog caps and fairness");
-}
-
 interface WatchedQueue {
   readonly engine: Engine;
   readonly keys: QueueKeys;
@@ -37,35 +31,18 @@ async function warnOfWorkersBefore({ engine, keys, logger }: WatchedQueue, minor
 /** Lets a running worker notice older ones. Each check runs in the background, at most once a minute. */
 export class OlderWorkerWatch {
   readonly #queue: WatchedQueue;
-  readonly #checkedAt: { lanes: number; versions: number };
+  #checkedAt = Number.NEGATIVE_INFINITY;
 
   constructor(engine: Engine, keys: QueueKeys, logger: Logger) {
     this.#queue = { engine, keys, logger };
-    // Setting the lane defaults has made the first check of lanes.
-    this.#checkedAt = { lanes: engine.ports.clock.now(), versions: Number.NEGATIVE_INFINITY };
   }
 
-  /** A job of a lane is starting. */
-  noteLane(): void {
-    const { engine, keys, logger } = this.#queue;
-    if (this.#isDue("lanes")) inBackground(warnOfOlderWorkers(engine, keys, logger));
-  }
-
-  /** A versioned workflow is running. */
+  /** A versioned job is starting or resuming. */
   noteVersion(): void {
-    if (this.#isDue("versions"))
-      inBackground(warnOfWorkersBefore(this.#queue, 5, "ignore the versions of its workflows"));
-  }
-
-  #isDue(feature: "lanes" | "versions"): boolean {
     const now = this.#queue.engine.ports.clock.now();
-    if (Math.abs(now - this.#checkedAt[feature]) < CHECK_EVERY_MS) return false;
-    this.#checkedAt[feature] = now;
-    return true;
+    if (Math.abs(now - this.#checkedAt) < CHECK_EVERY_MS) return;
+    this.#checkedAt = now;
+    // The worker reports an outage through its own calls, and the next check tries again.
+    warnOfWorkersBefore(this.#queue, 5, "ignore the versions of its workflows").catch(() => undefined);
   }
-}
-
-/** The worker reports an outage through its own calls, and the next check tries again. */
-function inBackground(check: Promise<void>): void {
-  check.catch(() => undefined);
 }

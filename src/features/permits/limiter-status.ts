@@ -10,7 +10,7 @@ import type { LimiterHost } from "./limiter-host.ts";
 export interface LimiterStatus {
   /** The permits in use. Only a limiter with `concurrency` tracks them. */
   readonly held: number;
-  /** The jobs that hold up to 100 of them. Workers of release 0.3.0 do not name theirs. */
+  /** The jobs that hold up to 100 of them. */
   readonly holders: readonly { readonly queue: string; readonly jobId: string }[];
   /** The jobs that wait for a permit, in queues or inside their handlers. */
   readonly waiting: number;

@@ -1,7 +1,6 @@
 /** The methods of `Queue` for the settings that the server stores: limits, retention, events and order. */
 
 import { assertLane } from "../../core/support/option-check.ts";
-import { warnOfOlderWorkers } from "../admin/older-workers.ts";
 import { type QueueOrder, readQueueOrder, setQueueOrder } from "../command/queue-order.ts";
 import { type EventKeeping, readEventKeeping, setEventKeeping } from "../event/event-storage.ts";
 import { Lane } from "../lane/lane.ts";
@@ -29,11 +28,7 @@ export abstract class SettingsMethods<Payloads extends PayloadMap<Payloads>> ext
    * await queue.setLimits({ concurrency: 10, rate: { max: 100, duration: "1s" } });
    */
   async setLimits(change: LimitsChange): Promise<void> {
-    const context = this[CONTEXT].requireOpen();
-    await setQueueLimits(context, change);
-    if (change.lanes || change.maxWaiting || change.fairness) {
-      await warnOfOlderWorkers(context.engine, context.keys, context.logger);
-    }
+    await setQueueLimits(this[CONTEXT].requireOpen(), change);
   }
 
   /** Returns the queue's current limits. Use `lane(name)` for lane limits. */

@@ -215,7 +215,6 @@ export class WorkerParts {
     };
     return (attempt) => {
       this.longRuns.noteStart();
-      if (attempt.claimed.lane !== "") this.#olderWorkers.noteLane();
       if (hasDeadline(attempt) || this.deadlines.isChecking) this.deadlines.startInTurn(attempt, start);
       else start(attempt, false);
     };

@@ -143,25 +143,6 @@ describe("lane defaults", () => {
     await world.advance(20_000);
     expect([started, (await world.queue.doctor()).findings]).toEqual([3, []]);
   });
-
-  it("come with a warning while an older worker is registered", async () => {
-    const world = await tenantWorld();
-    const entry = JSON.stringify({
-      askedAt: world.ports.clock.now(),
-      beatMs: 60_000,
-      concurrency: 1,
-      version: "0.2.0",
-    });
-    await world.engine.store.command(["HSET", `emq:{${QUEUE}}:workers`, "old", entry]);
-    await world.queue.setLimits({ concurrency: 5 });
-    expect(world.warnings).toEqual([]);
-    await world.queue.setLimits({ lanes: { concurrency: 2 } });
-    world.worker(() => {}, { logger: world.logger });
-    await world.advance(60_000);
-    await world.fill("a", 3);
-    await world.advance(100);
-    expect(world.warnings).toEqual(Array(2).fill(expect.stringContaining("1 worker(s) older than EchoMQ 0.3")));
-  });
 });
 
 describe("a back-off for one lane", () => {
