@@ -3,11 +3,11 @@
  * run also fails if a specified command or error was never exercised.
  */
 
-import { QUEUES_KEY } from "../features/command/queue-names.ts";
 import { inspectQueue } from "../features/doctor/doctor.ts";
 import type { FindingCode } from "../features/doctor/finding.ts";
 import { bytesOf } from "../protocol/bytes.ts";
 import { causeText } from "../protocol/cause-text.ts";
+import { QUEUES_KEY } from "../protocol/key-names.ts";
 import { VERBS, type Verb } from "../protocol/verbs.generated.ts";
 import { CheckedEngine, type Exercised, nothingExercised } from "./checked-engine.ts";
 import { fail } from "./expectation.ts";

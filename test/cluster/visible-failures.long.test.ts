@@ -3,9 +3,9 @@
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { Scraper } from "../../src/cli/metrics/scraper.ts";
 import { isNodeDown } from "../../src/core/engine/node-status.ts";
-import { QUEUES_KEY } from "../../src/features/command/queue-names.ts";
 import { Queue } from "../../src/index.ts";
 import { slot } from "../../src/protocol/index.ts";
+import { QUEUES_KEY } from "../../src/protocol/key-names.ts";
 import { closing } from "../integration/connection/everyday-use.ts";
 import { openEngine, recordingPorts } from "../integration/valkey/setup-engine.ts";
 import { startCluster, type TestCluster } from "../server/start-cluster.ts";

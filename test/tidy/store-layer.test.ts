@@ -70,3 +70,18 @@ it("only endChange wakes workers, apart from the push that protocol 3 requires o
   ]);
   expect(importedFrom("wake").filter((name) => !/Signals?$/.test(name))).toEqual(["wakeUnconditionally"]);
 });
+
+it("clients take their key names from the store or from protocol/", () => {
+  // The conformance suite checks the names, so it spells them itself. `echomq key` explains malformed ones.
+  const isClient = /^src\/(?!transition\/|protocol\/|conformance\/|cli\/protocol\/key\.ts)[^.]+\.ts$/;
+  const spelled = /`\$\{[^}]*\b(?:base|row|jobKey)\b[^}]*\}:?[a-z]|\b(?:base|row) \+ ["`]|["`](?:emq:\{|\{emq\}:)/;
+  const lines = trackedFiles()
+    .filter((path) => isClient.test(path))
+    .flatMap((path) =>
+      readText(path)
+        .split("\n")
+        .filter((line) => spelled.test(line) && !/^\s*(?:\/?\*|\/\/)/.test(line))
+        .map((line) => `${path}: ${line.trim()}`),
+    );
+  expect(lines).toEqual([]);
+});

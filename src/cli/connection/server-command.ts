@@ -4,6 +4,7 @@
  * `memory:` is rejected with a suggested alternative. It would appear to work, but is private to one process.
  */
 
+import { VERSION_KEY } from "../../protocol/key-names.ts";
 import { Command } from "commander";
 import type { Engine } from "../../core/engine/engine.ts";
 import { unlessNodeDown } from "../../core/engine/node-status.ts";
@@ -11,7 +12,6 @@ import type { Logger } from "../../core/engine/ports.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
 import { assertQueueExists } from "../../features/command/queue-names.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
-import { reserveKey } from "../../protocol/key.ts";
 import { readConnectionText } from "../../runtime/connection/connection-text.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -130,7 +130,7 @@ export async function assertPresent({ spec, queue }: QueueCall, engine: Engine):
 /** Waits one call timeout for a reply, so a wrong address fails before work with a longer timeout starts. */
 export async function firstContact(engine: Engine): Promise<void> {
   // Every ACL role can read this key.
-  const key = reserveKey("version");
+  const key = VERSION_KEY;
   await unlessNodeDown(engine, key, () => engine.command(["GET", key]));
 }
 

@@ -4,9 +4,10 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { unlessNodeDown } from "../../core/engine/node-status.ts";
 import { ThrottledLog } from "../../core/support/throttled-log.ts";
 import { within } from "../../core/support/with-deadline.ts";
-import { QUEUES_KEY, readQueueNames } from "../../features/command/queue-names.ts";
+import { readQueueNames } from "../../features/command/queue-names.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { baseKey } from "../../protocol/key.ts";
+import { QUEUES_KEY } from "../../protocol/key-names.ts";
 import { type QueueDemand, type QueueReading, readDemand, readQueue } from "./queue-reading.ts";
 
 /** Maximum queues per scrape, and how many are read at once. */

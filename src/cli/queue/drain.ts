@@ -3,12 +3,12 @@
  */
 
 import type { Command } from "commander";
-import { laneKey } from "../../features/admin/list-key.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
 import { type LineDrain, unstartedPages } from "../../features/permits/drain-lines.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
 import { countWorkflows, withoutWorkflows } from "../../features/steps/operator/suspended-jobs.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
+import { laneKey } from "../../transition/store/keys.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type QueueCall, type ServerCommandSpec, serverCommand } from "../connection/server-command.ts";
@@ -105,7 +105,7 @@ function laneRemoval({ queue }: QueueCall, options: DrainCommandOptions & { read
     preview: async (core: QueueCore, engine): Promise<RemovalPreview> => {
       const { depth, limited = 0 } = await core.lane(lane).status();
       const drainable = await countDrainable({ engine, queue, lane: bytesOf(lane), spares: !suspended });
-      const kept = suspended ? 0 : await countWorkflows(engine, queue, laneKey(new QueueKeys(queue), bytesOf(lane)));
+      const kept = suspended ? 0 : await countWorkflows(engine, queue, laneKey(new QueueKeys(queue).base, bytesOf(lane)));
       const total = Math.max(0, depth - limited - kept) + drainable;
       return { total, text: `${jobCount(total, "pending")} in lane ${printable(lane)} of ${printable(queue)}` };
     },

@@ -5,16 +5,16 @@
  * writes the version key.
  */
 
+import { VERSION_KEY } from "../../protocol/key-names.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
-import { reserveKey } from "../../protocol/key.ts";
 import { WIRE_VERSION } from "../../protocol/wire-version.ts";
 import { CliError } from "../cli-error.ts";
 import { type ServerCall, withEngine } from "../connection/server-command.ts";
 
 /** The protocol version key. */
-export const FENCE_KEY = reserveKey("version");
+export const FENCE_KEY = VERSION_KEY;
 
 /** The server's and client's protocol versions. */
 export interface FenceReading {

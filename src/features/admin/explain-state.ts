@@ -5,6 +5,7 @@ import { NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { isName } from "../../core/support/option-check.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import type { StateAnswer } from "../../protocol/registry.generated.ts";
+import { restKey, ringKey } from "../../transition/store/keys.ts";
 import { bytesReply, numberReply } from "../command/command-reply.ts";
 import { Lanes } from "../command/lane-commands.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
@@ -106,7 +107,7 @@ export async function readHolds(source: ExplainSource, id: string, info: Explain
     readLane(source, id, info),
     readLimits(source, id, info),
     readWait(source, id, info),
-    isBesideLanes ? source.engine.command(["LLEN", `${source.keys.base}ring`]) : 0,
+    isBesideLanes ? source.engine.command(["LLEN", ringKey(source.keys.base)]) : 0,
   ]);
   return { lane, limits, wait, otherLanes: numberReply(ring) };
 }
@@ -120,7 +121,7 @@ async function readLimits(
   if (state !== "pending") return undefined;
   const [ceiling, rest, stored] = await Promise.all([
     engine.command(["HGET", keys.meta, "concurrency"]),
-    engine.command(["ZSCORE", `${keys.base}rest`, ""]),
+    engine.command(["ZSCORE", restKey(keys.base), ""]),
     engine.command(["HGET", keys.row(id), "cost"]),
   ]);
   const concurrency = Number(ceiling === null ? 0 : bytesReply(ceiling));

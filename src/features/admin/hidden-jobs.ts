@@ -8,6 +8,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
+import { implicitLanesKey, laneKey, orderedLanesKey, ringKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { readIdPage } from "../command/id-page.ts";
 import { namePages } from "../command/key-pages.ts";
@@ -17,7 +18,6 @@ import { readServerNow } from "../command/server-clock.ts";
 import { memberPages } from "../doctor/pages.ts";
 import { readEach, readFields } from "../flow/job-place.ts";
 import { NAME_LANE } from "../rate-limit/limits.ts";
-import { laneKey } from "./list-key.ts";
 
 /** Which jobs to find. */
 export interface HiddenJobs {
@@ -45,10 +45,10 @@ export async function* hiddenJobPages(engine: Engine, keys: QueueKeys, wanted: H
   };
   for await (const names of candidateLanes(engine, keys, wanted)) {
     const lanes = names.filter((lane) => !seen.has(lane) && seen.add(lane));
-    const sizes = await readEach(lanes, (lane) => engine.command(["ZCARD", laneKey(keys, lane)]));
+    const sizes = await readEach(lanes, (lane) => engine.command(["ZCARD", laneKey(keys.base, lane)]));
     const found: string[] = [];
     for (const [at, lane] of lanes.entries()) {
-      for await (const ids of jobPages(engine, laneKey(keys, lane), Number(sizes[at]))) {
+      for await (const ids of jobPages(engine, laneKey(keys.base, lane), Number(sizes[at]))) {
         now ??= await readServerNow(engine);
         const picks = await readEach(ids, (id) => isWanted(id, lane));
         found.push(...ids.filter((_, index) => picks[index]));
@@ -78,12 +78,13 @@ async function* candidateLanes(engine: Engine, keys: QueueKeys, wanted: HiddenJo
   if (wanted.delayed && (await engine.command(["HEXISTS", keys.meta, "lane_ordered"])) === 1) {
     yield* laneNameSnapshot(engine, keys);
   }
-  for await (const lanes of namePages(engine, `${base}gordered`, "set")) {
+  for await (const lanes of namePages(engine, orderedLanesKey(base), "set")) {
     yield wanted.delayed ? lanes : lanes.filter(isImplicitName);
   }
   if (!wanted.implicit) return;
-  if ((await engine.command(["EXISTS", `${base}gimplicit`])) === 1) yield* memberPages(engine, `${base}gimplicit`);
+  if ((await engine.command(["EXISTS", implicitLanesKey(base)])) === 1)
+    yield* memberPages(engine, implicitLanesKey(base));
   for await (const lanes of ratedLanePages(engine, keys)) yield lanes.filter(isImplicitName);
-  const ring = listOf(await engine.command(["LRANGE", `${base}ring`, "0", String(RING_LANES - 1)]));
+  const ring = listOf(await engine.command(["LRANGE", ringKey(base), "0", String(RING_LANES - 1)]));
   yield ring.map((lane) => bytesReply(lane)).filter(isImplicitName);
 }

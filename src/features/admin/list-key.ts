@@ -4,6 +4,7 @@ import { assertLane } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import { laneKey } from "../../transition/store/keys.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 import { LISTED, type ListedState } from "../command/state-names.ts";
 
@@ -17,10 +18,5 @@ export function listKey(keys: QueueKeys, state: ListedState, lane: string | unde
   if (lane === undefined) return keys.base + LISTED[state];
   if (state !== "pending") throw badOption("lane", lane, `applies only to pending jobs, not ${state} jobs`);
   assertLane(lane);
-  return laneKey(keys, bytesOf(lane));
-}
-
-/** Returns the key of a lane's pending jobs. */
-export function laneKey({ base }: QueueKeys, lane: Bytes): Bytes {
-  return `${base}g:${lane}:pending`;
+  return laneKey(keys.base, bytesOf(lane));
 }

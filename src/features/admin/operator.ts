@@ -13,7 +13,9 @@ import { progressHook, type SliceOptions } from "../../core/support/slice-option
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { idTime, isValidId } from "../../protocol/id.ts";
+import { QUEUES_KEY } from "../../protocol/key-names.ts";
 import { quote } from "../../protocol/quote.ts";
+import { workersKey, laneKey, activeCountsKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { cursorAfter, readIdPage, readScoredPage } from "../command/id-page.ts";
 import type { Jobs } from "../command/job-commands.ts";
@@ -22,7 +24,6 @@ import { laneNameSnapshot } from "../command/lane-names.ts";
 import { CLEANED_STATES, type CleanedState, OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
 import { recallPrefetched, requestRecall } from "../command/prefetch-recall.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { QUEUES_KEY } from "../command/queue-names.ts";
 import { readServerNow } from "../command/server-clock.ts";
 import { listedWordFor } from "../command/state-names.ts";
 import { deliverSignals, flushSignals } from "../flow/flow-delivery.ts";
@@ -34,7 +35,7 @@ import { assertValues } from "../search/missing-values.ts";
 import { BulkRetry, type BulkRetryOptions } from "../steps/operator/bulk-retry.ts";
 import { withoutWorkflows } from "../steps/operator/suspended-jobs.ts";
 import { hiddenJobPages } from "./hidden-jobs.ts";
-import { laneKey, listKey } from "./list-key.ts";
+import { listKey } from "./list-key.ts";
 
 /** Maximum key scans before {@link Operator.obliterate} gives up on keys that producers keep writing. */
 const PASSES_MAX = 10;
@@ -276,7 +277,7 @@ export class Operator {
     { lanes, spares }: { readonly lanes: boolean; readonly spares: boolean },
     onProgress: (done: number) => void,
   ): Promise<number> {
-    const busy = `${this.#keys.base}gactive`;
+    const busy = activeCountsKey(this.#keys.base);
     if ((await this.#engine.command(["EXISTS", busy])) === 0) return 0;
     if (!lanes) return await this.#drainHidden({ spares, delayed: true }, onProgress);
     const how = { spares, most: Number.POSITIVE_INFINITY };
@@ -306,7 +307,9 @@ export class Operator {
     if (most <= 0) return drained;
     const how = { engine: this.#engine, queue: this.#queue, spares };
     for await (const names of pages) {
-      const sizes = await Promise.all(names.map((name) => this.#engine.command(["ZCARD", laneKey(this.#keys, name)])));
+      const sizes = await Promise.all(
+        names.map((name) => this.#engine.command(["ZCARD", laneKey(this.#keys.base, name)])),
+      );
       for (const [at, name] of names.entries()) {
         const before = drained;
         const size = drained < most ? numberReply(sizes[at]) : 0;
@@ -421,7 +424,7 @@ export class Operator {
   async #isGone(): Promise<boolean> {
     const { base } = this.#keys;
     for await (const page of keyPages(this.#engine, base)) {
-      if (page.some((key) => key !== `${base}workers`)) return false;
+      if (page.some((key) => key !== workersKey(base))) return false;
     }
     return true;
   }

@@ -4,6 +4,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { THROUGHPUT_MINUTES_DEFAULT, THROUGHPUT_MINUTES_MAX } from "../../core/support/defaults.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { laneKey } from "../../transition/store/keys.ts";
 import { type IdPage, readIdPage } from "../command/id-page.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { indexedTopLanes } from "../command/lane-index.ts";
@@ -14,7 +15,7 @@ import { earlier, readOldestReadyTime } from "../command/ready-time.ts";
 import { readServerNow } from "../command/server-clock.ts";
 import { assertListedState, type ListedState } from "../command/state-names.ts";
 import { readOldestLimitedTime } from "../permits/limiter-lines.ts";
-import { badOption, laneKey, listKey } from "./list-key.ts";
+import { badOption, listKey } from "./list-key.ts";
 
 /** Default and maximum page size of {@link QueueQueries.listIds}. */
 const PAGE_DEFAULT = 100;
@@ -88,7 +89,9 @@ export class QueueQueries {
       const indexed = await indexedTopLanes(this.#engine, this.#keys, "ages", OLDEST_LANES);
       for await (const names of indexed === undefined ? laneNamePages(this.#engine, this.#keys) : [indexed]) {
         for (let at = 0; at < names.length; at += LANES_AT_ONCE) {
-          const some = names.slice(at, at + LANES_AT_ONCE).map((name) => this.#oldestIn(laneKey(this.#keys, name)));
+          const some = names
+            .slice(at, at + LANES_AT_ONCE)
+            .map((name) => this.#oldestIn(laneKey(this.#keys.base, name)));
           for (const age of await Promise.all(some)) oldest = earlier(oldest, age);
         }
       }

@@ -5,6 +5,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import { deduplicationKey, jobKey, laneAwayKey } from "../../transition/store/keys.ts";
 import type { AdmitBytesRow } from "./admit-rows.ts";
 import { bytesReply, listOf } from "./command-reply.ts";
 import type { QueueKeys } from "./queue-keys.ts";
@@ -72,7 +73,7 @@ export async function readBacklogRoom(engine: Engine, keys: QueueKeys, lanes: It
 
 /** Counts the delayed jobs that a lane's cap covers. An outdated list counts as empty, as on the server. */
 async function countDelayed(engine: Engine, { base, schedule }: QueueKeys, lane: Bytes): Promise<number> {
-  const key = `${base}g:${lane}:away`;
+  const key = laneAwayKey(base, lane);
   const [first] = listOf(await engine.command(["ZRANGE", key, "0", "0"]));
   if (first === undefined) return 0;
   const [due, count] = await Promise.all([
@@ -90,6 +91,6 @@ export function cappedLaneOf({ shape, values }: Letters): Bytes {
 /** Whether a stored job has this job's deduplication ID or alias, or the given ID. Such a job needs no room. */
 export async function isDuplicate(engine: Engine, { base }: QueueKeys, job: Letters, id?: string): Promise<boolean> {
   const names = ["d", "j"].flatMap((letter) => job.values[job.shape.indexOf(letter)] ?? []);
-  const keys = [...names.map((name) => `${base}de:${name}`), ...(id === undefined ? [] : [`${base}job:${id}`])];
+  const keys = [...names.map((name) => deduplicationKey(base, name)), ...(id === undefined ? [] : [jobKey(base, id)])];
   return keys.length > 0 && (await engine.command(["EXISTS", ...keys])) !== 0;
 }

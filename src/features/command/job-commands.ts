@@ -9,6 +9,7 @@ import { CRASH_LIMIT_DEFAULT, SWEEP_LIMIT_DEFAULT } from "../../core/support/def
 import { arrayOf, type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { assertValidId } from "../../protocol/id.ts";
+import { logsKey } from "../../transition/store/keys.ts";
 import { type AdmitBytesRow, type AdmitOutcome, admitArguments, admitOutcomes, admitRejections } from "./admit-rows.ts";
 import { throwRejections } from "./backlog-full.ts";
 import { type Data, dataBytes, decimal } from "./command-arguments.ts";
@@ -410,7 +411,7 @@ export class Jobs extends OperatorCommands {
   async addLog(queue: string, id: string, line: Data, keep = 0, token?: number): Promise<number | "gone" | "stale"> {
     const row = this.keysOf(queue).row(id);
     const args = [dataBytes(line), decimal(keep, "keep"), ...tokenArgument(token)];
-    const reply = await actOrRejection(this.engine, { command: "LOG", keys: [row, `${row}:logs`], args }, [
+    const reply = await actOrRejection(this.engine, { command: "LOG", keys: [row, logsKey(row)], args }, [
       "gone",
       "stale",
     ]);

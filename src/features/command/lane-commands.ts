@@ -15,6 +15,18 @@ import type { ErrorCode } from "../../protocol/error-codes.generated.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { assertValidId } from "../../protocol/id.ts";
 import { quote } from "../../protocol/quote.ts";
+import {
+  activeCountsKey,
+  laneCapsKey,
+  laneKey,
+  laneLimitsKey,
+  laneWeightsKey,
+  orderedLanesKey,
+  pausedLanesKey,
+  ratesKey,
+  restKey,
+  ringKey,
+} from "../../transition/store/keys.ts";
 import { rethrowForQueue } from "./backlog-full.ts";
 import { type Data, dataBytes, decimal } from "./command-arguments.ts";
 import { actOrRejection } from "./command-call.ts";
@@ -158,7 +170,7 @@ export class Lanes {
       max: LANE_LIMIT_MAX,
     });
     const { base } = this.#keysOf(queue);
-    await this.#engine.act("GCAP", [`${base}gcap`, base], [laneBytes(lane), text, ...exemption(cap)]);
+    await this.#engine.act("GCAP", [laneCapsKey(base), base], [laneBytes(lane), text, ...exemption(cap)]);
   }
 
   /**
@@ -270,19 +282,19 @@ export class Lanes {
 
 /** The keys of a queue's lanes. */
 class LaneKeys extends QueueKeys {
-  readonly ring: Bytes = `${this.base}ring`;
-  readonly paused: Bytes = `${this.base}paused`;
-  readonly glimit: Bytes = `${this.base}glimit`;
-  readonly gactive: Bytes = `${this.base}gactive`;
-  readonly gweight: Bytes = `${this.base}gweight`;
-  readonly gordered: Bytes = `${this.base}gordered`;
-  readonly rate: Bytes = `${this.base}rate`;
-  readonly rest: Bytes = `${this.base}rest`;
+  readonly ring: Bytes = ringKey(this.base);
+  readonly paused: Bytes = pausedLanesKey(this.base);
+  readonly glimit: Bytes = laneLimitsKey(this.base);
+  readonly gactive: Bytes = activeCountsKey(this.base);
+  readonly gweight: Bytes = laneWeightsKey(this.base);
+  readonly gordered: Bytes = orderedLanesKey(this.base);
+  readonly rate: Bytes = ratesKey(this.base);
+  readonly rest: Bytes = restKey(this.base);
 }
 
 /** The sorted set of a lane's waiting jobs. */
 function waitingKey({ base }: QueueKeys, group: Bytes): Bytes {
-  return `${base}g:${group}:pending`;
+  return laneKey(base, group);
 }
 
 function laneBytes(lane: string): Bytes {

@@ -5,6 +5,15 @@ import { statusOf } from "../../core/engine/node-status.ts";
 import { isSharedMode } from "../../core/engine/shared-mode.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
+import { laneIndexKey } from "../../protocol/key-names.ts";
+import {
+  laneDepthsKey,
+  laneLimitsKey,
+  laneNamesKey,
+  pausedLanesKey,
+  restKey,
+  ringKey,
+} from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "./command-reply.ts";
 import type { QueueKeys } from "./queue-keys.ts";
 
@@ -17,10 +26,10 @@ const UNINDEXED_MAX = 1000;
 /** Whether a queue has enough lanes to need the index. */
 export async function hasManyLanes(engine: Engine, { base }: QueueKeys): Promise<boolean> {
   const sizes = await Promise.all([
-    engine.command(["LLEN", `${base}ring`]),
-    engine.command(["SCARD", `${base}paused`]),
-    engine.command(["HLEN", `${base}glimit`]),
-    engine.command(["ZCARD", `${base}rest`]),
+    engine.command(["LLEN", ringKey(base)]),
+    engine.command(["SCARD", pausedLanesKey(base)]),
+    engine.command(["HLEN", laneLimitsKey(base)]),
+    engine.command(["ZCARD", restKey(base)]),
   ]);
   return sizes.reduce<number>((sum, size) => sum + Number(size), 0) > UNINDEXED_MAX;
 }
@@ -35,7 +44,7 @@ export async function refreshLaneIndex(engine: Engine, keys: QueueKeys, part?: "
   let passesBefore: number | undefined;
   try {
     for (let calls = 0; calls < CALLS_MAX; calls++) {
-      const reply = listOf(await engine.act("GINDEX", [`${base}ring`, base], part === undefined ? [] : [part]));
+      const reply = listOf(await engine.act("GINDEX", [ringKey(base), base], part === undefined ? [] : [part]));
       const [total, ready, passes = 0] = reply.map((value) => numberReply(value));
       passesBefore ??= passes;
       // Another reader may have finished the pass and already started the next one.
@@ -52,9 +61,9 @@ export async function refreshLaneIndex(engine: Engine, keys: QueueKeys, part?: "
 /** Returns the total of an index that another client keeps, if it is ready. */
 async function readIndexedTotal(engine: Engine, { base }: QueueKeys, part?: "ages"): Promise<number | undefined> {
   const [ready, total, exists] = await Promise.all([
-    engine.command(["ZSCORE", `${base}gindex:depths`, "{ready}"]),
-    engine.command(["ZSCORE", `${base}gindex:depths`, "{total}"]),
-    engine.command(["EXISTS", `${base}gindex:${part ?? "names"}`]),
+    engine.command(["ZSCORE", laneDepthsKey(base), "{ready}"]),
+    engine.command(["ZSCORE", laneDepthsKey(base), "{total}"]),
+    engine.command(["EXISTS", laneIndexKey(base, part ?? "names")]),
   ]);
   return Number(ready) === 1 && exists === 1 ? Number(total) : undefined;
 }
@@ -66,7 +75,7 @@ export async function indexedLanesAfter(
   lane: Bytes,
   limit: number,
 ): Promise<Bytes[] | undefined> {
-  const key = `${base}gindex:names`;
+  const key = laneNamesKey(base);
   const [names, size] = await Promise.all([
     engine.command(["ZRANGE", key, `(${lane}`, "+", "BYLEX", "LIMIT", "0", String(limit)]),
     engine.command(["ZCARD", key]),
@@ -90,7 +99,7 @@ export async function indexedTopLanes(
   if (!(await hasManyLanes(engine, keys))) return undefined;
   if ((await refreshLaneIndex(engine, keys, part === "ages" ? part : undefined)) === undefined) return undefined;
   const range = ["0", String(limit + STATE_MEMBERS), ...(part === "depths" ? ["REV"] : [])];
-  const names = listOf(await engine.command(["ZRANGE", `${keys.base}gindex:${part}`, ...range]));
+  const names = listOf(await engine.command(["ZRANGE", laneIndexKey(keys.base, part), ...range]));
   const lanes = names.map((name) => bytesReply(name)).filter((name) => name !== "" && !name.startsWith("{"));
   return lanes.slice(0, limit);
 }

@@ -7,6 +7,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import { laneLimitsKey, pausedLanesKey, ratesKey, restKey, ringKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf } from "./command-reply.ts";
 import { namePages } from "./key-pages.ts";
 import type { QueueKeys } from "./queue-keys.ts";
@@ -16,7 +17,7 @@ const RING_PAGE = 1000;
 
 /** Pages through the lanes with a rate limit. Each appears at least once. */
 export async function* ratedLanePages(engine: Engine, keys: QueueKeys): AsyncGenerator<Bytes[]> {
-  for await (const fields of namePages(engine, `${keys.base}rate`, "hash")) {
+  for await (const fields of namePages(engine, ratesKey(keys.base), "hash")) {
     yield fields.filter((field) => field.startsWith("m") && field.length > 1).map((field) => field.slice(1));
   }
 }
@@ -29,13 +30,13 @@ export async function* laneNamePages(engine: Engine, keys: QueueKeys): AsyncGene
     for (const name of news) seen.add(name);
     return news;
   };
-  for await (const names of rangePages(engine, "LRANGE", `${keys.base}ring`)) yield fresh(names);
-  for await (const names of namePages(engine, `${keys.base}paused`, "set")) yield fresh(names);
-  for await (const names of namePages(engine, `${keys.base}glimit`, "hash")) yield fresh(names);
+  for await (const names of rangePages(engine, "LRANGE", ringKey(keys.base))) yield fresh(names);
+  for await (const names of namePages(engine, pausedLanesKey(keys.base), "set")) yield fresh(names);
+  for await (const names of namePages(engine, laneLimitsKey(keys.base), "hash")) yield fresh(names);
   for await (const names of ratedLanePages(engine, keys)) yield fresh(names);
   // The empty name is the queue's own cooldown.
   seen.add("");
-  for await (const names of rangePages(engine, "ZRANGE", `${keys.base}rest`)) yield fresh(names);
+  for await (const names of rangePages(engine, "ZRANGE", restKey(keys.base))) yield fresh(names);
 }
 
 /** Like {@link laneNamePages}, for callers that empty lanes. That would shift others out of the pages not yet read. */

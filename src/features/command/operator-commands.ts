@@ -11,6 +11,7 @@ import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { assertValidId } from "../../protocol/id.ts";
 import { quote } from "../../protocol/quote.ts";
+import { deduplicationKey, rateWindowKey } from "../../transition/store/keys.ts";
 import { decimal } from "./command-arguments.ts";
 import { actOrRejection } from "./command-call.ts";
 import { numberReply, unexpected } from "./command-reply.ts";
@@ -36,7 +37,7 @@ export class OperatorCommands extends ReadCommands {
 
   /** Deletes `de:<name>` and returns whether it existed. */
   async freeName(queue: string, name: Bytes): Promise<boolean> {
-    return (await this.engine.command(["DEL", `${this.keysOf(queue).base}de:${name}`])) === 1;
+    return (await this.engine.command(["DEL", deduplicationKey(this.keysOf(queue).base, name)])) === 1;
   }
 
   /** Resumes the queue and wakes workers. */
@@ -73,7 +74,7 @@ export class OperatorCommands extends ReadCommands {
     const ceiling = concurrency === undefined ? "0" : ceilingText(concurrency);
     const part = concurrency === undefined ? "rate" : rate === undefined ? "concurrency" : "both";
     const args = [ceiling, ...rateArguments(rate ?? null), part];
-    await this.engine.act("LIMITS", [meta, `${base}limiter`, wake, base], args);
+    await this.engine.act("LIMITS", [meta, rateWindowKey(base), wake, base], args);
   }
 
   /**

@@ -3,6 +3,22 @@
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { assertValidId } from "../../protocol/id.ts";
 import { assertValidQueue, baseKey } from "../../protocol/key.ts";
+import {
+  activeKey,
+  awaitingKey,
+  blockedKey,
+  controlChannel,
+  deadKey,
+  eventsChannel,
+  jobKey,
+  listenersKey,
+  metaKey,
+  pendingKey,
+  resultsChannel,
+  scheduleKey,
+  wakeKey,
+  workersKey,
+} from "../../transition/store/keys.ts";
 
 /** The precomputed keys of a queue. */
 export class QueueKeys {
@@ -35,23 +51,23 @@ export class QueueKeys {
     const base = baseKey(bytesOf(queue));
     this.queue = queue;
     this.base = base;
-    this.pending = `${base}pending`;
-    this.active = `${base}active`;
-    this.schedule = `${base}schedule`;
-    this.awaiting = `${base}awaiting`;
-    this.blocked = `${base}blocked`;
-    this.dead = `${base}dead`;
-    this.meta = `${base}meta`;
-    this.wake = `${base}wake`;
-    this.results = `${base}results`;
-    this.events = `${base}events`;
-    this.listeners = `${base}listeners`;
-    this.workers = `${base}workers`;
-    this.control = `${base}control`;
+    this.pending = pendingKey(base);
+    this.active = activeKey(base);
+    this.schedule = scheduleKey(base);
+    this.awaiting = awaitingKey(base);
+    this.blocked = blockedKey(base);
+    this.dead = deadKey(base);
+    this.meta = metaKey(base);
+    this.wake = wakeKey(base);
+    this.results = resultsChannel(base);
+    this.events = eventsChannel(base);
+    this.listeners = listenersKey(base);
+    this.workers = workersKey(base);
+    this.control = controlChannel(base);
   }
 
   /** Returns the key of a job hash. Throws `invalid_id` for a malformed ID; accepts any namespace. */
   row(id: string): Bytes {
-    return `${this.base}job:${assertValidId(id)}`;
+    return jobKey(this.base, assertValidId(id));
   }
 }

@@ -11,12 +11,10 @@ import { assertBoolean, assertKnownOptions, nearestName } from "../../core/suppo
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { baseKey } from "../../protocol/key.ts";
+import { EVERY_QUEUE, QUEUES_KEY } from "../../protocol/key-names.ts";
 import { quote } from "../../protocol/quote.ts";
 import { KEY_TYPES } from "../../protocol/registry.generated.ts";
 import { keyPages, keyPagesEverywhere, namePages } from "./key-pages.ts";
-
-/** The registry of queues in use. */
-export const QUEUES_KEY = "{emq}:queues";
 
 /** The singleton key types. */
 const SINGLE_TYPES = KEY_TYPES.filter((type) => !type.includes("<"));
@@ -39,7 +37,7 @@ export async function readQueueNames(engine: Engine, options: QueueNamesOptions 
   const names = new Set<Bytes>();
   for await (const page of namePages(engine, QUEUES_KEY, "set")) for (const name of page) names.add(name);
   if (scan === true || (scan === false && names.size === 0)) {
-    for await (const page of keyPagesEverywhere(engine, "emq:{*}:*")) {
+    for await (const page of keyPagesEverywhere(engine, `${EVERY_QUEUE}*`)) {
       for (const key of page) {
         // A named limiter has a hash tag too.
         const name = /^emq:\{([^{}\0]+)\}:(?!permits(?::|$))/s.exec(key)?.[1];

@@ -5,8 +5,18 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { arrayOf, type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
+import { metricsDataKey } from "../../protocol/key-names.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { StateAnswer } from "../../protocol/registry.generated.ts";
+import {
+  deduplicationKey,
+  jobKey,
+  laneKey,
+  logsKey,
+  metricsKey,
+  metricsMinutesKey,
+  rateWindowKey,
+} from "../../transition/store/keys.ts";
 import { decimal } from "./command-arguments.ts";
 import { actOrRejection } from "./command-call.ts";
 import { bytesReply, listOf, numberReply, pairsOf } from "./command-reply.ts";
@@ -98,7 +108,7 @@ export class ReadCommands {
   async #sumLanes(keys: QueueKeys): Promise<number> {
     let sum = 0;
     for await (const names of laneNamePages(this.engine, keys)) {
-      const sizes = names.map((name) => this.engine.command(["ZCARD", `${keys.base}g:${name}:pending`]));
+      const sizes = names.map((name) => this.engine.command(["ZCARD", laneKey(keys.base, name)]));
       for (const size of await Promise.all(sizes)) sum += numberReply(size);
     }
     return sum;
@@ -155,7 +165,7 @@ export class ReadCommands {
 
   async #logPart(row: Bytes, from: number): Promise<Uint8Array[]> {
     const range = [String(from), String(from + LOG_LINES_AT_ONCE - 1)];
-    const reply = await this.engine.command(["LRANGE", `${row}:logs`, ...range]);
+    const reply = await this.engine.command(["LRANGE", logsKey(row), ...range]);
     return listOf(reply).map((line) => arrayOf(bytesReply(line)));
   }
 
@@ -164,10 +174,10 @@ export class ReadCommands {
     if (which !== "completed" && which !== "failed") {
       throw new EchoMQError("unknown_state", `${quote(which)} has no counter: use completed or failed`);
     }
-    const key = `${this.keysOf(queue).base}metrics:${which}`;
+    const key = metricsKey(this.keysOf(queue).base, which);
     const [count, points] = await Promise.all([
       this.engine.command(["HGET", key, "count"]),
-      this.engine.command(["LLEN", `${key}:data`]),
+      this.engine.command(["LLEN", metricsDataKey(key)]),
     ]);
     return { count: count === null ? 0 : numberReply(count), dataPoints: numberReply(points) };
   }
@@ -177,7 +187,7 @@ export class ReadCommands {
     queue: string,
     which: "completed" | "failed" | "cancelled" | "failed_clean_ups",
   ): Promise<Map<number, number>> {
-    const key = `${this.keysOf(queue).base}metrics:${which}:minutes`;
+    const key = metricsMinutesKey(this.keysOf(queue).base, which);
     const fields = pairsOf(await this.engine.command(["HGETALL", key]));
     return new Map([...fields].map(([minute, count]) => [Number(minute), Number(count)]));
   }
@@ -186,7 +196,7 @@ export class ReadCommands {
   async getStates(queue: string, ids: Iterable<string>): Promise<Map<string, string>> {
     const { base } = this.keysOf(queue);
     const read = async (id: string): Promise<[string, string]> => {
-      const state = await this.engine.command(["HGET", `${base}job:${id}`, "state"]);
+      const state = await this.engine.command(["HGET", jobKey(base, id), "state"]);
       return [id, state === null ? "absent" : bytesReply(state)];
     };
     return new Map(await Promise.all([...ids].map(read)));
@@ -194,13 +204,13 @@ export class ReadCommands {
 
   /** Like {@link ReadCommands.getDedup}, for an encoded name. */
   async getNamed(queue: string, name: Bytes): Promise<string | undefined> {
-    const reply = await this.engine.command(["GET", `${this.keysOf(queue).base}de:${name}`]);
+    const reply = await this.engine.command(["GET", deduplicationKey(this.keysOf(queue).base, name)]);
     return reply === null ? undefined : bytesReply(reply);
   }
 
   /** Returns the job ID in a deduplication key, if any. The job may no longer exist. */
   async getDedup(queue: string, dedupId: string): Promise<string | undefined> {
-    const reply = await this.engine.command(["GET", `${this.keysOf(queue).base}de:${bytesOf(dedupId)}`]);
+    const reply = await this.engine.command(["GET", deduplicationKey(this.keysOf(queue).base, bytesOf(dedupId))]);
     return reply === null ? undefined : bytesReply(reply);
   }
 
@@ -214,7 +224,7 @@ export class ReadCommands {
   /** Returns the ms until the rate limit resets, or 0 if not limited. A non-zero `max` overrides the configured one. */
   async rateLimitTtl(queue: string, max = 0): Promise<number> {
     const { meta, base } = this.keysOf(queue);
-    return numberReply(await this.engine.act("RATETTL", [`${base}limiter`, meta], [decimal(max, "max")]));
+    return numberReply(await this.engine.act("RATETTL", [rateWindowKey(base), meta], [decimal(max, "max")]));
   }
 
   /** Whether the queue is paused. */

@@ -8,7 +8,8 @@
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
-import { heldLanesKey, readHolders, repairHolds } from "../flow/held-lanes.ts";
+import { awaitingKey } from "../../transition/store/keys.ts";
+import { heldLanesOf, readHolders, repairHolds } from "../flow/held-lanes.ts";
 import { readEach, readFields } from "../flow/job-place.ts";
 import { describeStranded, findStranded, resolveStranded, type StrandedChild } from "../flow/stranded-children.ts";
 import { isLaneName } from "./check-job.ts";
@@ -60,14 +61,14 @@ export class FlowCheck {
   }
 
   async examineHolds(): Promise<void> {
-    for await (const page of memberPages(this.#inspector.engine, heldLanesKey(this.#queue))) {
+    for await (const page of memberPages(this.#inspector.engine, heldLanesOf(this.#queue))) {
       await readEach(page.filter(isLaneName), (lane) => this.#guarded(`lane ${lane}`, () => this.#examineHold(lane)));
     }
   }
 
   async #examineHold(lane: Bytes): Promise<void> {
     const { engine, isRepairing } = this.#inspector;
-    const heldSince = () => engine.command(["ZSCORE", heldLanesKey(this.#queue), lane]);
+    const heldSince = () => engine.command(["ZSCORE", heldLanesOf(this.#queue), lane]);
     const before = await heldSince();
     // A hold that ended or began meanwhile is not stale.
     if (before === null || (await this.#hasSuspendedHolder(lane)) || (await heldSince()) !== before) return;
@@ -78,7 +79,7 @@ export class FlowCheck {
 
   async examineParents(): Promise<void> {
     const suspects = new Map<string, number>();
-    for await (const page of memberPages(this.#inspector.engine, `${this.#inspector.base}awaiting`)) {
+    for await (const page of memberPages(this.#inspector.engine, awaitingKey(this.#inspector.base))) {
       await readEach(page.filter(isValidId), async (id) => {
         const { length } = await this.#strandedOf(id);
         if (length > 0) suspects.set(id, length);
@@ -95,7 +96,7 @@ export class FlowCheck {
   /** Reports and forgets the suspects that still have as many stranded children. */
   async #confirm(suspects: Map<string, number>): Promise<void> {
     const { engine, base } = this.#inspector;
-    const since = await readEach([...suspects.keys()], (id) => engine.command(["ZSCORE", `${base}awaiting`, id]));
+    const since = await readEach([...suspects.keys()], (id) => engine.command(["ZSCORE", awaitingKey(base), id]));
     const newAfter = (await this.#inspector.serverTime()) - NEW_PARENT_MS;
     if (since.some((at) => at !== null && Number(at) > newAfter)) {
       await new Promise<void>((resolve) => engine.ports.clock.after(FLOW_PAUSE_MS, resolve));

@@ -7,6 +7,19 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { baseKey } from "../../protocol/key.ts";
+import {
+  activeKey,
+  heldLanesKey,
+  metaKey,
+  pendingKey,
+  rateWindowKey,
+  restKey,
+  ringKey,
+  scheduleKey,
+  tokensKey,
+  wakeKey,
+  workersKey,
+} from "../../transition/store/keys.ts";
 import { FlowCheck } from "./check-flows.ts";
 import { isLaneName, judgeJob } from "./check-job.ts";
 import {
@@ -205,7 +218,7 @@ export class Examination {
       });
       await eachAtOnce(lanes, (lane) => this.#examineLaneMembers(lane));
     }
-    for await (const page of listPages(this.#engine, `${base}ring`)) await this.#examineNames(page, "ring");
+    for await (const page of listPages(this.#engine, ringKey(base))) await this.#examineNames(page, "ring");
     for (const hash of ["glimit", "gweight", "gactive"]) {
       for await (const page of fieldPages(this.#engine, base + hash)) await this.#examineNames(page, hash);
     }
@@ -262,7 +275,7 @@ export class Examination {
   }
 
   async #isHeld(lane: Bytes): Promise<boolean> {
-    return (await this.#engine.command(["ZSCORE", `${this.#base}gheld`, lane])) !== null;
+    return (await this.#engine.command(["ZSCORE", heldLanesKey(this.#base), lane])) !== null;
   }
 
   async #isLeftOut(lane: Bytes): Promise<boolean> {
@@ -289,7 +302,7 @@ export class Examination {
    */
   async #examineSuspects(): Promise<void> {
     for (let search = 1; search <= HOLDER_SEARCHES && this.#suspects.size > 0; search++) {
-      for await (const page of memberPages(this.#engine, `${this.#base}schedule`)) {
+      for await (const page of memberPages(this.#engine, scheduleKey(this.#base))) {
         for (const job of await this.inspector.examineJobs(page)) this.#noteLane(job);
       }
       await eachAtOnce([...this.#suspects], async (lane) => {
@@ -318,18 +331,18 @@ export class Examination {
     }
     const settings = await read("HMGET", "meta", ...NUMBER_SETTINGS);
     for (const [at, field] of NUMBER_SETTINGS.entries()) await this.#takeAll(judgeSetting(field, textIn(settings[at])));
-    const count = textIn(await this.#engine.command(["GET", `${this.#base}limiter`]));
-    const lifeMs = Number(await this.#engine.command(["PTTL", `${this.#base}limiter`]));
+    const count = textIn(await this.#engine.command(["GET", rateWindowKey(this.#base)]));
+    const lifeMs = Number(await this.#engine.command(["PTTL", rateWindowKey(this.#base)]));
     await this.#takeAll(judgeLimiter(count, lifeMs));
-    const tokens = Number(await this.#engine.command(["ZCARD", `${this.#base}tokens`]));
-    const tokensMs = Number(await this.#engine.command(["PTTL", `${this.#base}tokens`]));
+    const tokens = Number(await this.#engine.command(["ZCARD", tokensKey(this.#base)]));
+    const tokensMs = Number(await this.#engine.command(["PTTL", tokensKey(this.#base)]));
     await this.#takeAll(judgeSize("tokens", tokens, tokensMs));
-    const workers = Number(await this.#engine.command(["HLEN", `${this.#base}workers`]));
+    const workers = Number(await this.#engine.command(["HLEN", workersKey(this.#base)]));
     await this.#takeAll(judgeSize("workers", workers, -1));
   }
 
   async #examineWake(): Promise<void> {
-    const key = `${this.#base}wake`;
+    const key = wakeKey(this.#base);
     const length = Number(await this.#engine.command(["LLEN", key]));
     const tokens = listOf(await this.#engine.command(["LRANGE", key, "0", String(TOKENS_MAX)])).map(String);
     const { isStrict, isIdle } = this.#options;
@@ -354,16 +367,16 @@ export class Examination {
   /** Whether work is waiting and no pause, concurrency limit or rate limit blocks it. */
   async #isClaimable(): Promise<boolean> {
     const base = this.#base;
-    const meta = listOf(await this.#engine.command(["HMGET", `${base}meta`, "paused", "concurrency", "max"]));
+    const meta = listOf(await this.#engine.command(["HMGET", metaKey(base), "paused", "concurrency", "max"]));
     const [paused, concurrency, max] = meta.map(textIn);
-    const active = Number(await this.#engine.command(["ZCARD", `${base}active`]));
-    const claims = textIn(await this.#engine.command(["GET", `${base}limiter`]));
+    const active = Number(await this.#engine.command(["ZCARD", activeKey(base)]));
+    const claims = textIn(await this.#engine.command(["GET", rateWindowKey(base)]));
     if (paused !== undefined) return false;
     if (concurrency !== undefined && active >= Number(concurrency)) return false;
     if (claims !== undefined && max !== undefined && Number(claims) >= Number(max)) return false;
-    const rateLimitedUntil = textIn(await this.#engine.command(["ZSCORE", `${base}rest`, ""]));
+    const rateLimitedUntil = textIn(await this.#engine.command(["ZSCORE", restKey(base), ""]));
     if (rateLimitedUntil !== undefined && Number(rateLimitedUntil) > (await this.inspector.serverTime())) return false;
-    return Number(await this.#engine.command(["EXISTS", `${base}pending`, `${base}ring`])) > 0;
+    return Number(await this.#engine.command(["EXISTS", pendingKey(base), ringKey(base)])) > 0;
   }
 
   // Findings.

@@ -6,6 +6,7 @@
 import type { Engine, Reply } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
+import { activeKey, pendingKey } from "../../transition/store/keys.ts";
 import { type Evidence, evidenceOf, type JobEvidence, type LaneEvidence, listOf } from "./evidence.ts";
 import type { Fault, FindingOutcome } from "./finding.ts";
 
@@ -118,7 +119,7 @@ export class Inspector {
     if (kind === "key" && more[0] === "") {
       return Number(await this.engine.command(["UNLINK", this.base])) === 1 ? "mended" : "gone";
     }
-    const keys = [`${this.base}pending`, this.base];
+    const keys = [pendingKey(this.base), this.base];
     // The key suffix takes the argument position that other subjects use for IDs.
     if (kind === "key") keys.push(this.base + (more[0] ?? ""));
     const rest = kind === "key" ? [] : more;
@@ -127,7 +128,7 @@ export class Inspector {
   }
 
   async #reap(): Promise<FindingOutcome> {
-    const keys = [`${this.base}active`, `${this.base}pending`, this.base];
+    const keys = [activeKey(this.base), pendingKey(this.base), this.base];
     for (let act = 0; act < REAPS_MAX; act++) {
       const taken = Number(await this.engine.act("REAP", keys, [String(REAP_LIMIT)]));
       if (taken < REAP_LIMIT) return "mended";
@@ -153,7 +154,7 @@ export class Inspector {
 
   async #send(question: { lane: Bytes; dedup: Bytes; ids: readonly Bytes[] }, count: Bytes): Promise<Evidence> {
     const { lane, dedup, ids } = question;
-    const reply = await this.engine.act("EXAMINE", [`${this.base}pending`, this.base], [lane, dedup, count, ...ids]);
+    const reply = await this.engine.act("EXAMINE", [pendingKey(this.base), this.base], [lane, dedup, count, ...ids]);
     const evidence = evidenceOf(question, reply);
     this.nowMs = evidence.nowMs;
     return evidence;

@@ -7,6 +7,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { laneHoldKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readChildrenIn } from "./child-pages.ts";
@@ -19,7 +20,7 @@ const ID_BYTES = 14;
 
 /** The key that lists a lane's holders at score 0. */
 export function holdKey(queue: string, lane: Bytes): Bytes {
-  return `${new QueueKeys(queue).base}g:${lane}:hold`;
+  return laneHoldKey(new QueueKeys(queue).base, lane);
 }
 
 /** Marks what a job that was just suspended waits for, if it holds a lane or a holder waits for it. */

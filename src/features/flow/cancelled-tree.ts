@@ -7,6 +7,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { isServerFull } from "../../core/support/server-trouble.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { childrenKey, stepsKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, pairsOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { childOf, placeOf } from "./flow-children.ts";
@@ -37,7 +38,7 @@ export class CancelledTree {
   constructor(engine: Engine, workflow: JobPlace, save?: SaveField) {
     this.engine = engine;
     this.workflow = workflow;
-    this.#key = `${new QueueKeys(workflow.queueName).row(workflow.id)}:steps`;
+    this.#key = stepsKey(new QueueKeys(workflow.queueName).row(workflow.id));
     this.#save = save ?? ((field, value) => this.#saveWithoutLease(field, value));
   }
 
@@ -84,7 +85,7 @@ export class CancelledTree {
 
 /** Reads the children that a job has added. The list is read with one command, which is sent at once. */
 export async function readAddedChildren(engine: Engine, { id, queueName }: JobPlace): Promise<JobPlace[]> {
-  const entries = pairsOf(await engine.command(["HGETALL", `${new QueueKeys(queueName).row(id)}:children`]));
+  const entries = pairsOf(await engine.command(["HGETALL", childrenKey(new QueueKeys(queueName).row(id))]));
   const children = [...entries].map(([child, entry]) => childOf(queueName, child, entry, NO_OUTCOME));
   return (
     await readEach(children, async (child) => ((await isOwnChild(engine, child)) ? [placeOf(child)] : []))

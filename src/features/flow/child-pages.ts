@@ -8,6 +8,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
+import { childrenKey, jobPartKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply, pairsOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { type Child, childOf, readChildStates } from "./flow-children.ts";
@@ -56,7 +57,7 @@ function ifUnavailable(error: unknown): -1 {
 
 /** Counts a parent's registered children. */
 async function countChildren(engine: Engine, { id, queueName }: JobPlace): Promise<number> {
-  return numberReply(await engine.command(["HLEN", `${new QueueKeys(queueName).row(id)}:children`]));
+  return numberReply(await engine.command(["HLEN", childrenKey(new QueueKeys(queueName).row(id))]));
 }
 
 /** How many children to read in each state. */
@@ -87,7 +88,7 @@ async function decode(
   const suffix = entries.size === 0 ? undefined : ERROR_KEYS[state];
   const row = new QueueKeys(parent.queueName).row(parent.id);
   const errors =
-    suffix === undefined ? [] : listOf(await engine.command(["HMGET", `${row}:${suffix}`, ...entries.keys()]));
+    suffix === undefined ? [] : listOf(await engine.command(["HMGET", jobPartKey(row, suffix), ...entries.keys()]));
   return [...entries].map(([id, entry], at) => {
     const ends = { done: undefined, failed: undefined, ignored: undefined, [state]: bytesReply(errors[at] ?? "") };
     return { ...childOf(parent.queueName, id, entry, ends), result: undefined };

@@ -5,6 +5,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { deduplicationKey } from "../../transition/store/keys.ts";
 import { bytesReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { type ChildOutcome, receiptNames } from "./flow-commands.ts";
@@ -19,7 +20,7 @@ export function canJoin(shape: string): boolean {
 export async function readReceipt(engine: Engine, { id, queueName }: JobPlace): Promise<ChildOutcome | undefined> {
   const { base } = new QueueKeys(queueName);
   const [byAlias = null, byDeduplication = null] = await Promise.all(
-    receiptNames(id).map((name) => engine.command(["GET", `${base}de:${name}`])),
+    receiptNames(id).map((name) => engine.command(["GET", deduplicationKey(base, name)])),
   );
   if (byAlias !== null) return { outcome: "duplicate", id: bytesReply(byAlias) };
   return byDeduplication === null ? undefined : { outcome: "deduplicated", id: bytesReply(byDeduplication) };

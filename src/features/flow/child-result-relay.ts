@@ -10,6 +10,8 @@ import { queueStatus } from "../../core/engine/node-status.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { FLOW_DELIVERY_MAX } from "../../core/support/defaults.ts";
 import { type PeriodicOptions, PeriodicService } from "../../core/support/service.ts";
+import { baseKey } from "../../protocol/key.ts";
+import { badSignalsKey } from "../../transition/store/keys.ts";
 import { deliverSignals } from "./flow-delivery.ts";
 
 /** Work beyond this limit continues in the next round. */
@@ -102,7 +104,7 @@ export class ChildResultRelay extends PeriodicService {
       const pass = await deliverSignals(engine, queue, FLOW_DELIVERY_MAX);
       if (pass.bad > 0) {
         const message = `queue ${queue}: moved malformed or rejected child results to flow:outbox:bad`;
-        logger.warn(message, { signals: pass.bad, key: `emq:{${queue}}:flow:outbox:bad` });
+        logger.warn(message, { signals: pass.bad, key: badSignalsKey(baseKey(queue)) });
       }
       for (const name of pass.further) further.add(name);
       if (pass.error !== undefined) return { further, failure: { error: pass.error } };

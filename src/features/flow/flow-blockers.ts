@@ -3,6 +3,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { processedKey } from "../../transition/store/keys.ts";
 import { numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readFirstChildren } from "./child-pages.ts";
@@ -26,7 +27,7 @@ export async function readBlockersFirst(
   const limits = { failed: blockers, open: blockers, ignored: blockers, forgotten: blockers, done: completed };
   const [{ children, total }, results] = await Promise.all([
     readFirstChildren(engine, parent, limits),
-    engine.command(["HLEN", `${new QueueKeys(parent.queueName).row(parent.id)}:processed`]),
+    engine.command(["HLEN", processedKey(new QueueKeys(parent.queueName).row(parent.id))]),
   ]);
   children.sort((a, b) => RANKS[a.state] - RANKS[b.state]);
   const done = children.filter(({ state }) => state === "done");

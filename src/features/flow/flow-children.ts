@@ -8,6 +8,14 @@
 import type { Engine, Reply } from "../../core/engine/engine.ts";
 import { FLOW_CHILDREN_AT_ONCE, PAYLOAD_BYTES_MAX_DEFAULT } from "../../core/support/defaults.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import {
+  childrenKey,
+  dependenciesKey,
+  failedKey,
+  jobPartKey,
+  processedKey,
+  unsuccessfulKey,
+} from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply, pairsOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
@@ -55,9 +63,9 @@ export async function readChildStates(engine: Engine, queue: string, id: string)
   if (entries.size === 0) return [];
   // Failures come first, because a child can only move from there to the results.
   const [failed, ignored, done] = await Promise.all([
-    engine.command(["HGETALL", `${row}:failed`]).then(pairsOf),
-    engine.command(["HGETALL", `${row}:unsuccessful`]).then(pairsOf),
-    engine.command(["HKEYS", `${row}:processed`]).then((ids) => new Set(listOf(ids))),
+    engine.command(["HGETALL", failedKey(row)]).then(pairsOf),
+    engine.command(["HGETALL", unsuccessfulKey(row)]).then(pairsOf),
+    engine.command(["HKEYS", processedKey(row)]).then((ids) => new Set(listOf(ids))),
   ]);
   return [...entries.keys()].sort().map((child) => {
     const ends = done.has(child)
@@ -73,12 +81,12 @@ export async function rereadChildren(engine: Engine, parent: JobPlace, ids: read
   const children: Child[] = [];
   for (let at = 0; at < ids.length; at += FLOW_CHILDREN_AT_ONCE) {
     const slice = ids.slice(at, at + FLOW_CHILDREN_AT_ONCE);
-    const read = async (suffix: string) => listOf(await engine.command(["HMGET", `${row}:${suffix}`, ...slice]));
+    const read = async (suffix: string) => listOf(await engine.command(["HMGET", jobPartKey(row, suffix), ...slice]));
     const [entries, failed, ignored, done] = await Promise.all([
       read("children"),
       read("failed"),
       read("unsuccessful"),
-      Promise.all(slice.map((id) => engine.command(["HEXISTS", `${row}:processed`, id]))),
+      Promise.all(slice.map((id) => engine.command(["HEXISTS", processedKey(row), id]))),
     ]);
     for (const [place, id] of slice.entries()) {
       const entry = entries[place];
@@ -96,7 +104,7 @@ export async function readResults(
   parent: JobPlace,
   ids: readonly string[],
 ): Promise<(Bytes | undefined)[]> {
-  const key = `${new QueueKeys(parent.queueName).row(parent.id)}:processed`;
+  const key = processedKey(new QueueKeys(parent.queueName).row(parent.id));
   const results: (Bytes | undefined)[] = [];
   for (let at = 0; at < ids.length; at += FLOW_CHILDREN_AT_ONCE) {
     const page = await engine.command(["HMGET", key, ...ids.slice(at, at + FLOW_CHILDREN_AT_ONCE)]);
@@ -117,7 +125,7 @@ export function placeOf({ id, substituteId, queueName }: Child): JobPlace {
 
 /** Counts a job's pending children; 0 if it has none. */
 export async function openChildren(engine: Engine, queue: string, id: string): Promise<number> {
-  const count = await engine.command(["GET", `${new QueueKeys(queue).row(id)}:dependencies`]);
+  const count = await engine.command(["GET", dependenciesKey(new QueueKeys(queue).row(id))]);
   return count === null ? 0 : Math.max(0, numberReply(count));
 }
 
@@ -126,9 +134,11 @@ const ENDS = ["processed", "failed", "unsuccessful"] as const;
 
 /** The parent's child records, by ID. */
 async function knownChildren(engine: Engine, row: Bytes): Promise<Map<string, Bytes>> {
-  const known = pairsOf(await engine.command(["HGETALL", `${row}:children`]));
+  const known = pairsOf(await engine.command(["HGETALL", childrenKey(row)]));
   if (known.size > 0) return known;
-  const ended = await Promise.all(ENDS.map(async (end) => listOf(await engine.command(["HKEYS", `${row}:${end}`]))));
+  const ended = await Promise.all(
+    ENDS.map(async (end) => listOf(await engine.command(["HKEYS", jobPartKey(row, end)]))),
+  );
   for (const child of ended.flat()) known.set(bytesReply(child), "");
   return known;
 }

@@ -8,6 +8,13 @@
 import type { Engine, Reply } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { assertValidId } from "../../protocol/id.ts";
+import {
+  dependenciesKey,
+  failedKey,
+  processedKey,
+  signalListKey,
+  unsuccessfulKey,
+} from "../../transition/store/keys.ts";
 import type { AdmitBytesRow } from "../command/admit-rows.ts";
 import { decimal } from "../command/command-arguments.ts";
 import { actOrRejection, type Rejection } from "../command/command-call.ts";
@@ -249,7 +256,7 @@ export class Flows {
     const { parent, child, result } = signal;
     const keys = new QueueKeys(queue);
     const row = keys.row(parent);
-    const places = [`${row}:dependencies`, `${row}:processed`, row, keys.base];
+    const places = [dependenciesKey(row), processedKey(row), row, keys.base];
     return deliveryOf(await this.#engine.act("FDELIVER", places, [child, result, parent]));
   }
 
@@ -264,14 +271,14 @@ export class Flows {
     const { parent, child, policy, error } = signal;
     const keys = new QueueKeys(queue);
     const row = keys.row(parent);
-    const places = [`${row}:dependencies`, `${row}:failed`, `${row}:unsuccessful`, row, keys.base];
+    const places = [dependenciesKey(row), failedKey(row), unsuccessfulKey(row), row, keys.base];
     return deliveryOf(await this.#engine.act("FFAIL", places, [child, error, policy, parent]));
   }
 
   /** Removes 1 to 1000 signals by value and returns the count. Bad entries are kept in a separate list. */
   async clear(queue: string, kind: "done" | "bad", entries: readonly Bytes[]): Promise<number> {
     const { base } = new QueueKeys(queue);
-    return numberReply(await this.#engine.act("FCLEAR", [`${base}flow:outbox`, base], [kind, ...entries]));
+    return numberReply(await this.#engine.act("FCLEAR", [signalListKey(base), base], [kind, ...entries]));
   }
 
   /** Sends a `CHILD` or `HOLD` call. @internal */

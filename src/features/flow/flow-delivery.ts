@@ -15,6 +15,7 @@ import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { baseKey } from "../../protocol/key.ts";
 import { quote } from "../../protocol/quote.ts";
+import { signalListKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { Flows } from "./flow-commands.ts";
@@ -53,7 +54,7 @@ interface Delivery {
  * @throws EchoMQError when the signal list itself cannot be read.
  */
 export async function deliverSignals(engine: Engine, queue: string, limit: number): Promise<DeliveryPass> {
-  const outbox = `${new QueueKeys(queue).base}flow:outbox`;
+  const outbox = signalListKey(new QueueKeys(queue).base);
   const length = numberReply(await engine.command(["LLEN", outbox]));
   if (length === 0) return NOTHING;
   const pass = new Pass(engine, queue);

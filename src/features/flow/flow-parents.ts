@@ -5,6 +5,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { jobPartKey, parentsKey } from "../../transition/store/keys.ts";
 import { bytesReply, numberReply, pairsOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { isUnfinished, type JobPlace, keyOf, readFields } from "./job-place.ts";
@@ -58,7 +59,7 @@ async function isStillWaiting(engine: Engine, parent: LinkedParent): Promise<boo
   const row = new QueueKeys(parent.queueName).row(parent.id);
   const [state, ...outcomes] = await Promise.all([
     rowState(engine, parent),
-    ...["processed", "unsuccessful"].map((end) => engine.command(["HEXISTS", `${row}:${end}`, parent.childId])),
+    ...["processed", "unsuccessful"].map((end) => engine.command(["HEXISTS", jobPartKey(row, end), parent.childId])),
   ]);
   return isUnfinished(state) && outcomes.every((found) => numberReply(found) === 0);
 }
@@ -67,7 +68,7 @@ async function isStillWaiting(engine: Engine, parent: LinkedParent): Promise<boo
 export async function readLinks(engine: Engine, job: JobPlace): Promise<LinkedParent[]> {
   const [[first, queue, knownAs], further] = await Promise.all([
     readFields(engine, job, "parent", "parent_queue", "parent_as"),
-    engine.command(["HGETALL", `${new QueueKeys(job.queueName).row(job.id)}:parents`]),
+    engine.command(["HGETALL", parentsKey(new QueueKeys(job.queueName).row(job.id))]),
   ]);
   const links: LinkedParent[] = [];
   if (first !== undefined) links.push({ id: first, queueName: nameOf(queue, job), childId: knownAs ?? job.id });

@@ -3,6 +3,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { childrenKey, failedKey, processedKey, unsuccessfulKey } from "../../transition/store/keys.ts";
 import { numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readChildrenIn } from "./child-pages.ts";
@@ -24,11 +25,11 @@ export async function readProgress(engine: Engine, queue: string, id: string): P
   const row = new QueueKeys(queue).row(id);
   const [exists, total, open, done, failed] = await Promise.all([
     engine.command(["EXISTS", row]).then(numberReply),
-    engine.command(["HLEN", `${row}:children`]).then(numberReply),
+    engine.command(["HLEN", childrenKey(row)]).then(numberReply),
     openChildren(engine, queue, id),
-    engine.command(["HLEN", `${row}:processed`]).then(numberReply),
+    engine.command(["HLEN", processedKey(row)]).then(numberReply),
     // Children that failed their parent are still counted as open.
-    engine.command(["HLEN", `${row}:failed`]).then(numberReply),
+    engine.command(["HLEN", failedKey(row)]).then(numberReply),
   ]);
   if (exists === 0) return undefined;
   const pending = Math.max(0, open - failed);
@@ -40,8 +41,8 @@ export async function isBatchDone(engine: Engine, queue: string, id: string): Pr
   const row = new QueueKeys(queue).row(id);
   const [open, ...failures] = await Promise.all([
     openChildren(engine, queue, id),
-    engine.command(["HLEN", `${row}:failed`]).then(numberReply),
-    engine.command(["HLEN", `${row}:unsuccessful`]).then(numberReply),
+    engine.command(["HLEN", failedKey(row)]).then(numberReply),
+    engine.command(["HLEN", unsuccessfulKey(row)]).then(numberReply),
   ]);
   if (open === 0 && failures.every((count) => count === 0)) return true;
   const others = await readChildrenIn(engine, { id, queueName: queue }, "open", "failed", "ignored", "forgotten");

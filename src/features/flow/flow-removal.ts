@@ -9,6 +9,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
 import { assertQueueName } from "../../protocol/key.ts";
+import { dependenciesKey } from "../../transition/store/keys.ts";
 import { findId } from "../command/id-lookup.ts";
 import { Jobs } from "../command/job-commands.ts";
 import { CLEANED_STATES } from "../command/operator-commands.ts";
@@ -123,7 +124,7 @@ async function removeBatch(
 }
 
 async function readMember(engine: Engine, job: Place): Promise<Member> {
-  const hasChildren = engine.command(["EXISTS", `${new QueueKeys(job.queueName).row(job.id)}:dependencies`]);
+  const hasChildren = engine.command(["EXISTS", dependenciesKey(new QueueKeys(job.queueName).row(job.id))]);
   const [state, isParent] = await Promise.all([rowState(engine, job), hasChildren]);
   const children = isParent === 1 ? await readChildStates(engine, job.queueName, job.id) : [];
   const own = await readEach(children, async (child) => ((await isOwnChild(engine, child)) ? [placeOf(child)] : []));

@@ -12,9 +12,10 @@ import { type PeriodicOptions, PeriodicService } from "../../core/support/servic
 import { ThrottledLog } from "../../core/support/throttled-log.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
+import { awaitingKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { heldLanesKey, repairHolds } from "./held-lanes.ts";
+import { heldLanesOf, repairHolds } from "./held-lanes.ts";
 import { cancelJob } from "./job-actions.ts";
 import { describeStranded, findStranded, isAbandoned, resolveStranded } from "./stranded-children.ts";
 
@@ -69,7 +70,7 @@ export class FlowWatch extends PeriodicService {
 
   protected override async round(): Promise<void> {
     const { engine, queue } = this.#options;
-    const lanes = await this.#nextPage(heldLanesKey(queue), LANES_PER_ROUND);
+    const lanes = await this.#nextPage(heldLanesOf(queue), LANES_PER_ROUND);
     const examined = (await repairHolds(engine, queue, lanes).catch(unlessDenied)) + (await this.#examineParents());
     this.#lastRound.retryMs = Math.min(WATCH_REST_MS * Math.max(1, Math.ceil(examined / JOBS_PER_REST)), RETRY_MS_MAX);
   }
@@ -77,7 +78,7 @@ export class FlowWatch extends PeriodicService {
   /** Returns the number of children examined. */
   async #examineParents(): Promise<number> {
     const earlier = this.#suspects;
-    const page = await this.#nextPage(`${new QueueKeys(this.#options.queue).base}awaiting`, PARENTS_PER_ROUND);
+    const page = await this.#nextPage(awaitingKey(new QueueKeys(this.#options.queue).base), PARENTS_PER_ROUND);
     this.#suspects = [];
     let examined = 0;
     for (const id of new Set([...earlier, ...page])) {

@@ -7,6 +7,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import { heldLanesKey, laneKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { holdKey, markAwaited } from "./awaited-jobs.ts";
@@ -17,8 +18,8 @@ import { readEach } from "./job-place.ts";
 const HOLDERS_MAX = 100;
 
 /** The key that lists a queue's held lanes. */
-export function heldLanesKey(queue: string): Bytes {
-  return `${new QueueKeys(queue).base}gheld`;
+export function heldLanesOf(queue: string): Bytes {
+  return heldLanesKey(new QueueKeys(queue).base);
 }
 
 /** Reads the jobs that are recorded as holding a lane. */
@@ -37,7 +38,7 @@ export async function repairHolds(engine: Engine, queueName: string, lanes: read
     lanes.filter((_, at) => replies[at] === 1),
     async (lane) => {
       // Every lane in a deadlock has a waiting job.
-      if (numberReply(await engine.command(["ZCARD", `${base}g:${lane}:pending`])) === 0) return 0;
+      if (numberReply(await engine.command(["ZCARD", laneKey(base, lane)])) === 0) return 0;
       let count = 0;
       for (const id of await readHolders(engine, queueName, lane)) {
         count += 1 + (await markAwaited(engine, { id, queueName }, { id, queueName }));

@@ -9,6 +9,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
+import { signalListKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readFirstChildren } from "./child-pages.ts";
@@ -136,7 +137,7 @@ async function suspicionOf(engine: Engine, parent: JobPlace, child: Child): Prom
 
 /** The children of a parent that have a signal in a queue's signal list; `undefined` if it is too long to read. */
 async function signalled(engine: Engine, queue: string, parent: JobPlace): Promise<Set<string> | undefined> {
-  const outbox = `${new QueueKeys(queue).base}flow:outbox`;
+  const outbox = signalListKey(new QueueKeys(queue).base);
   const entries = listOf(await engine.command(["LRANGE", outbox, "0", String(OUTBOX_READ_MAX)]));
   if (entries.length > OUTBOX_READ_MAX) return undefined;
   const signals = entries.map((entry) => outboxEntry(bytesReply(entry)));

@@ -10,11 +10,9 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { isNodeFailure, unlessNodeDown } from "../../core/engine/node-status.ts";
 import { isServerFull } from "../../core/support/server-trouble.ts";
 import { NODE_MAX, SEQUENCES, type SuffixRange } from "../../protocol/id-generator.ts";
+import { ID_COUNTERS_KEY } from "../../protocol/key-names.ts";
 import { numberReply } from "../command/command-reply.ts";
 import { readServerNow } from "../command/server-clock.ts";
-
-/** The hash with the counters of blocks and of schedulers. */
-export const ID_COUNTERS_KEY = "{emq}:ids";
 
 /** Suffixes in a normal block, and in the block of a producer that generates IDs in bursts. */
 export const BLOCK_NARROW = 64;

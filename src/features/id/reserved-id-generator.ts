@@ -11,8 +11,9 @@ import { statusOf } from "../../core/engine/node-status.ts";
 import type { Timer } from "../../core/engine/ports.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { encodableMs, IdCounter } from "../../protocol/id-generator.ts";
+import { ID_COUNTERS_KEY } from "../../protocol/key-names.ts";
 import { shareClass } from "../../protocol/package-copies.ts";
-import { BLOCK_MS, BLOCK_NARROW, BLOCK_WIDE, ID_COUNTERS_KEY, type IdBlock, reserveBlock } from "./id-block.ts";
+import { BLOCK_MS, BLOCK_NARROW, BLOCK_WIDE, type IdBlock, reserveBlock } from "./id-block.ts";
 
 /** The age at which a block is replaced in the background, in ms. */
 const REFRESH_MS = 40_000;

@@ -8,6 +8,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { RESULT_KEPT_MS_DEFAULT, RESULT_WAITS_MAX } from "../../core/support/defaults.ts";
+import { resultKey } from "../../transition/store/keys.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 import type { ResultMessage } from "../command/result-outcome.ts";
 
@@ -47,7 +48,7 @@ export class DeliveredResults {
     if (waiters === undefined) this.#remember(wait, now);
     else if (waiters <= wait.joins) {
       // If this fails, the outcome expires with the wait's deadline.
-      this.#engine.command(["PEXPIRE", `${this.#keys.row(wait.id)}:result`, String(leftMs)]).catch(() => undefined);
+      this.#engine.command(["PEXPIRE", resultKey(this.#keys.row(wait.id)), String(leftMs)]).catch(() => undefined);
     }
   }
 

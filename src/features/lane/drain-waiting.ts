@@ -5,6 +5,7 @@
  * those of a long ordered lane, from the back: between two calls, a worker would run a job whose predecessors are gone.
  */
 
+import { laneKey, ringKey } from "../../transition/store/keys.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
@@ -31,8 +32,8 @@ export interface WaitingDrain {
 export async function drainLane(drain: WaitingDrain, lane: Bytes): Promise<number> {
   const { engine, queue, spares, most, onProgress } = drain;
   const queueKeys = new QueueKeys(queue);
-  const key = `${queueKeys.base}g:${lane}:pending`;
-  const keys = [key, `${queueKeys.base}ring`, queueKeys.base];
+  const key = laneKey(queueKeys.base, lane);
+  const keys = [key, ringKey(queueKeys.base), queueKeys.base];
   const needsOrder =
     most > OPERATOR_BUDGET_DEFAULT && (await new Lanes(engine).counts(queue, [textOf(lane)]))[0]?.isOrdered;
   let drained = needsOrder ? await drainById(drain, { key, ascending: false }) : 0;

@@ -5,6 +5,7 @@ import { type Rate, rateOf } from "../../core/support/rate.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { idTime, isValidId } from "../../protocol/id.ts";
+import { laneKey, ringKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { countsAt, type LaneCounts, Lanes, withRateLimitedMs } from "../command/lane-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -83,7 +84,7 @@ async function readPage(engine: Engine, queue: string, lanes: readonly string[])
   const keys = new QueueKeys(queue);
   const { base } = keys;
   try {
-    const [now, ...rows] = listOf(await engine.act("LANESTATUS", [`${base}ring`, base], lanes.map(bytesOf)));
+    const [now, ...rows] = listOf(await engine.act("LANESTATUS", [ringKey(base), base], lanes.map(bytesOf)));
     return await Promise.all(
       lanes.map((lane, at) => withBacklogAge({ engine, keys, lane }, listOf(rows[at] ?? null), numberReply(now))),
     );
@@ -104,7 +105,7 @@ async function withBacklogAge(
   const status = statusOf(lane, row, now);
   const readyAt = numberReply(row[READY_AT]);
   if (numberReply(row[0]) < 2 || readyAt === 0 || readyAt > now) return status;
-  const oldest = await readOldestReadyTime(engine, keys, `${keys.base}g:${bytesOf(lane)}:pending`);
+  const oldest = await readOldestReadyTime(engine, keys, laneKey(keys.base, bytesOf(lane)));
   return withRateLimitedMs({ ...status, ageMs: Math.max(status.ageMs ?? 0, now - (oldest ?? now)) });
 }
 
@@ -157,7 +158,7 @@ async function statusFromCounts(engine: Engine, queue: string, counts: LaneCount
   const { lane, depth, active, limit, isPaused, isOrdered, rateLimitedMs } = counts;
   const [rate, head] = await Promise.all([
     readLaneRate(engine, queue, lane),
-    engine.command(["ZRANGE", `${new QueueKeys(queue).base}g:${bytesOf(lane)}:pending`, "0", "0"]),
+    engine.command(["ZRANGE", laneKey(new QueueKeys(queue).base, bytesOf(lane)), "0", "0"]),
   ]);
   const headroom = Math.min(depth, limit === undefined ? depth : limit - active);
   const isFull = limit !== undefined && active >= limit;

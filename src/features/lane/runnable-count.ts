@@ -8,6 +8,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { isName } from "../../core/support/option-check.ts";
 import { rateOf } from "../../core/support/rate.ts";
 import { textOf } from "../../protocol/bytes.ts";
+import { jobKey, linesKey, rateWindowKey, restKey, ringKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readServerNow } from "../command/server-clock.ts";
@@ -25,15 +26,15 @@ export async function countRunnable(engine: Engine, queue: string): Promise<numb
   const due = async (set: string) => numberReply(await engine.command(["ZCOUNT", keys.base + set, "-inf", now]));
   const [settings, rateLimitedUntil, windowCount, pending, active, stalled, ...dueCounts] = await Promise.all([
     engine.command(["HMGET", keys.meta, "paused", "concurrency", "max", "duration", "burst"]),
-    engine.command(["ZSCORE", `${keys.base}rest`, ""]),
-    engine.command(["GET", `${keys.base}limiter`]),
+    engine.command(["ZSCORE", restKey(keys.base), ""]),
+    engine.command(["GET", rateWindowKey(keys.base)]),
     engine.command(["ZCARD", keys.pending]),
     engine.command(["ZCARD", keys.active]),
     due("active"),
     due("cron"),
     due("repeat"),
     // Only a worker can find out when a limiter has a permit for the jobs that wait for it.
-    engine.command(["EXISTS", `${keys.base}limited`]).then(numberReply),
+    engine.command(["EXISTS", linesKey(keys.base)]).then(numberReply),
   ]);
   const [paused, concurrency, max = null, duration = null, burst = null] = listOf(settings).map((part) =>
     part === null ? null : bytesReply(part),
@@ -52,11 +53,11 @@ export async function countRunnable(engine: Engine, queue: string): Promise<numb
 async function countByLane(engine: Engine, keys: QueueKeys, now: string): Promise<number> {
   const { base, queue } = keys;
   const [ring, ringSize, cooled, cooledSize, due] = await Promise.all([
-    engine.command(["LRANGE", `${base}ring`, "0", String(SAMPLE_MAX - 1)]),
-    engine.command(["LLEN", `${base}ring`]),
+    engine.command(["LRANGE", ringKey(base), "0", String(SAMPLE_MAX - 1)]),
+    engine.command(["LLEN", ringKey(base)]),
     // The ring's overflow has negative scores. It is counted, and the ring's sample stands for it.
-    engine.command(["ZRANGEBYSCORE", `${base}rest`, "0", now, "LIMIT", "0", String(SAMPLE_MAX)]),
-    engine.command(["ZCOUNT", `${base}rest`, "-inf", now]),
+    engine.command(["ZRANGEBYSCORE", restKey(base), "0", now, "LIMIT", "0", String(SAMPLE_MAX)]),
+    engine.command(["ZCOUNT", restKey(base), "-inf", now]),
     readDueJobs(engine, keys, now),
   ]);
   const sample = [...listOf(ring), ...listOf(cooled)].map((name) => textOf(bytesReply(name)));
@@ -98,7 +99,7 @@ async function readDueJobs(engine: Engine, keys: QueueKeys, now: string): Promis
     engine.command(["ZRANGEBYSCORE", keys.schedule, "-inf", now, "LIMIT", "0", String(SAMPLE_MAX)]),
     engine.command(["ZCOUNT", keys.schedule, "-inf", now]),
   ]);
-  const rows = listOf(ids).map((id) => `${keys.base}job:${bytesReply(id)}`);
+  const rows = listOf(ids).map((id) => jobKey(keys.base, bytesReply(id)));
   const lanes = await Promise.all(rows.map((row) => engine.command(["HGET", row, "group"])));
   const byLane = new Map<string, number>();
   for (const reply of lanes) {

@@ -6,6 +6,7 @@ import { assertKnownOptions, assertWhole, isName } from "../../core/support/opti
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import { activeCountsKey, laneKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply, pairsOf } from "../command/command-reply.ts";
 import { indexedTopLanes } from "../command/lane-index.ts";
 import { laneNamePages } from "../command/lane-names.ts";
@@ -77,7 +78,7 @@ async function activeRanks(engine: Engine, { base }: QueueKeys): Promise<Map<Byt
   const ranks = new Map<Bytes, number>();
   let cursor = "0";
   do {
-    const [next, pairs] = listOf(await engine.command(["HSCAN", `${base}gactive`, cursor, "COUNT", "1000"]));
+    const [next, pairs] = listOf(await engine.command(["HSCAN", activeCountsKey(base), cursor, "COUNT", "1000"]));
     for (const [lane, count] of pairsOf(pairs ?? null)) ranks.set(lane, -Number(count));
     cursor = bytesReply(next);
   } while (cursor !== "0" && ranks.size < COMPARED_MAX);
@@ -88,7 +89,7 @@ async function activeRanks(engine: Engine, { base }: QueueKeys): Promise<Map<Byt
 async function waitingRanks(engine: Engine, keys: QueueKeys, by: "depth" | "age"): Promise<Map<Bytes, number>> {
   const ranks = new Map<Bytes, number>();
   const rank = async (lane: Bytes): Promise<void> => {
-    const key = `${keys.base}g:${lane}:pending`;
+    const key = laneKey(keys.base, lane);
     if (by === "depth") {
       const depth = numberReply(await engine.command(["ZCARD", key]));
       if (depth > 0) ranks.set(lane, -depth);

@@ -9,6 +9,7 @@ import { assertKnownOptions, invalidOption } from "../../core/support/option-che
 import { isServerTrouble } from "../../core/support/server-trouble.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { watchChannel } from "../../transition/store/keys.ts";
 import { assertIdOrJobId, findId, NO_JOB_ID } from "../command/id-lookup.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -99,7 +100,7 @@ export class JobWatches {
     try {
       const id = (await this.#retrying(stop, () => this.idOf(name))) ?? NO_JOB_ID;
       while (!stop.isStopped) {
-        inbox ??= new WatchInbox(engine, `${this.#keys.base}watch:${id}`);
+        inbox ??= new WatchInbox(engine, watchChannel(this.#keys.base, id));
         const message = job.isBehind ? undefined : inbox.take();
         if (message === undefined && !job.isBehind && !inbox.mustRead) {
           await inbox.wait();

@@ -2,6 +2,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import { lineJobsKey, lineLanesKey, linesKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -31,10 +32,11 @@ export async function drainLines(drain: LineDrain & { readonly onProgress: (done
 
 /** Yields the IDs of the jobs that wait for their first permit, including those that have started a step. */
 export async function* unstartedPages({ engine, queue, lane }: LineDrain): AsyncIterable<Bytes[]> {
-  const key = `${new QueueKeys(queue).base}limited`;
+  const { base } = new QueueKeys(queue);
+  const key = linesKey(base);
   for await (const line of membersOf(engine, key)) {
-    for await (const each of lane === undefined ? membersOf(engine, `${key}:lanes:${line}`) : [lane]) {
-      for await (const page of pagesOf(engine, `${key}:jobs:${line}:${each}`)) {
+    for await (const each of lane === undefined ? membersOf(engine, lineLanesKey(base, line)) : [lane]) {
+      for await (const page of pagesOf(engine, lineJobsKey(base, line, each))) {
         const waits = await readEach(page, (id) => readWait(engine, queue, id));
         const ids = page.filter((_, at) => waits[at]?.level === 0);
         if (ids.length > 0) yield ids;

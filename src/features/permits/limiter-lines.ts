@@ -4,6 +4,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
+import { laneAwayKey, lineLanesKey, linesKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { earlier, readReadyTime } from "../command/ready-time.ts";
@@ -31,7 +32,7 @@ const ENTRIES_MAX = 10;
 
 /** Returns the 100 longest lines, longest first. */
 export async function readLimiterLines(engine: Engine, queue: string): Promise<LimiterLine[]> {
-  const key = `${new QueueKeys(queue).base}limited`;
+  const key = linesKey(new QueueKeys(queue).base);
   const items = listOf(await engine.command(["ZRANGE", key, "0", String(LINES_MAX - 1), "REV", "WITHSCORES"]));
   return items.flatMap((line, at) =>
     at % 2 === 0 ? { ...parseLine(bytesReply(line)), waiting: Number(items[at + 1]) } : [],
@@ -43,7 +44,7 @@ export async function readLimitedLanes(engine: Engine, queue: string): Promise<{
   const { base } = new QueueKeys(queue);
   const lines = (await readLimiterLines(engine, queue)).map(({ limiter, key }) => lineOf(limiter, key));
   const lanesOf = async (line: Bytes) => {
-    const lanes = await engine.command(["ZRANGE", `${base}limited:lanes:${line}`, "0", String(LANES_MAX - 1)]);
+    const lanes = await engine.command(["ZRANGE", lineLanesKey(base, line), "0", String(LANES_MAX - 1)]);
     return listOf(lanes).map((lane) => ({ line, lane: bytesReply(lane) }));
   };
   return (await Promise.all(lines.map(lanesOf))).flat();
@@ -51,7 +52,7 @@ export async function readLimitedLanes(engine: Engine, queue: string): Promise<{
 
 /** Counts a lane's jobs that wait for a limiter. Returns 0 to a producer's account, which may not count them. */
 export async function countLimited(engine: Engine, queue: string, lane: Bytes): Promise<number> {
-  const key = `${new QueueKeys(queue).base}g:${lane}:away`;
+  const key = laneAwayKey(new QueueKeys(queue).base, lane);
   try {
     if (numberReply(await engine.command(["ZCARD", key])) === 0) return 0;
     return numberReply(await engine.command(["ZCOUNT", key, "1", "1"]));

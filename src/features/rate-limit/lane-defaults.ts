@@ -7,6 +7,7 @@ import { type Rate, rateArguments, rateOf } from "../../core/support/rate.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import { ringKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { refreshLaneIndex } from "../command/lane-index.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
@@ -102,7 +103,7 @@ async function review(engine: Engine, { base }: QueueKeys, part: "limits" | "rat
   let cursor = lanes === 0 ? -1 : 0;
   // Claims keep holding lanes back under the new defaults, so the number of calls needs a bound.
   for (let left = 10 + (4 * lanes) / REVIEW_PAGE; cursor >= 0 && left > 0; left--) {
-    cursor = numberReply(await engine.act("GREVIEW", [`${base}ring`, base], [part, String(cursor)]));
+    cursor = numberReply(await engine.act("GREVIEW", [ringKey(base), base], [part, String(cursor)]));
   }
 }
 

@@ -13,6 +13,7 @@ import { withAliases } from "../../core/support/renamed.ts";
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import { exemptLanesKey, ratesKey, restKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import type { Lanes } from "../command/lane-commands.ts";
@@ -101,7 +102,7 @@ export async function readQueueLimits({ engine, queue }: LimitsPlace): Promise<Q
   const keys = new QueueKeys(queue);
   const [settings, rest, tenancy] = await Promise.all([
     engine.command(["HMGET", keys.meta, "concurrency", "max", "duration", "burst"]),
-    engine.command(["ZSCORE", `${keys.base}rest`, ""]),
+    engine.command(["ZSCORE", restKey(keys.base), ""]),
     readTenantLimits(engine, keys),
   ]);
   const [concurrency, max, duration, burst] = listOf(settings).map((part) => (part === null ? null : bytesReply(part)));
@@ -128,7 +129,7 @@ export async function setLaneRate(
   if (rate === null || rate === false) {
     const [stored, flags] = await Promise.all([
       readLaneRate(engine, queue, lane),
-      engine.command(["ZSCORE", `${new QueueKeys(queue).base}gexempt`, bytesOf(lane)]),
+      engine.command(["ZSCORE", exemptLanesKey(new QueueKeys(queue).base), bytesOf(lane)]),
     ]);
     const isExempt = (Number(flags) & EXEMPT_FROM_RATE) !== 0;
     if (stored === undefined && isExempt === (rate === false)) return;
@@ -142,14 +143,14 @@ export async function setLaneRate(
 export async function readLaneRate(engine: Engine, queue: string, lane: string): Promise<Rate | undefined> {
   const name = bytesOf(lane);
   const fields = ["m", "d", "b"].map((letter) => letter + name);
-  const reply = listOf(await engine.command(["HMGET", `${new QueueKeys(queue).base}rate`, ...fields]));
+  const reply = listOf(await engine.command(["HMGET", ratesKey(new QueueKeys(queue).base), ...fields]));
   const [max, duration, burst] = reply.map((part) => (part === null ? null : bytesReply(part)));
   return rateOf(max ?? null, duration ?? null, burst ?? null);
 }
 
 async function readNameRates(engine: Engine, keys: QueueKeys): Promise<Record<string, Rate>> {
   const rates: [string, Rate][] = [];
-  if ((await engine.command(["HEXISTS", `${keys.base}rate`, "n"])) !== 1) return {};
+  if ((await engine.command(["HEXISTS", ratesKey(keys.base), "n"])) !== 1) return {};
   for await (const lanes of ratedLanePages(engine, keys)) {
     for (const lane of lanes) {
       if (!lane.startsWith(NAME_LANE) || rates.length >= NAMES_MAX) continue;

@@ -5,6 +5,7 @@ import type { Duration } from "../../core/support/duration.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
+import { jobKey } from "../../transition/store/keys.ts";
 import { keyPages } from "../command/key-pages.ts";
 import type { Mismatch } from "../job/blocked-state.ts";
 import type { QueueCore } from "../queue/queue.ts";
@@ -93,7 +94,7 @@ export async function checkReplay<Payloads extends PayloadMap<Payloads>>(
 
 /** Scans the job hashes, because a job that changes its state meanwhile could be missed in the state sets. */
 async function* jobIds({ engine, keys }: QueueContext): AsyncGenerator<string[]> {
-  const prefix = `${keys.base}job:`;
+  const prefix = jobKey(keys.base, "");
   const seen = new Set<string>();
   for await (const page of keyPages(engine, prefix)) {
     const ids = page

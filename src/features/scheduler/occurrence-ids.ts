@@ -10,9 +10,10 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { idFromParts } from "../../protocol/id.ts";
 import { encodableMs, NODE_MAX, SEQUENCES } from "../../protocol/id-generator.ts";
+import { ID_COUNTERS_KEY } from "../../protocol/key-names.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { ID_COUNTERS_KEY, unlessCountersAway } from "../id/id-block.ts";
+import { unlessCountersAway } from "../id/id-block.ts";
 import { type DueRepeat, Repeats, wholeOf } from "./repeat-commands.ts";
 import type { StoredScheduler } from "./stored-schedulers.ts";
 

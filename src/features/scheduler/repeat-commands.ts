@@ -10,6 +10,7 @@ import { assertName } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { storedInteger } from "../../protocol/stored-integer.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
+import { cronKey, jobKey, repeatsKey, schedulerKey } from "../../transition/store/keys.ts";
 import { rethrowForQueue } from "../command/backlog-full.ts";
 import { type Data, dataBytes, decimal } from "../command/command-arguments.ts";
 import { actOrRejection } from "../command/command-call.ts";
@@ -247,7 +248,7 @@ export class Repeats {
     const { base } = new QueueKeys(queue);
     const { limit = 100, offsets = { repeat: 0, cron: 0 } } = options;
     const args = [String(offsets.cron), String(offsets.repeat), decimal(limit, "limit")];
-    const reply = listOf(await this.#engine.act("DUE", [`${base}repeat`, `${base}cron`, base], args));
+    const reply = listOf(await this.#engine.act("DUE", [repeatsKey(base), cronKey(base), base], args));
     const next = numberReply(reply[1]);
     const parts = listOf(reply[2] ?? null).map(bytesReply);
     const entries: DueRepeat[] = [];
@@ -276,7 +277,7 @@ export class Repeats {
   ): Promise<FiringOutcome | "kind"> {
     const { base, keys, name } = place;
     const [set = "", record = ""] = keys;
-    const call = { command, keys: [set, record, `${base}job:${args[0] ?? ""}`, base], args: [name, ...args] };
+    const call = { command, keys: [set, record, jobKey(base, args[0] ?? ""), base], args: [name, ...args] };
     const reply = await actOrRejection(this.#engine, call, ["kind"]);
     if (reply === "kind") return reply;
     return wordOf(reply, { 1: "fired", 2: "overlapping", 3: "held", 0: "not_due", "-1": "gone" });
@@ -290,7 +291,7 @@ export class Repeats {
     assertName(name, "repeat", { mayBeEmpty: false });
     const { base } = new QueueKeys(queue);
     const bytes = bytesOf(name);
-    return { base, name: bytes, keys: [`${base}${set}`, `${base}${set}:${bytes}`, base] };
+    return { base, name: bytes, keys: [`${base}${set}`, schedulerKey(base + set, bytes), base] };
   }
 }
 

@@ -6,6 +6,7 @@
  * scans the job hashes, which stay in place.
  */
 
+import { jobKey } from "../../transition/store/keys.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
@@ -78,7 +79,7 @@ export class BulkScan {
       yield known;
       return;
     }
-    const prefix = `${this.#keys.base}job:`;
+    const prefix = jobKey(this.#keys.base, "");
     for await (const keys of keyPages(this.#source.engine, prefix)) yield keys.map((key) => key.slice(prefix.length));
   }
 

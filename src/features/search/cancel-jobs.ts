@@ -10,6 +10,7 @@ import { assertBoolean, assertKnownOptions, assertWhole } from "../../core/suppo
 import { progressHook } from "../../core/support/slice-options.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
+import { stepsKey } from "../../transition/store/keys.ts";
 import { assertReason } from "../admin/control-arguments.ts";
 import { badOption } from "../admin/list-key.ts";
 import { listOf } from "../command/command-reply.ts";
@@ -86,7 +87,7 @@ function statesOf(filter: JobFilter): ListedState[] {
 async function mayGetSuccessor(engine: Engine, job: JobPlace): Promise<boolean> {
   const [opts, reason] = await readFields(engine, job, "opts", "cancel");
   if (!hasMailbox(opts ?? "")) return false;
-  const journal = `${new QueueKeys(job.queueName).row(job.id)}:steps`;
+  const journal = stepsKey(new QueueKeys(job.queueName).row(job.id));
   const [buffered, first] = listOf(await engine.command(["HMGET", journal, "buffered", "next_from"]));
   return Number(buffered) > 0 && (reason === undefined || reason === DEADLINE_REASON || first !== null);
 }

@@ -7,7 +7,8 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
-import { laneKey, listKey } from "../admin/list-key.ts";
+import { laneKey } from "../../transition/store/keys.ts";
+import { listKey } from "../admin/list-key.ts";
 import { findId } from "../command/id-lookup.ts";
 import { cursorAfter, readScoredPage } from "../command/id-page.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -80,7 +81,7 @@ export class JobScan {
       return await this.select([await findId(jobs, queue, this.#filter.id)], this.#states);
     }
     const { state, lane, after } = position;
-    const key = lane === "" ? listKey(this.#keys, state, undefined) : laneKey(this.#keys, lane);
+    const key = lane === "" ? listKey(this.#keys, state, undefined) : laneKey(this.#keys.base, lane);
     const limit = Math.min(most, this.jobsPerStep);
     const page = await readScoredPage(engine, { key, cursor: after, limit, ascending: this.#ascending });
     const found = await this.select(

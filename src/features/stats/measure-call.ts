@@ -2,6 +2,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import { pendingKey } from "../../transition/store/keys.ts";
 
 /** One try each for the caller's estimate, the corrected time, and a minute that ended meanwhile. */
 const TRIES_MAX = 3;
@@ -21,7 +22,7 @@ export async function sendMeasure(
   let now = estimate;
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const periods = periodsAt(now);
-    now = Number(await engine.act("MEASURE", [base, `${base}pending`], [...periods, ...pairs]));
+    now = Number(await engine.act("MEASURE", [base, pendingKey(base)], [...periods, ...pairs]));
     if (periodsAt(now)[0] === periods[0]) break;
   }
   return now;

@@ -4,6 +4,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { metricsMinutesKey } from "../../transition/store/keys.ts";
 import { badOption } from "../admin/list-key.ts";
 import { pairsOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -56,7 +57,7 @@ export async function readStats(engine: Engine, queue: string, options: StatsOpt
   const byName = new Map<string, JobCounters>();
   const readPoint = async (step: number) => {
     const point = new JobCounters();
-    const fields = pairsOf(await engine.command(["HGETALL", `${base}metrics:${letter}${step}:minutes`]));
+    const fields = pairsOf(await engine.command(["HGETALL", metricsMinutesKey(base, `${letter}${step}`)]));
     for (const { code, name, amount } of amountsIn(fields, options.name)) {
       for (const counters of [point, total, countersOf(byName, name)]) counters.merge(code, amount);
     }

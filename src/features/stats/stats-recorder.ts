@@ -12,6 +12,7 @@ import { fromBase62 } from "../../protocol/base62.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import type { EchoMQError } from "../../protocol/errors.ts";
 import { ID_EPOCH_MS, NODE_BITS, SEQUENCE_BITS } from "../../protocol/id.ts";
+import { jobKey } from "../../transition/store/keys.ts";
 import { listOf } from "../command/command-reply.ts";
 import { DEADLINE_REASON } from "../job/job-deadline.ts";
 import { countersOf, type JobCounters } from "./job-counters.ts";
@@ -92,7 +93,7 @@ export class StatsRecorder {
   async recordStalls(ids: readonly string[], outcome: "requeued" | "dead"): Promise<void> {
     if (this.#isStopped) return;
     const nameOf = async (id: string) => {
-      const fields = this.#engine.command(["HMGET", `${this.#base}job:${id}`, "state", "name"]).then(listOf);
+      const fields = this.#engine.command(["HMGET", jobKey(this.#base, id), "state", "name"]).then(listOf);
       const [state, name] = await fields.catch(() => []);
       if (typeof state !== "string") return OTHER_NAME;
       return typeof name === "string" ? textOf(name) : NAME_DEFAULT;

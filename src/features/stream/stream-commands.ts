@@ -9,6 +9,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { assertKnownOptions, assertWhole, isName } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { archiveMarkKey, namedStreamKey } from "../../protocol/key-names.ts";
 import { quote } from "../../protocol/quote.ts";
 import { ENTRY_TAIL_MAX, entryIdOf } from "../../protocol/record-id.ts";
 import { bytesReply, numberReply } from "../command/command-reply.ts";
@@ -145,7 +146,7 @@ export class Streams {
   /** Deletes the records, groups and archive marker. Returns whether any existed. */
   async remove(queue: string, stream: string): Promise<boolean> {
     const key = streamKey(queue, stream);
-    return numberReply(await this.#engine.command(["UNLINK", key, `${key}:archived`])) > 0;
+    return numberReply(await this.#engine.command(["UNLINK", key, archiveMarkKey(key)])) > 0;
   }
 
   /** Stores the ID of the newest archived record. */
@@ -188,7 +189,7 @@ export function streamKey(queue: string, stream: string): Bytes {
     const rule = "A stream name must be 1 to 256 bytes of UTF-8 without braces, NUL or the suffix :archived";
     throw new EchoMQError("invalid_stream", `${rule}, not ${quote(stream)}`, { details: { value: stream } });
   }
-  return `${base}stream:${bytesOf(stream)}`;
+  return namedStreamKey(base, bytesOf(stream));
 }
 
 /**
@@ -199,7 +200,7 @@ export function isNotAboveTop(error: unknown): boolean {
 }
 
 function archivedKey(queue: string, stream: string): Bytes {
-  return `${streamKey(queue, stream)}:archived`;
+  return archiveMarkKey(streamKey(queue, stream));
 }
 
 /** The lowest entry id of a timestamp. */

@@ -8,6 +8,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { namedStreamKey } from "../../protocol/key-names.ts";
 import { entryIdOf, recordIdOf } from "../../protocol/record-id.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -46,7 +47,7 @@ export class StreamWriter {
   }
 
   async #send(records: readonly EncodedRecord[]): Promise<AppendVerdict[]> {
-    const args = [this.#key.slice(`${this.#base}stream:`.length)];
+    const args = [this.#key.slice(namedStreamKey(this.#base, "").length)];
     for (const { id, fields } of records) {
       args.push(id, ...entryIdOf(id).split("-"), String(fields.length / 2), ...fields);
     }

@@ -12,6 +12,7 @@ import { MS_MAX } from "../../core/support/defaults.ts";
 import { isServerTrouble } from "../../core/support/server-trouble.ts";
 import { type PeriodicOptions, PeriodicService } from "../../core/support/service.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { linesKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 import type { LimiterHost, LimiterLimits, LinePlace, LocalLimiter } from "../permits/limiter-host.ts";
@@ -157,7 +158,7 @@ export class LineKeeper extends PeriodicService {
     const checks = [...woken].map(([line, unused]) => this.#check(line, unused));
     // Workers that know a limiter go first, because they need no handler to check its lines.
     const overdueMs = this.#limiters.size === 0 ? CHECK_MS : 0;
-    const reply = listOf(await engine.act("LINEDUE", [`${keys.base}limited`, keys.base], [String(overdueMs)]));
+    const reply = listOf(await engine.act("LINEDUE", [linesKey(keys.base), keys.base], [String(overdueMs)]));
     const dueMs = numberReply(reply[0] ?? null);
     const dueAt = dueMs < 0 ? NEVER : clock.now() + dueMs;
     this.#lineCount = numberReply(reply[1] ?? null);
@@ -291,7 +292,7 @@ export class LineKeeper extends PeriodicService {
         ...[most, most * cost, batchSize, checkMs].map(String),
         ...(onlyLane === undefined ? [] : [onlyLane]),
       ];
-      const reply = listOf(await engine.act("LINENEXT", [`${keys.base}limited`, keys.base], args)).map(numberReply);
+      const reply = listOf(await engine.act("LINENEXT", [linesKey(keys.base), keys.base], args)).map(numberReply);
       const [more = 0, length = 0, nextCost = 0, isCutShort] = reply;
       released += more;
       if (more === most && released < count) continue;

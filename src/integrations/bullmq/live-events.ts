@@ -3,6 +3,7 @@
 import type { Subscription } from "../../core/engine/engine.ts";
 import { LISTENERS_HEARTBEAT_MS, ListenerMarker } from "../../features/event/listener-marker.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { eventsChannel } from "../../transition/store/keys.ts";
 import { Heartbeat } from "./heartbeat.ts";
 import { parseOr } from "./job-record.ts";
 import type { QueueStore } from "./queue-store.ts";
@@ -58,7 +59,7 @@ export class LiveEvents {
     const { session, base, name } = this.#store;
     const { engine } = session;
     this.#subscription ??= engine
-      .subscribe(`${base}events`, (message) => this.#receive(message))
+      .subscribe(eventsChannel(base), (message) => this.#receive(message))
       .catch((error: unknown) => {
         this.#subscription = undefined;
         throw error;

@@ -4,6 +4,7 @@ import type { Reply } from "../../core/engine/engine.ts";
 import { outboxEntry } from "../../features/flow/outbox-entry.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { assertQueueName, baseKey } from "../../protocol/key.ts";
+import { metaKey, pendingKey, signalListKey } from "../../transition/store/keys.ts";
 import type { Session } from "./session.ts";
 
 /** A group of steps, starting with `job` (docs/protocol/batches.md). */
@@ -91,7 +92,7 @@ export class QueueStore {
     this.name = name;
     this.#siblings = siblings.set(name, this);
     this.base = baseKey(bytesOf(name));
-    this.keys = [this.base, `${this.base}pending`];
+    this.keys = [this.base, pendingKey(this.base)];
   }
 
   /** The store of another EchoMQ queue on the same connection. */
@@ -171,11 +172,11 @@ export class QueueStore {
       });
       await Promise.all(deliveries);
       // The outbox has the only copy until the parents' servers meet `durability`. Without replicas, it keeps it.
-      await Promise.all([...stores].map(async ({ base }) => await session.engine.confirmDurable?.(`${base}meta`)));
+      await Promise.all([...stores].map(async ({ base }) => await session.engine.confirmDurable?.(metaKey(base))));
       for (const [mode, signals] of Object.entries(cleared)) {
         if (signals.length > 0)
           await session.call(() =>
-            session.engine.act("FCLEAR", [`${this.base}flow:outbox`, this.base], [mode, ...signals]),
+            session.engine.act("FCLEAR", [signalListKey(this.base), this.base], [mode, ...signals]),
           );
       }
       if (entries.length < SIGNALS_MAX) return;

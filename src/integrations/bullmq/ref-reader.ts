@@ -3,6 +3,7 @@
  * so the last long list is kept. A job's alias never changes.
  */
 
+import { jobKey } from "../../transition/store/keys.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
@@ -64,7 +65,7 @@ async function readAliases(store: QueueStore, { key, rank, asc }: Position, coun
   const { engine } = store.session;
   const aliases = new Map<Bytes, Bytes>();
   if (engine.kind === "embedded" || withoutSort.has(engine)) return aliases;
-  const unsorted = ["BY", "nosort", asc ? "ASC" : "DESC", "GET", "#", "GET", `${store.base}job:*->alias`];
+  const unsorted = ["BY", "nosort", asc ? "ASC" : "DESC", "GET", "#", "GET", jobKey(store.base, "*->alias")];
   try {
     for (let at = 0; at < count; at += SORTED_MAX) {
       const limit = ["LIMIT", rank + at, Math.min(SORTED_MAX, count - at)];

@@ -3,9 +3,10 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { isNodeDown } from "../../core/engine/node-status.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
-import { QUEUES_KEY, readQueueNames } from "../../features/command/queue-names.ts";
+import { readQueueNames } from "../../features/command/queue-names.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
+import { QUEUES_KEY } from "../../protocol/key-names.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { DashboardOptions } from "./options.ts";
 import { ReadCache } from "./read-cache.ts";

@@ -10,9 +10,10 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { statusOf } from "../../core/engine/node-status.ts";
-import { BLOCK_MS, BLOCK_WIDE, ID_COUNTERS_KEY, type IdBlock, reserveBlock } from "../../features/id/id-block.ts";
+import { BLOCK_MS, BLOCK_WIDE, type IdBlock, reserveBlock } from "../../features/id/id-block.ts";
 import { idFromParts } from "../../protocol/id.ts";
 import { encodableMs, SEQUENCES } from "../../protocol/id-generator.ts";
+import { ID_COUNTERS_KEY } from "../../protocol/key-names.ts";
 import { BATCH_ROWS_MAX } from "./store.ts";
 
 const TOKEN = /^(\w{8})-(\w{3})(\w)-8(\w{3})-(\w{2})(\w{2})-(\w)(\w{3})\w{8}$/;

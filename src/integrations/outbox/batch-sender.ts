@@ -18,6 +18,7 @@ import { COLLISIONS_MAX, idCollision } from "../../features/id/id-collision.ts";
 import { generateIds, type IdGeneratorSource, openIdGenerator } from "../../features/id/id-source.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import { deduplicationKey } from "../../transition/store/keys.ts";
 import { BatchTokens, idsOfBatch } from "./batch-ids.ts";
 import type { BatchRecord, DeferredRows } from "./deferred-rows.ts";
 import { decodeRow, type OutboxJob } from "./row.ts";
@@ -192,7 +193,7 @@ export class BatchSender {
 }
 
 function recordOf(token: string, queue: string): BatchRecord {
-  const receiptKey = `${new QueueKeys(queue).base}de:${RECEIPT_PREFIX}${token}`;
+  const receiptKey = deduplicationKey(new QueueKeys(queue).base, `${RECEIPT_PREFIX}${token}`);
   return { token, receiptKey, decisionKey: `${receiptKey}:deferred`, keepMs: RECEIPT_MS };
 }
 

@@ -4,7 +4,9 @@
  */
 
 import type { Logger } from "../../core/engine/ports.ts";
+import { EVERY_QUEUE } from "../../protocol/key-names.ts";
 import type { EmbeddedEngine } from "../../storage/embedded/embedded-engine.ts";
+import { jobKey } from "../../transition/store/keys.ts";
 
 /** The stores that already have an exit listener. */
 const watched = new WeakSet<EmbeddedEngine>();
@@ -30,7 +32,7 @@ export function warnOfUnprocessedAtExit(store: EmbeddedEngine, logger: Logger): 
 /** Uses the synchronous adapter, because an exit listener cannot wait. */
 function unprocessedCount({ adapter }: EmbeddedEngine): number {
   return adapter.step(() => {
-    const keys = adapter.run("KEYS", [`emq:{*}:job:JOB${"?".repeat(11)}`]) as readonly string[];
+    const keys = adapter.run("KEYS", [jobKey(EVERY_QUEUE, `JOB${"?".repeat(11)}`)]) as readonly string[];
     return keys.filter((key) => {
       const state = adapter.run("HGET", [key, "state"]);
       return state !== "completed" && state !== "dead";

@@ -27,6 +27,7 @@ import { errorFromReply } from "../../core/engine/rejection.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
+import { VERSION_KEY } from "../../protocol/key-names.ts";
 import { shareClass } from "../../protocol/package-copies.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
 import { WIRE_VERSION } from "../../protocol/wire-version.ts";
@@ -47,8 +48,6 @@ import { CommandError, wrongType } from "./store/command-error.ts";
 import { Keyspace } from "./store/keyspace.ts";
 import { StringValue } from "./store/string-value.ts";
 import { WakeLists } from "./wake-lists.ts";
-
-const VERSION_KEY = "{emq}:version";
 
 /** Maximum expired keys removed per tick. */
 const EXPIRED_KEYS_MAX = 1000;

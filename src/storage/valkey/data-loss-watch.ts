@@ -14,8 +14,10 @@ import type { Engine, Reply } from "../../core/engine/engine.ts";
 import { statusOf } from "../../core/engine/node-status.ts";
 import { LogThrottle } from "../../core/support/log-throttle.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { splitQueueKey } from "../../protocol/key.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
+import { cronKey, laneLimitsKey, metaKey, ratesKey, repeatsKey, seriesKey } from "../../transition/store/keys.ts";
 import type { RunCommand } from "./fence.ts";
 import { infoField } from "./suitability.ts";
 
@@ -137,7 +139,7 @@ export class DataLossWatch {
     queue.settings = (await this.#read(base)) ?? before;
     const lost = before.filter((setting) => !queue.settings.includes(setting));
     if (lost.length === 0) return;
-    const name = textOf(base.slice("emq:{".length, -"}:".length));
+    const name = textOf(splitQueueKey(base)?.queue ?? "");
     const problem = `The ${lost.join(" and ")} of the queue ${quote(name)} are gone after a reconnect.`;
     const message = `${problem} Unless another process removed them, the server has lost them. ${ADVICE}`;
     this.#engine.ports.logger.warn(message, { code: CODE, queue: name });
@@ -148,9 +150,9 @@ export class DataLossWatch {
     const engine = this.#engine;
     try {
       const [schedulers, laneLimits, queueLimits] = await Promise.all([
-        engine.command(["EXISTS", `${base}repeat`, `${base}cron`, `${base}series`]),
-        engine.command(["EXISTS", `${base}glimit`, `${base}rate`]),
-        engine.command(["HMGET", `${base}meta`, "concurrency", "max", "tenancy"]),
+        engine.command(["EXISTS", repeatsKey(base), cronKey(base), seriesKey(base)]),
+        engine.command(["EXISTS", laneLimitsKey(base), ratesKey(base)]),
+        engine.command(["HMGET", metaKey(base), "concurrency", "max", "tenancy"]),
       ]);
       const hasLimits = laneLimits !== 0 || (Array.isArray(queueLimits) && queueLimits.some((one) => one !== null));
       return [...(schedulers === 0 ? [] : ["schedulers" as const]), ...(hasLimits ? ["limits" as const] : [])];

@@ -1,7 +1,8 @@
 /**
  * The name of every key and channel. `spec/keys.json` describes what each holds.
  *
- * `base` is the queue's prefix, `emq:{name}:`. The Lua build inlines these functions.
+ * `base` is the queue's prefix, `emq:{name}:`. The Lua build inlines these functions. Clients use them too, so this
+ * file imports no code.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";

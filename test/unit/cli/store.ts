@@ -5,9 +5,9 @@
 import type { OpenEngine } from "../../../src/cli/connection/open-server.ts";
 import type { Engine } from "../../../src/core/engine/engine.ts";
 import { Jobs } from "../../../src/features/command/job-commands.ts";
-import { QUEUES_KEY } from "../../../src/features/command/queue-names.ts";
 import { QueueCore } from "../../../src/features/queue/queue.ts";
 import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts";
+import { QUEUES_KEY } from "../../../src/protocol/key-names.ts";
 import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 import { type Ran, type RanJson, type RunOptions, run, runJson } from "./run.ts";

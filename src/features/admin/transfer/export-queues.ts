@@ -11,6 +11,7 @@ import { progressHook, type SliceOptions } from "../../../core/support/slice-opt
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { assertQueueName, baseKey } from "../../../protocol/key.ts";
+import { NODES_KEY } from "../../../protocol/key-names.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { pairsOf } from "../../command/command-reply.ts";
 import { Jobs } from "../../command/job-commands.ts";
@@ -33,7 +34,7 @@ import {
 } from "./export-line.ts";
 import { QUEUE_PARTS, QueueReader } from "./queue-reader.ts";
 import { crc32, crcText, SeenKeys, UnorderedDigest } from "./text-hash.ts";
-import { importMark, NODES_KEY } from "./transfer-keys.ts";
+import { importMark } from "./transfer-keys.ts";
 
 /** Minimum chunk size in bytes. */
 const CHUNK_BYTES = 64 * 1024;

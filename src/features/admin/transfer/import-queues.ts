@@ -10,11 +10,11 @@ import { withAliases } from "../../../core/support/renamed.ts";
 import { progressHook, type SliceOptions } from "../../../core/support/slice-options.ts";
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
+import { NODES_KEY, QUEUES_KEY } from "../../../protocol/key-names.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { numberReply, pairsOf } from "../../command/command-reply.ts";
 import { keyPages } from "../../command/key-pages.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
-import { QUEUES_KEY } from "../../command/queue-names.ts";
 import { inspectQueue } from "../../doctor/doctor.ts";
 import type { Item, KeyRecord } from "./export-line.ts";
 import {
@@ -25,7 +25,7 @@ import {
   readExport,
 } from "./export-reader.ts";
 import { isTransient } from "./queue-reader.ts";
-import { IMPORT_FIELD, importMark, NODES_KEY } from "./transfer-keys.ts";
+import { IMPORT_FIELD, importMark } from "./transfer-keys.ts";
 
 /** Limits on in-flight commands and bytes. */
 const COMMANDS_AT_ONCE = 500;

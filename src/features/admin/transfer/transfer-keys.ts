@@ -9,9 +9,6 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { bytesReply } from "../../command/command-reply.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 
-/** The hash that maps node numbers to their ID high-water timestamps. */
-export const NODES_KEY = "{emq}:nodes";
-
 /** The field of `meta` that an import writes. */
 export const IMPORT_FIELD = "importing";
 

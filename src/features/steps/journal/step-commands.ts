@@ -5,6 +5,7 @@
 import type { Engine, Reply } from "../../../core/engine/engine.ts";
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { assertValidId } from "../../../protocol/id.ts";
+import { stepsKey } from "../../../transition/store/keys.ts";
 import { actOrRejection } from "../../command/command-call.ts";
 import { bytesReply, listOf, numberReply, pairsOf } from "../../command/command-reply.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
@@ -250,7 +251,7 @@ export class StepCommands {
   }
 
   async #readFields(fields: readonly Bytes[]): Promise<(Bytes | undefined)[]> {
-    const values = listOf(await this.#engine.command(["HMGET", `${this.#row}:steps`, ...fields]));
+    const values = listOf(await this.#engine.command(["HMGET", stepsKey(this.#row), ...fields]));
     return values.map((value) => (value === null ? undefined : bytesReply(value)));
   }
 

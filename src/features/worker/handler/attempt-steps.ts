@@ -12,6 +12,7 @@ import { within } from "../../../core/support/with-deadline.ts";
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { PARKED_AT } from "../../../protocol/score.ts";
+import { jobPartKey, unsuccessfulKey } from "../../../transition/store/keys.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { DEAD_KEEP_DEFAULT, RetentionPolicy } from "../../command/retention-policy.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
@@ -336,8 +337,8 @@ export class AttemptSteps implements StepHost {
     const row = new QueueKeys(queue).row(id);
     // Its old failure must not arrive after it has been erased.
     await flushSignals(engine, child.queueName);
-    if ((await engine.command(["HEXISTS", `${row}:unsuccessful`, child.id])) === 1) {
-      for (const side of ["children", "unsuccessful"]) await engine.command(["HDEL", `${row}:${side}`, child.id]);
+    if ((await engine.command(["HEXISTS", unsuccessfulKey(row), child.id])) === 1) {
+      for (const side of ["children", "unsuccessful"]) await engine.command(["HDEL", jobPartKey(row, side), child.id]);
     }
     const childQueue = child.queueName === queue ? "" : bytesOf(child.queueName);
     const { key, substituteId } = child;

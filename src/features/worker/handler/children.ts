@@ -14,6 +14,7 @@ import { assertKnownOptions, assertWhole } from "../../../core/support/option-ch
 import { isServerFull } from "../../../core/support/server-trouble.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
+import { failedKey } from "../../../transition/store/keys.ts";
 import { numberReply } from "../../command/command-reply.ts";
 import { Jobs } from "../../command/job-commands.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
@@ -240,7 +241,7 @@ export class AttemptChildren implements ChildAccess {
     const [open, eager, failed] = await Promise.all([
       openChildren(engine, queue, id),
       engine.command(["HGET", row, "eager"]),
-      engine.command(["EXISTS", `${row}:failed`]),
+      engine.command(["EXISTS", failedKey(row)]),
     ]);
     return failed === 1 || (open > 0 && eager === null);
   }

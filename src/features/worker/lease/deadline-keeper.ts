@@ -8,6 +8,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { Timer } from "../../../core/engine/ports.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
+import { deadlinesKey } from "../../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import { type Keep, keepDeadArguments } from "../../command/retention-policy.ts";
@@ -108,7 +109,7 @@ export class DeadlineKeeper extends PeriodicService {
   async #call(ids: readonly string[]): Promise<string[]> {
     const { engine, keys, keepDead, onError } = this.#options;
     const [list = null, nextInMs] = listOf(
-      await engine.act("OVERDUE", [keys.base, `${keys.base}deadlines`], [...keepDeadArguments(keepDead), ...ids]),
+      await engine.act("OVERDUE", [keys.base, deadlinesKey(keys.base)], [...keepDeadArguments(keepDead), ...ids]),
     );
     this.#expect(numberReply(nextInMs));
     if (nextInMs === 0 && ids.length === 0) this.#options.onDeaths();

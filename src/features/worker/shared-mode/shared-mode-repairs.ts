@@ -4,6 +4,7 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { escapeGlob } from "../../../protocol/escape-glob.ts";
 import { PARKED_AT } from "../../../protocol/score.ts";
+import { orderedLanesKey, pendingKey } from "../../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
 import { judgeJob } from "../../doctor/check-job.ts";
 import { type JobEvidence, laneSuffix } from "../../doctor/evidence.ts";
@@ -65,7 +66,7 @@ export class SharedModeRepairs {
 
   /** Repairs a lane only if its blocking job is back in it: one that is still scheduled must keep blocking. */
   async #unblock(lane: Bytes): Promise<void> {
-    if (numberReply(await this.#engine.command(["SISMEMBER", `${this.#base}gordered`, lane])) === 0) return;
+    if (numberReply(await this.#engine.command(["SISMEMBER", orderedLanesKey(this.#base), lane])) === 0) return;
     const suffix = laneSuffix(lane);
     const [promoted, head] = await Promise.all([
       this.#read("ZRANGEBYSCORE", suffix, 0, 0, "LIMIT", 0, PAGE),
@@ -94,7 +95,7 @@ export class SharedModeRepairs {
   }
 
   async #repair(subject: string, name: Bytes, mode: "keep" | "destroy", more: readonly Bytes[] = []): Promise<void> {
-    await this.#engine.act("REPAIR", [`${this.#base}pending`, this.#base], [subject, name, "", mode, ...more]);
+    await this.#engine.act("REPAIR", [pendingKey(this.#base), this.#base], [subject, name, "", mode, ...more]);
   }
 
   async #read(command: string, suffix: Bytes, ...args: readonly (string | number)[]): Promise<Bytes[]> {

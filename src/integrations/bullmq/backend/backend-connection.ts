@@ -6,6 +6,7 @@ import type { WakeHandle } from "../../../core/engine/engine.ts";
 import type { EngineLease } from "../../../core/support/engine-lease.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";
 import { assertQueueName } from "../../../protocol/key.ts";
+import { wakeKey } from "../../../transition/store/keys.ts";
 import { KeyNames } from "../bypass-warnings.ts";
 import { CHANGES, lastEventIdOf, trimChanges } from "../change-log.ts";
 import { Coexistence } from "../coexistence.ts";
@@ -158,7 +159,7 @@ export class BackendConnection extends EventEmitter {
     const isWoken =
       !this.#isInterrupted &&
       (await this.wakeup.wait(blockTimeout * 1000, () => {
-        this.#wake ??= this.store.session.engine.listenForWake(`${this.store.base}wake`, {
+        this.#wake ??= this.store.session.engine.listenForWake(wakeKey(this.store.base), {
           onToken: signal,
           onLost: signal,
         });

@@ -5,6 +5,7 @@ import { Jobs } from "../../../features/command/job-commands.ts";
 import { keyPages } from "../../../features/command/key-pages.ts";
 import { isJobId } from "../../../features/deduplication/dedup-name.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { jobKey } from "../../../transition/store/keys.ts";
 import { removeJob } from "../children.ts";
 import { PROMOTE_STEPS, rerunJob } from "../job-changes.ts";
 import { jobJsonOf } from "../job-record.ts";
@@ -83,7 +84,7 @@ export class BulkMethods {
   async #removeOrphans(limit: number): Promise<number> {
     const { session, name, base } = this.#store;
     const jobs = new Jobs(session.engine);
-    const prefix = `${base}job:`;
+    const prefix = jobKey(base, "");
     let removed = 0;
     for await (const keys of keyPages(session.engine, prefix)) {
       const ids = keys.map((key) => key.slice(prefix.length)).filter((id) => isJobId(id));

@@ -1,5 +1,6 @@
 /** Adds, changes and removes single jobs. */
 
+import { deduplicationNoteKey } from "../../../transition/store/keys.ts";
 import type { IQueueBackend, JobJson, JobProgress, MinimalJob, ParentKeyOpts, RetryOptions } from "bullmq";
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import { addAll, addAlone } from "../add-jobs.ts";
@@ -173,7 +174,7 @@ export class JobMethods {
     const [id, noted] = await this.#store.command<(Bytes | null)[]>(
       "MGET",
       `de:${name}`,
-      `${this.#store.base}de:%of:${name}`,
+      deduplicationNoteKey(this.#store.base, name),
     );
     if (!id) return null;
     const ref = noted?.startsWith(id)

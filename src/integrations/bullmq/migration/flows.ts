@@ -3,6 +3,7 @@
  * apply failure policies a second time and move parents.
  */
 
+import { childrenKey, dependenciesKey, childStatesKey, jobPartKey } from "../../../transition/store/keys.ts";
 import { CHILD_STATES, UNINDEXED_MAX } from "../../../features/flow/child-pages.ts";
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { jobJsonOf, policyOf } from "../job-record.ts";
@@ -56,7 +57,9 @@ async function linkChildren(
 ): Promise<void> {
   const { row } = parent;
   await Promise.all(
-    ["children", "processed", "unsuccessful", "failed", "states"].map((side) => store.command("DEL", `${row}:${side}`)),
+    ["children", "processed", "unsuccessful", "failed", "states"].map((side) =>
+      store.command("DEL", jobPartKey(row, side)),
+    ),
   );
   let open = 0;
   for (const set of CHILD_SETS) {
@@ -64,15 +67,15 @@ async function linkChildren(
     const link = async ([childKey, value]: Entry) => {
       const { id, job, queue, key } = await findRelative(store, locate(childKey, sources));
       const policy = set.side === "failed" ? "fp" : policyOf(job ? jobJsonOf(job, "").opts : {});
-      const added = await store.command<number>("HSET", `${row}:children`, id, `${policy}\0${queue}\0\0${key}`);
+      const added = await store.command<number>("HSET", childrenKey(row), id, `${policy}\0${queue}\0\0${key}`);
       if (set.side !== undefined)
-        await store.command("HSET", `${row}:${set.side}`, id, set.side === "failed" ? "failed" : value);
-      if (parent.childCount > UNINDEXED_MAX) await store.command("ZADD", `${row}:states`, score, id);
+        await store.command("HSET", jobPartKey(row, set.side), id, set.side === "failed" ? "failed" : value);
+      if (parent.childCount > UNINDEXED_MAX) await store.command("ZADD", childStatesKey(row), score, id);
       if (set.blocks) open += added;
     };
     for await (const page of source.scan(set.scan, `${parent.key}:${set.key}`)) await Promise.all(page.map(link));
   }
-  await store.command("SET", `${row}:dependencies`, open);
+  await store.command("SET", dependenciesKey(row), open);
 }
 
 async function linkParent(store: QueueStore, { json, ref }: SourceJob): Promise<void> {

@@ -7,6 +7,7 @@ import { readParents } from "../../../features/flow/flow-parents.ts";
 import { type JobPlace, readFields } from "../../../features/flow/job-place.ts";
 import { bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { jobKey } from "../../../protocol/key.ts";
+import { childrenKey } from "../../../transition/store/keys.ts";
 import { type QueuedJob, scanQueues } from "./all-queues.ts";
 import { endpoint, ignoreDenied, OPTIONAL_TEXT, type Services } from "./endpoint.ts";
 import { concernOfWorkers } from "./overview.ts";
@@ -67,7 +68,7 @@ function problemOf(
 async function readFlow(services: Services, job: QueuedJob) {
   const { engine } = services;
   const hasChildren = async () =>
-    Number(await engine.command(["HLEN", `${jobKey(bytesOf(job.queue), job.id)}:children`])) > 0;
+    Number(await engine.command(["HLEN", childrenKey(jobKey(bytesOf(job.queue), job.id))])) > 0;
   if (job.state === "dead" && !(await hasChildren())) return undefined;
   if ((await readParents(engine, job.queue, job.id)).length > 0) return undefined;
   const place = { id: job.id, queueName: job.queue };

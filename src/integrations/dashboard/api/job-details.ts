@@ -15,6 +15,7 @@ import { entryField, parseEntry } from "../../../features/steps/journal/journal.
 import { arrayOf, type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { jobKey } from "../../../protocol/key.ts";
+import { childrenKey, stepsKey } from "../../../transition/store/keys.ts";
 import { decodeText, type Preview, previewOf } from "../payload-text.ts";
 import {
   assertUnredacted,
@@ -74,7 +75,7 @@ export async function readField(
 
 function locate(queue: string, { id, field, step }: InputOf<typeof FIELD>): [key: Bytes, field: Bytes] {
   const row = jobKey(bytesOf(queue), id);
-  return step === undefined ? [row, field] : [`${row}:steps`, entryField(step)];
+  return step === undefined ? [row, field] : [stepsKey(row), entryField(step)];
 }
 
 /** A job's details, history, logs and the reasons for its state. */
@@ -197,5 +198,5 @@ function abridged(reason: Reason, { redactor, directory }: Services): Reason {
 }
 
 async function countChildren(engine: Engine, queue: QueueCore, id: string): Promise<number> {
-  return Number(await engine.command(["HLEN", `${jobKey(bytesOf(queue.name), id)}:children`]));
+  return Number(await engine.command(["HLEN", childrenKey(jobKey(bytesOf(queue.name), id))]));
 }

@@ -4,6 +4,7 @@ import { bytesReply, listOf } from "../../../features/command/command-reply.ts";
 import { QueueKeys } from "../../../features/command/queue-keys.ts";
 import { type OutputEntry, parseOutputEntry, stepOfPart } from "../../../features/output/output-entry.ts";
 import type { PayloadCodec } from "../../../features/payload/payload-codec.ts";
+import { outputKey } from "../../../transition/store/keys.ts";
 import { decodeText, previewOf } from "../payload-text.ts";
 import { queueEndpoint, type Services, TEXT } from "./endpoint.ts";
 import { codecOf } from "./job-details.ts";
@@ -14,7 +15,7 @@ const BYTES_MAX = 64 * 1024;
 
 /** The output that no reset has discarded, as one text for each stretch of a step or of the handler's own code. */
 export const output = queueEndpoint({ id: TEXT }, async ({ name }, { id }, services) => {
-  const { entries, isCut } = await readEnd(services, `${new QueueKeys(name).row(id)}:output`);
+  const { entries, isCut } = await readEnd(services, outputKey(new QueueKeys(name).row(id)));
   let stretches: { part: string; chunks: string[] }[] = [];
   for (const { kind, part, chunk } of entries) {
     if (kind === "r") stretches = stretches.filter((stretch) => stretch.part !== part);

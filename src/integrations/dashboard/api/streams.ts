@@ -4,6 +4,7 @@ import { keyPagesEverywhere } from "../../../features/command/key-pages.ts";
 import { groupStates } from "../../../features/stream/stream-group.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
 import { splitQueueKey } from "../../../protocol/key.ts";
+import { EVERY_QUEUE, namedStreamKey } from "../../../protocol/key-names.ts";
 import { endpoint, ignoreDenied, type Services } from "./endpoint.ts";
 
 const STREAMS_MAX = 200;
@@ -31,7 +32,7 @@ export const streams = endpoint({}, async (services) => {
 
 async function findStreams({ engine, directory }: Services) {
   const found = new Map<Bytes, { key: Bytes; queue: string; name: string }>();
-  for await (const page of keyPagesEverywhere(engine, "emq:{*}:stream:*")) {
+  for await (const page of keyPagesEverywhere(engine, namedStreamKey(EVERY_QUEUE, "*"))) {
     for (const key of page) {
       const parts = splitQueueKey(textOf(key));
       if (parts !== undefined && directory.isShown(parts.queue))

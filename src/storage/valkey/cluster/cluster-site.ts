@@ -8,13 +8,14 @@
  * backing off from 100 ms to 1 s.
  */
 
+import { VERSION_KEY } from "../../../protocol/key-names.ts";
 import type { EntryHandle, EntryListener, Reply, WakeHandle, WakeListener } from "../../../core/engine/engine.ts";
 import type { Timer } from "../../../core/engine/ports.ts";
 import { errorPrefix } from "../../../core/engine/rejection.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
-import { reserveKey, splitQueueKey } from "../../../protocol/key.ts";
+import { splitQueueKey } from "../../../protocol/key.ts";
 import { EntryHub, type EntryHubOptions } from "../blocking/entry-hub.ts";
 import { WakeHub, type WakeHubOptions } from "../blocking/wake-hub.ts";
 import { runOnSession } from "../call/run-on-session.ts";
@@ -69,7 +70,7 @@ export class ClusterSite implements Site {
   readonly #options: SiteOptions;
   readonly #loadSource: () => Promise<NodeSource>;
   readonly #map: ClusterMap;
-  readonly #fenceSlot = keySlot(reserveKey("version"));
+  readonly #fenceSlot = keySlot(VERSION_KEY);
   readonly #fence: ClusterFence;
   readonly #nodes = new Map<string, Node>();
   readonly #lines = new Map<Bytes, WakeLine>();

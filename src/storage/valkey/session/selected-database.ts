@@ -3,6 +3,7 @@
 import type { Logger } from "../../../core/engine/ports.ts";
 import { errorFromReply } from "../../../core/engine/rejection.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
+import { ABSENT_KEY } from "../../../protocol/key-names.ts";
 import { rejectionText } from "../call/call.ts";
 import type { LibraryClient } from "../client-types.ts";
 
@@ -20,7 +21,7 @@ export async function selectedDatabase(client: LibraryClient, logger: Logger): P
   if (reported !== undefined) return Number(reported);
   for (let db = 0; db < DATABASES_MAX; db++) {
     // Moving a key that does not exist changes nothing, and fails only for the current database.
-    const reply = await replyText(client, "move", ["{emq}:absent", String(db)]);
+    const reply = await replyText(client, "move", [ABSENT_KEY, String(db)]);
     if (reply.includes("are the same")) return db;
     if (reply !== "0") break;
   }

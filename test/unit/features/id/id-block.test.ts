@@ -1,8 +1,9 @@
 /** Reserving IDs while the counter's server has failed, before the connection has noticed. */
 
 import { expect, it } from "vitest";
-import { BLOCK_NARROW, ID_COUNTERS_KEY, reserveBlock } from "../../../../src/features/id/id-block.ts";
+import { BLOCK_NARROW, reserveBlock } from "../../../../src/features/id/id-block.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { ID_COUNTERS_KEY } from "../../../../src/protocol/key-names.ts";
 import { startWorld } from "./id-world.ts";
 
 it.each(["timeout", "disconnected"] as const)("picks a random block after %s, only on a cluster", async (code) => {

@@ -1,5 +1,7 @@
 /** Finds the queues that BullMQ's classes use on EchoMQ, and gives access to both sides of each. */
 
+import { EVERY_QUEUE } from "../../../../protocol/key-names.ts";
+import { metaKey } from "../../../../transition/store/keys.ts";
 import type { Engine, Reply } from "../../../../core/engine/engine.ts";
 import { keyPagesEverywhere } from "../../../../features/command/key-pages.ts";
 import { type Bytes, textOf } from "../../../../protocol/bytes.ts";
@@ -43,7 +45,7 @@ export interface BackendQueue extends QueuePair {
 /** Returns every queue of the backend, as `prefix:queue`. */
 export async function backendQueueNames(session: Session): Promise<Set<string>> {
   const existing = new Set<string>();
-  for await (const keys of keyPagesEverywhere(session.engine, "emq:{*}:meta")) {
+  for await (const keys of keyPagesEverywhere(session.engine, metaKey(EVERY_QUEUE))) {
     const checks = keys.map(async (key) => {
       const name = /^emq:\{([^{}]+)\}:meta$/.exec(key)?.[1];
       if (name === undefined) return;

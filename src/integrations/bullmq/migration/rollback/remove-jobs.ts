@@ -1,5 +1,6 @@
 /** Removes jobs from EchoMQ one by one, each after finding it in BullMQ's keys. Any other job stays. */
 
+import { jobKey } from "../../../../transition/store/keys.ts";
 import { type Bytes, bytesOf } from "../../../../protocol/bytes.ts";
 import { jobJsonOf } from "../../job-record.ts";
 import type { BackendQueue } from "./backend-queue.ts";
@@ -10,7 +11,7 @@ import { backendSchedulerPages } from "./write-schedulers.ts";
 export async function removeMovedJob({ source, store }: BackendQueue, id: Bytes, placement: Placement): Promise<void> {
   const [job, successor] = await Promise.all([
     store.job(id, "read"),
-    store.session.engine.command(["HGET", `${store.base}job:${id}`, "next"]) as Promise<Bytes | null>,
+    store.session.engine.command(["HGET", jobKey(store.base, id), "next"]) as Promise<Bytes | null>,
   ]);
   if (job === undefined) return;
   const json = jobJsonOf(job, store.name);

@@ -1,5 +1,7 @@
 /** Writes deduplication keys to BullMQ with their remaining lifetime. One scan serves all queues. */
 
+import { EVERY_QUEUE } from "../../../../protocol/key-names.ts";
+import { deduplicationNoteKey, deduplicationKey } from "../../../../transition/store/keys.ts";
 import { keyPagesEverywhere } from "../../../../features/command/key-pages.ts";
 import { dedupText } from "../../../../features/deduplication/dedup-name.ts";
 import { type Bytes, bytesOf } from "../../../../protocol/bytes.ts";
@@ -21,7 +23,7 @@ export async function* backendDedupPages<Queue extends BackendQueue>(
   const byBase = new Map(queues.map((queue) => [queue.store.base, queue]));
   const engine = queues[0]?.store.session.engine;
   if (engine === undefined) return;
-  for await (const keys of keyPagesEverywhere(engine, "emq:{*}:de:*")) {
+  for await (const keys of keyPagesEverywhere(engine, deduplicationKey(EVERY_QUEUE, "*"))) {
     yield keys.flatMap((key) => {
       const [, base = "", name = ""] = /^(emq:\{[^}]+\}:)de:((?:%de:|[^%]).*)$/s.exec(key) ?? [];
       const queue = byBase.get(base);
@@ -54,5 +56,5 @@ export async function writeDedupKey({ queue: { source, store }, name }: BackendD
 }
 
 export async function removeDedupKey({ queue: { store }, name }: BackendDedupKey<BackendQueue>): Promise<void> {
-  await store.command("DEL", `de:${name}`, `${store.base}de:%of:${name}`);
+  await store.command("DEL", `de:${name}`, deduplicationNoteKey(store.base, name));
 }
