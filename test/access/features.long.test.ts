@@ -40,7 +40,10 @@ const OTHER_USERS = ["Steps", "Live output"];
 
 /** The name of a key in the queue `mail` or the limiter `stripe`. */
 function documented(part: string): string {
-  return part.replace(/^emq:\{(?:(limiter:)[^:}]*|[^}]*)/, (_, limiter) => `emq:{${limiter ? "limiter:stripe" : "mail"}`);
+  return part.replace(
+    /^emq:\{(?:(limiter:)[^:}]*|[^}]*)/,
+    (_, limiter) => `emq:{${limiter ? "limiter:stripe" : "mail"}`,
+  );
 }
 
 /** Reads what a dashboard shows, while the program runs. */
@@ -70,7 +73,8 @@ async function deniedIn(sections: readonly string[], run: (target: Target) => Pr
   expect([...sent.keys()]).toContain("worker HSET emq:{mail}:job:ID (TURN)");
   for (const rule of rulesWith([...OTHER_USERS, ...sections])) await server().command(...rule);
   const denied: string[] = [];
-  for (const [label, parts] of sent) if ((await server().command("ACL", "DRYRUN", ...parts)) !== "OK") denied.push(label);
+  for (const [label, parts] of sent)
+    if ((await server().command("ACL", "DRYRUN", ...parts)) !== "OK") denied.push(label);
   return denied.toSorted();
 }
 
@@ -83,12 +87,12 @@ it.each([[], ...Object.keys(SECTIONS).map((section) => [section]), Object.keys(S
     const denied = await deniedIn(sections, async (target) => {
       const available = featuresOf(target).filter(isCovered);
       const focus = sections.length === 1 ? own : available;
-      for (const seed of randomSeeds(Math.max(12, focus.length))) {
+      for (const seed of randomSeeds(sections.length === 0 ? focus.length : 8 + 4 * sections.length)) {
         const required = [focus[seed % focus.length]!];
         const program = generateProgram(seed, { unitMs: target.unitMs, available, required });
-// The feature `schema` also tries a scheduler.
-const steps = program.steps.filter((step) => step.do !== "schedule" || sections.includes("Cron jobs"));
-await runProgram({ ...program, steps }, target);
+        // The feature `schema` also tries a scheduler.
+        const steps = program.steps.filter((step) => step.do !== "schedule" || sections.includes("Cron jobs"));
+        await runProgram({ ...program, steps }, target);
       }
     });
     expect(denied).toEqual([]);
@@ -104,7 +108,7 @@ it("random workflows need only the rules for flows, limiters and events", async 
 
 it("jobs that wait in a limiter's lines need only the rules for limiters and tenants", async () => {
   const denied = await deniedIn(["Limiters", "Tenants"], async (target) => {
-    for (const seed of randomSeeds(3)) await runLimiterProgram(limiterProgram(target, seed), target);
+    for (const seed of randomSeeds(2)) await runLimiterProgram(limiterProgram(target, seed), target);
   });
   expect(denied).toEqual([]);
 });

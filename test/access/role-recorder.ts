@@ -82,7 +82,7 @@ export class RoleRecorder {
     const options: Api.QueueOptions = { ...(args.at(-1) as object), connection: views[role] };
     // This option changes the queue's settings.
     if (role !== "operator") Reflect.deleteProperty(options, "events");
-    return new Class(...args.with(-1, options));
+    return new Class(...args.slice(0, -1), options);
   }
 
   #openForEachRole(Class: ClientClass, args: unknown[]): Client {

@@ -1,4 +1,3 @@
-import { writeOrders, expectOrdersFinish } from "./sample-orders.ts";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -18,6 +17,7 @@ import {
 } from "./release.ts";
 import { closing, PATIENCE, startServe, startValkey, tempFolder } from "./resources.ts";
 import { expectReadable, expectRunnable, writeSample } from "./sample-data.ts";
+import { expectOrdersFinish, writeOrders } from "./sample-orders.ts";
 import { expectTenantsRun, writeTenants } from "./sample-tenants.ts";
 import { expectWorkflowsFinish, writeWorkflows } from "./sample-workflows.ts";
 

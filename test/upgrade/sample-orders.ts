@@ -102,7 +102,7 @@ export function writeOrders(build: Build, connection: string, hasAddedStep = tru
     // Eleven jobs charge, and two try to refund.
     await untilIdle(queue, ran, 13);
     await worker.close();
-  for (const name of REDEPLOYED) expect(await queue.cancel(name, "changed my mind")).toBe("marked");
+    for (const name of REDEPLOYED) expect(await queue.cancel(name, "changed my mind")).toBe("marked");
     if (hasAddedStep) await interruptDryRuns(build, connection, queue);
     await prolongOutput(build, connection);
     expect(await statesOf(queue, NAMES)).toEqual(LEFT);

@@ -4,7 +4,6 @@
  * `memory:` is rejected with a suggested alternative. It would appear to work, but is private to one process.
  */
 
-import { VERSION_KEY } from "../../protocol/key-names.ts";
 import { Command } from "commander";
 import type { Engine } from "../../core/engine/engine.ts";
 import { unlessNodeDown } from "../../core/engine/node-status.ts";
@@ -12,6 +11,7 @@ import type { Logger } from "../../core/engine/ports.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
 import { assertQueueExists } from "../../features/command/queue-names.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
+import { VERSION_KEY } from "../../protocol/key-names.ts";
 import { readConnectionText } from "../../runtime/connection/connection-text.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";

@@ -105,7 +105,9 @@ function laneRemoval({ queue }: QueueCall, options: DrainCommandOptions & { read
     preview: async (core: QueueCore, engine): Promise<RemovalPreview> => {
       const { depth, limited = 0 } = await core.lane(lane).status();
       const drainable = await countDrainable({ engine, queue, lane: bytesOf(lane), spares: !suspended });
-      const kept = suspended ? 0 : await countWorkflows(engine, queue, laneKey(new QueueKeys(queue).base, bytesOf(lane)));
+      const kept = suspended
+        ? 0
+        : await countWorkflows(engine, queue, laneKey(new QueueKeys(queue).base, bytesOf(lane)));
       const total = Math.max(0, depth - limited - kept) + drainable;
       return { total, text: `${jobCount(total, "pending")} in lane ${printable(lane)} of ${printable(queue)}` };
     },

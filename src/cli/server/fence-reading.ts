@@ -5,10 +5,10 @@
  * writes the version key.
  */
 
-import { VERSION_KEY } from "../../protocol/key-names.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
+import { VERSION_KEY } from "../../protocol/key-names.ts";
 import { WIRE_VERSION } from "../../protocol/wire-version.ts";
 import { CliError } from "../cli-error.ts";
 import { type ServerCall, withEngine } from "../connection/server-command.ts";

@@ -15,7 +15,7 @@ import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { idTime, isValidId } from "../../protocol/id.ts";
 import { QUEUES_KEY } from "../../protocol/key-names.ts";
 import { quote } from "../../protocol/quote.ts";
-import { workersKey, laneKey, activeCountsKey } from "../../transition/store/keys.ts";
+import { activeCountsKey, laneKey, workersKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { cursorAfter, readIdPage, readScoredPage } from "../command/id-page.ts";
 import type { Jobs } from "../command/job-commands.ts";

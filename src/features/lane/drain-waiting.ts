@@ -5,10 +5,10 @@
  * those of a long ordered lane, from the back: between two calls, a worker would run a job whose predecessors are gone.
  */
 
-import { laneKey, ringKey } from "../../transition/store/keys.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
+import { laneKey, ringKey } from "../../transition/store/keys.ts";
 import { numberReply } from "../command/command-reply.ts";
 import { readIdPage } from "../command/id-page.ts";
 import { Lanes } from "../command/lane-commands.ts";

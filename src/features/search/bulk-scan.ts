@@ -6,10 +6,10 @@
  * scans the job hashes, which stay in place.
  */
 
-import { jobKey } from "../../transition/store/keys.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
+import { jobKey } from "../../transition/store/keys.ts";
 import { hiddenJobPages } from "../admin/hidden-jobs.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { findId } from "../command/id-lookup.ts";

@@ -6,7 +6,7 @@
  */
 
 import { bytesOf } from "../../protocol/bytes.ts";
-import { laneKey } from "../admin/list-key.ts";
+import { laneKey } from "../../transition/store/keys.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readEach } from "../flow/job-place.ts";
 import type { ScanSource } from "./job-scan.ts";
@@ -25,7 +25,7 @@ export async function backToFront<Job extends Match>(
   const places = await readEach(jobs, async (job) => {
     const { id, state, lane } = job;
     const isInLane = state === "pending" && lane !== undefined;
-    return { job, score: isInLane ? await engine.command(["ZSCORE", laneKey(keys, bytesOf(lane)), id]) : null };
+    return { job, score: isInLane ? await engine.command(["ZSCORE", laneKey(keys.base, bytesOf(lane)), id]) : null };
   });
   const waiting = places.filter(({ score }) => score !== null);
   waiting.sort((a, b) => Number(b.score) - Number(a.score) || (a.job.id < b.job.id ? 1 : -1));

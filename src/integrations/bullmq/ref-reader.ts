@@ -3,10 +3,10 @@
  * so the last long list is kept. A job's alias never changes.
  */
 
-import { jobKey } from "../../transition/store/keys.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
+import { jobKey } from "../../transition/store/keys.ts";
 import { readHash } from "./job-reads.ts";
 import type { QueueStore } from "./queue-store.ts";
 

@@ -5,12 +5,12 @@
  * it, so only one of two competing versions wins. Permanent failures get a typed error; the caller retries the rest.
  */
 
-import { VERSION_KEY } from "../../protocol/key-names.ts";
 import type { Reply } from "../../core/engine/engine.ts";
 import { errorPrefix } from "../../core/engine/rejection.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { VERSION_KEY } from "../../protocol/key-names.ts";
 
 /** Sends one plain command. Rejects on an error reply or a missing reply. */
 export type RunCommand = (parts: readonly Bytes[]) => Promise<Reply>;

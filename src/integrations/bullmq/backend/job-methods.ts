@@ -1,8 +1,8 @@
 /** Adds, changes and removes single jobs. */
 
-import { deduplicationNoteKey } from "../../../transition/store/keys.ts";
 import type { IQueueBackend, JobJson, JobProgress, MinimalJob, ParentKeyOpts, RetryOptions } from "bullmq";
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
+import { deduplicationNoteKey } from "../../../transition/store/keys.ts";
 import { addAll, addAlone } from "../add-jobs.ts";
 import { hasLockedDescendant, readChildren, removeChildren, removeJob } from "../children.ts";
 import { Dependencies } from "../dependencies.ts";

@@ -3,9 +3,9 @@
  * apply failure policies a second time and move parents.
  */
 
-import { childrenKey, dependenciesKey, childStatesKey, jobPartKey } from "../../../transition/store/keys.ts";
 import { CHILD_STATES, UNINDEXED_MAX } from "../../../features/flow/child-pages.ts";
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
+import { childrenKey, childStatesKey, dependenciesKey, jobPartKey } from "../../../transition/store/keys.ts";
 import { jobJsonOf, policyOf } from "../job-record.ts";
 import { queueNameOf, refOf, splitJobKey } from "../names.ts";
 import type { QueueStore } from "../queue-store.ts";

@@ -8,7 +8,6 @@
  * backing off from 100 ms to 1 s.
  */
 
-import { VERSION_KEY } from "../../../protocol/key-names.ts";
 import type { EntryHandle, EntryListener, Reply, WakeHandle, WakeListener } from "../../../core/engine/engine.ts";
 import type { Timer } from "../../../core/engine/ports.ts";
 import { errorPrefix } from "../../../core/engine/rejection.ts";
@@ -16,6 +15,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { splitQueueKey } from "../../../protocol/key.ts";
+import { VERSION_KEY } from "../../../protocol/key-names.ts";
 import { EntryHub, type EntryHubOptions } from "../blocking/entry-hub.ts";
 import { WakeHub, type WakeHubOptions } from "../blocking/wake-hub.ts";
 import { runOnSession } from "../call/run-on-session.ts";

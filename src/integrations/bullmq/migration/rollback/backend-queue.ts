@@ -1,10 +1,10 @@
 /** Finds the queues that BullMQ's classes use on EchoMQ, and gives access to both sides of each. */
 
-import { EVERY_QUEUE } from "../../../../protocol/key-names.ts";
-import { metaKey } from "../../../../transition/store/keys.ts";
 import type { Engine, Reply } from "../../../../core/engine/engine.ts";
 import { keyPagesEverywhere } from "../../../../features/command/key-pages.ts";
 import { type Bytes, textOf } from "../../../../protocol/bytes.ts";
+import { EVERY_QUEUE } from "../../../../protocol/key-names.ts";
+import { metaKey } from "../../../../transition/store/keys.ts";
 import { qualifiedNameOf } from "../../names.ts";
 import { QueueStore } from "../../queue-store.ts";
 import type { Session } from "../../session.ts";

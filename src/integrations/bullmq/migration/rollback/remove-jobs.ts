@@ -1,7 +1,7 @@
 /** Removes jobs from EchoMQ one by one, each after finding it in BullMQ's keys. Any other job stays. */
 
-import { jobKey } from "../../../../transition/store/keys.ts";
 import { type Bytes, bytesOf } from "../../../../protocol/bytes.ts";
+import { jobKey } from "../../../../transition/store/keys.ts";
 import { jobJsonOf } from "../../job-record.ts";
 import type { BackendQueue } from "./backend-queue.ts";
 import { type Placement, readPlacement } from "./journal.ts";

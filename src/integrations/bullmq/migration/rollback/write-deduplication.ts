@@ -1,10 +1,10 @@
 /** Writes deduplication keys to BullMQ with their remaining lifetime. One scan serves all queues. */
 
-import { EVERY_QUEUE } from "../../../../protocol/key-names.ts";
-import { deduplicationNoteKey, deduplicationKey } from "../../../../transition/store/keys.ts";
 import { keyPagesEverywhere } from "../../../../features/command/key-pages.ts";
 import { dedupText } from "../../../../features/deduplication/dedup-name.ts";
 import { type Bytes, bytesOf } from "../../../../protocol/bytes.ts";
+import { EVERY_QUEUE } from "../../../../protocol/key-names.ts";
+import { deduplicationKey, deduplicationNoteKey } from "../../../../transition/store/keys.ts";
 import { jobJsonOf } from "../../job-record.ts";
 import { fullIdOf } from "../../long-ids.ts";
 import { jobIdOf } from "../../names.ts";
