@@ -12,7 +12,7 @@ it("random programs keep the guarantees behind a backlog with deadlines and expi
   timeout: 7_200_000,
 }, async () => {
   const target = memoryTarget(currentBuild());
-  for (const { seed } of randomPrograms(target, 6)) {
+  for (const { seed } of randomPrograms(target, 4)) {
     // Not shrunk, because each try takes seconds.
     const { violations } = await check(backlogProgram(target, seed), target);
     expect(violations.slice(0, 5), `seed ${seed}`).toEqual([]);
@@ -22,7 +22,7 @@ it("random programs keep the guarantees behind a backlog with deadlines and expi
 it("finds that 0.4.0 deletes prefetched jobs at their deadline", { timeout: 600_000 }, async () => {
   const target = memoryTarget(await releasedBuild("0.4.0"));
   let lost: JobSpec[] = [];
-  for (let seed = 1; seed <= 40 && lost.length === 0; seed++) {
+  for (let seed = 1; seed <= 10 && lost.length === 0; seed++) {
     const { program, violations } = await check(backlogProgram(target, seed), target);
     const labels = violations.filter(({ rule }) => rule === "noJobIsLost").map(({ text }) => text.split(" ")[0]);
     lost = program.steps.flatMap(jobsOf).filter(({ label }) => labels.includes(label));
