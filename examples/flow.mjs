@@ -25,7 +25,10 @@ const reports = new Worker("reports", async (_, { children }) => {
     Object.fromEntries(
       counts
         .filter(({ queueName }) => queueName === "files")
-        .map(({ result }, at) => [`page ${at + 1}`, { name: "draw", queueName: "pages", data: { rows: result } }]),
+        .map(({ result }, at) => [
+          `page ${at + 1}`,
+          { name: "draw", queueName: "pages", data: { rows: result }, opts: { inheritLane: true } },
+        ]),
     ),
   );
   return [...Object.values(drawn), `without ${lost.error.split("\n")[0]}`];

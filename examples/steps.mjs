@@ -21,7 +21,12 @@ async function fulfil(job, { step }) {
   await step.sleep("cool-off", "50ms");
   const reply = await step.wait("review", { for: ["approve", "reject"], timeout: "3d" });
   if (reply?.name !== "approve") return step.run("refund", () => `refunded ${payment}`);
-  const parcel = await step.call("ship", { queueName: "warehouse", name: "ship", data: job.data });
+  const parcel = await step.call("ship", {
+    queueName: "warehouse",
+    name: "ship",
+    data: job.data,
+    opts: { inheritLane: true },
+  });
   return `${parcel}, approved by ${reply.data.by}`;
 }
 

@@ -430,6 +430,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
   SHOW: { type: "array", items: { type: "array", items: { type: "string" } } },
   SKIP: { enum: [1, 0, -1] },
   UNREPEAT: { enum: [1, 0] },
+  SCHARGE: { type: "integer", minimum: -1 },
   SFINISH: { enum: ["completed", "dead", "scheduled", "clean_up", "passed_on", "unread", "needs_id", "gone"] },
   SPARK: { enum: [1, 0] },
   SPOLL: {
@@ -600,6 +601,7 @@ export const REFUSALS: Readonly<Record<Verb, readonly string[]>> = {
   SHOW: [],
   SKIP: [],
   UNREPEAT: [],
+  SCHARGE: [],
   SFINISH: ["EMQSTALE complete token mismatch", "EMQSTATE job is not active", "EMQKIND job id must be JOB-namespaced"],
   SPARK: [
     "EMQSTALE job gone",

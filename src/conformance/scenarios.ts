@@ -134,6 +134,7 @@ import { tokenScenarios } from "./rule/tokens.ts";
 import { ttlScenarios } from "./rule/ttl.ts";
 import { wakeScenarios } from "./rule/wake.ts";
 import type { Scenario, ScenarioDraft, ScenarioGroup } from "./scenario.ts";
+import { schargeScenarios } from "./steps/scharge.ts";
 import { sfinishScenarios } from "./steps/sfinish.ts";
 import { sparkScenarios } from "./steps/spark.ts";
 import { spollScenarios } from "./steps/spoll.ts";
@@ -252,6 +253,7 @@ const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[
     sstartScenarios,
     sfinishScenarios,
     sresumeScenarios,
+    schargeScenarios,
   ],
   operator: [
     qpauseScenarios,

@@ -228,6 +228,7 @@ export const RECORD_FIELDS = [
   "waiters",
   "watch",
   "output",
+  "retry_wait",
   "suspended",
   "steps",
   "kept",

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "5b29c39e7b684c8d";
+export const REVISION: string = "152536a9fa3131ff";

@@ -114,6 +114,7 @@ export type Verb =
   | "SHOW"
   | "SKIP"
   | "UNREPEAT"
+  | "SCHARGE"
   | "SFINISH"
   | "SPARK"
   | "SPOLL"
@@ -3460,10 +3461,10 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "line", kind: "bytes" },
       { name: "limiter", kind: "bytes" },
       { name: "level", kind: "integer", min: 0, max: 100 },
-      { name: "cost", kind: "integer", min: 1, max: 1048576 },
+      { name: "cost", kind: "integer", min: 1, max: 1000000000000 },
       { name: "latest", kind: "integer", min: 0, max: 9007199254740991 },
     ],
-    optional: [],
+    optional: [{ name: "mode", kind: "word", words: ["aside", "served"] }],
     uses: [
       "meta",
       "gexempt",
@@ -3547,8 +3548,8 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     ],
     moreKeys: [],
     args: [
-      { name: "pause_ms", kind: "integer", min: 0, max: 2147483648 },
-      { name: "refund", kind: "integer", min: 0, max: 1048576 },
+      { name: "pause_ms", kind: "integer", min: 0, max: 31622400000 },
+      { name: "refund", kind: "integer", min: 0, max: 1000000000000 },
       { name: "charged_at", kind: "integer", min: 0, max: 9007199254740991 },
     ],
     optional: [],
@@ -3589,7 +3590,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     args: [
       { name: "queue", kind: "bytes" },
       { name: "waiting", kind: "integer", min: 0, max: 9007199254740991 },
-      { name: "cost", kind: "integer", min: 0, max: 1048576 },
+      { name: "cost", kind: "integer", min: 0, max: 1000000000000 },
       { name: "unused", kind: "integer", min: 0, max: 9007199254740991 },
       { name: "concurrency", kind: "integer", min: 0, max: 100000 },
       { name: "poll_ms", kind: "integer", min: 1, max: 2147483648 },
@@ -3632,7 +3633,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "lane", kind: "name", empty: true },
       { name: "rank", kind: "word", words: ["new", "offered", "started"] },
       { name: "offer", kind: "word", words: ["0", "1"] },
-      { name: "cost", kind: "integer", min: 1, max: 1048576 },
+      { name: "cost", kind: "integer", min: 1, max: 1000000000000 },
       { name: "concurrency", kind: "integer", min: 0, max: 100000 },
       { name: "lease_ms", kind: "integer", min: 1, max: 2147483648 },
       { name: "wait_ms", kind: "integer", min: 0, max: 2147483648 },
@@ -4589,6 +4590,40 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "ring",
       "gheld",
       "g:<group>:away",
+      "gindex:<part>",
+    ],
+  },
+  SCHARGE: {
+    plane: "steps",
+    access: "write",
+    grows: false,
+    keys: [
+      { name: "row", type: "job:<id>", id: 0 },
+      { name: "base", type: "" },
+    ],
+    moreKeys: [],
+    args: [
+      { name: "id", kind: "bytes" },
+      { name: "token", kind: "integer", min: 0, max: 9007199254740991 },
+    ],
+    optional: [],
+    uses: [
+      "meta",
+      "gexempt",
+      "ginherited",
+      "glimit",
+      "gcap",
+      "gbackoff",
+      "g:<group>:usage",
+      "rate",
+      "resumed",
+      "g:<group>:pending",
+      "gheld",
+      "job:<id>",
+      "limiter",
+      "g:<group>:hold",
+      "g:<group>:away",
+      "gimplicit",
       "gindex:<part>",
     ],
   },

@@ -111,6 +111,7 @@ import { show } from "./repeat/show.ts";
 import { skip } from "./repeat/skip.ts";
 import { unrepeat } from "./repeat/unrepeat.ts";
 import type { Transition } from "./server.ts";
+import { scharge } from "./steps/scharge.ts";
 import { sfinish } from "./steps/sfinish.ts";
 import { spark } from "./steps/spark.ts";
 import { spoll } from "./steps/spoll.ts";
@@ -233,6 +234,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   SHOW: show,
   SKIP: skip,
   UNREPEAT: unrepeat,
+  SCHARGE: scharge,
   SFINISH: sfinish,
   SPARK: spark,
   SPOLL: spoll,

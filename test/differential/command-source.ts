@@ -436,6 +436,7 @@ export class CommandSource {
   #lineCall(): Step {
     const [id, line] = [this.#claimed(), this.#one(["api:", "api:k"])];
     const wait = [line, "api", this.#one(["0", "0", "1"]), this.#one(["1", "3"]), "9007199254740991"];
+    if (wait[3] === "3" && line === "api:k") wait.push(wait[2] === "1" ? "aside" : "served");
     if (this.#chance(0.6)) return this.#act("LINEJOIN", [id, this.#token(id), ...wait]);
     if (this.#chance(0.3)) return this.#act("LINEDUE", [this.#one(["0", "500"])]);
     const only = this.#chance(0.3) ? [this.#one(["", ...LANES])] : [];
@@ -510,6 +511,7 @@ export class CommandSource {
       [6, fenced("SPARK", () => [this.#one(["0", "0", "1"]), due(), this.#one(["0", "1"]), this.#one(["", "go\0x"])])],
       [1, fenced("SRESET", () => this.#some(1, () => this.#text()))],
       [1, fenced("SRESUME", () => ["2"])],
+      [2, fenced("SCHARGE", () => [])],
       [3, () => this.#act("SSEND", [this.#id(), this.#one(["go", "g"]), this.#text(), this.#one(["", "k"])])],
       [1, () => this.#act("SSEND", [this.#id(), "go", this.#text(), "k", "any", "receipt", "3600000"])],
       [1, () => this.#act("SSEND", [this.#id(), "g", this.#text(), "", "any"])],

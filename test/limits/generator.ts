@@ -112,5 +112,9 @@ function workOf(draw: Draw, hasNewApi: boolean): Work {
     { needs: both, how: "nested" },
     { needs: both, how: hasNewApi ? "together" : "nested" },
   );
-  return { ...shape, callMs: draw.ms(0, 6), ...(draw.chance(0.2) && { inStep: true }) };
+  const callMs = draw.ms(0, 6);
+  if (!draw.chance(0.2)) return { ...shape, callMs };
+  // A workflow goes round several times, as an agent does.
+  const needs = shape.how === "in turn" && hasNewApi ? [...shape.needs, api, api] : shape.needs;
+  return { ...shape, needs, callMs, inStep: true };
 }

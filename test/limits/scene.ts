@@ -15,6 +15,11 @@ export interface Job extends Add {
   calls: number;
 }
 
+/** Whether a job's next permit goes ahead of others. That of a new step does not. */
+export function isStarted({ permits, work }: Job): boolean {
+  return permits > 0 && !(work.inStep && work.how === "in turn");
+}
+
 interface Run {
   readonly job: Job;
   /** Whether its worker is still the current one. */

@@ -55,6 +55,26 @@ function allowingNewArguments(scenario: Scenario, oldCommands: typeof VERBS): Sc
   return { ...scenario, run };
 }
 
+/** `refuse_values` sends one more than each maximum. Sends one more than the current maximum instead. */
+function withCurrentBounds(scenario: Scenario, oldCommands: typeof VERBS): Scenario {
+  if (scenario.name !== "refuse_values") return scenario;
+  const run: Scenario["run"] = (trial) => {
+    // No bound of the releases before 0.3.0 has changed.
+    if (Reflect.has(trial, "refusal")) return scenario.run(trial);
+    const rejection = trial.rejection.bind(trial);
+    trial.rejection = (command, keys, args) => {
+      const beyond = (commands: typeof VERBS, at: number) => String(Number(commands[command].args[at]?.max) + 1);
+      return rejection(
+        command,
+        keys,
+        args.map((arg, at) => (arg === beyond(oldCommands, at) ? beyond(VERBS, at) : arg)),
+      );
+    };
+    return scenario.run(trial);
+  };
+  return { ...scenario, run };
+}
+
 it.each(RELEASES)("the current transitions pass the conformance suite of %s", async (release) => {
   const old = await releasedBuild(release);
   const { EnginePort } = old.load("./dist/conformance/engine-port.js") as typeof Port;
@@ -73,7 +93,11 @@ it.each(RELEASES)("the current transitions pass the conformance suite of %s", as
   for (const scenario of SCENARIOS) {
     const verdict = await runScenario(
       port,
-      expectingNewData(allowingNewArguments(scenario, oldCommands), engine, doctor.inspectQueue),
+      expectingNewData(
+        allowingNewArguments(withCurrentBounds(scenario, oldCommands), oldCommands),
+        engine,
+        doctor.inspectQueue,
+      ),
       options,
     );
     verdicts.push({ name: scenario.name, ...verdict });

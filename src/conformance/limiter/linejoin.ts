@@ -32,6 +32,18 @@ export const linejoinScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "linejoin_aside",
+    contract: "A job that is set aside records its level, joins no line and keeps its due time.",
+    async run(t) {
+      const id = await limitedJob(t);
+      await t.act("RESCHEDULE", [id, "in", "9000000"]);
+      const due = await t.score("schedule", id);
+      same(await t.act("LINEJOIN", [id, "1", "other:", "other", "2", "1", "5", "aside"]), 0, "the reply");
+      same([await t.field(id, "limiter_wait"), await t.score("schedule", id)], ["1 0 2 1 5 other:", due], "the job");
+      same(await t.command("ZCARD", t.key("limited")), 1, "the number of lines");
+    },
+  },
+  {
     name: "linejoin_rescheduled",
     contract: "A job that is given another due time counts as delayed in its lane, and no longer as waiting.",
     async run(t) {

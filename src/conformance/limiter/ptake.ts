@@ -33,6 +33,18 @@ export async function outcomeOf(t: Trial, name: string, request: Request): Promi
 
 export const ptakeScenarios: readonly ScenarioDraft[] = [
   {
+    name: "ptake_large_quota",
+    contract: "Every algorithm counts 10^12 units over 366 days, and says how long a refused call must wait.",
+    async run(t) {
+      for (const algorithm of ["window", "sliding", "bucket"]) {
+        const rates = ["1000000000000", "31622400000", algorithm, "0"];
+        same(await outcomeOf(t, "first", { cost: 6e11, rates }), "granted", `the first call of a ${algorithm}`);
+        same(await takePermit(t, "second", { cost: 5e11, rates }), ["later", 900_000], "a call beyond the quota");
+        same(await outcomeOf(t, "third", { cost: 4e11, rates }), "granted", "the rest of the quota");
+      }
+    },
+  },
+  {
     name: "ptake_cost",
     contract: "A call needs its whole cost in every rate limit, and a refused one is charged nothing.",
     async run(t) {

@@ -22,9 +22,9 @@ export type RateLimitAlgorithm = "window" | "sliding" | "bucket";
  * await queue.setLimits({ rate: { max: 100, duration: "1s" } });
  */
 export interface Rate {
-  /** Jobs that may start in one `duration`: 1 to 1,048,576. */
+  /** Jobs that may start in one `duration`: 1 to 1,048,576. For a `Limiter`, up to 10^12 units. */
   readonly max: number;
-  /** From 1 ms to 24 days. */
+  /** From 1 ms to 24 days, or to 366 days for a `Limiter`. */
   readonly duration: Duration;
   /**
    * The algorithm. `window` (default): a fixed window from the first job. `sliding`: about `max` in any `duration`.
@@ -33,7 +33,7 @@ export interface Rate {
   readonly algorithm?: RateLimitAlgorithm;
   /** @deprecated Use `algorithm`. */
   readonly way?: RateLimitAlgorithm;
-  /** The bucket size, 1 to 1,048,576, default `max`. 1 spaces jobs evenly. For `bucket` only. */
+  /** The bucket size, in the same range as `max`, which is its default. 1 spaces jobs evenly. For `bucket` only. */
   readonly burst?: number;
 }
 
@@ -43,12 +43,25 @@ export const RATE_CLAIMS_MAX = 1_048_576;
 /** Maximum rate limit period, in ms. */
 export const RATE_DURATION_MS_MAX = 2_147_483_648;
 
+const DAY_MS = 86_400_000;
+
+/** The largest values of a rate limit. */
+interface RateBounds {
+  readonly units: number;
+  readonly ms: number;
+}
+
+const CLAIM_BOUNDS: RateBounds = { units: RATE_CLAIMS_MAX, ms: RATE_DURATION_MS_MAX };
+
 /**
  * Encodes a rate limit as command arguments. `null` removes the limit.
  *
  * @throws EchoMQError `invalid_rate`, `unknown_option`, `invalid_option`.
  */
-export function rateArguments(rate: Rate | null): [max: Bytes, duration: Bytes, algorithm: Bytes, burst: Bytes] {
+export function rateArguments(
+  rate: Rate | null,
+  bounds: RateBounds = CLAIM_BOUNDS,
+): [max: Bytes, duration: Bytes, algorithm: Bytes, burst: Bytes] {
   if (rate === null) return ["0", "1", "window", "0"];
   if (typeof rate !== "object") throw invalid("A rate limit must be { max, duration } or null", rate);
   assertKnownOptions(rate, {
@@ -58,15 +71,16 @@ export function rateArguments(rate: Rate | null): [max: Bytes, duration: Bytes, 
   });
   const { max, duration, burst } = rate;
   const [algorithm = "window", option] = renamedOption(rate, "algorithm");
-  assertClaims(max, "max");
+  assertClaims(max, "max", bounds);
   if (duration === undefined) throw invalid('rate.duration must be a duration such as "1s"', duration);
   const ms = durationMs(duration, "duration");
-  if (ms < 1 || ms > RATE_DURATION_MS_MAX) throw invalid("rate.duration must be from 1 ms to 24 days", duration);
+  if (ms < 1 || ms > bounds.ms)
+    throw invalid(`rate.duration must be from 1 ms to ${Math.floor(bounds.ms / DAY_MS)} days`, duration);
   if (!RATE_LIMIT_ALGORITHMS.includes(algorithm)) {
     throw invalid(`rate.${option} must be one of ${RATE_LIMIT_ALGORITHMS.join(", ")}`, algorithm);
   }
   if (burst !== undefined && algorithm !== "bucket") throw invalid(`rate.burst requires ${option} "bucket"`, algorithm);
-  if (burst !== undefined) assertClaims(burst, "burst");
+  if (burst !== undefined) assertClaims(burst, "burst", bounds);
   return [String(max), String(ms), algorithm, String(burst ?? 0)];
 }
 
@@ -82,9 +96,9 @@ export function rateOf(max: Bytes | null, duration: Bytes | null, burst: Bytes |
   return withAliases(rate, { algorithm });
 }
 
-function assertClaims(value: unknown, name: string): void {
-  if (Number.isInteger(value) && Number(value) >= 1 && Number(value) <= RATE_CLAIMS_MAX) return;
-  throw invalid(`rate.${name} must be an integer from 1 to ${RATE_CLAIMS_MAX}`, value);
+function assertClaims(value: unknown, name: string, { units }: RateBounds): void {
+  if (Number.isInteger(value) && Number(value) >= 1 && Number(value) <= units) return;
+  throw invalid(`rate.${name} must be an integer from 1 to ${units}`, value);
 }
 
 function invalid(what: string, value: unknown): EchoMQError {

@@ -27,6 +27,7 @@ import { waitsFor } from "./flow-parents.ts";
 import { type FlowItem, type FlowPlan, FlowPlanner, type FlowQueue } from "./flow-plan.ts";
 import { warnOfIgnoredFlowOptions } from "./flow-shared-mode.ts";
 import { type AddedFlowJob, childExists, FlowWriter, flowCycle } from "./flow-writer.ts";
+import { LaneEscapes } from "./lane-escapes.ts";
 import { CYCLE_ERROR } from "./stranded-children.ts";
 
 /** Dependencies of {@link ChildAdder}. */
@@ -79,6 +80,7 @@ export class ChildAdder {
   readonly #jobs: Jobs;
   readonly #flows: Flows;
   readonly #names: NamedQueues;
+  readonly #escapes: LaneEscapes;
   /** Opened lazily, because most workers never add children. */
   #idSource: IdGeneratorSource | undefined;
 
@@ -87,6 +89,7 @@ export class ChildAdder {
     this.#planner = new FlowPlanner(options);
     this.#jobs = new Jobs(options.engine);
     this.#flows = new BatchingFlows(options.engine);
+    this.#escapes = new LaneEscapes(options.engine, options.logger ?? options.engine.ports.logger);
     this.#names = new NamedQueues(options.engine);
   }
 
@@ -135,6 +138,7 @@ export class ChildAdder {
     const { engine, telemetry, onAdded, logger = engine.ports.logger } = this.#options;
     for (const { queue } of plan.items) this.#names.note(queue);
     warnOfIgnoredFlowOptions(engine, logger, plan);
+    this.#escapes.check(addition.id, plan);
     const onSubstitute = (substituteId: string) =>
       addition.expect([{ ...knownOf(addition, key, plan.root, progress.ids), substituteId }]);
     const anchor = { id: addition.id, queue: addition.queue, onSubstitute };

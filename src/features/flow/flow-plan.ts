@@ -57,6 +57,8 @@ export interface FlowItem {
   readonly policy: ChildPolicy | undefined;
   readonly parents: readonly FlowLink[];
   readonly children: readonly FlowItem[];
+  /** Its parent's lane, if it has none and does not set `inheritLane`. */
+  readonly lostLane?: string | undefined;
 }
 
 /** A validated flow. */
@@ -80,6 +82,7 @@ interface OpenItem {
   /** A callback counts as a parent even without children. */
   readonly isCallback?: boolean;
   payload: Bytes;
+  lostLane?: string | undefined;
 }
 
 /** An unvalidated job. */
@@ -273,6 +276,7 @@ export class FlowPlanner {
     const job = literal as UncheckedJob | undefined;
     const { opts, inheritance } = inheritLane(job?.opts, place.inherited);
     const item = this.#item(job === undefined || opts === undefined ? job : { ...job, opts }, at, key);
+    if (inheritance.lane === undefined && job?.opts?.inheritLane === undefined) item.lostLane = place.inherited.lane;
     if (parent !== undefined) tie(item, parent, item.policy);
     items.push(item);
     const { children = [] } = literal as UncheckedJob;

@@ -2,7 +2,8 @@
  * The permits of one run of a handler, across all limiters. They decide the claim that its next call has.
  *
  * Unless `maxWait` is set, a job that has had no permit does not wait in place, where it would hold a worker's slot and
- * escape its queue's order. One that has had a permit does, because a restart would repeat its calls.
+ * escape its queue's order. One that has had a permit does, because a restart would repeat its calls. A step
+ * stores its result, so the next step waits like a new job.
  */
 
 import type { SignalLike } from "../../core/support/signal.ts";
@@ -10,7 +11,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { CallerRun, LinePlace } from "../permits/limiter-host.ts";
-import { limiterDelay } from "../retry/control-error.ts";
+import { limiterDelay, type PermitWait } from "../retry/control-error.ts";
 import type { AttemptContext } from "../worker/attempt.ts";
 import type { Permit, PermitRequest } from "./permit.ts";
 import { RequestOrder, type Turn } from "./request-order.ts";
@@ -22,6 +23,9 @@ const LEVEL_MAX = 8;
 const WAIT_GROWTH = 4;
 const LONG_WAIT_MS_MIN = 1000;
 const LONG_WAIT_MS_MAX = 3_600_000;
+
+/** How long a job that has no slot to wait in is delayed. */
+const ASIDE_MS = 5000;
 
 /** The code that calls a limiter. `run` is `undefined` if it is not a handler. */
 export interface Caller {
@@ -45,7 +49,9 @@ interface Scope {
 
 /** What a call's job had done before it. */
 interface History {
-  readonly isStarted: boolean;
+  readonly rank: PermitRequest["rank"];
+  /** Whether it is still started work once it has left its worker, and so goes first in a line. */
+  readonly staysStarted: boolean;
   /** Whether a restart would repeat a call. */
   readonly repeats: boolean;
 }
@@ -59,6 +65,17 @@ export interface Grant {
   innerFailure?: { readonly error: unknown };
 }
 
+/** A call that gets no permit in this run. */
+interface Refusal {
+  readonly permit: Permit;
+  readonly place: LinePlace | undefined;
+  readonly ms: number;
+  readonly level: number;
+  /** Whether its caller waits even if it swallows the error. */
+  readonly mustWait: boolean;
+  readonly mode: PermitWait["mode"];
+}
+
 const byContext = new WeakMap<object, JobPermits>();
 
 export class JobPermits {
@@ -67,10 +84,12 @@ export class JobPermits {
   #opening: Grant | undefined;
   readonly #order = new RequestOrder();
   readonly #scopes = new WeakMap<object, Scope>();
-  readonly #isBatch: boolean;
+  readonly #context: object;
+  /** The granted permits that may not have ended yet. */
+  readonly #held = new Set<Permit>();
 
   private constructor(context: object) {
-    this.#isBatch = "of" in context;
+    this.#context = context;
   }
 
   static of(context: object): JobPermits {
@@ -131,7 +150,7 @@ export class JobPermits {
   }
 
   async #acquire(
-    permits: readonly Permit[],
+    permits: readonly [Permit, ...Permit[]],
     caller: NestedCaller,
     outer: Grant | undefined,
     scope: Scope,
@@ -141,40 +160,72 @@ export class JobPermits {
     this.#place ??= run?.host.readPlace().catch(() => undefined);
     const place = await this.#place;
     const level = place?.level ?? 0;
-    const history = outer?.history ?? {
-      isStarted: run === undefined || this.#order.hasHadPermit || level > 0,
-      repeats: scope.order.hasHadPermit,
-    };
-    const rank = history.isStarted ? "started" : place?.isOffered === true ? "offered" : "new";
+    const history = outer?.history ?? this.#historyOf(run, scope, place);
+    // This job may wait for long. Without a slot to do that in, it would only repeat its calls once more.
+    if (level >= REPEATED_LEVEL && !this.#order.hasHadPermit && (await run?.host.takeWaitingSlot()) === false) {
+      throw this.#refuse(run, scope, { permit: permits[0], place, ms: ASIDE_MS, level, mustWait: true, mode: "aside" });
+    }
     for (const permit of permits) {
-      const usesOffer = this.#unusedOffer(place) === permit.line;
+      const { line, source } = permit;
+      const usesOffer = this.#unusedOffer(place) === line;
       this.#hasUsedOffer ||= usesOffer;
-      const wait = waitOf(permit, rank, history, level);
-      const ms = await acquireFor(caller, scope, permit, { ...wait, rank, usesOffer });
+      const claim = usesOffer && history.rank === "new" ? "offered" : history.rank;
+      const wait = waitOf(permit, claim, history, level);
+      // An offer also lets a job pass the lines of its other limiters, but not the more urgent jobs in them.
+      const yields = claim === "offered" && !usesOffer && (await run?.host.isOutranked(line)) === true;
+      const { ms, lacksSlot } = await acquireFor(caller, scope, permit, {
+        ...wait,
+        rank: yields ? "new" : claim,
+        usesOffer,
+      });
       if (ms === undefined) continue;
       assertNotSelfBlocked(permit, caller.enclosing);
-      const { line, cost, source } = permit;
-      const next = history.repeats ? Math.min(Math.max(level, 1) + 1, LEVEL_MAX) : Math.max(level, +history.isStarted);
       if (history.repeats) {
         const advice = "Put each call in its own step.run, or raise maxWait.";
         source.log.warn("repeats", `job ${run?.host.jobId} got no permit in time and will repeat its calls. ${advice}`);
       }
-      const unusedOffer = this.#unusedOffer(place);
-      this.#hasUsedOffer = true;
-      const refused = { limiter: source.settings.name, line, cost, level: next, unusedOffer };
-      const error = limiterDelay(ms, refused);
       // These calls wait in place briefly or not at all, so a caller that swallows errors would lose most of them.
-      const mustWait = source.settings.hasMaxWait ? wait.waitMs < source.settings.waitMs : !history.repeats;
-      const { refusals } = scope;
-      if (!refusals.mustWait) run?.host.noteRefusal(refused.limiter, mustWait ? { ms, permit: refused } : undefined);
-      if (mustWait) refusals.add({ line, error, at: source.engine.ports.clock.now() }, this.#canEnforceWait(run));
-      throw error;
+      const mustWait = source.settings.hasMaxWait
+        ? lacksSlot || wait.waitMs < source.settings.waitMs
+        : !history.repeats;
+      const mode = this.#order.hasHadPermit ? "served" : undefined;
+      throw this.#refuse(run, scope, { permit, place, ms, level: nextLevel(history, level), mustWait, mode });
     }
     this.#noteGrant(permits, caller, scope);
     return { permits, history, turn };
   }
 
+  #historyOf(run: CallerRun | undefined, scope: Scope, place: LinePlace | undefined): History {
+    const repeats = scope.order.hasHadPermit;
+    const isFirst = !this.#order.hasHadPermit;
+    // A call outside the steps is made again by every replay.
+    const replaysCall = this.#scopes.get(this.#context)?.order.hasHadPermit === true;
+    const isUnderWay = run?.kind === "step" ? repeats || replaysCall : run?.kind === "clean-up" || !isFirst;
+    // The place in the line is good for one permit.
+    const staysStarted = run === undefined || isUnderWay || (isFirst && (place?.level ?? 0) > 0);
+    if (this.#holdsPermit() || staysStarted) return { rank: "started", staysStarted, repeats };
+    return { rank: isFirst && place?.isOffered === true ? "offered" : "new", staysStarted, repeats };
+  }
+
+  #holdsPermit(): boolean {
+    for (const permit of this.#held) if (permit.hasEnded) this.#held.delete(permit);
+    return this.#held.size > 0;
+  }
+
+  /** Returns the error that makes the caller wait. */
+  #refuse(run: CallerRun | undefined, { refusals }: Scope, refusal: Refusal): Error {
+    const { permit, place, ms, level, mustWait, mode } = refusal;
+    const { line, cost, source } = permit;
+    const refused = { limiter: source.settings.name, line, cost, level, mode, unusedOffer: this.#unusedOffer(place) };
+    this.#hasUsedOffer = true;
+    const error = limiterDelay(ms, refused);
+    if (!refusals.mustWait) run?.host.noteRefusal(refused.limiter, mustWait ? { ms, permit: refused } : undefined);
+    if (mustWait) refusals.add({ line, error, at: source.engine.ports.clock.now() }, this.#canEnforceWait(run));
+    return error;
+  }
+
   #noteGrant(permits: readonly Permit[], { run, turn }: NestedCaller, scope: Scope): void {
+    for (const permit of permits) this.#held.add(permit);
     this.#order.noteGrant(turn);
     scope.order.noteGrant(turn);
     for (const { line, source } of permits) {
@@ -184,7 +235,7 @@ export class JobPermits {
 
   /** A worker lets a batch, and the code between a workflow's steps, go on after it has swallowed a refusal. */
   #canEnforceWait(run: CallerRun | undefined): boolean {
-    if (run === undefined || this.#isBatch) return false;
+    if (run === undefined || "of" in this.#context) return false;
     return (run.scope as Partial<AttemptContext>).stepsIfAny?.()?.hasSteps !== true;
   }
 
@@ -198,8 +249,8 @@ async function acquireFor(
   { run, signal }: Caller,
   scope: Scope,
   permit: Permit,
-  request: Omit<PermitRequest, "host" | "signal" | "onWait">,
-): Promise<number | undefined> {
+  request: Omit<PermitRequest, "host" | "signal" | "onWait" | "takeSlot">,
+): Promise<{ readonly ms: number | undefined; readonly lacksSlot: boolean }> {
   let hasWaited = false;
   const assertWanted = (): void => {
     scope.hasGivenUp ||= hasWaited && run?.hasFailed() === true;
@@ -211,9 +262,24 @@ async function acquireFor(
     assertWanted();
     run?.excuse(ms);
   };
-  const ms = await permit.acquire({ ...request, host: run?.host, signal, onWait });
-  assertWanted();
-  return ms;
+  let hasSlot: boolean | undefined;
+  const takeSlot = async (): Promise<boolean> => {
+    hasSlot = await run?.host.takeWaitingSlot();
+    return hasSlot !== false;
+  };
+  try {
+    const ms = await permit.acquire({ ...request, host: run?.host, signal, onWait, takeSlot });
+    assertWanted();
+    return { ms, lacksSlot: hasSlot === false };
+  } finally {
+    if (hasSlot === true) run?.host.returnWaitingSlot();
+  }
+}
+
+/** The level with which a refused job joins its line. */
+function nextLevel({ repeats, staysStarted }: History, level: number): number {
+  if (repeats) return Math.min(Math.max(level, 1) + 1, LEVEL_MAX);
+  return staysStarted ? Math.max(level, 1) : 0;
 }
 
 /** Checked only after the wait, because an outer call that does not await the inner one may end in time. */

@@ -17,8 +17,9 @@ export interface LimiterOptions {
   /** A rate limit on starting calls, or up to 8 that all apply. Default: no limit. */
   readonly rate?: Rate | readonly Rate[];
   /**
-   * How long a handler waits in place for a permit, holding its worker slot, 0 ms to 1 min. By default, a job waits for
-   * its first permit in its queue. For a later one it waits 10 s if a restart would repeat a call, and otherwise 1 s.
+   * How long a handler waits in place for a permit, holding its worker slot, 0 ms to 1 min. By default, a job or step
+   * waits for its first permit in its queue. For a later one it waits 10 s if a restart would repeat a call, and
+   * otherwise 1 s.
    */
   readonly maxWait?: Duration;
   /** How long a crashed process keeps its permits, at least 100 ms. Default 30 s. A live process renews them. */
@@ -35,7 +36,7 @@ export interface LimiterKeyOptions {
 
 /** Options of one call under a limiter. */
 export interface LimiterRunOptions extends LimiterKeyOptions {
-  /** The units that the call takes from each rate limit, up to the smallest `max` or `burst`. Default 1. */
+  /** The units that the call takes from each rate limit, from 0 to the smallest `max` or `burst`. Default 1. */
   readonly cost?: number | undefined;
 }
 
@@ -54,8 +55,8 @@ export interface LimiterSettings extends LimiterLimits {
 /** The bounds of spec/limiter/ptake.json and padjust.json. */
 const CONCURRENCY_MAX = 100_000;
 const RATES_MAX = 8;
-const COST_MAX = 1_048_576;
-const PAUSE_MS_MAX = 2 ** 31;
+const COST_MAX = 1e12;
+const DURATION_MS_MAX = 366 * 86_400_000;
 
 const WAIT_MS_MAX = 60_000;
 const WAIT_MS_DEFAULT = 1000;
@@ -105,14 +106,14 @@ export function assertLimiterName(name: unknown): void {
 /** Throws `invalid_option` for a cost that the limits could never allow. */
 export function checkedCost(options: LimiterRunOptions | undefined, { costMax }: LimiterSettings): number {
   const { cost = 1 } = options ?? {};
-  assertWhole(cost, "cost", { min: 1, max: costMax });
+  assertWhole(cost, "cost", { min: 0, max: costMax });
   return cost;
 }
 
 /** @throws EchoMQError `invalid_option`. */
 export function checkedPauseMs(duration: Duration): number {
   const ms = durationMs(duration, "duration");
-  assertWhole(ms, "duration", { min: 0, max: PAUSE_MS_MAX });
+  assertWhole(ms, "duration", { min: 0, max: DURATION_MS_MAX });
   return ms;
 }
 
@@ -133,7 +134,7 @@ function checkedRates(option: Rate | readonly Rate[]): Bytes[][] {
   if (rates.length > RATES_MAX || rates.includes(null as never)) {
     throw new EchoMQError("invalid_rate", `rate must be { max, duration } or up to ${RATES_MAX} of them`);
   }
-  const encoded = rates.map(rateArguments);
+  const encoded = rates.map((rate) => rateArguments(rate, { units: COST_MAX, ms: DURATION_MS_MAX }));
   // Usage is stored by duration and algorithm.
   if (new Set(encoded.map(([, duration, way]) => `${duration} ${way}`)).size < encoded.length) {
     throw new EchoMQError(

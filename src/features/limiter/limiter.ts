@@ -16,6 +16,7 @@ import { limiterKeys, lineOf } from "../permits/limiter-keys.ts";
 import { type LimiterStatus, permitName, readLimiterStatus } from "../permits/limiter-status.ts";
 import type { BatchContext } from "../worker/batch/batch-gatherer.ts";
 import type { Context } from "../worker/handler/context.ts";
+import { warnOfConflictingLimits } from "./conflicting-limits.ts";
 import type { Caller } from "./job-permits.ts";
 import { callerOf, callWithPermits } from "./limited-call.ts";
 import {
@@ -74,6 +75,7 @@ export class LimiterCore implements AsyncDisposable {
       log: new ThrottledLog(ports.clock, settings.logger, `limiter ${quote(name)}`),
       onEnd: (permit, hasFreed) => this.#forget(permit, hasFreed),
     };
+    warnOfConflictingLimits(this.#source);
     this.#idPrefix = Math.floor(ports.random() * Number.MAX_SAFE_INTEGER).toString(36);
   }
 
@@ -128,7 +130,7 @@ export class LimiterCore implements AsyncDisposable {
    * Grants no permit for `duration`, in any queue or process, as an HTTP 429 demands. Running calls continue, and a
    * longer pause stays in effect.
    *
-   * @param duration up to 24 days.
+   * @param duration up to 366 days.
    * @throws EchoMQError `invalid_option`, `closed`.
    */
   async pauseFor(duration: Duration, options?: LimiterKeyOptions): Promise<void> {

@@ -33,7 +33,7 @@ export interface PermitSource {
   readonly settings: LimiterSettings;
   readonly engine: Engine;
   readonly local: LocalLimiter;
-  readonly log: ThrottledLog<"release" | "renewal" | "expired" | "repeats">;
+  readonly log: ThrottledLog<"release" | "renewal" | "expired" | "repeats" | "conflict">;
   /** Called once when a permit has ended. `hasFreed`: that may let another caller go on. */
   readonly onEnd: (permit: Permit, hasFreed: boolean) => Promise<void>;
 }
@@ -46,6 +46,8 @@ export interface PermitRequest {
   readonly waitMs: number;
   readonly isPatient: boolean;
   readonly signal: SignalLike | undefined;
+  /** Called before a new job first waits in place. Returns whether its worker can spare the slot. */
+  readonly takeSlot: () => Promise<boolean>;
   /** Called before each wait in place, with its length. */
   readonly onWait: ((ms: number) => void) | undefined;
 }
@@ -53,7 +55,9 @@ export interface PermitRequest {
 export class Permit {
   readonly source: PermitSource;
   readonly line: Bytes;
+  /** At least 1. A call that costs nothing is sent without the rate limits instead. */
   readonly cost: number;
+  readonly #rates: readonly Bytes[];
   readonly #keys: readonly Bytes[];
   readonly #id: Bytes;
   /** The server may list this permit as waiting or held. */
@@ -67,7 +71,8 @@ export class Permit {
   constructor(source: PermitSource, line: Bytes, cost: number, id: Bytes) {
     this.source = source;
     this.line = line;
-    this.cost = cost;
+    this.cost = Math.max(1, cost);
+    this.#rates = cost === 0 ? [] : source.settings.rates;
     this.#keys = limiterKeys(line);
     this.#id = id;
   }
@@ -89,13 +94,14 @@ export class Permit {
     const caller = [this.#id, bytesOf(host?.queue ?? ""), bytesOf(host?.lane ?? "")];
     const limits = [this.cost, settings.concurrency, settings.leaseMs].map(String);
     const startedAt = clock.now();
-    let { rank } = request;
+    let rank = this.#rankOf(request);
+    let isNew = request.rank === "new";
     let reportedUntil = startedAt;
     for (let [waitMs, usesOffer] = [request.waitMs, request.usesOffer]; ; usesOffer = false) {
       signal?.throwIfAborted();
       this.#isListed = true;
       const wait = [String(waitMs), request.isPatient ? "patient" : "bounded"];
-      const args = [...caller, rank, usesOffer ? "1" : "0", ...limits, ...wait, ...settings.rates];
+      const args = [...caller, rank, usesOffer ? "1" : "0", ...limits, ...wait, ...this.#rates];
       const reply = listOf(await engine.act("PTAKE", requestKeys(this.line), args));
       const [outcome, ms] = [bytesReply(reply[0] ?? null), numberReply(reply[1] ?? null)];
       this.#isListed = outcome === "wait" || (outcome === "granted" && settings.concurrency > 0);
@@ -105,13 +111,12 @@ export class Permit {
         if (this.#isListed) this.#renewLater();
         return undefined;
       }
-      if (rank === "new") {
-        // Callers that wait in place go first, so a new job may join them only while no job waits in a queue.
-        if (await this.#hasQueuedJobs()) {
+      if (isNew) {
+        if (!(await this.#mayWaitInPlace(request))) {
           waitMs = 0;
           continue;
         }
-        rank = "started";
+        [isNew, rank] = [false, "started"];
       }
       const pollMs = Math.min(POLL_MS_MAX, Math.max(POLL_MS_MIN, Math.floor((clock.now() - startedAt) / 4)));
       const sleepMs = ms > 0 ? Math.min(ms, SLEEP_MS_MAX) : Math.min(pollMs, waitMs);
@@ -142,13 +147,13 @@ export class Permit {
   }
 
   async #end(wasUsed: boolean): Promise<void> {
-    const { engine, settings, log, onEnd } = this.source;
+    const { engine, log, onEnd } = this.source;
     const { clock } = engine.ports;
     const granted = this.#granted;
     const calls: Promise<unknown>[] = [];
     this.#renewal?.cancel();
-    if (!wasUsed && granted !== undefined && settings.rates.length > 0) {
-      const args = ["0", String(this.cost), String(granted.serverAt), ...settings.rates];
+    if (!wasUsed && granted !== undefined && this.#rates.length > 0) {
+      const args = ["0", String(this.cost), String(granted.serverAt), ...this.#rates];
       calls.push(engine.act("PADJUST", this.#keys, args));
     }
     if (this.#isListed) {
@@ -165,10 +170,16 @@ export class Permit {
     await onEnd(this, calls.length > 0);
   }
 
-  async #hasQueuedJobs(): Promise<boolean> {
+  /** A call that no limit counts takes nothing from the jobs that wait, so it may pass them. */
+  #rankOf({ rank }: PermitRequest): PermitRequest["rank"] {
+    return this.#rates.length === 0 && this.source.settings.concurrency === 0 ? "started" : rank;
+  }
+
+  /** Callers that wait in place go first, so a new job may join them only while no job waits in a queue. */
+  async #mayWaitInPlace({ takeSlot }: PermitRequest): Promise<boolean> {
     const { engine } = this.source;
     const { limiter, key } = parseLine(this.line);
-    return (await readLimiterStatus(engine, limiter, key)).queues.length > 0;
+    return (await readLimiterStatus(engine, limiter, key)).queues.length === 0 && (await takeSlot());
   }
 
   async #sleep(ms: number, signal: SignalLike | undefined): Promise<void> {

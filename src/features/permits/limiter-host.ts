@@ -28,7 +28,9 @@ export interface LocalLimiter {
 /** How a job left a line. */
 export interface LinePlace {
   readonly line: Bytes;
-  /** 0: it had had no permit. 1: it had. Each further level is a restart that repeated a call. */
+  /**
+   * 0: it waited by lane and priority. 1: it was started work. Each further level is a restart that repeated a call.
+   */
   readonly level: number;
   readonly isOffered: boolean;
 }
@@ -52,6 +54,12 @@ export interface LimiterHost {
   introduce(limits: LimiterLimits, local?: LocalLimiter): void;
   /** Returns the place that the job had in a line before this run, if any. */
   readPlace(): Promise<LinePlace | undefined>;
+  /** Whether a job of the same lane and a higher priority waits in this line. */
+  isOutranked(line: Bytes): Promise<boolean>;
+  /** Lets the job wait in its worker slot, unless that would leave none for other work. This ends with the run. */
+  takeWaitingSlot(): Promise<boolean>;
+  /** Reverses one successful {@link LimiterHost.takeWaitingSlot}. */
+  returnWaitingSlot(): void;
   /** Extends the job's timeout. */
   excuse(ms: number): void;
   /**
@@ -66,6 +74,8 @@ export interface CallerRun {
   readonly host: LimiterHost;
   /** Identifies the code that runs again after a refusal: a step's function, or else the handler. */
   readonly scope: object;
+  /** What that code is. `clean-up` is an undo, or any code of a job that is cancelled or dying. */
+  readonly kind: "handler" | "step" | "clean-up";
   /** Aborted when that code should stop. Clean-up after a cancellation has none, unless it is a step's function. */
   readonly signal: Signal | undefined;
   /** How long after that abort the code is abandoned. */

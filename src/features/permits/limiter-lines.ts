@@ -87,6 +87,19 @@ export async function readOldestLimitedTime(engine: Engine, queue: string, lane?
   return times.reduce(earlier, undefined);
 }
 
+/** Whether a line has a job of this job's lane with a higher priority. */
+export async function isOutrankedIn(
+  engine: Engine,
+  line: Bytes,
+  job: { readonly id: string; readonly queueName: string },
+): Promise<boolean> {
+  const [lane = "", priority = "0"] = await readFields(engine, job, "group", "priority");
+  if (priority === "0") return false;
+  const key = `${new QueueKeys(job.queueName).base}limited:jobs:${line}:${lane}`;
+  const [, score] = listOf(await engine.command(["ZRANGE", key, "0", "0", "WITHSCORES"]));
+  return Number(score) < 2 * Number(priority);
+}
+
 /** Returns a job's wait, unless the job is gone or has run since. A line's entry may be outdated in that way. */
 export async function readWait(engine: Engine, queue: string, id: string): Promise<LimiterWait | undefined> {
   if (!isValidId(id)) return undefined;

@@ -46,7 +46,15 @@ export function readOnlyContextParts(
   source: ReplaySource,
   { id, name, lane }: WorkerJob,
 ): Omit<ContextParts, "stepsOf"> {
-  const limiterCalls = { introduce: ignore, readPlace: drop, excuse: ignore, noteRefusal: ignore };
+  const limiterCalls = {
+    introduce: ignore,
+    readPlace: drop,
+    excuse: ignore,
+    noteRefusal: ignore,
+    isOutranked: unreachable,
+    takeWaitingSlot: unreachable,
+    returnWaitingSlot: ignore,
+  };
   return {
     childrenOf: () => readOnlyChildren(source, id),
     outputOf: () => ({ resume: drop, discard: drop, write: drop }),
@@ -81,6 +89,7 @@ export function readOnlyStepHost(
     noteEmptied: ignore,
     extendTimeout: ignore,
     poll: unreachable,
+    chargeRetry: unreachable,
     suspend: unreachable,
     restart: unreachable,
     encode: unreachable,

@@ -23,6 +23,11 @@ export interface PermitWait {
   readonly cost: number;
   /** Another line, whose offer the job will not use now. */
   readonly unusedOffer: string | undefined;
+  /**
+   * `aside`: the job lacks a slot to wait in, so it joins no line, which would offer it the permit again at once.
+   * `served`: its run has had a permit.
+   */
+  readonly mode?: "aside" | "served" | undefined;
 }
 
 /** The action that a control error requests. */

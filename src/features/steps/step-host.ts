@@ -69,6 +69,8 @@ export interface StepHost {
    * job is then requeued without using an attempt, so the caller must bound how often it asks.
    */
   saveOnCrash(field: Bytes, value: Bytes | undefined): void;
+  /** Charges a step's retry to the rate limits of the queue and lane. Returns 0, or the ms until they allow it. */
+  chargeRetry(): Promise<number>;
   /** Records that the handler has called a step. */
   noteUse(): void;
   /** Reports that storing a step's result dropped the data of an instance of this class. */

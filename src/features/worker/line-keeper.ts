@@ -17,9 +17,10 @@ import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 import type { LimiterHost, LimiterLimits, LinePlace, LocalLimiter } from "../permits/limiter-host.ts";
 import { parseLine, requestKeys } from "../permits/limiter-keys.ts";
-import { parseLimiterWait } from "../permits/limiter-lines.ts";
+import { isOutrankedIn, parseLimiterWait } from "../permits/limiter-lines.ts";
 import type { PermitWait } from "../retry/control-error.ts";
 import type { Attempt } from "./attempt.ts";
+import { WaitingSlots } from "./waiting-slots.ts";
 
 /** A line is checked at least this often, or less if there are so many that it would exceed 100 checks a second. */
 const CHECK_MS = 1000;
@@ -51,6 +52,8 @@ export interface LineKeeperOptions extends PeriodicOptions {
   readonly stopGraceMs: number;
   /** How many jobs share one permit. */
   readonly batchSize: number;
+  /** How many jobs the worker runs at once. */
+  readonly concurrency: () => number;
   readonly isPaused: () => boolean;
 }
 
@@ -87,6 +90,7 @@ export class LineKeeper extends PeriodicService {
   /** The lines to check at once, each with the number of its offers that will not be used. */
   #woken = new Map<Bytes, number>();
   readonly #joining = new Set<Promise<unknown>>();
+  readonly #slots = new WaitingSlots();
   #lineCount = 0;
   #nextAt = NEVER;
 
@@ -96,7 +100,7 @@ export class LineKeeper extends PeriodicService {
   }
 
   hostOf(attempt: Attempt): LimiterHost {
-    const { queue, stopGraceMs } = this.#options;
+    const { engine, queue, stopGraceMs, concurrency, batchSize } = this.#options;
     return {
       queue,
       jobId: attempt.id,
@@ -104,6 +108,13 @@ export class LineKeeper extends PeriodicService {
       stopGraceMs,
       introduce: (limits, local) => this.#introduce(limits, local),
       readPlace: () => this.#readPlace(attempt),
+      isOutranked: (line) => isOutrankedIn(engine, line, { id: attempt.id, queueName: queue }),
+      // An outdated server cannot set a job aside.
+      takeWaitingSlot: () =>
+        Promise.resolve(
+          engine.outdatedServer !== undefined || this.#slots.take(attempt, Math.ceil(concurrency() / batchSize)),
+        ),
+      returnWaitingSlot: () => this.#slots.release(attempt),
       excuse: (ms) => {
         attempt.excusedMs += ms;
       },
@@ -120,6 +131,7 @@ export class LineKeeper extends PeriodicService {
     const { limiter, line, level, cost, unusedOffer } = wait;
     if (unusedOffer !== undefined) this.#wake(unusedOffer, 1);
     const args = [id, String(claimed.token), line, bytesOf(limiter), ...[level, cost, latest].map(String)];
+    if (wait.mode !== undefined) args.push(wait.mode);
     const joined = engine
       .act("LINEJOIN", [keys.row(id), keys.base], args)
       .then(() => this.#wake(line, 0), onError)

@@ -161,6 +161,7 @@ export class WorkerParts {
       retention: new RetentionPolicy({ completed: settings.keepCompleted, dead: settings.keepDead }),
       concurrency: settings.concurrency,
       joinPool: settings.joinPool,
+      isBatch: (this.host?.batchSize ?? 1) > 1,
       crashLimit: settings.crashLimit,
       laneBatch: this.host?.laneBatch ?? 0,
       outage: this.outage,
@@ -442,6 +443,7 @@ export class WorkerParts {
       ...this.#upkeepOptions("checking the jobs that wait for a limiter"),
       keys,
       stopGraceMs: this.#settings.stopGraceMs,
+      concurrency: () => this.loop.concurrency,
       batchSize: this.host?.batchSize ?? 1,
       isPaused: () => this.#options.isClosing() || this.#options.isPaused() || this.loop.isPausedRemotely,
     });

@@ -36,7 +36,8 @@ import {
   readEstimates,
   unlistDeferred,
 } from "../store/limits/permits.ts";
-import { RATE_MS_MAX, type Rate } from "../store/limits/rate-arithmetic.ts";
+import type { Quota } from "../store/limits/quota.ts";
+import { RATE_MS_MAX } from "../store/limits/rate-arithmetic.ts";
 
 /** Positions in the arguments. */
 const PERMIT = 0;
@@ -68,7 +69,7 @@ const DEFERRED_MAX = 1000000;
 
 /** What a limiter can offer at the moment. */
 interface Supply {
-  readonly windows: Rate[];
+  readonly windows: Quota[];
   readonly concurrency: number;
   /** The permits that nobody holds. */
   readonly free: number;

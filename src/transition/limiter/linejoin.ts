@@ -34,6 +34,7 @@ const LIMITER = 3;
 const LEVEL = 4;
 const COST = 5;
 const LATEST = 6;
+const MODE = 7;
 
 /** Positions in the job's fields. */
 const ATTEMPTS = 0;
@@ -54,7 +55,7 @@ function restoreTtl(s: Server, base: Bytes, id: Bytes, token: number, claimed: B
     replaceDeadline(s, base, id, words.tail);
 }
 
-/** Keys: row, base. Arguments: id, token, line, limiter, level, cost, latest. Returns 1 if the job joined. */
+/** Keys: row, base. Arguments: id, token, line, limiter, level, cost, latest, mode. Returns 1 if the job joined. */
 export function linejoin(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkLinejoin(s, keys, args);
   if (rejection !== "") return s.error(rejection);
@@ -88,11 +89,14 @@ export function linejoin(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
     waitDue: Math.min(s.num(args[LATEST]), s.now() + FALLBACK_MS),
     line: args[LINE],
   };
+  writeLimiterWait(s, base, id, wait);
+  const mode = args.length > MODE ? args[MODE] : "";
+  if (mode === "aside") return 0;
   enterLine(s, base, id, orEmpty(lane), wait);
   // A started job took the permit that this one was offered, so its lane has not had its turn.
-  if (wait.waitLevel === 0 && hadOffer(s, job[LIMITER_WAIT], wait)) moveLaneForward(s, base, wait.line, orEmpty(lane));
+  if (wait.waitLevel === 0 && mode !== "served" && hadOffer(s, job[LIMITER_WAIT], wait))
+    moveLaneForward(s, base, wait.line, orEmpty(lane));
   planCheck(s, base, wait.line, s.now());
-  writeLimiterWait(s, base, id, wait);
   scheduleJob(s, base, id, wait.waitDue);
   if (lane !== false && isInBacklog) listLimited(s, base, id, lane);
   if (wait.waitLevel === 0 && !hasSteps) restoreTtl(s, base, id, wait.waitToken, job[CLAIM_EXPIRES]);

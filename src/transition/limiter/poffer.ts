@@ -103,8 +103,11 @@ function reserve(s: Server, supply: PermitSupply, own: WaitingQueue, lowest: num
 /** Returns the ms after which the queue may get its next permit. */
 function nextPollMs(s: Server, supply: PermitSupply, own: WaitingQueue, lowest: number): number {
   const demand = demandOfNext(supply, own, lowest);
+  // Offers reserve the cost of the first job for each. Cheaper jobs leave units over, which the next can use.
+  const mayBeSpare = Math.max(0, own.offeredUnits - own.offers);
+  demand.units -= mayBeSpare;
   const knownMs = knownWaitMs(s, supply, demand);
-  const isKnown = own.isReady && own.offers < OFFERS_MAX && demand.calls <= supply.freePermits;
+  const isKnown = mayBeSpare === 0 && own.isReady && own.offers < OFFERS_MAX && demand.calls <= supply.freePermits;
   const guessMs = isKnown ? 0 : Math.floor(Math.max(0, s.now() - own.offeredAt) / POLLS_PER_WAIT);
   return Math.max(POLL_MS_MIN, knownMs, guessMs);
 }

@@ -54,6 +54,7 @@ export type JobField =
   | "waiters"
   | "watch"
   | "output"
+  | "retry_wait"
   | "suspended"
   | "steps"
   | "kept"

@@ -2,7 +2,7 @@
 
 import type { History } from "../history.ts";
 import { lineOf, type Need, type Program, QUIET_LANE } from "../program.ts";
-import { type Job, replay, type Scene } from "../scene.ts";
+import { isStarted, type Job, replay, type Scene } from "../scene.ts";
 
 /** How one kind of waiting job is protected from others. */
 interface Precedence {
@@ -33,7 +33,7 @@ function* overtakes(program: Program, history: History, precedence: Precedence):
       if (need === undefined || waiter === other || !event.needs.map(lineOf).includes(lineOf(need))) continue;
       if (precedence.isTurnOf?.(waiter, other)) counts.delete(waiter);
       const rival = precedence.rivalOf(waiter, other);
-      if (rival === undefined || other.permits > 0 || !precedence.isProtected(waiter, scene)) continue;
+      if (rival === undefined || isStarted(other) || !precedence.isProtected(waiter, scene)) continue;
       const own = counts.get(waiter) ?? new Map<string, number>();
       const count = (own.get(rival) ?? 0) + 1;
       counts.set(waiter, own.set(rival, count));
@@ -44,8 +44,8 @@ function* overtakes(program: Program, history: History, precedence: Precedence):
 }
 
 /** A job cannot take an offer while its worker is full. */
-function canTakeFirstPermit({ permits, queue }: Job, scene: Scene): boolean {
-  return permits === 0 && scene.hasFreeSlot(queue);
+function canTakeFirstPermit(job: Job, scene: Scene): boolean {
+  return !isStarted(job) && scene.hasFreeSlot(job.queue);
 }
 
 function isSameLane(one: Job, other: Job): boolean {
@@ -90,7 +90,7 @@ export function secondTenantStartsSoon(program: Program, history: History): Iter
 export function startedWorkGoesFirst(program: Program, history: History): Iterable<string> {
   return overtakes(program, history, {
     isProtected: (waiter, scene) =>
-      waiter.permits > 0 && [...scene.runs.values()].some(({ job, isAsking }) => job === waiter && isAsking),
+      isStarted(waiter) && [...scene.runs.values()].some(({ job, isAsking }) => job === waiter && isAsking),
     rivalOf: () => "new jobs",
   });
 }

@@ -2,7 +2,7 @@
 
 import type { History } from "../history.ts";
 import { callsOf, lineOf, type Need, type Program } from "../program.ts";
-import { finalScene, type Job, type Scene, sample, TICK_MS } from "../scene.ts";
+import { finalScene, isStarted, type Job, type Scene, sample, TICK_MS } from "../scene.ts";
 
 /** How long a permit may stay unused: an offer to each of two other queues lapses, and a worker polls. */
 const UNUSED_MS_MAX = 3500;
@@ -62,6 +62,6 @@ export function* jobsWithoutPermitsAreNotHeldUp(program: Program, history: Histo
   const couldRun = ({ hasStarted, queue, work }: Job, scene: Scene) =>
     work.needs.length === 0 &&
     !hasStarted &&
-    scene.running(queue).filter(({ job, isAsking }) => !isAsking || job.permits > 0).length < program.workers[queue]!;
+    scene.running(queue).filter(({ job, isAsking }) => !isAsking || isStarted(job)).length < program.workers[queue]!;
   for (const text of lasting(program, history, HELD_UP_MS_MAX, couldRun)) yield `${text}, but needs no permit`;
 }

@@ -27,6 +27,12 @@ export interface Difference extends Operation {
   readonly stored: readonly KeyDifference[];
 }
 
+/** Whether a waiting queue's entry reserves more than one unit for each offer. */
+function hasSpareUnits(entry: Reply | undefined): boolean {
+  const words = typeof entry === "string" ? entry.split(" ") : [];
+  return Number(words[8]) > Number(words[5]);
+}
+
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
@@ -49,6 +55,12 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
       ({ name, released, current }) =>
         name.endsWith(":output") && JSON.stringify(current).length < JSON.stringify(released).length,
     ),
+  "A job can wait outside a line, or join it after its lane's turn": ({ command, args }) =>
+    command === "LINEJOIN" && args.length > 7,
+  "A queue asks again soon while its offers may leave units over": ({ command, stored }) =>
+    command === "POFFER" &&
+    stored.some(({ current, changed }) => changed.every((field) => hasSpareUnits(current[field]))),
+  "A step's retry is charged": ({ command }) => command === "SCHARGE",
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */

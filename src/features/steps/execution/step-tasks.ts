@@ -45,6 +45,8 @@ export interface TaskOwner {
   readonly stopped: Promise<void>;
   /** Identifies the run to {@link RunningStep.enclosing}. */
   readonly run: object;
+  /** Whether the retries of steps count against the rate limits of the queue and lane. */
+  readonly chargesRetries: () => boolean;
   /** Whether a step may still start. */
   readonly mayStart: (call: StepCall) => boolean;
   readonly onAttempt: (name: string) => void;
@@ -134,7 +136,13 @@ export class StepTasks {
   }
 
   /** Runs a function once. */
-  async attempt(call: StepCall, request: RunRequest): Promise<void> {
+  attempt(call: StepCall, request: RunRequest): Promise<void> {
+    return isRetry(call) && this.#owner.chargesRetries()
+      ? this.#chargeRetry(call, request)
+      : this.#attempt(call, request);
+  }
+
+  async #attempt(call: StepCall, request: RunRequest): Promise<void> {
     const { id, host, ports, opened, waiting, run } = this.#owner;
     if (undoOf(request) !== undefined) this.#noteStart(call);
     if (needsUndoMark(call) && !(await this.#markUndo(call))) return;
@@ -332,6 +340,14 @@ export class StepTasks {
     if (lastOrder !== call.entry.after) call.entry = { ...call.entry, startedAfter: lastOrder };
   }
 
+  /** Runs a retry if the rate limits allow it. Otherwise it waits, which uses no attempt. */
+  async #chargeRetry(call: StepCall, request: RunRequest): Promise<void> {
+    const inMs = await this.#owner.host.chargeRetry();
+    if (!this.#owner.mayStart(call)) this.#owner.onIdle(call);
+    else if (inMs > 0) this.#owner.onWaiting(call, { inMs });
+    else await this.#attempt(call, request);
+  }
+
   /** Declares an undo before its step starts. Returns whether the step may still start afterwards. */
   async #markUndo(call: StepCall): Promise<boolean> {
     await this.declareUndo(call);
@@ -363,4 +379,9 @@ export class StepTasks {
 /** Whether a step declares an undo that its entry does not record. */
 export function needsUndoMark({ request, entry }: StepCall): boolean {
   return entry.undo !== true && undoOf(request) !== undefined;
+}
+
+/** Whether a step's function runs after a failure. One that comes back from a limiter continues its attempt. */
+function isRetry({ entry }: StepCall): boolean {
+  return entry.kind === "run" && (entry.failed ?? 0) > 0 && entry.limiter === undefined;
 }

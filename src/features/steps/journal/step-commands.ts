@@ -186,6 +186,12 @@ export class StepCommands {
     return await this.#release("SRESET", payload === undefined ? [String(token)] : [String(token), payload]);
   }
 
+  /** Returns 0, the ms to wait, or -1 if the lease is lost. An outdated server charges nothing. */
+  async chargeRetry(token: number): Promise<number> {
+    if (this.#engine.outdatedServer !== undefined) return 0;
+    return Number(await this.#engine.act("SCHARGE", [this.#row, this.#base], [this.#id, String(token)]));
+  }
+
   async resume(token: number, calls: number): Promise<void> {
     await this.#engine.act("SRESUME", [this.#row, this.#base], [this.#id, String(token), String(calls)]);
   }

@@ -427,6 +427,7 @@ export class StepRun {
         this.#onStop = resolve;
       }),
       run: this,
+      chargesRetries: () => state.version.isStrict && state.cancel.reason === undefined && !this.isDying,
       mayStart: (call) => this.#stop === undefined && open.fateOf(call) === "go",
       onIdle: (call) => open.add(call),
       onWaiting: (call, deadline) => open.addWaiting(call, deadline),

@@ -15,6 +15,9 @@ import type { PrefetchSizer } from "./prefetch-size.ts";
 /** With as many settlements, this takes about 0.6 ms of server time. */
 const CLAIMS_PER_TURN_MAX = 128;
 
+/** Handlers that take less than this on average finish a burst so soon that further round trips would not pay. */
+const LONG_JOB_MS = 100;
+
 /** Dependencies of {@link ClaimBudget}. */
 export interface ClaimBudgetOptions {
   readonly concurrency: number;
@@ -25,6 +28,8 @@ export interface ClaimBudgetOptions {
   readonly leased: LeasedAttempts;
   readonly backlog: BacklogEstimate;
   readonly suspects: CrashSuspects;
+  /** Whether a signal would bring the worker back for jobs that it leaves, and its handler takes one job at a time. */
+  readonly canShare: () => boolean;
   /** How the pool learns that the worker wants a slot, and offers it one. */
   readonly demand: Pick<SlotUser, "isWaiting" | "wake">;
 }
@@ -35,6 +40,8 @@ export interface ClaimRequest {
   readonly want: number;
   /** Jobs to prefetch beyond those. */
   readonly ahead: number;
+  /** Whether it leaves slots free, so that other workers get a part of a burst. */
+  readonly isShare: boolean;
   /** Whether the worker has a free slot, but asks for nothing because it has none from its pool. */
   readonly lacksPoolSlot: boolean;
 }
@@ -100,12 +107,20 @@ export class ClaimBudget {
     return Math.min(Math.max(0, room), CLAIMS_PER_TURN_MAX);
   }
 
-  /** Counts `claims` jobs as requested, until {@link ClaimBudget.release}. */
-  reserve(claims: number): ClaimRequest {
+  /** Counts up to `most` jobs as requested, until {@link ClaimBudget.release}. */
+  reserve(most: number): ClaimRequest {
+    const { backlog, prefetchSizer, canShare } = this.#options;
+    const shares = !backlog.mayHaveJobs && prefetchSizer.averageMs >= LONG_JOB_MS && canShare();
+    const claims = shares ? Math.min(most, backlog.share(this.#used())) : most;
     const want = Math.min(claims, this.#freeSlots());
     this.#pool?.take(claims);
     this.#requested += claims;
-    return { want, ahead: claims - want, lacksPoolSlot: this.#pool !== undefined && claims === 0 && this.hasFreeSlot };
+    return {
+      want,
+      ahead: claims - want,
+      isShare: claims < most,
+      lacksPoolSlot: this.#pool !== undefined && claims === 0 && this.hasFreeSlot,
+    };
   }
 
   /** Ends a reservation, because its TURN has a reply or has failed. */

@@ -46,7 +46,7 @@ export class ClaimIntake {
   takeClaimed(turn: SentTurn, { result, stepJournal }: TurnOutcome): void {
     const { buffer, backlog, prefetchSizer, times } = this.#options;
     const { jobs, prefetch = "denied", isUnannounced = false, deadlines } = result;
-    const { want, ahead } = turn.request;
+    const { want, ahead, isShare } = turn.request;
     prefetchSizer.noteRoundTrip(times.repliedAt - turn.sentAt);
     if (!turn.isExtended) prefetchSizer.noteState(prefetch);
     if (ahead > 0) prefetchSizer.noteRequest(jobs.length > want);
@@ -66,7 +66,8 @@ export class ClaimIntake {
     }
     this.#requeueUnwanted(turn, { hasPrefetched: jobs.length > want, isPrefetchDenied: prefetch === "denied" });
     if (want + ahead === 0) return;
-    backlog.noteClaim({ allowed: prefetch === "granted" ? want + ahead : want, received: jobs.length });
+    if (isShare && jobs.length >= want) backlog.noteFullShare(jobs.length);
+    else backlog.noteClaim({ allowed: prefetch === "granted" ? want + ahead : want, received: jobs.length });
   }
 
   /** Takes the jobs that a TURN had claimed when its reply was lost. */

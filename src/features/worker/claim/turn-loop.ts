@@ -48,6 +48,8 @@ export interface TurnLoopOptions extends TurnSettings {
   readonly status: ConnectionStatus;
   readonly concurrency: number;
   readonly crashLimit: number;
+  /** Whether its handler takes several jobs at once. */
+  readonly isBatch: boolean;
   /** A pool further limits the claims. Prefetch must be off. */
   readonly joinPool: JoinPool | undefined;
   readonly prefetchSizer: PrefetchSizer;
@@ -126,7 +128,15 @@ export class TurnLoop {
         if (this.#channel.canSend) this.wakeUp();
       },
     };
-    this.#budget = new ClaimBudget({ ...options, leased, backlog: this.#backlog, suspects: this.#suspects, demand });
+    const canShare = () => wake.isConnected && !options.isBatch;
+    this.#budget = new ClaimBudget({
+      ...options,
+      leased,
+      backlog: this.#backlog,
+      suspects: this.#suspects,
+      demand,
+      canShare,
+    });
     // Each of the remaining parts declares which of these it uses.
     const parts = {
       ...options,

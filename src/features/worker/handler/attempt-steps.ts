@@ -203,6 +203,13 @@ export class AttemptSteps implements StepHost {
     this.#attempt.saveCrash = changes.size === 0 ? undefined : () => this.save([...changes]);
   }
 
+  async chargeRetry(): Promise<number> {
+    const attempt = this.#attempt;
+    const ms = await this.#source.calls.retrying(attempt, () => this.#commands.chargeRetry(attempt.claimed.token));
+    if (ms < 0) throw leaseLost();
+    return ms;
+  }
+
   poll(request: PollRequest): Promise<Signals> {
     const polling = this.#call(() => this.#commands.poll(request));
     if (request.stopping.length === 0) return polling;

@@ -95,10 +95,12 @@ export class JobContext implements Context, AttemptContext {
     const run = this.#attempt.steps;
     const isCleaningUp = run?.hasThrownCancel === true && this.#stopReason === undefined;
     const step = run && RunningStep.enclosing(run);
+    const isUndoing = run?.isDying === true || step?.journalName !== step?.name;
     const host = this.#parts.limiterHostOf(this.#attempt);
     return {
       host: step === undefined ? host : { ...host, noteRefusal: (_, wait) => step.noteRefusal(wait) },
       scope: step ?? this,
+      kind: isCleaningUp || isUndoing ? "clean-up" : step === undefined ? "handler" : "step",
       signal: step?.signal ?? (isCleaningUp ? undefined : this.signal),
       // A closing worker has already waited for its handlers.
       graceMs: () => (this.#stopReason?.code === "closing" ? 0 : host.stopGraceMs),

@@ -90,6 +90,9 @@ function remoteLimiterHost(
     stopGraceMs: Math.floor(stopGraceMs * GRACE_SHARE),
     introduce: ({ name, concurrency, rates }) => void call("introduce", { name, concurrency, rates }).catch(() => {}),
     readPlace: () => call("readPlace") as Promise<LinePlace | undefined>,
+    isOutranked: (line) => call("isOutranked", line) as Promise<boolean>,
+    takeWaitingSlot: () => call("takeWaitingSlot") as Promise<boolean>,
+    returnWaitingSlot: () => void call("returnWaitingSlot").catch(() => {}),
     excuse: (ms) => void call("excuse", ms).catch(() => {}),
     noteRefusal: (limiter, wait) => void call("noteRefusal", limiter, wait).catch(() => {}),
   };
@@ -104,6 +107,7 @@ function remoteStepHost(run: number, forward: Forward): StepHost {
     open: remote("open"),
     save: remote("save"),
     poll: remote("poll"),
+    chargeRetry: remote("chargeRetry"),
     suspend: remote("suspend"),
     block: remote("block"),
     warn: (topic, problem) => void remote("warn")(topic, problem).catch(() => {}),

@@ -29,6 +29,7 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 /** How to turn each changed command into its released form. */
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
+  LINEJOIN: (args) => args.slice(0, 7),
   SREWIND: (args) => (args[1] === "blocked" ? undefined : args),
   SSEND: (args) => (args.length > 5 ? undefined : args),
   SSTART: (args) => (args[3]?.includes("dt") ? undefined : args),

@@ -10,8 +10,8 @@ import type { Server } from "../../server.ts";
 export function checkPadjust(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (keys.length !== 4) return "ERR EMQ.PADJUST takes 4 keys";
   if (args.length < 3) return "ERR wrong number of arguments for 'EMQ.PADJUST' command";
-  if (!s.int(args[0], 0, 2147483648)) return "ERR EMQ.PADJUST bad argument pause_ms";
-  if (!s.int(args[1], 0, 1048576)) return "ERR EMQ.PADJUST bad argument refund";
+  if (!s.int(args[0], 0, 31622400000)) return "ERR EMQ.PADJUST bad argument pause_ms";
+  if (!s.int(args[1], 0, 1000000000000)) return "ERR EMQ.PADJUST bad argument refund";
   if (!s.int(args[2], 0, 9007199254740991)) return "ERR EMQ.PADJUST bad argument charged_at";
   if (args.length > 35) return "ERR EMQ.PADJUST bad argument rate";
   const bad = badRates(s, args, 3);

@@ -11,7 +11,7 @@ export function checkPoffer(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (keys.length !== 5) return "ERR EMQ.POFFER takes 5 keys";
   if (args.length < 6) return "ERR wrong number of arguments for 'EMQ.POFFER' command";
   if (!s.int(args[1], 0, 9007199254740991)) return "ERR EMQ.POFFER bad argument waiting";
-  if (!s.int(args[2], 0, 1048576)) return "ERR EMQ.POFFER bad argument cost";
+  if (!s.int(args[2], 0, 1000000000000)) return "ERR EMQ.POFFER bad argument cost";
   if (!s.int(args[3], 0, 9007199254740991)) return "ERR EMQ.POFFER bad argument unused";
   if (!s.int(args[4], 0, 100000)) return "ERR EMQ.POFFER bad argument concurrency";
   if (!s.int(args[5], 1, 2147483648)) return "ERR EMQ.POFFER bad argument poll_ms";

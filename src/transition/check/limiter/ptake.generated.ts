@@ -14,7 +14,7 @@ export function checkPtake(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (args[2] !== "" && !s.name(args[2])) return "ERR EMQ.PTAKE bad argument lane";
   if (args[3] !== "new" && args[3] !== "offered" && args[3] !== "started") return "ERR EMQ.PTAKE bad argument rank";
   if (args[4] !== "0" && args[4] !== "1") return "ERR EMQ.PTAKE bad argument offer";
-  if (!s.int(args[5], 1, 1048576)) return "ERR EMQ.PTAKE bad argument cost";
+  if (!s.int(args[5], 1, 1000000000000)) return "ERR EMQ.PTAKE bad argument cost";
   if (!s.int(args[6], 0, 100000)) return "ERR EMQ.PTAKE bad argument concurrency";
   if (!s.int(args[7], 1, 2147483648)) return "ERR EMQ.PTAKE bad argument lease_ms";
   if (!s.int(args[8], 0, 2147483648)) return "ERR EMQ.PTAKE bad argument wait_ms";

@@ -3,9 +3,10 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { notifyWorkers } from "../../store/events.ts";
-import { hasField, replaceField } from "../../store/job.ts";
+import { hasField, readField, replaceField } from "../../store/job.ts";
 import { noteCancel } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
+import { noteResumed } from "../../store/limits/resumed.ts";
 import { isSuccessor } from "../deduplication/successor.ts";
 import { resumeNow } from "../steps/resume.ts";
 
@@ -18,6 +19,8 @@ export function markCancelled(s: Server, base: Bytes, id: Bytes, state: Bytes, r
   if (state === "active") notifyWorkers(s, base, "c", id);
   replaceField(s, row, "cancel", reason);
   if (hasField(s, row, "steps")) noteCancel(s, row);
+  // Its clean-up must not wait for the rate limit that holds back a step's retry.
+  if (state === "pending" && hasField(s, row, "retry_wait")) noteResumed(s, base, id, readField(s, row, "group"));
   if (state === "active" || state === "pending") return true;
   if (isSuccessor(s, base, id)) return false;
   resumeNow(s, base, id, open);

@@ -1,8 +1,8 @@
-/** Validates the trailing rate limits of `ACQUIRE`. */
+/** Validates the trailing rate limits of the limiter commands. */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { RATE_MAX, RATE_MS_MAX } from "../../store/limits/rate-arithmetic.ts";
+import { QUOTA_MS_MAX, UNITS_MAX } from "../../store/limits/quota.ts";
 
 /** Arguments per rate limit: max, duration, way and burst. */
 export const RATE_WIDTH = 4;
@@ -14,8 +14,8 @@ export function badRates(s: Server, args: Bytes[], from: number): Bytes {
     if (at + RATE_WIDTH > stop) return "rate";
     const way = args[at + 2];
     if (way !== "window" && way !== "sliding" && way !== "bucket") return "rate";
-    if (!s.int(args[at], 1, RATE_MAX) || !s.int(args[at + 1], 1, RATE_MS_MAX)) return "rate";
-    if (!s.int(args[at + 3], 0, RATE_MAX)) return "rate";
+    if (!s.int(args[at], 1, UNITS_MAX) || !s.int(args[at + 1], 1, QUOTA_MS_MAX)) return "rate";
+    if (!s.int(args[at + 3], 0, UNITS_MAX)) return "rate";
   }
   return "";
 }

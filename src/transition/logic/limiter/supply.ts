@@ -14,7 +14,8 @@ import {
   readContention,
   WAITER_COST,
 } from "../../store/limits/permits.ts";
-import { RATE_MAX, type Rate } from "../../store/limits/rate-arithmetic.ts";
+import { type Quota, UNITS_MAX } from "../../store/limits/quota.ts";
+import { RATE_MAX } from "../../store/limits/rate-arithmetic.ts";
 import { readWaitingQueues, type WaitingQueue, type WaitingQueues } from "../../store/limits/waiting-queues.ts";
 import { readWindows, windowsAllow, windowsWaitMs } from "./windows.ts";
 
@@ -22,7 +23,7 @@ import { readWindows, windowsAllow, windowsWaitMs } from "./windows.ts";
 export const LAPSE_MS = 1000;
 
 export interface PermitSupply {
-  readonly windows: Rate[];
+  readonly windows: Quota[];
   readonly heldPermits: number;
   /** The permits that nobody holds. */
   readonly freePermits: number;
@@ -57,7 +58,7 @@ export function readSupply(
   const windows = readWindows(s, limiter, args, from);
   const queues = readWaitingQueues(s, limiter, fields[QUEUE_COUNT]);
   const pausedMs = Math.max(0, numberIn(s, fields[PAUSED_UNTIL], NUMBER_MAX, 0) - s.now());
-  const waiterCost = numberIn(s, fields[WAITER_COST], RATE_MAX, 1);
+  const waiterCost = numberIn(s, fields[WAITER_COST], UNITS_MAX, 1);
   const freePermits = concurrency === 0 ? NUMBER_MAX : concurrency - heldPermits;
   const storedNewcomers = fields[NEWCOMER_COUNT];
   const storedLead = fields[LEAD];
@@ -72,7 +73,7 @@ export function countOffers(supply: PermitSupply): number {
 
 export function addDemand(demand: Demand, calls: number, cost: number): void {
   demand.calls += calls;
-  demand.units += calls * cost;
+  demand.units = Math.min(demand.units + calls * cost, 2 * UNITS_MAX);
 }
 
 export function addOffers(demand: Demand, queue: WaitingQueue): void {
@@ -93,7 +94,7 @@ export function covers(supply: PermitSupply, demand: Demand): boolean {
 
 /** The ms until the pause and the rate limits allow a demand. When a held permit is released is unknown. */
 export function knownWaitMs(s: Server, supply: PermitSupply, demand: Demand): number {
-  return Math.max(supply.pausedMs, windowsWaitMs(s, supply.windows, Math.min(demand.units, RATE_MAX * 2) - 1, 0, 0));
+  return Math.max(supply.pausedMs, windowsWaitMs(s, supply.windows, demand.units - 1, 0, 0));
 }
 
 /** Puts a queue whose jobs have become ready behind the others. */

@@ -8,71 +8,75 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { keepLimiterUsage, type Limiter, readLimiterUsage, writeLimiterUsage } from "../../store/limits/permits.ts";
-import { burstOf, freeAt, type Rate, rateOf } from "../../store/limits/rate-arithmetic.ts";
+import { lowerBucket, nextUnitMs, type Quota, quotaOf, refillMs, scale } from "../../store/limits/quota.ts";
 import { RATE_WIDTH } from "./rate-syntax.ts";
 
 /** Reads the usage of the validated rate limits in `args`, from position `from` on. */
-export function readWindows(s: Server, limiter: Limiter, args: Bytes[], from: number): Rate[] {
-  const windows: Rate[] = [];
+export function readWindows(s: Server, limiter: Limiter, args: Bytes[], from: number): Quota[] {
+  const windows: Quota[] = [];
   const stop = args.length;
   for (let at = from; at < stop; at += RATE_WIDTH) {
     const subject = `:${args[at + 2]}:${args[at + 1]}`;
-    const fields = readLimiterUsage(s, limiter, subject);
-    const rate = rateOf(s, subject, args[at], args[at + 1], burstOf(args, at), fields);
-    if (rate !== false) windows[windows.length] = rate;
+    windows[windows.length] = quotaOf(s, subject, args, at, readLimiterUsage(s, limiter, subject));
   }
   return windows;
 }
 
 /** Whether every limit has a permit for a caller with `ahead` callers before it. */
-export function windowsAllow(windows: Rate[], ahead: number): boolean {
+export function windowsAllow(windows: Quota[], ahead: number): boolean {
   for (const rate of windows) if (ahead >= rate.left) return false;
   return true;
 }
 
 /** The ms until a limit's usage no longer counts. */
-function lifetimeOf(s: Server, rate: Rate): number {
-  if (rate.burst > 0) return Math.ceil(rate.level / rate.max);
+function lifetimeOf(s: Server, rate: Quota): number {
+  if (rate.burst > 0) return refillMs(rate, rate.level, rate.fraction);
   return rate.at - s.now() + (rate.burst === 0 ? 2 * rate.duration : 0);
 }
 
 /** Charges a call's cost to every limit. */
-export function chargeWindows(s: Server, limiter: Limiter, windows: Rate[], cost: number): void {
+export function chargeWindows(s: Server, limiter: Limiter, windows: Quota[], cost: number): void {
   let keepMs = 0;
   for (const rate of windows) {
-    rate.level += rate.burst > 0 ? cost * rate.duration : cost;
+    rate.level += cost;
     writeLimiterUsage(s, limiter, rate);
     keepMs = Math.max(keepMs, lifetimeOf(s, rate));
   }
   if (keepMs > 0) keepLimiterUsage(s, limiter, keepMs);
 }
 
+function refundBucket(rate: Quota, cost: number, elapsedMs: number): void {
+  const refilled = scale(rate.max, elapsedMs, rate.duration);
+  if (refilled.quotient < cost) lowerBucket(rate, cost - refilled.quotient - 1, rate.duration - refilled.remainder);
+}
+
 /** Returns what is left of a charge that was made at the server time `chargedAt`. Other calls' usage stays. */
-export function refundWindows(s: Server, limiter: Limiter, windows: Rate[], cost: number, chargedAt: number): void {
+export function refundWindows(s: Server, limiter: Limiter, windows: Quota[], cost: number, chargedAt: number): void {
   for (const rate of windows) {
     const level = rate.level;
     const before = rate.before;
-    const refilled = Math.min(Math.max(0, s.now() - chargedAt), cost * rate.duration);
-    if (rate.burst > 0) rate.level = Math.max(0, level - Math.max(0, cost * rate.duration - refilled * rate.max));
+    const fraction = rate.fraction;
+    if (rate.burst > 0) refundBucket(rate, cost, Math.max(0, s.now() - chargedAt));
     else if (chargedAt >= (rate.burst === 0 ? rate.at : rate.at - rate.duration))
       rate.level = Math.max(0, level - cost);
     else if (rate.burst === 0 && chargedAt >= rate.at - rate.duration) rate.before = Math.max(0, before - cost);
-    if (rate.level !== level || rate.before !== before) writeLimiterUsage(s, limiter, rate);
+    if (rate.level !== level || rate.before !== before || rate.fraction !== fraction)
+      writeLimiterUsage(s, limiter, rate);
   }
 }
 
 /** Caps a cost at what every limit can ever allow. A job may have joined its line under higher limits. */
-export function affordable(windows: Rate[], cost: number): number {
+export function affordable(windows: Quota[], cost: number): number {
   let most = cost;
   for (const rate of windows) most = Math.min(most, rate.burst > 0 ? rate.burst : rate.max);
   return most;
 }
 
 /** Returns how long permits can stay unused and still be made up for, up to `most` ms: half a limit's refill time. */
-export function slackMs(windows: Rate[], most: number): number {
+export function slackMs(windows: Quota[], most: number): number {
   let ms = most;
   for (const rate of windows) {
-    ms = Math.min(ms, Math.floor(((rate.burst > 0 ? rate.burst : rate.max) * rate.duration) / (2 * rate.max)));
+    ms = Math.min(ms, scale(rate.duration, rate.burst > 0 ? rate.burst : rate.max, 2 * rate.max).quotient);
   }
   return ms;
 }
@@ -80,10 +84,11 @@ export function slackMs(windows: Rate[], most: number): number {
 /**
  * How long the other limits need for the first `count` permits of a fixed window, so that those do not come at once.
  */
-function spreadOf(rate: Rate, windows: Rate[], count: number, turnMs: number): number {
+function spreadOf(rate: Quota, windows: Quota[], count: number, turnMs: number): number {
   let ms = turnMs;
   for (const other of windows) {
-    if (other.duration < rate.duration) ms = Math.max(ms, Math.floor(count / other.max) * other.duration);
+    if (other.duration < rate.duration)
+      ms = Math.max(ms, scale(other.duration, Math.floor(count / other.max), 1).quotient);
   }
   return Math.min(ms, rate.duration - 1);
 }
@@ -94,19 +99,18 @@ function spreadOf(rate: Rate, windows: Rate[], count: number, turnMs: number): n
  * @param holdMs how long `concurrency` permits take; 0 if that is unknown or unlimited.
  * @inline
  */
-export function windowsWaitMs(s: Server, windows: Rate[], ahead: number, holdMs: number, concurrency: number): number {
+export function windowsWaitMs(s: Server, windows: Quota[], ahead: number, holdMs: number, concurrency: number): number {
   let most = 0;
   for (const rate of windows) {
     const over = ahead - rate.left;
     if (over >= 0) {
-      const need = rate.burst > 0 ? rate.left + 1 : Math.min(rate.left + 1, rate.max);
-      let ms = Math.max(0, freeAt(s, rate, need) - s.now());
-      if (rate.burst >= 0) ms += Math.ceil((over * rate.duration) / rate.max);
+      let ms = nextUnitMs(s, rate);
+      if (rate.burst >= 0) ms += refillMs(rate, over, 0);
       else {
         const rounds = Math.floor(over / rate.max);
         const place = over - rounds * rate.max;
         const turnMs = concurrency > 0 ? Math.floor(place / concurrency) * holdMs : 0;
-        ms += rounds * rate.duration + spreadOf(rate, windows, place, turnMs);
+        ms += scale(rate.duration, rounds, 1).quotient + spreadOf(rate, windows, place, turnMs);
       }
       most = Math.max(most, ms);
     }

@@ -6,7 +6,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import type { Rate } from "./rate-arithmetic.ts";
+import { type Quota, storedLevels } from "./quota.ts";
 
 /** The keys of one limiter. */
 export interface Limiter {
@@ -159,9 +159,10 @@ export function readLimiterUsage(s: Server, limiter: Limiter, subject: Bytes): (
 }
 
 /** Stores a rate limit's usage. Follow it with {@link keepLimiterUsage}. */
-export function writeLimiterUsage(s: Server, limiter: Limiter, rate: Rate): void {
+export function writeLimiterUsage(s: Server, limiter: Limiter, rate: Quota): void {
   const subject = rate.subject;
-  s.call("HSET", limiter.usage, `a${subject}`, rate.at, `l${subject}`, rate.level, `p${subject}`, rate.before);
+  const levels = storedLevels(rate);
+  s.call("HSET", limiter.usage, `a${subject}`, rate.at, `l${subject}`, levels[0], `p${subject}`, levels[1]);
 }
 
 /** Keeps the usage and the estimates for at least `ms` more. */

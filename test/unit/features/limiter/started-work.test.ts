@@ -37,7 +37,9 @@ describe("a handler that has had a permit", () => {
     const limiter = limiterOf();
     await add("a", 1, 0);
     const handler = async (_job: unknown, context: Context) => {
-      for (const name of "abc") await context.step.run(name, () => limiter.run(context, () => call(name)));
+      await context.step.run("calls", async () => {
+        for (const name of "abc") await limiter.run(context, () => call(name));
+      });
     };
     work("a", handler, { timeout: 100, stopGrace: 50 });
     await world.advance(2000);
@@ -190,7 +192,7 @@ describe("cost", () => {
     ]);
   });
 
-  it.each([0, 1.5, 11, "2"])("cannot be %j under a limit of 10", async (cost) => {
+  it.each([-1, 1.5, 11, "2"])("cannot be %j under a limit of 10", async (cost) => {
     const limiter = setup({ rate: { max: 10, duration: "1s" } }).limiterOf();
     const context = { signal: new AbortController().signal };
     await expect(limiter.run(context, () => 1, { cost })).rejects.toMatchObject({ code: "invalid_option" });

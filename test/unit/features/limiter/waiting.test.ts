@@ -205,10 +205,10 @@ describe("order", () => {
 describe("with maxWait", () => {
   it.each([ONE_A_SECOND, { concurrency: 1 }])("a first call waits in place under %j", async (limits) => {
     const { world, calls, seen, start, add } = setup({ ...limits, maxWait: "10s" });
-    await add("a", 20, 1000);
-    start("a", { concurrency: 5, timeout: 1500 });
-    await world.advance(21_000);
-    expect([calls.length, seen.runs, seen.completed]).toEqual([20, 20, 20]);
+    await add("a", 9, 1000);
+    start("a", { concurrency: 10, timeout: 1500 });
+    await world.advance(10_000);
+    expect([calls.length, seen.runs, seen.completed]).toEqual([9, 9, 9]);
   });
 
   it("a new job does not pass those that wait in a queue", async () => {

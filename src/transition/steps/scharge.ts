@@ -1,0 +1,64 @@
+/**
+ * `SCHARGE`: charges a step's retry to the rate limits of its queue and lane.
+ *
+ * Under a backlog, claims use up a limit as soon as it opens, so asking again would never succeed. A refused job's next
+ * claim is charged instead, so that the retry takes turns with new jobs.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { checkScharge } from "../check/steps/scharge.generated.ts";
+import { readEffectiveRate } from "../logic/lane/lane-rate.ts";
+import type { Server, TransitionReply } from "../server.ts";
+import { clearField, orEmpty, readFields, replaceField } from "../store/job.ts";
+import { readLaneDefaults } from "../store/lanes/lane-defaults.ts";
+import { backoffEnd } from "../store/limits/cooldowns.ts";
+import { freeAt, priceOf, type Rate } from "../store/limits/rate-arithmetic.ts";
+import { readQueueRate, readQueueRateUsage, saveUsage } from "../store/limits/rates.ts";
+import { readSettings } from "../store/settings.ts";
+
+/** Positions in the job's fields. */
+const STATE = 0;
+const ATTEMPTS = 1;
+const LANE = 2;
+const COST = 3;
+const RETRY_WAIT = 4;
+
+function readJobRates(s: Server, base: Bytes, lane: Bytes | false): Rate[] {
+  const rates: Rate[] = [];
+  const rule = readSettings(s, base, ["max", "duration", "burst"]);
+  const ofQueue = readQueueRate(s, base, rule[0], rule[1], rule[2], readQueueRateUsage(s, base));
+  if (ofQueue !== false) rates[0] = ofQueue;
+  if (lane === false) return rates;
+  const ofLane = readEffectiveRate(s, base, lane, readLaneDefaults(s, base));
+  if (ofLane !== false) rates[rates.length] = ofLane;
+  return rates;
+}
+
+/** Keys: row, base. Arguments: id, token. Returns 0, the ms to wait, or -1 if the token does not hold the job. */
+export function scharge(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const rejection = checkScharge(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
+  const row = keys[0];
+  const base = keys[1];
+  const token = args[1];
+  const job = readFields(s, row, ["state", "attempts", "group", "cost", "retry_wait"]);
+  if (job[STATE] !== "active" || job[ATTEMPTS] !== token) return -1;
+  if (job[RETRY_WAIT] === s.text(s.num(token) - 1)) {
+    clearField(s, row, "retry_wait");
+    return 0;
+  }
+  const rates = readJobRates(s, base, job[LANE]);
+  let opensAt = Math.max(backoffEnd(s, base, ""), backoffEnd(s, base, orEmpty(job[LANE])));
+  for (const rate of rates) {
+    rate.spent = priceOf(s, rate, orEmpty(job[COST]));
+    if (rate.spent > rate.left) opensAt = Math.max(opensAt, freeAt(s, rate, rate.spent));
+  }
+  if (opensAt > s.now()) {
+    replaceField(s, row, "retry_wait", token);
+    return opensAt - s.now();
+  }
+  // A deletion comes first, so that the job can go on at `maxmemory`.
+  clearField(s, row, "retry_wait");
+  for (const rate of rates) saveUsage(s, base, rate);
+  return 0;
+}

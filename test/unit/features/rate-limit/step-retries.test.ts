@@ -1,0 +1,64 @@
+/** The retries of a versioned workflow's steps keep to the rate limits of its queue and lane. */
+
+import { expect, it } from "vitest";
+import { setup } from "../limiter/limited-world.ts";
+
+const RETRY = { attempts: 3, backoff: { type: "fixed", delay: 10 } } as const;
+
+function outage() {
+  const made = setup({ concurrency: 1 });
+  const flaky =
+    (name: string) =>
+    async ({ attempt }: { attempt: number }) => {
+      await made.call(name);
+      if (attempt < 3) throw new Error("HTTP 503");
+    };
+  const seconds = () => made.calls.map(({ name, at }) => `${name}${Math.floor(at / 1000)}`).join(" ");
+  return { ...made, flaky, seconds, texts: made.queue("texts") };
+}
+
+it.each(["queue", "lane", "lane default"])("retries take turns with new jobs under the rate of a %s", async (kind) => {
+  const { world, work, flaky, seconds, texts, seen } = outage();
+  const rate = { max: 1, duration: 1000 };
+  if (kind === "lane") await texts.lane("acme").rate(rate);
+  else await texts.setLimits(kind === "queue" ? { rate } : { lanes: { rate } });
+  for (const name of "abc") await texts.add(name, {}, { lane: "acme" });
+  work("texts", async ({ name }, { step }) => {
+    await step.version(1);
+    await step.run("send", flaky(name), RETRY);
+  });
+  await world.advance(8500);
+  expect([seconds(), seen.completed]).toEqual(["a0 b1 a2 c3 b4 a5 c6 b7 c8", 3]);
+});
+
+it.each([
+  [true, "a0 a0 a0 a1 a1 a2"],
+  [false, "a0 a0 a0 a0 a0 a0"],
+])("parallel retries beside a running step are each charged only with a version (%s)", async (isVersioned, calls) => {
+  const { world, work, flaky, seconds, texts } = outage();
+  await texts.setLimits({ rate: { max: 4, duration: 1000 } });
+  await texts.add("a", {}, { cost: 2 });
+  work("texts", async (_, { step }) => {
+    if (isVersioned) await step.version(1);
+    const sends = ["one", "two"].map((name) => step.run(name, flaky("a"), RETRY));
+    await Promise.all([...sends, step.run("slow", () => world.pause(3000))]);
+  });
+  await world.advance(3500);
+  expect(seconds()).toBe(calls);
+});
+
+it.each([500, 1500])("a job that is cancelled after %d ms undoes its step without waiting for the rate", async (ms) => {
+  const { world, work, call, flaky, names, texts } = outage();
+  await texts.setLimits({ rate: { max: 1, duration: 1000 } });
+  const { id } = await texts.add("order", {}, { priority: 5 });
+  work("texts", async ({ name }, { step }) => {
+    await step.version(1);
+    if (name === "order") await step.run("charge", flaky("charge"), { ...RETRY, undo: () => call("refund") });
+  });
+  await world.advance(100);
+  await texts.add("urgent", {});
+  await world.advance(ms - 100);
+  await texts.cancel(id);
+  await world.advance(100);
+  expect(names()).toEqual(["charge", "refund"]);
+});
