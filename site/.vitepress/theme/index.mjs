@@ -14,7 +14,7 @@ async function draw(source, theme) {
     document.head.append(Object.assign(document.createElement("script"), { src, onload, onerror }));
   });
   await loaded;
-  window.mermaid.initialize({ startOnLoad: false, theme });
+  window.mermaid.initialize({ startOnLoad: false, theme, sequence: { width: 90, diagramMarginX: 0, mirrorActors: false } });
   return (await window.mermaid.render(`diagram-${drawnCount++}`, source)).svg;
 }
 
