@@ -27,12 +27,13 @@ function refund(chargeKey) {
 }
 
 async function fulfil({ data }, { step }) {
+  await step.version(1);
   await step.run("reserve", () => console.log(`reserved a ${data.item}`), {
     undo: () => console.log(`released the ${data.item}`),
   });
   await step.run("charge", ({ key }) => charge(key, data.cents), {
     undo: ({ stepKey }) => refund(stepKey),
-    attempts: 2,
+    undoAttempts: 2,
     backoff: "10ms",
   });
   await step.wait("packed");

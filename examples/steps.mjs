@@ -17,16 +17,15 @@ function charge({ attempt }) {
 }
 
 async function fulfil(job, { step }) {
-  const { payment } = await step.run("charge", charge, { attempts: 3, backoff: "10ms" });
+  await step.version(1);
+  await step.run("charge", charge, { attempts: 3, backoff: "10ms", undo: () => console.log("refunding the card") });
   await step.sleep("cool-off", "50ms");
   const reply = await step.wait("review", { for: ["approve", "reject"], timeout: "3d" });
-  if (reply?.name !== "approve") return step.run("refund", () => `refunded ${payment}`);
-  const parcel = await step.call("ship", {
-    queueName: "warehouse",
-    name: "ship",
-    data: job.data,
-    opts: { inheritLane: true },
-  });
+  if (reply?.name !== "approve") {
+    await step.rollback("rejected");
+    return "refunded";
+  }
+  const parcel = await step.call("ship", { queueName: "warehouse", name: "ship", data: job.data });
   return `${parcel}, approved by ${reply.data.by}`;
 }
 

@@ -20,7 +20,7 @@ const blocks = pages.flatMap(blocksOf);
 const run = promisify(execFile);
 
 /** It is below the installed packages, and git ignores it. */
-const CACHE = join(root, "node_modules", ".cache", "echomq");
+const CACHE = join(root, "node_modules", ".cache", "echomq-pages");
 
 const { exports } = readJson("package.json") as { exports: Record<string, { default?: string }> };
 const entries = Object.entries(exports).flatMap(([name, { default: path }]) => (path ? [[name, path] as const] : []));

@@ -19,8 +19,9 @@ const server = useServer({ tcp: true });
 class Terminals {
   readonly #project: ConsumerProject;
   #stopWorker: (() => Promise<unknown>) | undefined;
-  /** What all commands have printed since the last expected text. */
+  /** What the worker and the dashboard have printed since the last expected text. */
   #output = "";
+  #lastPrinted = "";
 
   constructor(project: ConsumerProject) {
     this.#project = project;
@@ -35,13 +36,13 @@ class Terminals {
       if (this.#stopWorker !== undefined) expect(await this.#stopWorker()).toBe(0);
       this.#stopWorker = this.#start("worker.mjs");
     } else {
-      const printed = await this.#project.run("sh", "-c", command);
-      this.#output += printed;
+      this.#lastPrinted = await this.#project.run("sh", "-c", command);
     }
   }
 
   async expectText(text: string): Promise<void> {
-    await until(() => this.#output.includes(text) || `Expected:\n${text}Printed:\n${this.#output}`);
+    const printed = () => this.#lastPrinted + this.#output;
+    await until(() => printed().includes(text) || `Expected:\n${text}Printed:\n${printed()}`);
     this.#output = "";
   }
 
