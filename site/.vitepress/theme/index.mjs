@@ -14,7 +14,11 @@ async function draw(source, theme) {
     document.head.append(Object.assign(document.createElement("script"), { src, onload, onerror }));
   });
   await loaded;
-  window.mermaid.initialize({ startOnLoad: false, theme, sequence: { width: 90, diagramMarginX: 0, mirrorActors: false } });
+  window.mermaid.initialize({
+    startOnLoad: false,
+    theme,
+    sequence: { width: 90, diagramMarginX: 0, mirrorActors: false },
+  });
   return (await window.mermaid.render(`diagram-${drawnCount++}`, source)).svg;
 }
 

@@ -59,7 +59,7 @@ export interface ReplayReport {
  */
 export async function checkReplay<Payloads extends PayloadMap<Payloads>>(
   queue: QueueCore<Payloads>,
-  handler: NoInfer<Handler<Payloads, unknown> | Handlers<Payloads, unknown>>,
+  handler: Handler<Payloads, unknown> | Handlers<Payloads, unknown>,
   options: CheckReplayOptions = {},
 ): Promise<ReplayReport> {
   const context = queue?.[CONTEXT]?.requireOpen();
