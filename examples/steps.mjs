@@ -25,7 +25,12 @@ async function fulfil(job, { step }) {
     await step.rollback("rejected");
     return "refunded";
   }
-  const parcel = await step.call("ship", { queueName: "warehouse", name: "ship", data: job.data });
+  const parcel = await step.call("ship", {
+    queueName: "warehouse",
+    name: "ship",
+    data: job.data,
+    opts: { inheritLane: true },
+  });
   return `${parcel}, approved by ${reply.data.by}`;
 }
 

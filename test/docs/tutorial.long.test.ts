@@ -50,7 +50,8 @@ class Terminals {
     const stop = this.#start(this.#project.bin("echomq"), "dashboard", "--port", "0");
     const address = () => /http:\/\/127\.0\.0\.1:\d+/.exec(this.#output)?.[0];
     await until(() => address() !== undefined || this.#output);
-    expect(await (await fetch(`${address()}/_api/overview?input={}`)).text()).toContain('"shop"');
+    const overview = async () => (await fetch(`${address()}/_api/overview?input={}`)).text();
+    await until(async () => (await overview()).includes('"dead":1'), "the dashboard shows no dead job");
     await stop();
   }
 
