@@ -1,8 +1,8 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.SREAD. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local S,T,s=redis.call s={
-function(a,b)if#a~=2 then return redis.error_reply("ERR EMQ.SREAD takes 2 keys")elseif#b~=1 then return redis.error_reply("ERR wrong number of arguments for 'EMQ.SREAD' command")else local c=a[2]if string.find(c,"^emq:{[^{}%z]*}:$")==nil or a[1]~=c.."job:"..b[1]then return redis.error_reply("ERR EMQ.SREAD keys do not match the wire-4 layout")end end local c=S("HMGET",a[1],"state","cancel","steps")if not c[1]then return-1 end if c[3]then b=S("HGETALL",a[1]..":steps")else b={nil,nil,nil,nil}end return{T or (
-function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T end)(),c[2],c[1],b}end}
+function(a,b)if#a~=2 then return redis.error_reply("ERR EMQ.SREAD takes 2 keys")elseif#b<1 or#b>2 then return redis.error_reply("ERR wrong number of arguments for 'EMQ.SREAD' command")elseif#b>1 and b[2]~="brief"then return redis.error_reply("ERR EMQ.SREAD bad argument size")else local c=a[2]if string.find(c,"^emq:{[^{}%z]*}:$")==nil or a[1]~=c.."job:"..b[1]then return redis.error_reply("ERR EMQ.SREAD keys do not match the wire-4 layout")end end local c=S("HMGET",a[1],"state","cancel","steps")if not c[1]then return-1 end local d={nil,nil,nil,nil}if c[3]then b=#b>1 and S("HEXISTS",a[1]..":steps","w:large")==1 if b then local e={"w:large","writes","epoch","cancelled","cancel_at","cancel_seen","was_cancelled","next_from","dying","escaped","sent","buffered","buffered_bytes","version","awaits","busy","retry","from","due","repeats"}local f=S("HMGET",a[1]..":steps",unpack(e))b={"brief","1"}for g=1,#e do local h=f[g]if h then b[#b+1]=e[g]b[#b+1]=h end end end d=b or S("HGETALL",a[1]..":steps")end return{T or (
+function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T end)(),c[2],c[1],d}end}
 local v=redis.REDIS_VERSION_NUM or 0
 if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
 for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "152536a9fa3131ff";
+export const REVISION: string = "16c7159bc98f2143";

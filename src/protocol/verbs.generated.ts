@@ -4787,7 +4787,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     ],
     moreKeys: [],
     args: [{ name: "id", kind: "bytes" }],
-    optional: [],
+    optional: [{ name: "size", kind: "word", words: ["brief"] }],
     uses: ["job:<id>:steps"],
   },
   SRESET: {

@@ -327,6 +327,12 @@ const ADDS: Record<string, Feature> = {
       },
     }),
   },
+  "step cache": {
+    since: "0.5.0",
+    covers: "WorkerOptions.stepCacheBytes",
+    job: (t) => ({ workflow: { ...FEATURES["steps"]!.job!(t).workflow!, paddingBytes: 33_000 } }),
+    worker: ({ oneOf }) => ({ options: { stepCacheBytes: oneOf(0, 50_000, 2 ** 20) } }),
+  },
   "spawn timeout": {
     covers: "WaitOptions.timeout",
     hasChildren: true,

@@ -46,6 +46,8 @@ export interface JobSpec {
   readonly workflow?: {
     readonly failures: number;
     readonly run: Options;
+    /** The size of an earlier step's result. */
+    readonly paddingBytes?: number;
     readonly sleepMs: number;
     readonly wait: Options;
   };

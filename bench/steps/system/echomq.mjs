@@ -8,7 +8,8 @@ export function open({ valkeyUrl: connection, valkeyPid, concurrency }) {
   let current;
   let onCompleted;
   const queue = new Queue("workflows", { connection });
-  const worker = new Worker("workflows", (_, { step }) => current(step.run), { connection, concurrency });
+  const handler = (_, { step }) => step.version(1).then(() => current(step.run));
+  const worker = new Worker("workflows", handler, { connection, concurrency });
   worker.on("completed", () => onCompleted());
   worker.on("failed", (_, error) => {
     console.error(error);

@@ -26,6 +26,20 @@ export const sreadScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "sread_brief",
+    contract: "With `brief`, a journal that is marked as large is returned without its steps.",
+    async run(t) {
+      const id = await withStep(t);
+      const read = async () =>
+        listOf(listOf(await t.act("SREAD", [id, "brief"])).at(-1) ?? null)
+          .map(String)
+          .sort();
+      same(await read(), ["1", "done", "s:a", "writes"], "a small journal");
+      await t.act("SSAVE", [id, "1", "2", "w:large", "stamp"]);
+      same(await read(), ["1", "2", "brief", "stamp", "w:large", "writes"], "a large journal");
+    },
+  },
+  {
     name: "sread_in_turn",
     contract: "The run `j` adds a short journal to the reply of a `TURN` that resumes one job.",
     async run(t) {

@@ -59,4 +59,19 @@ export const ssaveScenarios: readonly ScenarioDraft[] = [
       }
     },
   },
+  {
+    name: "ssave_version_and_block",
+    contract: "A version shows in the job's options, and a block in its hash and the index until it is deleted.",
+    async run(t) {
+      const id = await withStep(t);
+      const read = async () => [
+        await t.command("HMGET", t.row(id), "opts", "blocked"),
+        await t.command("ZCARD", t.key("blocked")),
+      ];
+      await t.act("SSAVE", [id, "1", "2", "w:version", "2", "w:blocked", "why"]);
+      same(await read(), [['{"versioned":1}', "why"], 1], "a blocked job");
+      await t.act("SSAVE", [id, "1", "3", "w:blocked", ""]);
+      same(await read(), [['{"versioned":1}', null], 0], "a job that goes on");
+    },
+  },
 ];

@@ -17,6 +17,7 @@ import { type JobPlace, readFields } from "../flow/job-place.ts";
 import { cleanUpOf, isCrashError } from "../job/clean-up-state.ts";
 import { type LimiterWait, parseLimiterWait } from "../permits/limiter-lines.ts";
 import { readAwaitedLimiter } from "../permits/queue-limiters.ts";
+import { readOutline } from "../steps/journal/journal-reader.ts";
 import { StepCommands } from "../steps/journal/step-commands.ts";
 import { readBlocked } from "../steps/operator/blocked-jobs.ts";
 import { currentSteps } from "../steps/operator/current-steps.ts";
@@ -142,7 +143,7 @@ async function withWorkflowState(
 
 /** Describes the steps of a workflow that waits for something else, or is running. */
 async function progressReasons(engine: Engine, job: JobPlace): Promise<Reason[]> {
-  const read = await new StepCommands(engine, job).read();
+  const read = await readOutline(new StepCommands(engine, job));
   if (read === "gone") return [];
   const completed = listSteps(read.journal).filter(({ state }) => state === "completed").length;
   const [step] = currentSteps(read.journal, false);
@@ -151,7 +152,7 @@ async function progressReasons(engine: Engine, job: JobPlace): Promise<Reason[]>
 
 /** Returns the limiters that steps wait for, and then the steps. */
 async function stepsReasons(engine: Engine, job: JobPlace, info: ExplainState): Promise<Reason[]> {
-  const read = await new StepCommands(engine, job).read();
+  const read = await readOutline(new StepCommands(engine, job));
   if (read === "gone") return [{ kind: "steps", completed: 0, waiting: [] }];
   const steps = listSteps(read.journal);
   const waiting = steps.filter(({ state }) => state === "waiting").slice(0, LISTED_NAMES_MAX);

@@ -9,6 +9,7 @@ import type { Mismatch } from "../job/blocked-state.ts";
 import { readOverrides } from "../job/stored-options.ts";
 import { validated } from "../payload/schema.ts";
 import { counterOf } from "../steps/journal/journal.ts";
+import { readJournal } from "../steps/journal/journal-reader.ts";
 import { StepCommands, type StoredJournal } from "../steps/journal/step-commands.ts";
 import { applyOperatorChanges } from "../steps/operator/operator-changes.ts";
 import { hasStartedStep } from "../steps/operator/suspended-jobs.ts";
@@ -52,7 +53,7 @@ export async function replayJob(
   const { engine, queue: queueName, settings } = source;
   let stored: StoredJournal | "gone";
   try {
-    stored = await new StepCommands(engine, { id: claimed.id, queueName }).read();
+    stored = await readJournal(new StepCommands(engine, { id: claimed.id, queueName }));
   } catch (error) {
     if (isEchoMQError(error, "invalid_step")) return { version: 0, mismatch: errorMismatch(error) };
     throw error;

@@ -127,6 +127,11 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
   readonly removeOnFail?: Retention;
   /** How long a job's output stays after the job ends, 1 s to 30 days. Default 10 min. */
   readonly keepOutput?: Duration;
+  /**
+   * The memory for the stored steps of large workflows, which then resume without reading them all again. Default 64
+   * MiB; 0 for none.
+   */
+  readonly stepCacheBytes?: number;
   /** Called with each job that this worker marks dead for reaching `crashLimit`. It may be async; errors are logged. */
   readonly onPoison?: PoisonHook;
   /**
@@ -178,6 +183,7 @@ export interface WorkerSettings {
   readonly keepCompleted: Keep | undefined;
   readonly keepDead: Keep;
   readonly keepOutputMs: number;
+  readonly stepCacheBytes: number;
   readonly onPoison: PoisonHook | undefined;
   readonly runsSchedulers: boolean;
   readonly relaysChildResults: boolean;
@@ -211,6 +217,7 @@ const WORKER_TABLE = {
     "removeOnComplete",
     "removeOnFail",
     "keepOutput",
+    "stepCacheBytes",
     "onPoison",
     "schedulers",
     "flowRelay",
@@ -308,6 +315,7 @@ export function workerSettings(
     codec,
     keepCompleted: checkedRetention(options.removeOnComplete, "removeOnComplete"),
     keepDead: checkedRetention(options.removeOnFail, "removeOnFail") ?? defaultKeepDead(engine),
+    stepCacheBytes: checkedStepCache(options),
     keepOutputMs: boundedMs(keepOutput, "keepOutput", { min: KEEP_OUTPUT_MS_MIN, max: KEEP_OUTPUT_MS_MAX }),
     onPoison: checkedHook(options.onPoison),
     runsSchedulers,
@@ -357,4 +365,9 @@ function boundedMs(value: Duration, name: string, range: { readonly min: number;
   const ms = durationMs(value, name);
   if (ms < range.min || ms > range.max) throw invalidOption(name, `from ${range.min} ms to ${range.max} ms`, value);
   return ms;
+}
+
+function checkedStepCache({ stepCacheBytes = 64 * 2 ** 20 }: WorkerOptions): number {
+  assertWhole(stepCacheBytes, "stepCacheBytes", { min: 0, max: 2 ** 32 });
+  return stepCacheBytes;
 }

@@ -30,6 +30,7 @@ import { OutputCommands } from "../output/output-commands.ts";
 import type { CheckedSchemas } from "../payload/schema.ts";
 import { SchedulerLoop } from "../scheduler/scheduler-loop.ts";
 import { StatsRecorder } from "../stats/stats-recorder.ts";
+import { JournalCache } from "../steps/journal/journal-cache.ts";
 import { tryBlockedJobs } from "../steps/operator/blocked-jobs.ts";
 import type { Attempt, PendingOutput } from "./attempt.ts";
 import { Outage } from "./claim/outage.ts";
@@ -340,6 +341,7 @@ export class WorkerParts {
   }
 
   #stepHostsOf(family: ChildrenSource, schemas: CheckedSchemas | undefined): HandlerRunnerOptions["stepHostOf"] {
+    const journals = new JournalCache(this.#settings.stepCacheBytes);
     const warnings = new WorkflowWarnings(this.#ports.clock, this.#settings.logger, this.#reporter.subject);
     const emptied = new EmptiedResults(this.#settings.logger);
     return (attempt, overrides) => {
@@ -351,6 +353,7 @@ export class WorkerParts {
         schemas,
         runner: this.runner,
         lines: this.lines,
+        journals,
         warnings,
         emptied,
         onOpen,

@@ -16,7 +16,7 @@ import { completedPolicy, deadPolicy } from "../logic/finish/retention.ts";
 import { integerMember } from "../logic/options/json-member.ts";
 import { fail } from "../logic/retry/requeue.ts";
 import { holderOf } from "../logic/steps/alias-holder.ts";
-import { resumeSoon } from "../logic/steps/resume.ts";
+import { resumeSoon, SOON_MS } from "../logic/steps/resume.ts";
 import { FIRST_MARK, hasUnread, mailboxMark, passMessages, readLeftMessages } from "../logic/steps/unread-messages.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, endChange } from "../store/change.ts";
@@ -113,7 +113,7 @@ export function sfinish(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const holder = holderOf(s, base, alias);
   if (holder !== "") {
     passMessages(s, row, jobKey(base, holder), mailbox);
-    resumeSoon(s, base, holder);
+    resumeSoon(s, base, holder, SOON_MS);
     return "passed_on";
   }
   if (alias !== false) freeName(s, base, alias);

@@ -54,9 +54,51 @@ export function readJournal(s: Server, row: Bytes): Bytes[] {
   return s.call("HGETALL", stepsKey(row));
 }
 
-/** Whether the journal is a hash of at most `fieldsMax` fields. Never raises. */
+/** Whether its workers read the journal in pages. */
+export function isLargeJournal(s: Server, row: Bytes): boolean {
+  return s.call("HEXISTS", stepsKey(row), "w:large") === 1;
+}
+
+/** Like {@link readJournal}, for the counters and marks that a run needs. Add any new one here. */
+export function readJournalMarks(s: Server, row: Bytes): Bytes[] {
+  const fields: Bytes[] = [
+    "w:large",
+    "writes",
+    "epoch",
+    "cancelled",
+    "cancel_at",
+    "cancel_seen",
+    "was_cancelled",
+    "next_from",
+    "dying",
+    "escaped",
+    "sent",
+    "buffered",
+    "buffered_bytes",
+    "version",
+    "awaits",
+    "busy",
+    "retry",
+    "from",
+    "due",
+    "repeats",
+  ];
+  const values = readJournalFields(s, row, fields);
+  const pairs: Bytes[] = ["brief", "1"];
+  const stop = fields.length;
+  for (let i = 0; i < stop; i += 1) {
+    const value = values[i];
+    if (value !== false) {
+      pairs[pairs.length] = fields[i];
+      pairs[pairs.length] = value;
+    }
+  }
+  return pairs;
+}
+
+/** Whether the journal is a hash of at most `fieldsMax` fields, and not marked as large. Never raises. */
 export function isSmallJournal(s: Server, row: Bytes, fieldsMax: number): boolean {
-  return s.holds(stepsKey(row)) === "hash" && s.call("HLEN", stepsKey(row)) <= fieldsMax;
+  return s.holds(stepsKey(row)) === "hash" && s.call("HLEN", stepsKey(row)) <= fieldsMax && !isLargeJournal(s, row);
 }
 
 /** @inline */

@@ -115,6 +115,8 @@ export interface StepEntry {
   readonly messageNumber?: number | undefined;
   readonly child?: StepChild | undefined;
   readonly result?: Bytes | undefined;
+  /** The size of a large result that was not read. */
+  readonly resultBytes?: number | undefined;
 }
 
 /** A buffered message. */
@@ -155,6 +157,10 @@ export function publicName(name: string): string {
 /** The journal field that holds a step. */
 export function entryField(name: string): Bytes {
   return `${name.startsWith("{") ? "i" : "s"}:${bytesOf(name)}`;
+}
+
+export function isEntryField(field: Bytes): boolean {
+  return field.startsWith("s:") || field.startsWith("i:");
 }
 
 /** Whether the job's cancellation ended this step. */
@@ -219,7 +225,7 @@ export function parseJournal(stored: ReadonlyMap<string, Bytes>): Journal {
   const fields = new Map<string, Bytes>();
   let bytes = 0;
   for (const [field, value] of stored) {
-    if (field.startsWith("s:") || field.startsWith("i:")) {
+    if (isEntryField(field)) {
       const name = textOf(field.slice(2));
       entries.set(name, parseEntry(name, value));
       bytes += field.length + value.length;

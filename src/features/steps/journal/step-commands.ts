@@ -128,8 +128,13 @@ export class StepCommands {
     this.#base = keys.base;
   }
 
-  async read(): Promise<StoredJournal | "gone"> {
-    const reply = await this.#engine.act("SREAD", [this.#row, this.#base], [this.#id]);
+  /** Reads the journal in one call. With `brief`, a large one comes without its steps (journal-reader.ts). */
+  async read(size?: "brief"): Promise<StoredJournal | "gone"> {
+    const reply = await this.#engine.act(
+      "SREAD",
+      [this.#row, this.#base],
+      size === undefined ? [this.#id] : [this.#id, size],
+    );
     return reply === -1 ? "gone" : storedJournalOf(reply);
   }
 
@@ -219,7 +224,7 @@ export class StepCommands {
 
   /** The number of buffered messages. */
   async countUnread(): Promise<number> {
-    const [count] = await this.#readFields(["buffered"]);
+    const [count] = await this.readFields(["buffered"]);
     return Number(count ?? 0);
   }
 
@@ -227,7 +232,7 @@ export class StepCommands {
     const all = [...children];
     for (let from = 0; from < all.length; from += CHILDREN_PER_CALL) {
       const page = all.slice(from, from + CHILDREN_PER_CALL);
-      const times = await this.#readFields(page.map(([id]) => `c:${id}`));
+      const times = await this.readFields(page.map(([id]) => `c:${id}`));
       for (const [at, [id, outcome]] of page.entries()) {
         if (times[at] !== undefined) children.set(id, { ...outcome, at: Number(times[at]) });
       }
@@ -241,7 +246,7 @@ export class StepCommands {
       "open",
       "failed",
     );
-    const [at = "0"] = await this.#readFields(["c:"]);
+    const [at = "0"] = await this.readFields(["c:"]);
     const openCount = children.filter(({ state }) => state === "open").length;
     return {
       state: openCount < children.length ? "failed" : openCount > 0 ? "open" : "done",
@@ -251,12 +256,16 @@ export class StepCommands {
   }
 
   async #readCancelPlace(): Promise<CancelPlace | undefined> {
-    const [place] = await this.#readFields(["cancel_at"]);
+    const [place] = await this.readFields(["cancel_at"]);
     const [at, sent = 0] = place?.split(" ").map(Number) ?? [];
     return at === undefined ? undefined : { at, sent };
   }
 
-  async #readFields(fields: readonly Bytes[]): Promise<(Bytes | undefined)[]> {
+  async listFields(): Promise<Bytes[]> {
+    return listOf(await this.#engine.command(["HKEYS", stepsKey(this.#row)])).map((field) => bytesReply(field));
+  }
+
+  async readFields(fields: readonly Bytes[]): Promise<(Bytes | undefined)[]> {
     const values = listOf(await this.#engine.command(["HMGET", stepsKey(this.#row), ...fields]));
     return values.map((value) => (value === null ? undefined : bytesReply(value)));
   }

@@ -1,9 +1,10 @@
-/** Reads where workflows are, for lists. The server can only send a journal whole, so every read has a budget. */
+/** Reads where workflows are, for lists. That takes all the headers of a journal, so every read has a budget. */
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import type { JobPlace } from "../../flow/job-place.ts";
 import { type Journal, publicName, type StepEntry, type StepKind, type StepState } from "../journal/journal.ts";
+import { readOutline } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
 import { applyOperatorChanges } from "./operator-changes.ts";
 
@@ -34,7 +35,7 @@ export async function readCurrentSteps(
   job: JobPlace,
 ): Promise<{ steps: CurrentStep[]; bytes: number }> {
   try {
-    const read = await new StepCommands(engine, job).read();
+    const read = await readOutline(new StepCommands(engine, job));
     if (read === "gone") return { steps: [], bytes: 0 };
     const { journal, state } = read;
     applyOperatorChanges(journal);

@@ -46,6 +46,9 @@ import {
   type StepEntry,
   stepChildKey,
 } from "../../steps/journal/journal.ts";
+import type { JournalCache } from "../../steps/journal/journal-cache.ts";
+import { JournalIndex } from "../../steps/journal/journal-index.ts";
+import { readJournal } from "../../steps/journal/journal-reader.ts";
 import { JournalWriter } from "../../steps/journal/journal-writer.ts";
 import {
   type PollRequest,
@@ -102,6 +105,7 @@ export interface StepsSource {
   readonly runner: Pick<HandlerRunner, "cancel" | "park" | "extendTimeout">;
   readonly emptied: EmptiedResults;
   readonly lines: Pick<LineKeeper, "join">;
+  readonly journals: JournalCache;
   readonly warnings: WorkflowWarnings;
   /** Called when a handler starts to use steps. */
   readonly onOpen: () => void;
@@ -124,6 +128,7 @@ export class AttemptSteps implements StepHost {
   /** The steps whose dead child this run has retried. Their add is repeated after a codec error. */
   readonly #retriedCalls = new Set<string>();
   #journal: Journal = parseJournal(new Map());
+  #index = this.#indexOf(this.#journal);
   #writeCount = 0;
   #childCount = 0;
   #refusedCalls = 0;
@@ -193,7 +198,7 @@ export class AttemptSteps implements StepHost {
 
   save(changes: readonly Change[]): Promise<void> {
     if (changes.some(([field]) => field === STARTED_ON)) this.#source.onVersion();
-    return this.#writer.save(changes);
+    return this.#writer.save(this.#index.withHeaders(changes));
   }
 
   saveOnCrash(field: Bytes, value: Bytes | undefined): void {
@@ -395,6 +400,7 @@ export class AttemptSteps implements StepHost {
       return read;
     });
     const { journal } = stored;
+    this.#index = this.#indexOf(journal);
     this.#writeCount = counterOf(journal, "writes");
     this.#attempt.mayHaveUnread ||= journal.messages.length > 0;
     const isOverride = journal.fields.has("from") && !journal.fields.has("retry");
@@ -421,11 +427,20 @@ export class AttemptSteps implements StepHost {
     this.#attempt.stepJournal = undefined;
     const isRecent =
       journal !== undefined && this.#source.engine.ports.clock.now() - journal.sentAt <= JOURNAL_AGE_MS_MAX;
-    return isRecent ? storedJournalOf(journal.reply) : await this.#commands.read();
+    if (isRecent) return storedJournalOf(journal.reply);
+    const { journals } = this.#source;
+    const read = await readJournal(this.#commands, journals.take(this.#attempt.id));
+    if (read !== "gone" && read.fields !== undefined) journals.put(this.#attempt.id, read.fields);
+    return read;
+  }
+
+  #indexOf(journal: Journal): JournalIndex {
+    return new JournalIndex(journal, () => this.#source.engine.ports.random().toString(36).slice(2));
   }
 
   async #write(changes: Change[]): Promise<void> {
-    const write = { number: ++this.#writeCount, changes };
+    const number = ++this.#writeCount;
+    const write = { number, changes: this.#index.withLog(number, changes) };
     const attempt = this.#attempt;
     // A replay does not write a finished step's output again, so that must be stored first.
     if (attempt.output?.pending !== undefined) await attempt.output.pending;

@@ -3,6 +3,7 @@
 import * as v from "valibot";
 import type { PayloadCodec } from "../../../features/payload/payload-codec.ts";
 import type { StepError } from "../../../features/steps/journal/journal.ts";
+import { readOutline } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
 import { MessageSender } from "../../../features/steps/messages/send-message.ts";
 import { listSteps, type StepInfo } from "../../../features/steps/operator/read-steps.ts";
@@ -52,10 +53,16 @@ export const steps = queueEndpoint(
     const found = all.filter(FILTERS[only]).filter(({ name }) => name.toLowerCase().includes(text));
     const start = offset < found.length ? offset : Math.max(0, found.length - PAGE_STEPS);
     const codec = codecOf(services, queueName);
+    const sizeOf = ({ result, kind, name }: Step) =>
+      result?.length ?? (kind === "undo" ? undefined : journal.entries.get(name)?.resultBytes);
     const bytes = journal.messages.reduce((sum, { data }) => sum + data.length, journal.bytes);
     return {
       state,
-      rows: await Promise.all(found.slice(start, start + PAGE_STEPS).map((step) => rowOf(step, codec, services))),
+      rows: await Promise.all(
+        found
+          .slice(start, start + PAGE_STEPS)
+          .map(async (step) => ({ ...(await rowOf(step, codec, services)), resultBytes: sizeOf(step) })),
+      ),
       offset: start,
       total: found.length,
       earlier: start > 0 ? Math.max(0, start - PAGE_STEPS) : undefined,
@@ -104,7 +111,7 @@ export const retryFromStep = queueEndpoint(
 );
 
 async function readJournal({ engine }: Services, queueName: string, id: string) {
-  const read = await new StepCommands(engine, { id, queueName }).read();
+  const read = await readOutline(new StepCommands(engine, { id, queueName }));
   if (read === "gone") throw new EchoMQError("job_removed", "The job is no longer stored.");
   return read;
 }
@@ -118,7 +125,6 @@ async function rowOf({ result, decodeError: _, ...step }: Step, codec: PayloadCo
     for: step.for?.slice(0, NAMES_MAX),
     child: step.child && directory.isShown(step.child.queueName) ? step.child : undefined,
     failures: step.failures.map((failure) => ({ ...failure, error: redactor.error(jobErrorOf(failure.error)) })),
-    resultBytes: result?.length,
     excerpt: preview?.text.replace(/\n */g, " ").slice(0, EXCERPT_MAX),
   };
 }

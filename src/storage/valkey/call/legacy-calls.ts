@@ -30,6 +30,7 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
   LINEJOIN: (args) => args.slice(0, 7),
+  SREAD: (args) => args.slice(0, 1),
   SREWIND: (args) => (args[1] === "blocked" ? undefined : args),
   SSEND: (args) => (args.length > 5 ? undefined : args),
   SSTART: (args) => (args[3]?.includes("dt") ? undefined : args),

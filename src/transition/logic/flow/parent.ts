@@ -285,7 +285,7 @@ export function childrenDone(
   if (news === 0) return 0;
   const left = countDown(s, row, counted);
   if (left === 0 && fields[STATE] === "awaiting_children") releaseParent(s, base, parent, fields, open);
-  if (fields[STEPS] !== false) signalSteps(s, base, parent, children, open);
+  if (fields[STEPS] !== false) signalSteps(s, base, parent, children, left, open);
   return news;
 }
 
@@ -339,7 +339,7 @@ export function childFailed(
     reindexChild(s, row, child);
     ensureOpenCount(s, row);
     if (state !== "awaiting_children") {
-      if (fields[STEPS] !== false) signalSteps(s, base, parent, [child], open);
+      if (fields[STEPS] !== false) signalSteps(s, base, parent, [child], 0, open);
     } else if (hasUndos(s, row)) cleanUpParent(s, base, parent, child, error, open);
     else if (killParent(s, base, parent, child, error)) return 2;
     return 1;
@@ -351,6 +351,6 @@ export function childFailed(
   const canWakeEarly = state === "active" || (isWaiting && fields[ATTEMPTS] !== "0");
   if (word === CONTINUE && canWakeEarly) writeField(s, row, "eager", "1");
   if (mayRun && isWaiting) releaseParent(s, base, parent, fields, open);
-  if (fields[STEPS] !== false) signalSteps(s, base, parent, [child], open);
+  if (fields[STEPS] !== false) signalSteps(s, base, parent, [child], 0, open);
   return 1;
 }

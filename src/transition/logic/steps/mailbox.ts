@@ -19,7 +19,7 @@ import { readPlace } from "../../store/ready.ts";
 import { isOpen } from "../../store/settings.ts";
 import { isRepeat } from "./message-keys.ts";
 import { setRepeatAside } from "./reopened-keys.ts";
-import { resumeNow, resumeSoon, resumeSteps } from "./resume.ts";
+import { resumeNow, resumeSoon, resumeSteps, SOON_MS } from "./resume.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -108,6 +108,6 @@ export function bufferMessage(
   if (key !== "") rememberMessageKey(s, row, key, number);
   if (resumesParent) resumeNow(s, base, id, open);
   else if (isAwaited) resumeSteps(s, base, id, open);
-  else if (resumesAny && state === "scheduled") resumeSoon(s, base, id);
+  else if (resumesAny && state === "scheduled") resumeSoon(s, base, id, SOON_MS);
   return "sent";
 }

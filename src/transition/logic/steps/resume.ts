@@ -23,7 +23,12 @@ const ATTEMPTS = 1;
 const STEPS = 2;
 
 /** How long after a message that nothing waits for a suspended job resumes. */
-const SOON_MS = 1000;
+export const SOON_MS = 1000;
+
+/** With more unfinished children than this, completions share a resumption. It waits longer the more there are. */
+const PROMPT_CHILDREN_MAX = 10;
+const DELAY_MS_PER_CHILD = 10;
+const CHILD_DELAY_MS_MAX = 5000;
 
 /** Makes a job ready that is scheduled or waits for children. With `open`, wakes a worker. @cold */
 export function resumeNow(s: Server, base: Bytes, id: Bytes, open: boolean): void {
@@ -43,11 +48,11 @@ export function resumeSteps(s: Server, base: Bytes, id: Bytes, open: boolean): v
   if (fields[STATE] === "scheduled" && isSuspended(fields[STEPS], fields[ATTEMPTS])) resumeNow(s, base, id, open);
 }
 
-/** Makes a job that is suspended at a step due within a second. Until then it can be promoted as before. @cold */
-export function resumeSoon(s: Server, base: Bytes, id: Bytes): void {
+/** Makes a job that is suspended at a step due within `ms`. Until then it can be promoted as before. @cold */
+export function resumeSoon(s: Server, base: Bytes, id: Bytes, ms: number): void {
   const fields = readFields(s, jobKey(base, id), ["state", "attempts", "steps"]);
   const due = readDueTime(s, base, id);
-  const soon = s.now() + SOON_MS;
+  const soon = s.now() + ms;
   if (due === false || !isSuspended(fields[STEPS], fields[ATTEMPTS]) || s.num(due) <= soon) return;
   scheduleJob(s, base, id, soon);
   const change = beginSilentChange(base, false);
@@ -55,13 +60,17 @@ export function resumeSoon(s: Server, base: Bytes, id: Bytes): void {
   endChange(s, change);
 }
 
-/** Records that some children of a job with steps have just finished, and resumes the job. @cold */
-export function signalSteps(s: Server, base: Bytes, id: Bytes, children: Bytes[], open: boolean): void {
+/**
+ * Records that some children of a job with steps have just finished, and resumes the job. `left` is the number of
+ * unfinished ones after a completion, and 0 after a failure. @cold
+ */
+export function signalSteps(s: Server, base: Bytes, id: Bytes, children: Bytes[], left: number, open: boolean): void {
   const row = jobKey(base, id);
   for (const child of children) {
     const entry = readChildEntry(s, row, child);
     noteChildEnd(s, row, entry !== false && entry.indexOf("step:") >= 0 ? child : "");
   }
   advanceVersion(s, row);
-  resumeSteps(s, base, id, open);
+  if (left > PROMPT_CHILDREN_MAX) resumeSoon(s, base, id, Math.min(left * DELAY_MS_PER_CHILD, CHILD_DELAY_MS_MAX));
+  else resumeSteps(s, base, id, open);
 }

@@ -1,0 +1,143 @@
+/**
+ * Reads a large journal in pages, so that no call holds the server for long: whole, without its large results, or only
+ * what has changed since an earlier read.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { isEntryField, parseEntry, parseJournal } from "./journal.ts";
+import { HEADER_PREFIX, LATEST_STAMP, LOG_PREFIX, LOG_WRITES, logField, parseLogEntry } from "./journal-index.ts";
+import type { StepCommands, StoredJournal } from "./step-commands.ts";
+
+/** The stored fields of a journal. */
+export type JournalFields = ReadonlyMap<string, Bytes>;
+
+/** A page ends at this many fields, or once their known sizes reach this many bytes. */
+const PAGE_FIELDS = 500;
+const PAGE_BYTES = 2 ** 19;
+
+/** Reads a journal for display. Steps with a large result have `resultBytes` instead of `result`. */
+export async function readOutline(commands: StepCommands): Promise<StoredJournal | "gone"> {
+  const brief = await commands.read("brief");
+  if (brief === "gone" || !brief.journal.fields.delete("brief")) return brief;
+  const pages = new PagedRead(commands, brief.journal.fields);
+  const large = await pages.loadSmall(await pages.listAll());
+  for (const field of large) {
+    const header = pages.fields.get(HEADER_PREFIX + field);
+    if (header !== undefined) pages.fields.set(field, header);
+  }
+  return { ...brief, journal: parseJournal(pages.fields) };
+}
+
+/**
+ * Reads a whole journal. If it is large, also returns its `fields`. Pass those as `earlier` next time: they are used
+ * only if the log shows every change since.
+ */
+export async function readJournal(
+  commands: StepCommands,
+  earlier?: JournalFields,
+): Promise<(StoredJournal & { readonly fields?: JournalFields }) | "gone"> {
+  const brief = await commands.read("brief");
+  if (brief === "gone" || !brief.journal.fields.delete("brief")) return brief;
+  const pages = new PagedRead(commands, brief.journal.fields);
+  const changed = earlier && (await pages.listChanged(earlier));
+  await pages.load(await pages.loadSmall(changed ?? (await pages.listAll())));
+  const journal = parseJournal(pages.fields);
+  // The server writes when a child has ended, so the log does not show it.
+  const times = [...journal.entries.values()].flatMap(({ child, state }) =>
+    child && state !== "completed" ? [`c:${child.id}`] : [],
+  );
+  await pages.load(times);
+  for (const field of times) if (pages.fields.has(field)) journal.fields.set(field, pages.fields.get(field) ?? "");
+  const isWhole = !pages.hasChanged && journal.messages.length === countOf(pages.fields, "buffered");
+  // A failover or another run has come between the pages.
+  return isWhole ? { ...brief, journal, fields: pages.fields } : await commands.read();
+}
+
+/** One read. It starts from the counters and marks, which are one snapshot. */
+class PagedRead {
+  readonly fields: Map<string, Bytes>;
+  /** Whether a page has come from another state of the journal than those marks. */
+  hasChanged = false;
+  readonly #commands: StepCommands;
+  readonly #marks: JournalFields;
+
+  constructor(commands: StepCommands, marks: JournalFields) {
+    this.#commands = commands;
+    this.#marks = marks;
+    this.fields = new Map(marks);
+  }
+
+  /** Leaves out the messages after the snapshot, which the run's next poll reads. */
+  async listAll(): Promise<Bytes[]> {
+    const sent = countOf(this.#marks, "sent");
+    const fields = await this.#commands.listFields();
+    return fields.filter((field) => isLogged(field) || (field.startsWith("m:") && Number(field.slice(2)) <= sent));
+  }
+
+  /**
+   * Adopts the fields of an earlier read and lists those to read again, or returns `undefined` if the log has a gap.
+   */
+  async listChanged(earlier: JournalFields): Promise<Bytes[] | undefined> {
+    const writes = range(countOf(earlier, "writes"), countOf(this.#marks, "writes"));
+    const messages = range(countOf(earlier, "sent"), countOf(this.#marks, "sent"));
+    if (writes === undefined || messages === undefined) return undefined;
+    const values = await this.#readPage(writes.map(logField));
+    const [known, ...later] = writes.map((write, at) => parseLogEntry(write, values[at]));
+    if (known?.stamp !== earlier.get(LATEST_STAMP) || later.includes(undefined)) return undefined;
+    const changed = new Set(later.flatMap((entry) => entry?.fields.filter(isLogged) ?? []));
+    for (const [field, value] of earlier) {
+      if (isLogged(field)) this.fields.set(field, value);
+      // After a failover, a message's number can belong to another message.
+      else if (field.startsWith("m:")) changed.add(field);
+    }
+    return [...changed, ...messages.slice(1).map((number) => `m:${number}`)];
+  }
+
+  /** Loads the fields, except the steps that have a header copy among them, which it returns. */
+  async loadSmall(fields: readonly Bytes[]): Promise<Bytes[]> {
+    const all = new Set(fields);
+    await this.load(fields.filter((field) => !all.has(HEADER_PREFIX + field)));
+    return fields.filter((field) => all.has(HEADER_PREFIX + field));
+  }
+
+  async load(fields: readonly Bytes[]): Promise<void> {
+    for (let at = 0; at < fields.length; ) {
+      const from = at;
+      for (let bytes = 0; at < fields.length && at - from < PAGE_FIELDS && bytes < PAGE_BYTES; at++)
+        bytes += this.#sizeOf(fields[at] ?? "");
+      const page = fields.slice(from, at);
+      const values = await this.#readPage(page);
+      for (const [index, field] of page.entries()) {
+        if (values[index] === undefined) this.fields.delete(field);
+        else this.fields.set(field, values[index]);
+      }
+    }
+  }
+
+  async #readPage(fields: readonly Bytes[]): Promise<(Bytes | undefined)[]> {
+    const [writes, stamp, ...values] = await this.#commands.readFields(["writes", LATEST_STAMP, ...fields]);
+    this.hasChanged ||= writes !== this.#marks.get("writes") || stamp !== this.#marks.get(LATEST_STAMP);
+    return values;
+  }
+
+  #sizeOf(field: Bytes): number {
+    if (field.startsWith("m:")) return countOf(this.#marks, "buffered_bytes") / (countOf(this.#marks, "buffered") || 1);
+    const header = this.fields.get(HEADER_PREFIX + field);
+    return header === undefined ? 0 : (parseEntry(field, header).resultBytes ?? 0);
+  }
+}
+
+/** Whether it is a step or a worker's note, whose changes the log shows. */
+function isLogged(field: Bytes): boolean {
+  return isEntryField(field) || (field.startsWith("w:") && !field.startsWith(LOG_PREFIX) && field !== LATEST_STAMP);
+}
+
+function countOf(fields: JournalFields, name: string): number {
+  return Number(fields.get(name) ?? 0);
+}
+
+/** The numbers from `first` to `last`, or `undefined` if there are none or more than the log holds. */
+function range(first: number, last: number): number[] | undefined {
+  const length = last - first + 1;
+  return length >= 1 && length <= LOG_WRITES ? Array.from({ length }, (_, at) => first + at) : undefined;
+}

@@ -1,0 +1,107 @@
+/** Large journals are read in parts, with the same outcome as reading them whole. */
+
+import { expect, test, vi } from "vitest";
+import type { Engine } from "../../../../src/core/engine/engine.ts";
+import { readJournal } from "../../../../src/features/steps/journal/journal-reader.ts";
+import { StepCommands } from "../../../../src/features/steps/journal/step-commands.ts";
+import type { Handler } from "../../../../src/index.ts";
+import { stepWorld } from "./step-world.ts";
+
+const RESULT_BYTES = 20_000;
+
+/** Returns a function that gives the size of each reply since its last call. */
+function replySizes(engine: Engine) {
+  const spies = [vi.spyOn(engine, "act"), vi.spyOn(engine, "command")];
+  return () =>
+    spies.flatMap(({ mock }) => mock.settledResults.splice(0).map(({ value }) => JSON.stringify(value ?? 0).length));
+}
+
+const sum = (sizes: number[]) => sizes.reduce((total, size) => total + size, 0);
+
+/** Stores a large result for each message, until the message `end`. */
+const agent: Handler = async (_job, { step }) => {
+  await step.version(1);
+  let text = "";
+  for (let turn = 0; ; turn++) {
+    const { data } = await step.wait(`ask-${turn}`, { for: "ask" });
+    if (data === "end") return text;
+    text += (await step.run(`answer-${turn}`, () => String(data).repeat(RESULT_BYTES)))[0];
+  }
+};
+
+async function setup(stepCacheBytes = 2 ** 26) {
+  const base = stepWorld(agent, { worker: { stepCacheBytes } });
+  base.start();
+  const job = await base.started();
+  async function ask(letters: Iterable<string>, { id } = job) {
+    for (const letter of letters) await base.queue.send(id, "ask", letter).then(() => base.world.drain());
+  }
+  return { ...base, job, ask, engine: base.world.connection, key: `emq:{q}:job:${job.id}:steps` };
+}
+
+test("two workers read each result once, a list reads none, and a cold read has bounded pages", async () => {
+  const { engine, ask, queue, job } = await setup();
+  const sizes = replySizes(engine);
+  await ask("a".repeat(40));
+  expect(sum(sizes())).toBeLessThan(2.5 * 40 * RESULT_BYTES);
+  expect((await queue.explain(job.id)).text).toContain("completed 80 steps");
+  expect((await queue.searchJobs()).jobs).toMatchObject([{ steps: [{ name: "ask-40" }] }]);
+  expect(sum(sizes())).toBeLessThan(5 * RESULT_BYTES);
+  expect(await queue.getSteps(job.id)).toHaveLength(81);
+  expect(Math.max(...sizes())).toBeLessThan(2 ** 19 + 2 * RESULT_BYTES);
+});
+
+test.each([0, 150_000, 2 ** 26])("a cache of %i bytes follows a retry and a failover", async (bytes) => {
+  const { engine, key, ask, queue, job, result, started } = await setup(bytes);
+  await ask("abc");
+  const replica = (await engine.command(["HGETALL", key])) as string[];
+  await ask("de");
+  await ask("other", await started());
+  await engine.command(["DEL", key]);
+  await engine.command(["HSET", key, ...replica]);
+  await ask(["x", "y", "z", "end"]);
+  expect(await result(job)).toBe("abcxyz");
+  await queue.retry(job.id, { state: "completed", fromStep: "ask-2" });
+  await ask(["q", "end"]);
+  expect(await result(job)).toBe("abq");
+});
+
+test.each(["a failover that reuses its write numbers", "an older worker's write"])(
+  "a copy is not trusted after %s",
+  async (event) => {
+    const { engine, key, ask, job } = await setup();
+    const commands = new StepCommands(engine, { id: job.id, queueName: "q" });
+    await ask("abc");
+    const replica = (await engine.command(["HGETALL", key])) as string[];
+    await ask("d");
+    const copy = await readJournal(commands);
+    if (event.includes("failover")) {
+      await engine.command(["DEL", key]);
+      await engine.command(["HSET", key, ...replica]);
+      await ask("x");
+    } else {
+      await engine.command(["HDEL", key, "s:answer-3"]);
+      await engine.command(["HINCRBY", key, "writes", "1"]);
+    }
+    const [read, whole] = [
+      await readJournal(commands, copy === "gone" ? undefined : copy.fields),
+      await commands.read(),
+    ];
+    expect(read !== "gone" && read.journal.entries).toEqual(whole !== "gone" && whole.journal.entries);
+  },
+);
+
+test("children that complete close together share a resumption, and the last one resumes their parent at once", async () => {
+  const { started, finished, world } = stepWorld({
+    flow: (_job, { step }) =>
+      Promise.all(
+        Array.from({ length: 100 }, (_, at) =>
+          step.call(`page-${at}`, { queueName: "q", name: "page", data: {}, opts: { delay: 10 * (at + 1) } }),
+        ),
+      ),
+    page: () => {},
+  });
+  const from = world.clock.now();
+  expect((await finished(await started())).attempts).toBeLessThan(20);
+  expect(world.clock.now() - from).toBeLessThan(1100);
+});
