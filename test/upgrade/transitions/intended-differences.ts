@@ -36,6 +36,19 @@ function hasSpareUnits(entry: Reply | undefined): boolean {
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
+  "A lane's jobs can be listed at once": ({ command }) => command === "LANEJOBS",
+  "A message can have a receipt": ({ command, args }) => command === "SSEND" && args.length > 5,
+  "A repeated message is set aside during a retry": ({ command, stored }) =>
+    (command === "SSEND" || command === "SSTART") && stored.some(({ changed }) => changed.includes("repeats")),
+  "A retried job that SSTART added takes its alias back, or follows the holder": ({ command, stored }) =>
+    command === "FEDIT" &&
+    stored.some(({ name, current }) => name.startsWith("de:") || ("first_payload" in current && "follows" in current)),
+  "Unread messages go to the job that has the alias": ({ command, stored }) =>
+    command === "SFINISH" && stored.some(({ released, current }) => "inherited" in released && !("state" in current)),
+  "The follower of a removed follower keeps waiting": ({ stored }) =>
+    stored.some(
+      ({ before, released, current }) => "follows" in before && "follows" in current && !("follows" in released),
+    ),
   "A death outside a handler is left to a sweep, which can report it": ({ command, args, stored }) =>
     (command === "SWEEP" && args[8] === "deaths") ||
     (["CANCEL", "OVERDUE", "TURN"].includes(command) &&
