@@ -4,6 +4,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { quote } from "../../protocol/quote.ts";
+import { laneLimitsKey, ratesKey } from "../../transition/store/keys.ts";
 import { listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import type { FlowPlan } from "./flow-plan.ts";
@@ -57,8 +58,8 @@ export class LaneEscapes {
     const { meta, base } = new QueueKeys(queue);
     const reads = [
       ["HMGET", meta, "lane_concurrency", "lane_ordered", "lane_max"],
-      ["HMGET", `${base}glimit`, lane],
-      ["HMGET", `${base}rate`, `d${lane}`],
+      ["HMGET", laneLimitsKey(base), lane],
+      ["HMGET", ratesKey(base), `d${lane}`],
     ];
     const replies = await Promise.allSettled(reads.map(async (read) => listOf(await this.#engine.command(read))));
     return replies.some((reply) => reply.status === "fulfilled" && reply.value.some((value) => value !== null));

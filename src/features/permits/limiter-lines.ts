@@ -4,7 +4,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
-import { laneAwayKey, lineLanesKey, linesKey } from "../../transition/store/keys.ts";
+import { laneAwayKey, lineJobsKey, lineLanesKey, linesKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { earlier, readReadyTime } from "../command/ready-time.ts";
@@ -95,7 +95,7 @@ export async function isOutrankedIn(
 ): Promise<boolean> {
   const [lane = "", priority = "0"] = await readFields(engine, job, "group", "priority");
   if (priority === "0") return false;
-  const key = `${new QueueKeys(job.queueName).base}limited:jobs:${line}:${lane}`;
+  const key = lineJobsKey(new QueueKeys(job.queueName).base, line, lane);
   const [, score] = listOf(await engine.command(["ZRANGE", key, "0", "0", "WITHSCORES"]));
   return Number(score) < 2 * Number(priority);
 }
