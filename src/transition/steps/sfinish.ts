@@ -27,10 +27,15 @@ import { jobKey } from "../store/keys.ts";
 import { freeName } from "../store/names.ts";
 import { waitingKey } from "../store/ready.ts";
 
-/** Positions in the fields that {@link successorRun} reads, which are in the order of {@link LETTERS}. */
-const OPTS = 3;
-const DELAY = 4;
-const LETTERS = "npgoijce";
+/** The columns of an `ADMIT` run (docs/protocol/jobs.md). */
+const NAME_COLUMN = "n";
+const PRIORITY_COLUMN = "p";
+const LANE_COLUMN = "g";
+const OPTIONS_COLUMN = "o";
+const DELAY_COLUMN = "i";
+const ALIAS_COLUMN = "j";
+const COST_COLUMN = "c";
+const DEADLINE_COLUMN = "e";
 
 /** Positions in the job's fields. */
 const STEPS = 0;
@@ -46,21 +51,27 @@ const OUTCOME = 6;
 const MAX_ATTEMPTS = 7;
 const DELAY_MS = 8;
 
+/** Adds a column to a run of one job, unless the job has no value for it. @cold */
+function addColumn(run: Bytes[], column: Bytes, value: Bytes | false): void {
+  if (value === false) return;
+  run[0] = `${run[0]}${column}`;
+  run[run.length] = value;
+}
+
 /** Builds the `ADMIT` run of a successor. */
 function successorRun(s: Server, base: Bytes, id: Bytes, next: Bytes, payload: Bytes): Bytes[] {
   const row = jobKey(base, id);
-  const values = readFields(s, row, ["name", "priority", "group", "opts", "delay", "alias", "cost", "deadline_ms"]);
-  const delay = integerMember(s, orEmpty(values[OPTS]), "delay", NUMBER_MAX, 0);
-  values[DELAY] = delay > 0 ? s.text(delay) : false;
+  const options = readField(s, row, "opts");
+  const delay = integerMember(s, orEmpty(options), "delay", NUMBER_MAX, 0);
   const run: Bytes[] = ["", "1", next, payload];
-  const stop = LETTERS.length;
-  for (let i = 0; i < stop; i += 1) {
-    const value = values[i];
-    if (value !== false) {
-      run[0] = `${run[0]}${s.char(LETTERS, i)}`;
-      run[run.length] = value;
-    }
-  }
+  addColumn(run, NAME_COLUMN, readField(s, row, "name"));
+  addColumn(run, PRIORITY_COLUMN, readField(s, row, "priority"));
+  addColumn(run, LANE_COLUMN, readField(s, row, "group"));
+  addColumn(run, OPTIONS_COLUMN, options);
+  if (delay > 0) addColumn(run, DELAY_COLUMN, s.text(delay));
+  addColumn(run, ALIAS_COLUMN, readField(s, row, "alias"));
+  addColumn(run, COST_COLUMN, readField(s, row, "cost"));
+  addColumn(run, DEADLINE_COLUMN, readField(s, row, "deadline_ms"));
   return run;
 }
 
