@@ -11,7 +11,7 @@ function(a,b)if not a then return false end local c={nil,nil,nil,nil}local d=#a 
 function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T end,
 function(a,b)local c=a[4]==0 and b[1]<=a[3]if c then b=b[2]-1 local d=false for e,f in ipairs(a[2])do if b>=f[3]then c=false d=true break end end if not d then c=true end end return c end,
 function(a,b,c)local d={0,0}local e=a[5]local f=a[6]d[1]=d[1]+e d[2]=math.min(d[2]+e*f,2000000000000)d[1]=d[1]+b[8]d[2]=d[2]+b[9]e=b[6]d[1]=d[1]+1 d[2]=math.min(d[2]+1*e,2000000000000)for g,h in ipairs(a[7][1])do if h[1]~=b[1]then local i=math.max(0,b[7]-math.max(h[7],c))e=h[5]and math.min(h[4],math.ceil(i/1024))or 0 d[1]=d[1]+h[8]d[2]=d[2]+h[9]f=h[6]d[1]=d[1]+e d[2]=math.min(d[2]+e*f,2000000000000)end end return d end,
-function(a,b,c)local d=1 while d*1024<=b do d=d*1024 end local e=0 local f=0 while d>0 do local g=math.floor(b/d)local h=f*1024+a*g local i=math.floor(h/c)e=math.min(e*1024+i,2251799813685248)f=h-i*c b=b-g*d d=math.floor(d/1024)end return{e,f}end}
+function(a,b,c)local d=1 while d*1024<=b do d=1024*d end local e=0 local f=0 while d>0 do local g=math.floor(b/d)local h=f*1024+a*g local i=math.floor(h/c)e=math.min(e*1024+i,2251799813685248)f=h-i*c b=b-g*d d=math.floor(d/1024)end return{e,f}end}
 local v=redis.REDIS_VERSION_NUM or 0
 if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
 for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end

@@ -11,7 +11,7 @@ function(a,b)if not a then return false end local c={nil,nil,nil,nil}local d=#a 
 function(a,b)local c=S("ZCOUNT",a,"-inf",b)if c==0 then return 0 end return c-S("ZREMRANGEBYRANK",a,0,(c<1000 and c or 1000)-1)end,
 function(a,b)local c=a[4]==0 and b[1]<=a[3]if c then b=b[2]-1 local d=false for e,f in ipairs(a[2])do if b>=f[3]then c=false d=true break end end if not d then c=true end end return c end,
 function(a,b,c)local d=s[8](a[6],b,a[5])return d[1]+math.ceil((d[2]+c)/a[5])end,
-function(a,b,c)local d=1 while d*1024<=b do d=d*1024 end local e=0 local f=0 while d>0 do local g=math.floor(b/d)local h=f*1024+a*g local i=math.floor(h/c)e=math.min(e*1024+i,2251799813685248)f=h-i*c b=b-g*d d=math.floor(d/1024)end return{e,f}end}
+function(a,b,c)local d=1 while d*1024<=b do d=1024*d end local e=0 local f=0 while d>0 do local g=math.floor(b/d)local h=f*1024+a*g local i=math.floor(h/c)e=math.min(e*1024+i,2251799813685248)f=h-i*c b=b-g*d d=math.floor(d/1024)end return{e,f}end}
 local v=redis.REDIS_VERSION_NUM or 0
 if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}
 for i=2,#a do if type(a[i])=="number"then a[i]=string.format("%.17g",a[i])end end return redis.call(unpack(a))end end

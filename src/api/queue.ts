@@ -1,8 +1,8 @@
 /** The public `Queue` class, bound to a connection and to the diagnostics channels. */
 
-import type { DrainOptions, ObliterateOptions } from "../features/admin/operator.ts";
 import type { AddedJob } from "../features/job/job.ts";
 import type { JobOptions } from "../features/job/job-options.ts";
+import type { DrainOptions, ObliterateOptions } from "../features/queue/operator.ts";
 import { QueueCore } from "../features/queue/queue.ts";
 import type { PayloadMap, QueueOptions as QueueCoreOptions } from "../features/queue/queue-options.ts";
 import type { AddedJobOf, BulkItem, NameWithOptionalData } from "../features/queue/queue-types.ts";

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "16c7159bc98f2143";
+export const REVISION: string = "f2b05255a436e341";

@@ -1,6 +1,6 @@
 /** `OBLITERATE` scenarios: together with `PURGE`, deletes a paused queue in bounded steps. */
 
-import { Operator } from "../../features/admin/operator.ts";
+import { Operator } from "../../features/queue/operator.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { fail, same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";

@@ -2,11 +2,11 @@
 
 import { assertWorkerId } from "../admin/control-arguments.ts";
 import { type DoctorOptions, inspectOptions } from "../admin/doctor-options.ts";
-import type { CleanOptions, DrainOptions, ObliterateOptions, RetryDeadOptions } from "../admin/operator.ts";
 import { type DoctorReport, inspectQueue } from "../doctor/doctor.ts";
 import { applyToJobs, type BulkOptions, type RetryJobsOptions } from "../search/bulk-actions.ts";
 import { type CancelJobsOptions, cancelJobs } from "../search/cancel-jobs.ts";
 import type { JobFilter } from "../search/job-filter.ts";
+import type { CleanOptions, DrainOptions, ObliterateOptions, RetryDeadOptions } from "./operator.ts";
 import { QueryMethods } from "./query-methods.ts";
 import { CONTEXT } from "./queue-context.ts";
 import type { PayloadMap } from "./queue-options.ts";

@@ -6,7 +6,6 @@ import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../core/support/defaults.ts";
 import { checkedLogger } from "../../core/support/option-check.ts";
 import { within } from "../../core/support/with-deadline.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import { Operator } from "../admin/operator.ts";
 import { QueueQueries } from "../admin/queue-queries.ts";
 import { findId } from "../command/id-lookup.ts";
 import { Jobs } from "../command/job-commands.ts";
@@ -22,6 +21,7 @@ import type { LimitsPlace } from "../rate-limit/limits.ts";
 import { JobSchedulers } from "../scheduler/scheduler-registry.ts";
 import type { ScanSource } from "../search/job-scan.ts";
 import { MessageSender } from "../steps/messages/send-message.ts";
+import { Operator } from "./operator.ts";
 import type { QueueOptions } from "./queue-options.ts";
 import { QueueReporter } from "./queue-reporter.ts";
 

@@ -38,7 +38,8 @@ function append(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number, i
   const entry = args[at + WRITE_ENTRY];
   const expected = s.num(args[at + WRITE_LENGTH]);
   if (expected === 1 && readGeneration(s, row) !== generation) deleteOutput(s, row);
-  // Appending first saves a read. Only a write that is sent again after a lost reply, or that would leave a gap after a failover, has to be reverted.
+  // Appending first saves a read. Only a write that is sent again after a lost reply, or that would leave a gap
+  // after a failover, has to be reverted.
   const length = appendEntry(s, row, entry);
   if (length !== expected) {
     dropLastEntry(s, row);

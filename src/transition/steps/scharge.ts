@@ -23,10 +23,15 @@ const LANE = 2;
 const COST = 3;
 const RETRY_WAIT = 4;
 
+/** Positions in the queue's settings. */
+const MAX = 0;
+const DURATION = 1;
+const BURST = 2;
+
 function readJobRates(s: Server, base: Bytes, lane: Bytes | false): Rate[] {
   const rates: Rate[] = [];
   const rule = readSettings(s, base, ["max", "duration", "burst"]);
-  const ofQueue = readQueueRate(s, base, rule[0], rule[1], rule[2], readQueueRateUsage(s, base));
+  const ofQueue = readQueueRate(s, base, rule[MAX], rule[DURATION], rule[BURST], readQueueRateUsage(s, base));
   if (ofQueue !== false) rates[0] = ofQueue;
   if (lane === false) return rates;
   const ofLane = readEffectiveRate(s, base, lane, readLaneDefaults(s, base));

@@ -21,7 +21,7 @@ import { FIRST_MARK, hasUnread, mailboxMark, passMessages, readLeftMessages } fr
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, endChange } from "../store/change.ts";
 import { judge, readHolder } from "../store/holder.ts";
-import { isJobId, jobExists, NO_JOB_ID, orEmpty, readFields, writeFields } from "../store/job.ts";
+import { isJobId, jobExists, NO_JOB_ID, orEmpty, readField, readFields, writeFields } from "../store/job.ts";
 import { moveMailbox } from "../store/journal.ts";
 import { jobKey } from "../store/keys.ts";
 import { freeName } from "../store/names.ts";

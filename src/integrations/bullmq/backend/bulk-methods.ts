@@ -1,9 +1,9 @@
 /** Operations on all jobs of a state. They work in pages, so they do not block the server. */
 
-import { Operator } from "../../../features/admin/operator.ts";
 import { Jobs } from "../../../features/command/job-commands.ts";
 import { keyPages } from "../../../features/command/key-pages.ts";
 import { isJobId } from "../../../features/deduplication/dedup-name.ts";
+import { Operator } from "../../../features/queue/operator.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { jobKey } from "../../../transition/store/keys.ts";
 import { removeJob } from "../children.ts";

@@ -30,7 +30,7 @@ const COUNT = 2;
 const FROM = 3;
 
 /** Keeps a repeated message while a retry is pending. Returns false if there is no room. @cold */
-export function setRepeatAside(s: Server, row: Bytes, key: Bytes, message: Bytes): boolean {
+export function setRepeatAside(s: Server, row: Bytes, messageKey: Bytes, message: Bytes): boolean {
   const known = readJournalFields(s, row, ["retry", "repeat_bytes", "repeats", "from"]);
   // The retry of a blocked job sets only `from`.
   if (known[RETRY] === false && known[FROM] === false) return true;
@@ -38,7 +38,14 @@ export function setRepeatAside(s: Server, row: Bytes, key: Bytes, message: Bytes
   const bytes = wholeOr(s, known[BYTES], 0) + message.length;
   if (count >= MESSAGES_MAX || bytes > MESSAGE_BYTES_MAX) return false;
   const field = `repeat:${s.text(count)}`;
-  writeJournal(s, row, [field, `${key}\0${message}`, "repeats", s.text(count + 1), "repeat_bytes", s.text(bytes)]);
+  writeJournal(s, row, [
+    field,
+    `${messageKey}\0${message}`,
+    "repeats",
+    s.text(count + 1),
+    "repeat_bytes",
+    s.text(bytes),
+  ]);
   return true;
 }
 

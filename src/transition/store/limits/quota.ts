@@ -49,7 +49,7 @@ interface Scaled {
 /** Computes `value * factor / divisor` exactly. `value` and `divisor` must be below 2^42. */
 export function scale(value: number, factor: number, divisor: number): Scaled {
   let place = 1;
-  while (place * RADIX <= factor) place *= RADIX;
+  while (place * RADIX <= factor) place = RADIX * place;
   let unread = factor;
   let quotient = 0;
   let remainder = 0;

@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from "vitest";
-import type { CleanOptions } from "../../../../src/features/admin/operator.ts";
 import type { ListedState } from "../../../../src/features/command/state-names.ts";
+import type { CleanOptions } from "../../../../src/features/queue/operator.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { checkInvariants } from "../../../../src/integrations/testing/invariants.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
@@ -8,7 +8,7 @@ import type { Verb } from "../../../../src/protocol/verbs.generated.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 import type { Argument, Command, Server, Transition } from "../../../../src/transition/server.ts";
 import { TRANSITIONS } from "../../../../src/transition/transitions.generated.ts";
-import { errorOf } from "../queue/scripted-engine.ts";
+import { errorOf } from "./scripted-engine.ts";
 
 const LEASE_MS = 60_000;
 type AnyQueue = QueueCore<Record<string, unknown>>;

@@ -16,6 +16,8 @@ import { idTime, isValidId } from "../../protocol/id.ts";
 import { QUEUES_KEY } from "../../protocol/key-names.ts";
 import { quote } from "../../protocol/quote.ts";
 import { activeCountsKey, laneKey, workersKey } from "../../transition/store/keys.ts";
+import { hiddenJobPages } from "../admin/hidden-jobs.ts";
+import { listKey } from "../admin/list-key.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { cursorAfter, readIdPage, readScoredPage } from "../command/id-page.ts";
 import type { Jobs } from "../command/job-commands.ts";
@@ -34,8 +36,6 @@ import { applyToJobs, type BulkSource } from "../search/bulk-actions.ts";
 import { assertValues } from "../search/missing-values.ts";
 import { BulkRetry, type BulkRetryOptions } from "../steps/operator/bulk-retry.ts";
 import { withoutWorkflows } from "../steps/operator/suspended-jobs.ts";
-import { hiddenJobPages } from "./hidden-jobs.ts";
-import { listKey } from "./list-key.ts";
 
 /** Maximum key scans before {@link Operator.obliterate} gives up on keys that producers keep writing. */
 const PASSES_MAX = 10;
