@@ -111,6 +111,10 @@ export function sweepQueue(s: Server, base: Bytes, args: Bytes[], timedMax: numb
   if (args.length > 7) reply[11] = hasJobDeadlines;
   if (args.length > 7 && hasLines(s, base)) reply[12] = 1;
   else if (args.length > 8) reply[12] = 0;
-  if (args.length > 8) reply[13] = deaths;
+  if (args.length > 8) {
+    const items: TransitionReply[] = [];
+    for (const death of deaths) items[items.length] = death;
+    reply[13] = items;
+  }
   return reply;
 }

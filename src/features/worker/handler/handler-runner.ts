@@ -19,6 +19,7 @@ import { isCodecError, withCodecRetries } from "../../payload/codec-retries.ts";
 import { type StandardSchema, validated } from "../../payload/schema.ts";
 import { RequeueError } from "../../retry/control-error.ts";
 import { CLEAN_UP_MS_DEFAULT } from "../../steps/clean-up/run-phases.ts";
+import { hasUsedSteps } from "../../steps/journal/journal.ts";
 import { StepRun } from "../../steps/replay/step-run.ts";
 import { finalStepError, findError } from "../../steps/step-errors.ts";
 import type { StepHost } from "../../steps/step-host.ts";
@@ -284,8 +285,9 @@ export class HandlerRunner {
     if (!isVersioned(attempt.claimed.opts)) return this.#threw(attempt, error, isInvalid);
     try {
       const host = this.#stepHostOf(attempt);
-      const { isLastAttempt, cancel } = await host.open();
-      if (!isInvalid && !isLastAttempt) throw error;
+      const { isLastAttempt, cancel, journal } = await host.open();
+      // A successor has its predecessor's options, but has not run yet.
+      if (!hasUsedSteps(journal) || (!isInvalid && !isLastAttempt)) return this.#threw(attempt, error, isInvalid);
       if (!(await host.block(errorMismatch(error, "its handler"), cancel !== undefined))) throw new RequeueError();
     } catch (thrown) {
       this.#threw(attempt, thrown);
