@@ -48,6 +48,7 @@ import { relayCommand } from "./relay/relay.ts";
 import { conformanceCommand } from "./server/conformance.ts";
 import { fenceCommand } from "./server/fence.ts";
 import { fileCommand } from "./server/file.ts";
+import { httpCommand } from "./server/http.ts";
 import { nativeCommand } from "./server/native.ts";
 import { pingCommand } from "./server/ping.ts";
 import { serveCommand } from "./server/serve.ts";
@@ -70,6 +71,7 @@ const COMMANDS: readonly (readonly [heading: string, makers: readonly CommandMak
     "Look:",
     [
       dashboardCommand,
+      httpCommand,
       queuesCommand,
       countsCommand,
       statsCommand,

@@ -74,6 +74,8 @@ export type ErrorCode =
   | "out_of_memory"
   | "unsuitable_server"
   | "forbidden"
+  | "invalid_request"
+  | "not_found"
   | "cannot_listen"
   | "disconnected"
   | "timeout"
@@ -168,6 +170,8 @@ export const ERROR_CODES: Readonly<Record<ErrorCode, { readonly retryable: boole
   out_of_memory: { retryable: true },
   unsuitable_server: { retryable: false },
   forbidden: { retryable: false },
+  invalid_request: { retryable: false },
+  not_found: { retryable: false },
   cannot_listen: { retryable: false },
   disconnected: { retryable: true },
   timeout: { retryable: true },

@@ -41,7 +41,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["limiter", "replay-check"],
   ],
   runtime: [["platform"], ["telemetry"], ["sandbox"], ["connection"]],
-  integrations: [["bullmq", "codec", "dashboard", "outbox", "server", "testing"]],
+  integrations: [["bullmq", "codec", "dashboard", "http", "outbox", "server", "testing"]],
 };
 
 /** Everything else uses the interface in `engine/`, so that it runs on every engine. */
@@ -60,6 +60,7 @@ const PACKAGES: Readonly<Record<string, RegExp>> = {
   telemetry: /^(?:prom-client|@opentelemetry\/api|node:.+)$/,
   bullmq: /^(?:bullmq|node:(?:crypto|events|util))$/,
   dashboard: /^(?:hono(?:\/.+)?|@hono\/node-server(?:\/.+)?|valibot|node:.+)$/,
+  http: /^(?:@hono\/node-server(?:\/.+)?|valibot|node:.+)$/,
   sandbox: /^(?:@opentelemetry\/api|node:.+)$/,
   codec: /^node:zlib$/,
   server: /^node:.+$/,

@@ -21,3 +21,5 @@ export const servers = {
     return { closable: app, url: await app.listen({ host: "127.0.0.1", port: 0 }) };
   },
 };
+
+export const mountInExpress = (handler) => listening(express().use("/api", handler).use("/parsed", express.json(), handler));

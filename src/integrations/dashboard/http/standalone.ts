@@ -1,12 +1,9 @@
 /** Runs the dashboard on a port of its own, with optional Basic authentication. */
 
-import { once } from "node:events";
-import { createServer } from "node:http";
-import { type AddressInfo, isIP, isIPv6 } from "node:net";
+import { isIP } from "node:net";
 import { auth } from "hono/utils/basic-auth";
 import { timingSafeEqual } from "hono/utils/buffer";
-import { causeText } from "../../../protocol/cause-text.ts";
-import { EchoMQError } from "../../../protocol/errors.ts";
+import { listenHttp } from "../../../runtime/platform/listen-http.ts";
 import { createDashboard, type DashboardAccess, type DashboardOptions } from "../index.ts";
 
 interface ListenOptions extends Omit<DashboardOptions, "authorize"> {
@@ -22,26 +19,18 @@ export async function listen({
   password,
   ...options
 }: ListenOptions): Promise<{ url: string; close(): Promise<void> }> {
-  const name = isIPv6(host) ? `[${host}]` : host;
   const dashboard = createDashboard({
     ...options,
     // The address that is printed must open, also when it is a host name.
     allowedHosts: [...(options.allowedHosts ?? []), ...(isIP(host) === 0 ? [host] : [])],
     authorize: (request) => password === undefined || signIn(request, password),
   });
-  const server = createServer({ requestTimeout: 30_000 }, dashboard.node);
-  try {
-    await once(server.listen(port, host), "listening");
-  } catch (cause) {
+  const { server, url } = await listenHttp(dashboard.node, { host, port }).catch(async (error: unknown) => {
     await dashboard.close();
-    throw new EchoMQError(
-      "cannot_listen",
-      `Cannot listen on ${name}:${port}: ${causeText(cause)}. Choose another --port or --host.`,
-      { cause },
-    );
-  }
+    throw error;
+  });
   return {
-    url: `http://${name}:${(server.address() as AddressInfo).port}/`,
+    url,
     async close() {
       server.close().closeAllConnections();
       await dashboard.close();

@@ -1,0 +1,74 @@
+/** `echomq http`: serves the HTTP API. It loads lazily to keep other commands fast. */
+
+import type { Command } from "commander";
+import { Queue } from "../../api/queue.ts";
+import { PAYLOAD_BYTES_MAX_DEFAULT, WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
+import { BODY_BYTES_DEFAULT } from "../../integrations/http/options.ts";
+import { listenHttp } from "../../runtime/platform/listen-http.ts";
+import { endStreams } from "../../runtime/platform/open-streams.ts";
+import { ServerDrain } from "../../runtime/platform/server-drain.ts";
+import { givenText, listenHost } from "../argument/non-empty-text.ts";
+import { wholeNumber } from "../argument/whole-number.ts";
+import { CliError } from "../cli-error.ts";
+import type { CommandContext } from "../command-context.ts";
+import { firstContact, openCallEngine, type ServerCommandSpec, type ServerOptions, serverCommand, writeJson } from "../connection/server-command.ts";
+import { EXIT } from "../exit-codes.ts";
+import { readPassword } from "../input/password-file.ts";
+import { hostLogger } from "../terminal/host-logger.ts";
+import { untilSignal } from "../terminal/until-signal.ts";
+
+const TOKEN_VARIABLE = "ECHOMQ_HTTP_TOKEN";
+
+const SPEC: ServerCommandSpec = {
+  name: "http",
+  summary: "serve an HTTP API for adding jobs",
+  description: `Serve an HTTP API that adds, reads, watches and cancels jobs. It requires a token from --token-file or ${TOKEN_VARIABLE}.`,
+  example: "http --queue mail",
+  memory: "loses",
+  isReadonly: false,
+};
+
+interface Options extends ServerOptions {
+  readonly queue: string[];
+  readonly port: number;
+  readonly host: string;
+  readonly tokenFile?: string;
+  readonly bodyLimit: number;
+}
+
+/** Creates the `echomq http` command. */
+export function httpCommand(context: CommandContext): Command {
+  return serverCommand(SPEC)
+    .requiredOption("--queue <names...>", "queues to serve")
+    .option("--port <n>", "port to listen on; 0 picks a free one", wholeNumber({ min: 0, max: 65_535 }), 4200)
+    .option("--host <address>", "address to listen on", listenHost, "127.0.0.1")
+    .option("--token-file <path>", "file whose first line is the token", givenText("the path of a file"))
+    .option("--body-limit <bytes>", "maximum size of a request", wholeNumber({ min: 1, max: PAYLOAD_BYTES_MAX_DEFAULT }), BODY_BYTES_DEFAULT)
+    .action(async (options: Options) => context.setExitCode(await run(options, context)));
+}
+
+async function run(options: Options, context: CommandContext): Promise<number> {
+  const { host } = context;
+  const token = await readPassword(options.tokenFile, TOKEN_VARIABLE, host);
+  if (token === undefined) throw new CliError("usage", `a token is required: set ${TOKEN_VARIABLE} or pass --token-file`);
+  const { createHttpApi } = await import("../../integrations/http/index.ts");
+  const logger = hostLogger(host);
+  const engine = openCallEngine({ context, options, logger, spec: SPEC });
+  const queues: Queue[] = [];
+  try {
+    for (const name of new Set(options.queue)) queues.push(new Queue(name, { connection: engine, logger }));
+    const api = createHttpApi({ queues, token, bodyLimit: options.bodyLimit, logger });
+    await firstContact(engine);
+    const { server, url } = await listenHttp(api.node, options);
+    const drain = new ServerDrain(server, engine.ports.clock);
+    if (options.json === true) writeJson(host, { url });
+    else host.out.write(`API:     ${url}\nOpenAPI: ${url}openapi.json\n`);
+    const signal = await untilSignal(host);
+    const allowStreams = endStreams();
+    await drain.close(WORKER_CLOSE_MS_DEFAULT).finally(allowStreams);
+    return signal === "SIGINT" ? EXIT.interrupted : EXIT.ok;
+  } finally {
+    await Promise.all(queues.map((queue) => queue.close()));
+    await engine.close();
+  }
+}

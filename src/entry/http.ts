@@ -1,0 +1,3 @@
+/** The `echomq/http` entry point for Node.js. */
+
+export * from "../integrations/http/index.ts";

@@ -1,0 +1,73 @@
+/** The actions on one job. To a request with a lane, the job of another lane looks like a missing one. */
+
+import type * as v from "valibot";
+import { clientError } from "../../api/client-json.ts";
+import { watchResponse } from "../../api/watch-response.ts";
+import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
+import { isJobId } from "../../features/deduplication/dedup-name.ts";
+import type { StoredJob } from "../../features/job/job.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
+import type { Call } from "./call.ts";
+import { digest, IDEMPOTENCY_TTL } from "./idempotency.ts";
+import { laneKey } from "./lane-key.ts";
+import { Problem, written } from "./problem.ts";
+import type { CANCELLED, JOB, SENT } from "./schemas.ts";
+
+export async function readJob(call: Call): Promise<v.InferOutput<typeof JOB>> {
+  const { id, job } = await find(call);
+  if (job !== undefined) {
+    const { state, name, lane, data, progress, returnValue: result, lastError } = job;
+    return { id: job.id, state, name, lane, data, progress, result, error: lastError && clientError(lastError) };
+  }
+  try {
+    return { state: "completed", result: await call.queue.result(id, { timeout: 0 }) };
+  } catch (error) {
+    if (!isEchoMQError(error)) throw error;
+    if (error.code === "result_too_large") return { state: "completed", isResultOmitted: true };
+    if (error.code === "job_failed") return { state: "dead", error: clientError(String(error.details["error"])) };
+    // A timeout means that a job has taken the jobId since the first read.
+    throw error.code === "job_removed" || error.code === "result_timeout" ? missing() : error;
+  }
+}
+
+export async function watchJob(call: Call): Promise<Response> {
+  const response = watchResponse(call.queue, await reachableId(call), call.request);
+  if (response.status === 400) throw new Problem(422, "invalid_request", "Last-Event-ID is not the ID of an event");
+  return response;
+}
+
+export async function sendMessage(call: Call, { name, data }: { name: string; data?: unknown }): Promise<v.InferOutput<typeof SENT>> {
+  const id = await reachableId(call);
+  const { queue, idempotencyKey } = call;
+  const once = idempotencyKey === undefined ? {} : ({ key: digest([idempotencyKey]), keyTtl: IDEMPOTENCY_TTL } as const);
+  const outcome = await written(queue.send(id, name, data, once));
+  if (outcome === "gone") throw missing();
+  if (outcome === "finished") throw new Problem(409, "state", "The job has finished");
+  return { outcome };
+}
+
+export async function cancelJob(call: Call, { reason }: { reason?: string }): Promise<v.InferOutput<typeof CANCELLED>> {
+  const { job } = await find(call);
+  if (job === undefined) throw missing();
+  const outcome = await written(call.queue.cancel(job.id, reason), "stepwise");
+  if (outcome === "gone") throw new Problem(409, "state", "The job has finished");
+  return { outcome };
+}
+
+/** A deleted job's lane is known only from its `jobId`. */
+async function find({ queue, lane, id: given }: Call): Promise<{ id: string; job: StoredJob | undefined }> {
+  const id = isJobId(given) ? given : laneKey(lane, given);
+  const job = await queue.getJob(id);
+  if (lane !== undefined && (job === undefined ? isJobId(id) : job.lane !== lane)) throw missing();
+  return { id, job };
+}
+
+async function reachableId(call: Call): Promise<string> {
+  assertIdOrJobId(call.id);
+  return call.lane === undefined ? call.id : (await find(call)).id;
+}
+
+function missing(): Problem {
+  const advice = "To read a job after it has completed, add it with jobId and keepResult, and use that jobId";
+  return new Problem(404, "not_found", `There is no such job. ${advice}`);
+}

@@ -1,0 +1,59 @@
+/** The options of the HTTP API, and their validation. */
+
+import type { Logger } from "../../core/engine/ports.ts";
+import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../core/support/defaults.ts";
+import { assertKnownOptions, assertWhole, invalidOption } from "../../core/support/option-check.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+
+/** What a request asks for. */
+export interface HttpAccess {
+  readonly action: "add" | "read" | "send" | "cancel" | "watch";
+  readonly queue: string;
+  /** The lane of every job that the request can add or reach. With `undefined`, it can reach the whole queue. */
+  readonly lane: string | undefined;
+  /** The names of the jobs to add, or of the message to send. Otherwise empty. */
+  readonly names: readonly string[];
+}
+
+/** Options of `createHttpApi`. Set `token`, `authorize` or both. */
+export interface HttpApiOptions {
+  /** The `Queue` objects to serve. You close them yourself. */
+  readonly queues: readonly { readonly name: string; readonly addBulk: unknown }[];
+  /** Clients must send it as `Authorization: Bearer`. At least 16 ASCII characters, without spaces. */
+  readonly token?: string | undefined;
+  /** Only `true` allows the request; anything else answers 403. The request's body has already been read. */
+  readonly authorize?: ((request: Request, access: HttpAccess) => boolean | Promise<boolean>) | undefined;
+  /** The path before `/queues`, such as `/api`, if your framework does not remove it. */
+  readonly basePath?: string | undefined;
+  /** The maximum size of a request's body in bytes: up to 16 MiB, default 1 MiB. */
+  readonly bodyLimit?: number | undefined;
+  /** Receives the causes of 5xx responses, which clients do not see. Default: stderr. */
+  readonly logger?: Logger | undefined;
+}
+
+export const BODY_BYTES_DEFAULT: number = 1024 * 1024;
+
+const TABLE = { owner: "createHttpApi", known: ["queues", "token", "authorize", "basePath", "bodyLimit", "logger"] };
+
+/** @throws EchoMQError `invalid_option`, `unknown_option`. */
+export function checkOptions(options: HttpApiOptions | undefined): void {
+  assertKnownOptions(options, TABLE);
+  if (options === undefined || (options.token ?? options.authorize) === undefined) {
+    throw new EchoMQError("invalid_option", "createHttpApi needs a token or an authorize function");
+  }
+  const { queues, token, authorize, basePath = "", bodyLimit = BODY_BYTES_DEFAULT } = options;
+  // An unset environment variable must not switch the check off. The message must not show the token.
+  if ("token" in options && (typeof token !== "string" || !/^[!-~]{16,}$/.test(token))) {
+    throw new EchoMQError("invalid_option", "The token must have at least 16 ASCII characters, without spaces");
+  }
+  if (authorize !== undefined && typeof authorize !== "function") throw invalidOption("authorize", "a function", authorize);
+  const given: HttpApiOptions["queues"] = Array.isArray(queues) ? queues : [];
+  const names = new Set(given.filter((queue) => typeof queue?.addBulk === "function").map(({ name }) => name));
+  if (names.size === 0 || names.size < given.length) {
+    throw invalidOption("queues", "an array of Queue objects with different names", queues);
+  }
+  if (typeof basePath !== "string" || !/^(?:\/[^/?#]+)*$/.test(basePath)) {
+    throw invalidOption("basePath", 'a path such as "/api", without a slash at its end', basePath);
+  }
+  assertWhole(bodyLimit, "bodyLimit", { min: 1, max: PAYLOAD_BYTES_MAX_DEFAULT });
+}

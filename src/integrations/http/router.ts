@@ -1,0 +1,107 @@
+/** Answers a request: checks its token, finds its route, validates it, asks `authorize` and only then calls a queue. */
+
+import { clientJson } from "../../api/client-json.ts";
+import type { Queue } from "../../api/queue.ts";
+import { assertLane, checkedLogger } from "../../core/support/option-check.ts";
+import { ThrottledLog } from "../../core/support/throttled-log.ts";
+import type { ErrorCode } from "../../protocol/error-codes.generated.ts";
+import { nodePorts } from "../../runtime/platform/node-ports.ts";
+import { readJsonBody } from "./json-body.ts";
+import { openApiDocument } from "./openapi.ts";
+import { BODY_BYTES_DEFAULT, type HttpApiOptions } from "./options.ts";
+import { JSON_HEADERS, Problem, problemOf, type Reply } from "./problem.ts";
+import { ROUTES, type Route, takesIdempotencyKey } from "./routes.ts";
+import { NAME, parsed } from "./schemas.ts";
+
+const URL_PARTS = /^[^/]*\/\/[^/]*([^?#]*)\??([^#]*)/;
+
+const PATTERNS = ROUTES.map((route) => ({ route, pattern: new RegExp(`^/queues/([^/]+)${route.path.replace("{id}", "([^/]+)")}$`) }));
+
+export class Router {
+  readonly #options: HttpApiOptions;
+  readonly #queues: ReadonlyMap<string, Queue>;
+  readonly #log: ThrottledLog<ErrorCode>;
+
+  constructor(options: HttpApiOptions) {
+    const { clock, logger } = nodePorts();
+    this.#options = options;
+    this.#queues = new Map(options.queues.map((queue) => [queue.name, queue as Queue]));
+    this.#log = new ThrottledLog(clock, checkedLogger(options.logger, logger), "HTTP API");
+  }
+
+  /** Never rejects. */
+  answer(request: Request): Promise<Reply | Response> {
+    return this.#dispatch(request).catch((error: unknown) => {
+      const { reply, code, cause } = problemOf(error);
+      if (reply.status >= 500) this.#log.warn(code, `answered ${reply.status}`, { error: cause });
+      return reply;
+    });
+  }
+
+  async #dispatch(request: Request): Promise<Reply | Response> {
+    const { token, authorize, basePath = "", bodyLimit = BODY_BYTES_DEFAULT } = this.#options;
+    const [, fullPath = "", query = ""] = URL_PARTS.exec(request.url) ?? [];
+    const path = fullPath.startsWith(basePath) ? fullPath.slice(basePath.length) : "";
+    if (path === "/openapi.json") {
+      assertMethod(request, "GET");
+      return success(JSON.stringify(openApiDocument({ hasToken: token !== undefined })));
+    }
+    if (token !== undefined) assertToken(request, token);
+    const { route, name, id } = match(path);
+    assertMethod(request, route.body === undefined ? "GET" : "POST");
+    const lane = laneOf(query);
+    const key = takesIdempotencyKey(route) ? request.headers.get("idempotency-key") : null;
+    const idempotencyKey = key === null ? undefined : parsed(NAME, key, "Idempotency-Key");
+    const body = route.body && parsed(route.body, await readJsonBody(request, bodyLimit), "The body");
+    if (authorize !== undefined) {
+      const verdict: unknown = await authorize(request, { action: route.action, queue: name, lane, names: route.names?.(body) ?? [] });
+      if (verdict !== true) throw new Problem(403, "forbidden", "This request is not allowed");
+    }
+    const queue = this.#queues.get(name);
+    if (queue === undefined) throw new Problem(404, "queue_absent", "This API does not serve that queue");
+    const result = await route.run({ request, queue, lane, id, idempotencyKey }, body);
+    return route.reply === undefined ? (result as Response) : success(clientJson(result));
+  }
+}
+
+function success(text: string): Reply {
+  return { status: 200, headers: { ...JSON_HEADERS }, text };
+}
+
+function match(path: string): { route: Route; name: string; id: string } {
+  for (const { route, pattern } of PATTERNS) {
+    const found = pattern.exec(path);
+    if (found !== null) return { route, name: decoded(found[1] ?? ""), id: decoded(found[2] ?? "") };
+  }
+  throw new Problem(404, "not_found", "There is no such route. Check the path against openapi.json, and the API's basePath");
+}
+
+/** A misspelt or repeated `lane` must not widen the request to the whole queue. */
+function laneOf(query: string): string | undefined {
+  if (query === "") return undefined;
+  if (!/^lane=[^&]*$/.test(query)) throw new Problem(400, "invalid_request", "The query can have only one parameter, lane");
+  const lane = decoded(query.slice("lane=".length).replaceAll("+", " "));
+  assertLane(lane);
+  return lane;
+}
+
+function decoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    throw new Problem(400, "invalid_request", "The URL is not percent-encoded UTF-8");
+  }
+}
+
+function assertMethod({ method }: Request, allow: string): void {
+  if (method !== allow) throw new Problem(405, "invalid_request", `Use ${allow}`, { headers: { allow } });
+}
+
+/** The time that it takes does not depend on how much of the token is right. */
+function assertToken({ headers }: Request, token: string): void {
+  const given = /^Bearer +(\S+)$/i.exec(headers.get("authorization") ?? "")?.[1] ?? "";
+  let difference = given.length ^ token.length;
+  for (let at = 0; at < token.length; at++) difference |= given.charCodeAt(at) ^ token.charCodeAt(at);
+  if (difference === 0) return;
+  throw new Problem(401, "forbidden", "Send the API's token as Authorization: Bearer TOKEN", { headers: { "www-authenticate": "Bearer" } });
+}

@@ -1,0 +1,95 @@
+/**
+ * What the API accepts and returns. The OpenAPI document is built from these validators.
+ *
+ * Job options that reach beyond the job's lane are left out on purpose: `id`, retention, `cost` and the deduplication
+ * policies that choose a lane.
+ */
+
+import * as v from "valibot";
+import { ATTEMPTS_MAX, MS_MAX, NAME_BYTES_MAX, PRIORITY_MAX } from "../../core/support/defaults.ts";
+import { Problem } from "./problem.ts";
+
+const BULK_JOBS_MAX = 1000;
+
+const whole = (min: number, max: number) => v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max));
+const described = <Schema extends v.GenericSchema>(schema: Schema, text: string) => v.pipe(schema, v.description(text));
+
+/** Valibot takes an array for an object, so `[]` would pass where every field is optional. */
+function fields<Entries extends v.ObjectEntries>(entries: Entries) {
+  return v.pipe(v.custom<unknown>((input) => !Array.isArray(input), "Expected an object, not an array"), v.strictObject(entries));
+}
+
+export const NAME = v.pipe(v.string(), v.minLength(1), v.maxLength(NAME_BYTES_MAX));
+const FLAG = v.exactOptional(v.boolean());
+const VALUE = v.exactOptional(v.unknown());
+const DURATION = v.exactOptional(described(v.union([whole(0, MS_MAX), v.string()]), 'Milliseconds, or text such as "5m".'));
+
+export const NEW_JOB = v.strictObject({
+  name: NAME,
+  data: VALUE,
+  opts: v.exactOptional(
+    fields({
+      jobId: v.exactOptional(NAME),
+      replaceFinished: FLAG,
+      deduplication: v.exactOptional(
+        v.strictObject({ id: NAME, ttl: DURATION, extend: FLAG, replace: FLAG, maxWait: DURATION, keepLastIfActive: FLAG }),
+      ),
+      priority: v.exactOptional(whole(0, PRIORITY_MAX)),
+      attempts: v.exactOptional(whole(1, ATTEMPTS_MAX)),
+      delay: DURATION,
+      timeout: DURATION,
+      expireIn: DURATION,
+      deadline: DURATION,
+      keepResult: DURATION,
+    }),
+  ),
+});
+
+export type NewJob = v.InferOutput<typeof NEW_JOB>;
+
+export const NEW_JOBS = v.strictObject({ jobs: v.pipe(v.array(NEW_JOB), v.maxLength(BULK_JOBS_MAX)) });
+
+export const MESSAGE = v.strictObject({ name: NAME, data: VALUE });
+
+export const CANCELLATION = fields({ reason: v.exactOptional(v.pipe(v.string(), v.maxLength(1024))) });
+
+export const ADDED_JOB = v.object({ id: v.string(), outcome: v.picklist(["added", "duplicate", "deduplicated", "replaced"]) });
+
+export const ADDED_JOBS = v.object({ jobs: v.array(ADDED_JOB) });
+
+export const SENT = v.object({ outcome: v.picklist(["sent", "duplicate"]) });
+
+export const CANCELLED = v.object({ outcome: v.picklist(["marked", "removed"]) });
+
+export const JOB = described(
+  v.object({
+    state: described(v.string(), "pending, active, scheduled, awaiting_children, completed or dead."),
+    id: v.optional(v.string()),
+    name: v.optional(v.string()),
+    lane: v.optional(v.string()),
+    data: VALUE,
+    progress: VALUE,
+    result: VALUE,
+    isResultOmitted: v.optional(described(v.boolean(), "The result was too large to outlast the job.")),
+    error: v.optional(described(v.string(), "The first line of the last failure.")),
+  }),
+  "Of a job that was deleted when it finished, only the state and the result or error remain.",
+);
+
+export const PROBLEM = v.object({
+  title: v.string(),
+  status: whole(400, 599),
+  detail: v.string(),
+  code: described(v.string(), "A stable EchoMQ error code."),
+  mayHaveStored: described(v.boolean(), "False if this request has certainly changed nothing."),
+  failed: v.optional(described(v.array(whole(0, BULK_JOBS_MAX)), "The positions of a bulk's unconfirmed jobs.")),
+});
+
+/** Returns the valid input, or throws the problem `invalid_request`. `what` names the input. */
+export function parsed<Output>(schema: v.GenericSchema<unknown, Output>, input: unknown, what: string): Output {
+  const result = v.safeParse(schema, input, { abortEarly: true });
+  if (result.success) return result.output;
+  const [issue] = result.issues;
+  const why = issue.expected === "never" ? "There is no such field" : issue.message;
+  throw new Problem(400, "invalid_request", `${v.getDotPath(issue) ?? what}: ${why}`);
+}

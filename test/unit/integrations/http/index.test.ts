@@ -1,0 +1,153 @@
+/** The HTTP API through its Fetch handler. test/web/http.long.test.ts has real servers and clients. */
+
+import { describe, expect, it, vi } from "vitest";
+import { z } from "zod";
+import { createHttpApi, type HttpApiOptions, laneKey } from "../../../../src/integrations/http/index.ts";
+import { stepWorld } from "../../features/steps/step-world.ts";
+
+const TOKEN = "0123456789abcdef";
+const KEY = { "idempotency-key": "k" };
+
+function setup(options: Partial<HttpApiOptions> = {}) {
+  const ran: unknown[] = [];
+  const { world, queue } = stepWorld(
+    {
+      echo: ({ data }) => ran.push(data) && data,
+      wait: async (_, { step }) => ran.push((await step.wait("go"))?.data),
+      fail: () => Promise.reject(new Error("no", { cause: new Error("secret") })),
+    },
+    { worker: { removeOnComplete: true }, queue: { schemas: { typed: z.object({ to: z.string() }) } } },
+  );
+  const logger = { debug() {}, info() {}, warn: vi.fn(), error() {} };
+  const api = createHttpApi({ queues: [queue], token: TOKEN, logger, ...options });
+  /** `path` is relative to the queue. A string or bytes are sent as they are. */
+  async function call(path: string, body?: object | string, headers: Record<string, string> = {}) {
+    const sent = typeof body === "string" || body instanceof Uint8Array ? (body as BodyInit) : JSON.stringify(body);
+    const response = await api.fetch(
+      new Request(new URL(path, "http://localhost/queues/q/"), {
+        headers: { authorization: `Bearer ${TOKEN}`, "content-type": "application/json", ...headers },
+        ...(body !== undefined && { method: "POST", body: sent }),
+      }),
+    );
+    const text = await response.text();
+    await world.drain();
+    const json = (text.startsWith("{") ? JSON.parse(text) : {}) as { id: string; outcome?: string };
+    return { ...json, status: response.status, retryAfter: response.headers.get("retry-after"), text };
+  }
+  return { world, queue, ran, call, logger };
+}
+
+const echo = (data: unknown, opts = {}) => ({ name: "echo", data, opts });
+
+it("refuses to start without protection or queues", () => {
+  const queues = [setup().queue];
+  const unset = { queues, token: undefined, authorize: () => true };
+  for (const options of [{ queues }, { queues, token: "short" }, unset, { queues: [], token: TOKEN }]) {
+    expect(() => createHttpApi(options)).toThrow(expect.objectContaining({ code: "invalid_option" }));
+  }
+});
+
+it("adds, reads, sends, watches and cancels", async () => {
+  const { call, ran } = setup();
+  const { id } = await call("jobs", { name: "wait", opts: { jobId: "a/é", keepResult: "1m" } });
+  expect(await call("jobs/a%2F%C3%A9")).toMatchObject({ id, name: "wait", state: "scheduled" });
+  expect(await call(`jobs/${id}/messages`, { name: "go", data: "now" })).toMatchObject({ outcome: "sent" });
+  expect([ran, await call(`jobs/${id}`)]).toMatchObject([["now"], { state: "completed", result: 1 }]);
+  expect((await call(`jobs/${id}/events`)).text).toContain('"result":1');
+  await call("bulk", { jobs: [echo(1, { jobId: "late", delay: "1h" }), { name: "fail", opts: { jobId: "bad", attempts: 1 } }] });
+  expect([await call("jobs/late/cancel", {}), await call("jobs/late")]).toMatchObject([{ outcome: "removed" }, { status: 404 }]);
+  expect(await call("jobs/bad")).toMatchObject({ state: "dead", error: "Error: no" });
+  expect(await call("jobs/bad/messages", { name: "go" })).toMatchObject({ status: 409 });
+});
+
+it.each<[number, string, ...Parameters<ReturnType<typeof setup>["call"]>]>([
+  [401, "forbidden", "jobs", echo(1), { authorization: `Bearer ${TOKEN}0` }],
+  [404, "queue_absent", "../other/jobs", echo(1)],
+  [405, "invalid_request", "jobs"],
+  [415, "invalid_request", "jobs", echo(1), { "content-type": "text/plain" }],
+  [413, "payload_too_large", "jobs", echo("x".repeat(200))],
+  [400, "invalid_request", "jobs?lame=a", echo(1)],
+  [400, "invalid_request", "jobs?lane=a&lane=b", echo(1)],
+  [400, "invalid_request", "jobs/%FF"],
+  [422, "invalid_payload", "jobs", '{"name":"echo","data":9007199254740993}'],
+  [400, "invalid_request", "jobs", Buffer.from('{"name":"echo","data":"é"}', "latin1")],
+  [400, "invalid_request", "jobs?lane=a", echo(1, { lane: "b" })],
+  [400, "invalid_request", "jobs", echo(1, { deduplication: { id: "b", policy: "singleton" } })],
+  [422, "invalid_lane", "jobs?lane=", echo(1)],
+  [422, "invalid_option", "jobs?lane=a", echo(1, { keepResult: "1m" })],
+  [422, "invalid_deduplication", "jobs", echo(1, { deduplication: { id: "d" } }), KEY],
+  [422, "invalid_payload", "jobs", { name: "typed", data: { to: 1 } }],
+  [422, "invalid_bulk", "bulk", { jobs: [echo(1), { name: "typed" }] }],
+])("answers %i %s to %s and stores nothing (%#)", async (status, code, ...request) => {
+  const { call, ran } = setup({ bodyLimit: 200 });
+  expect([await call(...request), ran]).toMatchObject([{ status, code, mayHaveStored: false }, []]);
+});
+
+it("serves only below its basePath", async () => {
+  const { call } = setup({ basePath: "/api" });
+  expect([await call("/api/queues/q/jobs", echo(1)), await call("jobs", echo(1))]).toMatchObject([{ status: 200 }, { status: 404 }]);
+});
+
+describe("a retry with an Idempotency-Key", () => {
+  it("runs a job once, even if the first reply was lost and the job has completed", async () => {
+    const { world, call, ran } = setup();
+    const add = () => call("jobs", echo(1, { jobId: "a", replaceFinished: true }), KEY);
+    world.faults.rejectNext({ command: "ADMIT" });
+    expect(await add()).toMatchObject({ status: 503, retryAfter: "5", mayHaveStored: false });
+    world.faults.dropNextReply({ command: "ADMIT" });
+    expect(await add()).toMatchObject({ status: 503, code: "disconnected", mayHaveStored: true });
+    expect([(await add()).outcome, ran]).toEqual(["deduplicated", [1]]);
+  });
+
+  it("completes a bulk that met a full queue, whichever jobs it resends", async () => {
+    const { queue, call, ran } = setup();
+    await queue.setLimits({ maxWaiting: 2 });
+    const jobs = [echo(1), echo(1), echo({ a: 1, b: 2 })];
+    expect(await call("bulk", { jobs }, KEY)).toMatchObject({ status: 429, retryAfter: "5", mayHaveStored: true, failed: [2] });
+    await call("bulk", { jobs: [echo({ b: 2, a: 1 })] }, KEY);
+    expect(ran).toHaveLength(3);
+    expect([(await call("bulk", { jobs }, KEY)).status, ran]).toEqual([200, [1, 1, { a: 1, b: 2 }]]);
+  });
+
+  it("does not deliver a message to the next job with that jobId", async () => {
+    const { call, ran } = setup();
+    for (const outcome of ["sent", "duplicate"]) {
+      await call("jobs?lane=a", { name: "wait", opts: { jobId: "w" } });
+      expect(await call("jobs/w/messages?lane=a", { name: "go", data: 1 }, KEY)).toMatchObject({ outcome });
+    }
+    expect(ran).toEqual([1]);
+  });
+});
+
+describe("tenants", () => {
+  it("are allowed only if authorize returns true", async () => {
+    const authorize = vi.fn().mockResolvedValueOnce("yes").mockRejectedValueOnce(new Error("secret")).mockResolvedValue(true);
+    const { call, ran, logger } = setup({ authorize });
+    const add = () => call("bulk?lane=a+b", { jobs: [echo(1)] });
+    const replies = [await add(), await add(), await add()];
+    expect([replies, ran]).toMatchObject([[{ status: 403 }, { status: 500, mayHaveStored: false }, { status: 200 }], [1]]);
+    expect(authorize).toHaveBeenCalledWith(expect.any(Request), { action: "add", queue: "q", lane: "a b", names: ["echo"] });
+    expect([replies[1]?.text.includes("secret"), logger.warn.mock.calls.length]).toEqual([false, 1]);
+  });
+
+  it("share no jobId, deduplication ID or idempotency key", async () => {
+    const { call } = setup();
+    for (const [lane, id] of [["a", "b:c"], ["b", "b:c"], ["a:b", "c"], ["a%5C", "b:c"]]) {
+      const add = async (opts: object, headers = {}) => (await call(`jobs?lane=${lane}`, { name: "wait", opts }, headers)).outcome;
+      const all = async () => [await add({ jobId: id }), await add({ deduplication: { id } }), await add({}, KEY)];
+      expect([...(await all()), ...(await all())]).toEqual(["added", "added", "added", "duplicate", "deduplicated", "deduplicated"]);
+    }
+  });
+
+  it.each(["wait", "echo"])("cannot reach another's %s job, or what it has left", async (name) => {
+    const { call } = setup();
+    const { id } = await call("jobs?lane=a", { name, data: "private", opts: { jobId: "j", keepResult: "1m" } });
+    for (const target of [id, "j", laneKey("a", "j")]) {
+      expect((await call(`jobs/${target}?lane=b`)).status).toBe(404);
+      expect((await call(`jobs/${target}/cancel?lane=b`, {})).status).toBe(404);
+      expect((await call(`jobs/${target}/messages?lane=b`, { name: "go" })).status).toBe(404);
+      expect((await call(`jobs/${target}/events?lane=b`)).text).toMatch(/not_found|"gone"/);
+    }
+    expect((await call("jobs/j?lane=a")).text).toContain("private");
+  });
+});

@@ -1,0 +1,94 @@
+/** `echomq http` on a real server, with `curl` and Schemathesis as its clients, and the API inside frameworks. */
+
+import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
+import type { Server } from "node:http";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { Hono } from "hono";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { Queue } from "../../src/index.ts";
+import { createHttpApi } from "../../src/integrations/http/index.ts";
+import { startServer } from "../server/start-server.ts";
+import { suiteFolder } from "../support/temp-folder.ts";
+import { root } from "../tidy/repository.ts";
+import { installFrameworks } from "./frameworks.ts";
+import { startProgram } from "./start-program.ts";
+
+const run = promisify(execFile);
+const COMMAND = [join(root, "dist/cli/main.js"), "http", "--queue", "mail", "--port", "0"];
+const TOKEN = "0123456789abcdef";
+const AUTHORIZATION = `Authorization: Bearer ${TOKEN}`;
+const SCHEMATHESIS = "4.32.5";
+const folder = suiteFolder();
+
+async function startApi() {
+  const server = await startServer({ tcp: true });
+  onTestFinished(() => server.stop());
+  const api = startProgram([process.execPath, ...COMMAND, "--body-limit", "50000"], { ECHOMQ_URL: server.url, ECHOMQ_HTTP_TOKEN: TOKEN });
+  return { server, api, url: await api.prints(/http:\/\/127\.0\.0\.1:\d+/) };
+}
+
+async function curl(url: string, ...args: string[]): Promise<string> {
+  return (await run("curl", ["-q", "-si", "--noproxy", "*", "-H", AUTHORIZATION, url, ...args])).stdout;
+}
+
+async function installSchemathesis(): Promise<string> {
+  const venv = join(root, "node_modules/.cache/echomq", `schemathesis-${SCHEMATHESIS}`);
+  const program = join(venv, "bin/schemathesis");
+  if (existsSync(program)) return program;
+  await run("python3", ["-m", "venv", venv]);
+  await run(join(venv, "bin/pip"), ["install", "--quiet", "--no-compile", `schemathesis==${SCHEMATHESIS}`]);
+  return program;
+}
+
+describe("the HTTP API", { timeout: 480_000 }, () => {
+  it("does not start without a token", async () => {
+    await expect(run(process.execPath, [...COMMAND, "--url", `file:${folder}/store`], { env: {} })).rejects.toThrow("a token is required");
+  });
+
+  it("serves curl through an outage, and ends its streams at a signal", async () => {
+    const { server, api, url } = await startApi();
+    const jobs = `${url}/queues/mail/jobs`;
+    const add = ["--json", '{"name":"welcome","data":"é","opts":{"jobId":"a"}}', "-H", "Idempotency-Key: 1"];
+    expect(await curl(jobs, ...add, "-H", "Transfer-Encoding: chunked")).toContain('"outcome":"added"');
+    expect(await curl(jobs, ...add)).toContain('"outcome":"duplicate"');
+    expect(await curl(`${jobs}/a`)).toContain('"data":"é"');
+    for (const framing of [[], ["-H", "Transfer-Encoding: chunked"]]) {
+      expect(await curl(jobs, "--json", " ".repeat(100_000), ...framing)).toMatch(/^HTTP\/1.1 413.*payload_too_large/s);
+    }
+    const events = await fetch(`${jobs}/a/events`, { headers: { authorization: `Bearer ${TOKEN}` } });
+    await curl(`${jobs}/a`);
+    await server.stop();
+    const refusal = await curl(jobs, ...add);
+    expect(refusal).toMatch(/^HTTP\/1.1 503.*retry-after: 5/s);
+    expect(refusal).not.toContain("127.0.0.1");
+    expect([await api.stop("SIGTERM"), await events.text()]).toEqual([0, expect.stringContaining("pending")]);
+  });
+
+  it("matches its OpenAPI document", async () => {
+    const [{ url }, program] = await Promise.all([startApi(), installSchemathesis()]);
+    const args = ["--config-file", join(root, "test/web/schemathesis.toml"), "run", `${url}/openapi.json`, "-H", AUTHORIZATION];
+    // Schemathesis reads a response to its end, and the events of a waiting job have none.
+    const scope = ["--exclude-operation-id=watchJob", "--checks=all", "--max-examples=15", "--generation-deterministic"];
+    const failure = await run(program, [...args, ...scope], { cwd: folder, env: {} }).then(
+      () => undefined,
+      (error: Error & { stdout: string }) => error.message + error.stdout,
+    );
+    expect(failure).toBeUndefined();
+  });
+
+  it("mounts in Hono and Express", async () => {
+    const queue = new Queue("mail", { connection: "memory:http-mounts" });
+    const api = createHttpApi({ queues: [queue], authorize: () => true });
+    const { mountInExpress } = (await import(join(installFrameworks(), "servers.mjs"))) as {
+      mountInExpress: (handler: unknown) => Promise<{ closable: Server; url: string }>;
+    };
+    const { closable, url } = await mountInExpress(api.node);
+    onTestFinished(() => queue.close().finally(() => closable.close()));
+    const post = { method: "POST", headers: { "content-type": "application/json" }, body: '{"name":"a"}' };
+    expect((await new Hono().mount("/api", api.fetch).request("/api/queues/mail/jobs?lane=a", post)).status).toBe(200);
+    expect(await curl(`${url}/api/queues/mail/jobs`, "--json", post.body)).toContain('"added"');
+    expect(await curl(`${url}/parsed/queues/mail/jobs`, "--json", post.body)).toContain("body parser");
+  });
+});
