@@ -1,24 +1,74 @@
-/** The assistant's workflow: it drafts a reply, looks up the order, and refunds it once a person has approved. */
+/** One turn of a chat. Each model call and each tool call is a durable step, so a crash repeats only one of them. */
 
-import { setTimeout } from "node:timers/promises";
+import { streamText, tool, toUIMessageStream } from "ai";
+import { Limiter } from "echomq";
+import { writeAnswer } from "echomq/ai";
+import { z } from "zod";
+import { model } from "./model.mjs";
 
-/** Stands in for a language model. */
-async function* fakeModel(reply, signal) {
-  for (const token of reply.match(/\S+\s*/g)) yield await setTimeout(80, token, { signal });
+const ROUNDS_MAX = 10;
+const OUTPUT_TOKENS_MAX = 500;
+
+export const quota = new Limiter("tokens", { rate: { max: 10_000, duration: "1h" } });
+
+// Without `execute`, the SDK returns the calls, and the workflow runs them.
+const tools = {
+  findOrder: tool({ description: "Finds the latest order", inputSchema: z.object({}) }),
+  refund: tool({ description: "Refunds an order", inputSchema: z.object({ orderId: z.string() }) }),
+};
+
+const actions = {
+  findOrder: () => ({ orderId: "A-7", item: "lamp", euros: 49 }),
+  refund: ({ orderId }) => ({ refunded: orderId }),
+};
+
+/** Returns the turn's messages, which are the history of later turns. */
+export async function assistant(job, context) {
+  const { step, output } = context;
+  await step.version(1);
+  const turn = [{ role: "user", content: job.data.question }];
+  for (let round = 0; round < ROUNDS_MAX; round++) {
+    const { messages, calls } = await step.run(`model ${round}`, ({ signal }) => {
+      const prompt = [...job.data.history, ...turn];
+      // A token has about four characters. Over its quota, a tenant's turn waits in the queue.
+      const cost = Math.ceil(JSON.stringify(prompt).length / 4) + OUTPUT_TOKENS_MAX;
+      return quota.run(context, () => askModel(prompt, { output, signal }), { key: job.lane, cost });
+    });
+    turn.push(...messages);
+    if (calls.length === 0) return turn;
+    for (const [index, call] of calls.entries()) {
+      // The SDK has already answered a call with invalid input.
+      if (call.invalid) continue;
+      const { toolCallId, toolName } = call;
+      const result = await runTool(`${toolName} ${round}.${index}`, call, context);
+      turn.push({ role: "tool", content: [{ type: "tool-result", toolCallId, toolName, output: result }] });
+    }
+  }
+  throw new Error(`The model still calls tools after ${ROUNDS_MAX} rounds`);
 }
 
-export async function assistant(job, { step, output }) {
-  await step.version(1);
-  const say = (name, reply) =>
-    step.run(name, async ({ signal }) => {
-      for await (const token of fakeModel(reply, signal)) await output(token);
-    });
+async function askModel(messages, { output, signal }) {
+  // The step does the retrying.
+  const result = streamText({ model, messages, tools, abortSignal: signal, maxRetries: 0, maxOutputTokens: OUTPUT_TOKENS_MAX });
+  await writeAnswer(output, toUIMessageStream({ stream: result.stream }));
+  const calls = (await result.toolCalls).map(({ toolCallId, toolName, input, invalid }) => ({ toolCallId, toolName, input, invalid }));
+  return { messages: await result.responseMessages, calls };
+}
 
-  await say("draft", `You asked: ${job.data.question}\nI am sorry to hear that. Let me look up your latest order.\n`);
-  const order = await step.run("find-order", () => setTimeout(300, { item: "lamp", euros: 49 }));
-  await say("propose", `It is a ${order.item} for ${order.euros} euros. A refund needs a colleague's approval.\n`);
-  const decision = await step.wait("approval", { for: ["approve", "reject"], timeout: "1d" });
-  const isApproved = decision?.name === "approve";
-  await say("answer", isApproved ? "The refund is on its way." : "I cannot offer a refund.");
-  return { isApproved };
+async function runTool(name, { toolCallId, toolName, input }, { step, output }) {
+  if (toolName === "refund") {
+    // Each approval has a message name of its own, so a double click cannot approve the next call.
+    const approvalId = `approve ${name}`;
+    await output({ type: "tool-approval-request", toolCallId, approvalId });
+    const decision = await step.wait(approvalId, { timeout: "1d" });
+    const approved = decision?.data === true;
+    await output({ type: "tool-approval-response", approvalId, approved });
+    if (!approved) {
+      await output({ type: "tool-output-denied", toolCallId });
+      return { type: "execution-denied" };
+    }
+  }
+  const value = await step.run(name, () => actions[toolName](input));
+  await output({ type: "tool-output-available", toolCallId, output: value });
+  return { type: "json", value };
 }

@@ -1,49 +1,63 @@
 /**
- * A streaming assistant with a tool step and a human approval. Reload the page at any time: the answer is still there.
+ * A chat on the Vercel AI SDK whose answers survive reloads, restarts and crashes.
  *
- *   node examples/assistant/server.mjs
+ *   npm start --prefix examples/assistant
  *
- * With `ECHOMQ_URL` set to a server, start `worker.mjs` too. You can then kill and restart either process mid-answer.
+ * With `ECHOMQ_URL` set to a server, start `worker.mjs` too.
  */
 
-import { randomUUID } from "node:crypto";
-import { readFile } from "node:fs/promises";
-import { serve } from "@hono/node-server";
-import { Queue, watchResponse } from "echomq";
-import { Hono } from "hono";
-import { getCookie, setCookie } from "hono/cookie";
+import { fileURLToPath } from "node:url";
+import { closeOnSignal, Queue, sendWatch } from "echomq";
+import { build } from "esbuild";
+import express from "express";
+import { z } from "zod";
 
-if (process.env.ECHOMQ_URL === undefined) {
+if (!process.env.ECHOMQ_URL) {
   process.env.ECHOMQ_URL = "memory:";
   await import("./worker.mjs");
 }
 
+const entryPoints = [fileURLToPath(new URL("page.jsx", import.meta.url))];
+const { outputFiles } = await build({ entryPoints, bundle: true, minify: true, jsx: "automatic", write: false });
+const PAGE = `<!doctype html><html lang="en"><title>Assistant</title><link rel="icon" href="data:,">
+<main style="font: 16px/1.5 system-ui; max-width: 40em; margin: 3em auto"></main><script src="/page.js"></script>`;
+
+const Turn = z.object({ question: z.string().min(1).max(20_000), earlier: z.array(z.string()).max(20) });
+const Decision = z.object({ id: z.string(), approved: z.boolean() });
+
+// A random cookie stands in for your sign-in. The tenant is part of each jobId, so it can reach only its own turns.
+const tenantOf = (req) => /\btenant=([\da-f-]{36})/.exec(req.headers.cookie ?? "")?.[1];
+const jobIdOf = (req, turn = req.params.turn) => `${tenantOf(req)}/${turn}`;
+
 const queue = new Queue("assistant");
-const page = await readFile(new URL("page.html", import.meta.url), "utf8");
-const app = new Hono();
+const app = express().use(express.json());
 
-// A random cookie stands in for your sign-in. The user is part of each jobId, so nobody can name another's chat.
-const jobIdOf = (c) => `${getCookie(c, "user")}/${c.req.param("chat")}`;
+app.get("/", (req, res) => res.cookie("tenant", tenantOf(req) ?? crypto.randomUUID(), { httpOnly: true, sameSite: "lax" }).send(PAGE));
+app.get("/page.js", (_, res) => res.type("js").send(outputFiles[0].text));
+app.use("/turns", (req, res, next) => (tenantOf(req) ? next() : res.sendStatus(401)));
 
-app.get("/", (c) => {
-  if (getCookie(c, "user") === undefined) setCookie(c, "user", randomUUID(), { httpOnly: true, sameSite: "Strict" });
-  return c.html(page);
+app.post("/turns/:turn", async (req, res) => {
+  const { question, earlier } = Turn.parse(req.body);
+  // The history comes from the server, so a browser cannot invent a tool's result.
+  const jobs = await Promise.all(earlier.map((turn) => queue.getJob(jobIdOf(req, turn))));
+  const history = jobs.flatMap((job) => job?.returnValue ?? []);
+  await queue.add("turn", { question, history }, { jobId: jobIdOf(req), lane: tenantOf(req) });
+  res.sendStatus(204);
 });
 
-app.use("/chats/*", (c, next) => (getCookie(c, "user") === undefined ? c.body(null, 401) : next()));
+app.get("/turns/:turn", (req, res) => sendWatch(queue, jobIdOf(req), res));
 
-app.post("/chats/:chat", async (c) => {
-  await queue.add("ask", { question: (await c.req.text()).slice(0, 500) }, { jobId: jobIdOf(c) });
-  return c.body(null, 204);
+app.post("/turns/:turn/stop", async (req, res) => res.json(await queue.cancel(jobIdOf(req), "Stopped")));
+
+app.post("/turns/:turn/decision", async (req, res) => {
+  const { id, approved } = Decision.parse(req.body);
+  res.json(await queue.send(jobIdOf(req), id, approved, { key: id }));
 });
 
-app.get("/chats/:chat/events", (c) => watchResponse(queue, jobIdOf(c), c.req.raw));
+app.use((error, _req, res, next) => (error instanceof z.ZodError ? res.sendStatus(400) : next(error)));
 
-app.post("/chats/:chat/:decision{approve|reject}", async (c) =>
-  // The key makes a double click harmless.
-  c.text(await queue.send(jobIdOf(c), c.req.param("decision"), undefined, { key: "decision" })),
-);
-
-serve({ fetch: app.fetch, hostname: "127.0.0.1", port: Number(process.env.PORT ?? 3000) }, ({ port }) =>
-  console.log(`Open http://127.0.0.1:${port}/`),
-);
+const server = app.listen(Number(process.env.PORT ?? 3000), "127.0.0.1", (error) => {
+  if (error) throw error;
+  console.log(`Open http://127.0.0.1:${server.address().port}/`);
+});
+closeOnSignal([server, queue]);

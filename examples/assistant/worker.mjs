@@ -1,10 +1,9 @@
-/** Runs the assistant. The short lease lets another worker take over soon if you kill this one. */
+/** Runs the assistant. If you kill this process, another worker takes over when the short lease ends. */
 
-import { Worker } from "echomq";
-import { assistant } from "./assistant.mjs";
+import { closeOnSignal, Worker } from "echomq";
+import { assistant, quota } from "./assistant.mjs";
 
-await new Worker("assistant", assistant, {
-  concurrency: 100,
-  lease: "3s",
-  heartbeatInterval: "500ms",
-}).waitUntilReady();
+// Completed turns stand in for your database of chats.
+const kept = { removeOnComplete: { age: "1d" }, keepOutput: "1d" };
+
+closeOnSignal([new Worker("assistant", assistant, { ...kept, concurrency: 100, lease: "5s", heartbeatInterval: "1s" }), quota]);

@@ -41,7 +41,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["limiter", "replay-check"],
   ],
   runtime: [["platform"], ["telemetry"], ["sandbox"], ["connection"]],
-  integrations: [["bullmq", "codec", "dashboard", "http", "outbox", "server", "testing"]],
+  integrations: [["ai", "bullmq", "codec", "dashboard", "http", "outbox", "server", "testing"]],
 };
 
 /** Everything else uses the interface in `engine/`, so that it runs on every engine. */

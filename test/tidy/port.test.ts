@@ -37,7 +37,7 @@ const RULES: readonly Rule[] = [
     instead: "Bytes and Uint8Array",
     allowed: /^src\/(?:(?:storage\/valkey|integrations\/server|cli)\/|runtime\/platform\/node-file-layer\.ts$)/,
   },
-  { uses: ["fetch", "WebSocket"], instead: "an engine", allowed: /^$/ },
+  { uses: ["fetch", "WebSocket"], instead: "an engine", allowed: /^src\/integrations\/ai\/browser-ports\.ts$/ },
 ];
 
 const sources = trackedFiles().filter((path) => /^src\/.+\.ts$/.test(path));

@@ -28,6 +28,7 @@ The other entry points have one page each:
 | [echomq/codec](echomq.codec.md) | Compression and encryption |
 | [echomq/dashboard](echomq.dashboard.md) | Mounting the dashboard |
 | [echomq/http](echomq.http.md) | The HTTP API |
+| [echomq/ai](echomq.ai.md) | Streaming answers of the Vercel AI SDK |
 | [echomq/prometheus](echomq.prometheus.md), [echomq/opentelemetry](echomq.opentelemetry.md) | Metrics and traces |
 | [echomq/bullmq](echomq.bullmq.md) | The backend for BullMQ |
 | [echomq/server](echomq.server.md) | The built-in server |

@@ -1,0 +1,10 @@
+/** Runs the assistant. The short lease lets another worker take over soon if you kill this one. */
+
+import { Worker } from "echomq";
+import { assistant } from "./assistant.mjs";
+
+await new Worker("assistant", assistant, {
+  concurrency: 100,
+  lease: "3s",
+  heartbeatInterval: "500ms",
+}).waitUntilReady();

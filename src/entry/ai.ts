@@ -1,0 +1,3 @@
+/** The `echomq/ai` entry point for Node.js. */
+
+export * from "../integrations/ai/index.ts";
