@@ -133,3 +133,16 @@ test("code that is generic in its job map compiles as before", () => {
   }
   void [start, startOne, startBounded, call, Logged, Timed];
 });
+
+test("types the result of an ID as that of any job in the queue", async () => {
+  const queue = new Queue<{ resize: WithResult<object, Size>; count: WithResult<object, number> }>("q");
+  const result = await queue.result("id");
+  expectTypeOf(result).toEqualTypeOf<Size | number>();
+  expectTypeOf(await queue.result<string>("id")).toBeString();
+  for await (const event of queue.watch<string>("id")) {
+    if (event.type === "output") expectTypeOf(event.data).toBeString();
+    if (event.type === "completed") expectTypeOf(event.result).toEqualTypeOf<Size | number | undefined>();
+  }
+  const partly = await new Queue<{ resize: WithResult<object, Size>; other: object }>("q").result("id");
+  expectTypeOf(partly).toBeUnknown();
+});

@@ -58,6 +58,9 @@ export type ResultOf<Data> = IfDeclared<
   unknown
 >;
 
+/** The result of any job in a map, because an ID has no type. It is `unknown` unless they all declare one. */
+export type AnyResultOf<Payloads> = { [Name in keyof Payloads]-?: ResultOf<Payloads[Name]> }[keyof Payloads];
+
 /** The job names that declare a result. */
 export type NameWithResult<Payloads> = keyof Payloads &
   string &

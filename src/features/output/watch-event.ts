@@ -15,7 +15,7 @@ export interface WatchOptions {
 export type WatchedState = "pending" | "active" | "scheduled" | "awaiting_children" | "completed" | "dead";
 
 /** A {@link WatchEvent} without its cursor. */
-export type JobChange<Chunk = unknown> =
+export type JobChange<Chunk = unknown, Result = unknown> =
   | { readonly type: "state"; readonly state: WatchedState }
   | { readonly type: "step"; readonly name: string; readonly kind: StepKind; readonly state: StepState }
   | { readonly type: "progress"; readonly progress: unknown }
@@ -27,7 +27,7 @@ export type JobChange<Chunk = unknown> =
       readonly step: string | undefined;
       readonly part: string;
     }
-  | { readonly type: "completed"; readonly result: unknown }
+  | { readonly type: "completed"; readonly result: Result | undefined }
   | { readonly type: "dead"; readonly error: string }
   | { readonly type: "gone" };
 
@@ -36,4 +36,4 @@ export type JobChange<Chunk = unknown> =
  * chunks with the same `part`, or all of them if it is `undefined`. `omitted` stands for chunks or a result that could
  * not be stored. `completed`, `dead` and `gone` end the watch.
  */
-export type WatchEvent<Chunk = unknown> = JobChange<Chunk> & { readonly cursor: string };
+export type WatchEvent<Chunk = unknown, Result = unknown> = JobChange<Chunk, Result> & { readonly cursor: string };

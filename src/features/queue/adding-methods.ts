@@ -6,7 +6,7 @@ import type { AddedJob } from "../job/job.ts";
 import type { UncheckedItem } from "../job/job-adder.ts";
 import type { JobOptions } from "../job/job-options.ts";
 import type { AddAndWaitOptions } from "../job/job-results.ts";
-import type { NameWithResult, ResultOf } from "../job/result-types.ts";
+import type { AnyResultOf, NameWithResult, ResultOf } from "../job/result-types.ts";
 import type { ResultOptions } from "../job/result-value.ts";
 import { CONTEXT, type QueueContext } from "./queue-context.ts";
 import type { PayloadMap } from "./queue-options.ts";
@@ -95,7 +95,7 @@ export abstract class AddingMethods<Payloads extends PayloadMap<Payloads>> {
    * @throws EchoMQError `invalid_id`, `invalid_option`, `job_failed`, `job_removed`, `result_timeout`,
    *   `result_too_large`, `overloaded`, `closed`.
    */
-  async result<Result = unknown>(id: string, options?: ResultOptions): Promise<Result> {
+  async result<Result = AnyResultOf<Payloads>>(id: string, options?: ResultOptions): Promise<Result> {
     const context = this[CONTEXT].requireOpen();
     return (await context.results.result(id, options)) as Result;
   }

@@ -27,6 +27,7 @@ import {
   skipsFailedChildren,
 } from "../job/job-arguments.ts";
 import { type LogEntry, readLogEntries } from "../job/log-entries.ts";
+import type { AnyResultOf } from "../job/result-types.ts";
 import { readOverrides } from "../job/stored-options.ts";
 import type { WatchEvent, WatchOptions } from "../output/watch-event.ts";
 import { encodePayload } from "../payload/json-codec.ts";
@@ -84,8 +85,8 @@ export abstract class JobMethods<Payloads extends PayloadMap<Payloads>> extends 
    * @example
    * for await (const event of queue.watch(id)) if (event.type === "output") console.log(event.data);
    */
-  watch<Chunk = unknown>(id: string, options: WatchOptions = {}): AsyncGenerator<WatchEvent<Chunk>, void, undefined> {
-    return this[CONTEXT].requireOpen().watches.watch(id, options) as AsyncGenerator<WatchEvent<Chunk>, void, undefined>;
+  watch<Chunk = unknown, Result = AnyResultOf<Payloads>>(id: string, options: WatchOptions = {}): AsyncGenerator<WatchEvent<Chunk, Result>, void, undefined> {
+    return this[CONTEXT].requireOpen().watches.watch(id, options) as AsyncGenerator<WatchEvent<Chunk, Result>, void, undefined>;
   }
 
   /**
