@@ -11,7 +11,7 @@ import { startProgram } from "./start-program.ts";
 
 /** Returns its origin. */
 export async function startNginx(upstream: string): Promise<string> {
-  const program = await condaProgram({ name: "nginx", version: "1.31.1" });
+  const program = await condaProgram({ name: "nginx", version: "1.31.1", program: "../sbin/nginx" });
   const folder = tempFolder();
   const probe = createServer().listen(0, "127.0.0.1");
   await once(probe, "listening");
