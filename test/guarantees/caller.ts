@@ -118,6 +118,10 @@ export class Caller {
       await this.#session.sleep(ms);
       for (const number of keyTtl === undefined ? [at] : [at, 0]) {
         const key = `${label}-${number}`;
+        if (this.#session.program.queueOptions?.["messageSchemas"]) {
+          // It is rejected, so it must neither arrive nor use up the key.
+          await this.#session.queues[queue].send(label, "go", { isInvalid: true }, { key, add }).catch(String);
+        }
         const sending = this.#session.queues[queue].send(label, "go", key, { key, add, ...(keyTtl && { keyTtl }) });
         if ((await sending.catch(String)) === "sent") sent.push(key);
       }

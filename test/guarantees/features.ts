@@ -267,7 +267,8 @@ const ADDS: Record<string, Feature> = {
   },
   "redelivered messages": {
     since: "0.5.0",
-    covers: "SendOptions.keyTtl",
+    covers: "SendOptions.keyTtl QueueOptions.messageSchemas",
+    program: () => ({ queueOptions: { messageSchemas: true } }),
     adds: (t) => {
       const workflow = { failures: 0, run: {}, sleepMs: t.ms(0, 3), wait: { for: "go", timeout: t.ms(1, 4) } };
       const gapsMs = t.times(2, 5, () => t.ms(0, 12));

@@ -41,6 +41,7 @@ export class Session {
     this.caller = this.newProcess();
     const options: Options = { ...program.queueOptions };
     if (options["schemas"]) options["schemas"] = Object.fromEntries(JOB_NAMES.map((name) => [name, SCHEMA]));
+    if (options["messageSchemas"]) options["messageSchemas"] = { go: SCHEMA };
     const { schemas, defaultJobOptions, retryOnDisconnect } = options;
     const { connection } = this.caller;
     this.queues = this.#openQueues({ ...options, connection });

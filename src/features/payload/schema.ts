@@ -59,16 +59,16 @@ function outputOf<Output>(result: SchemaResult<Output>): Output {
 export type CheckedSchemas = Readonly<Record<string, StandardSchema | undefined>>;
 
 /**
- * Validates the `schemas` option. Throws `invalid_option`.
+ * Validates the `schemas` or `messageSchemas` option. Throws `invalid_option`.
  */
-export function checkedSchemas(schemas: unknown): CheckedSchemas | undefined {
+export function checkedSchemas(schemas: unknown, option = "schemas"): CheckedSchemas | undefined {
   if (schemas === undefined) return undefined;
   if (typeof schemas !== "object" || schemas === null || Array.isArray(schemas)) {
-    throw invalidOption("schemas", "an object of validators by job name", schemas);
+    throw invalidOption(option, `an object of validators by ${option === "schemas" ? "job" : "message"} name`, schemas);
   }
   for (const [name, schema] of Object.entries(schemas)) {
     if (schema !== undefined && !isStandardSchema(schema)) {
-      throw invalidOption(`schemas.${name}`, "a validator that implements Standard Schema", schema);
+      throw invalidOption(`${option}.${name}`, "a validator that implements Standard Schema", schema);
     }
   }
   return Object.assign(Object.create(null) as Record<string, StandardSchema | undefined>, schemas);

@@ -17,6 +17,7 @@ import { JobAdder } from "../job/job-adder.ts";
 import { JobResults } from "../job/job-results.ts";
 import { JobWatches } from "../output/job-watches.ts";
 import { PayloadCodec } from "../payload/payload-codec.ts";
+import { checkedSchemas } from "../payload/schema.ts";
 import type { LimitsPlace } from "../rate-limit/limits.ts";
 import { JobSchedulers } from "../scheduler/scheduler-registry.ts";
 import type { ScanSource } from "../search/job-scan.ts";
@@ -57,7 +58,7 @@ export class QueueContext implements ScanSource, LimitsPlace {
   readonly results: JobResults;
   readonly watches: JobWatches;
   readonly schedulers: JobSchedulers;
-  readonly messages: MessageSender = new MessageSender();
+  readonly messages: MessageSender;
   #isClosed = false;
 
   constructor({ engine, queue, actions, options }: ContextParts) {
@@ -74,6 +75,7 @@ export class QueueContext implements ScanSource, LimitsPlace {
     this.codecOption = options.codec;
     this.payloadBytesMax = payloadBytesMax;
     this.reporter = new QueueReporter(queue, engine.ports.clock, logger);
+    this.messages = new MessageSender(checkedSchemas(options.messageSchemas, "messageSchemas"));
     this.jobs = jobs;
     this.lanes = new Lanes(engine);
     this.queries = new QueueQueries(engine, jobs, queue);

@@ -30,6 +30,8 @@ export interface QueueOptions<Payloads extends PayloadMap<Payloads> = Record<str
    * unless you pass a payload map.
    */
   readonly schemas?: { readonly [Name in keyof Payloads]?: JudgingSchema<Payloads[Name]> };
+  /** Standard Schema validators by message name, which `send` applies. They do not transform the stored data. */
+  readonly messageSchemas?: Readonly<Record<string, StandardSchema>>;
   /**
    * The payload codec, from `echomq/codec` or your own. In an array, the first encodes and all decode. Default JSON.
    * Workers need the same codec.
@@ -67,6 +69,7 @@ const QUEUE_TABLE = {
     "connection",
     "defaultJobOptions",
     "schemas",
+    "messageSchemas",
     "codec",
     "node",
     "maxPending",

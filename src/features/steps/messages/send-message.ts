@@ -11,6 +11,7 @@ import { QueueKeys } from "../../command/queue-keys.ts";
 import { messageKeyName } from "../../deduplication/dedup-name.ts";
 import type { JobPlace } from "../../flow/job-place.ts";
 import { claimAfterAdd } from "../../job/local-workers.ts";
+import { type CheckedSchemas, validated } from "../../payload/schema.ts";
 import { type SendOutcome, type SentMessage, StepCommands } from "../journal/step-commands.ts";
 import type { IfWorkflow, MessagesOf } from "../workflow-types.ts";
 import { type AddTarget, type JobToAdd, prepareAdd, sendAndAdd } from "./send-and-add.ts";
@@ -78,6 +79,11 @@ export class MessageSender {
   #added: Promise<unknown> = Promise.resolve();
   /** By job ID: resolves when its latest message has been handed to the engine, or has failed. */
   readonly #lines = new Map<string, Promise<unknown>>();
+  readonly #schemas: CheckedSchemas | undefined;
+
+  constructor(schemas?: CheckedSchemas) {
+    this.#schemas = schemas;
+  }
 
   /** Validates and sends a message. */
   async send(
@@ -89,10 +95,11 @@ export class MessageSender {
     assertKnownOptions(options, SEND_TABLE);
     if (options.key !== undefined) assertName(options.key, "message key", { mayBeEmpty: false });
     const receipt = receiptOf(target.id, options);
-    const encoding = Promise.resolve(value === undefined ? "" : encode(value));
+    const schema = this.#schemas?.[name];
+    const encoding = Promise.all([value === undefined ? "" : encode(value), schema && validated(schema, value)]);
     // Its failure is reported when the message has its turn.
     encoding.catch(() => {});
-    const encoded = async (): Promise<SentMessage> => ({ name, data: await encoding, key: options.key ?? "", receipt });
+    const encoded = async (): Promise<SentMessage> => ({ name, data: (await encoding)[0], key: options.key ?? "", receipt });
     if (options.add !== undefined && addTarget !== undefined)
       return await this.#sendAndAdd(addTarget, options.add, encoded());
     const lookup = Promise.allSettled([this.#added.then(locate), this.#located]);
