@@ -15,7 +15,11 @@ const CONNECTIONS = 50;
 const TOKEN = "benchmark-token-0123456789abcdef";
 const HEADERS = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" };
 const BODY = JSON.stringify({ name: "welcome", data: { to: "ada@example.com" } });
-const LABELS = { bare: "A bare Hono route", fetch: "`api.fetch` on Hono's server", node: "`api.node`, as in `echomq http`" };
+const LABELS = {
+  bare: "A bare Hono route",
+  fetch: "`api.fetch` on Hono's server",
+  node: "`api.node`, as in `echomq http`",
+};
 
 async function measure(side) {
   const agent = new Agent({ keepAlive: true });

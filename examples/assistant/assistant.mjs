@@ -49,9 +49,21 @@ export async function assistant(job, context) {
 
 async function askModel(messages, { output, signal }) {
   // The step does the retrying.
-  const result = streamText({ model, messages, tools, abortSignal: signal, maxRetries: 0, maxOutputTokens: OUTPUT_TOKENS_MAX });
+  const result = streamText({
+    model,
+    messages,
+    tools,
+    abortSignal: signal,
+    maxRetries: 0,
+    maxOutputTokens: OUTPUT_TOKENS_MAX,
+  });
   await writeAnswer(output, toUIMessageStream({ stream: result.stream }));
-  const calls = (await result.toolCalls).map(({ toolCallId, toolName, input, invalid }) => ({ toolCallId, toolName, input, invalid }));
+  const calls = (await result.toolCalls).map(({ toolCallId, toolName, input, invalid }) => ({
+    toolCallId,
+    toolName,
+    input,
+    invalid,
+  }));
   return { messages: await result.responseMessages, calls };
 }
 

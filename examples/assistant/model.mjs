@@ -7,7 +7,8 @@ import { MockLanguageModelV4 } from "ai/test";
 function replyTo(prompt) {
   const [last] = prompt.at(-1).content;
   if (last.toolName === "findOrder") return ["It is a lamp for 49 euros.", "refund", { orderId: "A-7" }];
-  if (last.toolName === "refund") return [last.output.type === "json" ? "The refund is on its way." : "I have not refunded it."];
+  if (last.toolName === "refund")
+    return [last.output.type === "json" ? "The refund is on its way." : "I have not refunded it."];
   const text = `Question ${prompt.filter(({ role }) => role === "user").length} was: ${last.text}`;
   return last.text.includes("broken") ? [text, "findOrder", {}] : [text];
 }

@@ -6,6 +6,8 @@
  * With `ECHOMQ_URL` set to a server, start `worker.mjs` too.
  */
 
+// oxlint-disable oxc/no-async-endpoint-handlers -- Express 5 handles their rejections
+
 import { fileURLToPath } from "node:url";
 import { closeOnSignal, Queue, sendWatch } from "echomq";
 import { build } from "esbuild";
@@ -32,7 +34,9 @@ const jobIdOf = (req, turn = req.params.turn) => `${tenantOf(req)}/${turn}`;
 const queue = new Queue("assistant");
 const app = express().use(express.json());
 
-app.get("/", (req, res) => res.cookie("tenant", tenantOf(req) ?? crypto.randomUUID(), { httpOnly: true, sameSite: "lax" }).send(PAGE));
+app.get("/", (req, res) =>
+  res.cookie("tenant", tenantOf(req) ?? crypto.randomUUID(), { httpOnly: true, sameSite: "lax" }).send(PAGE),
+);
 app.get("/page.js", (_, res) => res.type("js").send(outputFiles[0].text));
 app.use("/turns", (req, res, next) => (tenantOf(req) ? next() : res.sendStatus(401)));
 

@@ -21,7 +21,8 @@ const QUESTION = `<img src=x onerror=alert(1)> broken ${Array.from({ length: 60 
 async function deploy(example: string, page: Page, node = process.execPath) {
   const server = await startServer({ tcp: true });
   onTestFinished(() => server.stop());
-  const start = (file: string, PORT = "0") => startProgram([node, join(root, "examples", example, file)], { ECHOMQ_URL: server.url, PORT });
+  const start = (file: string, PORT = "0") =>
+    startProgram([node, join(root, "examples", example, file)], { ECHOMQ_URL: server.url, PORT });
   let [web, worker] = [start("server.mjs"), start("worker.mjs")];
   const origin = await web.prints(/http:\/\/[\d.:]+/);
   page.setDefaultTimeout(PATIENT.timeout);
@@ -106,7 +107,12 @@ It is a lamp for 49 euros. A refund needs a colleague's approval.
     await press("Reject");
     await see("I have not refunded it.");
     await page.reload();
-    const denied = ["Question 2 was: Also broken", ...draft.slice(1), "tool-refund: output-denied", "I have not refunded it."];
+    const denied = [
+      "Question 2 was: Also broken",
+      ...draft.slice(1),
+      "tool-refund: output-denied",
+      "I have not refunded it.",
+    ];
     await expect.poll(parts, PATIENT).toEqual([...whole, expect.stringContaining("word"), ...denied]);
 
     // About 6,000 tokens, which is more than the turns so far have left.

@@ -22,10 +22,13 @@ const AUTHORIZATION = `Authorization: Bearer ${TOKEN}`;
 const SCHEMATHESIS = "4.32.5";
 const folder = suiteFolder();
 
-async function startApi() {
+async function startApi(...flags: string[]) {
   const server = await startServer({ tcp: true });
   onTestFinished(() => server.stop());
-  const api = startProgram([process.execPath, ...COMMAND, "--body-limit", "50000"], { ECHOMQ_URL: server.url, ECHOMQ_HTTP_TOKEN: TOKEN });
+  const api = startProgram([process.execPath, ...COMMAND, ...flags], {
+    ECHOMQ_URL: server.url,
+    ECHOMQ_HTTP_TOKEN: TOKEN,
+  });
   return { server, api, url: await api.prints(/http:\/\/127\.0\.0\.1:\d+/) };
 }
 
@@ -44,11 +47,13 @@ async function installSchemathesis(): Promise<string> {
 
 describe("the HTTP API", { timeout: 480_000 }, () => {
   it("does not start without a token", async () => {
-    await expect(run(process.execPath, [...COMMAND, "--url", `file:${folder}/store`], { env: {} })).rejects.toThrow("a token is required");
+    await expect(run(process.execPath, [...COMMAND, "--url", `file:${folder}/store`], { env: {} })).rejects.toThrow(
+      "a token is required",
+    );
   });
 
   it("serves curl through an outage, and ends its streams at a signal", async () => {
-    const { server, api, url } = await startApi();
+    const { server, api, url } = await startApi("--body-limit", "50000");
     const jobs = `${url}/queues/mail/jobs`;
     const add = ["--json", '{"name":"welcome","data":"é","opts":{"jobId":"a"}}', "-H", "Idempotency-Key: 1"];
     expect(await curl(jobs, ...add, "-H", "Transfer-Encoding: chunked")).toContain('"outcome":"added"');
@@ -68,9 +73,21 @@ describe("the HTTP API", { timeout: 480_000 }, () => {
 
   it("matches its OpenAPI document", async () => {
     const [{ url }, program] = await Promise.all([startApi(), installSchemathesis()]);
-    const args = ["--config-file", join(root, "test/web/schemathesis.toml"), "run", `${url}/openapi.json`, "-H", AUTHORIZATION];
+    const args = [
+      "--config-file",
+      join(root, "test/web/schemathesis.toml"),
+      "run",
+      `${url}/openapi.json`,
+      "-H",
+      AUTHORIZATION,
+    ];
     // Schemathesis reads a response to its end, and the events of a waiting job have none.
-    const scope = ["--exclude-operation-id=watchJob", "--checks=all", "--max-examples=15", "--generation-deterministic"];
+    const scope = [
+      "--exclude-operation-id=watchJob",
+      "--checks=all",
+      "--max-examples=15",
+      "--generation-deterministic",
+    ];
     const failure = await run(program, [...args, ...scope], { cwd: folder, env: {} }).then(
       () => undefined,
       (error: Error & { stdout: string }) => error.message + error.stdout,

@@ -14,10 +14,15 @@ function startRecipe(name: string, nodeArguments: readonly string[]) {
   const save = (text: string) => writeFileSync(join(folder, "main.mts"), text);
   mkdirSync(join(folder, "node_modules"));
   symlinkSync(root, join(folder, "node_modules/echomq"));
-  for (const one of ["@nestjs", "reflect-metadata", "tsx"]) symlinkSync(join(packages, one), join(folder, "node_modules", one));
+  for (const one of ["@nestjs", "reflect-metadata", "tsx"])
+    symlinkSync(join(packages, one), join(folder, "node_modules", one));
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify({ compilerOptions: { experimentalDecorators: true } }));
   save(code);
-  return { code, save, ...startProgram([process.execPath, ...nodeArguments, "main.mts"], { ECHOMQ_URL: "file:.echomq" }, folder) };
+  return {
+    code,
+    save,
+    ...startProgram([process.execPath, ...nodeArguments, "main.mts"], { ECHOMQ_URL: "file:.echomq" }, folder),
+  };
 }
 
 describe("recipes", { timeout: 240_000 }, () => {

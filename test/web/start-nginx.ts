@@ -18,9 +18,11 @@ export async function startNginx(upstream: string): Promise<string> {
   const address = `127.0.0.1:${(probe.address() as AddressInfo).port}`;
   await once(probe.close(), "close");
   const paths = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path ${name};`);
+  // Started by root, nginx looks up the group "nobody", which Debian lacks.
+  const user = process.getuid?.() === 0 ? "user root;" : "";
   writeFileSync(
     join(folder, "nginx.conf"),
-    `daemon off; master_process off; pid nginx.pid; error_log stderr crit; events {}
+    `${user} daemon off; master_process off; pid nginx.pid; error_log stderr crit; events {}
      http { access_log off; ${paths.join(" ")} server { listen ${address}; location / { proxy_pass ${upstream}; } } }`,
   );
   startProgram([program, "-p", folder, "-c", join(folder, "nginx.conf"), "-e", "stderr"]);

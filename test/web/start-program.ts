@@ -6,7 +6,12 @@ import { onTestFinished } from "vitest";
 
 /** It gets only `env`, and a process group of its own, so that its children end with it. */
 export function startProgram(command: readonly string[], env: Record<string, string> = {}, cwd?: string) {
-  const child = spawn(command[0]!, command.slice(1), { env, cwd, detached: true, stdio: ["ignore", "pipe", "inherit"] });
+  const child = spawn(command[0]!, command.slice(1), {
+    env,
+    cwd,
+    detached: true,
+    stdio: ["ignore", "pipe", "inherit"],
+  });
   const exit = once(child, "close") as Promise<[number | null]>;
   let unread = "";
   child.stdout.on("data", (chunk) => {

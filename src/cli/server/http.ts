@@ -11,7 +11,14 @@ import { givenText, listenHost } from "../argument/non-empty-text.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
-import { firstContact, openCallEngine, type ServerCommandSpec, type ServerOptions, serverCommand, writeJson } from "../connection/server-command.ts";
+import {
+  firstContact,
+  openCallEngine,
+  type ServerCommandSpec,
+  type ServerOptions,
+  serverCommand,
+  writeJson,
+} from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { readPassword } from "../input/password-file.ts";
 import { hostLogger } from "../terminal/host-logger.ts";
@@ -43,14 +50,20 @@ export function httpCommand(context: CommandContext): Command {
     .option("--port <n>", "port to listen on; 0 picks a free one", wholeNumber({ min: 0, max: 65_535 }), 4200)
     .option("--host <address>", "address to listen on", listenHost, "127.0.0.1")
     .option("--token-file <path>", "file whose first line is the token", givenText("the path of a file"))
-    .option("--body-limit <bytes>", "maximum size of a request", wholeNumber({ min: 1, max: PAYLOAD_BYTES_MAX_DEFAULT }), BODY_BYTES_DEFAULT)
+    .option(
+      "--body-limit <bytes>",
+      "maximum size of a request",
+      wholeNumber({ min: 1, max: PAYLOAD_BYTES_MAX_DEFAULT }),
+      BODY_BYTES_DEFAULT,
+    )
     .action(async (options: Options) => context.setExitCode(await run(options, context)));
 }
 
 async function run(options: Options, context: CommandContext): Promise<number> {
   const { host } = context;
   const token = await readPassword(options.tokenFile, TOKEN_VARIABLE, host);
-  if (token === undefined) throw new CliError("usage", `a token is required: set ${TOKEN_VARIABLE} or pass --token-file`);
+  if (token === undefined)
+    throw new CliError("usage", `a token is required: set ${TOKEN_VARIABLE} or pass --token-file`);
   const { createHttpApi } = await import("../../integrations/http/index.ts");
   const logger = hostLogger(host);
   const engine = openCallEngine({ context, options, logger, spec: SPEC });

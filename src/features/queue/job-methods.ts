@@ -85,8 +85,15 @@ export abstract class JobMethods<Payloads extends PayloadMap<Payloads>> extends 
    * @example
    * for await (const event of queue.watch(id)) if (event.type === "output") console.log(event.data);
    */
-  watch<Chunk = unknown, Result = AnyResultOf<Payloads>>(id: string, options: WatchOptions = {}): AsyncGenerator<WatchEvent<Chunk, Result>, void, undefined> {
-    return this[CONTEXT].requireOpen().watches.watch(id, options) as AsyncGenerator<WatchEvent<Chunk, Result>, void, undefined>;
+  watch<Chunk = unknown, Result = AnyResultOf<Payloads>>(
+    id: string,
+    options: WatchOptions = {},
+  ): AsyncGenerator<WatchEvent<Chunk, Result>, void, undefined> {
+    return this[CONTEXT].requireOpen().watches.watch(id, options) as AsyncGenerator<
+      WatchEvent<Chunk, Result>,
+      void,
+      undefined
+    >;
   }
 
   /**

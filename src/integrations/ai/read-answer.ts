@@ -15,7 +15,10 @@ export interface ReadAnswerOptions {
  * `sendWatch` or `watchResponse`. It reconnects after network errors and 5xx responses, and takes back the text of a
  * step that runs again. Cancelling the stream, as `stop` of `useChat` does, does not cancel the job.
  */
-export function readAnswer<Chunk = unknown>(url: string, { headers = {} }: ReadAnswerOptions = {}): ReadableStream<Chunk> {
+export function readAnswer<Chunk = unknown>(
+  url: string,
+  { headers = {} }: ReadAnswerOptions = {},
+): ReadableStream<Chunk> {
   const leaving = new AbortController();
   const events = remoteWatch<AnswerChunk>({ ...browserPorts(), url, headers, signal: leaving.signal });
   const answer = new AnswerChunks();

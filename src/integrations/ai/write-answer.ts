@@ -17,7 +17,11 @@ export async function writeAnswer(
   const failures: unknown[] = [];
   let latest: Promise<unknown> | undefined;
   for await (const chunk of stream) {
-    const { type, errorText = "aborted", providerExecuted } = chunk as { type: string; errorText?: string; providerExecuted?: boolean };
+    const {
+      type,
+      errorText = "aborted",
+      providerExecuted,
+    } = chunk as { type: string; errorText?: string; providerExecuted?: boolean };
     if (type === "error" || type === "abort" || (type === "tool-output-error" && providerExecuted !== true)) {
       throw new Error(`The answer failed: ${errorText}`);
     }

@@ -18,7 +18,10 @@ export async function addJob({ queue, lane, idempotencyKey }: Call, job: NewJob)
 }
 
 /** A job's key comes from its content. Positions would drop jobs when a client resends only the failed ones. */
-export async function addJobs({ queue, lane, idempotencyKey }: Call, { jobs }: { jobs: NewJob[] }): Promise<{ jobs: Added[] }> {
+export async function addJobs(
+  { queue, lane, idempotencyKey }: Call,
+  { jobs }: { jobs: NewJob[] },
+): Promise<{ jobs: Added[] }> {
   const copies = new Map<string, number>();
   const keyOf = (job: NewJob): string | undefined => {
     if (idempotencyKey === undefined) return undefined;
@@ -39,7 +42,11 @@ function optionsOf({ opts }: NewJob, lane: string | undefined, key: string | und
     throw new Problem(422, "invalid_deduplication", "Use either the Idempotency-Key header or opts.deduplication");
   }
   if (lane !== undefined && keepResult !== undefined && jobId === undefined) {
-    throw new Problem(422, "invalid_option", "In a lane, keepResult needs a jobId: only that finds a deleted job's result");
+    throw new Problem(
+      422,
+      "invalid_option",
+      "In a lane, keepResult needs a jobId: only that finds a deleted job's result",
+    );
   }
   // Rejects a jobId that a path would take for a generated ID.
   if (jobId !== undefined) aliasName(jobId);

@@ -36,10 +36,14 @@ export async function watchJob(call: Call): Promise<Response> {
   return response;
 }
 
-export async function sendMessage(call: Call, { name, data }: { name: string; data?: unknown }): Promise<v.InferOutput<typeof SENT>> {
+export async function sendMessage(
+  call: Call,
+  { name, data }: { name: string; data?: unknown },
+): Promise<v.InferOutput<typeof SENT>> {
   const id = await reachableId(call);
   const { queue, idempotencyKey } = call;
-  const once = idempotencyKey === undefined ? {} : ({ key: digest([idempotencyKey]), keyTtl: IDEMPOTENCY_TTL } as const);
+  const once =
+    idempotencyKey === undefined ? {} : ({ key: digest([idempotencyKey]), keyTtl: IDEMPOTENCY_TTL } as const);
   const outcome = await written(queue.send(id, name, data, once));
   if (outcome === "gone") throw missing();
   if (outcome === "finished") throw new Problem(409, "state", "The job has finished");

@@ -23,6 +23,7 @@ export function jsonSchemaOf(rule: Rule, parentType?: string): object {
   if (entries !== undefined) return { ...objectOf(Object.entries(entries)), additionalProperties: type === "object" };
   if (type === "union") return { anyOf: options.map((option) => jsonSchemaOf(option as Rule)) };
   if (["string", "number", "integer", "boolean"].includes(type)) return { type };
+  if (requirement instanceof RegExp) return { pattern: requirement.source };
   const size = parentType === "array" ? "Items" : "Length";
   const keywords = {
     unknown: {},

@@ -29,11 +29,18 @@ export function openApiDocument({ hasToken }: { readonly hasToken: boolean }): o
 function pathItemOf(route: Route): object {
   const { operationId, summary, body, reply } = route;
   const problem = { $ref: "#/components/responses/problem" };
-  const success = reply && { 200: { description: "Success", content: { "application/json": { schema: jsonSchemaOf(reply) } } } };
+  const success = reply && {
+    200: { description: "Success", content: { "application/json": { schema: jsonSchemaOf(reply) } } },
+  };
   const responses = { ...(success ?? EVENTS), "4XX": problem, "5XX": problem };
   const operation = { operationId, summary, parameters: parametersOf(route), responses };
   if (body === undefined) return { get: operation };
-  return { post: { ...operation, requestBody: { required: true, content: { "application/json": { schema: jsonSchemaOf(body) } } } } };
+  return {
+    post: {
+      ...operation,
+      requestBody: { required: true, content: { "application/json": { schema: jsonSchemaOf(body) } } },
+    },
+  };
 }
 
 function parametersOf(route: Route): object[] {
@@ -42,7 +49,12 @@ function parametersOf(route: Route): object[] {
     { name: "queue", in: "path", required: true, schema },
     route.path.includes("{id}") && { name: "id", in: "path", required: true, schema, description: "An ID or a jobId" },
     { name: "lane", in: "query", schema, description: "Confines the request to the jobs of this lane" },
-    takesIdempotencyKey(route) && { name: "Idempotency-Key", in: "header", schema, description: "Makes a retry harmless" },
+    takesIdempotencyKey(route) && {
+      name: "Idempotency-Key",
+      in: "header",
+      schema,
+      description: "Makes a retry harmless",
+    },
     route.action === "watch" && { name: "Last-Event-ID", in: "header", schema: { type: "string" } },
   ].filter((parameter) => parameter !== false);
 }

@@ -46,7 +46,8 @@ export function checkOptions(options: HttpApiOptions | undefined): void {
   if ("token" in options && (typeof token !== "string" || !/^[!-~]{16,}$/.test(token))) {
     throw new EchoMQError("invalid_option", "The token must have at least 16 ASCII characters, without spaces");
   }
-  if (authorize !== undefined && typeof authorize !== "function") throw invalidOption("authorize", "a function", authorize);
+  if (authorize !== undefined && typeof authorize !== "function")
+    throw invalidOption("authorize", "a function", authorize);
   const given: HttpApiOptions["queues"] = Array.isArray(queues) ? queues : [];
   const names = new Set(given.filter((queue) => typeof queue?.addBulk === "function").map(({ name }) => name));
   if (names.size === 0 || names.size < given.length) {

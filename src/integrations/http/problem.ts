@@ -70,7 +70,8 @@ type Writes = "atomic" | "stepwise";
 /** Classifies what a call of the queue threw. `writes` is `undefined` if it only reads. */
 export function problemOf(error: unknown, writes?: Writes): Problem {
   if (error instanceof Problem) return error;
-  if (!isEchoMQError(error)) return serverProblem(500, "internal", { cause: error, mayHaveStored: writes !== undefined });
+  if (!isEchoMQError(error))
+    return serverProblem(500, "internal", { cause: error, mayHaveStored: writes !== undefined });
   const { code, retryable, message, details } = error;
   // In a read, these are faults of the stored job.
   const isUnreadable = writes === undefined && code.includes("payload");
@@ -85,7 +86,8 @@ export function problemOf(error: unknown, writes?: Writes): Problem {
 
 /** The cause may name hosts and users, so it is only logged. */
 function serverProblem(status: number, code: ErrorCode, particulars: Particulars): Problem {
-  const detail = status === 503 ? "The queue is unavailable. Try again" : "The request failed. The server's log has the cause";
+  const detail =
+    status === 503 ? "The queue is unavailable. Try again" : "The request failed. The server's log has the cause";
   return new Problem(status, code, detail, particulars);
 }
 

@@ -15,7 +15,10 @@ import { NAME, parsed } from "./schemas.ts";
 
 const URL_PARTS = /^[^/]*\/\/[^/]*([^?#]*)\??([^#]*)/;
 
-const PATTERNS = ROUTES.map((route) => ({ route, pattern: new RegExp(`^/queues/([^/]+)${route.path.replace("{id}", "([^/]+)")}$`) }));
+const PATTERNS = ROUTES.map((route) => ({
+  route,
+  pattern: new RegExp(`^/queues/([^/]+)${route.path.replace("{id}", "([^/]+)")}$`),
+}));
 
 export class Router {
   readonly #options: HttpApiOptions;
@@ -54,7 +57,12 @@ export class Router {
     const idempotencyKey = key === null ? undefined : parsed(NAME, key, "Idempotency-Key");
     const body = route.body && parsed(route.body, await readJsonBody(request, bodyLimit), "The body");
     if (authorize !== undefined) {
-      const verdict: unknown = await authorize(request, { action: route.action, queue: name, lane, names: route.names?.(body) ?? [] });
+      const verdict: unknown = await authorize(request, {
+        action: route.action,
+        queue: name,
+        lane,
+        names: route.names?.(body) ?? [],
+      });
       if (verdict !== true) throw new Problem(403, "forbidden", "This request is not allowed");
     }
     const queue = this.#queues.get(name);
@@ -73,13 +81,18 @@ function match(path: string): { route: Route; name: string; id: string } {
     const found = pattern.exec(path);
     if (found !== null) return { route, name: decoded(found[1] ?? ""), id: decoded(found[2] ?? "") };
   }
-  throw new Problem(404, "not_found", "There is no such route. Check the path against openapi.json, and the API's basePath");
+  throw new Problem(
+    404,
+    "not_found",
+    "There is no such route. Check the path against openapi.json, and the API's basePath",
+  );
 }
 
 /** A misspelt or repeated `lane` must not widen the request to the whole queue. */
 function laneOf(query: string): string | undefined {
   if (query === "") return undefined;
-  if (!/^lane=[^&]*$/.test(query)) throw new Problem(400, "invalid_request", "The query can have only one parameter, lane");
+  if (!/^lane=[^&]*$/.test(query))
+    throw new Problem(400, "invalid_request", "The query can have only one parameter, lane");
   const lane = decoded(query.slice("lane=".length).replaceAll("+", " "));
   assertLane(lane);
   return lane;
@@ -103,5 +116,7 @@ function assertToken({ headers }: Request, token: string): void {
   let difference = given.length ^ token.length;
   for (let at = 0; at < token.length; at++) difference |= given.charCodeAt(at) ^ token.charCodeAt(at);
   if (difference === 0) return;
-  throw new Problem(401, "forbidden", "Send the API's token as Authorization: Bearer TOKEN", { headers: { "www-authenticate": "Bearer" } });
+  throw new Problem(401, "forbidden", "Send the API's token as Authorization: Bearer TOKEN", {
+    headers: { "www-authenticate": "Bearer" },
+  });
 }

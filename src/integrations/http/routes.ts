@@ -24,12 +24,60 @@ export interface Route<Body = unknown> {
 const route = <Body>(definition: Route<Body>): Route => definition;
 
 export const ROUTES: readonly Route[] = [
-  route({ operationId: "addJob", summary: "Add a job", action: "add", path: "/jobs", body: NEW_JOB, reply: ADDED_JOB, names: ({ name }) => [name], run: addJob }),
-  route({ operationId: "addJobs", summary: "Add jobs in order", action: "add", path: "/bulk", body: NEW_JOBS, reply: ADDED_JOBS, names: ({ jobs }) => jobs.map(({ name }) => name), run: addJobs }),
-  route({ operationId: "readJob", summary: "Read a job", action: "read", path: "/jobs/{id}", reply: JOB, run: readJob }),
-  route({ operationId: "watchJob", summary: "Follow a job's state and output", action: "watch", path: "/jobs/{id}/events", run: watchJob }),
-  route({ operationId: "sendMessage", summary: "Send a message to a workflow", action: "send", path: "/jobs/{id}/messages", body: MESSAGE, reply: SENT, names: ({ name }) => [name], run: sendMessage }),
-  route({ operationId: "cancelJob", summary: "Cancel a job", action: "cancel", path: "/jobs/{id}/cancel", body: CANCELLATION, reply: CANCELLED, run: cancelJob }),
+  route({
+    operationId: "addJob",
+    summary: "Add a job",
+    action: "add",
+    path: "/jobs",
+    body: NEW_JOB,
+    reply: ADDED_JOB,
+    names: ({ name }) => [name],
+    run: addJob,
+  }),
+  route({
+    operationId: "addJobs",
+    summary: "Add jobs in order",
+    action: "add",
+    path: "/bulk",
+    body: NEW_JOBS,
+    reply: ADDED_JOBS,
+    names: ({ jobs }) => jobs.map(({ name }) => name),
+    run: addJobs,
+  }),
+  route({
+    operationId: "readJob",
+    summary: "Read a job",
+    action: "read",
+    path: "/jobs/{id}",
+    reply: JOB,
+    run: readJob,
+  }),
+  route({
+    operationId: "watchJob",
+    summary: "Follow a job's state and output",
+    action: "watch",
+    path: "/jobs/{id}/events",
+    run: watchJob,
+  }),
+  route({
+    operationId: "sendMessage",
+    summary: "Send a message to a workflow",
+    action: "send",
+    path: "/jobs/{id}/messages",
+    body: MESSAGE,
+    reply: SENT,
+    names: ({ name }) => [name],
+    run: sendMessage,
+  }),
+  route({
+    operationId: "cancelJob",
+    summary: "Cancel a job",
+    action: "cancel",
+    path: "/jobs/{id}/cancel",
+    body: CANCELLATION,
+    reply: CANCELLED,
+    run: cancelJob,
+  }),
 ];
 
 export function takesIdempotencyKey({ action }: Route): boolean {

@@ -16,13 +16,21 @@ const described = <Schema extends v.GenericSchema>(schema: Schema, text: string)
 
 /** Valibot takes an array for an object, so `[]` would pass where every field is optional. */
 function fields<Entries extends v.ObjectEntries>(entries: Entries) {
-  return v.pipe(v.custom<unknown>((input) => !Array.isArray(input), "Expected an object, not an array"), v.strictObject(entries));
+  return v.pipe(
+    v.custom<unknown>((input) => !Array.isArray(input), "Expected an object, not an array"),
+    v.strictObject(entries),
+  );
 }
 
 export const NAME = v.pipe(v.string(), v.minLength(1), v.maxLength(NAME_BYTES_MAX));
 const FLAG = v.exactOptional(v.boolean());
 const VALUE = v.exactOptional(v.unknown());
-const DURATION = v.exactOptional(described(v.union([whole(0, MS_MAX), v.string()]), 'Milliseconds, or text such as "5m".'));
+const DURATION = v.exactOptional(
+  described(
+    v.union([whole(0, MS_MAX), v.pipe(v.string(), v.regex(/^[0-9]{1,6}(?:ms|s|m|h|d)$/))]),
+    'Milliseconds, or text such as "5m".',
+  ),
+);
 
 export const NEW_JOB = v.strictObject({
   name: NAME,
@@ -32,7 +40,14 @@ export const NEW_JOB = v.strictObject({
       jobId: v.exactOptional(NAME),
       replaceFinished: FLAG,
       deduplication: v.exactOptional(
-        v.strictObject({ id: NAME, ttl: DURATION, extend: FLAG, replace: FLAG, maxWait: DURATION, keepLastIfActive: FLAG }),
+        v.strictObject({
+          id: NAME,
+          ttl: DURATION,
+          extend: FLAG,
+          replace: FLAG,
+          maxWait: DURATION,
+          keepLastIfActive: FLAG,
+        }),
       ),
       priority: v.exactOptional(whole(0, PRIORITY_MAX)),
       attempts: v.exactOptional(whole(1, ATTEMPTS_MAX)),
@@ -53,7 +68,10 @@ export const MESSAGE = v.strictObject({ name: NAME, data: VALUE });
 
 export const CANCELLATION = fields({ reason: v.exactOptional(v.pipe(v.string(), v.maxLength(1024))) });
 
-export const ADDED_JOB = v.object({ id: v.string(), outcome: v.picklist(["added", "duplicate", "deduplicated", "replaced"]) });
+export const ADDED_JOB = v.object({
+  id: v.string(),
+  outcome: v.picklist(["added", "duplicate", "deduplicated", "replaced"]),
+});
 
 export const ADDED_JOBS = v.object({ jobs: v.array(ADDED_JOB) });
 

@@ -7,7 +7,10 @@ import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 
 /** @throws EchoMQError `cannot_listen`. */
-export async function listenHttp(listener: RequestListener, { host, port }: { readonly host: string; readonly port: number }): Promise<{ server: Server; url: string }> {
+export async function listenHttp(
+  listener: RequestListener,
+  { host, port }: { readonly host: string; readonly port: number },
+): Promise<{ server: Server; url: string }> {
   const name = isIPv6(host) ? `[${host}]` : host;
   const server = createServer({ requestTimeout: 30_000 }, listener);
   try {

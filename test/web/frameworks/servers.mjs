@@ -22,4 +22,5 @@ export const servers = {
   },
 };
 
-export const mountInExpress = (handler) => listening(express().use("/api", handler).use("/parsed", express.json(), handler));
+export const mountInExpress = (handler) =>
+  listening(express().use("/api", handler).use("/parsed", express.json(), handler));

@@ -99,7 +99,12 @@ export class MessageSender {
     const encoding = Promise.all([value === undefined ? "" : encode(value), schema && validated(schema, value)]);
     // Its failure is reported when the message has its turn.
     encoding.catch(() => {});
-    const encoded = async (): Promise<SentMessage> => ({ name, data: (await encoding)[0], key: options.key ?? "", receipt });
+    const encoded = async (): Promise<SentMessage> => ({
+      name,
+      data: (await encoding)[0],
+      key: options.key ?? "",
+      receipt,
+    });
     if (options.add !== undefined && addTarget !== undefined)
       return await this.#sendAndAdd(addTarget, options.add, encoded());
     const lookup = Promise.allSettled([this.#added.then(locate), this.#located]);

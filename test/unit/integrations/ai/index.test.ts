@@ -15,22 +15,26 @@ const streamOf = (types: string) =>
     },
   });
 
-it.each(["error", "abort", "tool-output-error", "too large"])("retries a step after %s, and takes back only its text", async (fault) => {
-  const failing = `start-step b start-step c ${fault === "too large" ? "x".repeat(300_000) : fault} d`;
-  const calls = ["start start-step a finish", failing, "start-step e"];
-  const { queue, started, finished } = stepWorld(async (_, { step, output }) => {
-    for (const name of ["first", "second"]) await step.run(name, () => writeAnswer(output, streamOf(calls.shift()!)));
-  });
-  const { id } = await finished(await started());
-  const answer = new AnswerChunks();
-  const sent: AnswerChunk[] = [];
-  for await (const event of queue.watch<AnswerChunk>(id)) sent.push(...answer.of(event));
-  expect(sent.map(({ type }) => type).join(" ")).toBe("start-step a start-step b c reset-step e finish");
-});
+it.each(["error", "abort", "tool-output-error", "too large"])(
+  "retries a step after %s, and takes back only its text",
+  async (fault) => {
+    const failing = `start-step b start-step c ${fault === "too large" ? "x".repeat(300_000) : fault} d`;
+    const calls = ["start start-step a finish", failing, "start-step e"];
+    const { queue, started, finished } = stepWorld(async (_, { step, output }) => {
+      for (const name of ["first", "second"]) await step.run(name, () => writeAnswer(output, streamOf(calls.shift()!)));
+    });
+    const { id } = await finished(await started());
+    const answer = new AnswerChunks();
+    const sent: AnswerChunk[] = [];
+    for await (const event of queue.watch<AnswerChunk>(id)) sent.push(...answer.of(event));
+    expect(sent.map(({ type }) => type).join(" ")).toBe("start-step a start-step b c reset-step e finish");
+  },
+);
 
 it("sends again what a reset spares, and fails if it cannot take text back", () => {
   const answer = new AnswerChunks();
-  const write = (part: string, type: string) => answer.of({ type: "output", data: { type }, part, step: part, cursor: "" });
+  const write = (part: string, type: string) =>
+    answer.of({ type: "output", data: { type }, part, step: part, cursor: "" });
   const reset = (part: string) => answer.of({ type: "reset", part, step: part, cursor: "" }).map(({ type }) => type);
   write("model", "text");
   write("tool", "result");
@@ -42,7 +46,9 @@ it("sends again what a reset spares, and fails if it cannot take text back", () 
 it("continues after a cut line, a 502 and silence, and gives up on a 401", async () => {
   const { world } = stepWorld(() => {});
   const cursors: unknown[] = [];
-  const cut = new Response('data: {"type":"output","cursor":"g-1"}\n\ndata: {"ty', { headers: { "content-type": "text/event-stream" } });
+  const cut = new Response('data: {"type":"output","cursor":"g-1"}\n\ndata: {"ty', {
+    headers: { "content-type": "text/event-stream" },
+  });
   const responses = [cut, new Response("", { status: 502 }), undefined, new Response("", { status: 401 })];
   const { events, done } = collect(
     remoteWatch({
@@ -52,11 +58,17 @@ it("continues after a cut line, a 502 and silence, and gives up on a 401", async
       clock: world.connection.ports.clock,
       async request(_, { headers, signal }) {
         cursors.push(headers["last-event-id"]);
-        return responses.shift() ?? (await new Promise<Response>((_, reject) => signal.addEventListener("abort", reject)));
+        return (
+          responses.shift() ?? (await new Promise<Response>((_, reject) => signal.addEventListener("abort", reject)))
+        );
       },
     }),
   );
   const failure = done.catch(String);
   while (responses.length > 0) await world.clock.advance("10s");
-  expect([await failure, events.length, cursors]).toEqual([expect.stringContaining("401"), 1, [undefined, "g-1", "g-1", "g-1"]]);
+  expect([await failure, events.length, cursors]).toEqual([
+    expect.stringContaining("401"),
+    1,
+    [undefined, "g-1", "g-1", "g-1"],
+  ]);
 });

@@ -54,8 +54,13 @@ it("adds, reads, sends, watches and cancels", async () => {
   expect(await call(`jobs/${id}/messages`, { name: "go", data: "now" })).toMatchObject({ outcome: "sent" });
   expect([ran, await call(`jobs/${id}`)]).toMatchObject([["now"], { state: "completed", result: 1 }]);
   expect((await call(`jobs/${id}/events`)).text).toContain('"result":1');
-  await call("bulk", { jobs: [echo(1, { jobId: "late", delay: "1h" }), { name: "fail", opts: { jobId: "bad", attempts: 1 } }] });
-  expect([await call("jobs/late/cancel", {}), await call("jobs/late")]).toMatchObject([{ outcome: "removed" }, { status: 404 }]);
+  await call("bulk", {
+    jobs: [echo(1, { jobId: "late", delay: "1h" }), { name: "fail", opts: { jobId: "bad", attempts: 1 } }],
+  });
+  expect([await call("jobs/late/cancel", {}), await call("jobs/late")]).toMatchObject([
+    { outcome: "removed" },
+    { status: 404 },
+  ]);
   expect(await call("jobs/bad")).toMatchObject({ state: "dead", error: "Error: no" });
   expect(await call("jobs/bad/messages", { name: "go" })).toMatchObject({ status: 409 });
 });
@@ -85,7 +90,10 @@ it.each<[number, string, ...Parameters<ReturnType<typeof setup>["call"]>]>([
 
 it("serves only below its basePath", async () => {
   const { call } = setup({ basePath: "/api" });
-  expect([await call("/api/queues/q/jobs", echo(1)), await call("jobs", echo(1))]).toMatchObject([{ status: 200 }, { status: 404 }]);
+  expect([await call("/api/queues/q/jobs", echo(1)), await call("jobs", echo(1))]).toMatchObject([
+    { status: 200 },
+    { status: 404 },
+  ]);
 });
 
 describe("a retry with an Idempotency-Key", () => {
@@ -103,7 +111,12 @@ describe("a retry with an Idempotency-Key", () => {
     const { queue, call, ran } = setup();
     await queue.setLimits({ maxWaiting: 2 });
     const jobs = [echo(1), echo(1), echo({ a: 1, b: 2 })];
-    expect(await call("bulk", { jobs }, KEY)).toMatchObject({ status: 429, retryAfter: "5", mayHaveStored: true, failed: [2] });
+    expect(await call("bulk", { jobs }, KEY)).toMatchObject({
+      status: 429,
+      retryAfter: "5",
+      mayHaveStored: true,
+      failed: [2],
+    });
     await call("bulk", { jobs: [echo({ b: 2, a: 1 })] }, KEY);
     expect(ran).toHaveLength(3);
     expect([(await call("bulk", { jobs }, KEY)).status, ran]).toEqual([200, [1, 1, { a: 1, b: 2 }]]);
@@ -121,21 +134,46 @@ describe("a retry with an Idempotency-Key", () => {
 
 describe("tenants", () => {
   it("are allowed only if authorize returns true", async () => {
-    const authorize = vi.fn().mockResolvedValueOnce("yes").mockRejectedValueOnce(new Error("secret")).mockResolvedValue(true);
+    const authorize = vi
+      .fn()
+      .mockResolvedValueOnce("yes")
+      .mockRejectedValueOnce(new Error("secret"))
+      .mockResolvedValue(true);
     const { call, ran, logger } = setup({ authorize });
     const add = () => call("bulk?lane=a+b", { jobs: [echo(1)] });
     const replies = [await add(), await add(), await add()];
-    expect([replies, ran]).toMatchObject([[{ status: 403 }, { status: 500, mayHaveStored: false }, { status: 200 }], [1]]);
-    expect(authorize).toHaveBeenCalledWith(expect.any(Request), { action: "add", queue: "q", lane: "a b", names: ["echo"] });
+    expect([replies, ran]).toMatchObject([
+      [{ status: 403 }, { status: 500, mayHaveStored: false }, { status: 200 }],
+      [1],
+    ]);
+    expect(authorize).toHaveBeenCalledWith(expect.any(Request), {
+      action: "add",
+      queue: "q",
+      lane: "a b",
+      names: ["echo"],
+    });
     expect([replies[1]?.text.includes("secret"), logger.warn.mock.calls.length]).toEqual([false, 1]);
   });
 
   it("share no jobId, deduplication ID or idempotency key", async () => {
     const { call } = setup();
-    for (const [lane, id] of [["a", "b:c"], ["b", "b:c"], ["a:b", "c"], ["a%5C", "b:c"]]) {
-      const add = async (opts: object, headers = {}) => (await call(`jobs?lane=${lane}`, { name: "wait", opts }, headers)).outcome;
+    for (const [lane, id] of [
+      ["a", "b:c"],
+      ["b", "b:c"],
+      ["a:b", "c"],
+      ["a%5C", "b:c"],
+    ]) {
+      const add = async (opts: object, headers = {}) =>
+        (await call(`jobs?lane=${lane}`, { name: "wait", opts }, headers)).outcome;
       const all = async () => [await add({ jobId: id }), await add({ deduplication: { id } }), await add({}, KEY)];
-      expect([...(await all()), ...(await all())]).toEqual(["added", "added", "added", "duplicate", "deduplicated", "deduplicated"]);
+      expect([...(await all()), ...(await all())]).toEqual([
+        "added",
+        "added",
+        "added",
+        "duplicate",
+        "deduplicated",
+        "deduplicated",
+      ]);
     }
   });
 
