@@ -24,12 +24,15 @@ export function discarded(journal: Journal, isStart: (entry: StepEntry, name: st
  * steps which that rollback undid run again.
  */
 export function discardRolledBack(journal: Journal, updates: Updates, reopenedAt: number): void {
-  const isRedone = (_: StepEntry, name: string): boolean => {
+  const { entries } = journal;
+  const first = [...updates.keys()].reduce((order, name) => Math.min(order, entries.get(name)?.order ?? NEVER), reopenedAt);
+  const redone = new Set<string>();
+  for (const name of entries.keys()) {
     const { lostTo = "" } = undoOf(journal, name) ?? {};
-    const owner = journal.entries.get(lostTo);
-    return owner?.kind === "rollback" && isUndone(journal, name) && (updates.has(lostTo) || owner.after >= reopenedAt);
-  };
-  for (const name of discarded(journal, isRedone).keys()) updates.set(name, undefined);
+    const { kind, order = 0 } = entries.get(lostTo) ?? {};
+    if (kind === "rollback" && order >= first && isUndone(journal, name)) redone.add(name).add(lostTo);
+  }
+  for (const name of discarded(journal, (_, each) => redone.has(each)).keys()) updates.set(name, undefined);
 }
 
 /** A race that is discarded is open again, and a call that is reopened has a new deadline. Their losers run again. */

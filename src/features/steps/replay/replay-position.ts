@@ -54,10 +54,13 @@ export class ReplayPosition {
     this.cancelOrder = cancelOrderOf(journal);
     this.uncalled = new Map(journal.entries);
     this.isReplaying = journal.entries.size > 0;
+    const reopenedAt = firstMissingOrder(journal);
     for (const [name, entry] of journal.entries) {
       const { kind, order } = entry;
       if (entry.staggered === true) this.#staggered.add(entry.after);
-      if (isAlwaysReplayed(journal, name, entry)) this.#noteSuccessor(name, entry);
+      // A race stays decided when a retry reopens its winner, but the replay gets there only once that has ended again.
+      const mayFollowRetry = entry.after >= reopenedAt && (kind === "race" || entry.lostTo !== undefined);
+      if (!mayFollowRetry && isAlwaysReplayed(journal, name, entry)) this.#noteSuccessor(name, entry);
       this.#noteUnfinished(name, entry);
       this.#storedOrders = Math.max(this.#storedOrders, order ?? 0);
       if (isCalledByHandler(journal, entry)) this.#follow(entry, 1);
@@ -176,6 +179,14 @@ export class ReplayPosition {
 /** Whether the handler's own code calls a stored step again. The engine calls undos, and a race once it is decided. */
 export function isCalledByHandler(journal: Journal, entry: StepEntry): boolean {
   return entry.kind !== "undo" && entry.kind !== "race" && !isStale(journal, entry);
+}
+
+/** Outcomes are numbered without gaps, until a retry takes one back. */
+function firstMissingOrder({ entries }: Journal): number {
+  const orders = new Set([...entries.values()].map(({ order }) => order));
+  let order = 1;
+  while (orders.has(order)) order += 1;
+  return order;
 }
 
 /** Whether every replay of unchanged code comes to a stored step, unlike those that only the job's end calls for. */

@@ -25,6 +25,8 @@ export interface RunState {
   /** The failures that led to the handler's end, and 0. Reactions to any other are clean-up in a parallel branch. */
   endCauses: ReadonlySet<number>;
   readonly root: Scope;
+  /** The functions and calls that the handler waits for. */
+  readonly work: ReadonlySet<StepCall>;
   readonly version: WorkflowVersion;
   /** Only a run without a version has them. */
   guesses: Guesses | undefined;
@@ -41,6 +43,7 @@ export function fateOf(call: StepCall, now: RunState): Fate {
   if (phase === "undoing") return hasChildren(call) ? "cancel" : "hold";
   if (scope.lostBranch !== undefined) return "cancel";
   if (entry.kind === "restart") return fateOfRestart(call, now);
+  if (entry.kind === "rollback") return fateOfRollback(call, now);
   if (outlastsCancel(call)) return "go";
   if (cancel.order !== undefined) return entry.after >= cancel.order && !now.version.isNumbered ? "go" : "cancel";
   if (phase === "ending")
@@ -60,6 +63,16 @@ function fateOfRestart({ scope }: StepCall, { phase, cancel, root }: RunState): 
   if (cancel.order !== undefined || (cancel.isPending && scope.isShielded)) return "cancel";
   const isShieldOpen = root.shields > 0 && !scope.isShielded;
   return cancel.isPending || phase === "ending" || isShieldOpen ? "hold" : "go";
+}
+
+/**
+ * Parallel work could have its effect after the undos, so a rollback waits for it. In a shield it cannot wait for work
+ * that is held, because only the shield's end releases that.
+ */
+function fateOfRollback({ scope, cause }: StepCall, now: RunState): Fate {
+  if (scope.isShielded) return [...now.work].every((call) => fateOf(call, now) === "hold") ? "go" : "hold";
+  const isCleanUp = now.cancel.order !== undefined || !now.endCauses.has(cause);
+  return now.work.size === 0 && (now.phase === "forward" || isCleanUp) ? "go" : "hold";
 }
 
 /** No work starts, but a wait may still end with what happened before the cancellation. */

@@ -93,8 +93,7 @@ export class StepRun {
   readonly parts: Promise<RunParts>;
   /** Resolves once the journal has been read, or that has failed. */
   readonly opening: Promise<unknown>;
-  /** How many functions and calls the handler waits for. */
-  openWork = 0;
+  readonly #work = new Set<StepCall>();
   readonly #source: StepRunSource;
   readonly #version = new WorkflowVersion();
   /** Set while the handler waits for the result of `step.version`. */
@@ -218,7 +217,8 @@ export class StepRun {
   /** Registers a step and returns its outcome. Throws `invalid_step`. */
   call(name: string, request: StepRequest, scope: Scope, lostTo?: string): Promise<unknown> {
     const state = this.#parts?.state;
-    const mayRefuse = state !== undefined && request !== ALL_CHILDREN && !state.position.uncalled.has(name);
+    const isCleanUp = request === ALL_CHILDREN || request.kind === "rollback";
+    const mayRefuse = state !== undefined && !isCleanUp && !state.position.uncalled.has(name);
     if (mayRefuse && isRefused(scope, this.lastOrder, state)) return this.#refuse(name, scope);
     this.assertCallable(name);
     const lost = request.kind === "undo" ? undefined : scope.lostBranch;
@@ -253,7 +253,7 @@ export class StepRun {
     const inContext = captureContext();
     const call: StepCall = { name, request, entry, isStored: false, outcome, scope, cause, inContext, resolve, reject };
     this.#called.push(call);
-    this.openWork += Number(isWork(call));
+    if (isWork(call)) this.#work.add(call);
     scope.count("steps", 1);
     this.#noteActivity();
     return outcome;
@@ -410,6 +410,7 @@ export class StepRun {
       phase: "forward",
       endCauses: new Set(),
       root: this.root,
+      work: this.#work,
       version: this.#version,
       guesses: undefined,
       cancel: this.#cancel,
@@ -632,7 +633,7 @@ export class StepRun {
 
   #resolve(call: StepCall, value: unknown): void {
     call.scope.count("steps", -1);
-    this.openWork -= Number(isWork(call));
+    this.#work.delete(call);
     this.#hasAdmitted = false;
     call.resolve(value);
     this.#noteChange();
@@ -640,7 +641,7 @@ export class StepRun {
 
   #reject(call: StepCall, error: unknown): void {
     call.scope.count("steps", -1);
-    this.openWork -= Number(isWork(call));
+    this.#work.delete(call);
     tolerateRejection(error, this.#source.ports);
     this.#hasAdmitted = false;
     call.reject(error);
