@@ -44,6 +44,8 @@ export class SimulatedProcess {
     this.connection = new Proxy(options.engine, {
       get: (engine, name) => {
         if (name === "ports") return ports;
+        // The store outlives this process.
+        if (name === "isInMemory") return false;
         const value: unknown = Reflect.get(engine, name);
         if (typeof value !== "function") return value;
         if (!methods.has(name)) methods.set(name, this.#wrap(String(name), (value as Method).bind(engine)));

@@ -16,6 +16,6 @@ export function randomPrograms(target: Target, countDefault: number, choices: Ch
   );
 }
 
-export function crowdedPrograms(target: Target): Program[] {
-  return Object.values(CROWDS_AT).map((choices) => programFor(target, SEED, choices));
+export function crowdedPrograms(target: Target, choices: Choices): Program[] {
+  return Object.values(CROWDS_AT).map((crowd) => programFor(target, SEED, { ...crowd, ...choices }));
 }

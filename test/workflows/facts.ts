@@ -1,5 +1,6 @@
 /** Sorts a history by job, run and step. The rules judge its last round, and `n` orders its events. */
 
+import { withoutBlockedRuns } from "./blocked-runs.ts";
 import type { Event, History, Outcome, Sighting } from "./history.ts";
 import { blocksOf, type Code, type Message, type Node, nodesOf, type Program, unrolled } from "./program.ts";
 
@@ -13,6 +14,9 @@ type InRun<Type extends Event["type"]> = Omit<Seen<Type>, "run"> & { readonly ru
 export interface Run extends Omit<Seen<"run">, "job"> {
   readonly job: Job;
   readonly gots: Got[];
+  /** What its code passes to `step.version`, and what it got back. */
+  readonly declared: number;
+  startedOn?: number;
   end?: Seen<"end">;
   suspend?: Seen<"suspend">;
 }
@@ -122,7 +126,7 @@ export class Facts {
     this.history = history;
     this.before = before;
     this.slackMs = program.unitMs / 2;
-    const events = history.events.map((event, n) => ({ ...event, n }));
+    const events = withoutBlockedRuns(history.events).map((event, n) => ({ ...event, n }));
     for (const event of events) {
       if (!this.#byType.has(event.type)) this.#byType.set(event.type, []);
       this.#byType.get(event.type)!.push(event);
@@ -158,6 +162,25 @@ export class Facts {
 
   callsOn(job: Job, method: Call["method"]): Call[] {
     return this.recent(this.calls).filter((call) => call.job === job.id && call.method === method);
+  }
+
+  /** Whether the two versions of a job's own code differ, and the second does not check on which the job started. */
+  hasUnguardedEdits({ code }: Job): boolean {
+    const isEdited = (node: Node): boolean =>
+      node.version !== undefined ||
+      (node.kind !== "call" && node.kind !== "children" && blocksOf(node).flat().some(isEdited));
+    return this.program.versioning?.isGuarded !== true && code.some(isEdited);
+  }
+
+  /** Whether both versions of such code have run the job. */
+  hasChangedUnder(job: Job): boolean {
+    return this.hasUnguardedEdits(job) && job.runs.some(({ version }) => version !== job.runs[0]!.version);
+  }
+
+  /** V7: whether a cancelled job has cleaned up with code that does not match it. */
+  diedUnmatched(job: Job): boolean {
+    const { deathReason, lastError = "" } = job.sighting;
+    return deathReason === "cancelled" && lastError.includes("did not reach") && this.hasChangedUnder(job);
   }
 
   isForced(job: Job): boolean {
@@ -238,11 +261,17 @@ export class Facts {
     switch (event.type) {
       case "run": {
         const job = this.jobs.get(event.job) ?? this.#addChild(event);
-        const run = { ...event, job, gots: [] };
+        const { declares, isGuarded } = this.program.versioning ?? {};
+        // Guarded code follows the job's version.
+        const { version } = (isGuarded && job.runs.at(-1)) || event;
+        const declared = declares?.[event.version - 1] ?? 0;
+        const run = { ...event, job, gots: [], declared, version: declared > 0 ? version : event.version };
         job.runs.push(run);
         this.#runs.set(event.run, run);
         return;
       }
+      case "version":
+        return void Object.assign(this.#runs.get(event.run)!, { startedOn: event.startedOn, version: event.follows });
       case "ask":
       case "note":
       case "got":
@@ -281,7 +310,7 @@ export class Facts {
       const execution = { ...event, run };
       this.#executions.set(event.execution, execution);
       (event.undoes === undefined ? step.executions : step.undos).push(execution);
-    } else if (isSkipped(step, event, this.#roundOf(event)) || this.#followsSkips(step, event))
+    } else if ((run.declared === 0 && isSkipped(step, event, this.#roundOf(event))) || this.#followsSkips(step, event))
       this.#skipped.set(run, [...(this.#skipped.get(run) ?? []), step.node]);
     else if (!this.#isLeftBehind(run, event) && !this.#endsBySkip(run, step)) {
       const last = step.gots.at(-1);
@@ -426,6 +455,7 @@ function mayHaveMarked({ reply }: Call): boolean {
 
 /** Whether the job was a workflow before this event. One that only adds children is an ordinary job. */
 export function hadSteps(job: Job, event: { readonly n: number } | undefined): boolean {
+  if (isNumbered(job)) return true;
   const isOrdinary = job.steps.some(({ node }) => node.kind === "children");
   const limit = isOrdinary ? (event?.n ?? 0) : Number.POSITIVE_INFINITY;
   return job.allSteps.some(
@@ -448,9 +478,9 @@ function hasMissedStep({ steps, sighting, runs }: Job): boolean {
 }
 
 /** Whether a cancelled job's own code may have failed to clean up. */
-export function hasFailedByHand(job: Job): boolean {
+export function hasFailedByHand(facts: Facts, job: Job): boolean {
   const { steps, sighting, runs } = job;
-  if (hasMissedStep(job)) return true;
+  if (hasMissedStep(job) || facts.diedUnmatched(job)) return true;
   const last = runs.at(-1);
   const missesStep = last?.version === 2 && steps.some(({ node }) => "only" in node && node.only === 1);
   const errors = missesStep ? ["blip", "own"] : ["blip"];
@@ -490,4 +520,29 @@ export function defeatOf({ job, generation, place }: Step): Got | undefined {
     return got !== undefined && isValue(got) && winnerIn(got) !== branch ? [got] : [];
   });
   return defeats.toSorted((one, other) => one.n - other.n)[0];
+}
+
+/**
+ * Whether a retry since then may have discarded the step: it was undone, or followed `fromStep`, an undone step or a
+ * failure.
+ */
+export function wasDiscarded(facts: Facts, step: Step, startedAt: number): boolean {
+  const { before, round } = facts;
+  if (before === undefined || round.n < startedAt) return false;
+  const isEarlier = (other: Step) => other.node.name === step.node.name || other.gots.some(({ n }) => n < startedAt);
+  const isDiscarded = before.jobs.get(step.job.id)?.steps.some((other) => {
+    if (other.node.name === round.fromStep || other.undos.length > 0) return isEarlier(other);
+    return other.gots.some((got) => got.n < startedAt && !isValue(got) && other.node.name !== step.node.name);
+  });
+  return isDiscarded === true || wasDiscarded(before, step, startedAt);
+}
+
+/** Whether a node has one entry in the journal, with its outcome. */
+export function isLeaf({ kind }: Node): boolean {
+  return ["run", "call", "sleep", "wait"].includes(kind);
+}
+
+/** Whether the job started on a version above 0. */
+export function isNumbered({ runs, generation }: Job): boolean {
+  return runs.some((run) => run.generation === generation && (run.startedOn ?? 0) > 0);
 }

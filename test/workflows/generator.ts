@@ -11,12 +11,17 @@ import {
   type Program,
   type Retry,
   type Round,
+  racesOnlySteps,
   type Script,
+  type Version,
+  type Versioning,
 } from "./program.ts";
 
 export interface Choices {
   readonly sandbox?: "thread" | "process";
   readonly crowd?: Crowd;
+  /** The program has one of these, and may use `step.rollback` and `undoAttempts`. */
+  readonly versionings?: readonly Versioning[];
 }
 
 interface Abilities extends Choices {
@@ -30,6 +35,20 @@ export const CROWDS = { calls: 210, lanes: 1100 };
 
 export type Crowd = keyof typeof CROWDS;
 
+export const VERSIONED: Choices = {
+  versionings: [
+    { declares: [1, 2], isGuarded: true },
+    { declares: [1, 2], isGuarded: true },
+    { declares: [0, 1], isGuarded: true },
+    { declares: [1, 2] },
+    { declares: [1, 1] },
+    { declares: [1, 1] },
+  ],
+};
+
+/** Unchanged code without a version that uses `step.rollback` and `undoAttempts`. */
+export const UNDECLARED: Choices = { versionings: [{ declares: [0, 0] }] };
+
 /** Where a node stands. */
 interface Scope {
   readonly depth: number;
@@ -42,7 +61,7 @@ interface Scope {
   readonly isCleanUp?: boolean;
 }
 
-const NODE_WEIGHTS: Record<Node["kind"], number> = {
+const NODE_WEIGHTS: Record<Exclude<Node["kind"], "rollback">, number> = {
   run: 12,
   sleep: 4,
   wait: 5,
@@ -87,6 +106,10 @@ class Generator {
   readonly #failureRate: number;
   readonly #undoRate: number;
   readonly #changeRate: number;
+  readonly #versioning: Versioning | undefined;
+  readonly #editRate: number = 0;
+  readonly #startsOn: Version = 1;
+  #deployCount = 0;
   #nodeCount = 0;
   #blipCount = 0;
 
@@ -105,16 +128,25 @@ class Generator {
     this.#failureRate = oneOf(0, 0.15, 0.3);
     this.#undoRate = abilities.hasUndo ? oneOf(0, 0.5, 0.9) : 0;
     this.#changeRate = this.#actions.includes("deploy") ? oneOf(0, 0.25) : 0;
+    this.#versioning = abilities.versionings && oneOf(...abilities.versionings);
+    if (this.#versioning === undefined) return;
+    this.#changeRate = 0;
+    this.#startsOn = seed % 4 === 0 ? 2 : 1;
+    if (this.#versioning.declares[1] > 0) this.#editRate = oneOf(0, 0.1, 0.2, 0.4);
+    if (this.#undoRate > 0 && chance()) this.#kinds.push("rollback", "rollback", "rollback");
+    if (this.#editRate > 0) this.#actions.push("deploy", "deploy", "deploy");
   }
 
   program(): Program {
     const { chance, int, ms, times } = this.#draw;
     const { unitMs, sandbox, crowd } = this.#abilities;
-    const code = times(1, 4, () => this.#node({ depth: 0 }));
+    const code = this.#code();
     if (crowd !== undefined) code.unshift(this.#run({ depth: 0 }, 0), this.#crowd(crowd));
     const hasParent = chance(0.15);
     const hasOneQueue = !this.#actions.includes("drain") && chance(0.4);
-    const rounds = [{ actions: this.#timeline(5) }, ...times(1, 3, () => this.#laterRound(hasParent))];
+    const rounds: Round[] = [{ actions: this.#timeline(5) }, ...times(1, 3, () => this.#laterRound(hasParent))];
+    if (this.#editRate > 0 && this.#deployCount === 0)
+      rounds[0] = { actions: rounds[0]!.actions.toSpliced(int(0, 2), 0, { afterMs: ms(0, 12), ...this.#deploy() }) };
     const needsTimeout =
       nodesOf(code).some(({ kind }) => kind === "stall") || JSON.stringify(rounds).includes("stalled");
     return {
@@ -122,6 +154,7 @@ class Generator {
       unitMs,
       code,
       rounds,
+      ...(this.#versioning && { versioning: this.#versioning }),
       ...(chance(0.4) && { latencyMs: int(1, 3) }),
       ...(needsTimeout && { timeout: ms(30) }),
       ...(chance(0.3) && !sandbox && { hasTwoWorkers: true }),
@@ -130,7 +163,22 @@ class Generator {
       ...(chance(0.2) && { hasOrderedLane: true }),
       ...(sandbox && { sandbox }),
       ...(this.#abilities.hasUndo && chance(0.12) && { deadline: ms(2, 40) }),
+      ...(this.#startsOn === 2 && { startsOn: 2 }),
+      ...(this.#versioning && chance(0.1) && this.#withLargeJournal(code)),
     };
+  }
+
+  #withLargeJournal(code: Code): Pick<Program, "code" | "stepCacheBytes"> {
+    const cache = this.#draw.oneOf({}, {}, { stepCacheBytes: 0 }, { stepCacheBytes: 50_000 });
+    return { code: [{ kind: "run", name: this.#name("run"), returns: "large" }, ...code], ...cache };
+  }
+
+  #code(): Node[] {
+    for (;;) {
+      this.#nodeCount = 0;
+      const code = this.#draw.times(1, 4, () => this.#node({ depth: 0 }));
+      if (this.#editRate === 0 || racesOnlySteps(code)) return code;
+    }
   }
 
   #name(kind: string): string {
@@ -153,6 +201,14 @@ class Generator {
   }
 
   #node(scope: Scope, wanted?: Node["kind"]): Node {
+    const { chance, oneOf } = this.#draw;
+    const node = this.#uneditedNode(scope, wanted);
+    if (this.#editRate === 0 || !chance(this.#editRate)) return node;
+    const mustStay = scope.isRacing && scope.isFirst;
+    return { ...node, edit: mustStay ? oneOf("renamed", "moved") : oneOf("added", "removed", "renamed", "moved") };
+  }
+
+  #uneditedNode(scope: Scope, wanted: Node["kind"] | undefined): Node {
     const { chance, int, ms, oneOf, times } = this.#draw;
     const kind = wanted ?? oneOf(...this.#kinds.filter((each) => this.#fits(each, scope)));
     if (kind === "run") return this.#run(scope, this.#failureRate);
@@ -219,6 +275,8 @@ class Generator {
         return !isNested && this.#nodeCount > 1;
       case "children":
         return depth < 2 && !isRacing && !isCleanUp;
+      case "rollback":
+        return this.#nodeCount > 0;
       case "throw":
         return !isCleanUp && !isRacing && this.#nodeCount > 0;
       default:
@@ -250,7 +308,8 @@ class Generator {
   #undo({ isCleanUp, isRacing }: Scope): { undo?: Script } {
     const { chance } = this.#draw;
     if (!chance(isCleanUp ? this.#undoRate / 4 : this.#undoRate)) return {};
-    const script = this.#script(this.#failureRate / 2);
+    const attempts = this.#versioning && chance(0.3) && { attempts: this.#draw.int(1, 4) };
+    const script = { ...this.#script(attempts ? 0.5 : this.#failureRate / 2), ...attempts };
     // An undo has the job's timeout, which may be none.
     const { how, ...ending } = script;
     return {
@@ -286,6 +345,14 @@ class Generator {
     }));
   }
 
+  #deploy(): Action {
+    const { chance, ms, oneOf } = this.#draw;
+    const deploy = { do: "deploy", ms: oneOf(0, ms(2), ms(30)) } as const;
+    if (this.#versioning === undefined) return deploy;
+    const isRollback = (this.#startsOn + this.#deployCount++) % 2 === 0;
+    return { ...deploy, ...(chance(0.4) && { overlapMs: ms(0, 30) }), ...(isRollback && { isRollback }) };
+  }
+
   #action(kind: Action["do"]): Action[] {
     const { chance, int, ms, oneOf, times } = this.#draw;
     const message = (): Message => ({
@@ -306,7 +373,7 @@ class Generator {
         return [{ do: kind, ms: ms(5, 30) }, ...meanwhile];
       }
       case "deploy":
-        return [{ do: kind, ms: oneOf(0, ms(2), ms(30)) }];
+        return [this.#deploy()];
       case "crash":
       case "lose a reply":
         return [{ do: kind, queue: oneOf("main", "main", "side"), afterCalls: int(0, 6) }];

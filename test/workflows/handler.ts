@@ -5,7 +5,7 @@
 
 import type * as Api from "../../src/index.ts";
 import type { Origin, Outcome, Report } from "./history.ts";
-import type { Code, Node, NodeOf, Odd, Script, Version } from "./program.ts";
+import type { Code, Node, NodeOf, Odd, Script, Version, Versioning } from "./program.ts";
 
 export interface JobData {
   readonly code: Code;
@@ -18,6 +18,7 @@ export interface Host {
   readonly api: typeof Api;
   readonly worker: string;
   readonly version: Version;
+  readonly versioning: Versioning | undefined;
   readonly unitMs: number;
   readonly childQueue: string;
   readonly childOptions: Api.JobOptions;
@@ -38,7 +39,8 @@ export interface Host {
  */
 const REPEATS_MAX = 1000;
 
-const ODD_VALUES = { empty: "", nothing: undefined, bigint: 1n };
+/** A worker caches a journal with a `large` value. */
+const ODD_VALUES = { empty: "", nothing: undefined, bigint: 1n, large: "x".repeat(33_000) };
 
 /** A hanging function reaches this timeout, and no other does. */
 const STEP_TIMEOUT_UNITS = 12;
@@ -52,12 +54,15 @@ class Run {
   readonly #job: Api.WorkerJob<JobData>;
   readonly #context: Api.Context;
   readonly #run: string;
+  /** The version of the code that it follows. Guarded code follows the one on which the job started. */
+  #follows: Version;
   /** What `children.run` has thrown to suspend the job, or because the run failed. Code must let it pass. */
   readonly #interruptions = new Set<unknown>();
 
   constructor(host: Host, job: Api.WorkerJob<JobData>, context: Api.Context) {
     this.#host = host;
     this.#job = job;
+    this.#follows = host.version;
     this.#context = context;
     this.#run = `${host.worker}/${host.count(`run ${host.worker}`)}`;
   }
@@ -72,6 +77,8 @@ class Run {
       if (takeBlip?.()) throw errorOf("blip", "The database is away");
       // Release 0.3.0 lacks it.
       step.onSuspend?.(() => report({ type: "suspend", run }));
+      const declared = this.#host.versioning?.declares[version - 1];
+      if (declared) await this.#declare(declared);
       const values = await this.#sequence(code, step);
       const value = returns === undefined ? values : ODD_VALUES[returns];
       report({ type: "end", run, outcome: valueOutcome(value) });
@@ -83,12 +90,22 @@ class Run {
     }
   }
 
+  async #declare(declared: number): Promise<void> {
+    const startedOn = await this.#context.step.version(declared);
+    if (this.#host.versioning?.isGuarded && startedOn < declared) this.#follows = 1;
+    this.#host.report({ type: "version", run: this.#run, declared, startedOn, follows: this.#follows });
+  }
+
   async #sequence(code: Code, step: Api.Step): Promise<unknown[]> {
     const values: unknown[] = [];
-    for (const node of code) {
+    for (const node of this.#followed(code)) {
       if (node.kind !== "run" || this.#has(node)) values.push((await this.#node(node, step)) ?? null);
     }
     return values;
+  }
+
+  #followed(code: Code): Code {
+    return code.filter(({ version = this.#follows }) => version === this.#follows);
   }
 
   #has(script: Script): boolean {
@@ -143,7 +160,7 @@ class Run {
       case "Promise.all":
         return Promise.all(node.branches.map((branch) => this.#sequence(branch, step)));
       case "Promise.race":
-        return Promise.race(node.branches.map((branch, at) => this.#contestant(branch, step, `b${at}`)));
+        return Promise.race(node.branches.map((branch, at) => this.#contestant(this.#followed(branch), step, `b${at}`)));
       case "step.race": {
         const branches = node.branches.map(
           (branch, at) => [`b${at}`, (own: Api.Step) => this.#sequence(branch, own)] as const,
@@ -152,6 +169,8 @@ class Run {
       }
       case "shield":
         return step.shield((own) => this.#sequence(node.body, own));
+      case "rollback":
+        return step.rollback(name);
       case "restart":
         return step.restart({ ...this.#job.data, generation: 1 });
       case "stall":
@@ -212,9 +231,9 @@ class Run {
     return { attempts, backoff: unitMs, timeout: how === "hang" ? STEP_TIMEOUT_UNITS * unitMs : 0 };
   }
 
-  #undoOf({ name, undo }: NodeOf<"run" | "call">): { undo?: Api.Undo } {
+  #undoOf({ name, undo }: NodeOf<"run" | "call">): { undo?: Api.Undo; undoAttempts?: number } {
     if (undo === undefined || !this.#has(undo)) return {};
-    return { undo: (context: Api.UndoContext) => this.#execute(name, undo, context) };
+    return { undo: (context: Api.UndoContext) => this.#execute(name, undo, context), ...(undo.attempts && { undoAttempts: undo.attempts }) };
   }
 
   #execute(step: string, script: Script, context: Api.StepContext | Api.UndoContext, odd?: Odd): Promise<unknown> {

@@ -14,6 +14,7 @@ export interface Sighting {
   readonly deathReason?: string | undefined;
   readonly lastError?: string | undefined;
   readonly cleanUp?: string | undefined;
+  readonly blocked?: string | undefined;
   readonly logs?: readonly string[];
 }
 
@@ -30,6 +31,18 @@ export type Report =
       /** The job and the step that added a child. */
       readonly origin?: Origin | undefined;
     }
+  | {
+      readonly type: "version";
+      readonly run: string;
+      readonly declared: number;
+      /** What `step.version` returned. */
+      readonly startedOn: number;
+      readonly follows: Version;
+    }
+  /** The worker's latest run of the job has ended without effect. */
+  | { readonly type: "blocked"; readonly job: string; readonly worker: string; readonly reason: string; readonly text: string; readonly ends?: { readonly run: string; readonly version: Version } | undefined }
+  | { readonly type: "start"; readonly worker: string; readonly version: Version }
+  | { readonly type: "closing"; readonly worker: string }
   | { readonly type: "ask"; readonly run: string; readonly step: string }
   | {
       readonly type: "got";

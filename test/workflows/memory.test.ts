@@ -5,6 +5,7 @@ import { memoryTarget } from "../guarantees/target.ts";
 import { currentBuild } from "../upgrade/release.ts";
 import { checkAll, type Result } from "./checker.ts";
 import { randomPrograms } from "./current-build.ts";
+import { VERSIONED } from "./generator.ts";
 
 /** Without these, the rules would pass by having nothing to judge. */
 const SITUATIONS = [
@@ -19,14 +20,19 @@ const SITUATIONS = [
   "crash",
 ];
 
-it("random workflows keep the rules", { timeout: 7_200_000 }, async () => {
+const VERSIONED_SITUATIONS = ["blocked for its step", "blocked for its version", "took the old path", "rolled back"];
+
+it.for([
+  { kind: "random", choices: {}, count: 200, situations: SITUATIONS },
+  { kind: "versioned", choices: VERSIONED, count: 80, situations: VERSIONED_SITUATIONS },
+])("$kind workflows keep the rules", { timeout: 7_200_000 }, async ({ choices, count, situations }) => {
   const target = memoryTarget(currentBuild());
-  const programs = randomPrograms(target, 200);
+  const programs = randomPrograms(target, count, choices);
   const seen = new Set<string>();
   await checkAll(programs, target, (result) => {
     for (const situation of situationsIn(result)) seen.add(situation);
   });
-  if (programs.length >= 200) expect([...seen]).toEqual(expect.arrayContaining(SITUATIONS));
+  if (programs.length >= count) expect([...seen]).toEqual(expect.arrayContaining(situations));
 });
 
 function situationsIn({ history }: Result): string[] {
@@ -35,7 +41,10 @@ function situationsIn({ history }: Result): string[] {
     if (event.type === "begin") return event.undoes ? ["undo"] : [];
     if (event.type === "call") return [event.method];
     if (event.type === "exit") return [event.how];
+    if (event.type === "blocked") return [`blocked for its ${event.reason}`];
+    if (event.type === "version") return event.declared === 2 && event.follows === 1 ? ["took the old path"] : [];
     if (event.type !== "got") return [];
+    if (event.step.startsWith("rollback")) return ["rolled back"];
     return "error" in event.outcome
       ? [`error ${event.outcome.error}`]
       : event.step.startsWith("race")

@@ -89,6 +89,8 @@ export class Operator {
         const job = await this.#main.getJob(this.id);
         if (job?.cancelReason === "deadline exceeded") return "marked";
         if (job === undefined || job.cancelReason !== undefined || FINISHED.has(job.state)) return "gone";
+        // A job that is already dying has no deadline.
+        if (job.blocked !== undefined && job.cleanUp === "running") return "gone";
         await this.#session.sleep(program.unitMs);
       }
     });
@@ -140,6 +142,7 @@ export class Operator {
         deathReason: deathReason === "deadline" ? "cancelled" : deathReason,
         lastError,
         cleanUp,
+        ...(job.blocked && { blocked: job.blocked.reason }),
         logs: logs === "gone" ? [] : logs,
       };
     });

@@ -23,6 +23,7 @@ import * as outcomes from "./rules/outcomes.ts";
 import * as replay from "./rules/replay.ts";
 import * as retries from "./rules/retries.ts";
 import type { Rule } from "./rules/rule.ts";
+import * as versions from "./rules/versions.ts";
 
 export interface Violation {
   readonly rule: string;
@@ -51,6 +52,7 @@ const RULES: Record<string, Rule> = {
   ...ledger,
   ...retries,
   ...replay,
+  ...versions,
 };
 
 export function violationsOf(program: Program, history: History): Violation[] {

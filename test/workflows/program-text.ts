@@ -12,12 +12,12 @@ export function programText({ code, rounds, ...settings }: Program): string {
 }
 
 export function inline(value: unknown): string {
-  const text = inspect(value, { depth: 9, breakLength: Number.POSITIVE_INFINITY, compact: true, maxArrayLength: 9 });
+  const text = inspect(value, { depth: 9, breakLength: Number.POSITIVE_INFINITY, compact: true, maxArrayLength: 9, maxStringLength: 1000 });
   return text === "{}" ? "" : text;
 }
 
 function linesOf(code: Code): string[] {
-  return code.flatMap(nodeLines);
+  return code.flatMap(({ edit, ...node }) => [...(edit ? [`// ${edit}:`] : []), ...nodeLines(node)]);
 }
 
 function block(opening: string, code: Code, closing = "}"): string[] {

@@ -5,27 +5,41 @@ export type Code = readonly Node[];
 /** A deploy replaces the first version of the code by the second. */
 export type Version = 1 | 2;
 
+/** What the second version of a versioned program does to a node. One that is `moved` swaps with the next. */
+export type Edit = "added" | "removed" | "renamed" | "moved";
+
+export interface Versioning {
+  /** What the first and the second version of the code pass to `step.version`. With 0, they do not call it. */
+  readonly declares: readonly [number, number];
+  /** The second version applies its edits only to the jobs that started on it. */
+  readonly isGuarded?: boolean;
+}
+
 /** What a step's function or an undo does. */
 export interface Script {
   readonly ms?: number;
   /** How many of its first executions go wrong, and how. By default they throw. */
   readonly fails?: number;
   readonly how?: "give up" | "hang" | "crash";
+  /** For an undo, its step's `undoAttempts`. */
   readonly attempts?: number;
   /** It ignores its signal. */
   readonly isDeaf?: boolean;
   readonly usesLimiter?: boolean;
-  /** The only version of the code that has it. */
+  /** The only version of an unversioned program that has it. */
   readonly only?: Version;
 }
 
 /** A value other than the usual text. No codec here can store a `bigint`. */
-export type Odd = "empty" | "nothing" | "bigint";
+export type Odd = "empty" | "nothing" | "bigint" | "large";
 
 interface Named<Kind extends string> {
   readonly kind: Kind;
   /** Unique in the program. */
   readonly name: string;
+  readonly edit?: Edit;
+  /** The only version that has it here. {@link unrolled} turns edits into this. */
+  readonly version?: Version;
 }
 
 export type Node =
@@ -52,7 +66,7 @@ export type Node =
     })
   | (Named<"shield"> & { readonly body: Code })
   /** `stall` waits for the job's timeout. `note` writes a log line and progress. Only the first generation restarts. */
-  | Named<"throw" | "stall" | "note" | "restart">;
+  | Named<"throw" | "stall" | "note" | "restart" | "rollback">;
 
 export type NodeOf<Kind extends Node["kind"]> = Node & { readonly kind: Kind };
 
@@ -62,8 +76,8 @@ export type Action = { readonly afterMs?: number } /** The messages are sent wit
   | { readonly do: "cancel a child" | "drain" }
   /** Jobs pile up for this long. */
   | { readonly do: "pause"; readonly ms: number }
-  /** Running handlers get `ms` to finish. */
-  | { readonly do: "deploy"; readonly ms: number }
+  /** Running handlers get `ms` to finish. Before that, old and new workers share the queues for `overlapMs`. */
+  | { readonly do: "deploy"; readonly ms: number; readonly overlapMs?: number; readonly isRollback?: boolean }
   | { readonly do: "crash" | "lose a reply"; readonly queue: QueueName; readonly afterCalls: number }
   /** The next run throws before its first step, or the next use of the codec fails. */
   | { readonly do: "blip"; readonly in: Blip }
@@ -94,6 +108,10 @@ export interface Program {
   readonly unitMs: number;
   readonly code: Code;
   readonly rounds: readonly Round[];
+  readonly versioning?: Versioning;
+  /** The version of the first workers. */
+  readonly startsOn?: Version;
+  readonly stepCacheBytes?: number;
   readonly latencyMs?: number;
   /** The `timeout` of every job. */
   readonly timeout?: number;
@@ -123,9 +141,44 @@ export function nodesOf(code: Code): Node[] {
   return code.flatMap((node) => [node, ...blocksOf(node).flatMap(nodesOf)]);
 }
 
-/** Replaces each loop by copies of its body, whose names end in the number of the pass. */
+/** The nodes of a block that one version of the code has. */
+export function inVersion(code: Code, wanted: Version): Code {
+  return code.filter(({ version = wanted }) => version === wanted);
+}
+
+/**
+ * Replaces each loop by copies of its body, whose names end in the number of the pass, and each edited node by what
+ * either version has.
+ */
 export function unrolled(code: Code, suffix = ""): Code {
-  return code.flatMap((node): Code => {
+  const [first, ...rest] = code;
+  if (first === undefined) return [];
+  const copy = (version: Version, mark = "") =>
+    inVersion(unrolledNode(first, suffix + mark), version).map((node) => ({ ...node, version }));
+  switch (first.edit) {
+    case "added":
+      return [...copy(2), ...unrolled(rest, suffix)];
+    case "removed":
+      return [...copy(1), ...unrolled(rest, suffix)];
+    case "renamed":
+      return [...copy(1), ...copy(2, "-new"), ...unrolled(rest, suffix)];
+    case "moved":
+      return [...copy(1), ...unrolled(rest.slice(0, 1), suffix), ...copy(2), ...unrolled(rest.slice(1), suffix)];
+    default:
+      return [...unrolledNode(first, suffix), ...unrolled(rest, suffix)];
+  }
+}
+
+/** A race against code without steps has no stable winner. */
+export function racesOnlySteps(code: Code): boolean {
+  const racing = nodesOf(nodesOf(unrolled(code)).filter(({ kind }) => kind.endsWith("race")));
+  const startsWithStep = (block: Code, version: Version) => (inVersion(block, version)[0]?.kind ?? "note") !== "note";
+  return racing
+    .flatMap(blocksOf)
+    .every((block) => block.length === 0 || (startsWithStep(block, 1) && startsWithStep(block, 2)));
+}
+
+function unrolledNode(node: Node, suffix: string): Code {
     const name = node.name + suffix;
     if (node.kind === "loop") {
       const passes = Array.from({ length: node.count }, (_, pass) => unrolled(node.body, `${suffix}.${pass}`));
@@ -136,5 +189,4 @@ export function unrolled(code: Code, suffix = ""): Code {
     return [
       { ...node, name, ...Object.fromEntries(blocks.map(([key, each]) => [key, unrolled(each as Code, suffix)])) },
     ];
-  });
 }

@@ -6,8 +6,8 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import { errorIn, type Facts, type Got, isValue, type Job, type Step, winnerIn } from "./facts.ts";
-import type { Code, Node, NodeOf, Version } from "./program.ts";
+import { errorIn, type Facts, type Got, isNumbered, isValue, type Job, type Step, winnerIn } from "./facts.ts";
+import { type Code, inVersion, type Node, type NodeOf, type Version } from "./program.ts";
 
 export interface Failure {
   readonly is: "error";
@@ -68,7 +68,7 @@ class Interpreter {
   sequence(code: Code, position: Position): Ending {
     const values: unknown[] = [];
     let { since } = position;
-    for (const node of code) {
+    for (const node of inVersion(code, this.#version)) {
       const only = node.kind === "run" ? node.only : undefined;
       if (only !== undefined && only !== this.#version) continue;
       if (only !== undefined && this.#job.sighting.state === "dead" && this.#isSkipped(node)) continue;
@@ -139,6 +139,7 @@ class Interpreter {
         got.outcome.error === "cancelled" &&
         position.handling === "cancelled" &&
         isOnlyCancellation &&
+        !isNumbered(this.#job) &&
         since > position.since
       ) {
         this.objections.push([
@@ -148,7 +149,8 @@ class Interpreter {
       }
       return { is: "error", code: got.outcome.error, source: step, since };
     }
-    const last = step.executions.at(-1);
+    // Another version may have had the steps in another order.
+    const last = step.executions.slice(-1).find(({ run }) => run.version === this.#version || !this.#facts.hasUnguardedEdits(this.#job));
     if (last !== undefined && last.n < position.since && last.n > this.#divertedAt && !this.#mayHaveOtherWinner) {
       this.objections.push([
         "laterStepsRunAgain",

@@ -1,6 +1,7 @@
 /** Runs a program round by round, and returns its history. */
 
 import type { Target } from "../guarantees/target.ts";
+import { withoutBlockedRuns } from "./blocked-runs.ts";
 import { Facts, type Step } from "./facts.ts";
 import type { History } from "./history.ts";
 import { Operator } from "./operator.ts";
@@ -9,6 +10,9 @@ import { Session } from "./session.ts";
 import { WorkerFleet } from "./worker-fleet.ts";
 
 const POLL_UNITS = 5;
+
+/** A workflow and its children can need different versions in turn. */
+const FREEING_DEPLOYS_MAX = 6;
 
 export async function runProgram(program: Program, target: Target): Promise<History> {
   const session = new Session(program, target);
@@ -34,6 +38,9 @@ class Runner {
   readonly #session: Session;
   readonly #operator: Operator;
   readonly #fleet: WorkerFleet;
+  /** The length of the history when the fleet last had one version. */
+  #deployedAt = 0;
+  #deploysLeft = 0;
 
   constructor(session: Session, operator: Operator, fleet: WorkerFleet) {
     this.#session = session;
@@ -57,6 +64,7 @@ class Runner {
     }
     await Promise.all(calls);
     await stage.onLastStep?.();
+    [this.#deployedAt, this.#deploysLeft] = [this.#session.history().events.length, FREEING_DEPLOYS_MAX];
     const isIdle = await this.#untilIdle();
     this.#fleet.heal();
     blips.clear();
@@ -81,7 +89,7 @@ class Runner {
       case "pause":
         return operator.pause(action.ms);
       case "deploy":
-        return this.#fleet.deploy(action.ms);
+        return this.#fleet.deploy(action);
       case "crash":
         return this.#fleet.crash(action.queue, action.afterCalls);
       case "lose a reply":
@@ -115,11 +123,30 @@ class Runner {
       if (progress() !== seen) [seen, seenAt, quietPolls] = [progress(), stage.now(), 0];
       else if (stage.now() - seenAt > target.patienceMs) break;
       await this.#session.sleep(POLL_UNITS * program.unitMs);
+      await this.#freeBlockedJobs();
       if (progress() !== seen) continue;
       if ((await this.#operator.isIdle()) && (await this.#operator.isIdle()) && progress() === seen) return true;
       if (++quietPolls === 2) await this.#answerWaits();
     }
     return false;
+  }
+
+  /** Deploys the other version once this one has blocked a job twice in a row. */
+  async #freeBlockedJobs(): Promise<void> {
+    const { events } = this.#session.history();
+    const blocks = events.slice(this.#deployedAt).filter((event) => event.type === "blocked");
+    const stuck = blocks.findLast(({ job }, at) => blocks.findIndex((other) => other.job === job) < at);
+    if (stuck === undefined || this.#deploysLeft === 0) return;
+    if ((await this.#operator.look(stuck.job)).blocked === undefined) return;
+    // Other jobs may need this version, so they finish first.
+    const { stage, program, report } = this.#session;
+    const work = withoutBlockedRuns(events).findLast(({ type }) => ["got", "begin", "finish"].includes(type));
+    if (work !== undefined && stage.now() - work.at < 20 * program.unitMs) return;
+    const action = { do: "deploy", ms: 30 * program.unitMs, isRollback: this.#fleet.version === 2 } as const;
+    this.#deploysLeft -= 1;
+    report({ type: "action", action });
+    await this.#fleet.deploy(action);
+    this.#deployedAt = events.length;
   }
 
   /** Sends what endless waits are waiting for, unless a message or a cancellation should already have ended them. */

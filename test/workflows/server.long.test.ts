@@ -8,6 +8,7 @@ import { withReason } from "../support/skip-reason.ts";
 import { currentBuild } from "../upgrade/release.ts";
 import { checkAll } from "./checker.ts";
 import { crowdedPrograms, randomPrograms } from "./current-build.ts";
+import { VERSIONED } from "./generator.ts";
 
 async function serverTarget(options: ServerOptions, native: "off" | "require"): Promise<Target> {
   const server = await startServer(options);
@@ -19,23 +20,25 @@ async function serverTarget(options: ServerOptions, native: "off" | "require"): 
   return realTimeTarget(build, lease.engine);
 }
 
-function checkServer(target: Target): Promise<void> {
-  return checkAll([...randomPrograms(target, 24), ...crowdedPrograms(target)], target);
-}
+describe.for([
+  { kind: "random", choices: {}, count: 24 },
+  { kind: "versioned", choices: VERSIONED, count: 16 },
+])("$kind workflows keep the rules", ({ choices, count }) => {
+  const checkServer = (target: Target) =>
+    checkAll([...randomPrograms(target, count, choices), ...crowdedPrograms(target, choices)], target);
 
-it("random workflows keep the rules with Lua scripts", async () => checkServer(await serverTarget({}, "off")));
+  it("with Lua scripts", async () => checkServer(await serverTarget({}, "off")));
 
-describe.skipIf(whyNoNative())(withReason("with the native module", whyNoNative()), () => {
-  it("random workflows keep the rules", async () => {
+  it.skipIf(whyNoNative())(withReason("with the native module", whyNoNative()), async () => {
     await checkServer(await serverTarget({ args: ["--loadmodule", nativeModule()] }, "require"));
   });
-});
 
-it("random workflows keep the rules in sandboxes", async () => {
-  const target = { ...(await serverTarget({}, "off")), parallel: 4 };
-  const programs = randomPrograms(target, 12, { sandbox: "thread" });
-  await checkAll(
-    programs.map((program, at) => (at % 3 === 0 ? { ...program, sandbox: "process" } : program)),
-    target,
-  );
+  it("in sandboxes", async () => {
+    const target = { ...(await serverTarget({}, "off")), parallel: 4 };
+    const programs = randomPrograms(target, count / 2, { ...choices, sandbox: "thread" });
+    await checkAll(
+      programs.map((program, at) => (at % 3 === 0 ? { ...program, sandbox: "process" } : program)),
+      target,
+    );
+  });
 });

@@ -1,11 +1,11 @@
 /** Proposes smaller programs: without one part, or with a block in the place of the node around it. */
 
-import { blocksOf, type Node, nodesOf, type Program } from "./program.ts";
+import { blocksOf, type Node, type Program, racesOnlySteps } from "./program.ts";
 
 /** Properties that a program is valid without. */
 const OPTIONAL = new Set(
   `latencyMs hasTwoWorkers hasOneQueue hasParent hasOrderedLane afterMs force data undo returns how fails attempts isDeaf
-  usesLimiter only alsoFor deadline isParallel ends catch finally`.split(/\s+/),
+  usesLimiter only alsoFor deadline isParallel ends catch finally edit overlapMs`.split(/\s+/),
 );
 
 /** How many items each list must keep. */
@@ -23,13 +23,7 @@ const LISTS: Record<string, number> = {
 export function smallerPrograms(program: Program): Program[] {
   const { rounds } = program;
   const fewerRounds = rounds.slice(1).map((_, at) => ({ ...program, rounds: rounds.toSpliced(at + 1, 1) }));
-  return [...fewerRounds.reverse(), ...(smaller(program, "") as Program[]).filter(racesOnlySteps)];
-}
-
-/** A race against code without steps has no stable winner. */
-function racesOnlySteps({ code }: Program): boolean {
-  const racing = nodesOf(nodesOf(code).filter(({ kind }) => kind.endsWith("race")));
-  return racing.every((node) => blocksOf(node).every(([first]) => first?.kind !== "note"));
+  return [...fewerRounds.reverse(), ...(smaller(program, "") as Program[]).filter(({ code }) => racesOnlySteps(code))];
 }
 
 function smaller(value: unknown, key: string): unknown[] {

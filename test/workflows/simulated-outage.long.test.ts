@@ -6,8 +6,13 @@ import { rounds } from "../random/rounds.ts";
 import { currentBuild } from "../upgrade/release.ts";
 import { checkAll } from "./checker.ts";
 import { randomPrograms } from "./current-build.ts";
+import { UNDECLARED, VERSIONED } from "./generator.ts";
 
-it("random workflows keep the rules through simulated outages", { timeout: 7_200_000 }, async () => {
+it.for([
+  { kind: "random", choices: {}, count: 1000 },
+  { kind: "versioned", choices: VERSIONED, count: 400 },
+  { kind: "undeclared", choices: UNDECLARED, count: 100 },
+])("$kind workflows keep the rules through simulated outages", { timeout: 7_200_000 }, async ({ choices, count }) => {
   const target = outageTarget(currentBuild());
-  await checkAll(randomPrograms(target, rounds(1000)), target);
+  await checkAll(randomPrograms(target, rounds(count), choices), target);
 });

@@ -5,12 +5,19 @@ import type { SimulatedProcess } from "../guarantees/simulated-process.ts";
 import { SILENT } from "../guarantees/target.ts";
 import { createHandler } from "./handler.ts";
 import type { Report } from "./history.ts";
-import { CRASH_LIMIT, nodesOf, type QueueName, type Version } from "./program.ts";
+import { type Action, CRASH_LIMIT, nodesOf, type QueueName, type Version } from "./program.ts";
 import type { Session } from "./session.ts";
 
-interface Member {
-  readonly name: string;
+/** What a worker that crashes has in common with its replacement. */
+interface Role {
   readonly queue: QueueName;
+  readonly version: Version;
+  /** The number of the deploy that started it. */
+  readonly deploy: number;
+}
+
+interface Member extends Role {
+  readonly name: string;
   readonly worker: Api.Worker;
   readonly process: SimulatedProcess;
   readonly limiter: Api.Limiter | undefined;
@@ -20,28 +27,40 @@ interface Member {
 const WORKER_UNITS = { lease: 40, beat: 10, stopGrace: 20 };
 
 export class WorkerFleet {
-  version: Version = 1;
+  version: Version;
   readonly #session: Session;
   /** The workers that have neither crashed nor begun to close. */
   readonly #members = new Set<Member>();
   readonly #exits: Promise<unknown>[] = [];
+  #deployCount = 0;
   #deploys = Promise.resolve();
 
   constructor(session: Session) {
     this.#session = session;
+    this.version = session.program.startsOn ?? 1;
   }
 
   start(): void {
     const { queueNames, program } = this.#session;
-    for (const queue of program.hasTwoWorkers ? [...queueNames, ...queueNames] : queueNames) this.#startOne(queue);
+    for (const queue of program.hasTwoWorkers ? [...queueNames, ...queueNames] : queueNames) this.#startOne({ queue, version: this.version, deploy: this.#deployCount });
   }
 
-  /** Closes every worker, and then starts the second version of the code. */
-  deploy(timeoutMs: number): Promise<void> {
-    this.#deploys = this.#deploys.then(async () => {
-      await Promise.all([...this.#members].map((member) => this.#shutDown(member, timeoutMs)));
-      this.version = 2;
+  /** Replaces every worker by one with the second version of the code, or in a rollback with the first. */
+  deploy({ ms, overlapMs, isRollback }: Action & { do: "deploy" }): Promise<void> {
+    const startNew = () => {
+      this.version = isRollback ? 1 : 2;
+      this.#deployCount += 1;
       this.start();
+    };
+    this.#deploys = this.#deploys.then(async () => {
+      const oldDeploy = this.#deployCount;
+      if (overlapMs !== undefined) {
+        startNew();
+        await this.#session.sleep(overlapMs);
+      }
+      const old = [...this.#members].filter(({ deploy }) => deploy === oldDeploy);
+      await Promise.all(old.map((member) => this.#shutDown(member, ms)));
+      if (overlapMs === undefined) startNew();
     });
     return this.#deploys;
   }
@@ -70,15 +89,15 @@ export class WorkerFleet {
     return [...this.#members].find((member) => member.queue === queue);
   }
 
-  #startOne(queue: QueueName): void {
+  #startOne({ queue, version, deploy }: Role): void {
     const session = this.#session;
     const { api, stage, program, queueNames, sandboxes, count, after, blips } = session;
-    const { unitMs, sandbox } = program;
+    const { unitMs, sandbox, versioning, stepCacheBytes } = program;
     const [name, process] = [`w${count("worker")}`, session.newProcess()];
     const { connection } = process;
     const report = (report: Report) => void (process.isCrashed || session.report(report));
     const childQueue = stage.prefix + queueNames.at(-1);
-    const settings = { worker: name, version: this.version, unitMs, childQueue, childOptions: session.jobOptions };
+    const settings = { worker: name, version, versioning, unitMs, childQueue, childOptions: session.jobOptions };
     const limiter = JSON.stringify(nodesOf(program.code)).includes("usesLimiter")
       ? new api.Limiter(`${stage.prefix}provider`, { concurrency: 1000, connection, logger: SILENT })
       : undefined;
@@ -94,17 +113,24 @@ export class WorkerFleet {
         crash: () => this.#crash(member, 0),
         takeBlip: () => blips.delete("handler"),
       });
+    const debug: Api.Logger["debug"] = (text, fields) => {
+      if (!text.includes(" is blocked. ")) return;
+      const [job, reason] = [String(fields?.["id"]), String(fields?.["reason"])];
+      report({ type: "blocked", job, worker: name, reason, text: text.replace(/.* is blocked\. /, "").split(" Put ")[0]! });
+    };
     const worker = new api.Worker(stage.prefix + queue, handler as never, {
       ...Object.fromEntries(Object.entries(WORKER_UNITS).map(([option, units]) => [option, units * unitMs])),
       ...session.codecOption("worker"),
       ...(sandbox && { sandbox }),
+      ...(stepCacheBytes !== undefined && { stepCacheBytes }),
       concurrency: sandbox ? 2 : 20,
       crashLimit: CRASH_LIMIT,
       connection,
-      logger: { ...SILENT, warn: (text) => report({ type: "warning", text }) },
+      logger: { ...SILENT, warn: (text) => report({ type: "warning", text }), debug },
     });
-    const member: Member = { name, queue, worker, process, limiter };
+    const member: Member = { name, queue, version, deploy, worker, process, limiter };
     this.#members.add(member);
+    report({ type: "start", worker: name, version });
     worker.on("completed", ({ id }) => report({ type: "finished", job: id }));
     worker.on("failed", (job, _error, outcome) => outcome === "dead" && report({ type: "finished", job: job.id }));
     worker.on("lease-lost", (_job, { id }) => report({ type: "lease lost", job: id, worker: name }));
@@ -117,7 +143,7 @@ export class WorkerFleet {
       // This only stops timers, because no command reaches the server any more.
       void member.worker.close({ timeout: 0 }).catch(() => {});
       void member.limiter?.close().catch(() => {});
-      if (this.#members.delete(member)) this.#startOne(member.queue);
+      if (this.#members.delete(member)) this.#startOne(member);
     });
   }
 
@@ -125,6 +151,7 @@ export class WorkerFleet {
     const { stage, report, program } = this.#session;
     const { name, worker, process, limiter } = member;
     this.#members.delete(member);
+    report({ type: "closing", worker: name });
     const deadline = stage.now() + timeoutMs;
     const closed = worker.close({ timeout: timeoutMs }).then(async () => {
       const how = stage.now() >= deadline ? "cut" : "closed";

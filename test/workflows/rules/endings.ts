@@ -54,7 +54,7 @@ export function wasKilled(facts: Facts, job: Job): boolean {
     job.origin === undefined
       ? facts.round.retry?.by === "cleanUp"
       : facts.before?.jobs.get(job.id)?.sighting.cleanUp === "failed";
-  if (facts.isForced(job) || repeatsCleanUp) return true;
+  if (facts.isForced(job) || repeatsCleanUp || facts.diedUnmatched(job)) return true;
   if (
     deathReason !== "failed" &&
     facts.mayHaveCrashed(CRASH_LIMIT) &&

@@ -63,7 +63,7 @@ export const undoneWorkIsNotUsed: Rule = function* (facts) {
   for (const job of facts.jobs.values()) {
     if (job.sighting.state !== "completed" || facts.recent(job.runs).length === 0) continue;
     for (const step of predict(facts, job).path) {
-      if (isUndone(step)) yield `${nameOf(job)} completed, although ${step.node.name} was undone`;
+      if (isUndone(step) && !isRolledBack(step)) yield `${nameOf(job)} completed, although ${step.node.name} was undone`;
     }
   }
 };
@@ -100,7 +100,7 @@ export const cleanUpIsReported: Rule = function* (facts) {
     const hasReason = job.steps.some(
       (step) => undoOf(step) !== undefined && isOwed(step) && mayHaveFailed(facts, step),
     );
-    if (!hasReason && !hasFailedByHand(job) && !hasFailedBelow(job) && !facts.mayHaveCrashed(CRASH_LIMIT))
+    if (!hasReason && !hasFailedByHand(facts, job) && !hasFailedBelow(job) && !facts.mayHaveCrashed(CRASH_LIMIT))
       yield `${nameOf(job)} reports a failed clean-up for no reason`;
     if (!/clean.?up|undo/i.test(lastError))
       yield `${nameOf(job)} has a failed clean-up, but its lastError is ${lastError}`;
@@ -152,6 +152,35 @@ export const undosRunLastAndInReverse: Rule = function* (facts) {
   }
 };
 
+/** B1 and B2. */
+export const rollbacksUndoEarlierSteps: Rule = function* (facts) {
+  for (const rollback of [...facts.jobs.values()].flatMap(rollbacksOf)) {
+    const { job, gots, asks } = rollback;
+    const got = facts.recent(gots).at(-1);
+    if (got === undefined || errorIn(got) === "cancelled") continue;
+    const askedAt = asks.find(({ run }) => run === got.run)!.n;
+    const undoable = job.steps.filter((step) => undoOf(step) !== undefined);
+    for (const step of undoable) {
+      const result = step.gots.find((each) => each.run === got.run && each.n < askedAt && isValue(each));
+      const since = step.executions.findLast(({ n }) => n < got.n)?.n ?? 0;
+      const isDone = step.undos.some(({ n, finish }) => n > since && isValue(finish) && finish!.n < got.n);
+      if (result !== undefined && !isDone && (isValue(got) || !mayHaveFailed(facts, step)))
+        yield `${nameOf(rollback)} did not undo ${step.node.name}`;
+    }
+    if (!isValue(got) && !hasFailedBelow(job) && !undoable.some((step) => mayHaveFailed(facts, step)))
+      yield `${nameOf(rollback)} threw, although no undo had failed`;
+  }
+};
+
+/** B4. `effectsAreUndone` checks that an undo gets no fewer. */
+export const undoAttemptsAreBounded: Rule = function* (facts) {
+  if (!facts.isSteady || facts.before !== undefined) return;
+  for (const step of facts.steps) {
+    const failures = step.undos.filter(({ finish }) => errorIn(finish) !== undefined && !finish!.abort).length;
+    if (failures > (undoOf(step)?.attempts ?? failures)) yield `the undo of ${nameOf(step)} failed ${failures} times`;
+  }
+};
+
 export const onlyForceInterruptsUndos: Rule = function* (facts) {
   for (const step of facts.steps) {
     const aborted = facts.recent(step.undos).find(({ finish }) => finish?.abort === "cancelled");
@@ -197,9 +226,24 @@ function wasStored(facts: Facts, step: Step, first: Execution, again: Execution)
   );
 }
 
-/** The losers of a race and late calls are undone while the job goes on. */
-function mayBeUndoneEarly({ node, place }: Step): boolean {
-  return place.races.length > 0 || "deadline" in node;
+/** The losers of a race, late calls and the steps before a rollback are undone while the job goes on. */
+function mayBeUndoneEarly({ node, place, job, undos }: Step): boolean {
+  const isDuring = ({ asks, gots }: Step, { run, n }: Execution) =>
+    asks.some((ask) => ask.run === run && ask.n < n) && !gots.some((got) => got.run === run && got.n < n);
+  const isForRollback = rollbacksOf(job).some((rollback) => undos.some((undo) => isDuring(rollback, undo)));
+  return place.races.length > 0 || "deadline" in node || isForRollback;
+}
+
+function rollbacksOf({ steps }: Job): Step[] {
+  return steps.filter(({ node }) => node.kind === "rollback");
+}
+
+/** B3: whether the job's last run came to a rollback that ended after the step. */
+function isRolledBack({ job, gots }: Step): boolean {
+  const { run, n } = gots.at(-1)!;
+  return rollbacksOf(job).some(
+    (rollback) => rollback.asks.at(-1)!.run === run && !rollback.gots.some((got) => got.run === run && got.n < n),
+  );
 }
 
 function isGivenUp(facts: Facts, step: Step): boolean {
@@ -253,7 +297,7 @@ function isUndone(step: Step): boolean {
 function mayHaveFailed(facts: Facts, step: Step): boolean {
   const undo = undoOf(step)!;
   const failures = undosOfLastEffect(step).filter(({ finish }) => errorIn(finish) !== undefined);
-  const attempts = Math.min(
+  const attempts = undo.attempts ?? Math.min(
     JOB_ATTEMPTS,
     "attempts" in step.node ? (step.node.attempts ?? 1) : step.node.kind === "run" ? 1 : JOB_ATTEMPTS,
   );

@@ -4,6 +4,7 @@
  */
 
 import { errorIn, type Facts, type Got, isPastDeadline, isValue, type Step, winnerIn } from "../facts.ts";
+import { inVersion } from "../program.ts";
 import { unclaimedBy } from "./messages.ts";
 import { nameOf, type Rule } from "./rule.ts";
 
@@ -12,9 +13,10 @@ export const theFirstBranchWins: Rule = function* (facts) {
     const { node, job, generation } = step;
     const winner = winnerIn(got);
     if (!("branches" in node) || winner === undefined) continue;
-    const last = job.find(node.branches[Number(winner.slice(1))]!.at(-1)!.name, generation);
+    const branches = node.branches.map((branch) => inVersion(branch, got.run.version));
+    const last = job.find(branches[Number(winner.slice(1))]!.at(-1)!.name, generation);
     const wonAt = last && earliest(facts, last);
-    for (const branch of node.branches.filter(({ length }) => length === 1)) {
+    for (const branch of branches.filter(({ length }) => length === 1)) {
       const loser = job.find(branch[0]!.name, generation);
       if (loser === undefined || loser === last || wonAt === undefined || isPastDeadline(loser.gots[0])) continue;
       // A cancellation ends the branches that wait, but a running function can still return.

@@ -1,6 +1,6 @@
 /** A retry reopens what failed, repeats no more than it must, and never goes forward over a rollback unasked. */
 
-import { errorIn, type Facts, hasFailedByHand, isValue, type Step } from "../facts.ts";
+import { errorIn, type Facts, hasFailedByHand, isValue, type Step, wasDiscarded } from "../facts.ts";
 import { type Failure, predict } from "../reference.ts";
 import { wasKilled } from "./endings.ts";
 import { nameOf, type Rule } from "./rule.ts";
@@ -26,8 +26,8 @@ export const retriesRun: Rule = function* (facts) {
   const hasRun = facts.recent(root.runs).length > 0;
   // A failure of the handler's own clean-up stands if `force` has cut its retry short.
   const isByHand =
-    hasFailedByHand(before.root) ||
-    (before.isForced(before.root) && before.before !== undefined && hasFailedByHand(before.before.root));
+    hasFailedByHand(before, before.root) ||
+    (before.isForced(before.root) && before.before !== undefined && hasFailedByHand(before.before, before.before.root));
   if (round.retry!.by === "retry" && cleanUp === "failed" && !isByHand && hasRun)
     yield "a plain retry ran a workflow whose clean-up had failed";
   if (
@@ -195,17 +195,3 @@ function failureOf(facts: Facts): Failure | undefined {
   return ending.is === "error" ? ending : undefined;
 }
 
-/**
- * Whether a retry since then may have discarded the step: it was undone, or followed `fromStep`, an undone step or a
- * failure.
- */
-function wasDiscarded(facts: Facts, step: Step, startedAt: number): boolean {
-  const { before, round } = facts;
-  if (before === undefined || round.n < startedAt) return false;
-  const isEarlier = (other: Step) => other.node.name === step.node.name || other.gots.some(({ n }) => n < startedAt);
-  const isDiscarded = before.jobs.get(step.job.id)?.steps.some((other) => {
-    if (other.node.name === round.fromStep || other.undos.length > 0) return isEarlier(other);
-    return other.gots.some((got) => got.n < startedAt && !isValue(got) && other.node.name !== step.node.name);
-  });
-  return isDiscarded === true || wasDiscarded(before, step, startedAt);
-}

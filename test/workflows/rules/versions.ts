@@ -1,0 +1,126 @@
+/**
+ * The rules V1 to V9 of docs/reference/workflow-rules.md.
+ *
+ * After a guarded deploy, the reference interpreter runs the version on which the job started. After an unguarded one,
+ * a job drops no stored step, or is blocked until matching code returns. The ledger checks that it repeats none.
+ */
+
+import { errorIn, type Facts, isLeaf, isNumbered, isValue, type Job, type Run, type Step, wasDiscarded } from "../facts.ts";
+import { nameOf, type Rule } from "./rule.ts";
+
+/** V1 and V2. */
+export const jobsKeepTheirVersion: Rule = function* (facts) {
+  const { declares } = facts.program.versioning ?? {};
+  if (declares === undefined) return;
+  for (const job of facts.jobs.values()) {
+    for (const run of facts.recent(job.runs).filter((each) => hasGoneOn(each))) {
+      const { startedOn = 0, declared, generation } = run;
+      const earlier = job.runs.filter((other) => other.generation === generation && other.n <= run.n);
+      // Code without a version stores nothing until a step has ended.
+      const first = earlier.find((other) => hasGoneOn(other))!;
+      if (startedOn !== (first.startedOn ?? 0) || !earlier.some((other) => other.declared === startedOn))
+        yield `${nameOf(job)} started on version ${first.startedOn ?? 0}, but run ${run.run} took it for ${startedOn}`;
+      if (declared < startedOn) yield `version ${declared} ran ${nameOf(job)}, which started on ${startedOn}`;
+    }
+  }
+};
+
+/** V3. */
+export const storedStepsAreNotDropped: Rule = function* (facts) {
+  for (const job of facts.jobs.values()) {
+    if (!facts.hasChangedUnder(job)) continue;
+    const last = job.runs.at(-1)!;
+    const completion = job.sighting.state === "completed" ? [{ run: last, n: Number.POSITIVE_INFINITY }] : [];
+    const advances = facts.recent([...job.allSteps.flatMap(({ executions }) => executions), ...completion]);
+    for (const step of job.allSteps.filter(({ node }) => isLeaf(node))) {
+      const dropping = advances.find(
+        ({ run, n }) =>
+          run.generation === step.generation &&
+          !step.asks.some((ask) => ask.run === run && ask.n < n) &&
+          isStoredBefore(facts, step, run),
+      );
+      if (dropping !== undefined) yield `run ${dropping.run.run} went on without ${nameOf(step)}`;
+    }
+  }
+};
+
+/** V2 and V4. Unchanged or guarded code is blocked only for its version, or by a fault on the job's last attempt. */
+export const onlyChangedCodeBlocks: Rule = function* (facts) {
+  const [lower, higher] = facts.program.versioning?.declares ?? [];
+  for (const { job: id, reason, text, ends, n } of facts.inRound("blocked")) {
+    const job = facts.jobs.get(id);
+    if (job === undefined || /is away|codec|timeout|timed out/.test(text)) continue;
+    const isOlder = ends?.version === 1 && lower !== higher && job.runs.some(({ declared }) => declared === higher);
+    const isChanged =
+      facts.hasUnguardedEdits(job) && job.runs.some((run) => run.n < n && run.version !== ends?.version);
+    if (!isOlder && (reason === "version" || !isChanged)) yield text;
+  }
+};
+
+/** V4. */
+export const blockedRunsDoNothing: Rule = function* (facts) {
+  for (const { ends } of facts.inRound("blocked")) {
+    const begun = facts.all("begin").find(({ run }) => run === ends?.run);
+    if (begun !== undefined) yield `run ${begun.run} began ${begun.execution}, and was then blocked`;
+  }
+};
+
+/** V5. */
+export const newWorkersTryBlockedJobs: Rule = function* (facts) {
+  if (!facts.isSteady || facts.inRound("action").some(({ action }) => action.do === "pause")) return;
+  for (const { job, at, ends } of facts.inRound("blocked")) {
+    const start = facts.inRound("start").find((each) => each.at > at + facts.slackMs);
+    const runs = facts.history.events.flatMap((event) => (event.type === "run" && event.job === job ? [event] : []));
+    const next = runs[runs.findIndex(({ run }) => run === ends?.run) + 1];
+    if (start !== undefined && next !== undefined && next.at > start.at + facts.program.unitMs)
+      yield `job ${job} stayed blocked for ${next.at - start.at} ms after ${start.worker} had started`;
+  }
+};
+
+/** V6. */
+export const cancellationsLast: Rule = function* (facts) {
+  for (const job of [...facts.jobs.values()].filter(isNumbered)) {
+    for (const step of job.steps.filter(({ place }) => !place.isShielded)) {
+      const values = isLeaf(step.node) ? step.gots.filter((got) => got.isNew && isValue(got)) : [];
+      const askOf = ({ run }: { run: Run }) => step.asks.find((ask) => ask.run === run)!;
+      const late = facts.recent([...step.executions, ...values.map(askOf)]).find(({ run, n }) => n > heardAt(job, run));
+      if (late !== undefined) yield `${nameOf(step)} went on after the handler had received its cancellation`;
+    }
+  }
+};
+
+/** V9. Parallel clean-up after the handler's end is not handed over. */
+export const closingWorkersStartNothing: Rule = function* (facts) {
+  if (!facts.history.hasExactTiming) return;
+  for (const { worker, at } of facts.inRound("closing")) {
+    for (const { run, ...begun } of facts.steps.flatMap(({ executions }) => executions)) {
+      const isLate = run.worker === worker && begun.at > at + facts.slackMs && begun.n <= (run.end ?? begun).n;
+      if (isLate && run.declared > 0) yield `${worker} began ${begun.execution} while it was closing`;
+    }
+  }
+};
+
+function hasGoneOn({ startedOn, gots }: Run): boolean {
+  return startedOn !== undefined || gots.some((got) => /^(run|sleep|wait|call)/.test(got.step) && isValue(got));
+}
+
+/** When a run received its job's cancellation. In a race, the same error can mean a defeat. */
+function heardAt(job: Job, { gots, generation }: Run): number {
+  const heard = gots.find(
+    (got) => errorIn(got) === "cancelled" && job.find(got.step, generation)!.place.races.length === 0,
+  );
+  return heard?.n ?? Number.POSITIVE_INFINITY;
+}
+
+/** Whether the step had a result, a child or an effect to undo, which no retry can have discarded since. */
+function isStoredBefore(facts: Facts, step: Step, run: Run): boolean {
+  const { node, gots, executions, children, job } = step;
+  const signs = [
+    ...gots.filter((got) => got.isNew && isValue(got)),
+    ...("undo" in node ? executions : []),
+    ...children.map(({ runs }) => runs[0]!),
+  ];
+  return signs.some(
+    ({ n }) => n < run.n && !wasDiscarded(facts, step, n) && !facts.hasReopened(job, n, Number.POSITIVE_INFINITY),
+  );
+}
