@@ -160,7 +160,9 @@ class Run {
       case "Promise.all":
         return Promise.all(node.branches.map((branch) => this.#sequence(branch, step)));
       case "Promise.race":
-        return Promise.race(node.branches.map((branch, at) => this.#contestant(this.#followed(branch), step, `b${at}`)));
+        return Promise.race(
+          node.branches.map((branch, at) => this.#contestant(this.#followed(branch), step, `b${at}`)),
+        );
       case "step.race": {
         const branches = node.branches.map(
           (branch, at) => [`b${at}`, (own: Api.Step) => this.#sequence(branch, own)] as const,
@@ -233,7 +235,10 @@ class Run {
 
   #undoOf({ name, undo }: NodeOf<"run" | "call">): { undo?: Api.Undo; undoAttempts?: number } {
     if (undo === undefined || !this.#has(undo)) return {};
-    return { undo: (context: Api.UndoContext) => this.#execute(name, undo, context), ...(undo.attempts && { undoAttempts: undo.attempts }) };
+    return {
+      undo: (context: Api.UndoContext) => this.#execute(name, undo, context),
+      ...(undo.attempts && { undoAttempts: undo.attempts }),
+    };
   }
 
   #execute(step: string, script: Script, context: Api.StepContext | Api.UndoContext, odd?: Odd): Promise<unknown> {

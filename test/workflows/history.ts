@@ -40,7 +40,14 @@ export type Report =
       readonly follows: Version;
     }
   /** The worker's latest run of the job has ended without effect. */
-  | { readonly type: "blocked"; readonly job: string; readonly worker: string; readonly reason: string; readonly text: string; readonly ends?: { readonly run: string; readonly version: Version } | undefined }
+  | {
+      readonly type: "blocked";
+      readonly job: string;
+      readonly worker: string;
+      readonly reason: string;
+      readonly text: string;
+      readonly ends?: { readonly run: string; readonly version: Version } | undefined;
+    }
   | { readonly type: "start"; readonly worker: string; readonly version: Version }
   | { readonly type: "closing"; readonly worker: string }
   | { readonly type: "ask"; readonly run: string; readonly step: string }

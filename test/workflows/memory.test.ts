@@ -3,9 +3,10 @@
 import { expect, it } from "vitest";
 import { memoryTarget } from "../guarantees/target.ts";
 import { currentBuild } from "../upgrade/release.ts";
-import { checkAll, type Result } from "./checker.ts";
+import { checkAll } from "./checker.ts";
 import { randomPrograms } from "./current-build.ts";
 import { VERSIONED } from "./generator.ts";
+import type { Event } from "./history.ts";
 
 /** Without these, the rules would pass by having nothing to judge. */
 const SITUATIONS = [
@@ -30,25 +31,23 @@ it.for([
   const programs = randomPrograms(target, count, choices);
   const seen = new Set<string>();
   await checkAll(programs, target, (result) => {
-    for (const situation of situationsIn(result)) seen.add(situation);
+    for (const situation of result.history.events.flatMap(situationsIn)) seen.add(situation);
   });
   if (programs.length >= count) expect([...seen]).toEqual(expect.arrayContaining(situations));
 });
 
-function situationsIn({ history }: Result): string[] {
-  return history.events.flatMap((event) => {
-    if (event.type === "rest") return event.jobs.flatMap(({ state, cleanUp }) => [state, `clean-up ${cleanUp}`]);
-    if (event.type === "begin") return event.undoes ? ["undo"] : [];
-    if (event.type === "call") return [event.method];
-    if (event.type === "exit") return [event.how];
-    if (event.type === "blocked") return [`blocked for its ${event.reason}`];
-    if (event.type === "version") return event.declared === 2 && event.follows === 1 ? ["took the old path"] : [];
-    if (event.type !== "got") return [];
-    if (event.step.startsWith("rollback")) return ["rolled back"];
-    return "error" in event.outcome
-      ? [`error ${event.outcome.error}`]
-      : event.step.startsWith("race")
-        ? ["won a race"]
-        : [];
-  });
+function situationsIn(event: Event): string[] {
+  if (event.type === "rest") return event.jobs.flatMap(({ state, cleanUp }) => [state, `clean-up ${cleanUp}`]);
+  if (event.type === "begin") return event.undoes ? ["undo"] : [];
+  if (event.type === "call") return [event.method];
+  if (event.type === "exit") return [event.how];
+  if (event.type === "blocked") return [`blocked for its ${event.reason}`];
+  if (event.type === "version") return event.declared === 2 && event.follows === 1 ? ["took the old path"] : [];
+  if (event.type !== "got") return [];
+  if (event.step.startsWith("rollback")) return ["rolled back"];
+  return "error" in event.outcome
+    ? [`error ${event.outcome.error}`]
+    : event.step.startsWith("race")
+      ? ["won a race"]
+      : [];
 }

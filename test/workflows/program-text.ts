@@ -12,7 +12,13 @@ export function programText({ code, rounds, ...settings }: Program): string {
 }
 
 export function inline(value: unknown): string {
-  const text = inspect(value, { depth: 9, breakLength: Number.POSITIVE_INFINITY, compact: true, maxArrayLength: 9, maxStringLength: 1000 });
+  const text = inspect(value, {
+    depth: 9,
+    breakLength: Number.POSITIVE_INFINITY,
+    compact: true,
+    maxArrayLength: 9,
+    maxStringLength: 1000,
+  });
   return text === "{}" ? "" : text;
 }
 

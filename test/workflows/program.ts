@@ -179,14 +179,12 @@ export function racesOnlySteps(code: Code): boolean {
 }
 
 function unrolledNode(node: Node, suffix: string): Code {
-    const name = node.name + suffix;
-    if (node.kind === "loop") {
-      const passes = Array.from({ length: node.count }, (_, pass) => unrolled(node.body, `${suffix}.${pass}`));
-      return node.isParallel ? [{ kind: "Promise.all", name, branches: passes }] : passes.flat();
-    }
-    if ("branches" in node) return [{ ...node, name, branches: node.branches.map((each) => unrolled(each, suffix)) }];
-    const blocks = Object.entries(node).filter(([key]) => ["body", "catch", "finally"].includes(key));
-    return [
-      { ...node, name, ...Object.fromEntries(blocks.map(([key, each]) => [key, unrolled(each as Code, suffix)])) },
-    ];
+  const name = node.name + suffix;
+  if (node.kind === "loop") {
+    const passes = Array.from({ length: node.count }, (_, pass) => unrolled(node.body, `${suffix}.${pass}`));
+    return node.isParallel ? [{ kind: "Promise.all", name, branches: passes }] : passes.flat();
+  }
+  if ("branches" in node) return [{ ...node, name, branches: node.branches.map((each) => unrolled(each, suffix)) }];
+  const blocks = Object.entries(node).filter(([key]) => ["body", "catch", "finally"].includes(key));
+  return [{ ...node, name, ...Object.fromEntries(blocks.map(([key, each]) => [key, unrolled(each as Code, suffix)])) }];
 }

@@ -150,7 +150,9 @@ class Interpreter {
       return { is: "error", code: got.outcome.error, source: step, since };
     }
     // Another version may have had the steps in another order.
-    const last = step.executions.slice(-1).find(({ run }) => run.version === this.#version || !this.#facts.hasUnguardedEdits(this.#job));
+    const last = step.executions
+      .slice(-1)
+      .find(({ run }) => run.version === this.#version || !this.#facts.hasUnguardedEdits(this.#job));
     if (last !== undefined && last.n < position.since && last.n > this.#divertedAt && !this.#mayHaveOtherWinner) {
       this.objections.push([
         "laterStepsRunAgain",

@@ -7,10 +7,100 @@ import { check } from "./checker.ts";
 import type { Program } from "./program.ts";
 
 const PROGRAMS: Record<string, Program> = {
-"a retry of the winner of nested races is not blocked": {"seed":45,"unitMs":100,"code":[{"kind":"step.race","name":"race1","branches":[[{"kind":"step.race","name":"race2","branches":[[{"kind":"run","name":"run4","fails":4}],[{"kind":"sleep","name":"sleep9","ms":300}]]}],[{"kind":"run","name":"run15","ms":600}]]}],"rounds":[{"actions":[]},{"retry":{"by":"retry"},"actions":[]}],"versioning":{"declares":[1,1]}},
-"a retry of a race's winner is not blocked by a loser's undo": {"seed":124,"unitMs":100,"code":[{"kind":"step.race","name":"race2","branches":[[{"kind":"run","name":"run7","fails":99}],[{"kind":"run","name":"run16","ms":800,"undo":{}}]]}],"rounds":[{"actions":[]},{"retry":{"by":"retryJobs"},"actions":[]}],"versioning":{"declares":[1,1]}},
-"a rollback that loses a race while it waits undoes nothing": {"seed":1600,"unitMs":100,"code":[{"kind":"step.race","name":"race3","branches":[[{"kind":"run","name":"run4","ms":500}],[{"kind":"step.race","name":"race5","branches":[[{"kind":"run","name":"run6","undo":{"fails":2,"attempts":4}}],[{"kind":"rollback","name":"rollback8"}]]}]]}],"rounds":[{"actions":[]}],"versioning":{"declares":[1,2],"isGuarded":true}},
-"a rollback in a parallel catch block ends after a cancellation has ended the handler": {"seed":3341,"unitMs":100,"code":[{"kind":"Promise.all","name":"all1","branches":[[{"kind":"try","name":"try11","body":[{"kind":"wait","name":"wait12","for":["a","b"]}],"catch":[{"kind":"rollback","name":"rollback14"}]}],[{"kind":"sleep","name":"sleep18","ms":700}]]}],"rounds":[{"actions":[{"do":"cancel"}]}],"versioning":{"declares":[1,1]}},
+  "a retry of the winner of nested races is not blocked": {
+    seed: 45,
+    unitMs: 100,
+    code: [
+      {
+        kind: "step.race",
+        name: "race1",
+        branches: [
+          [
+            {
+              kind: "step.race",
+              name: "race2",
+              branches: [[{ kind: "run", name: "run4", fails: 4 }], [{ kind: "sleep", name: "sleep9", ms: 300 }]],
+            },
+          ],
+          [{ kind: "run", name: "run15", ms: 600 }],
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [] }],
+    versioning: { declares: [1, 1] },
+  },
+  "a retry of a race's winner is not blocked by a loser's undo": {
+    seed: 124,
+    unitMs: 100,
+    code: [
+      {
+        kind: "step.race",
+        name: "race2",
+        branches: [[{ kind: "run", name: "run7", fails: 99 }], [{ kind: "run", name: "run16", ms: 800, undo: {} }]],
+      },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "retryJobs" }, actions: [] }],
+    versioning: { declares: [1, 1] },
+  },
+  "a rollback that loses a race while it waits undoes nothing": {
+    seed: 1600,
+    unitMs: 100,
+    code: [
+      {
+        kind: "step.race",
+        name: "race3",
+        branches: [
+          [{ kind: "run", name: "run4", ms: 500 }],
+          [
+            {
+              kind: "step.race",
+              name: "race5",
+              branches: [
+                [{ kind: "run", name: "run6", undo: { fails: 2, attempts: 4 } }],
+                [{ kind: "rollback", name: "rollback8" }],
+              ],
+            },
+          ],
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }],
+    versioning: { declares: [1, 2], isGuarded: true },
+  },
+  "a rollback in a parallel catch block ends after a cancellation has ended the handler": {
+    seed: 3341,
+    unitMs: 100,
+    code: [
+      {
+        kind: "Promise.all",
+        name: "all1",
+        branches: [
+          [
+            {
+              kind: "try",
+              name: "try11",
+              body: [{ kind: "wait", name: "wait12", for: ["a", "b"] }],
+              catch: [{ kind: "rollback", name: "rollback14" }],
+            },
+          ],
+          [{ kind: "sleep", name: "sleep18", ms: 700 }],
+        ],
+      },
+    ],
+    rounds: [{ actions: [{ do: "cancel" }] }],
+    versioning: { declares: [1, 1] },
+  },
+  "a hand-over repeats no log line": {
+    seed: 4133,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run1", ms: 600 },
+      { kind: "note", name: "note2" },
+      { kind: "run", name: "run3" },
+    ],
+    rounds: [{ actions: [{ afterMs: 509, do: "deploy", ms: 200 }] }],
+    versioning: { declares: [1, 2], isGuarded: true },
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

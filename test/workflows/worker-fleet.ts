@@ -42,7 +42,8 @@ export class WorkerFleet {
 
   start(): void {
     const { queueNames, program } = this.#session;
-    for (const queue of program.hasTwoWorkers ? [...queueNames, ...queueNames] : queueNames) this.#startOne({ queue, version: this.version, deploy: this.#deployCount });
+    for (const queue of program.hasTwoWorkers ? [...queueNames, ...queueNames] : queueNames)
+      this.#startOne({ queue, version: this.version, deploy: this.#deployCount });
   }
 
   /** Replaces every worker by one with the second version of the code, or in a rollback with the first. */
@@ -116,7 +117,13 @@ export class WorkerFleet {
     const debug: Api.Logger["debug"] = (text, fields) => {
       if (!text.includes(" is blocked. ")) return;
       const [job, reason] = [String(fields?.["id"]), String(fields?.["reason"])];
-      report({ type: "blocked", job, worker: name, reason, text: text.replace(/.* is blocked\. /, "").split(" Put ")[0]! });
+      report({
+        type: "blocked",
+        job,
+        worker: name,
+        reason,
+        text: text.replace(/.* is blocked\. /, "").split(" Put ")[0]!,
+      });
     };
     const worker = new api.Worker(stage.prefix + queue, handler as never, {
       ...Object.fromEntries(Object.entries(WORKER_UNITS).map(([option, units]) => [option, units * unitMs])),

@@ -63,7 +63,8 @@ export const undoneWorkIsNotUsed: Rule = function* (facts) {
   for (const job of facts.jobs.values()) {
     if (job.sighting.state !== "completed" || facts.recent(job.runs).length === 0) continue;
     for (const step of predict(facts, job).path) {
-      if (isUndone(step) && !isRolledBack(step)) yield `${nameOf(job)} completed, although ${step.node.name} was undone`;
+      if (isUndone(step) && !isRolledBack(step))
+        yield `${nameOf(job)} completed, although ${step.node.name} was undone`;
     }
   }
 };
@@ -297,10 +298,12 @@ function isUndone(step: Step): boolean {
 function mayHaveFailed(facts: Facts, step: Step): boolean {
   const undo = undoOf(step)!;
   const failures = undosOfLastEffect(step).filter(({ finish }) => errorIn(finish) !== undefined);
-  const attempts = undo.attempts ?? Math.min(
-    JOB_ATTEMPTS,
-    "attempts" in step.node ? (step.node.attempts ?? 1) : step.node.kind === "run" ? 1 : JOB_ATTEMPTS,
-  );
+  const attempts =
+    undo.attempts ??
+    Math.min(
+      JOB_ATTEMPTS,
+      "attempts" in step.node ? (step.node.attempts ?? 1) : step.node.kind === "run" ? 1 : JOB_ATTEMPTS,
+    );
   if (failures.length >= (undo.how === "give up" ? 1 : attempts)) return true;
   if (attempts === 1 && facts.isCodecStall(step.job.sighting.lastError)) return true;
   // Only a retry of the clean-up repeats an undo that an earlier round's crashes have failed.

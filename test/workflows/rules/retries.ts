@@ -194,4 +194,3 @@ function failureOf(facts: Facts): Failure | undefined {
   const { ending } = predict(facts, root);
   return ending.is === "error" ? ending : undefined;
 }
-

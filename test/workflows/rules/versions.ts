@@ -5,7 +5,17 @@
  * a job drops no stored step, or is blocked until matching code returns. The ledger checks that it repeats none.
  */
 
-import { errorIn, type Facts, isLeaf, isNumbered, isValue, type Job, type Run, type Step, wasDiscarded } from "../facts.ts";
+import {
+  errorIn,
+  type Facts,
+  isLeaf,
+  isNumbered,
+  isValue,
+  type Job,
+  type Run,
+  type Step,
+  wasDiscarded,
+} from "../facts.ts";
 import { nameOf, type Rule } from "./rule.ts";
 
 /** V1 and V2. */

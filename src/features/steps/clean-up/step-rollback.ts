@@ -1,7 +1,8 @@
 /**
  * Implements `step.rollback`.
  *
- * It is a step that waits for parallel work. Its outcome is stored before its undos run, and fixes which steps they cover: those that had ended by then.
+ * It is a step that waits for parallel work. Its outcome is stored before its undos run, and fixes which steps they
+ * cover: those that had ended by then.
  */
 
 import { owesUndo } from "../journal/journal.ts";

@@ -18,6 +18,9 @@ export const FROM_CLEAN_UP = "{}";
 /** The journal field that says why a job is blocked. The server copies it to the job hash, and lists the job. */
 export const BLOCKED = "w:blocked";
 
+/** The field with the latest `order` when a closing worker handed the job over. The code after it has already run. */
+export const HANDED_OVER = "w:handed";
+
 /** `waiting` includes a step that waits for its next attempt. */
 export type StepState = "waiting" | "completed" | "timed_out" | "failed" | "cancelled";
 

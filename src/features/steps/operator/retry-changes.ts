@@ -15,6 +15,7 @@ import {
   endedByCancel,
   entryChange,
   FROM_CLEAN_UP,
+  HANDED_OVER,
   hasUndos,
   internalName,
   type Journal,
@@ -60,6 +61,7 @@ const MARKS = [
   "w:caught",
   "w:reopen",
   BLOCKED,
+  HANDED_OVER,
 ];
 
 /** Those that a retry of the clean-up keeps. */

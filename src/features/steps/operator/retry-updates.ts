@@ -25,7 +25,10 @@ export function discarded(journal: Journal, isStart: (entry: StepEntry, name: st
  */
 export function discardRolledBack(journal: Journal, updates: Updates, reopenedAt: number): void {
   const { entries } = journal;
-  const first = [...updates.keys()].reduce((order, name) => Math.min(order, entries.get(name)?.order ?? NEVER), reopenedAt);
+  const first = [...updates.keys()].reduce(
+    (order, name) => Math.min(order, entries.get(name)?.order ?? NEVER),
+    reopenedAt,
+  );
   const redone = new Set<string>();
   for (const name of entries.keys()) {
     const { lostTo = "" } = undoOf(journal, name) ?? {};

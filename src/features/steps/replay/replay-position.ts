@@ -8,6 +8,7 @@
 import {
   CLEAN_UP_WAIT,
   cancelOrderOf,
+  HANDED_OVER,
   internalName,
   type Journal,
   mayNeedUndo,
@@ -53,7 +54,6 @@ export class ReplayPosition {
     this.#journal = journal;
     this.cancelOrder = cancelOrderOf(journal);
     this.uncalled = new Map(journal.entries);
-    this.isReplaying = journal.entries.size > 0;
     const reopenedAt = firstMissingOrder(journal);
     for (const [name, entry] of journal.entries) {
       const { kind, order } = entry;
@@ -68,6 +68,8 @@ export class ReplayPosition {
       else if (kind === "undo") this.#undosLeft += 1;
       else this.outcomesLeft += 1;
     }
+    this.#wasWaiting ||= journal.fields.get(HANDED_OVER) === String(this.#storedOrders);
+    this.isReplaying = journal.entries.size > 0 || this.#wasWaiting;
   }
 
   /** The expected step that was first called earliest. */

@@ -11,7 +11,7 @@ import { ParkedError } from "../../retry/control-error.ts";
 import type { Cancellation } from "../clean-up/cancellation.ts";
 import { CLEAN_UP_MS_DEFAULT } from "../clean-up/run-phases.ts";
 import type { WaitingSteps } from "../execution/waiting-steps.ts";
-import { counterOf } from "../journal/journal.ts";
+import { counterOf, HANDED_OVER } from "../journal/journal.ts";
 import { unblock } from "../versions/blocking.ts";
 import { isBehind, mayCatchUp } from "../versions/mismatch.ts";
 import { LOWEST_VERSION } from "../versions/workflow-version.ts";
@@ -82,7 +82,7 @@ export class StepDriver {
     if (open.releasing !== undefined) return await this.#release(open.releasing);
     if (open.review(hasLosers || this.#cancel.reason !== undefined || state.phase !== "forward")) return;
     if (open.deadlines.size > 0) return await this.#poll();
-    if (tasks.count === 0 && open.hasHandedOver) return this.#owner.onHandOver();
+    if (tasks.count === 0 && open.hasHandedOver) return await this.#handOver();
     const guessing = tasks.count === 0 && !sideCalls.isBusy ? state.guesses?.getPast(this) : undefined;
     if (guessing !== undefined) return await guessing;
     open.setLosersAside();
@@ -119,6 +119,13 @@ export class StepDriver {
     if (this.mayHold && mayCatchUp(this.#parts)) return await this.letCatchUp();
     if (phase === "forward" && this.#mustLinger()) return await this.#owner.idle(LINGER_MS_MAX);
     this.#owner.onMismatch();
+  }
+
+  /** The next step gets no entry, so that new code may still change it. */
+  async #handOver(): Promise<void> {
+    const { tasks, ledger, state } = this.#parts;
+    await tasks.save([ledger.mark(HANDED_OVER, String(state.position.lastOrder))]);
+    this.#owner.onHandOver();
   }
 
   /** Takes a new snapshot, and starts the deadlines that were waiting for the server's time. */
