@@ -5,8 +5,9 @@ import { lineAt, readText, trackedFiles } from "../tidy/repository.ts";
 
 const TEACHING = /^(?:README\.md|docs\/(?:start|concepts|guide|recipes|operate)\/.+\.md|examples\/.+\.m?[jt]s)$/;
 
-/** From a context that is destructured with `step` to the first call of a step, within one block of code. */
-const FIRST_STEP = /\{(?: \w+,)* step(?:, \w+)* \}(?=\)|:| =)(?:(?!```)[\s\S])*?\bstep\.(\w+)[(<]/g;
+/** From a handler's destructured context, its second parameter, to the first call of a step in that block of code. */
+const FIRST_STEP =
+  /(?:\((?:\w+|\{[^}]*\})(?::[^,\n]+)?,|const) \{(?: \w+,)* step(?:, \w+)* \}(?=\)|:| =)(?:(?!```)[\s\S])*?\bstep\.(\w+)[(<]/g;
 
 const files = trackedFiles().filter((path) => TEACHING.test(path));
 
