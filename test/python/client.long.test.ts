@@ -323,6 +323,22 @@ for (const [kind, start] of Object.entries(SERVERS)) {
         expect(await queue.getState(delayed.id)).toBe("scheduled");
       });
 
+      it("logs each death once, with its cause", async (context) => {
+        const { queue, work } = setUp(connection, context);
+        const deaths = [
+          [await queue.add("echo", 0, { expireIn: 1, removeOnFail: true }), "expired"],
+          [await queue.add("echo", 0, { deadline: 1 }), "deadline"],
+          [await queue.add("flaky", 9, { attempts: 1 }), "failed"],
+          [await queue.add("hangs", 0, { deadline: "3s" }), "deadline"],
+        ] as const;
+        let log = "";
+        work().stderr.on("data", (text) => {
+          log += String(text);
+        });
+        const lines = deaths.map(([{ id }, reason]) => `Job ${id} is dead (${reason})`).sort();
+        await vi.waitFor(() => expect(log.match(/Job \w+ is dead \(\w+\)/g)?.sort()).toEqual(lines), PATIENT);
+      });
+
       it("finishes a running job after SIGTERM", async (context) => {
         const { queue, work, started } = setUp(connection, context);
         const worker = work();

@@ -19,6 +19,7 @@ from .payload import decode, encode
 from .stats import Stats
 
 Handler = Callable[[Job], object]
+DEADLINE_REASON = b"deadline exceeded"
 REPORT_SECONDS = 60
 log = logging.getLogger("echomq")
 
@@ -105,6 +106,13 @@ class Attempt:
         log.warning("Job %s exceeded its timeout of %s ms", self.job.id, ms)
         self._report("job/nack", f"TimeoutError: The job ran for over {ms} ms")
 
+    def _death_reason(self) -> str:
+        """Why a failure would be the job's death. Call it first, because retention may delete the job."""
+        if not self.is_cancelled:
+            return "failed"
+        cancel = self._connection.send("HGET", f"{self._connection.prefix}job:{self.job.id}", "cancel")
+        return "deadline" if cancel == DEADLINE_REASON else "cancelled"
+
     def _report(self, command: str, *args: Argument, retry_seconds: float = REPORT_SECONDS) -> None:
         """Sends the outcome, until `retry_seconds` after any outage. The fencing token makes it safe to resend."""
         if not self.lease.take_outcome():
@@ -116,6 +124,7 @@ class Attempt:
         ended_at = time.monotonic()
         while True:
             try:
+                reason = self._death_reason()
                 reply = self._connection.call(command, job.id, job.token, *args, job=job.id)
                 break
             except ValkeyError as error:
@@ -123,6 +132,8 @@ class Attempt:
                     log.warning("Could not report the outcome of job %s: %s", job.id, error)
                     return
             time.sleep(RETRY_SECONDS)
+        if reply == b"dead":
+            log.warning("Job %s is dead (%s)", job.id, reason)
         if command != "job/giveback" and reply != 0:
             outcome = "completed" if command == "job/ack" else reply.decode()
             self._stats.record(job.name, outcome, run_ms=(ended_at - self._started_at) * 1000, wait_ms=self._wait_ms)

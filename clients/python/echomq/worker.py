@@ -13,17 +13,17 @@ from typing import Any
 
 from valkey.exceptions import AuthenticationError, ResponseError, ValkeyError
 
-from . import flows, signals
+from . import signals
 from .attempt import Attempt, Handler, log
 from .connection import Connection, is_stale
 from .errors import EchoMQError
+from .maintenance import DEAD_KEPT, maintain
 from .options import integer, milliseconds
 from .payload import encode
 from .stats import Stats
 from .version import VERSION
 
 CLAIM_WIDTH = 8
-DEAD_KEPT = 10_000
 NAMES_BYTES_MAX = 1024
 SCHEDULER_CHECK_SECONDS = 10
 STATS_SECONDS = 10
@@ -128,7 +128,7 @@ class Worker:
             self._next_stats = time.monotonic() + STATS_SECONDS
             self._connection.server_time()
             self._stats.flush()
-        if not self._maintain():
+        if not maintain(self._connection):
             self._next_heartbeat = time.monotonic() + self._heartbeat
 
     def _end_overdue(self, *job_ids: str) -> bool:
@@ -156,17 +156,6 @@ class Worker:
                 except ResponseError as error:
                     if not is_stale(error):
                         raise
-
-    def _maintain(self) -> bool:
-        """Returns whether it delivered flow signals, in which case there may be more."""
-        has_delivered = False
-        for flow_signal in self._connection.call("job/maintain"):
-            try:
-                flows.deliver(self._connection, flow_signal)
-                has_delivered = True
-            except ResponseError as error:
-                log.warning("Could not notify the parent of a finished job: %s", error)
-        return has_delivered
 
     def _check_schedulers(self) -> None:
         """Warns once if a scheduler is overdue, which means that no process fires it."""
@@ -226,5 +215,5 @@ class Worker:
         self._stats.flush()
         with self._surviving_outages():
             self._requeue_unknown_claims()
-            while self._maintain() and time.monotonic() < deadline:
+            while maintain(self._connection) and time.monotonic() < deadline:
                 pass

@@ -1,0 +1,54 @@
+"""Recovers stalled jobs, logs the jobs that died outside a handler, and delivers flow signals."""
+
+from valkey.exceptions import ResponseError
+
+from . import flows
+from .attempt import log
+from .connection import Connection
+
+CRASH_LIMIT = 3
+DEAD_KEPT = 10_000
+JOBS_PER_SWEEP = 50
+SIGNALS_MAX = 100
+SWEEPS_MAX = 10
+
+
+def maintain(connection: Connection) -> bool:
+    """Returns whether it delivered flow signals, in which case there may be more."""
+    if not _sweep(connection):
+        return False
+    has_delivered = False
+    failures = 0
+    for _ in range(SIGNALS_MAX):
+        # A delivered signal leaves the list.
+        signal = connection.send("LINDEX", f"{connection.prefix}flow:outbox", failures)
+        if signal is None:
+            break
+        try:
+            flows.deliver(connection, signal)
+            has_delivered = True
+        except ResponseError as error:
+            failures += 1
+            log.warning("Could not notify the parent of a finished job: %s", error)
+    return has_delivered
+
+
+def _sweep(connection: Connection) -> bool:
+    """Returns whether flow signals await delivery."""
+    for _ in range(SWEEPS_MAX):
+        try:
+            reply = connection.call(
+                "job/sweep", CRASH_LIMIT, JOBS_PER_SWEEP, DEAD_KEPT, 0, 0, 0, "upkeep", "deadlines", "deaths"
+            )
+        except ResponseError as error:
+            # The module and the server of release 0.4 do not report deaths.
+            if "wrong number of arguments" not in str(error):
+                raise
+            return bool(connection.call("job/maintain"))
+        recovered, crashed, aged, dropped, _, _, timed, has_signals, *_, deaths = reply
+        for job_id, reason, message, *_ in deaths:
+            headline = message.decode(errors="replace").partition("\n")[0]
+            log.warning("Job %s is dead (%s): %r", job_id.decode(), reason.decode(), headline)
+        if len(recovered) + len(crashed) + aged + dropped + timed < JOBS_PER_SWEEP:
+            break
+    return bool(has_signals)
