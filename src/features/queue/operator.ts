@@ -33,7 +33,7 @@ import { discardJobs, FAIL_PARENTS, removalWord } from "../flow/job-actions.ts";
 import { drainAroundWorkflows, drainLane } from "../lane/drain-waiting.ts";
 import { drainLines } from "../permits/drain-lines.ts";
 import { applyToJobs, type BulkSource } from "../search/bulk-actions.ts";
-import { assertValues } from "../search/missing-values.ts";
+import { assertValues, warnOfMissing } from "../search/missing-values.ts";
 import { BulkRetry, type BulkRetryOptions } from "../steps/operator/bulk-retry.ts";
 import { withoutWorkflows } from "../steps/operator/suspended-jobs.ts";
 
@@ -196,6 +196,7 @@ export class Operator {
     const bornBefore = (await readServerNow(this.#engine)) - olderThanMs;
     const key = listKey(this.#keys, state, options.lane);
     assertValues(options, ["lane"]);
+    warnOfMissing("clean", options, ["olderThan"], source.logger);
     if (options.lane !== undefined) {
       const filter = { state, lane: options.lane, until: new Date(Math.max(0, bornBefore)) };
       return await applyToJobs(source, "removeJobs", { filter, options: { limit, suspended, dryRun, onProgress } });

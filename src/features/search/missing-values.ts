@@ -29,7 +29,12 @@ export function assertValues<Filter extends object>(filter: Filter, names: reado
 /** Rejects or logs the conditions of a valid filter that are present, but `undefined` or empty. */
 export function checkValues(action: BulkAction, filter: JobFilter, logger: Logger): void {
   assertValues(filter, REJECTED[action]);
-  for (const option of CONDITIONS.filter((name) => lacksValue(filter, name))) {
+  warnOfMissing(action, filter, CONDITIONS, logger);
+}
+
+/** Logs the named conditions that are present, but `undefined` or empty. */
+export function warnOfMissing<Filter extends object>(action: string, filter: Filter, names: readonly (keyof Filter & string)[], logger: Logger): void {
+  for (const option of names.filter((name) => lacksValue(filter, name))) {
     const problem = `${option} ${quote(filter[option])} could select jobs that you did not mean`;
     logger.warn(`${action}: ${problem}: ${ADVICE}`, { option });
   }

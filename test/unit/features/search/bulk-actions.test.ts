@@ -26,6 +26,8 @@ it("a missing value stops a removal or cancellation, and is logged by other acti
   expect([await queue.retryJobs({}), warn.mock.calls.length]).toEqual([0, 0]);
   expect([await queue.retryJobs({ error: "" }), await queue.promoteJobs({ lane: undefined })]).toEqual([0, 1]);
   expect(warn.mock.calls.join()).toMatch(/^retryJobs: error "" .*promoteJobs: lane undefined /);
+  await queue.clean({ state: "dead", olderThan: undefined as never });
+  expect(warn.mock.lastCall?.[0]).toMatch(/^clean: olderThan undefined /);
 });
 
 it.each<[string, (queue: Queue, options: { onProgress: (done: number) => void }) => Promise<number>]>([
