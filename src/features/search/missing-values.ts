@@ -33,7 +33,12 @@ export function checkValues(action: BulkAction, filter: JobFilter, logger: Logge
 }
 
 /** Logs the named conditions that are present, but `undefined` or empty. */
-export function warnOfMissing<Filter extends object>(action: string, filter: Filter, names: readonly (keyof Filter & string)[], logger: Logger): void {
+export function warnOfMissing<Filter extends object>(
+  action: string,
+  filter: Filter,
+  names: readonly (keyof Filter & string)[],
+  logger: Logger,
+): void {
   for (const option of names.filter((name) => lacksValue(filter, name))) {
     const problem = `${option} ${quote(filter[option])} could select jobs that you did not mean`;
     logger.warn(`${action}: ${problem}: ${ADVICE}`, { option });

@@ -142,12 +142,7 @@ export class WorkerParts {
     this.poison =
       settings.onPoison === undefined ? undefined : this.#createPoisonReporter(settings.onPoison, jobs, actions);
     this.deaths = new DeathReporter({ ...options, actions });
-    this.outputRepair = new OutputRepair({
-      clock: engine.ports.clock,
-      log: options.reporter.log,
-      leased: () => this.loop.leased(),
-      onRepaired: () => this.loop.wakeUp(),
-    });
+    this.outputRepair = this.#createOutputRepair();
     this.adder = this.#createChildAdder(schemas);
     const runner = this.#createRunner(handlers, { actions, schemas }, prefetchSizer);
     this.runner = runner;
@@ -578,6 +573,21 @@ export class WorkerParts {
   }
 
   /** Handles a lost lease on a buffered or running attempt. */
+  #createOutputRepair(): OutputRepair {
+    return new OutputRepair({
+      clock: this.#options.engine.ports.clock,
+      log: this.#reporter.log,
+      leased: () => this.loop.leased(),
+      onChecked: () => this.loop.wakeUp(),
+      onUnrepairable: (attempt) => this.#giveUpRun(attempt, "its output could not be restored"),
+    });
+  }
+
+  #giveUpRun(attempt: Attempt, why: string): void {
+    attempt.isParking = false;
+    if (attempt.phase === "running" || this.loop.withdraw(attempt)) this.#loseLease(attempt, why);
+  }
+
   #loseLease(attempt: Attempt, why: string): void {
     if (attempt.isLost || attempt.isParking) return;
     attempt.isLost = true;

@@ -69,6 +69,14 @@ export class SettlementQueue {
     this.#waiting.push(attempt);
   }
 
+  /** Removes a settlement, and returns whether it was waiting. */
+  remove(attempt: Attempt): boolean {
+    const before = Array.from({ length: this.length }, () => this.#waiting.shift());
+    this.#cost = 0;
+    for (const other of before) if (other !== undefined && other !== attempt) this.push(other);
+    return this.length < before.length;
+  }
+
   /** Moves one TURN's worth of settlements into `args` and returns them. Retention is only sent when it changes. */
   take(args: Bytes[]): Attempt[] {
     const attempts: Attempt[] = [];

@@ -358,6 +358,14 @@ export class TurnLoop {
     this.wakeUp();
   }
 
+  /** Forgets an attempt whose settlement waits for a TURN, so that its job stalls. Returns whether it did. */
+  withdraw(attempt: Attempt): boolean {
+    if (!this.#channel.settlements.remove(attempt)) return false;
+    this.#recovery.noteAbandonedRun(attempt.claimed);
+    this.drop(attempt);
+    return true;
+  }
+
   /** Requeues running jobs without waiting for their handlers, except those that `spares` selects. */
   abandonRunning(spares?: (attempt: Attempt) => boolean): void {
     for (const attempt of this.#leased.atWork()) {

@@ -139,6 +139,7 @@ function assertNotLost({ isLost, phase, handler }: Attempt): void {
   throw new EchoMQError("lease_lost", "This job's lease was lost; another worker may be running it or has finished it");
 }
 
-function isTransient(error: unknown): boolean {
+/** Whether a call that failed with this error can succeed later. */
+export function isTransient(error: unknown): boolean {
   return isServerTrouble(error) || isEchoMQError(error, "overloaded");
 }

@@ -1,7 +1,7 @@
 /** Output that a failover has lost is sent again, or its watchers get a reset. */
 
 import { expect, it, onTestFinished } from "vitest";
-import { type Handler, Queue } from "../../../../src/index.ts";
+import { EchoMQError, type Handler, Queue } from "../../../../src/index.ts";
 import { broken } from "../worker/remote-engine.ts";
 import { QUEUE, WorkerWorld } from "../worker/worker-world.ts";
 import { collect, shown } from "./watcher.ts";
@@ -53,21 +53,34 @@ const workflow: Handler = async (_, { step, output }) => {
   await step.sleep("rest", "5s");
 };
 
-it.each<[string, Handler]>([
-  ["TURN", (_, { output }) => write(output, "abc")],
-  ["SSAVE", workflow],
-  ["SPARK", workflow],
-])("the last chunks are restored before a lost %s is sent again", async (lost, handler) => {
+const plain: Handler = (_, { output }) => write(output, "abc");
+const refusal = new EchoMQError("permission", "NOPERM");
+
+it.each<[string, string, Handler, EchoMQError | undefined]>([
+  ["TURN", "succeeds", plain, undefined],
+  ["SSAVE", "succeeds", workflow, undefined],
+  ["SPARK", "succeeds", workflow, undefined],
+  ["TURN", "fails for ten seconds", plain, broken()],
+  ["SSAVE", "fails for ten seconds", workflow, broken()],
+  ["SPARK", "fails for ten seconds", workflow, broken()],
+  // A refusal matters only before a step is stored: a replica that has the step has its chunks.
+  ["TURN", "is refused", plain, refusal],
+  ["SSAVE", "is refused", workflow, refusal],
+])("the output is whole if a failover loses %s and the check %s", async (lost, _check, handler, error) => {
   const { world, failOver, watch } = await setup();
-  world.engine.faultOf = ({ command }) => {
+  world.engine.faultOf = ({ command, at }) => {
     if (command !== lost || world.engine.sent("OWRITE").length < 3) return undefined;
-    world.engine.faultOf = () => undefined;
+    // Only for the first run, whose fencing token is 1.
+    world.engine.faultOf = (call) =>
+      error && call.command === "OWRITE" && call.args[3] === "1" && call.at < at + 10_000
+        ? { error, when: "before" }
+        : undefined;
     failOver();
     return { error: broken(), when: "before" };
   };
   world.engine.latencyMs = 200;
   world.worker(handler);
-  await world.advance(20_000);
+  await world.advance(90_000);
   expect(world.engine.sent("OWRITE").length).toBeGreaterThan(3);
   expect(shown(await watch()).join("")).toBe("abc");
 });
