@@ -1,6 +1,7 @@
 /** Shrunk programs in which the checker has found a fault of versions or rollbacks. */
 
 import { expect, it } from "vitest";
+import { outageTarget } from "../guarantees/outage-target.ts";
 import { memoryTarget } from "../guarantees/target.ts";
 import { currentBuild } from "../upgrade/release.ts";
 import { check } from "./checker.ts";
@@ -105,4 +106,18 @@ const PROGRAMS: Record<string, Program> = {
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {
   expect((await check(program, memoryTarget(currentBuild()))).violations).toEqual([]);
+});
+
+it("a lost reply does not make a parent retry its child twice", async () => {
+  const program: Program = {
+    seed: 172900321,
+    unitMs: 100,
+    code: [{ kind: "call", name: "call2", body: [{ kind: "run", name: "run7", fails: 2 }] }],
+    rounds: [{ actions: [] }, { retry: { by: "retryDead of the parent" }, actions: [] }],
+    versioning: { declares: [1, 2], isGuarded: true },
+    latencyMs: 1,
+    hasTwoWorkers: true,
+    hasParent: true,
+  };
+  expect((await check(program, outageTarget(currentBuild()))).violations).toEqual([]);
 });

@@ -303,12 +303,14 @@ export class AttemptSteps implements StepHost {
 
   /** The entry names the child, so adding one never reads the job's other children. */
   async addChild(name: string, entry: StepEntry, job: FlowJob): Promise<StepChild> {
-    const { adder, calls, queue } = this.#source;
+    const { adder, calls, engine, queue } = this.#source;
     const { id, claimed } = this.#attempt;
     let { child } = entry;
     if (child !== undefined && entry.failures !== undefined && !this.#retriedCalls.has(name)) {
       const dead = child;
-      await calls.retrying(this.#attempt, () => this.#retryChild(dead));
+      await calls.retrying(this.#attempt, () => this.#expectAgain(dead));
+      // Repeated on its own after a lost reply, which would otherwise erase the child's next failure too.
+      await calls.retrying(this.#attempt, () => retryDeadChildren(engine, { id, queueName: queue }, [openChild(dead)]));
       this.#retriedCalls.add(name);
       await this.save([entryChange(name, { ...entry, failures: undefined })]);
     }
@@ -340,10 +342,10 @@ export class AttemptSteps implements StepHost {
   }
 
   /**
-   * Waits for a failed call's child again, and retries it unless an operator already has. A second child could run
+   * Waits for a failed call's child again, which an operator may already have retried. A second child could run
    * beside the first. Registering it anew counts it as unfinished, unless it has completed meanwhile.
    */
-  async #retryChild(child: StepChild): Promise<void> {
+  async #expectAgain(child: StepChild): Promise<void> {
     const { engine, queue } = this.#source;
     const { id } = this.#attempt;
     const row = new QueueKeys(queue).row(id);
@@ -356,7 +358,6 @@ export class AttemptSteps implements StepHost {
     const { key, substituteId } = child;
     const link = { id: child.id, queue: childQueue, policy: POLICY_WORDS.ignore, key, substituteId };
     await expectChildren(this.#source, this.#attempt, [link]);
-    await retryDeadChildren(engine, { id, queueName: queue }, [openChild(child)]);
   }
 
   async cancelChildren(child: StepChild | undefined, reason: string): Promise<boolean> {
