@@ -155,7 +155,10 @@ export class PayloadCodec {
     if (codec === undefined) throw unknownCodec(header.codec);
     this.#assertLayered(header.layers.map(({ word }) => word));
     const body = arrayOf(header.body);
-    if (header.layers.length === 0) return decodeBy(codec, body);
+    const [outer] = header.layers;
+    if (outer === undefined) return decodeBy(codec, body);
+    // Callers do not await a plain codec, so it must throw rather than reject.
+    if (this.isPlain) throw unknownCodec(outer.word);
     return this.#unwrap(body, header.layers, bytesMax).then((array) => decodeBy(codec, array));
   }
 

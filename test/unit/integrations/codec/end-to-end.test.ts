@@ -153,7 +153,7 @@ describe("a worker with a codec", () => {
   it("fails the attempt without a codec, and a queue without one can still read the job", async () => {
     const { queue, run } = setup({ codec: encrypted(key("k", 1)) });
     const job = await queue.add("secret", 1);
-    expect(await run(1)).toMatchObject([{ kind: "failed", outcome: { code: "unknown_codec" } }]);
+    expect(await run(1, {}, () => "ran")).toMatchObject([{ kind: "failed", outcome: { code: "unknown_codec" } }]);
     const other = setup({ codec: encrypted(key("k", 2)) }).queue;
     await other.jobs.enqueue("q", job.id, (await queue.getJob(job.id))!.payload);
     const seen = await other.getJob(job.id);
