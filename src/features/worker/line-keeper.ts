@@ -139,6 +139,12 @@ export class LineKeeper extends PeriodicService {
     this.#joining.add(joined);
   }
 
+  /** Passes on the permit that a job was released for, which would otherwise stay reserved until its offer expires. */
+  async declineOffer(attempt: Attempt): Promise<void> {
+    const place = await this.#readPlace(attempt).catch(this.#options.onError);
+    if (place?.isOffered === true) this.#wake(place.line, 1);
+  }
+
   /** A sweep has found lines. */
   noteLines(): void {
     if (this.#nextAt === NEVER) this.kick();

@@ -12,6 +12,7 @@ import type { Cancellation } from "../clean-up/cancellation.ts";
 import { CLEAN_UP_MS_DEFAULT } from "../clean-up/run-phases.ts";
 import type { WaitingSteps } from "../execution/waiting-steps.ts";
 import { counterOf, HANDED_OVER } from "../journal/journal.ts";
+import type { Suspension } from "../journal/step-commands.ts";
 import { unblock } from "../versions/blocking.ts";
 import { isBehind, mayCatchUp } from "../versions/mismatch.ts";
 import { LOWEST_VERSION } from "../versions/workflow-version.ts";
@@ -42,8 +43,6 @@ export interface DriverOwner {
   readonly onCancel: (reason: EchoMQError) => void;
   /** A versioned handler does not match its stored steps. */
   readonly onMismatch: () => void;
-  /** The job must go back to the queue, because this worker is closing. */
-  readonly onHandOver: () => void;
   /** The step throws an error that is not stored. */
   readonly onThrown: (call: StepCall, error: unknown) => void;
   /** The worker no longer holds the job. For a suspension, `calls` is the number of steps by then. */
@@ -121,11 +120,15 @@ export class StepDriver {
     this.#owner.onMismatch();
   }
 
-  /** The next step gets no entry, so that new code may still change it. */
+  /**
+   * Suspends the job as due at once, because rate limits would treat a requeued job as new. The next step gets no
+   * entry, so that new code may still change it.
+   */
   async #handOver(): Promise<void> {
+    if (this.#waiting.isStale) return await this.#poll();
     const { tasks, ledger, state } = this.#parts;
     await tasks.save([ledger.mark(HANDED_OVER, String(state.position.lastOrder))]);
-    this.#owner.onHandOver();
+    await this.#suspend({ ...this.#waiting.suspension, dueAt: Math.floor(this.#waiting.now), permits: [] }, undefined);
   }
 
   /** Takes a new snapshot, and starts the deadlines that were waiting for the server's time. */
@@ -208,10 +211,13 @@ export class StepDriver {
     if (pollInMs === 0 || this.#waiting.isStale) return await this.#poll();
     if (this.#parts.tasks.count > 0 || this.#parts.sideCalls.isBusy || this.#mustLinger())
       return await this.#owner.idle(pollInMs);
+    await this.#suspend(this.#waiting.suspension, this.#owner.countCalls());
+  }
+
+  async #suspend(suspension: Suspension, calls: number | undefined): Promise<void> {
     const accepted = this.#acceptCancel();
     if (accepted !== undefined) return await accepted;
-    const calls = this.#owner.countCalls();
-    if (await this.#parts.host.suspend(this.#waiting.suspension)) return this.#owner.onReleased(calls);
+    if (await this.#parts.host.suspend(suspension)) return this.#owner.onReleased(calls);
     if (this.#cancel.isPending) await this.#owner.idle(DECLINED_MS);
     this.#waiting.isStale = true;
   }

@@ -12,7 +12,7 @@ import type { Ports } from "../../../core/engine/ports.ts";
 import { tolerateRejection } from "../../../core/engine/rejection-ports.ts";
 import { assertWhole } from "../../../core/support/option-check.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
-import { ParkedError, RequeueError } from "../../retry/control-error.ts";
+import { ParkedError } from "../../retry/control-error.ts";
 import { Cancellation } from "../clean-up/cancellation.ts";
 import { endBehind, endJob, resumeCleanUp } from "../clean-up/job-ending.ts";
 import { replayLimitMs } from "../clean-up/run-phases.ts";
@@ -480,7 +480,6 @@ export class StepRun {
       staysStill: () => this.#nextTurn().then(() => !this.#mustYield),
       onCancel: this.#source.onCancel,
       onMismatch: () => this.#endBehind(parts),
-      onHandOver: () => this.halt(new RequeueError()),
       onThrown: (call, error) => this.#reject(call, error),
       onReleased: (calls) => {
         this.#finish({ error: new ParkedError() });

@@ -11,9 +11,12 @@ import { mismatchOf } from "./mismatch.ts";
 /** The journal field with the latest interval between two tries. */
 const INTERVAL = "w:interval";
 
-/** In a rolling deploy, another worker already has the version, so those tries start sooner and slow down later. */
-const VERSION_TRIES = { firstMs: 50, growth: 1.3 };
-const OTHER_TRIES = { firstMs: 1000, growth: 2 };
+/**
+ * In a rolling deploy, another worker already has the version. Any worker can win a try, so it takes dozens to reach
+ * one among several, and they slow down only after those.
+ */
+const VERSION_TRIES = { firstMs: 20, after: (ms: number) => ms * (ms < 1000 ? 1.05 : 1.3) };
+const OTHER_TRIES = { firstMs: 1000, after: (ms: number) => ms * 2 };
 const INTERVAL_MS_MAX = 600_000;
 
 /** Releases the job as blocked, and returns how its run ends. */
@@ -39,8 +42,8 @@ export function blockedMarks(
   now: number,
 ): { changes: Change[]; retryAt: number } {
   const before = blockedOf("active", journal.fields.get(BLOCKED));
-  const { firstMs, growth } = mismatch.reason === "version" ? VERSION_TRIES : OTHER_TRIES;
-  const grownMs = before !== undefined && now >= before.retryAt ? counterOf(journal, INTERVAL) * growth : 0;
+  const { firstMs, after } = mismatch.reason === "version" ? VERSION_TRIES : OTHER_TRIES;
+  const grownMs = before !== undefined && now >= before.retryAt ? after(counterOf(journal, INTERVAL)) : 0;
   const intervalMs = Math.ceil(Math.min(Math.max(grownMs, firstMs), INTERVAL_MS_MAX));
   const retryAt = now + intervalMs;
   const record = bytesOf(JSON.stringify({ ...mismatch, since: before?.since ?? now, retryAt }));

@@ -104,7 +104,7 @@ export interface StepsSource {
   readonly codecOf: (queue: string) => PayloadCodec;
   readonly runner: Pick<HandlerRunner, "cancel" | "park" | "extendTimeout">;
   readonly emptied: EmptiedResults;
-  readonly lines: Pick<LineKeeper, "join">;
+  readonly lines: Pick<LineKeeper, "join" | "declineOffer">;
   readonly journals: JournalCache;
   readonly warnings: WorkflowWarnings;
   /** Called when a handler starts to use steps. */
@@ -255,6 +255,7 @@ export class AttemptSteps implements StepHost {
     const { changes, retryAt } = blockedMarks(journal, mismatch, now);
     await this.save(isCancelled ? [...changes, ["cancel_seen", "1"]] : changes);
     this.#source.warnings.blocked(this.#attempt.claimed, mismatch);
+    await this.#source.lines.declineOffer(this.#attempt);
     const hasChildren = [...journal.entries.values()].some(
       ({ state, kind }) => state === "waiting" && (kind === "call" || kind === "children"),
     );

@@ -2,7 +2,14 @@
 
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
-import { checkReplay, type Handler, type RetrySkip, type Step, UnrecoverableError } from "../../../../src/index.ts";
+import {
+  checkReplay,
+  type Handler,
+  Limiter,
+  type RetrySkip,
+  type Step,
+  UnrecoverableError,
+} from "../../../../src/index.ts";
 import { prometheusMetrics } from "../../../../src/runtime/telemetry/prometheus.ts";
 import { always, effectLog, failing, stepWorld } from "./step-world.ts";
 
@@ -158,7 +165,7 @@ describe("a deploy", () => {
     ]);
   });
 
-  test("lets the running step end, and hands the rest over", async () => {
+  test("lets the running step end, and hands the rest over in spite of a rate limit", async () => {
     const { done, effect } = effectLog();
     const { world, worker, queue, start, finished } = stepWorld(
       versioned(1, async (step) => {
@@ -168,13 +175,15 @@ describe("a deploy", () => {
         await step.run("second", effect("second"));
       }),
     );
-    const job = await queue.add("flow", {}, { attempts: 1 });
+    await queue.lane("acme").rate({ max: 1, duration: "1h" });
+    const job = await queue.add("flow", {}, { attempts: 1, lane: "acme" });
     await world.clock.advance(10);
     await Promise.all([worker.close(), world.clock.advance(4000)]);
     expect(done).toEqual(["first"]);
     start();
-    await finished(job);
+    await world.clock.advance(10);
     expect(done).toEqual(["first", "second"]);
+    await finished(job);
   });
 });
 
@@ -190,6 +199,36 @@ describe("a blocked job", () => {
     const t = await blocked();
     await t.pass(600_000);
     expect(await t.stored()).toMatchObject({ attempts: 11, failures: 0 });
+  });
+
+  test("is tried often enough to reach the one worker that has its version, and then slows down", async () => {
+    const t = await setup(({ order }) => versioned(2, order));
+    await t.deploy(versioned(1, t.order));
+    await t.pack();
+    expect((await t.stored()).attempts).toBeGreaterThan(70);
+    await t.pass(600_000);
+    expect((await t.stored()).attempts).toBeLessThan(100);
+  });
+
+  test("passes on the limiter's permit that it has waited for", async () => {
+    const { done, effect } = effectLog();
+    const calling =
+      (name: string): Handler =>
+      async (_job, context) => {
+        await context.step.version(1);
+        await context.step.run(name, () => limiter.run(context, effect(name)));
+      };
+    const { world, worker, queue, start, started } = stepWorld(calling("old"));
+    const limiter = new Limiter("api", { connection: world.connection, concurrency: 1 });
+    await limiter.pauseFor("1m");
+    for (let count = 0; count < 20; count++) await started();
+    await worker.close();
+    start(calling("new"));
+    await started();
+    await world.clock.advance(62_000);
+    expect(done).toEqual(["new"]);
+    expect(await queue.getBlockedCount()).toBe(20);
+    await limiter.close();
   });
 
   test("is explained, listed and counted until it is removed", async () => {

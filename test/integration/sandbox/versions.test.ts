@@ -1,0 +1,54 @@
+/** A versioned workflow in a sandbox is handed over, blocked and freed like one in the worker's thread. */
+
+import { existsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { tempFolder } from "../../support/temp-folder.ts";
+import { until } from "../../support/until.ts";
+import { echomq, MODES, writeModule } from "./sandboxed.ts";
+
+/** The log line is a round trip to the worker, so the news of its closing arrives before the step ends. */
+const handler = (first: string) => `
+import { existsSync, writeFileSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
+export default async (job, { step, log }) => {
+  await step.version(1);
+  await step.run("${first}", async () => {
+    writeFileSync(job.data.started, "", { flag: "wx" });
+    while (!existsSync(job.data.closing)) await setTimeout(5);
+    await log("charged");
+  });
+  return await step.run("ship", () => "shipped");
+};`;
+
+it.each(MODES)("a %s hands a workflow over, and blocks it until its code is back", async (sandbox) => {
+  const folder = tempFolder({});
+  const files = { started: join(folder, "started"), closing: join(folder, "closing") };
+  const shared = {
+    connection: `file:${join(folder, "jobs")}`,
+    logger: { debug() {}, info() {}, warn() {}, error() {} },
+  };
+  const queue = new echomq.Queue("orders", shared);
+  onTestFinished(() => queue.close());
+  const deploy = (first: string) => {
+    const worker = new echomq.Worker("orders", writeModule(handler(first)), { ...shared, sandbox });
+    onTestFinished(() => worker.close({ timeout: 0 }));
+    return worker;
+  };
+  const job = await queue.add("order", files, { attempts: 1, keepResult: "1m" });
+
+  const original = deploy("charge");
+  await until(() => existsSync(files.started));
+  const closing = original.close();
+  writeFileSync(files.closing, "");
+  await closing;
+  expect(await queue.getSteps(job.id)).toMatchObject([{ name: "charge", state: "completed" }]);
+
+  const renamed = deploy("bill");
+  await until(async () => (await queue.getBlockedCount()) === 1);
+  await renamed.close();
+  expect(await queue.getJob(job.id)).toMatchObject({ blocked: { expected: "charge", called: "bill" } });
+
+  deploy("charge");
+  expect(await job.result()).toBe("shipped");
+});
