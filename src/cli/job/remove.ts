@@ -41,7 +41,7 @@ export function removeCommand(context: CommandContext): Command {
               "state",
               "clean_up",
             );
-            let outcome = await core.remove(own);
+            let outcome = await core.remove(id);
             if (outcome === "locked" && options.force === true)
               outcome = await core.jobs.removeJob(queue, own, "", { force: true });
             if (outcome === "ok" && state !== "completed" && cleanUp !== "done") context.host.error.write(UNDOS_LOST);

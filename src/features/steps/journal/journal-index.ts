@@ -38,12 +38,12 @@ export class JournalIndex {
   readonly #headers: Set<Bytes>;
   /** An upper estimate of the journal's size. */
   #bytes: number;
-  /** No worker has a copy of a journal that was empty, so its first run only marks it as large. */
-  #writesToLog: number;
+  readonly #isFirstRun: boolean;
+  #isMarked = false;
 
   /** `createStamp` must not repeat itself, even on another worker after a failover. */
   constructor({ fields, bytes }: Journal, createStamp: () => Bytes) {
-    this.#writesToLog = bytes === 0 ? 1 : Number.POSITIVE_INFINITY;
+    this.#isFirstRun = bytes === 0;
     this.#createStamp = createStamp;
     this.#headers = new Set([...fields.keys()].filter((field) => field.startsWith(HEADER_PREFIX)));
     this.#bytes = fields.has(LATEST_STAMP) ? JOURNAL_BYTES_MIN : bytes;
@@ -58,7 +58,10 @@ export class JournalIndex {
 
   /** Returns the changes of one write, and its log entry. */
   withLog(write: number, changes: Change[]): Change[] {
-    if (this.#bytes < JOURNAL_BYTES_MIN || this.#writesToLog-- <= 0) return changes;
+    if (this.#bytes < JOURNAL_BYTES_MIN || this.#isMarked) return changes;
+    // No worker has a copy of a journal that was empty, so its first run only marks it as large.
+    this.#isMarked = this.#isFirstRun;
+    if (this.#isFirstRun) return [...changes, [LATEST_STAMP, "0"]];
     const stamp = `${write} ${this.#createStamp()}`;
     return [
       ...changes,
