@@ -44,7 +44,11 @@ it.each(options.vectors.retries)("retries a job with $opts", ({ opts, attempts, 
 
 it.each(options.vectors.retention)("retains a job with $opts", ({ opts, completed, dead, resultMs }) => {
   const { keepCompleted = null, keepDead = DEAD_KEEP_DEFAULT, keepResultMs = 0 } = readOverrides(opts);
-  expect([keepCompleted, keepDead, keepResultMs]).toEqual([completed, dead, resultMs]);
+  expect([keepCompleted, { count: keepDead.count, ms: keepDead.ms }, keepResultMs]).toEqual([
+    completed,
+    dead,
+    resultMs,
+  ]);
   expect(jobPolicy(server, opts)).toMatchObject({
     doneCount: completed?.count ?? -1,
     doneMs: completed?.ms ?? 0,

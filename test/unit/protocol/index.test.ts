@@ -34,7 +34,15 @@ describe("echomq/protocol", () => {
 
   it("lists every key type and reserved suffix once", () => {
     expect([...protocol.KEY_TYPES].sort()).toEqual(words(KEY_TYPES).sort());
-    expect([...protocol.RESERVE_TYPES].sort()).toEqual(["ids", "node:<n>", "nodes", "queues", "version"]);
+    expect([...protocol.RESERVE_TYPES].sort()).toEqual([
+      "ids",
+      "migrated:<name>",
+      "migration",
+      "node:<n>",
+      "nodes",
+      "queues",
+      "version",
+    ]);
     expect(Object.keys(protocol.KEY_VALKEY_TYPES).sort()).toEqual([...protocol.KEY_TYPES].sort());
   });
 

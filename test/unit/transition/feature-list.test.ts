@@ -27,17 +27,17 @@ it("accepts a new entry", () => {
 
 it.each<[object, string]>([
   [{ hook: {} }, 'unknown property "hook"'],
-  [{ hooks: { allowJob: "pushSignal" } }, 'unknown hook "allowJob"; use one of readSettings, allowJobs'],
+  [{ hooks: { allowJob: "takeSignal" } }, 'unknown hook "allowJob"; use one of readSettings, allowJobs'],
   [{ file: "claim/absent.ts" }, "the file src/transition/logic/claim/absent.ts does not exist"],
   [{ restrictsClaims: undefined }, "restrictsClaims must be true or false"],
   [{ meta: undefined }, "give either partOf, or the meta field or key"],
   [{ meta: undefined, partOf: "lane" }, 'partOf must name an earlier feature, not "lane"'],
   [{ meta: undefined, partOf: "order" }, 'it restricts claims, so "order" must too'],
-  [{ meta: undefined, partOf: "lanes", hooks: { endClaim: "pushSignal" } }, "endClaim runs outside a pass"],
+  [{ meta: undefined, partOf: "lanes", hooks: { endClaim: "takeSignal" } }, "endClaim runs outside a pass"],
   [{ hooks: { allowJobs: "absent" } }, "../store/wake.ts does not export a function absent"],
-  [{ hooks: { allowJobs: "pushSignal" } }, 'pushSignal has the parameter "wake", but may take only s, claim, want'],
+  [{ hooks: { allowJobs: "takeSignal" } }, 'takeSignal has the parameter "wake", but may take only s, claim, want'],
   [
-    { restrictsClaims: false, hooks: { holdJob: "pushSignal" } },
+    { restrictsClaims: false, hooks: { holdJob: "takeSignal" } },
     "holdJob can hold jobs back, so restrictsClaims must be",
   ],
   [{ allows: ["prefetch"] }, "a feature that restricts claims allows no shortcut"],
