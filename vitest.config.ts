@@ -5,7 +5,9 @@
  * `npm test` runs everything but the long suite. `ECHOMQ_LONG=1` selects the long suite and `ECHOMQ_EXPLORE=1` both.
  */
 
-import { defineConfig } from "vitest/config";
+import { existsSync, readFileSync } from "node:fs";
+import { dirname, join, relative, resolve } from "node:path";
+import { defineConfig, type Plugin } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 const all = process.env["ECHOMQ_EXPLORE"] === "1";
@@ -70,8 +72,35 @@ class SlowFirst extends BaseSequencer {
   }
 }
 
+const SOURCE = join(import.meta.dirname, "src");
+const BUILD = join(import.meta.dirname, "dist");
+
+/** Only Vitest can load a module again. */
+function needsFreshCopy(importer: string, specifier: string): boolean {
+  const text = importer.endsWith(".test.ts") ? readFileSync(importer, "utf8") : "";
+  return text.includes("vi.resetModules()") && text.includes(`import("${specifier}")`);
+}
+
+/**
+ * Loads the compiled form of each source file that a test imports. Node.js loads and runs that much faster than Vitest
+ * does the source. `scripts/test.mjs` asks for it with `ECHOMQ_BUILT=1`, because it has just built the package.
+ */
+const compiledSource: Plugin = {
+  name: "compiled-source",
+  enforce: "pre",
+  resolveId(specifier, importer) {
+    if (importer === undefined || !specifier.startsWith(".") || !specifier.endsWith(".ts")) return undefined;
+    if (importer.startsWith(SOURCE) || needsFreshCopy(importer, specifier)) return undefined;
+    const path = relative(SOURCE, resolve(dirname(importer), specifier));
+    const compiled = join(BUILD, path.replace(/ts$/, "js"));
+    return !path.startsWith("..") && existsSync(compiled) ? compiled : undefined;
+  },
+};
+
 export default defineConfig({
+  plugins: process.env["ECHOMQ_BUILT"] === "1" ? [compiledSource] : [],
   test: {
+    server: { deps: { external: [/\/dist\//] } },
     include: long && !all ? LONG : ["test/**/*.test.ts"],
     // The long suite installs libraries below test/, and some ship their own tests.
     exclude: ["**/node_modules/**", ...(long ? [] : LONG)],

@@ -12,6 +12,9 @@ import { fileURLToPath } from "node:url";
 
 const REPORTER = fileURLToPath(new URL("reporter.mjs", import.meta.url));
 
+/** The tests create many short-lived objects, so a larger young generation saves garbage collections. */
+const YOUNG_HEAP = "--max-semi-space-size=64";
+
 /** Time limits that end a hung run. They are below the limits in `.ci/run`, so that the failure is still reported. */
 const RUN_MS = 900_000;
 const LONG_RUN_MS = 4_300_000;
@@ -35,12 +38,12 @@ export async function runVitest({ root, isLong, filters = [], env = {} }) {
 function run({ root, isLong, report, filters, env }) {
   const vitest = join(root, "node_modules", "vitest", "vitest.mjs");
   const reporters = [`--reporter=${isLong ? "default" : "minimal"}`, `--reporter=${REPORTER}`, "--silent=passed-only"];
-  const args = [vitest, "run", ...reporters, ...filters];
+  const args = [YOUNG_HEAP, vitest, "run", ...(isLong ? [`--execArgv=${YOUNG_HEAP}`] : []), ...reporters, ...filters];
   return new Promise((resolve) => {
     const child = spawn(process.execPath, isLong ? [...args, "--passWithNoTests"] : args, {
       cwd: root,
       stdio: ["ignore", "inherit", "pipe"],
-      env: { ...process.env, ECHOMQ_LONG: isLong ? "1" : "", ECHOMQ_REPORT: report, ...env },
+      env: { ...process.env, ECHOMQ_BUILT: "1", ECHOMQ_LONG: isLong ? "1" : "", ECHOMQ_REPORT: report, ...env },
     });
     // Tests provoke warnings on purpose, so standard error is shown only if the run fails.
     const errors = [];
