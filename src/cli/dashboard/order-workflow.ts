@@ -18,6 +18,7 @@ export async function startOrderWorkflow(connection: Engine): Promise<void> {
   const work = (ms: number) => new Promise<void>((resolve) => clock.after(ms, resolve));
   const fulfil: Handler = async (job, { step }) => {
     const { order, fate } = job.data as Order;
+    await step.version(1);
     await step.run("reserve-stock", () => work(1200).then(() => ({ warehouse: "Rotterdam", items: 1 + (order % 4) })), {
       undo: () => work(800),
     });

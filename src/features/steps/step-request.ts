@@ -65,6 +65,14 @@ export type StepRequest =
   | { readonly kind: "rollback" }
   | { readonly kind: "restart"; readonly data: unknown };
 
+/** The wait for every child of a job that is ending. */
+export const ALL_CHILDREN: ChildrenRequest = {
+  kind: "children",
+  deadline: undefined,
+  add: undefined,
+  park: () => Promise.resolve(),
+};
+
 const RUN_TABLE = {
   owner: "step.run",
   known: ["attempts", "backoff", "timeout", "undo", "undoAttempts"],

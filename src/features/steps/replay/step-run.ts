@@ -16,49 +16,29 @@ import { ParkedError } from "../../retry/control-error.ts";
 import { Cancellation } from "../clean-up/cancellation.ts";
 import { endBehind, endJob, resumeCleanUp } from "../clean-up/job-ending.ts";
 import { replayLimitMs } from "../clean-up/run-phases.ts";
-import { Undos } from "../clean-up/undos.ts";
 import { type Ending, RunningStep } from "../execution/running-step.ts";
-import { needsUndoMark, StepTasks } from "../execution/step-tasks.ts";
+import { needsUndoMark } from "../execution/step-tasks.ts";
 import type { BeginStep } from "../execution/step-trace.ts";
 import { WaitingSteps } from "../execution/waiting-steps.ts";
-import {
-  CLEAN_UP_WAIT,
-  cancelOrderOf,
-  counterOf,
-  endedByCancel,
-  hasUsedSteps,
-  internalName,
-  publicName,
-  type StepChild,
-  type StepEntry,
-} from "../journal/journal.ts";
-import { invalidStep, isInterruption, lostRace, stepFailed } from "../step-errors.ts";
+import { counterOf, hasUsedSteps, internalName, publicName, type StepEntry } from "../journal/journal.ts";
+import { invalidStep, isInterruption } from "../step-errors.ts";
 import type { OpenedJournal, StepHost } from "../step-host.ts";
 import type { StepRequest } from "../step-request.ts";
+import { ALL_CHILDREN } from "../step-request.ts";
 import { UnversionedGuesses } from "../unversioned/unversioned-guesses.ts";
 import { block } from "../versions/blocking.ts";
 import { isBehind } from "../versions/mismatch.ts";
 import { WorkflowVersion } from "../versions/workflow-version.ts";
-import { Conditions } from "./conditions.ts";
+import { createParts } from "./create-parts.ts";
+import { deliverOutcome, type OutcomeReceiver } from "./deliver-outcome.ts";
 import { FailureCauses } from "./failure-causes.ts";
-import { OpenSteps } from "./open-steps.ts";
-import { ReplayPosition } from "./replay-position.ts";
 import type { RunParts } from "./run-parts.ts";
 import { SideCalls } from "./side-calls.ts";
 import { OutcomeQueue, type StepCall } from "./step-call.ts";
 import { StepDriver } from "./step-driver.ts";
-import { isRefused, isWork, type RunState } from "./step-fate.ts";
-import { StepLedger } from "./step-ledger.ts";
+import { isRefused, isWork } from "./step-fate.ts";
 import { StepPromise } from "./step-promise.ts";
 import { Scope } from "./step-scope.ts";
-
-/** The wait for every child of a job that is ending. */
-const ALL_CHILDREN: StepRequest & { kind: "children" } = {
-  kind: "children",
-  deadline: undefined,
-  add: undefined,
-  park: () => Promise.resolve(),
-};
 
 /** How many steps of a lost branch throw. Later ones never settle, which ends a loop that swallows errors. */
 const THROWS_MAX = 100;
@@ -123,6 +103,16 @@ export class StepRun {
   /** How many steps the handler had called when the job was suspended. */
   #suspendedAt: number | undefined;
   #wake: (() => void) | undefined;
+  readonly #handler: OutcomeReceiver = {
+    resolve: (call, value) => this.#resolve(call, value),
+    reject: (call, error) => this.#reject(call, error),
+    isStopped: () => this.#stop !== undefined,
+    onCancel: (reason) => this.#source.onCancel(reason),
+    onChange: () => this.#noteChange(),
+    onUnreadable: () => {
+      this.#hasUnreadableResult = true;
+    },
+  };
 
   constructor(source: StepRunSource) {
     this.#source = source;
@@ -374,7 +364,17 @@ export class StepRun {
 
   #open(opened: OpenedJournal): RunParts {
     const { journal, now, cancel } = opened;
-    const parts = this.#createParts(opened);
+    const parts = createParts(opened, {
+      source: this.#source,
+      run: this,
+      state: { root: this.root, work: this.#work, version: this.#version, cancel: this.#cancel },
+      shared: { causes: this.causes, waiting: this.#waiting, outcomes: this.#outcomes, sideCalls: this.#sideCalls },
+      handler: this.#handler,
+      stopped: new Promise((resolve) => {
+        this.#onStop = resolve;
+      }),
+      onTaskEnd: () => this.#wake?.(),
+    });
     if (cancel !== undefined) this.#cancel.note(cancel, true);
     this.#cancel.load(journal);
     this.#version.load(journal);
@@ -399,77 +399,6 @@ export class StepRun {
       this.#finishWith(resumeCleanUp(parts, () => this.#handlerEnding));
     }
     return parts;
-  }
-
-  #createParts(opened: OpenedJournal): RunParts {
-    const { id, host, ports } = this.#source;
-    const { journal } = opened;
-    const waiting = this.#waiting;
-    const position = new ReplayPosition(journal);
-    const state: RunState = {
-      phase: "forward",
-      endCauses: new Set(),
-      root: this.root,
-      work: this.#work,
-      version: this.#version,
-      guesses: undefined,
-      cancel: this.#cancel,
-      position,
-    };
-    const ledger = new StepLedger(journal, state);
-    const conditions = new Conditions(ports.clock, () => this.#noteChange());
-    const tasks = new StepTasks({
-      ...this.#source,
-      opened,
-      ledger,
-      waiting,
-      conditions,
-      stopped: new Promise((resolve) => {
-        this.#onStop = resolve;
-      }),
-      run: this,
-      chargesRetries: () => state.version.isStrict && state.cancel.reason === undefined && !this.isDying,
-      mayStart: (call) => this.#stop === undefined && open.fateOf(call) === "go",
-      onIdle: (call) => open.add(call),
-      onWaiting: (call, deadline) => open.addWaiting(call, deadline),
-      onOutcome: (call) => this.#outcomes.add(call),
-      onThrown: (call, error) => this.#reject(call, error),
-      onTaskEnd: () => this.#wake?.(),
-      onError: (error) => this.halt(error),
-    });
-    const open: OpenSteps = new OpenSteps({
-      state,
-      ledger,
-      tasks,
-      waiting,
-      onPass: (call, value) => this.#resolve(call, value),
-      // The error that has ended a handler is not stored until its undos begin.
-      isHandingOver: () => this.#source.isHandingOver() && this.#version.isStrict && state.phase !== "ending",
-    });
-    const call = (name: string, request: StepRequest, lostTo: string | undefined) =>
-      this.shield(this.root, (scope) => this.call(name, request, scope, lostTo));
-    const hasFailedCleanUp = (child: StepChild) => tasks.during(this.beforeOutcomes(host.hasFailedCleanUp(child)));
-    const undos = new Undos({ id, journal, tasks, call, hasFailedCleanUp });
-    const stopOwnChildren = async (): Promise<void> => {
-      if (!(await host.cancelChildren(undefined, this.#cancel.reason ?? "the job is ending"))) return;
-      await this.callInternal(CLEAN_UP_WAIT, ALL_CHILDREN, this.root).catch(() => {});
-    };
-    return {
-      stopOwnChildren,
-      id,
-      host,
-      opened,
-      state,
-      ledger,
-      tasks,
-      open,
-      undos,
-      conditions,
-      causes: this.causes,
-      waiting,
-      outcomes: this.#outcomes,
-      sideCalls: this.#sideCalls,
-    };
   }
 
   #createDriver(parts: RunParts): StepDriver {
@@ -512,7 +441,7 @@ export class StepRun {
     }
     if (next === undefined) return await driver.advance(this.#hasLosers);
     if (this.#sideCalls.holdsOutcome()) return await this.#idle(NEVER);
-    await (driver.mustCatchUp(next) ? driver.letCatchUp() : this.#deliver(parts, next));
+    await (driver.mustCatchUp(next) ? driver.letCatchUp() : deliverOutcome(parts, next, this.#handler));
   }
 
   /** A new job's version is stored before its first step starts, which could otherwise run again under other code. */
@@ -576,58 +505,6 @@ export class StepRun {
     }
     this.#hasAdmitted = this.root.steps > 0;
     if (hasHitLimit) ledger.allowCleanUp();
-  }
-
-  async #deliver({ state, ledger, tasks, undos, opened }: RunParts, call: StepCall): Promise<void> {
-    this.#outcomes.take();
-    this.#sideCalls.noteDelivered();
-    const { name, entry } = call;
-    const { message } = entry;
-    const isValue = entry.state === "completed";
-    let data: unknown;
-    try {
-      if (isValue) data = (call.decoded ?? { value: await tasks.values.decode(entry) }).value;
-    } catch (error) {
-      // No later run can read it, so the undos that have been declared so far must run now.
-      if (state.phase === "collecting" && opened.isLastAttempt) return this.#reject(call, error);
-      this.#hasUnreadableResult = true;
-      throw error;
-    }
-    if (this.#stop !== undefined) return;
-    call.decoded = undefined;
-    state.position.noteDelivered(entry);
-    this.causes.noteDelivered(call);
-    if (endedByCancel(entry)) ledger.allowCleanUp();
-    if (!isValue && state.guesses?.skipIfInTheWay(call) === true) return;
-    if (entry.state === "cancelled") return this.#deliverCancelled(call, ledger);
-    if (entry.state !== "failed") {
-      const isTimeout = entry.kind === "children" && !isValue;
-      return this.#resolve(
-        call,
-        isTimeout ? "timed_out" : message === undefined || !isValue ? data : { name: message, data },
-      );
-    }
-    const error = stepFailed(name, entry);
-    if (error.code === "step_limit" || ledger.isFull) ledger.allowCleanUp();
-    if (entry.childCompleted !== true || entry.failures?.at(-1)?.error.code !== "step_deadline")
-      return this.#reject(call, error);
-    // The handler goes on as if the child had done nothing, so its work is undone first.
-    this.#mustYield = true;
-    void undos.run([call], name).then(([failure]) => this.#reject(call, failure ?? error));
-  }
-
-  #deliverCancelled(call: StepCall, { journal }: StepLedger): void {
-    const { lostTo, order = 0 } = call.entry;
-    if (lostTo !== undefined) return this.#reject(call, lostRace(lostTo));
-    if (this.#cancel.reason !== undefined) {
-      // A step that a deploy has added can hold up the branch that received it first.
-      this.#cancel.order ??= Math.min(order, cancelOrderOf(journal));
-      this.#source.onCancel(this.#cancel.error);
-    } else if (call.request !== ALL_CHILDREN) {
-      // The job is ending for another reason, which its handler must not take for a cancellation.
-      return this.#noteChange();
-    }
-    this.#reject(call, this.#cancel.error);
   }
 
   #resolve(call: StepCall, value: unknown): void {

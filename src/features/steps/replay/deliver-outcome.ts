@@ -1,0 +1,78 @@
+import type { EchoMQError } from "../../../protocol/errors.ts";
+import { cancelOrderOf, endedByCancel } from "../journal/journal.ts";
+import { lostRace, stepFailed } from "../step-errors.ts";
+import { ALL_CHILDREN } from "../step-request.ts";
+import type { RunParts } from "./run-parts.ts";
+import type { StepCall } from "./step-call.ts";
+
+/** The handler's side of a run. */
+export interface OutcomeReceiver {
+  readonly resolve: (call: StepCall, value: unknown) => void;
+  readonly reject: (call: StepCall, error: unknown) => void;
+  /** Whether the run has ended, so that the handler must not go on. */
+  readonly isStopped: () => boolean;
+  /** Aborts the handler's signal. */
+  readonly onCancel: (reason: EchoMQError) => void;
+  /** Lets other code run before the loop decides again. */
+  readonly onChange: () => void;
+  /** A stored result cannot be decoded. Its error ends the run. */
+  readonly onUnreadable: () => void;
+}
+
+/** Delivers the first outcome in the run's queue, which is that of `call`. */
+export async function deliverOutcome(run: RunParts, call: StepCall, handler: OutcomeReceiver): Promise<void> {
+  const { state, ledger, tasks, undos, opened } = run;
+  run.outcomes.take();
+  run.sideCalls.noteDelivered();
+  const { name, entry } = call;
+  const { message } = entry;
+  const isValue = entry.state === "completed";
+  let data: unknown;
+  try {
+    if (isValue) data = (call.decoded ?? { value: await tasks.values.decode(entry) }).value;
+  } catch (error) {
+    // No later run can read it, so the undos that have been declared so far must run now.
+    if (state.phase === "collecting" && opened.isLastAttempt) return handler.reject(call, error);
+    handler.onUnreadable();
+    throw error;
+  }
+  if (handler.isStopped()) return;
+  call.decoded = undefined;
+  state.position.noteDelivered(entry);
+  run.causes.noteDelivered(call);
+  if (endedByCancel(entry)) ledger.allowCleanUp();
+  if (!isValue && state.guesses?.skipIfInTheWay(call) === true) return;
+  if (entry.state === "cancelled") return deliverCancelled(run, call, handler);
+  if (entry.state !== "failed") {
+    const isTimeout = entry.kind === "children" && !isValue;
+    return handler.resolve(
+      call,
+      isTimeout ? "timed_out" : message === undefined || !isValue ? data : { name: message, data },
+    );
+  }
+  const error = stepFailed(name, entry);
+  if (error.code === "step_limit" || ledger.isFull) ledger.allowCleanUp();
+  if (entry.childCompleted !== true || entry.failures?.at(-1)?.error.code !== "step_deadline")
+    return handler.reject(call, error);
+  // The handler goes on as if the child had done nothing, so its work is undone first.
+  handler.onChange();
+  void undos.run([call], name).then(([failure]) => handler.reject(call, failure ?? error));
+}
+
+function deliverCancelled(
+  { state: { cancel }, ledger: { journal } }: RunParts,
+  call: StepCall,
+  handler: OutcomeReceiver,
+): void {
+  const { lostTo, order = 0 } = call.entry;
+  if (lostTo !== undefined) return handler.reject(call, lostRace(lostTo));
+  if (cancel.reason !== undefined) {
+    // A step that a deploy has added can hold up the branch that received it first.
+    cancel.order ??= Math.min(order, cancelOrderOf(journal));
+    handler.onCancel(cancel.error);
+  } else if (call.request !== ALL_CHILDREN) {
+    // The job is ending for another reason, which its handler must not take for a cancellation.
+    return handler.onChange();
+  }
+  handler.reject(call, cancel.error);
+}
