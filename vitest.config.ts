@@ -20,6 +20,19 @@ const long = all || process.env["ECHOMQ_LONG"] === "1";
 const LONG = ["test/**/*.long.test.ts"];
 
 /**
+ * The long files that repeat what others check, with more rounds, server versions, clients or toolchains.
+ * `ECHOMQ_REPEATS=skip` leaves them out and `only` selects them, so that `.ci/run` can run them last.
+ */
+const REPEATS = [
+  "**/*-stress",
+  "conformance/{server-versions,serve-clients,native-resp2}",
+  "package/toolchains",
+  "simulation/wake-model-large",
+  "unit/cli/server/conformance-full",
+].map((name) => `test/${name}.long.test.ts`);
+const repeats = process.env["ECHOMQ_REPEATS"];
+
+/**
  * The files that take minutes, in the order in which they start. The longest come first. Those that mostly wait are
  * spread among those that compute, to keep both cores busy. So are those that build a release, to build it only once.
  */
@@ -101,9 +114,9 @@ export default defineConfig({
   plugins: process.env["ECHOMQ_BUILT"] === "1" ? [compiledSource] : [],
   test: {
     server: { deps: { external: [/\/dist\//] } },
-    include: long && !all ? LONG : ["test/**/*.test.ts"],
+    include: long && !all ? (repeats === "only" ? REPEATS : LONG) : ["test/**/*.test.ts"],
     // The long suite installs libraries below test/, and some ship their own tests.
-    exclude: ["**/node_modules/**", ...(long ? [] : LONG)],
+    exclude: ["**/node_modules/**", ...(long ? [] : LONG), ...(repeats === "skip" ? REPEATS : [])],
     pool: long ? "forks" : "threads",
     isolate: long,
     sequence: { sequencer: SlowFirst },
