@@ -274,6 +274,14 @@ export class StepDriver {
     return this.mayHold && state.position.wouldOvertake(entry);
   }
 
+  /** Whether that wait is over, but a versioned run still lacks the step. The outcome could then flip a race. */
+  wouldPassExpected({ entry }: StepCall): boolean {
+    const { state } = this.#parts;
+    // After a retry, the expected step can still need an outcome that is older than the latest one.
+    if (this.mayHold || (entry.order ?? 0) < state.position.lastOrder) return false;
+    return state.phase === "forward" && isBehind(state) && state.position.wouldOvertake(entry);
+  }
+
   async letCatchUp(): Promise<void> {
     const { clock } = this.#owner;
     const startedAt = clock.now();

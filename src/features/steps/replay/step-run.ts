@@ -439,7 +439,7 @@ export class StepRun {
       // The last outcomes are not delivered, because the code after them may never have run.
       if (next === undefined || parts.state.position.uncalled.size === 0) return this.#finish({ value: undefined });
     }
-    if (next === undefined) return await driver.advance(this.#hasLosers);
+    if (next === undefined || driver.wouldPassExpected(next)) return await driver.advance(this.#hasLosers);
     if (this.#sideCalls.holdsOutcome()) return await this.#idle(NEVER);
     await (driver.mustCatchUp(next) ? driver.letCatchUp() : deliverOutcome(parts, next, this.#handler));
   }

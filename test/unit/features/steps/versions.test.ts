@@ -133,6 +133,27 @@ describe("a deploy", () => {
     expect((await t.stored()).blocked?.message).toContain('step.race("race") with the branch "a"');
   });
 
+  test("that adds a step to the winner of a Promise.race does not let the loser win", async () => {
+    const code = (t: Steps, hasCheck: boolean) =>
+      versioned(1, async (step) => {
+        const fast = async () => {
+          await step.run("quote", () => {});
+          if (hasCheck) await step.run("check", t.effect("check"));
+          await step.run("book", () => {});
+          return "fast";
+        };
+        const slow = async () => await step.sleep("late", "1s").then(() => "slow");
+        t.done.push(await Promise.race([fast(), slow()]));
+        await step.wait("packed");
+      });
+    const t = await setup((steps) => code(steps, false));
+    await t.pass();
+    await t.deploy(code(t, true));
+    await t.pack();
+    expect((await t.stored()).blocked).toMatchObject({ expected: "book", called: "check" });
+    expect(new Set(t.done)).toEqual(new Set(["fast"]));
+  });
+
   test("takes effect at a restart, and older code then leaves the job alone", async () => {
     const seen: number[] = [];
     const loop: Code = async (step, version) => {
