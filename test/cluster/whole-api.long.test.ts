@@ -203,6 +203,7 @@ async function operateQueue(queue: Queue, name: string, usage: Usage): Promise<v
   expect((await queue.listJobs("scheduled")).jobs.map(({ id }) => id)).toEqual([later.id]);
   expect(await queue.topLanes()).toMatchObject([{ lane: "l", depth: 1 }]);
   expect(await queue.getRunnableCount()).toBe(0);
+  expect(await queue.getBlockedCount()).toBe(0);
   expect(await queue.limiters()).toEqual([]);
   expect([await queue.send(later.id, "hello", 1), await queue.getSteps(later.id)]).toEqual(["sent", []]);
   expect((await queue.retryFlow(later.id)).outcome).toBe("not_dead");
@@ -324,7 +325,7 @@ async function useWorker(connection: ConnectionInput, name: string, usage: Usage
     expect([await job.getState(), await job.updateData({ n: 2 })]).toEqual(["active", "ok"]);
     expect([await job.updateProgress(100), await job.log("line")]).toEqual(["ok", 1]);
     expect([await job.getLogs(), job.createdAt.getTime() > 0]).toEqual([["line"], true]);
-    expect([job.failures, job.crashes, job.interruptions]).toEqual([0, 0, 0]);
+    expect([job.failures, job.crashes, job.interruptions, job.isLastAttempt]).toEqual([0, 0, 0, false]);
     expect(occurrenceOf(job)).toEqual(NO_OCCURRENCE);
     expect([await job.retry(), await job.promote()]).toEqual(["not_dead", "not_scheduled"]);
     await expect(job.result()).rejects.toMatchObject({ code: "unsupported" });

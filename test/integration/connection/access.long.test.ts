@@ -424,7 +424,10 @@ describe("a user with the documented ACL rules", () => {
     const grown = await queue.add("grows", {});
     await until(async () => (await jobs.getState(QUEUE, grown.id)) === "absent");
     const died = expect.stringContaining('("bad") is dead');
-    expect(logger.messages("warn").concat(logger.messages("error"))).toEqual([died, died]);
+    const diedOfChild = expect.stringContaining('("flat") is dead: a child failed');
+    const problems = () => logger.messages("warn").concat(logger.messages("error"));
+    await until(() => problems().length >= 4);
+    expect(problems().sort()).toEqual([died, died, diedOfChild, diedOfChild]);
     expect(await server.command("ACL", "LOG")).toEqual([]);
   });
 
