@@ -88,7 +88,9 @@ describe("many jobs on a real server", () => {
     const ids = (await server().command("ZRANGE", `emq:{${queue}}:pending`, "0", "-1")) as string[];
     await kill(queue, ids);
     const { code, out } = await human(["retry", queue, "--all"]);
-    expect([code, out]).toEqual([0, "1200 of 1200 jobs\nok  1200 dead jobs requeued\n"]);
+    expect(code).toBe(0);
+    // It prints a further line of progress each second.
+    expect(out).toMatch(/^(?:\d+ of 1200 jobs\n)*1200 of 1200 jobs\nok {2}1200 dead jobs requeued\n$/);
     expect((await json(["counts", queue])).json).toMatchObject({ counts: { pending: 1200, dead: 0 } });
   });
 });
