@@ -81,6 +81,7 @@ export class ChildAdder {
   readonly #flows: Flows;
   readonly #names: NamedQueues;
   readonly #escapes: LaneEscapes;
+  readonly #inProgress = new Set<ChildAddition>();
   /** Opened lazily, because most workers never add children. */
   #idSource: IdGeneratorSource | undefined;
 
@@ -95,6 +96,19 @@ export class ChildAdder {
 
   /** @throws EchoMQError validation errors (before any write), `flow_child_exists`, and other write errors. */
   async add(addition: ChildAddition): Promise<void> {
+    this.#inProgress.add(addition);
+    try {
+      await this.#add(addition);
+    } finally {
+      this.#inProgress.delete(addition);
+    }
+  }
+
+  isAdding(parentId: string): boolean {
+    return [...this.#inProgress].some(({ id }) => id === parentId);
+  }
+
+  async #add(addition: ChildAddition): Promise<void> {
     const literals = await this.#plan(addition);
     const { known, absent } = await this.#currentChildren(addition);
     const planned = literals.map(({ key, plan }) => ({ key, plan, known: known.get(key) }));

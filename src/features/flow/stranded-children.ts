@@ -124,6 +124,17 @@ export async function resolveStranded(
   await flushSignals(engine, parent.queueName);
 }
 
+/** Fails those of `children` that an interrupted add never stored, so that a parent that is ending does not wait. */
+export async function failMissing(engine: Engine, parent: JobPlace, children: readonly Child[]): Promise<void> {
+  const ids = new Set(children.map(({ id }) => id));
+  const flows = new Flows(engine);
+  const { stranded } = await findStranded(engine, parent);
+  await readEach(
+    stranded.filter(({ child, reason }) => reason === "missing" && ids.has(child.id)),
+    ({ child }) => flows.fail(parent.queueName, { parent: parent.id, child: child.id, policy: "fp", error: MISSING_ERROR }),
+  );
+}
+
 async function suspicionOf(engine: Engine, parent: JobPlace, child: Child): Promise<StrandedChild[]> {
   const place = placeOf(child);
   const [state = "missing"] = await readFields(engine, place, "state");

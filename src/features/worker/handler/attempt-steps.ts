@@ -27,6 +27,7 @@ import type { FlowJob } from "../../flow/flow-literal.ts";
 import { readEach, readFields } from "../../flow/job-place.ts";
 import { isOwnChild } from "../../flow/own-child.ts";
 import { retryDeadChildren } from "../../flow/retry-children.ts";
+import { failMissing } from "../../flow/stranded-children.ts";
 import type { Mismatch } from "../../job/blocked-state.ts";
 import { cleanUpOf } from "../../job/clean-up-state.ts";
 import { assertValidUpdate } from "../../job/job-schema.ts";
@@ -368,8 +369,12 @@ export class AttemptSteps implements StepHost {
       const tree = this.#cancelledTree();
       if (child !== undefined) return await cancelChild(tree, openChild(child), reason);
       const children = await readOwnChildren(engine, job, "open");
+      // A child that is being added looks missing. Its own step stops it afterwards.
+      const isAdding = this.#source.adder.isAdding(job.id);
       const left = await readEach(children, (each) => cancelChild(tree, each, reason));
-      return left.includes(true) || (await this.#continueCancel(undefined));
+      const isAnyLeft = left.includes(true) || (await this.#continueCancel(undefined));
+      if (isAnyLeft && !isAdding) await failMissing(engine, job, children);
+      return isAnyLeft;
     });
   }
 

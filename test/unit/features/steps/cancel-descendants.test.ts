@@ -43,17 +43,18 @@ function orderWorld(start: Start, child: FlowJob) {
     late: (_, { children }) => pause(500).then(() => children.run({ ship })),
     reserve: holding(() => pause(20_000).then(effect("release"))),
     broken: holding(() => Promise.reject(new UnrecoverableError())),
+    slow: (_, { step }) => step.shield((step) => step.sleep("finish", "3m")),
     stuck: (_, { step }) => step.shield((step) => step.wait("never")),
   };
   const setup = timedWorld("10m", handlers, { worker: { concurrency: 5 } });
   return { ...setup, done, handlers };
 }
 
-/** An engine that calls `stop` in place of the reply to its `count`th cancellation. */
-function stoppingAt(engine: Engine, count: number, stop: () => Promise<never>): Engine {
+/** An engine that calls `stop` in place of the reply to its `count`th call of `command`. */
+function stoppingAt(engine: Engine, count: number, stop: () => Promise<never>, command = "CANCEL"): Engine {
   let left = count;
   const act: Engine["act"] = (...args) =>
-    args[0] === "CANCEL" && --left === 0 ? engine.act(...args).then(stop) : engine.act(...args);
+    args[0] === command && --left === 0 ? engine.act(...args).then(stop) : engine.act(...args);
   return new Proxy(engine, {
     get(target, name): unknown {
       const value: unknown = name === "act" ? act : Reflect.get(target, name);
@@ -183,6 +184,26 @@ describe.each([
     await Promise.all([first.close({ timeout: 0 }), world.clock.advance("1m")]);
     expect(done).toEqual(["refund"]);
   });
+});
+
+it("a cancelled workflow does not wait for children that a crash kept from being stored", async () => {
+  const others = Object.fromEntries(Array.from({ length: 300 }, (_, at) => [`ship-${at}`, ship]));
+  const start: Start = ({ children }, child) => children.run({ child, ...others });
+  const { world, queue, worker, start: restart, handlers, finished, done } = orderWorld(start, job("slow"));
+  await worker.close();
+  const crash = () => new Promise<never>(() => process.crashAfter(0, () => restart()));
+  const engine = stoppingAt(world.connection, 1, crash, "FADD");
+  const process: SimulatedProcess = new SimulatedProcess({ api: undefined as never, engine, latencyMs: 0, number: 0 });
+  const first = new Worker("q", handlers, { connection: process.connection });
+  const order = await queue.add("flow", {});
+  await world.clock.advance("5s");
+  expect(process.isCrashed).toBe(true);
+  await queue.cancel(order.id);
+  await Promise.all([first.close({ timeout: 0 }), world.clock.advance("2m")]);
+  expect(done).toEqual([]);
+  await world.clock.advance("3m");
+  expect(done).toEqual(["refund"]);
+  await finished(order, "dead");
 });
 
 it("a call that misses its deadline waits for the descendants", async () => {
