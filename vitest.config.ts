@@ -20,14 +20,16 @@ const long = all || process.env["ECHOMQ_LONG"] === "1";
 const LONG = ["test/**/*.long.test.ts"];
 
 /**
- * The long files that repeat what others check, with more rounds, server versions, clients or toolchains.
+ * The long files that repeat what others check, with more rounds or with other servers, clients or builds.
  * `ECHOMQ_REPEATS=skip` leaves them out and `only` selects them, so that `.ci/run` can run them last.
  */
 const REPEATS = [
   "**/*-stress",
-  "conformance/{server-versions,serve-clients,native-resp2}",
-  "package/toolchains",
+  "conformance/{redis,server-versions,serve,serve-clients,native-resp2}",
+  "differential/served",
+  "package/{release,toolchains}",
   "simulation/wake-model-large",
+  "soak/soak",
   "unit/cli/server/conformance-full",
 ].map((name) => `test/${name}.long.test.ts`);
 const repeats = process.env["ECHOMQ_REPEATS"];
