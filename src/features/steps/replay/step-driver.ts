@@ -279,7 +279,8 @@ export class StepDriver {
     const { state } = this.#parts;
     // After a retry, the expected step can still need an outcome that is older than the latest one.
     if (this.mayHold || (entry.order ?? 0) < state.position.lastOrder) return false;
-    return state.phase === "forward" && isBehind(state) && state.position.wouldOvertake(entry);
+    const isCleaningUp = state.phase !== "forward" && state.phase !== "stopped";
+    return !isCleaningUp && isBehind(state) && state.position.wouldOvertake(entry);
   }
 
   async letCatchUp(): Promise<void> {
