@@ -33,8 +33,12 @@ function Part({ part, onDecide }) {
   return (
     <fieldset>
       <legend>Refund order {part.input.orderId}?</legend>
-      <button type="button" onClick={() => onDecide({ id: part.approval.id, approved: true })}>Approve</button>
-      <button type="button" onClick={() => onDecide({ id: part.approval.id, approved: false })}>Reject</button>
+      <button type="button" onClick={() => onDecide({ id: part.approval.id, approved: true })}>
+        Approve
+      </button>
+      <button type="button" onClick={() => onDecide({ id: part.approval.id, approved: false })}>
+        Reject
+      </button>
     </fieldset>
   );
 }
@@ -58,8 +62,12 @@ function Chat() {
       <p role="alert">{(problem ?? error)?.message}</p>
       <form action={(form) => void sendMessage({ text: form.get("question") })}>
         <input name="question" aria-label="Question" defaultValue="My lamp arrived broken." size="40" required />
-        <button type="submit" disabled={isBusy}>Ask</button>
-        <button type="button" disabled={!isBusy} onClick={() => act("stop")}>Stop</button>
+        <button type="submit" disabled={isBusy}>
+          Ask
+        </button>
+        <button type="button" disabled={!isBusy} onClick={() => act("stop")}>
+          Stop
+        </button>
       </form>
     </>
   );

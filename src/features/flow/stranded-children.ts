@@ -131,7 +131,8 @@ export async function failMissing(engine: Engine, parent: JobPlace, children: re
   const { stranded } = await findStranded(engine, parent);
   await readEach(
     stranded.filter(({ child, reason }) => reason === "missing" && ids.has(child.id)),
-    ({ child }) => flows.fail(parent.queueName, { parent: parent.id, child: child.id, policy: "fp", error: MISSING_ERROR }),
+    ({ child }) =>
+      flows.fail(parent.queueName, { parent: parent.id, child: child.id, policy: "fp", error: MISSING_ERROR }),
   );
 }
 

@@ -1,3 +1,5 @@
+/** Builds the parts of a run once its journal has been read. */
+
 import { Undos } from "../clean-up/undos.ts";
 import type { TaskOwner } from "../execution/step-tasks.ts";
 import { StepTasks } from "../execution/step-tasks.ts";

@@ -1,3 +1,5 @@
+/** Passes the outcome of a step to the handler. */
+
 import type { EchoMQError } from "../../../protocol/errors.ts";
 import { cancelOrderOf, endedByCancel } from "../journal/journal.ts";
 import { lostRace, stepFailed } from "../step-errors.ts";
