@@ -90,6 +90,9 @@ class SlowFirst extends BaseSequencer {
 const SOURCE = join(import.meta.dirname, "src");
 const BUILD = join(import.meta.dirname, "dist");
 
+/** The built entry points load the bundle, which is a second copy of the code. They are therefore read as source. */
+const isEntry = (file: string): boolean => file.startsWith(join(SOURCE, "entry"));
+
 /** Only Vitest can load a module again. */
 function needsFreshCopy(importer: string, specifier: string): boolean {
   const text = importer.endsWith(".test.ts") ? readFileSync(importer, "utf8") : "";
@@ -105,8 +108,10 @@ const compiledSource: Plugin = {
   enforce: "pre",
   resolveId(specifier, importer) {
     if (importer === undefined || !specifier.startsWith(".") || !specifier.endsWith(".ts")) return undefined;
-    if (importer.startsWith(SOURCE) || needsFreshCopy(importer, specifier)) return undefined;
-    const path = relative(SOURCE, resolve(dirname(importer), specifier));
+    const file = resolve(dirname(importer), specifier);
+    const isFromSource = importer.startsWith(SOURCE) && !isEntry(importer);
+    if (isFromSource || isEntry(file) || needsFreshCopy(importer, specifier)) return undefined;
+    const path = relative(SOURCE, file);
     const compiled = join(BUILD, path.replace(/ts$/, "js"));
     return !path.startsWith("..") && existsSync(compiled) ? compiled : undefined;
   },
