@@ -19,10 +19,10 @@ describe("schedulers under process faults", () => {
   async function play(name: string, harm: (workers: WorkerProcess[], setup: CrashSetup) => Promise<void>) {
     const setup = new CrashSetup(server().url, name, { lease: 1000, heartbeatInterval: 100 });
     await setup.queue.pause();
-    const repeat = { every: EVERY_MS, missed: { all: 100 }, limit: SLOTS } as const;
-    const { facts } = await setup.queue.upsertJobScheduler("s", repeat, { data: {} });
     const workers = [setup.start(), setup.start(), setup.start()];
     await Promise.all(workers.map((worker) => worker.ready));
+    const repeat = { every: EVERY_MS, missed: { all: 100 }, limit: SLOTS } as const;
+    const { facts } = await setup.queue.upsertJobScheduler("s", repeat, { data: {} });
     await harm(workers, setup);
     await expect
       .poll(async () => (await setup.queue.getJobScheduler("s"))?.nextAt, { timeout: DEADLINE_MS, interval: 50 })
