@@ -21,6 +21,7 @@ const ENGINES = ["embedded", "serve"];
 const OTHERS = [...ENGINES, "bee-queue"];
 const ON_DISK = ["file", "file-always", "aof", "aof-always", "plainjob", "plainjob-full"];
 
+const SINGLE = { jobs: 2000 };
 const BACKLOG = { isBacklog: true, jobs: 3000 };
 
 const JOBS = { unit: "jobs/s", isMoreBetter: true };
@@ -51,11 +52,12 @@ const TIME = { unit: "ms", isMoreBetter: false };
 export const ROWS = [
   ...[
     ...[
-      { name: "single", title: "single adds" },
-      { name: "single-kept", title: "single adds, results kept, listener", isKept: true },
+      { name: "single", title: "single adds", ...SINGLE },
+      { name: "single-kept", title: "single adds, results kept, listener", ...SINGLE, isKept: true },
       { name: "backlog", title: "backlog", ...BACKLOG },
       { name: "backlog-kept", title: "backlog, results kept, listener", ...BACKLOG, isKept: true },
       { name: "backlog-limited", title: "backlog, rate limit not reached", ...BACKLOG, isLimited: true },
+      { name: "backlog-lanes", title: "backlog in 100 lanes (BullMQ: no lanes)", ...BACKLOG, tenants: 100 },
     ].map((row) => ({ ...row, work: "deployed" })),
     { name: "workers-40", title: "single adds, 40 workers", workers: 40 },
     { name: "queues-10", title: "single adds, 40 workers on 10 queues", workers: 40, queues: 10 },

@@ -5,9 +5,12 @@ import { JOB_NAME } from "../rows.mjs";
 /** A limit that is never reached. */
 const RATE = { max: 1_000_000, duration: 1000 };
 
-/** Returns the `traffic` call of a driver. */
+/**
+ * Returns the `traffic` call of a driver. Its `lanes` are ordered. With `tenants`, a bulk is spread over that many
+ * lanes without settings, if the library has lanes.
+ */
 export function trafficOf({ Queue, QueueEvents, Worker }, connection) {
-  return async (name, { isKept, isLimited, lanes }) => {
+  return async (name, { isKept, isLimited, tenants = 0, lanes }) => {
     const backoff = { type: "exponential", delay: 1000 };
     const defaultJobOptions = { attempts: 3, backoff, removeOnComplete: isKept ? 200 : true };
     const queue = new Queue(name, { connection, defaultJobOptions });
@@ -15,8 +18,9 @@ export function trafficOf({ Queue, QueueEvents, Worker }, connection) {
     await Promise.all(open.map((one) => one.waitUntilReady()));
     if (lanes.length > 0) await queue.setLimits({ lanes: { ordered: true } });
     if (isLimited) await (queue.setLimits?.({ rate: RATE }) ?? queue.setGlobalRateLimit(RATE.max, RATE.duration));
+    const optionsAt = (at) => (tenants > 0 && "lane" in queue ? { lane: `tenant-${at % tenants}` } : undefined);
     return {
-      addMany: (list) => queue.addBulk(list.map((data) => ({ name: JOB_NAME, data }))),
+      addMany: (list) => queue.addBulk(list.map((data, at) => ({ name: JOB_NAME, data, opts: optionsAt(at) }))),
       add: (data, lane) => queue.add(JOB_NAME, data, lane === undefined ? undefined : { lane }),
       work: (handler, concurrency, onCompleted) => {
         const worker = new Worker(name, handler, { connection, concurrency }).on("completed", onCompleted);

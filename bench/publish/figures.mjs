@@ -16,6 +16,7 @@ const HEADLINES = {
   "ordinary-backlog": ["serverUs", "clientUs"],
   "ordinary-backlog-kept": ["serverUs", "clientUs"],
   "ordinary-backlog-limited": ["serverUs", "clientUs"],
+  "ordinary-backlog-lanes": ["serverUs", "clientUs"],
   "add-1": ["perSecond"],
   "bulk-1000": ["perSecond"],
   "process-100": ["perSecond"],
@@ -46,19 +47,39 @@ export function headlines() {
   return linesOf(({ name }) => HEADLINES[name] ?? []);
 }
 
+/** How many times better Lua is than BullMQ, from its worst round against BullMQ's best to the reverse. */
+function leadOf({ name, cells: { lua, bullmq } }) {
+  if (lua === undefined || bullmq === undefined) return "";
+  const [over, under] = name === "perSecond" ? [lua, bullmq] : [bullmq, lua];
+  return rangeText([over.min / under.max, over.max / under.min]);
+}
+
+function rangeText(ratios) {
+  return [...new Set([Math.min(...ratios), Math.max(...ratios)].map((ratio) => ratio.toFixed(1)))].join(" to ");
+}
+
 function tableOf(lines, names) {
   const columns = COLUMNS.filter(({ name }) => names?.includes(name) ?? lines.some(({ cells }) => name in cells));
   const rows = [
-    ["Workload", "Measure", ...columns.map(({ title }) => title)],
-    ["---", "---", ...columns.map(() => "---:")],
+    ["Workload", "Measure", ...columns.map(({ title }) => title), "Lua's lead, range"],
+    ["---", "---", ...columns.map(() => "---:"), "---:"],
     ...lines.map(({ result, label, cells }, at) => [
       lines[at - 1]?.result === result ? "" : result.title,
       label,
       ...columns.map(({ name }) => (name in cells ? shown(cells[name].median) : "")),
+      leadOf(lines[at]),
     ]),
   ];
-  const methods = new Set(lines.map(({ result }) => headOf(result.machine).join("\n")));
-  return [rows.map((row) => `| ${row.join(" | ")} |`).join("\n"), ...methods].join("\n\n");
+  return rows.map((row) => `| ${row.join(" | ")} |`).join("\n");
+}
+
+/** One table for each machine and release, followed by its method. */
+function tablesOf(lines, names) {
+  const methodOf = ({ result }) => headOf(result.machine).join("\n");
+  return [...new Set(lines.map(methodOf))].flatMap((method) => {
+    const own = lines.filter((line) => methodOf(line) === method);
+    return [tableOf(own, names), method];
+  });
 }
 
 /** The README's summary of the `features` suite: the worst feature row. */
@@ -77,8 +98,7 @@ function weakestResults() {
 function claimOf(lines) {
   const rangeOf = (rows, figure, power) => {
     const chosen = lines.filter(({ result, name }) => rows.test(result.name) && name === figure);
-    const ratios = chosen.map(({ cells }) => cells.lua.ratio ** power);
-    return [...new Set([Math.min(...ratios), Math.max(...ratios)].map((ratio) => ratio.toFixed(1)))].join(" to ");
+    return rangeText(chosen.map(({ cells }) => cells.lua.ratio ** power));
   };
   const [server, client] = ["serverUs", "clientUs"].map((figure) => rangeOf(/^ordinary-/, figure, -1));
   const peak = rangeOf(/^process-/, "perSecond", 1);
@@ -99,8 +119,8 @@ export function pages() {
     .filter((file) => file.endsWith(".txt"))
     .map((file) => `### \`npm run bench -- ${basename(file, ".txt")}\`\n\n${read(file).trim()}`);
   return Object.entries({
-    "../../README.md": [tableOf(headlines(), ["lua", "native", "bullmq"]), ...weakestResults()].join("\n\n"),
-    "../README.md": [tableOf(all), ...features].join("\n\n"),
+    "../../README.md": [...tablesOf(headlines(), ["lua", "native", "bullmq"]), ...weakestResults()].join("\n\n"),
+    "../README.md": [...tablesOf(all), ...features].join("\n\n"),
   }).map(([path, figures]) => {
     const url = new URL(path, import.meta.url);
     const page = readFileSync(url, "utf8");
