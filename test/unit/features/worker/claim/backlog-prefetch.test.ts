@@ -224,6 +224,16 @@ test("a new lane gets its turn after the prefetched jobs at the latest", async (
   expect(world.started.slice(started, started + waiting.length + 3)).toContain("lane");
 });
 
+test("a new lane waits for only one turn of a lane with a backlog", async () => {
+  await world.queue.addBulk(upTo(JOBS).map((data) => ({ name: "job", data, opts: { lane: "busy" } })));
+  work();
+  await world.advance(WARM_MS);
+  const started = world.runs.length;
+  await world.add({ data: "quiet", lane: "quiet" });
+  await world.advance(100);
+  expect(world.started.slice(started, started + 2)).toContain("quiet");
+});
+
 test("no job starts after a remote pause() resolves, although the worker misses the message", async () => {
   await world.addMany(JOBS);
   world.supervise(ordinary, { concurrency: SLOTS }, 1);
