@@ -109,6 +109,7 @@ export type { Codec, CodecOption, Layer, LayerContext, LayeredBytes } from "./fe
 export type { SchemaIssue, SchemaResult, StandardSchema } from "./features/payload/schema.ts";
 export type { LimiterStatus } from "./features/permits/limiter-status.ts";
 export type { AwaitedLimiter, QueueLimiter } from "./features/permits/queue-limiters.ts";
+export type { ReportedLimits } from "./features/permits/reported-limits.ts";
 export { WorkerPool, type WorkerPoolOptions } from "./features/pool/worker-pool.ts";
 export type { AddedBatch, AddedFlow, AddedGraph, JobRef } from "./features/queue/flow-producer.ts";
 export type { CleanOptions, DrainOptions, ObliterateOptions, RetryDeadOptions } from "./features/queue/operator.ts";
@@ -157,7 +158,7 @@ export {
 export type { BulkOptions, RetryJobsOptions } from "./features/search/bulk-actions.ts";
 export type { CancelJobsOptions } from "./features/search/cancel-jobs.ts";
 export type { JobFilter } from "./features/search/job-filter.ts";
-export type { JobSummary } from "./features/search/job-summary.ts";
+export type { JobSummary, WaitKind } from "./features/search/job-summary.ts";
 export type { SearchOptions, SearchPage } from "./features/search/search-jobs.ts";
 export type { Timing } from "./features/stats/histogram.ts";
 export type { JobStats } from "./features/stats/job-counters.ts";

@@ -432,6 +432,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
   UNREPEAT: { enum: [1, 0] },
   SCHARGE: { type: "integer", minimum: -1 },
   SFINISH: { enum: ["completed", "dead", "scheduled", "clean_up", "passed_on", "unread", "needs_id", "gone"] },
+  SNOTE: { enum: [0, 1] },
   SPARK: { enum: [1, 0] },
   SPOLL: {
     anyOf: [
@@ -603,6 +604,7 @@ export const REFUSALS: Readonly<Record<Verb, readonly string[]>> = {
   UNREPEAT: [],
   SCHARGE: [],
   SFINISH: ["EMQSTALE complete token mismatch", "EMQSTATE job is not active", "EMQKIND job id must be JOB-namespaced"],
+  SNOTE: [],
   SPARK: [
     "EMQSTALE job gone",
     "EMQSTALE step token mismatch",

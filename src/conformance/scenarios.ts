@@ -136,6 +136,7 @@ import { wakeScenarios } from "./rule/wake.ts";
 import type { Scenario, ScenarioDraft, ScenarioGroup } from "./scenario.ts";
 import { schargeScenarios } from "./steps/scharge.ts";
 import { sfinishScenarios } from "./steps/sfinish.ts";
+import { snoteScenarios } from "./steps/snote.ts";
 import { sparkScenarios } from "./steps/spark.ts";
 import { spollScenarios } from "./steps/spoll.ts";
 import { sreadScenarios } from "./steps/sread.ts";
@@ -254,6 +255,7 @@ const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[
     sfinishScenarios,
     sresumeScenarios,
     schargeScenarios,
+    snoteScenarios,
   ],
   operator: [
     qpauseScenarios,

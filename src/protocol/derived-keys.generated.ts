@@ -1701,6 +1701,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "ttl",
     "wake",
   ],
+  SNOTE: [],
   SPARK: [
     "active",
     "events",

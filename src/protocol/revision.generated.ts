@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "b0d8b6d3e3b52538";
+export const REVISION: string = "3224fc2c85bab888";

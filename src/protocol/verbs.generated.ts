@@ -116,6 +116,7 @@ export type Verb =
   | "UNREPEAT"
   | "SCHARGE"
   | "SFINISH"
+  | "SNOTE"
   | "SPARK"
   | "SPOLL"
   | "SREAD"
@@ -4709,6 +4710,23 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "gindex:<part>",
     ],
   },
+  SNOTE: {
+    plane: "steps",
+    access: "write",
+    grows: false,
+    keys: [
+      { name: "row", type: "job:<id>", id: 0 },
+      { name: "base", type: "" },
+    ],
+    moreKeys: [],
+    args: [
+      { name: "id", kind: "bytes" },
+      { name: "token", kind: "integer", min: 0, max: 9007199254740991 },
+      { name: "note", kind: "bytes" },
+    ],
+    optional: [],
+    uses: ["job:<id>:steps"],
+  },
   SPARK: {
     plane: "steps",
     access: "write",
@@ -4787,7 +4805,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     ],
     moreKeys: [],
     args: [{ name: "id", kind: "bytes" }],
-    optional: [{ name: "size", kind: "word", words: ["brief"] }],
+    optional: [{ name: "size", kind: "word", words: ["brief", "headers"] }],
     uses: ["job:<id>:steps"],
   },
   SRESET: {

@@ -113,6 +113,7 @@ import { unrepeat } from "./repeat/unrepeat.ts";
 import type { Transition } from "./server.ts";
 import { scharge } from "./steps/scharge.ts";
 import { sfinish } from "./steps/sfinish.ts";
+import { snote } from "./steps/snote.ts";
 import { spark } from "./steps/spark.ts";
 import { spoll } from "./steps/spoll.ts";
 import { sread } from "./steps/sread.ts";
@@ -236,6 +237,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   UNREPEAT: unrepeat,
   SCHARGE: scharge,
   SFINISH: sfinish,
+  SNOTE: snote,
   SPARK: spark,
   SPOLL: spoll,
   SREAD: sread,

@@ -512,6 +512,7 @@ export class CommandSource {
       [1, fenced("SRESET", () => this.#some(1, () => this.#text()))],
       [1, fenced("SRESUME", () => ["2"])],
       [2, fenced("SCHARGE", () => [])],
+      [1, fenced("SNOTE", () => [this.#one(["", "slow"])])],
       [3, () => this.#act("SSEND", [this.#id(), this.#one(["go", "g"]), this.#text(), this.#one(["", "k"])])],
       [1, () => this.#act("SSEND", [this.#id(), "go", this.#text(), "k", "any", "receipt", "3600000"])],
       [1, () => this.#act("SSEND", [this.#id(), "g", this.#text(), "", "any"])],

@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { ExplainState, Notice } from "../component/surfaces.tsx";
 import { type Input, perform, read } from "./api.ts";
 import { closeDialog, Modal, report } from "./dialog.tsx";
-import { dateTime, number, plural, STATES } from "./format.ts";
+import { dateTime, number, plural, STATES, WAIT_KINDS } from "./format.ts";
 
 export const CHANGES = {
   retry: { verb: "Retry", past: "Retried", effect: "They run again with a fresh set of attempts." },
@@ -121,6 +121,7 @@ export function Scope(props: Input<"jobs">) {
           Error: props.cause ?? props.error,
           Payload: props.payload,
           Step: props.step,
+          "Kind of wait": props.waitKind && WAIT_KINDS[props.waitKind],
           "Waits for": props.waitsFor,
           "Clean-up": props.cleanUp,
           From: props.since && dateTime(props.since),

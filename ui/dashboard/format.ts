@@ -10,6 +10,15 @@ export const STATES = {
 };
 export type State = keyof typeof STATES;
 
+/** What a scheduled job can wait for. */
+export const WAIT_KINDS = {
+  delay: "Delayed",
+  message: "Awaiting a message",
+  permit: "Awaiting a permit",
+  job: "Awaiting a job",
+};
+export type WaitKind = keyof typeof WAIT_KINDS;
+
 const UNITS = [
   [86_400_000, "d"],
   [3_600_000, "h"],
@@ -40,11 +49,16 @@ export function exactDuration(ms: number): string {
   return `${ms / size}${unit}`;
 }
 
+/** Rounds to the nearest unit. Below ten hours or days, the next unit follows, as in "in 2d 12h". */
 export function relative(offsetMs: number): string {
-  const ms = Math.abs(offsetMs);
-  const unit = UNITS.find(([least]) => ms >= least);
-  if (unit === undefined) return "just now";
-  const text = `${Math.floor(ms / unit[0])}${unit[1]}`;
+  const exactMs = Math.abs(offsetMs);
+  if (exactMs < 1000) return "just now";
+  const [precision] = UNITS.find(([size]) => exactMs >= (size > 60_000 ? 10 * size : size)) ?? [1000];
+  const ms = Math.round(exactMs / precision) * precision;
+  const text = UNITS.flatMap(([size, unit], at) => {
+    const count = Math.floor((ms % (UNITS[at - 1]?.[0] ?? Number.POSITIVE_INFINITY)) / size);
+    return count > 0 ? `${count}${unit}` : [];
+  }).join(" ");
   return offsetMs > 0 ? `in ${text}` : `${text} ago`;
 }
 

@@ -71,6 +71,8 @@ export function JobLink({
   queue,
   id,
   name,
+  jobId,
+  state,
   activity,
   cleanUp,
   blocked,
@@ -78,16 +80,26 @@ export function JobLink({
   queue: string;
   id: string;
   name: string;
+  jobId?: string;
+  state?: string;
   activity?: string;
   cleanUp?: string;
   blocked?: object;
 }) {
+  const tone = cleanUp === "failed" || blocked ? "bad" : state === "active" ? "active" : "scheduled";
   return (
     <a href={href("job", { queue, id })} data-row>
       <strong class="clip">{name || "(unnamed)"}</strong>
-      <code class="muted">{id}</code>
+      <span class="ids">
+        {jobId !== undefined && (
+          <code class="clip" title={`jobId: ${jobId}`}>
+            {jobId}
+          </code>
+        )}
+        <code class="muted">{id}</code>
+      </span>
       {activity && (
-        <small class={`activity toned ${cleanUp === "failed" || blocked ? "bad" : "scheduled"}`} title={activity}>
+        <small class={`activity toned ${tone}`} title={activity}>
           {activity}
         </small>
       )}

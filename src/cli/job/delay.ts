@@ -3,7 +3,8 @@
  */
 
 import type { Command } from "commander";
-import { durationOption, durationText } from "../argument/duration-option.ts";
+import { durationText } from "../../core/support/duration-text.ts";
+import { durationOption } from "../argument/duration-option.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";
 import { GONE, reportOutcome } from "./outcome.ts";

@@ -27,7 +27,7 @@ import {
 import { EXIT } from "../exit-codes.ts";
 import { cutAfter, printable } from "../terminal/printable.ts";
 import { withActivity } from "./job-activity.ts";
-import { GONE } from "./outcome.ts";
+import { notStoredText } from "./outcome.ts";
 
 const FLOW: ServerCommandSpec = {
   name: "flow",
@@ -73,7 +73,7 @@ export function flowCommand(context: CommandContext): Command {
       });
       if (options.json === true)
         writeJson(host, tree === undefined ? { id, queueName: queue, state: "absent" } : report(tree));
-      else if (tree === undefined) host.error.write(`${printable(id)} ${GONE.text}\n`);
+      else if (tree === undefined) host.error.write(notStoredText(id));
       else host.out.write(`${drawn(tree, host.out.columns).join("\n")}\n`);
       context.setExitCode(tree === undefined ? EXIT.failed : EXIT.ok);
     });

@@ -8,6 +8,7 @@ import { exceededJsonLimit } from "../../core/support/json-limits.ts";
 import type { StoredJob } from "../../features/job/job.ts";
 import type { JobAttempt } from "../../features/job/job-history.ts";
 import { HEADER_MARK } from "../../features/payload/payload-header.ts";
+import type { WaitKind } from "../../features/search/job-summary.ts";
 import { arrayOf, type Bytes, textOf } from "../../protocol/bytes.ts";
 import { type Output, paint } from "../host.ts";
 import { cutAfter, printable } from "../terminal/printable.ts";
@@ -24,8 +25,11 @@ export interface JobReport {
   readonly cleanUp?: StoredJob["cleanUp"];
   /** When its ID was generated, ISO 8601. */
   readonly createdAt: string;
-  /** Claims so far. */
+  /** Runs so far. */
   readonly attempts: number;
+  /** Its current or latest attempt. A run that resumes it after a wait or a crash continues an attempt. */
+  readonly attempt?: number;
+  readonly waitKind?: WaitKind;
   readonly priority: number;
   readonly lane?: string;
   /** The job's first parent, including its queue if that differs. */
@@ -72,7 +76,7 @@ const HISTORY_FIELD = /^(?:started_at|worker|retried_after|(?:history|log)(?:_ne
 const WORKFLOW_FIELD = /^(?:steps|suspended|held|limiter(?:_wait)?|clean_up|blocked|cancel_\w+)$/;
 
 /** Job hash fields that only the JSON report has, because they say nothing to an operator. */
-const BOOKKEEPING_FIELD = /^(?:deadline_ms|first_payload|inherited|wait|waiters|watch|output)$/;
+const BOOKKEEPING_FIELD = /^(?:deadline_ms|first_payload|inherited|ready_at|wait|waiters|watch|output)$/;
 
 /** Builds a job's report. `row` supplies the hash fields that `StoredJob` does not expose. */
 export function jobReport(job: StoredJob, state: string, row?: ReadonlyMap<string, Bytes>): JobReport {
@@ -133,7 +137,7 @@ export function jobPage(report: JobReport, out: Output, options: { readonly isFu
     ["state", report.state],
     [report.isWorkflow ? "workflow" : "waiting", report.activity],
     ["created", report.createdAt],
-    [report.isWorkflow ? "runs" : "attempts", report.attempts],
+    ...runCounts(report),
     ["stalled", report.stalled === 0 ? undefined : report.stalled],
     ["deferred", report.deferred === 0 || report.isWorkflow ? undefined : report.deferred],
     ["priority", report.priority === 0 ? undefined : report.priority],
@@ -159,9 +163,25 @@ export function jobPage(report: JobReport, out: Output, options: { readonly isFu
   return `${paint(out, "strong", report.id)}  ${printable(report.name)}\n${lines.join("\n")}\n`;
 }
 
-function fieldRows({ fields = {}, isWorkflow }: JobReport): [label: string, value: string][] {
+/** A job's attempts, and its runs if it has had more of those. */
+export function runCounts({
+  attempts: runs,
+  attempt = runs,
+}: Pick<JobReport, "attempts" | "attempt">): [label: string, count: number][] {
+  return runs === attempt
+    ? [["attempts", attempt]]
+    : [
+        ["attempts", attempt],
+        ["runs", runs],
+      ];
+}
+
+function fieldRows({ fields = {}, isWorkflow, waitKind }: JobReport): [label: string, value: string][] {
   return Object.entries(fields)
-    .filter(([field]) => !BOOKKEEPING_FIELD.test(field) && !(isWorkflow && WORKFLOW_FIELD.test(field)))
+    .filter(
+      ([field]) =>
+        !BOOKKEEPING_FIELD.test(field) && !((isWorkflow || waitKind === "permit") && WORKFLOW_FIELD.test(field)),
+    )
     .map(([field, value]) =>
       field === "deadline_at" ? ["deadline", new Date(Number(value)).toJSON() ?? value] : [field, value],
     );
@@ -199,11 +219,19 @@ export function dataText(report: PayloadReport): string {
 
 /** Formats a list line, truncating to the output width unless full output is requested. */
 export function jobLine(report: JobReport, out: Output, options: { readonly isFull: boolean }): string {
-  const parts = [report.id, report.createdAt, `attempts ${report.attempts}`, report.name];
+  const jobId = report.jobId === undefined ? undefined : `jobId ${report.jobId}`;
+  const parts = [report.id, report.createdAt, ...runCounts(report).map((pair) => pair.join(" ")), report.name];
+  if (jobId !== undefined) parts.push(jobId);
   if (report.priority !== 0) parts.push(`priority ${report.priority}`);
   if (report.lane !== undefined) parts.push(`lane ${report.lane}`);
   if (report.activity !== undefined) parts.push(report.activity);
   parts.push(report.lastError === undefined ? dataText(report) : `error: ${report.lastError}`);
   const line = printable(parts.join("  "));
-  return options.isFull ? line : cutAfter(line, report.activity, out.columns);
+  // These are long, and must not push the error or the data off the line.
+  const extras = [jobId, report.isWorkflow ? undefined : report.activity];
+  const columns = extras.reduce(
+    (sum, text) => sum + (text === undefined ? 0 : printable(text).length + 2),
+    out.columns,
+  );
+  return options.isFull ? line : cutAfter(line, report.activity ?? jobId, columns);
 }

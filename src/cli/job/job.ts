@@ -14,10 +14,10 @@ import {
 } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { paint } from "../host.ts";
-import { printable, shellWord } from "../terminal/printable.ts";
+import { shellWord } from "../terminal/printable.ts";
 import { withActivity } from "./job-activity.ts";
 import { type JobReport, jobPage, jobReport } from "./job-report.ts";
-import { GONE } from "./outcome.ts";
+import { notStoredText } from "./outcome.ts";
 
 const JOB: ServerCommandSpec = {
   name: "job",
@@ -46,7 +46,7 @@ export function jobCommand(context: CommandContext): Command {
       });
       const found: JobReport | { id: string; state: "absent" } = report ?? { id, state: "absent" };
       if (options.json === true) writeJson(host, { queue, ...found });
-      else if (report === undefined) host.error.write(`${printable(id)} ${GONE.text}\n`);
+      else if (report === undefined) host.error.write(notStoredText(id));
       else host.out.write(jobPage(report, host.out, { isFull: options.full === true }));
       if (options.json !== true && report?.isWorkflow) {
         host.out.write(`${paint(host.out, "faint", `all steps: echomq steps ${shellWord(queue)} ${report.id}`)}\n`);

@@ -8,10 +8,11 @@
 import { type Command, Option } from "commander";
 import type { Engine } from "../../core/engine/engine.ts";
 import { PAGE_JOBS_DEFAULT, PAGE_JOBS_MAX } from "../../core/support/defaults.ts";
+import { durationText } from "../../core/support/duration-text.ts";
 import { Lanes } from "../../features/command/lane-commands.ts";
 import { LISTED_STATES, type ListedState } from "../../features/command/state-names.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
-import { durationOption, durationText } from "../argument/duration-option.ts";
+import { durationOption } from "../argument/duration-option.ts";
 import { addStateChoice, chosenState } from "../argument/state-choice.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";
@@ -189,6 +190,12 @@ function pageText(report: JobsReport, call: PageCall, { out }: Host): string {
   );
   if (inLanes !== undefined) {
     lines.push(`${jobCount(inLanes, "pending")} in lanes; list them with: echomq search ${shellWord(queue)} pending`);
+  }
+  if (jobs.some(({ waitKind = "delay" }) => waitKind !== "delay")) {
+    const name = shellWord(queue);
+    lines.push(
+      paint(out, "faint", `by kind of wait: echomq counts ${name} --waits, echomq search ${name} --wait-kind KIND`),
+    );
   }
   if (next !== null) lines.push(paint(out, "faint", `next: ${nextLine(call, next)}`));
   return `${lines.join("\n")}\n`;

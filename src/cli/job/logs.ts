@@ -13,7 +13,7 @@ import {
 } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { printable } from "../terminal/printable.ts";
-import { GONE } from "./outcome.ts";
+import { notStoredText } from "./outcome.ts";
 
 const LOGS: ServerCommandSpec = {
   name: "logs",
@@ -39,7 +39,7 @@ export function logsCommand(context: CommandContext): Command {
       const lines = entries.map(({ line }) => line);
       const stamped = options.timestamps === true ? { entries } : undefined;
       if (options.json === true) writeJson(host, { queue, id, outcome: isGone ? "gone" : "ok", lines, ...stamped });
-      else if (isGone) host.error.write(`${printable(id)} ${GONE.text}\n`);
+      else if (isGone) host.error.write(notStoredText(id));
       // Escape embedded newlines to keep one entry per line.
       else for (const line of stamped?.entries.map(stampedLine) ?? lines) host.out.write(`${printable(line)}\n`);
       context.setExitCode(isGone ? EXIT.failed : EXIT.ok);

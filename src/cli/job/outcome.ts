@@ -24,6 +24,13 @@ export const GONE: OutcomeMeaning = {
   text: "was not found: it was completed or removed, or never added",
 };
 
+/** What a command that shows a job prints if there is none. The usual reason is that it has completed. */
+export function notStoredText(id: string): string {
+  const advice =
+    "Completed jobs are deleted by default. To keep the latest 1000, set removeOnComplete: 1000 on the worker.";
+  return `${printable(id)} ${GONE.text}\n${advice}\n`;
+}
+
 /** A single-job operation and its possible outcomes. */
 export interface OutcomeRequest<Outcome extends string> {
   readonly id: string;

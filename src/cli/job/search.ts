@@ -5,7 +5,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { readServerNow } from "../../features/command/server-clock.ts";
 import { LISTED_STATES, type ListedState } from "../../features/command/state-names.ts";
 import { activityText } from "../../features/search/activity-text.ts";
-import { CLEAN_UP_STATES, type JobFilter } from "../../features/search/job-filter.ts";
+import { CLEAN_UP_STATES, CONDITIONS, type JobFilter, WAIT_KINDS } from "../../features/search/job-filter.ts";
 import type { JobSummary } from "../../features/search/job-summary.ts";
 import { SEARCH_BUDGET_MAX, type SearchOptions } from "../../features/search/search-jobs.ts";
 import { durationOption } from "../argument/duration-option.ts";
@@ -27,6 +27,7 @@ import { DRY_RUN_OPTION, YES_OPTION } from "../terminal/confirm.ts";
 import { cutAfter, jobCount, printable, shellWord } from "../terminal/printable.ts";
 import { inSlices } from "../terminal/sliced-work.ts";
 import { cancelMatches } from "./cancel-matches.ts";
+import { runCounts } from "./job-report.ts";
 import { SkipReport } from "./skip-report.ts";
 
 const SEARCH: ServerCommandSpec = {
@@ -70,6 +71,11 @@ export function searchCommand(context: CommandContext): Command {
     .option("--retrying", "only jobs waiting for a retry")
     .option("--step <name>", "only workflows at this step", once(String))
     .option("--waits-for <name>", "only jobs waiting for this message or limiter", once(String))
+    .addOption(
+      new Option("--wait-kind <kind>", "only scheduled jobs with this kind of wait")
+        .choices(WAIT_KINDS)
+        .argParser(once(String)),
+    )
     .addOption(
       new Option("--clean-up <state>", "only workflows whose clean-up is in this state").choices(CLEAN_UP_STATES),
     )
@@ -125,12 +131,12 @@ function once(parse: (text: string) => string): (text: string, earlier: string |
 }
 
 async function filterOf(flags: Flags, engine: Engine): Promise<JobFilter> {
-  const { state, id, name, lane, error, payload, retrying, blocked, step, waitsFor, cleanUp, newerThan, olderThan } =
-    flags;
+  const { newerThan, olderThan } = flags;
   const now = await readServerNow(engine);
   const [since, until] = [newerThan, olderThan].map((age) => (age === undefined ? undefined : now - age));
-  const all = { state, id, name, lane, error, payload, retrying, blocked, step, waitsFor, cleanUp, since, until };
-  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
+  const all = { ...flags, since, until };
+  const names = ["state", ...CONDITIONS] as const;
+  return Object.fromEntries(names.filter((name) => all[name] !== undefined).map((name) => [name, all[name]]));
 }
 
 async function listMatches(call: SearchCall): Promise<void> {
@@ -154,8 +160,10 @@ function summaryLine(job: JobSummary, columns: number): string {
   const { id, state, name, lane, error, createdAt, finishedAt } = job;
   const time = new Date(finishedAt ?? createdAt).toJSON();
   const activity = activityText(job, true);
-  const parts = [id, state, time, name, lane && `lane ${lane}`, activity, error];
-  return cutAfter(printable(parts.filter(Boolean).join("  ")), activity, columns);
+  const jobId = job.jobId && `jobId ${job.jobId}`;
+  const counts = job.attempts > 1 ? runCounts(job).map((pair) => pair.join(" ")) : [];
+  const parts = [id, state, time, name, jobId, lane && `lane ${lane}`, ...counts, activity, error];
+  return cutAfter(printable(parts.filter(Boolean).join("  ")), activity ?? jobId, columns);
 }
 
 async function requeueMatches(call: SearchCall): Promise<void> {

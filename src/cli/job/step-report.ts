@@ -1,6 +1,7 @@
 /** Formats steps as JSON or as lines. The CLI has no codecs, so results are shown like payloads in job-report.ts. */
 
-import type { StepInfo } from "../../features/steps/operator/read-steps.ts";
+import { spanText } from "../../core/support/duration-text.ts";
+import type { LiveStep } from "../../features/steps/operator/running-steps.ts";
 import { arrayOf, type Bytes } from "../../protocol/bytes.ts";
 import { quote } from "../../protocol/quote.ts";
 import { printable } from "../terminal/printable.ts";
@@ -10,29 +11,43 @@ import { dataText, payloadReport } from "./job-report.ts";
 const NAME_COLUMNS_MAX = 24;
 
 /** A step as JSON. Like a payload, its result is in `result`, `resultText` or `resultBase64`. Times are Unix ms. */
-export interface StepReport extends Omit<StepInfo, "decodeError"> {
+export interface StepReport extends Omit<LiveStep, "decodeError"> {
   readonly resultText: string | undefined;
   readonly resultBase64: string | undefined;
 }
 
 /** Builds the report of a step whose `result` has its stored bytes. */
-export function stepReport({ result: stored, decodeError: _, ...step }: StepInfo): StepReport {
+export function stepReport({ result: stored, decodeError: _, ...step }: LiveStep): StepReport {
   const shown = stored === undefined ? {} : payloadReport(arrayOf(stored as Bytes));
   return { ...step, result: shown.data, resultText: shown.dataText, resultBase64: shown.payloadBase64 };
 }
 
-/** Formats one line per step, and with `isFull` one more per failed attempt. */
-export function stepLines(steps: readonly StepReport[], { isFull }: { readonly isFull: boolean }): string[] {
+/** Formats one line per step, and with `isFull` one more per failed attempt. `now` is absent for a finished job. */
+export function stepLines(
+  steps: readonly StepReport[],
+  { isFull, now }: { readonly isFull: boolean; readonly now: number | undefined },
+): string[] {
   const longest = steps.reduce((most, { name }) => Math.max(most, printable(name).length), 0);
   const width = Math.min(longest, NAME_COLUMNS_MAX);
   const kindWidth = steps.reduce((most, { kind }) => Math.max(most, kind.length), "sleep".length);
+  const timeWidth = steps.reduce((most, step) => Math.max(most, elapsedText(step, now).length), 0);
   return steps.flatMap((step) => {
-    const head = [printable(step.name).padEnd(width), step.kind.padEnd(kindWidth), step.state.padEnd(9)];
+    const state = step.runningSince === undefined ? step.state : "running";
+    const time = elapsedText(step, now).padStart(timeWidth);
+    const head = [printable(step.name).padEnd(width), step.kind.padEnd(kindWidth), state.padEnd(9), time];
     const failures = (isFull ? step.failures : []).map(
       ({ finishedAt, error }) => `  failed at ${timeText(finishedAt)}  ${error.name}: ${error.message}`,
     );
     return [[...head, ...detailsOf(step)].join("  ").trimEnd(), ...failures].map(printable);
   });
+}
+
+/** How long a step took, or has taken so far. */
+function elapsedText({ startedAt, finishedAt, state }: StepReport, now: number | undefined): string {
+  const end = state === "waiting" ? now : finishedAt;
+  if (end === undefined) return "";
+  const ms = Math.max(0, Math.round(end - startedAt));
+  return ms < 1000 ? `${ms}ms` : spanText(ms);
 }
 
 function detailsOf(step: StepReport): string[] {

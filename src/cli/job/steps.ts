@@ -1,10 +1,18 @@
 /** `echomq steps`: shows what a job has done and what it waits for, or how many workflows are at each step. */
 
 import type { Command } from "commander";
+import type { Engine } from "../../core/engine/engine.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
+import { isUnfinished } from "../../features/flow/job-place.ts";
+import type { StoredJob } from "../../features/job/job.ts";
+import type { QueueCore } from "../../features/queue/queue.ts";
 import { SEARCH_BUDGET_MAX } from "../../features/search/search-jobs.ts";
 import { countByStep } from "../../features/search/step-counts.ts";
-import { readSteps } from "../../features/steps/operator/read-steps.ts";
+import { readJournal } from "../../features/steps/journal/journal-reader.ts";
+import { StepCommands } from "../../features/steps/journal/step-commands.ts";
+import { listSteps } from "../../features/steps/operator/read-steps.ts";
+import { readRunning, withRunning } from "../../features/steps/operator/running-steps.ts";
+import { quote } from "../../protocol/quote.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
   type QueueCall,
@@ -15,10 +23,10 @@ import {
   writeJson,
 } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { paint } from "../host.ts";
+import { type Output, paint } from "../host.ts";
 import { cut, printable } from "../terminal/printable.ts";
-import { GONE } from "./outcome.ts";
-import { stepLines, stepReport } from "./step-report.ts";
+import { notStoredText } from "./outcome.ts";
+import { type StepReport, stepLines, stepReport } from "./step-report.ts";
 
 const STEPS: ServerCommandSpec = {
   name: "steps",
@@ -31,6 +39,15 @@ const STEPS: ServerCommandSpec = {
   isReadonly: true,
 };
 
+/** A job's steps as JSON. */
+interface StepsReport extends Pick<StoredJob, "id" | "jobId" | "state" | "cleanUp" | "blocked"> {
+  readonly steps: readonly StepReport[];
+  /** The names of the messages that no wait has taken. */
+  readonly unread: readonly string[];
+  /** The server time. */
+  readonly readAt: number;
+}
+
 /** Creates the `echomq steps` command. */
 export function stepsCommand(context: CommandContext): Command {
   return serverCommand(STEPS)
@@ -41,31 +58,37 @@ export function stepsCommand(context: CommandContext): Command {
       if (id === undefined) return await printCounts({ context, spec: STEPS, options, queue });
       assertIdOrJobId(id);
       const { host } = context;
-      const found = await withQueue({ context, spec: STEPS, options, queue }, async (core, engine) => {
-        const job = await core.getJob(id);
-        if (job === undefined) return undefined;
-        const steps = await readSteps(engine, { id: job.id, queueName: queue }, (stored) => stored);
-        if (steps === "gone") return undefined;
-        return {
-          id: job.id,
-          state: job.state,
-          cleanUp: job.cleanUp,
-          blocked: job.blocked,
-          steps: steps.map(stepReport),
-        };
-      });
+      const call = { context, spec: STEPS, options, queue };
+      const found = await withQueue(call, (core, engine) => readReport(core, engine, id));
       context.setExitCode(found === undefined ? EXIT.failed : EXIT.ok);
-      if (options.json === true) return writeJson(host, { queue, ...(found ?? { id, state: "absent" }) });
-      if (found === undefined) return void host.error.write(`${printable(id)} ${GONE.text}\n`);
-      const isFull = options.full === true;
-      const lines = found.steps.length === 0 ? ["no stored steps"] : stepLines(found.steps, { isFull });
-      const tone = found.cleanUp === "failed" ? "bad" : "note";
-      const cleanUp = found.cleanUp === undefined ? "" : `  ${paint(host.out, tone, `clean-up ${found.cleanUp}`)}`;
-      host.out.write(`${paint(host.out, "strong", found.id)}  ${found.state}${cleanUp}\n`);
-      if (found.blocked !== undefined)
-        host.out.write(`${paint(host.out, "bad", "blocked")}  ${printable(found.blocked.message)}\n`);
-      for (const line of lines) host.out.write(`  ${isFull ? line : cut(line, host.out.columns - 2)}\n`);
+      if (options.json === true) writeJson(host, { queue, ...(found ?? { id, state: "absent" }) });
+      else if (found === undefined) host.error.write(notStoredText(id));
+      else printReport(found, host.out, { isFull: options.full === true });
     });
+}
+
+async function readReport(core: QueueCore, engine: Engine, id: string): Promise<StepsReport | undefined> {
+  const job = await core.getJob(id);
+  if (job === undefined) return undefined;
+  const place = { id: job.id, queueName: core.name };
+  const read = await readJournal(new StepCommands(engine, place));
+  if (read === "gone") return undefined;
+  const steps = withRunning(listSteps(read.journal), await readRunning(engine, place, read)).map(stepReport);
+  const unread = [...new Set(read.journal.messages.map(({ name }) => name))];
+  const { jobId, state, cleanUp, blocked } = job;
+  return { id: job.id, jobId, state, cleanUp, blocked, steps, unread, readAt: read.now };
+}
+
+function printReport(report: StepsReport, out: Output, { isFull }: { readonly isFull: boolean }): void {
+  const { id, state, cleanUp, blocked, steps, unread, readAt } = report;
+  const now = isUnfinished(state) ? readAt : undefined;
+  const lines = steps.length === 0 ? ["no stored steps"] : stepLines(steps, { isFull, now });
+  if (unread.length > 0) lines.push(printable(`unread messages: ${unread.map((name) => quote(name)).join(", ")}`));
+  const tone = cleanUp === "failed" ? "bad" : "note";
+  const note = cleanUp === undefined ? "" : `  ${paint(out, tone, `clean-up ${cleanUp}`)}`;
+  out.write(`${paint(out, "strong", id)}  ${state}${note}\n`);
+  if (blocked !== undefined) out.write(`${paint(out, "bad", "blocked")}  ${printable(blocked.message)}\n`);
+  for (const line of lines) out.write(`  ${isFull ? line : cut(line, out.columns - 2)}\n`);
 }
 
 async function printCounts(call: QueueCall): Promise<void> {

@@ -1,8 +1,9 @@
 /** `echomq clean`: removes the jobs of one state by age. */
 
 import type { Command } from "commander";
+import { durationText } from "../../core/support/duration-text.ts";
 import { CLEANED_STATES, type CleanedState } from "../../features/command/operator-commands.ts";
-import { durationOption, durationText } from "../argument/duration-option.ts";
+import { durationOption } from "../argument/duration-option.ts";
 import { addStateChoice, chosenState } from "../argument/state-choice.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";

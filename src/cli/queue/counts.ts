@@ -1,15 +1,18 @@
 /**
  * `echomq counts`: job counts by state.
  *
- * Counting is one atomic operation. Oldest age reads every lane and throughput reads two more keys, so both are opt-in.
+ * Counting is one atomic operation. The oldest age, the throughput and the waits take further reads, so they are
+ * opt-in.
  */
 
 import { type Command, Option } from "commander";
 import { THROUGHPUT_MINUTES_MAX } from "../../core/support/defaults.ts";
+import { spanText } from "../../core/support/duration-text.ts";
 import type { MinuteCount } from "../../features/admin/queue-queries.ts";
 import { COUNT_WORDS } from "../../features/command/state-names.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
-import { spanText } from "../argument/duration-option.ts";
+import { countWaits, type WaitCounts } from "../../features/search/scheduled-waits.ts";
+import { SEARCH_BUDGET_MAX } from "../../features/search/search-jobs.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
@@ -36,6 +39,7 @@ const COUNTS: ServerCommandSpec = {
 interface CountsOptions extends ServerOptions {
   readonly overview?: boolean;
   readonly oldest?: boolean;
+  readonly waits?: boolean;
   readonly minutes?: number;
 }
 
@@ -44,6 +48,7 @@ export function countsCommand(context: CommandContext): Command {
   return serverCommand(COUNTS)
     .argument("<queue>", "queue name")
     .option("--oldest", "show the age of the oldest waiting job, including lanes")
+    .option("--waits", "split the scheduled jobs by what they wait for: a delay, message, permit or job")
     .option(
       "--minutes <n>",
       `show completed and dead jobs per minute for this many minutes, 1 to ${THROUGHPUT_MINUTES_MAX}`,
@@ -53,12 +58,15 @@ export function countsCommand(context: CommandContext): Command {
       new Option(
         "--overview",
         "count stored jobs by state, with lanes under pending; fast for any number of lanes",
-      ).conflicts(["oldest", "minutes"]),
+      ).conflicts(["oldest", "minutes", "waits"]),
     )
     .action(async (queue: string, options: CountsOptions) => {
       if (options.overview) return await printOverview(context, queue, options);
       const { host } = context;
-      const report = await withQueue({ context, spec: COUNTS, options, queue }, (core) => readCounts(core, options));
+      const report = await withQueue({ context, spec: COUNTS, options, queue }, async (core, engine) => ({
+        ...(await readCounts(core, options)),
+        ...(options.waits && { waits: await countWaits(engine, queue, SEARCH_BUDGET_MAX) }),
+      }));
       if (options.json === true) writeJson(host, report);
       else host.out.write(countsText(report, COUNT_WORDS, host.out));
     });
@@ -84,6 +92,7 @@ interface CountsReport {
   readonly oldestPendingAgeMs?: number | null;
   /** Oldest first, ending with the current minute. */
   readonly minutes?: readonly MinuteCount[];
+  readonly waits?: WaitCounts;
 }
 
 async function readCounts(core: QueueCore, { oldest = false, minutes }: CountsOptions): Promise<CountsReport> {
@@ -105,7 +114,7 @@ async function readCounts(core: QueueCore, { oldest = false, minutes }: CountsOp
 }
 
 function countsText(
-  { queue, isPaused, counts, cancelledTotal, failedCleanUpTotal, oldestPendingAgeMs, minutes }: CountsReport,
+  { queue, isPaused, counts, cancelledTotal, failedCleanUpTotal, oldestPendingAgeMs, minutes, waits }: CountsReport,
   words: readonly string[],
   out: Output,
 ): string {
@@ -113,6 +122,7 @@ function countsText(
   const width = Math.max(...rows.map(([, value]) => value.length));
   const labelWidth = Math.max(...words.map(({ length }) => length));
   const lines = rows.map(([label, value]) => `  ${label.padEnd(labelWidth)}  ${value.padStart(width)}`);
+  if (waits !== undefined) lines.push(...waitLines(waits));
   const causes = causeTexts(cancelledTotal, failedCleanUpTotal);
   if (causes.length > 0) lines.push(`  of all jobs that have died: ${causes.join(", ")}`);
   if (oldestPendingAgeMs !== undefined) {
@@ -121,6 +131,21 @@ function countsText(
   lines.push(...(minutes ?? []).map(minuteLine));
   const title = paint(out, "strong", printable(queue)) + (isPaused ? paint(out, "note", "  paused") : "");
   return `${title}\n${lines.join("\n")}\n`;
+}
+
+function waitLines({ delay, message, permit, job, blocked, isPartial }: WaitCounts): string[] {
+  const rows = [
+    [delay, "delayed or sleeping"],
+    [message, "waiting for a message"],
+    [permit, "waiting for a permit"],
+    [job, "waiting for another job"],
+    [blocked, "blocked"],
+  ] as const;
+  const width = Math.max(...rows.map(([count]) => String(count).length));
+  return [
+    `  of the ${isPartial ? `first ${SEARCH_BUDGET_MAX} ` : ""}scheduled jobs:`,
+    ...rows.map(([count, label]) => `    ${String(count).padStart(width)}  ${label}`),
+  ];
 }
 
 function minuteLine({ atMs, completed, failed, cancelled, failedCleanUps }: MinuteCount): string {

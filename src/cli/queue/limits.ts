@@ -4,6 +4,7 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import { LANE_LIMIT_MAX } from "../../core/support/defaults.ts";
 import { RATE_CLAIMS_MAX, RATE_LIMIT_ALGORITHMS, type Rate, type RateLimitAlgorithm } from "../../core/support/rate.ts";
 import type { QueueLimiter } from "../../features/permits/queue-limiters.ts";
+import { limitsText } from "../../features/permits/reported-limits.ts";
 import type { LimitsChange, QueueLimits } from "../../features/rate-limit/limits.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
@@ -182,13 +183,14 @@ function linesOf({
   return rateLimitedUntil === 0 ? lines : [...lines, `rate-limited until ${new Date(rateLimitedUntil).toISOString()}`];
 }
 
-function limiterLine({ name, key, waiting, status }: QueueLimiter): string {
+function limiterLine({ name, key, waiting, status, limits }: QueueLimiter): string {
   const { held = 0, holders = [], pausedMs = 0, waiting: inAll = 0 } = status ?? {};
   const names = holders.slice(0, HOLDERS_MAX).map(({ jobId, queue }) => `${jobId} of ${JSON.stringify(queue)}`);
   const parts = [
     `${waiting} waiting${inAll > waiting ? ` (${inAll} in all queues)` : ""}`,
     pausedMs > 0 && `paused for ${pausedMs} ms`,
     held > 0 && `${held} held${names.length > 0 ? ` by ${names.join(", ")}` : ""}`,
+    limits !== undefined && `allows ${limitsText(limits, held)}`,
   ];
   const copy = key === undefined ? "" : ` key ${JSON.stringify(key)}`;
   return printable(`limiter  ${JSON.stringify(name)}${copy}: ${parts.filter(Boolean).join("; ")}`);

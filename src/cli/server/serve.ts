@@ -5,13 +5,14 @@
  */
 
 import { Command, Option } from "commander";
+import { durationText } from "../../core/support/duration-text.ts";
 import { createServer } from "../../integrations/server/index.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { openFileEngine } from "../../runtime/platform/node-file-engine.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../storage/embedded/embedded-engine.ts";
 import type { FsyncMode } from "../../storage/embedded/journal/journal-start.ts";
-import { durationOption, durationText } from "../argument/duration-option.ts";
+import { durationOption } from "../argument/duration-option.ts";
 import { folderPath, givenText, listenHost } from "../argument/non-empty-text.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";

@@ -6,10 +6,11 @@
 
 import { Argument, type Command, InvalidArgumentError, Option } from "commander";
 import { CONCURRENCY_DEFAULT, CONCURRENCY_MAX, WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
+import { durationText } from "../../core/support/duration-text.ts";
 import { SandboxHost } from "../../runtime/sandbox/sandbox-host.ts";
 import { SANDBOX_MODES, type SandboxMode } from "../../runtime/sandbox/sandbox-options.ts";
 import type { PrometheusMetrics } from "../../runtime/telemetry/prometheus.ts";
-import { durationOption, durationText } from "../argument/duration-option.ts";
+import { durationOption } from "../argument/duration-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import type { CommandContext } from "../command-context.ts";
 import {

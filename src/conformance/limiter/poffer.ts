@@ -37,6 +37,10 @@ export const pofferScenarios: readonly ScenarioDraft[] = [
       same(await offered(t, "a", 2, 0, 2), 0, "returning them");
       same((await t.snapshot()).size, 0, "the number of keys");
       same(await offered(t, "b", 2, 5), 2, "the second queue's offers");
+      const limits = await t.command("HGET", t.key("permits:usage"), "limits");
+      same(limits, ["0", ...hourly(2)].join(" "), "the limits while jobs wait");
+      await offered(t, "b", 2, 0, 2);
+      same((await t.snapshot()).size, 0, "the number of keys afterwards");
     },
   },
   {

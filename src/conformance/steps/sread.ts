@@ -1,7 +1,7 @@
 /** `SREAD` scenarios: a job's journal is read in one call. */
 
 import type { Reply } from "../../core/engine/engine.ts";
-import { listOf } from "../../features/command/command-reply.ts";
+import { listOf, pairsOf } from "../../features/command/command-reply.ts";
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { journalOf, suspended, withStep } from "../step-world.ts";
@@ -37,6 +37,21 @@ export const sreadScenarios: readonly ScenarioDraft[] = [
       same(await read(), ["1", "done", "s:a", "writes"], "a small journal");
       await t.act("SSAVE", [id, "1", "2", "w:large", "stamp"]);
       same(await read(), ["1", "2", "brief", "stamp", "w:large", "writes"], "a large journal");
+    },
+  },
+  {
+    name: "sread_headers",
+    contract: "With `headers`, steps come without their results, and messages without their data.",
+    async run(t) {
+      const id = await withStep(t);
+      await t.act("SSAVE", [id, "1", "2", "s:b", "head\nre\nsult", "dying", "two\nlines"]);
+      await t.act("SSEND", [id, "go", "da\0ta", ""]);
+      const fields = pairsOf(listOf(await t.act("SREAD", [id, "headers"])).at(-1) ?? null);
+      same(
+        ["s:a", "s:b", "dying", "m:1"].map((field) => fields.get(field)?.replace(/^\d+/, "")),
+        ["done", "head", "two\nlines", "\0go\0"],
+        "the fields",
+      );
     },
   },
   {

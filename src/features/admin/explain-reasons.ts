@@ -74,6 +74,10 @@ export type Reason =
       readonly completed: number;
       /** The step that it has reached, if it is not suspended. */
       readonly at?: string;
+      /** Up to 20 steps and undos whose functions have been running for about a second or more. */
+      readonly running?: readonly Pick<StepInfo, "name" | "kind">[];
+      /** Up to 20 names of messages that it was sent and that no wait has taken. */
+      readonly unread?: readonly string[];
       /** Present while its undos run. */
       readonly cleanUp?: "running";
       readonly waiting: readonly Pick<StepInfo, "name" | "kind" | "dueAt" | "for" | "child" | "limiter">[];

@@ -2,6 +2,7 @@
 
 import { quote } from "../../protocol/quote.ts";
 import type { ParentName } from "../flow/flow-parents.ts";
+import { limitsText } from "../permits/reported-limits.ts";
 import type { Reason } from "./explain-reasons.ts";
 
 /** Describes the job's parents. */
@@ -118,7 +119,7 @@ function activeWords({ worker, token, leaseLeftMs, isCancelled }: Extract<Reason
 /** The most holders of a limiter that are named. */
 const HOLDERS_MAX = 3;
 
-function limiterWords({ name, key, status }: Extract<Reason, { kind: "limiter" }>): string {
+function limiterWords({ name, key, status, limits }: Extract<Reason, { kind: "limiter" }>): string {
   const wait = `It waits for a permit of the limiter ${quote(name)}${key === undefined ? "" : ` for the key ${quote(key)}`}.`;
   if (status === undefined) return wait;
   const { held, holders, waiting, pausedMs } = status;
@@ -126,6 +127,7 @@ function limiterWords({ name, key, status }: Extract<Reason, { kind: "limiter" }
   const by = names.length === 0 ? "" : `, by ${names.join(", ")}${held > names.length ? " and others" : ""}`;
   const sentences = [
     wait,
+    limits !== undefined && `Limits: ${limitsText(limits, held)}.`,
     pausedMs > 0 && `The limiter is paused for another ${spanOf(pausedMs)}.`,
     waiting > 0 && `${countOf(waiting, "job")} waiting for it in all queues.`,
     held > 0 && `${countOf(held, "permit")} held${by}.`,
@@ -133,7 +135,7 @@ function limiterWords({ name, key, status }: Extract<Reason, { kind: "limiter" }
   return sentences.filter(Boolean).join(" ");
 }
 
-function stepWords({ completed, waiting, at, cleanUp }: Extract<Reason, { kind: "steps" }>): string {
+function stepWords({ completed, waiting, at, cleanUp, running, unread }: Extract<Reason, { kind: "steps" }>): string {
   const sentences = waiting.map(({ name, kind, dueAt, child, limiter, for: names = [] }) => {
     if (limiter !== undefined) return `Step ${quote(name)} waits for the limiter ${quote(limiter)}.`;
     const action = {
@@ -149,7 +151,13 @@ function stepWords({ completed, waiting, at, cleanUp }: Extract<Reason, { kind: 
     }[kind];
     return `Step ${quote(name)} ${action}${dueAt === undefined ? "" : ` until ${isoOf(dueAt)}`}.`;
   });
-  const reached = at === undefined ? "" : `, and has reached step ${quote(at)}`;
+  if (unread !== undefined) {
+    const names = unread.map((name) => quote(name)).join(", ");
+    sentences.push(`It was sent the message${unread.length > 1 ? "s" : ""} ${names}, which no step has read.`);
+  }
+  const functions = running?.map(({ name, kind }) => `${kind === "undo" ? "the undo of" : "step"} ${quote(name)}`);
+  const place = functions === undefined ? `has reached step ${quote(at)}` : `is running ${functions.join(", ")}`;
+  const reached = at === undefined ? "" : `, and ${place}`;
   const progress = `It has completed ${completed === 1 ? "1 step" : `${completed} steps`}${reached}.`;
   return [...(cleanUp === "running" ? ["It is cleaning up before it dies."] : []), progress, ...sentences].join(" ");
 }

@@ -17,11 +17,13 @@ import { type JobPlace, readFields } from "../flow/job-place.ts";
 import { cleanUpOf, isCrashError } from "../job/clean-up-state.ts";
 import { type LimiterWait, parseLimiterWait } from "../permits/limiter-lines.ts";
 import { readAwaitedLimiter } from "../permits/queue-limiters.ts";
+import type { Journal } from "../steps/journal/journal.ts";
 import { readOutline } from "../steps/journal/journal-reader.ts";
 import { StepCommands } from "../steps/journal/step-commands.ts";
 import { readBlocked } from "../steps/operator/blocked-jobs.ts";
 import { currentSteps } from "../steps/operator/current-steps.ts";
 import { listSteps } from "../steps/operator/read-steps.ts";
+import { readRunning } from "../steps/operator/running-steps.ts";
 import { withoutSuspended } from "../steps/operator/suspended-jobs.ts";
 import { hindrancesOf, pauseOf, type Reason, reasonsOf } from "./explain-reasons.ts";
 import { type ExplainSource, type ExplainState, infoOf, LISTED_NAMES_MAX, readHolds } from "./explain-state.ts";
@@ -143,16 +145,26 @@ async function withWorkflowState(
 
 /** Describes the steps of a workflow that waits for something else, or is running. */
 async function progressReasons(engine: Engine, job: JobPlace): Promise<Reason[]> {
-  const read = await readOutline(new StepCommands(engine, job));
+  const read = await readOutline(new StepCommands(engine, job), "headers");
   if (read === "gone") return [];
   const completed = listSteps(read.journal).filter(({ state }) => state === "completed").length;
   const [step] = currentSteps(read.journal, false);
-  return step === undefined ? [] : [{ kind: "steps", completed, at: step.name, waiting: [] }];
+  const running = (await readRunning(engine, job, read)).map(({ name, kind }) => ({ name, kind }));
+  const at = (running[0] ?? step)?.name;
+  if (at === undefined) return [];
+  return [
+    { kind: "steps", completed, at, waiting: [], ...(running.length > 0 && { running }), ...unreadOf(read.journal) },
+  ];
+}
+
+function unreadOf({ messages }: Journal): { unread?: string[] } {
+  const names = new Set(messages.map(({ name }) => name));
+  return names.size === 0 ? {} : { unread: [...names].slice(0, LISTED_NAMES_MAX) };
 }
 
 /** Returns the limiters that steps wait for, and then the steps. */
 async function stepsReasons(engine: Engine, job: JobPlace, info: ExplainState): Promise<Reason[]> {
-  const read = await readOutline(new StepCommands(engine, job));
+  const read = await readOutline(new StepCommands(engine, job), "headers");
   if (read === "gone") return [{ kind: "steps", completed: 0, waiting: [] }];
   const steps = listSteps(read.journal);
   const waiting = steps.filter(({ state }) => state === "waiting").slice(0, LISTED_NAMES_MAX);
@@ -171,6 +183,7 @@ async function stepsReasons(engine: Engine, job: JobPlace, info: ExplainState): 
         limiter,
         for: names,
       })),
+      ...unreadOf(read.journal),
     },
   ];
 }

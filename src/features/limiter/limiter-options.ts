@@ -10,7 +10,7 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { LimiterLimits } from "../permits/limiter-host.ts";
 
-/** Options of a limiter. Give every process the same limits, because the server stores only their usage. */
+/** Options of a limiter. Give every process the same limits, because the server applies those of each caller. */
 export interface LimiterOptions {
   /** Calls that may run at once, 1 to 100,000. Default: no limit. */
   readonly concurrency?: number;

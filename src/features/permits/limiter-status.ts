@@ -35,7 +35,7 @@ export function permitName(id: string, host: LimiterHost | undefined): Bytes {
   return host === undefined ? id : bytesOf(`${id} ${host.jobId} ${host.queue}`).slice(0, NAME_BYTES_MAX);
 }
 
-/** Without `rates`, which only a `Limiter` knows, `remaining` is empty. */
+/** `remaining` has one figure for each limit in `rates`. */
 export async function readLimiterStatus(
   engine: Engine,
   name: string,

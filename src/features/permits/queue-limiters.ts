@@ -1,9 +1,10 @@
-/** Reads the limiters that a queue's jobs wait for, for operators. It needs no `Limiter` and none of its limits. */
+/** Reads the limiters that a queue's jobs wait for, for operators. It needs no `Limiter`. */
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { readLimiterLines } from "./limiter-lines.ts";
 import { type LimiterStatus, readLimiterStatus } from "./limiter-status.ts";
+import { limitsOf, type ReportedLimits, readLimitWords } from "./reported-limits.ts";
 
 /** A limiter, or one key's copy of it, that a job waits for. */
 export interface AwaitedLimiter {
@@ -11,6 +12,8 @@ export interface AwaitedLimiter {
   readonly key: string | undefined;
   /** Its state across all queues. Absent if this connection cannot read it, as without permission for its keys. */
   readonly status: Omit<LimiterStatus, "remaining"> | undefined;
+  /** Absent without a `status`, and until a worker of 0.5.0 or later has reported them. */
+  readonly limits?: ReportedLimits;
 }
 
 /** An entry of `queue.limiters()`. */
@@ -19,7 +22,7 @@ export interface QueueLimiter extends AwaitedLimiter {
   readonly waiting: number;
 }
 
-/** How many of a queue's limiters get a `status`, which costs two calls each. */
+/** How many of a queue's limiters get a `status`, which costs three calls each. */
 const STATUSES_MAX = 10;
 
 /** Returns up to 100 limiters, the one with the most waiting jobs first. */
@@ -40,8 +43,9 @@ export async function readAwaitedLimiter(
   key: string | undefined,
 ): Promise<AwaitedLimiter> {
   try {
-    const { remaining: _, ...status } = await readLimiterStatus(engine, name, key);
-    return { name, key, status };
+    const words = await readLimitWords(engine, name, key);
+    const { remaining, ...status } = await readLimiterStatus(engine, name, key, words.slice(1));
+    return { name, key, status, ...(words.length > 0 && { limits: limitsOf(words, remaining) }) };
   } catch (error) {
     if (!isEchoMQError(error)) throw error;
     return { name, key, status: undefined };

@@ -88,6 +88,7 @@ export function readOnlyStepHost(
     noteUse: ignore,
     noteEmptied: ignore,
     extendTimeout: ignore,
+    noteFunction: ignore,
     poll: unreachable,
     chargeRetry: unreachable,
     suspend: unreachable,

@@ -1,4 +1,4 @@
-/** Says in a few words what a workflow is doing, for the lists of the command line and the dashboard. */
+/** Says in a few words what a job is doing, for the lists of the command line and the dashboard. */
 
 import { quote } from "../../protocol/quote.ts";
 import type { Mismatch } from "../job/blocked-state.ts";
@@ -17,9 +17,16 @@ export function activityText(job: JobSummary, hasTime: boolean): string | undefi
   const parts = [
     cleanUp === "running" ? "cleaning up" : job.isCancelled && job.isWorkflow && "cancelled",
     limiter !== undefined && limiter !== step?.limiter && `waits for limiter ${quote(limiter)}`,
+    job.isSuspended !== true && delayText(job, hasTime),
     step === undefined ? job.isSuspended && "suspended" : `${stepText(step, job)}${until}${more}`,
   ];
   return parts.filter(Boolean).join(", ") || undefined;
+}
+
+/** A job that waits for a retry shows its error instead. */
+function delayText({ waitKind, dueAt, isRetrying }: JobSummary, hasTime: boolean): string | undefined {
+  if (waitKind === "job") return "waits for an earlier job";
+  return hasTime && dueAt !== undefined && !isRetrying ? `delayed until ${timeText(dueAt)}` : undefined;
 }
 
 function mismatchText({ reason, expected, called }: Mismatch): string {
@@ -29,8 +36,9 @@ function mismatchText({ reason, expected, called }: Mismatch): string {
   return expected === undefined ? actual : `expected ${quote(expected)}, but ${actual}`;
 }
 
-function stepText({ name, kind, state, for: names = [], limiter }: CurrentStep, job: JobSummary): string {
+function stepText({ name, kind, state, for: names = [], limiter, runningSince }: CurrentStep, job: JobSummary): string {
   const step = kind === "undo" ? `the undo of ${quote(name)}` : `step ${quote(name)}`;
+  if (runningSince !== undefined) return `running ${step}`;
   if (state !== "waiting") return `after ${step}`;
   if (kind === "children") return "waits for its children";
   if (job.isSuspended !== true) return `at ${step}`;

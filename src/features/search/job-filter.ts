@@ -5,7 +5,7 @@ import { looksLikeSeconds } from "../../core/support/unix-seconds.ts";
 import { badOption } from "../admin/list-key.ts";
 import { assertListedState, LISTED_STATES, type ListedState } from "../command/state-names.ts";
 import type { CleanUpState } from "../job/clean-up-state.ts";
-import type { Candidate, JobSummary } from "./job-summary.ts";
+import type { Candidate, JobSummary, WaitKind } from "./job-summary.ts";
 
 /** Selects the jobs that meet every given condition. */
 export interface JobFilter {
@@ -27,6 +27,8 @@ export interface JobFilter {
   readonly step?: string | undefined;
   /** The exact name of a message or a `Limiter` that the job waits for. */
   readonly waitsFor?: string | undefined;
+  /** What kind of thing a scheduled job waits for. */
+  readonly waitKind?: WaitKind | undefined;
   /** Whether the job is a workflow whose handler does not match its stored steps. */
   readonly blocked?: boolean | undefined;
   /** How far a workflow's clean-up is. */
@@ -38,7 +40,10 @@ export interface JobFilter {
 }
 
 /** The conditions whose value is a name or a search text. */
-export const TEXT_CONDITIONS = ["id", "name", "lane", "error", "payload", "step", "waitsFor"] as const;
+export const TEXT_CONDITIONS = ["id", "name", "lane", "error", "payload", "step", "waitsFor", "waitKind"] as const;
+
+/** The values of the condition `waitKind`. */
+export const WAIT_KINDS = ["delay", "message", "permit", "job"] as const;
 
 /** The values of the condition `cleanUp`. */
 export const CLEAN_UP_STATES = ["running", "done", "failed"] as const;
@@ -66,9 +71,12 @@ export function checkFilter(filter: JobFilter): ListedState[] {
   if (filter.retrying !== undefined) assertBoolean(filter.retrying, "retrying");
   if (filter.cleanUp !== undefined && !CLEAN_UP_STATES.includes(filter.cleanUp))
     throw badOption("cleanUp", filter.cleanUp, "must be running, done or failed");
+  if (filter.waitKind !== undefined && !WAIT_KINDS.includes(filter.waitKind))
+    throw badOption("waitKind", filter.waitKind, "must be delay, message, permit or job");
   const { state = LISTED_STATES } = filter;
   const states = [...new Set([state].flat())];
   for (const each of states) assertListedState(each);
+  if (filter.waitKind !== undefined) return states.filter((each) => each === "scheduled");
   return filter.retrying === true ? states.filter((each) => each === "pending" || each === "scheduled") : states;
 }
 
@@ -83,7 +91,7 @@ export function containsText(text: string | undefined, part: string): boolean {
   return text?.toLowerCase().includes(part.toLowerCase()) === true;
 }
 
-/** Tests every condition except `state`, `id`, `payload` and those of {@link matchesSteps}. */
+/** Tests every condition except `state`, `id`, `payload`, `waitKind` and those of {@link matchesSteps}. */
 export function matches({ job, lastError }: Candidate, filter: JobFilter): boolean {
   const time = job.finishedAt ?? job.createdAt;
   const { name = job.name, lane = job.lane, retrying = job.isRetrying, since = time, until = time, error } = filter;

@@ -17,6 +17,7 @@ import type { PageSource } from "../job/job-page.ts";
 import { checkFilter, containsText, type JobFilter, matches, matchesSteps } from "./job-filter.ts";
 import { type JobSummary, readCandidate } from "./job-summary.ts";
 import type { LaneWalk } from "./lane-walk.ts";
+import { withWait } from "./scheduled-waits.ts";
 import { formatCursor, type Position, parseCursor } from "./search-cursor.ts";
 import { withCurrentSteps } from "./workflow-steps.ts";
 
@@ -110,11 +111,13 @@ export class JobScan {
   /** Returns those of the given jobs that are in one of `states` and match the rest of the filter. */
   async select(ids: readonly string[], states: readonly ListedState[]): Promise<JobSummary[]> {
     this.scanned += Math.max(1, ids.length);
-    const { payload } = this.#filter;
+    const { payload, waitKind } = this.#filter;
     const select = async (id: string): Promise<JobSummary[]> => {
       const found = await readCandidate(this.#source.engine, this.#keys, id);
       if (found === undefined || !states.includes(found.job.state) || !matches(found, this.#filter)) return [];
-      return payload === undefined || containsText(await this.#payloadText(id), payload) ? [found.job] : [];
+      const job = waitKind === undefined ? found.job : await withWait(this.#source.engine, this.#keys, found.job);
+      if (job.waitKind !== waitKind) return [];
+      return payload === undefined || containsText(await this.#payloadText(id), payload) ? [job] : [];
     };
     const found = (await Promise.all(ids.map(select))).flat();
     if (this.#filter.step === undefined && this.#filter.waitsFor === undefined) return found;

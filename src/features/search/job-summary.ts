@@ -4,8 +4,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { idTime, isValidId } from "../../protocol/id.ts";
-import { PARKED_AT } from "../../protocol/score.ts";
-import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import { bytesReply, listOf } from "../command/command-reply.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 import { LISTED_STATES, type ListedState } from "../command/state-names.ts";
 import { aliasText } from "../deduplication/dedup-name.ts";
@@ -14,13 +13,27 @@ import { type CleanUpState, cleanUpOf } from "../job/clean-up-state.ts";
 import { lastRun } from "../job/job-history.ts";
 import type { CurrentStep } from "../steps/operator/current-steps.ts";
 
+/**
+ * What a scheduled job waits for. The first that applies counts:
+ *
+ * - `permit`: a `Limiter`.
+ * - `message`: a message, with or without a timeout.
+ * - `job`: a child, or an earlier job with its deduplication ID.
+ * - `delay`: only the end of a delay, backoff or sleep.
+ */
+export type WaitKind = "delay" | "message" | "permit" | "job";
+
 /** A job without its data. Times are server milliseconds. */
 export interface JobSummary {
   readonly id: string;
   readonly name: string;
   readonly state: ListedState;
-  /** The number of claims. */
+  /** The number of runs, including those that resumed it after a wait or a crash. */
   readonly attempts: number;
+  /** Its current or latest attempt, as `job.attempt` counts them. 0 until it runs, also after a manual retry. */
+  readonly attempt: number;
+  /** Present if it is scheduled and not blocked. */
+  readonly waitKind?: WaitKind;
   readonly priority: number;
   /** Whether it is pending or scheduled after a failed attempt. */
   readonly isRetrying: boolean;
@@ -35,8 +48,8 @@ export interface JobSummary {
   /** How far a workflow's clean-up is, if it has begun. */
   readonly cleanUp?: CleanUpState;
   /**
-   * Up to 20 steps that a workflow waits at, or else the step that ended last. Absent for a completed job, and once a
-   * page has read 4 MiB of stored steps.
+   * Up to 20 steps that a workflow runs or waits at, or else the step that ended last. Absent for a completed job, and
+   * once a page has read 4 MiB of stored steps.
    */
   readonly steps?: readonly CurrentStep[];
   /** The `Limiter` whose permit it waits for. It then has no `dueAt`. */
@@ -65,7 +78,7 @@ export interface Candidate {
 
 const FIELDS = [
   ..."state name attempts priority alias group owner worker last_error started_at finished_at".split(" "),
-  ..."steps cancel clean_up blocked limiter".split(" "),
+  ..."steps cancel clean_up blocked limiter stalled deferred retried_after".split(" "),
 ];
 
 const HEADLINE_MAX = 500;
@@ -73,7 +86,7 @@ const HEADLINE_MAX = 500;
 /** As `errorText` writes it. */
 const CODE_LINE = /^ {4}code: "?([\w.-]+)"?$/m;
 
-/** Reads one job, without `dueAt`. Returns `undefined` if it is missing or malformed. */
+/** Reads one job, without `dueAt` and `waitKind`. Returns `undefined` if it is missing or malformed. */
 export async function readCandidate(engine: Engine, keys: QueueKeys, id: string): Promise<Candidate | undefined> {
   if (!isValidId(id)) return undefined;
   const values = listOf(await engine.command(["HMGET", keys.row(id), ...FIELDS]));
@@ -89,6 +102,7 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
     name: text("name") ?? NAME_DEFAULT,
     state,
     attempts: Number(row.get("attempts") ?? 0),
+    attempt: attemptOf(row, state),
     priority: Number(row.get("priority") ?? 0),
     isRetrying: lastError !== undefined && (state === "pending" || state === "scheduled"),
     ...workflowFields(row, state),
@@ -101,6 +115,16 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
     ...lastRun(row),
   };
   return { job, lastError };
+}
+
+function attemptOf(row: ReadonlyMap<string, Bytes>, state: ListedState): number {
+  const count = (field: string) => Number(row.get(field)) || 0;
+  const runs = count("attempts");
+  if (runs <= count("retried_after")) return 0;
+  // A run that ended in a wait has not ended its attempt.
+  const isWaiting =
+    state === "awaiting_children" || row.get("steps") === String(runs) || row.get("limiter")?.startsWith(`${runs} `);
+  return Math.max(1, runs - count("stalled") - count("deferred") + (isWaiting && state !== "active" ? 1 : 0));
 }
 
 /** Each is absent unless it applies. */
@@ -118,11 +142,4 @@ function workflowFields(row: ReadonlyMap<string, Bytes>, state: ListedState): Pa
     ...(cleanUp !== undefined && { cleanUp }),
     ...(state === "scheduled" && note?.startsWith(ofLastRun) && { limiter: textOf(note.slice(ofLastRun.length)) }),
   };
-}
-
-/** Adds the due time to a scheduled job. */
-export async function withDueTime(engine: Engine, keys: QueueKeys, job: JobSummary): Promise<JobSummary> {
-  if (job.state !== "scheduled" || job.limiter !== undefined) return job;
-  const score = await engine.command(["ZSCORE", keys.schedule, job.id]);
-  return score === null || numberReply(score) === PARKED_AT ? job : { ...job, dueAt: numberReply(score) };
 }

@@ -6,8 +6,9 @@ import { badOption } from "../admin/list-key.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import type { JobFilter } from "./job-filter.ts";
 import { JobScan, type ScanSource } from "./job-scan.ts";
-import { type JobSummary, withDueTime } from "./job-summary.ts";
+import type { JobSummary } from "./job-summary.ts";
 import { walkLanesLazily } from "./lane-walk.ts";
+import { withWait } from "./scheduled-waits.ts";
 import { withCurrentSteps } from "./workflow-steps.ts";
 
 const BUDGET_DEFAULT = 2000;
@@ -49,7 +50,7 @@ export async function searchJobs(source: ScanSource, filter: JobFilter, options:
     found.push(...(await scan.step(limit - found.length, budget - scan.scanned)));
   }
   const keys = new QueueKeys(source.queue);
-  const timed = await Promise.all(found.map((job) => withDueTime(source.engine, keys, job)));
+  const timed = await Promise.all(found.map((job) => withWait(source.engine, keys, job)));
   const { jobs } = await withCurrentSteps(source, timed);
   return { jobs, cursor: scan.cursor, scanned: scan.scanned };
 }

@@ -77,4 +77,9 @@ export interface StepHost {
   noteEmptied(step: string, className: string): void;
   /** Restarts the job's timeout, extended by the time for which running steps may still run; 0 if there are none. */
   extendTimeout(ms: number): void;
+  /**
+   * Records that a step's function starts or, without `startedAt`, has ended. It also extends the timeout, which saves
+   * a sandbox a message.
+   */
+  noteFunction(name: string, change: { readonly startedAt?: number; readonly remainingMs: number }): void;
 }

@@ -24,7 +24,13 @@ import {
 import { affordable, slackMs } from "../logic/limiter/windows.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { allowanceOf, type Newcomers, readNewcomers, saveNewcomers } from "../store/limits/newcomers.ts";
-import { countWaitedLanes, forgetRefused, forgetWaitedLanes, limiterOf } from "../store/limits/permits.ts";
+import {
+  countWaitedLanes,
+  forgetRefused,
+  forgetWaitedLanes,
+  limiterOf,
+  reportLimits,
+} from "../store/limits/permits.ts";
 import { entryOf, saveWaitingQueue, type WaitingQueue } from "../store/limits/waiting-queues.ts";
 
 /** The position of `permits:lanes` in the keys. */
@@ -130,6 +136,14 @@ function firstNewcomer(s: Server, key: Bytes, newcomers: Newcomers, own: Waiting
   return first;
 }
 
+/** Joins the concurrency and the rate limits with spaces. */
+function joinLimits(args: Bytes[]): Bytes {
+  let limits = args[CONCURRENCY];
+  const stop = args.length;
+  for (let at = RATES; at < stop; at += 1) limits = `${limits} ${args[at]}`;
+  return limits;
+}
+
 /**
  * Keys: permits, waiting, deferred, usage, lanes. Arguments: queue, waiting, cost, unused, concurrency, poll, rate
  * limits.
@@ -166,6 +180,8 @@ export function poffer(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   own.liveUntil = s.now() + ms + LAPSE_MS;
   saveWaitingQueue(s, limiter, supply.queues, own);
   saveNewcomers(s, limiter, newcomers);
+  const limits = joinLimits(args);
+  if (own.waitingJobs > 0 && supply.storedLimits !== limits) reportLimits(s, limiter, limits);
   if (waitedLanes > 0 && countWaiting(supply, own) === 0) forgetWaitedLanes(s, keys[LANES]);
   return [count, ms, member];
 }

@@ -6,7 +6,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSread } from "../check/steps/sread.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readFields } from "../store/job.ts";
-import { isLargeJournal, readJournal, readJournalMarks } from "../store/journal.ts";
+import { isLargeJournal, readJournal, readJournalHeaders, readJournalMarks } from "../store/journal.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -14,8 +14,8 @@ const CANCEL = 1;
 const STEPS = 2;
 
 /**
- * Keys: row, base. Arguments: id, optionally `brief`. Returns the time, the cancellation reason, the state and the
- * journal's fields, or -1 when gone.
+ * Keys: row, base. Arguments: id, optionally `brief` or `headers`. Returns the time, the cancellation reason, the state
+ * and the journal's fields, or -1 when gone.
  */
 export function sread(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSread(s, keys, args);
@@ -23,7 +23,10 @@ export function sread(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const fields = readFields(s, keys[0], ["state", "cancel", "steps"]);
   if (fields[STATE] === false) return -1;
   let journal: Bytes[] = [];
-  if (fields[STEPS] !== false)
-    journal = args.length > 1 && isLargeJournal(s, keys[0]) ? readJournalMarks(s, keys[0]) : readJournal(s, keys[0]);
+  if (fields[STEPS] !== false) {
+    if (args.length > 1 && isLargeJournal(s, keys[0])) journal = readJournalMarks(s, keys[0]);
+    else if (args.length > 1 && args[1] === "headers") journal = readJournalHeaders(s, keys[0]);
+    else journal = readJournal(s, keys[0]);
+  }
   return [s.now(), fields[CANCEL], fields[STATE], journal];
 }

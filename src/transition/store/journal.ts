@@ -54,6 +54,31 @@ export function readJournal(s: Server, row: Bytes): Bytes[] {
   return s.call("HGETALL", stepsKey(row));
 }
 
+/** Cuts the result off a step, and the data off a message. */
+function withoutContent(s: Server, field: Bytes, value: Bytes): Bytes {
+  const prefix = field.slice(0, 2);
+  if (prefix === "m:") {
+    const nameAt = value.indexOf("\0") + 1;
+    const rest = s.between(value, nameAt, value.length);
+    return s.between(value, 0, nameAt + rest.indexOf("\0") + 1);
+  }
+  if (prefix !== "s:" && prefix !== "i:") return value;
+  const cut = value.indexOf("\n");
+  return cut < 0 ? value : s.between(value, 0, cut);
+}
+
+/** Like {@link readJournal}, without results and message data. */
+export function readJournalHeaders(s: Server, row: Bytes): Bytes[] {
+  const stored = readJournal(s, row);
+  const pairs: Bytes[] = [];
+  const stop = stored.length;
+  for (let i = 0; i < stop; i += 2) {
+    pairs[pairs.length] = stored[i];
+    pairs[pairs.length] = withoutContent(s, stored[i], stored[i + 1]);
+  }
+  return pairs;
+}
+
 /** Whether its workers read the journal in pages. */
 export function isLargeJournal(s: Server, row: Bytes): boolean {
   return s.call("HEXISTS", stepsKey(row), "w:large") === 1;
@@ -82,6 +107,7 @@ export function readJournalMarks(s: Server, row: Bytes): Bytes[] {
     "from",
     "due",
     "repeats",
+    "running",
   ];
   const values = readJournalFields(s, row, fields);
   const pairs: Bytes[] = ["brief", "1"];

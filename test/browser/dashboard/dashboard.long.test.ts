@@ -72,6 +72,7 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       own(new Worker(NAME, handler, { connection }));
       await open("job", { id: (await queue.add("ask", {})).id });
       await see(HOSTILE);
+      await page.locator(".moment.active", { hasText: "draft" }).locator(".step-bar").waitFor();
       if (kind === "embedded") await expectAccessible(page);
       goOn();
       await see(`${HOSTILE} and more`);
@@ -150,7 +151,7 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       await see("not valid JSON");
       await submit("Save and retry", { payload: "[ 9007199254740993 ]" });
       expect(new TextDecoder().decode((await queue.getJob(id!))!.payload)).toBe("[9007199254740993]");
-      await see("Attempt 1 failed");
+      await see("Run 1 failed");
       await open("job", { id: other });
       await press("Retry");
       await eventually(() => count("pending")).toBe(2);
@@ -373,6 +374,32 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       await press("Retry clean-up");
       for (const text of ["Cleaned up", "Undo charge"]) await see(text);
       if (kind === "embedded") await expectAccessible(page);
+    });
+
+    it("separates waiting and blocked workflows from delayed jobs", async () => {
+      const { page, open, see, queue, connection, own, count } = await setup();
+      let name = "review";
+      own(new Worker(NAME, (_, { step }) => step.version(1).then(() => step.wait(name)), { connection }));
+      await queue.add("later", {}, { delay: "3d" });
+      for (const jobId of ["order-1", "order-2"]) await queue.add("order", {}, { jobId });
+      await eventually(() => count("scheduled")).toBe(3);
+      name = HOSTILE;
+      await queue.send("order-2", "review");
+      await eventually(() => queue.getBlockedCount()).toBe(1);
+      await open("jobs", { state: "scheduled" });
+      for (const [tab, text] of [
+        ["Delayed", "in 3d"],
+        ["Awaiting a message", "order-1"],
+        ["Blocked", "order-2"],
+      ] as const) {
+        await page.locator(".wait-tabs").getByText(tab).click();
+        await eventually(() => page.locator("tr:has([data-row])").allTextContents()).toEqual([
+          expect.stringContaining(text),
+        ]);
+      }
+      if (kind === "embedded") await expectAccessible(page);
+      await page.locator("[data-row]").click();
+      for (const text of ["Expected review", `Called ${HOSTILE}`, "Not called by this code"]) await see(text);
     });
 
     it("previews and downloads a 16 MiB payload", async () => {

@@ -257,13 +257,16 @@ describe("job", () => {
     const { id } = await queue.add("welcome", { to: "ada" }, { priority: 3, lane: "eu", attempts: 5, delay: "1h" });
     const { code, out } = await run(["job", "mail", id]);
     expect(code).toBe(0);
-    expect(out.replace(/created {3}\S+/, "created   …")).toBe(
-      `${id}  welcome\n  state     scheduled\n  created   …\n  attempts  0\n  priority  3\n  lane      eu\n` +
+    expect(out.replace(/\d{4}-\S+Z/g, "…")).toBe(
+      `${id}  welcome\n  state     scheduled\n  waiting   delayed until …\n  created   …\n  attempts  0\n  priority  3\n  lane      eu\n` +
         `  options   {"attempts":5,"delayMs":3600000}\n  data      {"to":"ada"}\n`,
     );
     const { json } = await runJson(["job", "mail", id]);
     expect(json).toEqual({
       queue: "mail",
+      attempt: 0,
+      waitKind: "delay",
+      activity: expect.stringContaining("delayed until"),
       id,
       name: "welcome",
       state: "scheduled",
@@ -333,7 +336,9 @@ describe("job", () => {
     expect(await run(["job", "mail", ABSENT])).toEqual({
       code: 1,
       out: "",
-      err: `${ABSENT} was not found: it was completed or removed, or never added\n`,
+      err: expect.stringMatching(
+        `^${ABSENT} was not found: it was completed or removed, or never added\n.*removeOnComplete`,
+      ),
     });
     expect(await runJson(["job", "mail", ABSENT])).toEqual({
       code: 1,

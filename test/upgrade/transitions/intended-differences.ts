@@ -74,6 +74,7 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     command === "POFFER" &&
     stored.some(({ current, changed }) => changed.every((field) => hasSpareUnits(current[field]))),
   "A step's retry is charged": ({ command }) => command === "SCHARGE",
+  "Running steps are recorded": ({ command }) => command === "SNOTE",
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */
@@ -81,4 +82,6 @@ export const NEW_DATA: readonly { readonly key: RegExp; readonly field: RegExp }
   // What retention spares.
   { key: /^job:\w+$/, field: /^kept$/ },
   { key: /^metrics:failed$/, field: /^spared/ },
+  // A limiter's limits, for display.
+  { key: /^permits:usage$/, field: /^limits$/ },
 ];

@@ -6,6 +6,7 @@ import { Table } from "../../component/table.tsx";
 import { type Input, useRead } from "../api.ts";
 import { JobLink, Loaded, QueueLink, StateBadge, Time } from "../parts.tsx";
 import { href } from "../route.ts";
+import { KeepAdvice } from "./retention.tsx";
 
 export function FindJob(input: Input<"findJob">) {
   const reading = useRead("findJob", input, 0);
@@ -25,7 +26,7 @@ export function FindJob(input: Input<"findJob">) {
               keyOf={({ queue }) => queue}
               empty={
                 <Empty title="No job has this ID">
-                  Check the ID. Completed jobs are deleted unless their queue keeps them.
+                  Check the ID. Completed jobs are deleted by default. <KeepAdvice />
                 </Empty>
               }
               columns={[

@@ -1,4 +1,4 @@
-/** A job's attempts, newest first, and its log. */
+/** A job's runs, newest first, and its log. */
 
 import { Badge, Card, Code } from "../../component/surfaces.tsx";
 import type { Output } from "../api.ts";
@@ -55,7 +55,7 @@ export function Timeline({ history, error, createdAt }: Details) {
           <li key={attempt.attempt} class={`moment ${TONES[attempt.outcome]}`}>
             <div class="row spread">
               <strong>
-                Attempt {attempt.attempt} {attempt.outcome === "active" ? "is running" : attempt.outcome}
+                Run {attempt.attempt} {attempt.outcome === "active" ? "is in progress" : attempt.outcome}
               </strong>
               <small>
                 {[attempt.worker, optionalDuration(attempt.durationMs)].map((detail) => detail && `${detail} · `)}

@@ -4,7 +4,7 @@ import { X } from "lucide-preact";
 import { useStore } from "../../component/store.ts";
 import { type Input, viewer } from "../api.ts";
 import { Field, submitted } from "../dialog.tsx";
-import { dateTime } from "../format.ts";
+import { dateTime, WAIT_KINDS, type WaitKind } from "../format.ts";
 import { go, hrefWith, isJobId, type Params } from "../route.ts";
 
 const TEXT_FIELDS = {
@@ -23,6 +23,7 @@ const LABELS = {
   until: "Until",
   retrying: "Retrying",
   blocked: "Blocked",
+  waitKind: "Kind of wait",
   cleanUp: "Clean-up",
 };
 const CLEAN_UPS = ["running", "done", "failed"] as const;
@@ -40,6 +41,7 @@ export function filterOf({
   blocked,
   step,
   waitsFor,
+  waitKind,
   cleanUp,
 }: Params): Omit<Input<"jobs">, "queue"> {
   return {
@@ -55,6 +57,7 @@ export function filterOf({
     retrying: retrying ? true : undefined,
     step,
     waitsFor,
+    waitKind: (Object.keys(WAIT_KINDS) as WaitKind[]).find((one) => one === waitKind),
     cleanUp: CLEAN_UPS.find((one) => one === cleanUp),
   };
 }
@@ -62,7 +65,7 @@ export function filterOf({
 function onSubmit(event: Event): void {
   const { field = "", text, since, until, retrying, blocked, cleanUp } = submitted(event);
   const changes: Params = retrying ? { retrying } : {};
-  if (blocked) Object.assign(changes, { blocked, state: "scheduled" });
+  if (blocked) Object.assign(changes, { blocked, waitKind: undefined, state: "scheduled" });
   if (cleanUp) Object.assign(changes, { cleanUp, state: cleanUp === "running" ? "all" : "dead" });
   // A pasted job ID needs neither a field nor a state.
   if (text && (field === "id" || isJobId(text.trim()))) Object.assign(changes, { id: text.trim(), state: "all" });

@@ -4,11 +4,13 @@ import { useEffect, useState } from "preact/hooks";
 import { Badge, Card } from "../../component/surfaces.tsx";
 import { type Input, type Output, useRead } from "../api.ts";
 import { Action } from "../dialog.tsx";
-import { byteSize, duration, number, plural } from "../format.ts";
+import { byteSize, dateTime, duration, number, plural } from "../format.ts";
 import { FilterTabs, Loaded, SearchBox, Time } from "../parts.tsx";
 import { href, hrefWith, useView } from "../route.ts";
+import type { Blocked } from "./blocked-notice.tsx";
 import { Content } from "./job-content.tsx";
 import { ErrorTree } from "./job-history.tsx";
+import { axisOf, endOf, type Span, StepBar } from "./step-bar.tsx";
 import { EndSleepForm, RetryFromStepForm, SendForm } from "./step-forms.tsx";
 
 type Page = Output<"steps">;
@@ -17,6 +19,7 @@ type Filter = NonNullable<Input<"steps">["only"]>;
 interface Place {
   queue: string;
   id: string;
+  blocked?: Blocked;
 }
 type StepProps = Place & { step: Step; state: string };
 
@@ -38,6 +41,7 @@ function statusOf({ step, state }: StepProps): readonly [label: string, tone: st
   if (step.state !== "waiting") return ENDS[step.state];
   // The handler ended without it, as after a race that it lost.
   if (isFinished(state)) return ["Unfinished", ""];
+  if (step.runningSince !== undefined) return ["Running", "active"];
   if (step.limiter !== undefined) return ["Waiting for a permit", "warn"];
   // A step with an undo is stored when it starts.
   if (isFunction(step) && step.dueAt === undefined) return ["Started", "active"];
@@ -138,7 +142,7 @@ function Result({ queue, id, step: { name, excerpt, resultBytes = 0, finishedAt 
   );
 }
 
-function StepAction({ queue, id, step, state }: StepProps) {
+function StepAction({ queue, id, step, state, blocked }: StepProps) {
   const target = { queue, id, step: step.name };
   if (state === "dead" || state === "completed")
     return isNamed(step) ? (
@@ -154,15 +158,16 @@ function StepAction({ queue, id, step, state }: StepProps) {
       </Action>
     );
   const label = step.kind === "sleep" ? "End sleep" : "End backoff";
-  return state === "scheduled" && (step.kind === "sleep" || isFunction(step)) ? (
+  // Promoting a blocked job only tries it again.
+  return state === "scheduled" && !blocked && (step.kind === "sleep" || isFunction(step)) ? (
     <Action class="small" opens={<EndSleepForm {...target} label={label} />}>
       {label}
     </Action>
   ) : null;
 }
 
-function StepMoment(props: StepProps) {
-  const { step } = props;
+function StepMoment({ end, axis, ...props }: StepProps & { end: number | undefined; axis: Span }) {
+  const { step, blocked } = props;
   const { kind, attempts, startedAt, finishedAt } = step;
   const [label, tone] = statusOf(props);
   const details = [
@@ -176,13 +181,19 @@ function StepMoment(props: StepProps) {
         <div class="row grow">
           <strong>{titleOf(step)}</strong>
           <Badge>{label}</Badge>
+          {blocked?.expected === step.name && kind !== "undo" && <Badge tone="bad">Not called by this code</Badge>}
           <small>
             {details.map((detail) => detail && `${detail} · `)}
-            <Time at={startedAt} />
+            {step.state === "waiting" && end !== undefined ? (
+              `${duration(end - startedAt)} so far`
+            ) : (
+              <Time at={startedAt} />
+            )}
           </small>
         </div>
         <StepAction {...props} />
       </div>
+      <StepBar step={step} end={end} axis={axis} />
       <Failures {...step} />
       <Subject {...props} />
       {step.resultBytes !== undefined && isNamed(step) && <Result {...props} />}
@@ -193,7 +204,7 @@ function StepMoment(props: StepProps) {
 function Mailbox({ messages, messageCount }: Page) {
   return (
     <div class="card-foot">
-      <strong>{plural(messageCount, "message")} not yet received</strong>
+      <strong>{plural(messageCount, "unread message")}</strong>
       {messages.map(({ number: key, name, sentAt }) => (
         <p key={key} class="row spread">
           <code class="clip">{name}</code>
@@ -229,7 +240,12 @@ function StepPager({ rows, offset, earlier, later, total }: Page) {
 
 function StepList({ page, only, ...place }: Place & { page: Page; only: Filter }) {
   const { rows, state, counts, total, later } = page;
-  const isRunning = state === "active" && later === undefined && total === counts.all;
+  const isRunning =
+    state === "active" &&
+    later === undefined &&
+    total === counts.all &&
+    !rows.some((step) => step.state === "waiting" && isFunction(step));
+  const axis = axisOf(page);
   const choices = Object.entries(FILTERS).map(
     ([one, label]) => [one, `${label} (${number(counts[one as Filter])})`] as const,
   );
@@ -239,17 +255,30 @@ function StepList({ page, only, ...place }: Place & { page: Page; only: Filter }
         <FilterTabs name="steps" label="Step filter" current={only} choices={Object.fromEntries(choices)} />
       )}
       {total > rows.length && <StepPager {...page} />}
+      {rows.length > 0 && (
+        <small class="row spread step-axis">
+          <span>{dateTime(axis.from)}</span>
+          <span>+{duration(axis.to - axis.from)}</span>
+        </small>
+      )}
       {rows.length === 0 && !isRunning ? (
         <p class="pad muted">No steps to show.</p>
       ) : (
         <ol class="timeline">
           {rows.map((step) => (
-            <StepMoment key={`${step.kind} ${step.name}`} {...place} step={step} state={state} />
+            <StepMoment
+              key={`${step.kind} ${step.name}`}
+              {...place}
+              step={step}
+              state={state}
+              end={endOf(step, page)}
+              axis={axis}
+            />
           ))}
           {isRunning && (
             <li class="moment active">
               <Badge>Running</Badge>
-              <p class="muted">A running step appears here when its attempt ends.</p>
+              <p class="muted">A step appears here once it has run for a second, or has ended.</p>
             </li>
           )}
         </ol>
@@ -260,7 +289,12 @@ function StepList({ page, only, ...place }: Place & { page: Page; only: Filter }
 }
 
 /** `onPollMs` receives the interval that suits the size of the journal. */
-export function Steps({ pollMs, onPollMs, ...place }: Place & { pollMs?: number; onPollMs: (ms: number) => void }) {
+export function Steps({
+  pollMs,
+  onPollMs,
+  blocked,
+  ...place
+}: Place & { pollMs?: number; onPollMs: (ms: number) => void }) {
   const { steps = "all", search, offset } = useView().params;
   const only = Object.hasOwn(FILTERS, steps) ? (steps as Filter) : "all";
   const reading = useRead(
@@ -281,7 +315,7 @@ export function Steps({ pollMs, onPollMs, ...place }: Place & { pollMs?: number;
   );
   return (
     <Card title="Steps" tools={tools}>
-      <Loaded of={reading}>{(loaded) => <StepList {...place} page={loaded} only={only} />}</Loaded>
+      <Loaded of={reading}>{(loaded) => <StepList {...place} blocked={blocked} page={loaded} only={only} />}</Loaded>
     </Card>
   );
 }

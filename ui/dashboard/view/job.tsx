@@ -7,12 +7,13 @@ import { Action, FormDialog } from "../dialog.tsx";
 import { dateTime, optionalDuration } from "../format.ts";
 import { Loaded, StateBadge } from "../parts.tsx";
 import { href } from "../route.ts";
+import { BlockedNotice } from "./blocked-notice.tsx";
 import { FlowGraph } from "./flow-graph.tsx";
 import { Content } from "./job-content.tsx";
 import { Logs, Timeline } from "./job-history.tsx";
 import { JobOutput } from "./job-output.tsx";
 import { Steps } from "./job-steps.tsx";
-import { NotKeptNotice } from "./retention.tsx";
+import { RetentionHint } from "./retention.tsx";
 
 type Job = Output<"job">;
 interface Place {
@@ -51,10 +52,10 @@ const CLEAN_UPS = {
 const isBlocked = ({ reasons }: Job): boolean => reasons.some(({ kind }) => kind === "blocked");
 
 function headlineOf(job: Job): string {
-  if (isBlocked(job)) return "This workflow is blocked";
   if (job.cleanUp === "failed") return "This workflow may have left work behind";
   if (job.cleanUp === "running") return "This workflow is cleaning up";
   if (waitsForPermit(job)) return "This job waits for a permit";
+  if (job.waitsForMessage) return "This workflow waits for a message";
   return isSuspended(job) ? "This workflow is suspended" : (HEADLINES[job.state] ?? "Why this job is not running");
 }
 
@@ -150,7 +151,7 @@ function Actions({ job, ...place }: Place & { job: Job }) {
       )}
       {state === "scheduled" && !isSuspended(job) && !waitsForPermit(job) && (
         <Action class="primary" run={run("promote")} done="The job was promoted.">
-          Run now
+          {isBlocked(job) ? "Try now" : "Run now"}
         </Action>
       )}
       {state === "completed" && <Action opens={rerun}>Run again</Action>}
@@ -159,14 +160,16 @@ function Actions({ job, ...place }: Place & { job: Job }) {
 }
 
 function Explanation({ queue, job }: { queue: string; job: Job }) {
-  const { state, reasons, failedChild } = job;
+  const { state, failedChild } = job;
+  const reasons = job.reasons.filter(({ kind }) => kind !== "blocked");
+  if (reasons.length === 0) return null;
   const links = REMEDIES.filter(([kinds]) => reasons.some(({ kind }) => kinds.test(kind))).map(([, view, label]) => (
     <a key={view} class="button" href={href(view, { queue })}>
       {label}
     </a>
   ));
   return (
-    <Notice tone={isBlocked(job) ? "bad" : state} title={headlineOf(job)} tools={links}>
+    <Notice tone={state} title={headlineOf(job)} tools={links}>
       {reasons.map(({ text, blockers }) => (
         <p key={text} class="row">
           {text}
@@ -190,34 +193,30 @@ function Explanation({ queue, job }: { queue: string; job: Job }) {
   );
 }
 
-function Details({
-  queue,
-  id,
-  job: { dueAt, isWorkflow },
-  details,
-}: Place & { job: Job; details: NonNullable<Job["details"]> }) {
+function Details({ queue, id, job: { dueAt }, details }: Place & { job: Job; details: NonNullable<Job["details"]> }) {
   const { lane, deadlineAt, startedAt, finishedAt } = details;
   return (
     <Card title="Details">
       <ExplainState
         of={{
           ID: <code>{id}</code>,
-          "Custom ID": details.jobId,
+          jobId: details.jobId,
           Lane: lane && (
             <a class="link" href={href("lanes", { queue, lane })}>
               {lane}
             </a>
           ),
           Priority: details.priority,
-          [isWorkflow ? "Runs" : "Attempts"]: details.attempts,
+          Attempts: details.attempt,
           "Attempt limit": details.attemptsMax,
+          Runs: details.attempts,
           Timeout: optionalDuration(details.timeoutMs),
           Added: dateTime(details.createdAt),
           Due: dueAt && dateTime(dueAt),
           Deadline: deadlineAt && dateTime(deadlineAt),
-          Started: startedAt && dateTime(startedAt),
+          [details.attempts > 1 ? "Last run started" : "Started"]: startedAt && dateTime(startedAt),
           Finished: finishedAt && dateTime(finishedAt),
-          "Run time": optionalDuration(details.durationMs),
+          [details.attempts > 1 ? "Last run took" : "Run time"]: optionalDuration(details.durationMs),
           Worker: details.worker || undefined,
           Scheduler: details.schedulerId,
           "Deduplication ID": details.deduplicationId,
@@ -225,11 +224,6 @@ function Details({
       />
     </Card>
   );
-}
-
-/** The usual reason for a missing job is that it completed and was deleted. */
-function RetentionHint({ queue }: { queue: string }) {
-  return <NotKeptNotice status={useRead("queue", { queue }).data} />;
 }
 
 export function JobPage(place: Place) {
@@ -248,11 +242,13 @@ export function JobPage(place: Place) {
         {(job) => (
           <>
             <Heading title={job.details?.name || id} tools={job.details && <Actions {...place} job={job} />}>
+              {job.details?.jobId && <code class="clip">{job.details.jobId}</code>}
               <StateBadge state={job.state} />
               {isBlocked(job) && <Badge tone="bad">Blocked</Badge>}
               {job.isCancelled && <Badge tone="awaiting_children">Cancelled</Badge>}
               {job.cleanUp && <Badge tone={CLEAN_UPS[job.cleanUp][1]}>{CLEAN_UPS[job.cleanUp][0]}</Badge>}
             </Heading>
+            {job.blocked && <BlockedNotice queue={queue} {...job.blocked} />}
             {job.state !== "completed" && <Explanation queue={queue} job={job} />}
             {job.state === "absent" && <RetentionHint queue={queue} />}
             <JobOutput {...place} isRunning={job.state === "active"} />
@@ -260,7 +256,7 @@ export function JobPage(place: Place) {
             {job.details && (
               <div class="split">
                 <div class="stack">
-                  {job.hasJournal && <Steps {...place} pollMs={pollMs} onPollMs={setPollMs} />}
+                  {job.hasJournal && <Steps {...place} blocked={job.blocked} pollMs={pollMs} onPollMs={setPollMs} />}
                   <Content {...place} field="payload" state={job.state} isWorkflow={job.isWorkflow} />
                   {job.state === "completed" && (
                     <Content {...place} key={job.details.attempts} field="result" state={job.state} />

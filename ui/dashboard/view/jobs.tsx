@@ -14,6 +14,7 @@ import { hrefWith, useView } from "../route.ts";
 import { filterOf, JobSearch } from "./job-search.tsx";
 import { NotKeptNotice } from "./retention.tsx";
 import { StepCounts } from "./step-counts.tsx";
+import { ANY_WAIT, WaitTabs } from "./wait-tabs.tsx";
 
 type Job = Output<"jobs">["jobs"][number];
 type Filter = Input<"jobs">;
@@ -33,17 +34,39 @@ const VIEWS: Record<State, { changes: (keyof typeof CHANGES)[]; time: [string, k
 const MEANINGS: Record<State, string> = {
   pending: "Pending jobs are ready to run and wait for a worker.",
   active: "Active jobs are running in a worker.",
-  scheduled: "Scheduled jobs wait for their delay, their next retry or a step.",
+  scheduled: "Scheduled jobs wait for a delay, a retry, a message, a permit or another job.",
   awaiting_children: "A flow's parents wait here until their children finish.",
   dead: "Dead jobs have failed and will not be retried automatically.",
   completed: "Jobs that succeed are listed here if they are kept.",
 };
 
+/** Only a delayed job has to wait until its due time. */
+function Due({ dueAt, waitKind, blocked }: Job) {
+  return (
+    <>
+      {dueAt !== undefined && waitKind !== "delay" && (
+        <small class="clip">{blocked ? "next try" : "at the latest"}</small>
+      )}
+      <Time at={dueAt} />
+    </>
+  );
+}
+
 function columnsOf({ queue, state }: Filter, jobs: readonly Job[]): (Column<Job> | false)[] {
   const [timeLabel, timeField] = VIEWS[state ?? "pending"].time;
   const hasErrors = jobs.some((job) => job.error);
   return [
-    ["Job", (job) => <JobLink {...job} queue={queue} />],
+    [
+      "Job",
+      (job) => (
+        <>
+          <JobLink {...job} queue={queue} />
+          {job.error && (
+            <small class={`activity phone-only ${state === "completed" ? "" : "toned bad"}`}>{job.error}</small>
+          )}
+        </>
+      ),
+    ],
     state === undefined && ["State", (job) => <StateBadge state={job.state} />],
     hasErrors && [
       "Last error",
@@ -53,7 +76,7 @@ function columnsOf({ queue, state }: Filter, jobs: readonly Job[]): (Column<Job>
             {error}
           </span>
         ),
-      "fill",
+      "fill desktop",
     ],
     jobs.some((job) => job.lane) && [
       "Lane",
@@ -66,13 +89,24 @@ function columnsOf({ queue, state }: Filter, jobs: readonly Job[]): (Column<Job>
       "desktop",
     ],
     jobs.some((job) => job.priority) && ["Priority", (job) => job.priority, "number desktop"],
-    ["Attempts", (job) => job.attempts, "number desktop"],
+    ["Attempts", (job) => job.attempt, "number desktop"],
+    jobs.some((job) => job.attempts !== job.attempt) && [
+      <span key="runs" title="A job also runs when it resumes after a wait or a crash, which uses no attempt.">
+        Runs
+      </span>,
+      (job) => job.attempts,
+      "number desktop",
+    ],
     jobs.some((job) => job.durationMs !== undefined) && [
       "Run time",
       (job) => optionalDuration(job.durationMs),
       "number desktop",
     ],
-    [timeLabel, (job) => <Time at={job[timeField]} />, hasErrors ? "number desktop" : "number"],
+    [
+      timeLabel,
+      (job) => (timeField === "dueAt" ? <Due {...job} /> : <Time at={job[timeField]} />),
+      state === undefined ? "number desktop" : "number",
+    ],
   ];
 }
 
@@ -203,12 +237,13 @@ export function Jobs({ queue, status }: { queue: string; status: Output<"queue">
             label={STATES[one]}
             tone={one}
             value={number(counts[one])}
-            link={hrefWith({ state: one })}
+            link={hrefWith({ ...ANY_WAIT, state: one })}
             isCurrent={one === state}
           />
         ))}
       </nav>
       {state === "completed" && <NotKeptNotice status={status} />}
+      {state === "scheduled" && <WaitTabs queue={queue} />}
       <JobSearch params={params} />
       <JobList
         key={JSON.stringify([filter, params["cursor"]])}

@@ -3,7 +3,7 @@
 import { Badge, Card } from "../../component/surfaces.tsx";
 import { Table } from "../../component/table.tsx";
 import { type Output, useRead } from "../api.ts";
-import { duration, number } from "../format.ts";
+import { duration, exactDuration, number } from "../format.ts";
 import { href } from "../route.ts";
 
 type Limiter = Output<"limiters">[number];
@@ -22,6 +22,42 @@ function Holders({ status }: Limiter) {
       {held > holders.length && <span class="muted">{number(held - holders.length)} more</span>}
       {held === 0 && pausedMs === 0 && <span class="muted">No job</span>}
     </div>
+  );
+}
+
+function Allowance({ limit, left, size }: { limit: string; left: number; size: number }) {
+  return (
+    <div class="allowance">
+      <span class="row spread">
+        {limit}
+        <span class={left === 0 ? "toned warn" : "muted"}>{number(left)} left</span>
+      </span>
+      <progress aria-label={`Used of ${limit}`} max={size} value={size - left} />
+    </div>
+  );
+}
+
+function Limits({ limits, status }: Limiter) {
+  if (limits === undefined || status === undefined) return <span class="muted">Unknown</span>;
+  const { concurrency, rates } = limits;
+  return (
+    <>
+      {concurrency !== undefined && (
+        <Allowance
+          limit={`${number(concurrency)} at once`}
+          left={Math.max(0, concurrency - status.held)}
+          size={concurrency}
+        />
+      )}
+      {rates.map(({ max, duration: ms, algorithm, burst, remaining }) => (
+        <Allowance
+          key={algorithm + ms}
+          limit={`${number(max)} per ${exactDuration(ms)}${burst ? `, bursts of ${number(burst)}` : ""}`}
+          left={remaining}
+          size={burst ?? max}
+        />
+      ))}
+    </>
   );
 }
 
@@ -46,7 +82,8 @@ export function Limiters({ queue }: { queue: string }) {
             ),
             "fill",
           ],
-          ["Held by", (limiter) => Holders(limiter), "wide"],
+          ["Limits", (limiter) => Limits(limiter), "whole"],
+          ["Held by", (limiter) => Holders(limiter), "whole"],
           ["Waiting here", ({ waiting }) => number(waiting), "number"],
           ["In all queues", ({ status, waiting }) => status && number(Math.max(waiting, status.waiting)), "number"],
         ]}

@@ -26,7 +26,7 @@ export const CONCERNS = {
   },
   blocked: {
     tone: "bad",
-    label: "Blocked",
+    label: "Blocked jobs",
     text: ({ blockedCount }: Summary) => `The deployed code does not match ${plural(blockedCount, "workflow")}`,
   },
   failing: {

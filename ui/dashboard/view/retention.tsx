@@ -55,16 +55,42 @@ export function RetentionForm({ status }: { status: Status }) {
   );
 }
 
+export function KeepAdvice() {
+  return (
+    <>
+      To keep the latest {number(SUGGESTED_COUNT)}, set <code>removeOnComplete: {SUGGESTED_COUNT}</code> on the worker
+      or the job.
+    </>
+  );
+}
+
+const keepsNone = ({ counts, retention = true }: Status) => counts.completed === 0 && retention === true;
+
+/** For the page of a missing job. The usual reason is that it completed and was deleted. */
+export function RetentionHint({ queue }: { queue: string }) {
+  const status = useRead("queue", { queue }).data;
+  if (status === undefined || keepsNone(status)) return <NotKeptNotice status={status} />;
+  return (
+    <Notice
+      tone="active"
+      title="It may have completed without being kept"
+      tools={<Action opens={<RetentionForm status={status} />}>Keep completed jobs</Action>}
+    >
+      Of its completed jobs, this queue keeps {retentionText(status.retention).toLowerCase()} by default. <KeepAdvice />
+    </Notice>
+  );
+}
+
 /** Shown only for a queue that keeps no completed jobs. */
 export function NotKeptNotice({ status }: { status: Status | undefined }) {
-  if (status?.counts.completed !== 0 || (status.retention ?? true) !== true) return null;
+  if (status === undefined || !keepsNone(status)) return null;
   return (
     <Notice
       tone="active"
       title="Completed jobs are not kept"
       tools={<Action opens={<RetentionForm status={status} />}>Keep completed jobs</Action>}
     >
-      This queue deletes each job when it completes, unless the job or its worker sets removeOnComplete.
+      By default, a job is deleted with its steps and logs when it completes. <KeepAdvice />
     </Notice>
   );
 }

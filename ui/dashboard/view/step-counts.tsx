@@ -27,7 +27,7 @@ export function StepCounts({ queue }: { queue: string }) {
               </a>
             ),
           ],
-          ["Kind", ({ kind }) => kind],
+          ["Kind", ({ kind }) => kind, "desktop"],
           ["Job name", ({ name }) => <span class="clip">{name}</span>, "fill"],
           ["Workflows", ({ count }) => number(count), "number"],
         ]}

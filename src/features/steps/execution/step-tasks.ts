@@ -165,7 +165,7 @@ export class StepTasks {
     waiting.noteWork();
     this.#running.set(call, step);
     // Before the function starts, because it may block a sandbox.
-    this.extendTimeout();
+    host.noteFunction(call.name, { startedAt, remainingMs: this.#remainingMs() });
     this.#markStartedSoon(call);
     this.#owner.onAttempt(call.name);
     const work = traceWork(this.#beginStep, { name, kind: request.kind, attempt }, request.work);
@@ -175,7 +175,7 @@ export class StepTasks {
     if (isUndo) host.saveOnCrash(entryField(call.name), undefined);
     this.#running.delete(call);
     if (!step.hasEnded && entry.undo === true) this.#abandoned.set(call, [...(this.#abandoned.get(call) ?? []), step]);
-    this.extendTimeout();
+    host.noteFunction(call.name, { remainingMs: this.#remainingMs() });
     // An attempt that failed because it was told to stop does not count.
     if ("error" in ending && step.stopReason !== undefined && step.stopReason.code !== "job_timeout") {
       // The entry keeps the step's key through a retry from one of its siblings.
@@ -272,12 +272,16 @@ export class StepTasks {
 
   /** Restarts the job's timeout, extended by the time that the running functions have left, or by `leastMs`. */
   extendTimeout(leastMs = 0): void {
-    let ms = leastMs;
+    this.#owner.host.extendTimeout(Math.max(leastMs, this.#remainingMs()));
+  }
+
+  #remainingMs(): number {
+    let ms = 0;
     for (const step of this.#running.values()) {
       ms = Math.max(ms, step.remainingMs);
       if (ms === Number.POSITIVE_INFINITY) break;
     }
-    this.#owner.host.extendTimeout(ms);
+    return ms;
   }
 
   async #decodeWait({ call, entry }: EndedWait): Promise<StepEntry> {

@@ -15,9 +15,15 @@ export type JournalFields = ReadonlyMap<string, Bytes>;
 const PAGE_FIELDS = 500;
 const PAGE_BYTES = 2 ** 19;
 
-/** Reads a journal for display. Steps with a large result have `resultBytes` instead of `result`. */
-export async function readOutline(commands: StepCommands): Promise<StoredJournal | "gone"> {
-  const brief = await commands.read("brief");
+/**
+ * Reads a journal for display. Steps with a large result have `resultBytes` instead of `result`. `headers` is for
+ * callers that show no result.
+ */
+export async function readOutline(
+  commands: StepCommands,
+  size: "brief" | "headers" = "brief",
+): Promise<StoredJournal | "gone"> {
+  const brief = await commands.read(size);
   if (brief === "gone" || !brief.journal.fields.delete("brief")) return brief;
   const pages = new PagedRead(commands, brief.journal.fields);
   const large = await pages.loadSmall(await pages.listAll());

@@ -128,8 +128,8 @@ export class StepCommands {
     this.#base = keys.base;
   }
 
-  /** Reads the journal in one call. With `brief`, a large one comes without its steps (journal-reader.ts). */
-  async read(size?: "brief"): Promise<StoredJournal | "gone"> {
+  /** Reads the journal in one call. With a `size`, a large one comes without its steps (journal-reader.ts). */
+  async read(size?: "brief" | "headers"): Promise<StoredJournal | "gone"> {
     const reply = await this.#engine.act(
       "SREAD",
       [this.#row, this.#base],
@@ -195,6 +195,12 @@ export class StepCommands {
   async chargeRetry(token: number): Promise<number> {
     if (this.#engine.outdatedServer !== undefined) return 0;
     return Number(await this.#engine.act("SCHARGE", [this.#row, this.#base], [this.#id, String(token)]));
+  }
+
+  /** An outdated server records nothing. */
+  async noteRunning(token: number, note: Bytes): Promise<void> {
+    if (this.#engine.outdatedServer !== undefined) return;
+    await this.#engine.act("SNOTE", [this.#row, this.#base], [this.#id, String(token), note]);
   }
 
   async resume(token: number, calls: number): Promise<void> {

@@ -7,6 +7,7 @@ import { type Journal, publicName, type StepEntry, type StepKind, type StepState
 import { readOutline } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
 import { applyOperatorChanges } from "./operator-changes.ts";
+import { isSameStep, type RunningFunction, readRunning } from "./running-steps.ts";
 
 /** A step that a workflow is at. */
 export interface CurrentStep {
@@ -18,6 +19,8 @@ export interface CurrentStep {
   /** While it is `waiting`: the message names that it accepts, or the limiter that had no permit for it. */
   readonly for: readonly string[] | undefined;
   readonly limiter: string | undefined;
+  /** When its function started, once that has run for about a second. Its `state` is `waiting` meanwhile. */
+  readonly runningSince?: number;
 }
 
 /** Maximum steps that are listed for one job. */
@@ -27,27 +30,38 @@ const STEPS_MAX = 20;
 export const JOURNALS_AT_ONCE = 5;
 
 /**
- * Returns the steps that a job waits at, or else the one that ended last, with the journal's size. For a dead job, it
- * is the step that ended it. A missing or damaged journal has no steps.
+ * Returns the steps that a job runs or waits at, or else the one that ended last, with the journal's size. For a dead
+ * job, it is the step that ended it. A missing or damaged journal has no steps.
  */
 export async function readCurrentSteps(
   engine: Engine,
   job: JobPlace,
 ): Promise<{ steps: CurrentStep[]; bytes: number }> {
   try {
-    const read = await readOutline(new StepCommands(engine, job));
+    const read = await readOutline(new StepCommands(engine, job), "headers");
     if (read === "gone") return { steps: [], bytes: 0 };
     const { journal, state } = read;
     applyOperatorChanges(journal);
     const bytes = journal.messages.reduce((sum, { data }) => sum + data.length, journal.bytes);
-    return { steps: currentSteps(journal, state === "dead"), bytes };
+    const stored = currentSteps(journal, state === "dead");
+    return { steps: runningFirst(stored, await readRunning(engine, job, read)), bytes };
   } catch (error) {
     if (isEchoMQError(error, "invalid_step")) return { steps: [], bytes: 0 };
     throw error;
   }
 }
 
-/** Like {@link readCurrentSteps}, for a journal to which an operator's changes have been applied. */
+function runningFirst(stored: CurrentStep[], running: readonly RunningFunction[]): CurrentStep[] {
+  if (running.length === 0) return stored;
+  const others = stored.filter((step) => step.state === "waiting" && !running.some((each) => isSameStep(each, step)));
+  const noWait = { state: "waiting", dueAt: undefined, for: undefined, limiter: undefined } as const;
+  return [...running.map((each) => ({ ...each, ...noWait })), ...others].slice(0, STEPS_MAX);
+}
+
+/**
+ * Like {@link readCurrentSteps} without the running functions, for a journal to which an operator's changes have been
+ * applied.
+ */
 export function currentSteps({ entries }: Journal, isDead: boolean): CurrentStep[] {
   const all = [...entries].filter(([, { lost }]) => lost !== true);
   const waiting = isDead ? [] : all.filter(([, { state, kind }]) => state === "waiting" && kind !== "race");

@@ -51,6 +51,7 @@ import type { JournalCache } from "../../steps/journal/journal-cache.ts";
 import { JournalIndex } from "../../steps/journal/journal-index.ts";
 import { readJournal } from "../../steps/journal/journal-reader.ts";
 import { JournalWriter } from "../../steps/journal/journal-writer.ts";
+import { RunningNote } from "../../steps/journal/running-note.ts";
 import {
   type PollRequest,
   readOwnChildren,
@@ -121,6 +122,7 @@ export class AttemptSteps implements StepHost {
   readonly #attempt: Attempt;
   readonly #overrides: JobOverrides;
   readonly #commands: StepCommands;
+  readonly #running: RunningNote;
   readonly #writer = new JournalWriter(
     (changes) => this.#write(changes),
     (flush) => gatherWrites(this.#source.engine, flush),
@@ -139,6 +141,7 @@ export class AttemptSteps implements StepHost {
     this.#attempt = attempt;
     this.#overrides = overrides;
     this.#commands = new StepCommands(source.engine, { id: attempt.id, queueName: source.queue });
+    this.#running = new RunningNote(this.#commands, attempt.claimed.token, source.engine.ports.clock);
     this.resume = resumerOf(this.#commands, attempt.claimed, source.settings.logger);
   }
 
@@ -392,6 +395,12 @@ export class AttemptSteps implements StepHost {
   #cancelledTree(): CancelledTree {
     const { engine, queue: queueName } = this.#source;
     return new CancelledTree(engine, { id: this.#attempt.id, queueName }, (...change) => this.save([change]));
+  }
+
+  noteFunction(name: string, { startedAt, remainingMs }: Parameters<StepHost["noteFunction"]>[1]): void {
+    if (startedAt === undefined) this.#running.end(name);
+    else this.#running.start(name, startedAt);
+    this.extendTimeout(remainingMs);
   }
 
   extendTimeout(ms: number): void {

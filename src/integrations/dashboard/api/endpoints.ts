@@ -8,7 +8,7 @@ import { flow } from "./flow-graph.ts";
 import { flows } from "./flow-list.ts";
 import { addJob, changeJob, editJob } from "./job-actions.ts";
 import { content, job } from "./job-details.ts";
-import { bulk, cancelCount, cancelJobs, count, jobs, stepCounts } from "./job-lists.ts";
+import { bulk, cancelCount, cancelJobs, count, jobs, stepCounts, waitCounts } from "./job-lists.ts";
 import { lanes, limiters, setLane, setLimits } from "./limits.ts";
 import { output } from "./output.ts";
 import { overview } from "./overview.ts";
@@ -38,6 +38,7 @@ export const READS = {
   // Each poll of a running job must show its latest chunks.
   output: { ...output, isFresh: true },
   stepCounts,
+  waitCounts,
   failures,
   flows,
   flow,

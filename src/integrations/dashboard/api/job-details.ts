@@ -5,12 +5,14 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import type { Reason } from "../../../features/admin/explain-reasons.ts";
 import { wordsOf } from "../../../features/admin/explain-text.ts";
 import { listOf } from "../../../features/command/command-reply.ts";
+import { QueueKeys } from "../../../features/command/queue-keys.ts";
 import type { ParentName } from "../../../features/flow/flow-parents.ts";
 import { readFields } from "../../../features/flow/job-place.ts";
 import { StoredJob } from "../../../features/job/job.ts";
 import { PayloadCodec } from "../../../features/payload/payload-codec.ts";
 import { HEADER_MARK } from "../../../features/payload/payload-header.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
+import { readCandidate } from "../../../features/search/job-summary.ts";
 import { entryField, parseEntry } from "../../../features/steps/journal/journal.ts";
 import { arrayOf, type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
@@ -81,12 +83,13 @@ function locate(queue: string, { id, field, step }: InputOf<typeof FIELD>): [key
 /** A job's details, history, logs and the reasons for its state. */
 export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, services) => {
   const { engine, redactor, directory } = services;
-  const [head, explanation, entries, childCount, [journal, cancel, deadlineAt]] = await Promise.all([
+  const [head, explanation, entries, childCount, [journal, cancel, deadlineAt], listed] = await Promise.all([
     readHead(engine, queue, id),
     queue.explain(id),
     queue.getLogEntries(id),
     countChildren(engine, queue, id),
     readFields(engine, { id, queueName: queue.name }, "steps", "cancel", "deadline_at"),
+    readCandidate(engine, new QueueKeys(queue.name), id),
   ]);
   const logs = entries === "gone" ? [] : entries;
   const isDeadParent = explanation.state === "dead" && childCount > 0;
@@ -107,6 +110,10 @@ export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, services) =
     /** Whether it has stored a step, so that a cancellation lets it clean up. */
     isWorkflow: journal !== undefined && journal !== "messages",
     cleanUp: head?.cleanUp,
+    blocked: head?.blocked && redactor.mismatch(head.blocked),
+    waitsForMessage: explanation.reasons.some(
+      (reason) => reason.kind === "steps" && reason.waiting.some(({ kind }) => kind === "wait"),
+    ),
     isCancelled: cancel !== undefined,
     hasChildren: childCount !== 0,
     hasParents,
@@ -126,6 +133,7 @@ export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, services) =
       schedulerId: head.schedulerId,
       priority: head.priority,
       attempts: head.attempts,
+      attempt: listed?.job.attempt,
       attemptsMax: head.options.attempts,
       timeoutMs: head.options.timeoutMs,
       deadlineAt: Number(deadlineAt) || undefined,

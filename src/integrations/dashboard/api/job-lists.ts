@@ -12,10 +12,11 @@ import { LISTED_STATES } from "../../../features/command/state-names.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import { CONTEXT, type QueueContext } from "../../../features/queue/queue-context.ts";
 import { applyToJobs } from "../../../features/search/bulk-actions.ts";
-import { CLEAN_UP_STATES } from "../../../features/search/job-filter.ts";
+import { CLEAN_UP_STATES, WAIT_KINDS } from "../../../features/search/job-filter.ts";
 import { type JobSummary, readCandidate } from "../../../features/search/job-summary.ts";
 import { backToFront } from "../../../features/search/lane-order.ts";
 import { assertValues } from "../../../features/search/missing-values.ts";
+import { countWaits } from "../../../features/search/scheduled-waits.ts";
 import { countByStep } from "../../../features/search/step-counts.ts";
 import type { RetrySkip, RetrySkipReason } from "../../../features/steps/operator/retry-skips.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
@@ -37,6 +38,9 @@ const BATCH_JOBS = 200;
 const STEP_COUNT_BUDGET = 2000;
 const STEP_COUNTS_MAX = 20;
 
+/** How many scheduled jobs the counts by kind of wait examine. */
+const WAIT_COUNT_JOBS = 2000;
+
 const FILTER = {
   state: v.exactOptional(v.picklist(LISTED_STATES)),
   id: OPTIONAL_TEXT,
@@ -49,6 +53,7 @@ const FILTER = {
   retrying: v.exactOptional(v.boolean()),
   step: OPTIONAL_TEXT,
   waitsFor: OPTIONAL_TEXT,
+  waitKind: v.exactOptional(v.picklist(WAIT_KINDS)),
   cleanUp: v.exactOptional(v.picklist(CLEAN_UP_STATES)),
   since: v.exactOptional(WHOLE),
   until: v.exactOptional(WHOLE),
@@ -78,6 +83,9 @@ async function search(
 export const jobs = queueEndpoint(FILTER, (queue, input, services) =>
   search(queue, { ...input, limit: input.cause === undefined ? PAGE_JOBS : BATCH_JOBS }, services),
 );
+
+/** How many scheduled jobs have each kind of wait. */
+export const waitCounts = queueEndpoint({}, ({ name }, _, { engine }) => countWaits(engine, name, WAIT_COUNT_JOBS));
 
 /** How many unfinished workflows are at each step. */
 export const stepCounts = queueEndpoint({}, async (queue, _, { engine }) => {

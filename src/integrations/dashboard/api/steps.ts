@@ -6,7 +6,8 @@ import type { StepError } from "../../../features/steps/journal/journal.ts";
 import { readOutline } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
 import { MessageSender } from "../../../features/steps/messages/send-message.ts";
-import { listSteps, type StepInfo } from "../../../features/steps/operator/read-steps.ts";
+import { listSteps } from "../../../features/steps/operator/read-steps.ts";
+import { type LiveStep, readRunning, withRunning } from "../../../features/steps/operator/running-steps.ts";
 import type { JobError } from "../../../index.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
@@ -27,7 +28,7 @@ const EXCERPT_MAX = 160;
 const POLL_MS = 2000;
 const POLL_BYTES = 512 * 1024;
 
-type Step = StepInfo<Bytes>;
+type Step = LiveStep<Bytes>;
 
 const FILTERS = {
   all: () => true,
@@ -47,8 +48,9 @@ export const steps = queueEndpoint(
     offset: v.exactOptional(WHOLE),
   },
   async ({ name: queueName }, { id, only = "all", search = "", offset = Number.POSITIVE_INFINITY }, services) => {
-    const { state, journal } = await readJournal(services, queueName, id);
-    const all = listSteps(journal);
+    const read = await readJournal(services, queueName, id);
+    const { state, journal, now } = read;
+    const all = withRunning(listSteps(journal), await readRunning(services.engine, { id, queueName }, read));
     const text = search.trim().toLowerCase();
     const found = all.filter(FILTERS[only]).filter(({ name }) => name.toLowerCase().includes(text));
     const start = offset < found.length ? offset : Math.max(0, found.length - PAGE_STEPS);
@@ -58,6 +60,7 @@ export const steps = queueEndpoint(
     const bytes = journal.messages.reduce((sum, { data }) => sum + data.length, journal.bytes);
     return {
       state,
+      now,
       rows: await Promise.all(
         found
           .slice(start, start + PAGE_STEPS)

@@ -123,6 +123,7 @@ function remoteStepHost(run: number, forward: Forward): StepHost {
     saveOnCrash: (field, value) => void remote("saveOnCrash")(field, value).catch(() => {}),
     noteEmptied: (step, className) => void remote("noteEmptied")(step, className).catch(() => {}),
     noteUse: () => void remote("noteUse")().catch(() => {}),
+    noteFunction: (name, change) => void remote("noteFunction")(name, change).catch(() => {}),
     extendTimeout: (ms) => void remote("extendTimeout")(ms).catch(() => {}),
   };
 }

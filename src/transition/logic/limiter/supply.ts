@@ -11,6 +11,7 @@ import {
   NEWCOMER_COUNT,
   PAUSED_UNTIL,
   QUEUE_COUNT,
+  REPORTED_LIMITS,
   readContention,
   WAITER_COST,
 } from "../../store/limits/permits.ts";
@@ -36,6 +37,8 @@ export interface PermitSupply {
   readonly storedNewcomers: Bytes | false;
   /** What `writeLead` has stored. */
   readonly storedLead: Bytes | false;
+  /** What `reportLimits` has stored. */
+  readonly storedLimits: Bytes | false;
 }
 
 /** A number of calls, and their total cost. */
@@ -62,7 +65,19 @@ export function readSupply(
   const freePermits = concurrency === 0 ? NUMBER_MAX : concurrency - heldPermits;
   const storedNewcomers = fields[NEWCOMER_COUNT];
   const storedLead = fields[LEAD];
-  return { windows, heldPermits, freePermits, pausedMs, waiters, waiterCost, queues, storedNewcomers, storedLead };
+  const storedLimits = fields[REPORTED_LIMITS];
+  return {
+    windows,
+    heldPermits,
+    freePermits,
+    pausedMs,
+    waiters,
+    waiterCost,
+    queues,
+    storedNewcomers,
+    storedLead,
+    storedLimits,
+  };
 }
 
 export function countOffers(supply: PermitSupply): number {

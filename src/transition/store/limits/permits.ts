@@ -176,10 +176,16 @@ export const PAUSED_UNTIL = 1;
 export const WAITER_COST = 2;
 export const NEWCOMER_COUNT = 3;
 export const LEAD = 4;
+export const REPORTED_LIMITS = 5;
 
 /** Reads what can keep a caller from a permit, apart from the limits. */
 export function readContention(s: Server, limiter: Limiter): (Bytes | false)[] {
-  return s.call("HMGET", limiter.usage, "queues", "paused", "cost", "new", "lead");
+  return s.call("HMGET", limiter.usage, "queues", "paused", "cost", "new", "lead", "limits");
+}
+
+/** Records the limits for operators. It is deleted with the last waiting queue, and no decision depends on it. */
+export function reportLimits(s: Server, limiter: Limiter, limits: Bytes): void {
+  s.call("HSET", limiter.usage, "limits", limits);
 }
 
 /** Records by how many turns the new jobs that pass the lines are ahead of them. */

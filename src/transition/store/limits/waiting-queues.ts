@@ -122,7 +122,7 @@ export function saveWaitingQueue(s: Server, limiter: Limiter, queues: WaitingQue
     let others = 0;
     for (const other of queues.live) if (other.position !== queue.position) others += 1;
     if (others > 0) s.call("HDEL", limiter.usage, field);
-    else if (count > 0) s.call("HDEL", limiter.usage, "queues", ...queues.fieldNames);
+    else if (count > 0) s.call("HDEL", limiter.usage, "queues", "limits", ...queues.fieldNames);
     return;
   }
   if (queue.position >= QUEUES_MAX) return;

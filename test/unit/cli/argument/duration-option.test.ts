@@ -1,7 +1,8 @@
 /** Durations as the tool shows them. */
 
 import { expect, it } from "vitest";
-import { durationOption, durationText, spanText } from "../../../../src/cli/argument/duration-option.ts";
+import { durationOption } from "../../../../src/cli/argument/duration-option.ts";
+import { durationText, spanText } from "../../../../src/core/support/duration-text.ts";
 
 it.each([
   [0, "0ms"],

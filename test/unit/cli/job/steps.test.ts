@@ -30,7 +30,12 @@ it("steps shows results, failures and waits, with control characters escaped", a
     await step.wait("review", { for: ["yes", "no"], timeout: LATER });
   });
   const { out } = await run(["steps", "mail", "order", "--full"]);
-  expect(out.replace(/failed at \S+/g, "failed at T").split("\n")).toEqual([
+  expect(
+    out
+      .replace(/failed at \S+/g, "failed at T")
+      .replace(/ +\d+m?s(?= )/g, "")
+      .split("\n"),
+  ).toEqual([
     `${id}  scheduled`,
     expect.stringMatching(/^ {2}charge +run {4}completed {2}attempts 2 {2}{"paid":30}$/),
     expect.stringMatching(/^ {4}failed at T {2}Error: busy\\\w+\[2J$/),
@@ -51,7 +56,7 @@ it("steps shows the size of a result that needs a codec", async () => {
   const codec = { name: "secret", encode: () => "hidden", decode: () => 1 };
   const handler: Handler = (_, { step }) => step.run("a", () => 1).then(() => step.wait("b"));
   const { run, runJson } = await workflow("b", handler, { codec });
-  expect((await run(["steps", "mail", "order"])).out).toContain("completed  17 bytes of binary data\n");
+  expect((await run(["steps", "mail", "order"])).out).toMatch(/completed +\d+m?s {2}17 bytes of binary data\n/);
   expect((await runJson(["steps", "mail", "order"])).json).toMatchObject({
     steps: [{ resultBase64: expect.any(String) }, {}],
   });
@@ -127,6 +132,25 @@ it("job, jobs, search and steps say what a workflow is doing", async () => {
   expect((await run(["search", "mail", "--step", "review"])).out).toMatch(activity);
   expect((await run(["search", "mail", "--waits-for", "other"])).out).toBe("0 matching jobs\n");
   expect((await run(["steps", "mail"])).out).toBe("1  flow  review  (wait)\n");
+});
+
+it("lists show the jobId, runs apart from attempts, and the kind of wait", async () => {
+  const { run, runJson, queue, id } = await workflow("go", (_, { step }) => step.wait("go"));
+  await queue.send(id, "og");
+  await queue.promote(id);
+  await until(async () => (await queue.getJob(id))?.attempts === 2 && (await queue.getState(id)) === "scheduled");
+  await queue.add("later", {}, { delay: "1d" });
+  const out = async (...args: string[]) => (await run(args)).out;
+  expect(await out("jobs", "mail", "scheduled")).toMatch(
+    /later {2}delayed until .*\n.*attempts 1 {2}runs 2 {2}flow {2}jobId order/,
+  );
+  expect(await out("search", "mail", "--wait-kind", "message")).toMatch(
+    /jobId order {2}attempts 1 {2}runs 2.*\none matching/,
+  );
+  expect((await run(["search", "mail", "--wait-kind", "mesage"])).code).toBe(2);
+  expect(await out("counts", "mail", "--waits")).toMatch(/1 {2}delayed or sleeping\n +1 {2}waiting for a message\n +0/);
+  expect(await out("steps", "mail", id)).toContain('unread messages: "og"');
+  expect((await runJson(["job", "mail", id])).json).toMatchObject({ attempts: 2, attempt: 1, waitKind: "message" });
 });
 
 it("job shows a deadline as a date, and no bookkeeping of a job that send added or that is watched", async () => {

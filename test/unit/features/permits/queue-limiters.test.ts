@@ -14,7 +14,7 @@ import { run } from "../../cli/run.ts";
 async function setup() {
   const world = createTestWorld();
   const { connection } = world;
-  const limiter = new Limiter("api", { connection, concurrency: 1 });
+  const limiter = new Limiter("api", { connection, concurrency: 1, rate: { max: 50, duration: "1h" } });
   let release = () => {};
   const released = new Promise<void>((resolve) => (release = resolve));
   onTestFinished(async () => {
@@ -55,7 +55,7 @@ it("explain names the limiter, its holder and its line, and no due time or retry
   ]);
   await limiter.pauseFor("1m", { key: "acme" });
   expect((await queue.explain(workflow.id)).text).toBe(
-    'It waits for a permit of the limiter "api" for the key "acme". The limiter is paused for another 60 s. ' +
+    'It waits for a permit of the limiter "api" for the key "acme". Limits: 1 at once (0 free), 50 per 1h (49 left). The limiter is paused for another 60 s. ' +
       `2 jobs are waiting for it in all queues. 1 permit is held, by ${holder.id} of "other". ` +
       'It has completed 0 steps. Step "charge" waits for the limiter "api".',
   );
@@ -73,8 +73,10 @@ it("the command line shows them", async () => {
   const options = { env: { ECHOMQ_URL: "valkey://store" }, openEngine: () => borrowed(world.connection) };
   const out = async (...args: string[]) => (await run(args, options)).out;
   expect(await out("limits", "q")).toContain(`limiter  "api" key "acme": 2 waiting; 1 held by ${holder.id} of "other"`);
+  expect(await out("limits", "q")).toContain("allows 1 at once (0 free), 50 per 1h (49 left)");
+  expect(await out("counts", "q", "--waits")).toContain("2  waiting for a permit");
   expect((await run(["lanes", "q"], { ...options, columns: 200 })).out).toContain("1 waiting for a permit");
-  expect(await out("steps", "q", workflow.id)).toMatch(/charge +run +waiting +for limiter "api"\n/);
+  expect(await out("steps", "q", workflow.id)).toMatch(/charge +run +waiting +3s +for limiter "api"\n/);
   const listed = await run(["jobs", "q", "scheduled"], { ...options, columns: 200 });
   expect(listed.out).toMatch(/ {2}step "charge" waits for limiter "api"(?! until)/);
 });

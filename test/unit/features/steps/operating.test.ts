@@ -2,6 +2,7 @@
 
 import { expect, it, vi } from "vitest";
 import { activityText } from "../../../../src/features/search/activity-text.ts";
+import { countWaits } from "../../../../src/features/search/scheduled-waits.ts";
 import { type Handler, type JobFilter, Limiter, QueueEvents } from "../../../../src/index.ts";
 import { failing, stepWorld } from "./step-world.ts";
 
@@ -57,6 +58,70 @@ it("lists and filters workflows by what they are doing", async () => {
   expect((await queue.explain(undoing.id)).text).toContain("It is cleaning up");
   await expect(found({ cleanUp: "bad" as never })).rejects.toMatchObject({ code: "invalid_option" });
   expect(await queue.promoteJobs({ step: "nap" }, { suspended: true })).toBe(1);
+});
+
+it("separates scheduled jobs by what they wait for, and reads no result or message to list them", async () => {
+  const { world, queue } = stepWorld(async ({ name }, { step }) => {
+    await step.run("load", () => "CONTENT");
+    if (name === "message") await step.wait("approve", { timeout: "3d" });
+    else if (name === "job") await step.call("child", { queueName: "other", name: "child", data: {} });
+    else await step.sleep("nap", "1h");
+  });
+  const { id } = await queue.add("message", {});
+  for (const name of ["job", "delay"]) await queue.add(name, {});
+  await queue.add("delay", {}, { delay: "1h" });
+  await queue.send(id, "aprove", "CONTENT");
+  await world.clock.advance("2s");
+  const spies = [vi.spyOn(world.connection, "act"), vi.spyOn(world.connection, "command")];
+  for (const { name, waitKind } of (await queue.searchJobs()).jobs) expect(waitKind).toBe(name);
+  const counts = { delay: 2, message: 1, permit: 0, job: 1, blocked: 0, isPartial: false };
+  expect(await countWaits(world.connection, "q", 10)).toEqual(counts);
+  expect(await countWaits(world.connection, "q", 2)).toMatchObject({ delay: 2, message: 0, isPartial: true });
+  expect((await queue.explain(id)).text).toContain('It was sent the message "aprove", which no step has read.');
+  expect(JSON.stringify(spies.map(({ mock }) => mock.settledResults))).not.toContain("CONTENT");
+  expect(await queue.cancelJobs({ waitKind: "message" })).toBe(1);
+  expect(await queue.removeJobs({ state: "scheduled", waitKind: "delay" })).toBe(1);
+});
+
+it("counts a failure as an attempt, and a wait only as a run", async () => {
+  const { world, queue, started } = stepWorld(
+    async ({ attempt }, { step }) => {
+      await step.sleep(`nap-${attempt}`, "1m");
+      throw new Error("again");
+    },
+    { worker: { attempts: 2, backoff: () => 60_000 } },
+  );
+  await started();
+  const seen = [];
+  for (let run = 0; run < 4; run++) {
+    seen.push(...(await queue.searchJobs()).jobs.map(({ attempt, attempts }) => `${attempt}/${attempts}`));
+    await world.clock.advance("70s");
+  }
+  expect(seen).toEqual(["1/1", "1/2", "2/3", "2/4"]);
+});
+
+it("names the slow steps of the current run, and sends nothing for quick ones", async () => {
+  const lasting = (ms: number) => () => new Promise<void>((resolve) => void world.clock.after(ms, resolve));
+  const { world, queue } = stepWorld(async (_, { step }) => {
+    for (let at = 0; at < 5; at++) await step.run(`quick-${at}`, lasting(400));
+    await Promise.all([step.run("render", lasting(3000)), step.run("upload", lasting(6000), { undo() {} })]);
+    await step.wait("go");
+  });
+  const act = vi.spyOn(world.connection, "act");
+  const { id } = await queue.add("video", {});
+  const after = async (ms: number) => {
+    await world.clock.advance(ms);
+    const notes = act.mock.calls.filter(([command]) => command === "SNOTE").length;
+    return [activityText((await queue.searchJobs()).jobs[0]!, false), notes];
+  };
+  expect(await after(1900)).toEqual(['after step "quick-3"', 0]);
+  expect(await after(1600)).toEqual(['running step "render" and 1 more', 1]);
+  expect((await queue.explain(id)).text).toContain('is running step "render", step "upload".');
+  expect(await after(2000)).toEqual(['running step "upload"', 1]);
+  const ofOtherRun = JSON.stringify({ token: 7, steps: [["crashed", 1]] });
+  await world.connection.command(["HSET", `emq:{q}:job:${id}:steps`, "running", ofOtherRun]);
+  expect(await after(1)).toEqual(['at step "upload"', 1]);
+  expect(await after(5000)).toEqual(['step "go" waits for message "go"', 3]);
 });
 
 it("explains the steps of a workflow that a pause or a limiter holds", async () => {

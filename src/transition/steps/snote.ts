@@ -1,0 +1,26 @@
+/**
+ * `SNOTE`: records which steps of an active job are running, for display.
+ *
+ * `SSAVE` would reset the crash count, so a slow step that kills its worker would never reach the crash limit.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { checkSnote } from "../check/steps/snote.generated.ts";
+import type { Server, TransitionReply } from "../server.ts";
+import { readFields } from "../store/job.ts";
+import { hasStarted, markJournal } from "../store/journal.ts";
+
+/** Positions in the job's fields. */
+const STATE = 0;
+const ATTEMPTS = 1;
+const STEPS = 2;
+
+/** Keys: row, base. Arguments: id, token, note. Returns 1, or 0 if the token does not hold a job with steps. */
+export function snote(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const rejection = checkSnote(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
+  const job = readFields(s, keys[0], ["state", "attempts", "steps"]);
+  if (job[STATE] !== "active" || job[ATTEMPTS] !== args[1] || !hasStarted(job[STEPS])) return 0;
+  markJournal(s, keys[0], "running", args[2]);
+  return 1;
+}

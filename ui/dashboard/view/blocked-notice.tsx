@@ -1,0 +1,44 @@
+/** Why a workflow is blocked, and what frees it. */
+
+import { Notice } from "../../component/surfaces.tsx";
+import type { Output } from "../api.ts";
+import { Time } from "../parts.tsx";
+import { href } from "../route.ts";
+
+export type Blocked = NonNullable<Output<"job">["blocked"]>;
+
+export function BlockedNotice({ queue, expected, called, message, since, retryAt }: Blocked & { queue: string }) {
+  const link = (
+    <a class="button" href={href("jobs", { queue, state: "scheduled", blocked: "only" })}>
+      View all blocked
+    </a>
+  );
+  return (
+    <Notice tone="bad" title="This workflow is blocked: the deployed code does not match its stored steps" tools={link}>
+      {expected !== undefined && (
+        <p class="row mismatch">
+          <span>
+            Expected <code>{expected}</code>
+          </span>
+          {called !== undefined && (
+            <span>
+              Called <code>{called}</code>
+            </span>
+          )}
+        </p>
+      )}
+      {called === undefined || called === expected ? (
+        <p>{message}</p>
+      ) : (
+        <details>
+          <summary>Likely causes</summary>
+          {message}
+        </details>
+      )}
+      <p>
+        It goes on by itself once you deploy matching code or roll back. Blocked <Time at={since} />, next try{" "}
+        <Time at={retryAt} />.
+      </p>
+    </Notice>
+  );
+}
