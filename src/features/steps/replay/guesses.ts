@@ -19,7 +19,7 @@ export type Role = "outcome" | "place" | "cleanUp";
 export interface SlowBranchHold {
   readonly mayHold: boolean;
   staysStill(): Promise<boolean>;
-  mustCatchUp(call: StepCall): boolean;
+  deliveryOf(call: StepCall): "deliver" | "hold" | "block";
   letCatchUp(): Promise<void>;
 }
 

@@ -162,7 +162,7 @@ export class StepDriver {
     const hasTasks = tasks.count > 0 || this.#parts.sideCalls.isBusy;
     const calls = [...waiting.calls];
     const [first] = calls;
-    if (calls.some((call) => this.mustCatchUp(call))) return this.letCatchUp();
+    if (calls.some((call) => this.deliveryOf(call) === "hold")) return this.letCatchUp();
     // The server would also wait for the child of a call that the replay has yet to reach.
     const mayPark = !hasTasks && !isCancelDue && calls.every(waitsOnlyForChildren) && !state.position.hasCallAhead;
     // The server's own timeout would leave no outcome, which a versioned replay needs to get past the wait.
@@ -268,19 +268,18 @@ export class StepDriver {
     return now < this.#lingerUntil;
   }
 
-  /** Whether the outcome of a step must wait for a handler that is still reacting to an earlier one. */
-  mustCatchUp({ entry }: StepCall): boolean {
+  /**
+   * Decides whether the handler gets a step's outcome now. One that overtakes its reaction to an earlier outcome could
+   * flip a race, so it is held for a while. If a versioned run then still lacks a step, that is a mismatch.
+   */
+  deliveryOf({ entry }: StepCall): "deliver" | "hold" | "block" {
     const { state } = this.#parts;
-    return this.mayHold && state.position.wouldOvertake(entry);
-  }
-
-  /** Whether that wait is over, but a versioned run still lacks the step. The outcome could then flip a race. */
-  wouldPassExpected({ entry }: StepCall): boolean {
-    const { state } = this.#parts;
+    const { position, phase } = state;
+    if (!position.wouldOvertake(entry)) return "deliver";
+    if (this.mayHold) return "hold";
     // After a retry, the expected step can still need an outcome that is older than the latest one.
-    if (this.mayHold || (entry.order ?? 0) < state.position.lastOrder) return false;
-    const isCleaningUp = state.phase !== "forward" && state.phase !== "stopped";
-    return !isCleaningUp && isBehind(state) && state.position.wouldOvertake(entry);
+    if ((entry.order ?? 0) < position.lastOrder) return "deliver";
+    return (phase === "forward" || phase === "stopped") && isBehind(state) ? "block" : "deliver";
   }
 
   async letCatchUp(): Promise<void> {

@@ -439,9 +439,10 @@ export class StepRun {
       // The last outcomes are not delivered, because the code after them may never have run.
       if (next === undefined || parts.state.position.uncalled.size === 0) return this.#finish({ value: undefined });
     }
-    if (next === undefined || driver.wouldPassExpected(next)) return await driver.advance(this.#hasLosers);
+    const delivery = next && driver.deliveryOf(next);
+    if (next === undefined || delivery === "block") return await driver.advance(this.#hasLosers);
     if (this.#sideCalls.holdsOutcome()) return await this.#idle(NEVER);
-    await (driver.mustCatchUp(next) ? driver.letCatchUp() : deliverOutcome(parts, next, this.#handler));
+    await (delivery === "hold" ? driver.letCatchUp() : deliverOutcome(parts, next, this.#handler));
   }
 
   /** A new job's version is stored before its first step starts, which could otherwise run again under other code. */

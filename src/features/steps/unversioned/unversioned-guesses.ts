@@ -146,7 +146,7 @@ export class UnversionedGuesses implements Guesses {
     const call = (await driver.staysStill()) ? this.#obstacle() : undefined;
     if (call === undefined) return;
     if (this.#skips.judge(call) === "skip") this.#skips.skip(call);
-    else if (driver.mustCatchUp(call) || (driver.mayHold && this.#run.state.position.hasSlowBranch))
+    else if (driver.deliveryOf(call) === "hold" || (driver.mayHold && this.#run.state.position.hasSlowBranch))
       await driver.letCatchUp();
     else this.#owner.finishWith(dryRun(this.#run, this.#skips, this.#owner.handlerEnding));
   }
