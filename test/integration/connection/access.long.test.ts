@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { inspectQueue } from "../../../src/features/doctor/doctor.ts";
 import {
+  checkReplay,
   EventStream,
   FlowProducer,
   type Handler,
@@ -193,6 +194,8 @@ describe("a user with the documented ACL rules", () => {
       await until(async () => (await reader.getState(id)) === "scheduled");
       expect(await producer.send(id, "go", 1, { key: "k" })).toBe("sent");
       await until(async () => JSON.stringify(await reader.getSteps(id)).includes('"completed"'));
+      expect(await checkReplay(reader, handler)).toMatchObject({ checked: 1, blocked: [] });
+      expect(await checkReplay(reader, () => {})).toMatchObject({ blocked: [{ id, expected: "go" }] });
       await operator.cancel(id, "enough");
       await until(async () => (await reader.getState(id)) === "dead");
       expect((await reader.getJob(id))?.lastError).toBe("enough");

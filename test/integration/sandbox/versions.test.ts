@@ -30,25 +30,34 @@ it.each(MODES)("a %s hands a workflow over, and blocks it until its code is back
   };
   const queue = new echomq.Queue("orders", shared);
   onTestFinished(() => queue.close());
-  const deploy = (first: string) => {
-    const worker = new echomq.Worker("orders", writeModule(handler(first)), { ...shared, sandbox });
+  const deploy = (code: string) => {
+    const worker = new echomq.Worker("orders", writeModule(code), { ...shared, sandbox });
     onTestFinished(() => worker.close({ timeout: 0 }));
     return worker;
   };
   const job = await queue.add("order", files, { attempts: 1, keepResult: "1m" });
 
-  const original = deploy("charge");
+  const original = deploy(handler("charge"));
   await until(() => existsSync(files.started));
   const closing = original.close();
   writeFileSync(files.closing, "");
   await closing;
   expect(await queue.getSteps(job.id)).toMatchObject([{ name: "charge", state: "completed" }]);
 
-  const renamed = deploy("bill");
+  const renamed = deploy(handler("bill"));
   await until(async () => (await queue.getBlockedCount()) === 1);
   await renamed.close();
   expect(await queue.getJob(job.id)).toMatchObject({ blocked: { expected: "charge", called: "bill" } });
 
-  deploy("charge");
+  const { attempts } = (await queue.getJob(job.id))!;
+  const plain = deploy(`export default (job) => job.log("plain");`);
+  await until(async () => {
+    await queue.promote(job.id);
+    return (await queue.getJob(job.id))!.attempts > attempts + 2;
+  });
+  await plain.close();
+  expect(await queue.getLogs(job.id)).toEqual(["charged", "plain"]);
+
+  deploy(handler("charge"));
   expect(await job.result()).toBe("shipped");
 });

@@ -14,6 +14,12 @@ const ERROR_CHARACTERS_MAX = 500;
 const ADVICE =
   "Put changed steps behind a check of step.version. If the code is unchanged, it depends on something that it reads outside a step, such as a feature flag, the time or job.attempt.";
 
+/** A handler without steps shows that it has no version only by running to its end. */
+export const RETURNED_WITHOUT_VERSION: Mismatch = {
+  reason: "version",
+  message: "It has a version, but the handler returned without calling step.version. It waits for another worker.",
+};
+
 /** Whether a versioned run has yet to reach what its journal holds. No step starts meanwhile. */
 export function isBehind({ version, position }: RunState): boolean {
   return version.isStrict && (!version.isMet || position.expected.size > 0);
@@ -40,6 +46,7 @@ export function mismatchOf({ state: { version, position }, open }: RunParts, end
       message: `It needs version ${version.lowest} or later, but the handler declares ${has}.`,
     };
   }
+  if (!version.isMet && ending !== undefined && "value" in ending) return RETURNED_WITHOUT_VERSION;
   const [name, entry] = position.nextExpected ?? [];
   const expected = name && publicName(name);
   const goal = version.isMet ? entry && label(entry.kind, expected ?? "") : "step.version";

@@ -104,7 +104,7 @@ export interface StepsSource {
   readonly adder: ChildAdder;
   /** The codec of a child's queue. */
   readonly codecOf: (queue: string) => PayloadCodec;
-  readonly runner: Pick<HandlerRunner, "cancel" | "park" | "extendTimeout">;
+  readonly runner: Pick<HandlerRunner, "cancel" | "park" | "extendTimeout" | "declined">;
   readonly emptied: EmptiedResults;
   readonly lines: Pick<LineKeeper, "join" | "declineOffer">;
   readonly journals: JournalCache;
@@ -247,6 +247,7 @@ export class AttemptSteps implements StepHost {
   }
 
   async block(mismatch: Mismatch, isCancelled: boolean): Promise<boolean> {
+    this.#source.runner.declined.noteBlocked(this.#attempt.id, mismatch);
     const journal = this.#journal;
     const seen = counterOf(journal, "sent");
     const { now, version } = await this.poll({

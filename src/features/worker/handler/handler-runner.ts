@@ -23,6 +23,7 @@ import { hasUsedSteps } from "../../steps/journal/journal.ts";
 import { StepRun } from "../../steps/replay/step-run.ts";
 import { finalStepError, findError } from "../../steps/step-errors.ts";
 import type { StepHost } from "../../steps/step-host.ts";
+import { DeclinedJobs } from "../../steps/versions/declined-jobs.ts";
 import { errorMismatch } from "../../steps/versions/mismatch.ts";
 import { isVersioned } from "../../steps/versions/workflow-version.ts";
 import type { Attempt } from "../attempt.ts";
@@ -59,6 +60,7 @@ const UNRECOVERABLE = { kind: "unrecoverable" } as const;
 
 /** Runs the handlers of one worker. */
 export class HandlerRunner {
+  readonly declined: DeclinedJobs = new DeclinedJobs();
   readonly #parsed: OptionCache;
   readonly #options: HandlerRunnerOptions;
   readonly #parts: ContextParts;
@@ -299,8 +301,17 @@ export class HandlerRunner {
     const job = new WorkerJob(this.#options, attempt, data, overrides);
     attempt.job = job;
     const schema = this.#options.settings.schemas?.[job.name];
-    if (schema !== undefined) void this.#validateAndRun(attempt, schema, overrides);
+    if (this.declined.has(attempt.id)) void this.#decline(attempt);
+    else if (schema !== undefined) void this.#validateAndRun(attempt, schema, overrides);
     else this.#run(attempt, job, overrides);
+  }
+
+  async #decline(attempt: Attempt): Promise<void> {
+    try {
+      if (!(await this.declined.blockAgain(attempt.id, this.#stepHostOf(attempt)))) throw new RequeueError();
+    } catch (error) {
+      this.#threw(attempt, error);
+    }
   }
 
   async #validateAndRun(attempt: Attempt, schema: StandardSchema, overrides: JobOverrides): Promise<void> {

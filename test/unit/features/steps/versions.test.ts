@@ -6,11 +6,14 @@ import {
   checkReplay,
   type Handler,
   Limiter,
+  Queue,
   type RetrySkip,
   type Step,
   UnrecoverableError,
+  Worker,
 } from "../../../../src/index.ts";
 import { prometheusMetrics } from "../../../../src/runtime/telemetry/prometheus.ts";
+import { until } from "../../../support/until.ts";
 import { always, effectLog, failing, stepWorld } from "./step-world.ts";
 
 type Code = (step: Step, version: number) => Promise<unknown>;
@@ -116,6 +119,22 @@ describe("a deploy", () => {
     expect(t.done).toEqual(["charge", "ship"]);
   });
 
+  test.each([
+    ["matching code", ["charge", "plain", "ship"]],
+    ["a cancellation and matching code", ["charge", "plain", "refund"]],
+    ["fromStep", ["charge", "plain", "plain"]],
+  ])("of a handler without steps does not repeat it while the job waits for %s", async (way, effects) => {
+    const t = await setup();
+    await t.deploy(t.effect("plain"));
+    await t.pack();
+    if (way.includes("cancellation")) await t.queue.cancel(t.job.id);
+    await t.pass();
+    expect(await t.stored()).toMatchObject({ failures: 0, blocked: { reason: "version" } });
+    await (way === "fromStep" ? t.queue.retry(t.job.id, { fromStep: "charge" }) : t.deploy());
+    await t.finished(t.job, way.includes("cancellation") ? "dead" : "completed");
+    expect(t.done).toEqual(effects);
+  });
+
   test("of a stricter schema blocks the job", async () => {
     const t = await setup();
     await t.worker.close();
@@ -206,6 +225,24 @@ describe("a deploy", () => {
     expect(done).toEqual(["first", "second"]);
     await finished(job);
   });
+});
+
+test("a closing worker finishes its workflow on memory:, where no other process could", async () => {
+  const { done, effect } = effectLog();
+  const options = { connection: "memory:" };
+  const queue = new Queue("closing-workflow", options);
+  let isClosing = false;
+  const code: Code = async (step) => {
+    await step.run("first", effect("first"));
+    await step.run("slow", () => until(() => isClosing));
+    await step.run("last", effect("last"));
+  };
+  const worker = new Worker(queue.name, versioned(1, code), options);
+  await queue.add("flow", {});
+  await until(() => done.length > 0);
+  isClosing = true;
+  await worker.close().finally(() => queue.close());
+  expect(done).toEqual(["first", "last"]);
 });
 
 describe("a blocked job", () => {
@@ -331,6 +368,24 @@ describe("a cancellation", () => {
     await t.queue.cancel(t.job.id);
     expect((await t.finished(t.job, "dead")).lastError).toContain('refused after the cancellation: "tool-0", "tool-1"');
     expect(t.done).toEqual(effects);
+  });
+
+  test("without a version warns of a placeholder, and of steps long after it", async () => {
+    const t = await setup(
+      ({ order }) =>
+        (_job, { step }) =>
+          order(step, 0),
+    );
+    await t.deploy(async (_job, { step }) => {
+      await step.sleep("cool-off", "1d");
+      await step.wait("fraud");
+      await t.order(step, 0).catch(() => {});
+      for (let turn = 0; turn < 30; turn++) await step.run(`tool-${turn}`, () => {});
+    });
+    await t.queue.cancel(t.job.id);
+    await t.pass(120_000);
+    for (const problem of ["got a placeholder", "long after its cancellation"])
+      expect(t.warnings().filter((text) => text.includes(problem))).toHaveLength(1);
   });
 
   test("still runs the catch block of a job of version 0", async () => {
