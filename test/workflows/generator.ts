@@ -22,6 +22,8 @@ export interface Choices {
   readonly crowd?: Crowd;
   /** The program has one of these, and may use `step.rollback` and `undoAttempts`. */
   readonly versionings?: readonly Versioning[];
+  /** The operator overrides blocked jobs with `fromStep`. */
+  readonly overrides?: boolean;
 }
 
 interface Abilities extends Choices {
@@ -45,6 +47,8 @@ export const VERSIONED: Choices = {
     { declares: [1, 1] },
   ],
 };
+
+export const OVERRIDDEN: Choices = { versionings: [{ declares: [1, 1] }], overrides: true };
 
 /** Unchanged code without a version that uses `step.rollback` and `undoAttempts`. */
 export const UNDECLARED: Choices = { versionings: [{ declares: [0, 0] }] };
@@ -132,7 +136,7 @@ class Generator {
     if (this.#versioning === undefined) return;
     this.#changeRate = 0;
     this.#startsOn = seed % 4 === 0 ? 2 : 1;
-    if (this.#versioning.declares[1] > 0) this.#editRate = oneOf(0, 0.1, 0.2, 0.4);
+    if (this.#versioning.declares[1] > 0) this.#editRate = abilities.overrides ? 0.4 : oneOf(0, 0.1, 0.2, 0.4);
     if (this.#undoRate > 0 && chance()) this.#kinds.push("rollback", "rollback", "rollback");
     if (this.#editRate > 0) this.#actions.push("deploy", "deploy", "deploy");
   }
@@ -165,7 +169,15 @@ class Generator {
       ...(this.#abilities.hasUndo && chance(0.12) && { deadline: ms(2, 40) }),
       ...(this.#startsOn === 2 && { startsOn: 2 }),
       ...(this.#versioning && chance(0.1) && this.#withLargeJournal(code)),
+      ...(this.#versioning && chance(0.3) && this.#withRejections(this.#versioning)),
+      ...(this.#versioning && chance() && { onBlocked: "promote" }),
+      ...(this.#abilities.overrides && { onBlocked: "fromStep", rounds: rounds.slice(0, 1) }),
     };
+  }
+
+  /** Not with unguarded edits: a rejection in front of stored steps asks for the job's end without them (V4). */
+  #withRejections(versioning: Versioning): Pick<Program, "versioning"> {
+    return versioning.isGuarded || this.#editRate === 0 ? { versioning: { ...versioning, rejects: true } } : {};
   }
 
   #withLargeJournal(code: Code): Pick<Program, "code" | "stepCacheBytes"> {

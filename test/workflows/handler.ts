@@ -71,7 +71,7 @@ class Run {
     const { report, worker, version, takeBlip } = this.#host;
     const { code, generation, origin, returns } = this.#job.data;
     const [run, step] = [this.#run, this.#context.step];
-    report({ type: "run", run, job: this.#job.id, worker, version, generation, origin });
+    report({ type: "run", run, job: this.#job.id, worker, version, generation, origin, attempt: this.#job.attempt });
     if (this.#host.count(`runs of ${this.#job.id}`) > REPEATS_MAX) await new Promise(() => {});
     try {
       if (takeBlip?.()) throw errorOf("blip", "The database is away");
@@ -115,7 +115,7 @@ class Run {
   #node(node: Node, step: Api.Step): Promise<unknown> {
     if (node.kind === "try") return this.#try(node, step);
     if (node.kind === "note") return this.#note(node.name, step);
-    if (node.kind === "throw") return Promise.reject(errorOf("own", node.name));
+    if (node.kind === "throw") return Promise.reject(this.#ownError(node));
     if (node.kind === "restart" && this.#job.data.generation > 0) return Promise.resolve();
     const { report } = this.#host;
     const { signal } = this.#context;
@@ -204,10 +204,15 @@ class Run {
       if (isInterrupted || node.catch === undefined) throw error;
       const values = await enter(node.catch);
       if (node.ends === "swallow") return values;
-      throw node.ends === "own error" ? errorOf("own", node.name) : error;
+      throw node.ends === "own error" ? this.#ownError(node) : error;
     } finally {
       if (!isInterrupted) await this.#sequence(node.finally ?? [], step);
     }
+  }
+
+  #ownError({ name }: Node): Error {
+    const { api, versioning } = this.#host;
+    return versioning?.rejects ? Object.assign(new api.UnrecoverableError(name), { code: "own" }) : errorOf("own", name);
   }
 
   async #note(name: string, { isReplaying }: Api.Step): Promise<void> {

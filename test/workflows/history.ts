@@ -14,7 +14,7 @@ export interface Sighting {
   readonly deathReason?: string | undefined;
   readonly lastError?: string | undefined;
   readonly cleanUp?: string | undefined;
-  readonly blocked?: string | undefined;
+  readonly blocked?: { readonly reason: string; readonly expected?: string | undefined };
   readonly logs?: readonly string[];
 }
 
@@ -26,6 +26,7 @@ export type Report =
       readonly job: string;
       readonly worker: string;
       readonly version: Version;
+      readonly attempt: number;
       /** How often the job has restarted. */
       readonly generation: number;
       /** The job and the step that added a child. */
@@ -46,7 +47,7 @@ export type Report =
       readonly worker: string;
       readonly reason: string;
       readonly text: string;
-      readonly ends?: { readonly run: string; readonly version: Version } | undefined;
+      readonly ends?: { readonly run: string; readonly version: Version; readonly attempt: number } | undefined;
     }
   | { readonly type: "start"; readonly worker: string; readonly version: Version }
   | { readonly type: "closing"; readonly worker: string }
@@ -92,7 +93,7 @@ export type Report =
   | {
       readonly type: "call";
       readonly call: number;
-      readonly method: "send" | "cancel" | "force" | "drain" | "retry";
+      readonly method: "send" | "cancel" | "force" | "drain" | "retry" | "promote" | "fromStep";
       readonly job: string;
       readonly message?: Message;
     }

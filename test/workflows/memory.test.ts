@@ -5,7 +5,7 @@ import { memoryTarget } from "../guarantees/target.ts";
 import { currentBuild } from "../upgrade/release.ts";
 import { checkAll } from "./checker.ts";
 import { randomPrograms } from "./current-build.ts";
-import { VERSIONED } from "./generator.ts";
+import { OVERRIDDEN, VERSIONED } from "./generator.ts";
 import type { Event } from "./history.ts";
 
 /** Without these, the rules would pass by having nothing to judge. */
@@ -21,11 +21,12 @@ const SITUATIONS = [
   "crash",
 ];
 
-const VERSIONED_SITUATIONS = ["blocked for its step", "blocked for its version", "took the old path", "rolled back"];
+const VERSIONED_SITUATIONS = ["blocked for its step", "blocked for its version", "took the old path", "rolled back", "promote"];
 
 it.for([
   { kind: "random", choices: {}, count: 200, situations: SITUATIONS },
   { kind: "versioned", choices: VERSIONED, count: 80, situations: VERSIONED_SITUATIONS },
+  { kind: "overridden", choices: OVERRIDDEN, count: 20, situations: ["fromStep"] },
 ])("$kind workflows keep the rules", { timeout: 7_200_000 }, async ({ choices, count, situations }) => {
   const target = memoryTarget(currentBuild());
   const programs = randomPrograms(target, count, choices);

@@ -65,10 +65,8 @@ export class Operator {
   }
 
   cancel(job: string, force: boolean): Promise<void> {
-    const queue = job === this.id ? this.#main : this.#children;
-
     return this.#call({ method: force ? "force" : "cancel", job }, () =>
-      queue.cancel(job, "by hand", force ? { force } : undefined),
+      this.#queueOf(job).cancel(job, "by hand", force ? { force } : undefined),
     );
   }
 
@@ -117,6 +115,20 @@ export class Operator {
     });
   }
 
+  promote(job: string): Promise<void> {
+    return this.#call({ method: "promote", job }, () => this.#queueOf(job).promote(job));
+  }
+
+  /** Returns whether the blocked job has accepted the step. */
+  async override(job: string, fromStep: string): Promise<boolean> {
+    let reply: unknown;
+    await this.#call({ method: "fromStep", job }, async () => {
+      reply = await this.#queueOf(job).retry(job, { fromStep });
+      return reply;
+    });
+    return reply === "ok";
+  }
+
   isIdle(): Promise<boolean> {
     return this.#patiently(async () => {
       if (!FINISHED.has(await this.#main.getState(this.id))) return false;
@@ -128,7 +140,7 @@ export class Operator {
   }
 
   look(id: string): Promise<Sighting> {
-    const queue = id === this.id ? this.#main : this.#children;
+    const queue = this.#queueOf(id);
     return this.#patiently(async () => {
       const job = await queue.getJob(id);
       if (job === undefined) return { id, state: "absent" };
@@ -142,7 +154,7 @@ export class Operator {
         deathReason: deathReason === "deadline" ? "cancelled" : deathReason,
         lastError,
         cleanUp,
-        ...(job.blocked && { blocked: job.blocked.reason }),
+        ...(job.blocked && { blocked: { reason: job.blocked.reason, expected: job.blocked.expected } }),
         logs: logs === "gone" ? [] : logs,
       };
     });
@@ -151,6 +163,10 @@ export class Operator {
   async close(): Promise<void> {
     await this.#events?.close();
     await Promise.all([this.#main, this.#children, this.#parents].map((queue) => queue.close({ timeout: 0 })));
+  }
+
+  #queueOf(job: string): Api.Queue {
+    return job === this.id ? this.#main : this.#children;
   }
 
   async #followProgress(): Promise<void> {

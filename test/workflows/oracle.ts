@@ -55,15 +55,28 @@ const RULES: Record<string, Rule> = {
   ...versions,
 };
 
+/** `fromStep` on a blocked job drops steps on purpose, and mixes two versions. These rules hold even then. */
+const RULES_AFTER_OVERRIDE = new Set<Rule>([
+  everyJobEnds,
+  workflowsDoNotVanish,
+  ledger.finishedWorkIsNotRepeated,
+  ledger.keysAreDistinct,
+  ledger.undoneWorkIsNotUsed,
+  versions.blockedRunsDoNothing,
+  versions.overriddenStepsBlockNoMore,
+]);
+
 export function violationsOf(program: Program, history: History): Violation[] {
   const ends = history.events.flatMap(({ type }, at) => (type === "rest" ? [at + 1] : []));
   let facts: Facts | undefined;
   return ends.flatMap((end, round) => {
     const now = new Facts(program, { ...history, events: history.events.slice(0, end) }, facts);
     facts = now;
-    const broken = Object.entries(RULES).flatMap(([rule, check]) =>
+    const isOverridden = now.calls.some(({ method, reply }) => method === "fromStep" && reply?.reply === "ok");
+    const rules = Object.entries(RULES).filter(([, check]) => !isOverridden || RULES_AFTER_OVERRIDE.has(check));
+    const broken = rules.flatMap(([rule, check]) =>
       [...check(now)].map((text) => [rule, text] as const),
     );
-    return [...broken, ...objectionsOfReference(now)].map(([rule, text]) => ({ rule, round, text }));
+    return [...broken, ...(isOverridden ? [] : objectionsOfReference(now))].map(([rule, text]) => ({ rule, round, text }));
   });
 }

@@ -13,6 +13,8 @@ export interface Versioning {
   readonly declares: readonly [number, number];
   /** The second version applies its edits only to the jobs that started on it. */
   readonly isGuarded?: boolean;
+  /** The errors that the code itself throws are `UnrecoverableError`s. */
+  readonly rejects?: boolean;
 }
 
 /** What a step's function or an undo does. */
@@ -111,6 +113,8 @@ export interface Program {
   readonly versioning?: Versioning;
   /** The version of the first workers. */
   readonly startsOn?: Version;
+  /** What the operator tries on a job that stays blocked, before it deploys the other version. */
+  readonly onBlocked?: "promote" | "fromStep";
   readonly stepCacheBytes?: number;
   readonly latencyMs?: number;
   /** The `timeout` of every job. */

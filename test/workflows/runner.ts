@@ -131,17 +131,28 @@ class Runner {
     return false;
   }
 
-  /** Deploys the other version once this one has blocked a job twice in a row. */
+  /** Deploys the other version once this one has blocked a job twice in a row, unless the operator overrides it. */
   async #freeBlockedJobs(): Promise<void> {
     const { events } = this.#session.history();
     const blocks = events.slice(this.#deployedAt).filter((event) => event.type === "blocked");
     const stuck = blocks.findLast(({ job }, at) => blocks.findIndex((other) => other.job === job) < at);
     if (stuck === undefined || this.#deploysLeft === 0) return;
-    if ((await this.#operator.look(stuck.job)).blocked === undefined) return;
+    const { blocked } = await this.#operator.look(stuck.job);
+    if (blocked === undefined) return;
     // Other jobs may need this version, so they finish first.
     const { stage, program, report } = this.#session;
     const work = withoutBlockedRuns(events).findLast(({ type }) => ["got", "begin", "finish"].includes(type));
     if (work !== undefined && stage.now() - work.at < 20 * program.unitMs) return;
+    const fromStep = program.onBlocked === "fromStep" ? blocked.expected : undefined;
+    if (fromStep !== undefined && (await this.#operator.override(stuck.job, fromStep))) {
+      this.#deployedAt = events.length;
+      return;
+    }
+    // An error can pass at any moment, and promoting a job that is no longer blocked would end its sleep.
+    if (program.onBlocked === "promote" && blocked.reason !== "error") {
+      await this.#operator.promote(stuck.job);
+      await this.#session.sleep(2 * program.unitMs);
+    }
     const action = { do: "deploy", ms: 30 * program.unitMs, isRollback: this.#fleet.version === 2 } as const;
     this.#deploysLeft -= 1;
     report({ type: "action", action });

@@ -1,6 +1,6 @@
 /** A retry reopens what failed, repeats no more than it must, and never goes forward over a rollback unasked. */
 
-import { errorIn, type Facts, hasFailedByHand, isValue, type Step, wasDiscarded } from "../facts.ts";
+import { errorIn, type Facts, hasFailedByHand, isNumbered, isValue, type Step, wasDiscarded } from "../facts.ts";
 import { type Failure, predict } from "../reference.ts";
 import { wasKilled } from "./endings.ts";
 import { nameOf, type Rule } from "./rule.ts";
@@ -17,6 +17,9 @@ export const bulkRetriesSkipRollbacks: Rule = function* (facts) {
   if (cleanUp === "failed") yield "a bulk retry ran a workflow whose clean-up had failed";
   if (failure?.isRolledBack && failure.source !== undefined)
     yield "a bulk retry ran a workflow that had rolled back by hand";
+  // V8.
+  const isRejected = failure?.code === "own" && facts.program.versioning?.rejects && isNumbered(before.root);
+  if (isRejected && cleanUp === "done") yield "a bulk retry ran a workflow that was rejected and undone";
 };
 
 export const retriesRun: Rule = function* (facts) {

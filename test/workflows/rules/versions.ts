@@ -13,9 +13,12 @@ import {
   isValue,
   type Job,
   type Run,
+  type Seen,
   type Step,
   wasDiscarded,
 } from "../facts.ts";
+import { JOB_ATTEMPTS } from "../program.ts";
+import { mayBeCancelled } from "./cancellation.ts";
 import { nameOf, type Rule } from "./rule.ts";
 
 /** V1 and V2. */
@@ -57,9 +60,10 @@ export const storedStepsAreNotDropped: Rule = function* (facts) {
 /** V2 and V4. Unchanged or guarded code is blocked only for its version, or by a fault on the job's last attempt. */
 export const onlyChangedCodeBlocks: Rule = function* (facts) {
   const [lower, higher] = facts.program.versioning?.declares ?? [];
-  for (const { job: id, reason, text, ends, n } of facts.inRound("blocked")) {
+  for (const block of facts.inRound("blocked")) {
+    const { job: id, reason, text, ends, n } = block;
     const job = facts.jobs.get(id);
-    if (job === undefined || /is away|codec|timeout|timed out/.test(text)) continue;
+    if (job === undefined || isFaultOnLastAttempt(facts, block)) continue;
     const isOlder = ends?.version === 1 && lower !== higher && job.runs.some(({ declared }) => declared === higher);
     const isChanged =
       facts.hasUnguardedEdits(job) && job.runs.some((run) => run.n < n && run.version !== ends?.version);
@@ -87,6 +91,26 @@ export const newWorkersTryBlockedJobs: Rule = function* (facts) {
   }
 };
 
+/** V5. */
+export const promotedJobsAreTried: Rule = function* (facts) {
+  if (!facts.isSteady) return;
+  for (const { method, job, at, reply } of facts.recent(facts.calls)) {
+    if (method !== "promote" || reply?.reply !== "ok") continue;
+    const next = facts.history.events.find((event) => event.type === "run" && event.job === job && event.at >= at);
+    if (next === undefined || next.at > at + facts.program.unitMs) yield `job ${job} was promoted, but not tried`;
+  }
+};
+
+/** V5. */
+export const overriddenStepsBlockNoMore: Rule = function* (facts) {
+  for (const { method, job, n, reply } of facts.recent(facts.calls)) {
+    if (method !== "fromStep" || reply?.reply !== "ok") continue;
+    const blocks = facts.inRound("blocked").filter((block) => block.job === job);
+    const [before, after] = [blocks.findLast((block) => block.n < n)!, blocks.find((block) => block.n > reply.n)];
+    if (after?.text === before.text) yield `after fromStep: ${after.text}`;
+  }
+};
+
 /** V6. */
 export const cancellationsLast: Rule = function* (facts) {
   for (const job of [...facts.jobs.values()].filter(isNumbered)) {
@@ -96,6 +120,17 @@ export const cancellationsLast: Rule = function* (facts) {
       const late = facts.recent([...step.executions, ...values.map(askOf)]).find(({ run, n }) => n > heardAt(job, run));
       if (late !== undefined) yield `${nameOf(step)} went on after the handler had received its cancellation`;
     }
+  }
+};
+
+/** V7. The engine's word that the code did not match is not enough. `effectsAreUndone` checks that every undo ran. */
+export const unmatchedCleanUpsAreJustified: Rule = function* (facts) {
+  for (const job of [...facts.jobs.values()].filter((each) => facts.diedUnmatched(each))) {
+    const isMissed = ({ asks: [first, ...later] }: Step, run: Run) =>
+      first !== undefined && first.n < run.n && !later.some((ask) => ask.run === run);
+    const hasMissed = job.runs.some((run) => run.startedOn && job.steps.some((step) => isMissed(step, run)));
+    if (!hasMissed || !mayBeCancelled(facts, job)) yield `${nameOf(job)} gave up its replay for no reason`;
+    if (job.sighting.cleanUp !== "failed") yield `${nameOf(job)} did not report that it may have skipped a shield`;
   }
 };
 
@@ -109,6 +144,13 @@ export const closingWorkersStartNothing: Rule = function* (facts) {
     }
   }
 };
+
+/** V4: whether an injected fault has failed the replay. In real time, a busy machine can also make it time out. */
+function isFaultOnLastAttempt(facts: Facts, { reason, text, ends, n }: Seen<"blocked">): boolean {
+  if (reason !== "error" || (ends?.attempt ?? JOB_ATTEMPTS) < JOB_ATTEMPTS) return false;
+  const hasBlip = facts.inRound("action").some((each) => each.action.do === "blip" && each.n < n);
+  return (hasBlip || !facts.history.hasExactTiming) && /is away|codec|timeout|timed out/.test(text);
+}
 
 function hasGoneOn({ startedOn, gots }: Run): boolean {
   return startedOn !== undefined || gots.some((got) => /^(run|sleep|wait|call)/.test(got.step) && isValue(got));
