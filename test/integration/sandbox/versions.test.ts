@@ -1,6 +1,6 @@
 /** A versioned workflow in a sandbox is handed over, blocked and freed like one in the worker's thread. */
 
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { tempFolder } from "../../support/temp-folder.ts";
@@ -50,13 +50,14 @@ it.each(MODES)("a %s hands a workflow over, and blocks it until its code is back
   expect(await queue.getJob(job.id)).toMatchObject({ blocked: { expected: "charge", called: "bill" } });
 
   const { attempts } = (await queue.getJob(job.id))!;
-  const plain = deploy(`export default (job) => job.log("plain");`);
+  const plain = deploy(`import { appendFileSync } from "node:fs";
+export default (job) => appendFileSync(job.data.started, "ran");`);
   await until(async () => {
     await queue.promote(job.id);
     return (await queue.getJob(job.id))!.attempts > attempts + 2;
   });
   await plain.close();
-  expect(await queue.getLogs(job.id)).toEqual(["charged", "plain"]);
+  expect(readFileSync(files.started, "utf8")).toBe("ran");
 
   deploy(handler("charge"));
   expect(await job.result()).toBe("shipped");

@@ -25,8 +25,9 @@ export const replayIsSilent: Rule = function* (facts) {
     );
     const most = Math.max(1, job.runs.filter(({ end }) => end !== undefined).length) + Number(followsNewStep);
     const [{ n, run }] = notes as [(typeof notes)[number]];
+    // A line that other code did not have may lie before stored steps, where every run is a replay.
     const isNew =
-      run.version === 1 &&
+      job.runs.every((other) => other.n > run.n || other.version === run.version) &&
       !step.place.isParallel &&
       step.place.races.length === 0 &&
       n < (run.end ?? run.suspend ?? run).n;
