@@ -42,6 +42,8 @@ export class ReplayPosition {
   readonly #staggered = new Set<number>();
   /** The steps that have a running child or owe an undo, by their race. */
   readonly #unfinished = new Map<string, string[]>();
+  /** The `order` of each uncalled rollback that unchanged code comes to. */
+  readonly #rollbacks = new Map<string, number>();
   #storedOrders = 0;
   /** Like `lastOrder`, without the outcomes that are new in this run. */
   lastStoredOrder = 0;
@@ -123,6 +125,7 @@ export class ReplayPosition {
     if (entry === undefined) return undefined;
     this.uncalled.delete(name);
     this.expected.delete(name);
+    this.#rollbacks.delete(name);
     if (isCalledByHandler(this.#journal, entry)) this.#follow(entry, -1);
     return entry;
   }
@@ -134,6 +137,11 @@ export class ReplayPosition {
   wouldOvertake({ after }: StepEntry): boolean {
     const latest = this.#latestOrder;
     return (after < latest || this.#staggered.has(latest)) && this.#hasFollowers(latest);
+  }
+
+  /** Whether a step with an undo has moved in front of a stored rollback, which would return without undoing it. */
+  wouldEscapeRollback({ undo, order = 0 }: StepEntry): boolean {
+    return undo === true && [...this.#rollbacks.values()].some((rolledBackAt) => rolledBackAt < order);
   }
 
   noteDelivered({ kind, order = 0 }: StepEntry): void {
@@ -154,7 +162,8 @@ export class ReplayPosition {
     if (entry !== undefined) this.expected.set(name, entry);
   }
 
-  #noteSuccessor(name: string, { after }: StepEntry): void {
+  #noteSuccessor(name: string, { kind, order, after }: StepEntry): void {
+    if (kind === "rollback" && order !== undefined) this.#rollbacks.set(name, order);
     if (after === 0) this.expect(name);
     else if (this.#successors.has(after)) this.#successors.get(after)?.push(name);
     else this.#successors.set(after, [name]);

@@ -274,12 +274,14 @@ export class StepDriver {
    */
   deliveryOf({ entry }: StepCall): "deliver" | "hold" | "block" {
     const { state } = this.#parts;
-    const { position, phase } = state;
-    if (!position.wouldOvertake(entry)) return "deliver";
+    const { position, phase, version } = state;
+    const mayBlock = (phase === "forward" || phase === "stopped") && isBehind(state);
+    if (mayBlock && position.wouldEscapeRollback(entry)) return "block";
+    // After a retry or a swap of two steps, the next step can need an outcome that is older than the latest one.
+    const isOverdue = version.isStrict && (entry.order ?? NEVER) < position.lastOrder;
+    if (isOverdue || !position.wouldOvertake(entry)) return "deliver";
     if (this.mayHold) return "hold";
-    // After a retry, the expected step can still need an outcome that is older than the latest one.
-    if ((entry.order ?? 0) < position.lastOrder) return "deliver";
-    return (phase === "forward" || phase === "stopped") && isBehind(state) ? "block" : "deliver";
+    return mayBlock ? "block" : "deliver";
   }
 
   async letCatchUp(): Promise<void> {

@@ -173,6 +173,23 @@ describe("a deploy", () => {
     expect(new Set(t.done)).toEqual(new Set(["fast"]));
   });
 
+  test.each([
+    ["a finished step goes on at once", (step: Step) => step.run("first", () => {}), { state: "completed" }],
+    ["a rollback blocks the job", (step: Step) => step.rollback("first"), { blocked: { expected: "first" } }],
+  ])("that moves a charge in front of %s", async (_, first: (step: Step) => Promise<unknown>, outcome) => {
+    const t = await setup(({ order }) => versioned(1, (step) => first(step).then(() => order(step, 1))));
+    await t.deploy(
+      versioned(1, async (step) => {
+        await t.charge(step);
+        await first(step);
+        await t.rest(step);
+      }),
+    );
+    await t.queue.send(t.job.id, "packed");
+    await t.pass(100);
+    expect(await t.stored()).toMatchObject(outcome);
+  });
+
   test("takes effect at a restart, and older code then leaves the job alone", async () => {
     const seen: number[] = [];
     const loop: Code = async (step, version) => {
