@@ -212,7 +212,9 @@ class Run {
 
   #ownError({ name }: Node): Error {
     const { api, versioning } = this.#host;
-    return versioning?.rejects ? Object.assign(new api.UnrecoverableError(name), { code: "own" }) : errorOf("own", name);
+    return versioning?.rejects
+      ? Object.assign(new api.UnrecoverableError(name), { code: "own" })
+      : errorOf("own", name);
   }
 
   async #note(name: string, { isReplaying }: Api.Step): Promise<void> {

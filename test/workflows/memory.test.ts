@@ -21,7 +21,13 @@ const SITUATIONS = [
   "crash",
 ];
 
-const VERSIONED_SITUATIONS = ["blocked for its step", "blocked for its version", "took the old path", "rolled back", "promote"];
+const VERSIONED_SITUATIONS = [
+  "blocked for its step",
+  "blocked for its version",
+  "took the old path",
+  "rolled back",
+  "promote",
+];
 
 it.for([
   { kind: "random", choices: {}, count: 200, situations: SITUATIONS },

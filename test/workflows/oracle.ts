@@ -74,9 +74,11 @@ export function violationsOf(program: Program, history: History): Violation[] {
     facts = now;
     const isOverridden = now.calls.some(({ method, reply }) => method === "fromStep" && reply?.reply === "ok");
     const rules = Object.entries(RULES).filter(([, check]) => !isOverridden || RULES_AFTER_OVERRIDE.has(check));
-    const broken = rules.flatMap(([rule, check]) =>
-      [...check(now)].map((text) => [rule, text] as const),
-    );
-    return [...broken, ...(isOverridden ? [] : objectionsOfReference(now))].map(([rule, text]) => ({ rule, round, text }));
+    const broken = rules.flatMap(([rule, check]) => [...check(now)].map((text) => [rule, text] as const));
+    return [...broken, ...(isOverridden ? [] : objectionsOfReference(now))].map(([rule, text]) => ({
+      rule,
+      round,
+      text,
+    }));
   });
 }

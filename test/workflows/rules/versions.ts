@@ -126,8 +126,11 @@ export const cancellationsLast: Rule = function* (facts) {
 /** V7. The engine's word that the code did not match is not enough. `effectsAreUndone` checks that every undo ran. */
 export const unmatchedCleanUpsAreJustified: Rule = function* (facts) {
   for (const job of [...facts.jobs.values()].filter((each) => facts.diedUnmatched(each))) {
+    // A child that ends during the clean-up can still take the handler to the step.
     const isMissed = ({ asks: [first, ...later] }: Step, run: Run) =>
-      first !== undefined && first.n < run.n && !later.some((ask) => ask.run === run);
+      first !== undefined &&
+      first.n < run.n &&
+      !later.some((ask) => ask.run === run && !run.gots.some(({ isNew, n }) => isNew && n < ask.n));
     const hasMissed = job.runs.some((run) => run.startedOn && job.steps.some((step) => isMissed(step, run)));
     if (!hasMissed || !mayBeCancelled(facts, job)) yield `${nameOf(job)} gave up its replay for no reason`;
     if (job.sighting.cleanUp !== "failed") yield `${nameOf(job)} did not report that it may have skipped a shield`;

@@ -258,7 +258,8 @@ test("a closing worker finishes its workflow on memory:, where no other process 
   await queue.add("flow", {});
   await until(() => done.length > 0);
   isClosing = true;
-  await worker.close().finally(() => queue.close());
+  await worker.close();
+  await queue.close();
   expect(done).toEqual(["first", "last"]);
 });
 
