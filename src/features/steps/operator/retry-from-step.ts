@@ -13,7 +13,7 @@ import { FROM_CLEAN_UP, mayNeedUndo, owesUndo } from "../journal/journal.ts";
 import { StepCommands } from "../journal/step-commands.ts";
 import { invalidStep } from "../step-errors.ts";
 import { tryBlockedJob } from "./blocked-jobs.ts";
-import { discarded, undoOf, wasUndoneAtDeath } from "./retry-updates.ts";
+import { discarded, discardRolledBack, isForRollback, undoOf, wasUndoneAtDeath } from "./retry-updates.ts";
 
 /**
  * @throws EchoMQError `invalid_step` if the job has no such step, `clean_up_failed` if an undo has failed and the
@@ -26,9 +26,9 @@ export async function retryFromStep(engine: Engine, job: JobPlace, request: Retr
   // This also replaces the step of an earlier retry that no worker has applied.
   const from = (isPlain && (await repeatsCleanUp(engine, job, cleanUp))) || cleanUp ? FROM_CLEAN_UP : fromStep;
   if (from === undefined) return await retryJob(engine, job, request);
-  if (fromStep !== undefined && (await readFields(engine, job, "state"))[0] === "dead")
-    await assertNoUndoInDoubt(commands, job.id, fromStep);
   const isOverride = fromStep !== undefined && (await isOverridable(engine, job));
+  if (fromStep !== undefined && (isOverride || (await readFields(engine, job, "state"))[0] === "dead"))
+    await assertNoUndoInDoubt(commands, job.id, fromStep);
   const marked = await commands.rewind(isOverride ? "blocked" : state, from);
   if (marked === "no_step") throw invalidStep(from, `is not a step of job ${job.id}. List them with getSteps.`);
   if (marked !== "ok") return marked === "gone" ? marked : `not_${state}`;
@@ -58,12 +58,15 @@ async function isOverridable(engine: Engine, job: JobPlace): Promise<boolean> {
  */
 async function assertNoUndoInDoubt(commands: StepCommands, id: string, fromStep: string): Promise<void> {
   const read = await commands.read();
-  if (read === "gone" || !read.journal.fields.has("dying") || !read.journal.entries.has(fromStep)) return;
+  if (read === "gone" || !read.journal.entries.has(fromStep)) return;
   const { journal } = read;
   const discardedFrom = journal.entries.get(fromStep)?.order ?? Number.POSITIVE_INFINITY;
-  const redone = discarded(journal, (_, name) => wasUndoneAtDeath(journal, name));
+  const redone = discarded(journal, (_, name) => name === fromStep || wasUndoneAtDeath(journal, name));
+  discardRolledBack(journal, redone, Number.POSITIVE_INFINITY);
   for (const [name, { after }] of journal.entries) {
-    const isInDoubt = undoOf(journal, name)?.state === "waiting" || (redone.has(name) && owesUndo(journal, name));
+    const undo = undoOf(journal, name);
+    if (!journal.fields.has("dying") && (undo === undefined || !isForRollback(journal, undo))) continue;
+    const isInDoubt = undo?.state === "waiting" || (redone.has(name) && owesUndo(journal, name));
     if (name === fromStep || after >= discardedFrom || !isInDoubt) continue;
     const message = `The undo of step ${quote(name)} of job ${id} has not succeeded, so its effect is in doubt. Retry with { cleanUp: true } first, or from that step.`;
     throw new EchoMQError("clean_up_failed", message, { details: { id, step: name } });

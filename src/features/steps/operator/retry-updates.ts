@@ -21,21 +21,34 @@ export function discarded(journal: Journal, isStart: (entry: StepEntry, name: st
 
 /**
  * No retry goes on over an undone step. If it discards a rollback, or reopens the outcome `reopenedAt` before one, the
- * steps which that rollback undid run again.
+ * steps which that rollback undid run again. A step whose undo has not succeeded keeps its result, and owes the undo.
  */
 export function discardRolledBack(journal: Journal, updates: Updates, reopenedAt: number): void {
   const { entries } = journal;
-  const first = [...updates.keys()].reduce(
-    (order, name) => Math.min(order, entries.get(name)?.order ?? NEVER),
-    reopenedAt,
-  );
+  const firstOrder = (names: string[]) =>
+    names.reduce((order, name) => Math.min(order, entries.get(name)?.order ?? NEVER), NEVER);
+  const first = Math.min(firstOrder([...updates.keys()]), reopenedAt);
   const redone = new Set<string>();
   for (const name of entries.keys()) {
     const { lostTo = "" } = undoOf(journal, name) ?? {};
     const { kind, order = 0 } = entries.get(lostTo) ?? {};
     if (kind === "rollback" && order >= first && isUndone(journal, name)) redone.add(name).add(lostTo);
   }
-  for (const name of discarded(journal, (_, each) => redone.has(each)).keys()) updates.set(name, undefined);
+  // A parallel rollback that stayed would not cover the new effects of these steps.
+  const firstEffect = firstOrder([...updates.keys()].filter((name) => entries.get(name)?.undo === true));
+  const isRedone = ({ kind, order = 0 }: StepEntry, name: string) =>
+    redone.has(name) || (kind === "rollback" && order > firstEffect);
+  const count = updates.size;
+  for (const name of discarded(journal, isRedone).keys()) updates.set(name, undefined);
+  for (const [name, entry] of entries)
+    if (isForRollback(journal, entry) && entry.state !== "completed" && updates.has(entry.lostTo ?? ""))
+      updates.set(name, undefined);
+  if (updates.size > count) discardRolledBack(journal, updates, reopenedAt);
+}
+
+/** Whether an undo ran for a rollback. */
+export function isForRollback({ entries }: Journal, { lostTo = "" }: StepEntry): boolean {
+  return entries.get(lostTo)?.kind === "rollback";
 }
 
 /** A race that is discarded is open again, and a call that is reopened has a new deadline. Their losers run again. */
@@ -43,6 +56,7 @@ export function reopenLosers(journal: Journal, updates: Updates): void {
   const losers = new Map<string | undefined, Named[]>();
   for (const named of journal.entries) {
     const { lostTo } = named[1];
+    if (isForRollback(journal, named[1])) continue;
     if (!losers.has(lostTo)) losers.set(lostTo, []);
     losers.get(lostTo)?.push(named);
   }

@@ -46,6 +46,38 @@ describe.each([false, true])("with a version: %s", (hasVersion) => {
     expect(await result(await started())).toBe('The undo of step "charge" failed after 4 attempts: down');
   });
 
+  test.each([
+    ["first", "ok", ["charge", "reserve", "release", "reserve"]],
+    ["last", "clean_up_failed", ["reserve", "charge", "release"]],
+  ])("fromStep does not repeat a charge that came %s and was not refunded", async (place, reply, effects) => {
+    const { done, effect } = effectLog();
+    let isApproved = false;
+    const { started, finished, queue } = setup(async (step) => {
+      const charge = () => step.run("charge", effect("charge"), { undo: failing("down") });
+      const reserve = () => step.run("reserve", effect("reserve"), { undo: effect("release") });
+      await (place === "first" ? charge().then(reserve) : reserve().then(charge));
+      if (!(await step.run("review", () => isApproved))) await step.rollback("rejected");
+    });
+    const job = await finished(await started(), "dead");
+    isApproved = true;
+    expect(await queue.retry(job.id, { fromStep: "review" }).catch(({ code }: { code: string }) => code)).toBe(reply);
+    await finished(job, reply === "ok" ? "completed" : "dead");
+    expect(done).toEqual(effects);
+  });
+
+  test("a retry that charges again also repeats a parallel rollback", async () => {
+    const { done, effect } = effectLog();
+    let refund: () => void = failing("down");
+    const { started, finished, queue } = setup((step) =>
+      Promise.all([step.run("charge", effect("charge"), { undo: refund }), step.rollback("rejected")]),
+    );
+    const job = await finished(await started(), "dead");
+    refund = effect("refund");
+    await queue.retry(job.id, { fromStep: "charge" });
+    await finished(job);
+    expect(done).toEqual(["charge", "charge", "refund"]);
+  });
+
   test.each(["the failure", "its own error"])("a retry charges again after a rollback and %s", async (thrown) => {
     const { done, effect } = effectLog();
     let ship: () => void = failing("down");
