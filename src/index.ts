@@ -112,7 +112,10 @@ export type { AwaitedLimiter, QueueLimiter } from "./features/permits/queue-limi
 export type { ReportedLimits } from "./features/permits/reported-limits.ts";
 export { WorkerPool, type WorkerPoolOptions } from "./features/pool/worker-pool.ts";
 export type { AddedBatch, AddedFlow, AddedGraph, JobRef } from "./features/queue/flow-producer.ts";
-export type { CleanOptions, DrainOptions, ObliterateOptions, RetryDeadOptions } from "./features/queue/operator.ts";
+export type { ObliterateOptions } from "./features/queue/operator.ts";
+export type { RetryDeadOptions } from "./features/search/bulk-actions.ts";
+export type { CleanOptions } from "./features/search/clean-jobs.ts";
+export type { DrainOptions } from "./features/search/drain-jobs.ts";
 export type { LocalQueueEvents } from "./features/queue/queue-reporter.ts";
 export type { AddedJobOf, BulkItem, StoredJobOf } from "./features/queue/queue-types.ts";
 export type { Fairness, LaneDefaults, TenantLimits, TenantLimitsChange } from "./features/rate-limit/lane-defaults.ts";

@@ -2,7 +2,8 @@
 
 import type { AddedJob } from "../features/job/job.ts";
 import type { JobOptions } from "../features/job/job-options.ts";
-import type { DrainOptions, ObliterateOptions } from "../features/queue/operator.ts";
+import type { DrainOptions } from "../features/search/drain-jobs.ts";
+import type { ObliterateOptions } from "../features/queue/operator.ts";
 import { QueueCore } from "../features/queue/queue.ts";
 import type { PayloadMap, QueueOptions as QueueCoreOptions } from "../features/queue/queue-options.ts";
 import type { AddedJobOf, BulkItem, NameWithOptionalData } from "../features/queue/queue-types.ts";

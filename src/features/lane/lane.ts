@@ -10,17 +10,15 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { assertOwnWire, isSharedMode } from "../../core/engine/shared-mode.ts";
 import { warnIfShared } from "../../core/engine/shared-mode-warnings.ts";
-import { assertBoolean, assertKnownOptions } from "../../core/support/option-check.ts";
+import { assertBoolean } from "../../core/support/option-check.ts";
 import type { Rate } from "../../core/support/rate.ts";
-import { progressHook, type SliceOptions } from "../../core/support/slice-options.ts";
+import { type SliceOptions } from "../../core/support/slice-options.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import type { LaneCounts, Lanes } from "../command/lane-commands.ts";
 import { requestRecall } from "../command/prefetch-recall.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { drainLines } from "../permits/drain-lines.ts";
 import { countLimited } from "../permits/limiter-lines.ts";
 import { NAME_LANE, setLaneRate } from "../rate-limit/limits.ts";
-import { drainLane } from "./drain-waiting.ts";
 import { countsOf, type LaneStatus, readLaneStatuses } from "./lane-status.ts";
 
 /** Dependencies of a {@link Lane}. */
@@ -30,6 +28,8 @@ export interface LanePlace {
   /** Defaults to the engine's logger. */
   readonly logger?: Logger;
   readonly queue: string;
+  /** Drains this lane. */
+  readonly drain: (options: SliceOptions & { readonly suspended?: boolean }) => Promise<number>;
   /** Throws `closed` once the queue is closed. */
   readonly assertOpen: () => void;
 }
@@ -126,16 +126,7 @@ export class Lane {
    * than were waiting at the start, and spares those that have started a step unless `suspended` is set.
    */
   async drain(options: SliceOptions & { readonly suspended?: boolean } = {}): Promise<number> {
-    const { engine, lanes, queue } = this.#open();
-    assertKnownOptions(options, { owner: "drain", known: ["suspended", "onProgress"] });
-    const onProgress = progressHook(options);
-    const { suspended = false } = options;
-    assertBoolean(suspended, "suspended");
-    const most = await lanes.depth(queue, this.name);
-    const how = { engine, queue, spares: !suspended, lane: bytesOf(this.name) };
-    const drained = await drainLane({ ...how, most, onProgress }, how.lane);
-    // Last, because a job that waits for a limiter can block the lane.
-    return drained + (await drainLines({ ...how, onProgress: (more) => onProgress(drained + more) }));
+    return await this.#open().drain(options);
   }
 
   /** Returns the number of waiting jobs in the lane, including those that wait for a `Limiter`. */

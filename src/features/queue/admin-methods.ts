@@ -3,10 +3,12 @@
 import { assertWorkerId } from "../admin/control-arguments.ts";
 import { type DoctorOptions, inspectOptions } from "../admin/doctor-options.ts";
 import { type DoctorReport, inspectQueue } from "../doctor/doctor.ts";
-import { applyToJobs, type BulkOptions, type RetryJobsOptions } from "../search/bulk-actions.ts";
+import { applyToJobs, type BulkOptions, type RetryDeadOptions, type RetryJobsOptions, retryDead } from "../search/bulk-actions.ts";
 import { type CancelJobsOptions, cancelJobs } from "../search/cancel-jobs.ts";
 import type { JobFilter } from "../search/job-filter.ts";
-import type { CleanOptions, DrainOptions, ObliterateOptions, RetryDeadOptions } from "./operator.ts";
+import { type CleanOptions, cleanJobs } from "../search/clean-jobs.ts";
+import { type DrainOptions, drainQueue } from "../search/drain-jobs.ts";
+import type { ObliterateOptions } from "./operator.ts";
 import { QueryMethods } from "./query-methods.ts";
 import { CONTEXT } from "./queue-context.ts";
 import type { PayloadMap } from "./queue-options.ts";
@@ -54,7 +56,7 @@ export abstract class AdminMethods<Payloads extends PayloadMap<Payloads>> extend
 
   /**
    * Requeues the dead jobs that match a filter and returns the count. It skips cancelled workflows, failed clean-ups
-   * and workflows that may have rolled back by hand, as well as their parents and children; see `onSkip`.
+   * and workflows that may have rolled back by hand, as well as their parents and children. It also skips jobs whose messages could be handled out of order; see `onSkip`.
    */
   async retryJobs(filter: JobFilter, options: RetryJobsOptions = {}): Promise<number> {
     const context = this[CONTEXT].requireOpen();
@@ -67,7 +69,7 @@ export abstract class AdminMethods<Payloads extends PayloadMap<Payloads>> extend
    */
   async retryDead(options: RetryDeadOptions = {}): Promise<number> {
     const context = this[CONTEXT].requireOpen();
-    return await context.operator.retryDead(context, options);
+    return await retryDead(context, options);
   }
 
   /** Makes the scheduled jobs that match a filter ready and returns the count. */
@@ -107,7 +109,7 @@ export abstract class AdminMethods<Payloads extends PayloadMap<Payloads>> extend
    */
   async clean(options: CleanOptions): Promise<number> {
     const context = this[CONTEXT].requireOpen();
-    return await context.operator.clean(context, options);
+    return await cleanJobs(context, options);
   }
 
   /**
@@ -116,7 +118,7 @@ export abstract class AdminMethods<Payloads extends PayloadMap<Payloads>> extend
    */
   async drain(options: DrainOptions = {}): Promise<number> {
     const context = this[CONTEXT].requireOpen();
-    return await context.operator.drain(options);
+    return await drainQueue(context, options);
   }
 
   /**

@@ -3,6 +3,7 @@
 import { assertLane } from "../../core/support/option-check.ts";
 import { type QueueOrder, readQueueOrder, setQueueOrder } from "../command/queue-order.ts";
 import { type EventKeeping, readEventKeeping, setEventKeeping } from "../event/event-storage.ts";
+import { type DrainOptions, drainLane } from "../search/drain-jobs.ts";
 import { Lane } from "../lane/lane.ts";
 import { type LimitsChange, type QueueLimits, readQueueLimits, setQueueLimits } from "../rate-limit/limits.ts";
 import { warnOfBareAge } from "../retention/bare-age-warning.ts";
@@ -46,7 +47,8 @@ export abstract class SettingsMethods<Payloads extends PayloadMap<Payloads>> ext
     assertLane(name);
     const context = this[CONTEXT];
     const { engine, logger, lanes, queue } = context;
-    return new Lane(name, { engine, logger, lanes, queue, assertOpen: () => void context.requireOpen() });
+    const drain = (options: DrainOptions) => drainLane(context, name, options);
+    return new Lane(name, { engine, logger, lanes, queue, drain, assertOpen: () => void context.requireOpen() });
   }
 
   /**

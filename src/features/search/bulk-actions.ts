@@ -5,7 +5,7 @@
  */
 
 import type { Logger } from "../../core/engine/ports.ts";
-import { assertBoolean, assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
+import { assertBoolean, assertWhole } from "../../core/support/option-check.ts";
 import { progressHook, type SliceOptions } from "../../core/support/slice-options.ts";
 import { badOption } from "../admin/list-key.ts";
 import { CLEANED_STATES, type CleanedState } from "../command/operator-commands.ts";
@@ -17,7 +17,7 @@ import { checkFilter, type JobFilter } from "./job-filter.ts";
 import type { ScanSource } from "./job-scan.ts";
 import type { JobSummary } from "./job-summary.ts";
 import { backToFront, type Match } from "./lane-order.ts";
-import { checkValues } from "./missing-values.ts";
+import { checkOptions, checkValues } from "./missing-values.ts";
 
 /** Options of a bulk action. */
 export interface BulkOptions extends SliceOptions {
@@ -35,9 +35,22 @@ export interface BulkOptions extends SliceOptions {
 /** Options of `retryJobs`. */
 export interface RetryJobsOptions extends BulkOptions, BulkRetryOptions {}
 
+/** Options for retrying all dead jobs. */
+export interface RetryDeadOptions extends SliceOptions, BulkRetryOptions {}
+
 /** The queue that an action changes. */
 export interface BulkSource extends ScanSource {
   readonly logger: Logger;
+}
+
+/** The arguments of an action. */
+interface BulkRequest {
+  readonly filter: JobFilter;
+  readonly options: RetryJobsOptions;
+  /** Narrows the scan to some of the sets in the filter's states. */
+  readonly select?: (scan: BulkScan) => MatchPages;
+  /** One page of matches, from a caller that pages through them by itself. */
+  readonly found?: JobSummary[];
 }
 
 /** One call of an action, with its options validated. */
@@ -64,36 +77,44 @@ type ActionName = keyof typeof ACTIONS;
 /** Jobs per removal from lanes. Removing the last job of a lane searches the whole ring. */
 const LANE_CHUNK_JOBS = 20;
 
-/**
- * Applies an action and returns the number of jobs changed. A caller that pages through the matches by itself passes
- * each page as `found`.
- */
+/** Applies an action and returns the number of jobs changed. */
 export async function applyToJobs(
   source: BulkSource,
   name: ActionName,
-  { filter, options, found }: { filter: JobFilter; options: RetryJobsOptions; found?: JobSummary[] },
+  { filter, options, select, found }: BulkRequest,
 ): Promise<number> {
   const states = statesOf(name, filter);
   checkValues(name, filter, source.logger);
   const own = name === "retryJobs" ? ["skipFailedChildren", "onSkip"] : [];
-  assertKnownOptions(options, { owner: name, known: ["limit", "suspended", "dryRun", "onProgress", ...own] });
+  checkOptions(options, source.logger, { owner: name, known: ["limit", "suspended", "dryRun", "onProgress", ...own] });
   const { limit = Number.MAX_SAFE_INTEGER, dryRun = false, suspended = filter.id !== undefined } = options;
   assertBoolean(suspended, "suspended");
   assertWhole(limit, "limit", { min: 1, max: Number.MAX_SAFE_INTEGER });
   assertBoolean(dryRun, "dryRun");
   const report = progressHook(options);
-  async function* matches(): MatchPages {
-    const scan = new BulkScan(source, filter);
+  async function* matches(scan: BulkScan): MatchPages {
     if (name === "promoteJobs") {
       // A delayed job moves to the schedule when it becomes first in its ordered lane, so the schedule is scanned last.
       // Under a limit it is also scanned first, because the jobs behind a lane's first one cannot run before it.
       if (options.limit !== undefined) yield* scan.inState("scheduled");
-      yield* scan.delayedInLanes();
+      yield* scan.hidden({ implicit: false, delayed: true });
     }
     for (const state of states) yield* scan.inState(state);
   }
-  const pages = found === undefined ? matches() : [found];
+  const pages = found === undefined ? (select ?? matches)(new BulkScan(source, filter)) : [found];
   return await ACTIONS[name].apply({ source, states, pages, limit, suspended, dryRun, report, retryOptions: options });
+}
+
+/** Requeues all dead jobs and returns the count. */
+export async function retryDead(source: BulkSource, options: RetryDeadOptions): Promise<number> {
+  checkOptions(options, source.logger, {
+      owner: "retryDead",
+      known: ["onProgress", "onSkip", "skipFailedChildren"],
+      foreign: { filter: "use retryJobs(filter)", limit: "use retryJobs({}, { limit })" },
+    });
+  const { onSkip, skipFailedChildren } = options;
+  const own = { onSkip, skipFailedChildren, onProgress: progressHook(options) };
+  return await applyToJobs(source, "retryJobs", { filter: {}, options: own });
 }
 
 function statesOf(name: ActionName, filter: JobFilter): CleanedState[] {

@@ -6,12 +6,12 @@
  * scans the job hashes, which stay in place.
  */
 
-import { bytesOf } from "../../protocol/bytes.ts";
+import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
-import { jobKey } from "../../transition/store/keys.ts";
-import { hiddenJobPages } from "../admin/hidden-jobs.ts";
-import { bytesReply, listOf } from "../command/command-reply.ts";
+import { jobKey, laneKey } from "../../transition/store/keys.ts";
+import { type HiddenJobs, hiddenJobPages } from "../admin/hidden-jobs.ts";
+import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { findId } from "../command/id-lookup.ts";
 import { keyPages } from "../command/key-pages.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -42,12 +42,13 @@ export class BulkScan {
 
   /** Yields in queue order at most as many jobs as the state has now, so it ends even if jobs keep arriving. */
   async *inState(state: ListedState): MatchPages {
-    const scan = this.#start(state);
-    for (let left = await this.#sizeOf(state); scan.cursor !== undefined && left > 0; ) {
-      const page = this.#unseen(await scan.step(left));
-      left -= page.length;
-      yield page;
-    }
+    yield* this.#upTo(this.#start(state), await this.#sizeOf(state));
+  }
+
+  /** Like {@link inState}, for the pending jobs of one lane. An empty name means those without a lane. */
+  async *inLane(lane: Bytes): MatchPages {
+    const key = lane === "" ? this.#keys.pending : laneKey(this.#keys.base, lane);
+    yield* this.#upTo(this.#start("pending", lane), numberReply(await this.#source.engine.command(["ZCARD", key])));
   }
 
   /** Yields the jobs that stay within the unfinished `states`, however they move between them. */
@@ -56,10 +57,17 @@ export class BulkScan {
     return isIndexed ? this.inState("pending") : this.#among(this.#unfinishedIds(), states);
   }
 
-  /** Yields the jobs that spend their delay in an ordered lane, where their state is `pending`. */
-  delayedInLanes(): MatchPages {
-    const pages = hiddenJobPages(this.#source.engine, this.#keys, { implicit: false, delayed: true });
-    return this.#among(pages, ["pending"]);
+  /** Yields the pending jobs that are in a lane which EchoMQ has chosen, or that spend their delay in an ordered one. */
+  hidden(wanted: HiddenJobs): MatchPages {
+    return this.#among(hiddenJobPages(this.#source.engine, this.#keys, wanted), ["pending"]);
+  }
+
+  async *#upTo(scan: JobScan, most: number): MatchPages {
+    for (let left = most; scan.cursor !== undefined && left > 0; ) {
+      const page = this.#unseen(await scan.step(left));
+      left -= page.length;
+      yield page;
+    }
   }
 
   async *#among(pages: AsyncIterable<string[]>, states: readonly ListedState[]): MatchPages {
@@ -101,10 +109,11 @@ export class BulkScan {
     return id === undefined ? undefined : await findId(this.#source.jobs, this.#source.queue, id);
   }
 
-  #start(state: JobFilter["state"]): JobScan {
+  #start(state: JobFilter["state"], onlyLane?: Bytes): JobScan {
     // A spread would drop the conditions that are getters of a class.
     const conditions: JobFilter = Object.fromEntries(CONDITIONS.map((name) => [name, this.#filter[name]]));
-    return new JobScan(this.#source, { ...conditions, state }, { walk: walkAllLanes, ascending: true });
+    const order = { walk: walkAllLanes, ascending: true, onlyLane, isBulk: true };
+    return new JobScan(this.#source, { ...conditions, state }, order);
   }
 
   #unseen(jobs: readonly JobSummary[]): JobSummary[] {

@@ -6,7 +6,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { assertBoolean, assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
+import { assertBoolean, assertWhole } from "../../core/support/option-check.ts";
 import { progressHook } from "../../core/support/slice-options.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
@@ -22,9 +22,9 @@ import { hasMailbox } from "../job/stored-options.ts";
 import { cancelWorkflow } from "../steps/operator/cancel-workflow.ts";
 import type { BulkOptions, BulkSource } from "./bulk-actions.ts";
 import { BulkScan } from "./bulk-scan.ts";
-import { checkFilter, type JobFilter } from "./job-filter.ts";
+import { CONDITIONS, checkFilter, type JobFilter } from "./job-filter.ts";
 import { backToFront, type Match } from "./lane-order.ts";
-import { checkValues } from "./missing-values.ts";
+import { checkOptions, checkValues } from "./missing-values.ts";
 
 /** Options of `cancelJobs`. */
 export interface CancelJobsOptions extends Omit<BulkOptions, "suspended"> {
@@ -49,7 +49,7 @@ interface Target extends JobPlace, Match {
 export async function cancelJobs(source: BulkSource, filter: JobFilter, options: CancelJobsOptions): Promise<number> {
   const states = statesOf(filter);
   checkValues("cancelJobs", filter, source.logger);
-  assertKnownOptions(options, { owner: "cancelJobs", known: ["reason", "limit", "dryRun", "onProgress"] });
+  checkOptions(options, source.logger, { owner: "cancelJobs", known: ["reason", "limit", "dryRun", "onProgress"] });
   const { reason = "", limit = Number.MAX_SAFE_INTEGER, dryRun = false } = options;
   assertReason(reason);
   assertWhole(limit, "limit", { min: 1, max: Number.MAX_SAFE_INTEGER });
@@ -76,7 +76,7 @@ function parentsFirst(a: Target, b: Target): number {
 
 function statesOf(filter: JobFilter): ListedState[] {
   const states = checkFilter(filter);
-  if (Object.keys(filter).length === 0)
+  if (!["state", ...CONDITIONS].some((name) => name in filter))
     throw badOption("filter", filter, "needs a condition; to cancel every job, pass { since: new Date(0) }");
   const finished = filter.state === undefined ? undefined : states.find((state) => !isUnfinished(state));
   if (finished === undefined) return states.filter(isUnfinished);

@@ -6,7 +6,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { bytesOf, textOf } from "../../protocol/bytes.ts";
+import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { laneKey } from "../../transition/store/keys.ts";
 import { listKey } from "../admin/list-key.ts";
 import { findId } from "../command/id-lookup.ts";
@@ -30,6 +30,10 @@ interface ScanOrder {
   readonly walk: LaneWalk;
   readonly ascending: boolean;
   readonly cursor?: string | undefined;
+  /** The one set of pending jobs to scan: a lane's, or with an empty name that of the jobs without one. */
+  readonly onlyLane?: Bytes | undefined;
+  /** Whether the caller goes oldest first, and usually takes the matches out of their set. */
+  readonly isBulk?: boolean;
 }
 
 /** Jobs per step. Payloads can be large, so fewer are fetched at once. */
@@ -50,15 +54,21 @@ export class JobScan {
   readonly #ascending: boolean;
   #position: Position | undefined;
   readonly #walk: LaneWalk;
+  readonly #onlyLane: Bytes | undefined;
+  readonly #isBulk: boolean;
+  /** The jobs of the current set that did not match. A bulk action finds its next page behind them. */
+  #passed = 0;
   #lanes: ReturnType<LaneWalk> | undefined;
 
-  constructor(source: ScanSource, filter: JobFilter, { walk, ascending, cursor }: ScanOrder) {
+  constructor(source: ScanSource, filter: JobFilter, { walk, ascending, cursor, onlyLane, isBulk = false }: ScanOrder) {
     this.#walk = walk;
     this.#source = source;
     this.#keys = new QueueKeys(source.queue);
     this.#filter = filter;
     this.#states = checkFilter(filter);
     this.#ascending = ascending;
+    this.#onlyLane = filter.lane === undefined ? onlyLane : bytesOf(filter.lane);
+    this.#isBulk = isBulk;
     this.#position = cursor === undefined ? this.#startOf(this.#states[0]) : parseCursor(cursor, this.#states);
   }
 
@@ -84,23 +94,27 @@ export class JobScan {
     const { state, lane, after } = position;
     const key = lane === "" ? listKey(this.#keys, state, undefined) : laneKey(this.#keys.base, lane);
     const limit = Math.min(most, this.jobsPerStep);
-    const page = await readScoredPage(engine, { key, cursor: after, limit, ascending: this.#ascending });
+    const request = { key, cursor: after, limit, ascending: this.#ascending, ...(this.#isBulk && { rank: this.#passed }) };
+    // Finished jobs are sorted by their finish time, so the first young one ends the scan.
+    const until = this.#isBulk && (state === "dead" || state === "completed") ? this.#filter.until : undefined;
+    const page = (await readScoredPage(engine, request)).filter(({ score }) => score <= Number(until ?? score));
     const found = await this.select(
       page.map(({ id }) => id),
       [state],
     );
     const last = found.length > wanted ? page.find(({ id }) => id === found[wanted - 1]?.id) : page[limit - 1];
+    this.#passed = last === undefined ? 0 : this.#passed + page.length - found.length;
     this.#position = last === undefined ? await this.#nextSet(position) : { state, lane, after: cursorAfter(last) };
     return found.slice(0, wanted);
   }
 
   #startOf(state: ListedState | undefined): Position | undefined {
     if (state === undefined) return undefined;
-    return { state, lane: state === "pending" ? bytesOf(this.#filter.lane ?? "") : "" };
+    return { state, lane: state === "pending" ? (this.#onlyLane ?? "") : "" };
   }
 
   async #nextSet({ state, lane }: Position): Promise<Position | undefined> {
-    if (state === "pending" && this.#filter.lane === undefined) {
+    if (state === "pending" && this.#onlyLane === undefined) {
       this.#lanes ??= this.#walk(this.#source.engine, this.#keys, lane);
       const next = (await this.#lanes.next()).value;
       if (next !== undefined) return { state, lane: next };

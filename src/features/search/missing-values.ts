@@ -3,48 +3,57 @@
  */
 
 import type { Logger } from "../../core/engine/ports.ts";
+import { assertKnownOptions, assertLane, type OptionTable } from "../../core/support/option-check.ts";
 import { quote } from "../../protocol/quote.ts";
 import { badOption } from "../admin/list-key.ts";
-import { CONDITIONS, type JobFilter, TEXT_CONDITIONS } from "./job-filter.ts";
+import { CONDITIONS, TEXT_CONDITIONS } from "./job-filter.ts";
 
-/** The conditions for which a missing value is an error. Any other gets a warning. */
+/** What selects jobs by a name or a text: in a filter, or in the same call of another library. */
+const SELECTORS = [...TEXT_CONDITIONS, "jobId", "data", "group", "filter"];
+
+/** Every name that can narrow a call. */
+const NARROWING = [...new Set([...SELECTORS, ...CONDITIONS, "olderThan", "grace", "age"])];
+
+/** The names for which a missing value is an error. Any other gets a warning. */
 const REJECTED = {
-  cancelJobs: ["state", ...CONDITIONS],
-  removeJobs: TEXT_CONDITIONS,
+  cancelJobs: ["state", ...NARROWING],
+  removeJobs: SELECTORS,
+  clean: SELECTORS,
+  drain: SELECTORS,
+  obliterate: SELECTORS,
   retryJobs: [],
+  retryDead: [],
   promoteJobs: [],
 } as const;
 
-/** A method that changes the jobs that match a filter. */
-export type BulkAction = keyof typeof REJECTED;
+/** A method that changes many jobs. */
+type BulkAction = keyof typeof REJECTED;
 
-const ADVICE = "give it a value, or leave it out";
+const PROBLEM = "could select jobs that you did not mean: give it a value, or leave it out";
 
 /** Throws `invalid_option` if one of the named conditions is present, but `undefined` or empty. */
-export function assertValues<Filter extends object>(filter: Filter, names: readonly (keyof Filter & string)[]): void {
+export function assertValues(filter: object, names: readonly string[]): void {
   const name = names.find((each) => lacksValue(filter, each));
-  if (name !== undefined) throw badOption(name, filter[name], `could select jobs that you did not mean: ${ADVICE}`);
+  if (name === undefined) return;
+  const value: unknown = Reflect.get(filter, name);
+  if (name === "lane" && value !== undefined) assertLane(value);
+  throw badOption(name, value, PROBLEM);
 }
 
-/** Rejects or logs the conditions of a valid filter that are present, but `undefined` or empty. */
-export function checkValues(action: BulkAction, filter: JobFilter, logger: Logger): void {
+/** Rejects or logs the conditions that are present, but `undefined` or empty. */
+export function checkValues(action: BulkAction, filter: object, logger: Logger): void {
   assertValues(filter, REJECTED[action]);
-  warnOfMissing(action, filter, CONDITIONS, logger);
+  for (const option of NARROWING.filter((name) => lacksValue(filter, name)))
+    logger.warn(`${action}: ${option} ${quote(Reflect.get(filter, option))} ${PROBLEM}`, { option });
 }
 
-/** Logs the named conditions that are present, but `undefined` or empty. */
-export function warnOfMissing<Filter extends object>(
-  action: string,
-  filter: Filter,
-  names: readonly (keyof Filter & string)[],
-  logger: Logger,
-): void {
-  for (const option of names.filter((name) => lacksValue(filter, name))) {
-    const problem = `${option} ${quote(filter[option])} could select jobs that you did not mean`;
-    logger.warn(`${action}: ${problem}: ${ADVICE}`, { option });
-  }
+/** Checks an action's options. A condition that it does not take would otherwise pass just when it has no value. */
+export function checkOptions(options: object, logger: Logger, table: OptionTable & { readonly owner: BulkAction }): void {
+  assertKnownOptions(options, table);
+  checkValues(table.owner, options ?? {}, logger);
 }
 
-function lacksValue<Filter extends object>(filter: Filter, name: keyof Filter): boolean {
-  return name in filter && (filter[name] === undefined || filter[name] === "");
+function lacksValue(filter: object, name: string): boolean {
+  const value: unknown = Reflect.get(filter, name);
+  return name in filter && (value === undefined || value === null || value === "");
 }

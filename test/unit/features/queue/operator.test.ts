@@ -260,7 +260,7 @@ describe("clean", () => {
     await kill(330);
     const clean = (count: number) => async () =>
       expect(await queue.clean({ state: "dead", olderThan: "5s" })).toBe(count);
-    expect([await commandsOf("HGET", clean(120)), await commandsOf("HGET", clean(0))]).toEqual([120, 0]);
+    expect([await commandsOf("HMGET", clean(120)), await commandsOf("HMGET", clean(0))]).toEqual([120, 0]);
     expect(await commandsOf("ZRANGE", clean(0))).toBe(1);
   });
 

@@ -67,3 +67,28 @@ it("cancelJobs on a lane does not read the pending jobs of others", async () => 
   // One call for each page that is read, and one for each that is cancelled.
   expect(onProgress.mock.calls).toEqual([[0], [10]]);
 });
+
+it("a missing value also stops a call that does not take that condition", async () => {
+  const warn = vi.fn();
+  const { queue, worker } = stepWorld(() => {}, { queue: { logger: { debug() {}, info() {}, warn, error() {} } } });
+  await worker.close();
+  await queue.addBulk([{ name: "job", data: {} }, ...jobsIn("a", 1)]);
+  const calls: ((missing: object) => Promise<unknown>)[] = [
+    (missing) => queue.drain(missing),
+    (missing) => queue.lane("a").drain(missing),
+    (missing) => queue.clean({ state: "pending", ...missing }),
+    (missing) => queue.obliterate({ force: true, ...missing }),
+    (missing) => queue.removeJobs({ state: "pending", ...missing }),
+    (missing) => queue.removeJobs({ state: "pending" }, missing),
+    (missing) => queue.cancelJobs({ state: "pending", ...missing }),
+    (missing) => queue.cancelJobs({ state: "pending" }, missing),
+  ];
+  for (const call of calls) {
+    for (const name of ["lane", "name", "id", "jobId"])
+      await expect(call({ [name]: undefined })).rejects.toMatchObject({ code: "invalid_option" });
+  }
+  await expect(queue.cancelJobs({ tenant: undefined } as object)).rejects.toMatchObject({ code: "invalid_option" });
+  expect((await queue.searchJobs({})).jobs).toHaveLength(2);
+  await queue.retryDead({ lane: undefined } as object);
+  expect(warn.mock.calls).toEqual([[expect.stringMatching(/^retryDead: lane undefined /), { option: "lane" }]]);
+});

@@ -1,0 +1,73 @@
+/** `clean`: a bulk removal whose filter is a state and an age. */
+
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { progressHook, type SliceOptions } from "../../core/support/slice-options.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { badOption } from "../admin/list-key.ts";
+import { CLEANED_STATES, type CleanedState } from "../command/operator-commands.ts";
+import { readServerNow } from "../command/server-clock.ts";
+import { listedWordFor } from "../command/state-names.ts";
+import { applyToJobs, type BulkSource } from "./bulk-actions.ts";
+import type { BulkScan, MatchPages } from "./bulk-scan.ts";
+import { checkOptions } from "./missing-values.ts";
+
+/** Selects the jobs to clean. */
+export interface CleanOptions extends SliceOptions {
+  readonly state: CleanedState;
+  /**
+   * Minimum age, measured from the finish time for dead and completed jobs, otherwise from when they were added.
+   * Default 0, which selects all.
+   */
+  readonly olderThan?: Duration;
+  /** Maximum jobs to remove. Default: all. */
+  readonly limit?: number;
+  /** Selects this lane's pending jobs. If omitted, `pending` means jobs without a lane. */
+  readonly lane?: string;
+  /** Also selects unfinished jobs that have started a step. Their undos do not run. Default false. */
+  readonly suspended?: boolean;
+  /** Counts matching jobs, including locked ones, without removing them. Default false. */
+  readonly dryRun?: boolean;
+}
+
+/** Removes jobs in a state by age and returns the count. */
+export async function cleanJobs(source: BulkSource, options: CleanOptions): Promise<number> {
+  checkOptions(options, source.logger, {
+      owner: "clean",
+      known: ["state", "olderThan", "limit", "lane", "suspended", "dryRun", "onProgress"],
+      example: 'clean({ state: "dead", olderThan: "1d" })',
+      foreign: { grace: "use olderThan", age: "use olderThan", type: "use state", count: "use limit" },
+    });
+    const state = checkedCleanState(options);
+  const { lane, limit, suspended, dryRun } = options;
+  if (lane !== undefined && state !== "pending")
+    throw badOption("lane", lane, `applies only to pending jobs, not ${state} jobs`);
+  const olderThanMs = durationMs(options.olderThan ?? 0, "olderThan");
+  const until = new Date(Math.max(0, (await readServerNow(source.engine)) - olderThanMs));
+  return await applyToJobs(source, "removeJobs", {
+    filter: { state, until, ...(lane !== undefined && { lane }) },
+    options: { limit, suspended, dryRun, onProgress: progressHook(options) },
+    ...(state === "pending" && lane === undefined && { select: withoutLane }),
+  });
+}
+
+/** A lane that EchoMQ has chosen does not count. */
+async function* withoutLane(scan: BulkScan): MatchPages {
+  yield* scan.inLane("");
+  yield* scan.hidden({ implicit: true, delayed: false });
+}
+
+function checkedCleanState(options: CleanOptions | undefined): CleanedState {
+  const state: unknown = options?.state;
+  const cleaned = CLEANED_STATES.find((each) => each === state);
+  if (cleaned !== undefined) return cleaned;
+  const better = listedWordFor(state);
+  const advice = better === undefined ? "" : `: use ${better}`;
+  throw new EchoMQError(
+    "unknown_state",
+    `clean takes the state ${CLEANED_STATES.join(", ")}, not ${quote(state)}${advice}`,
+    {
+      details: { word: state, ...(better === undefined ? {} : { use: better }) },
+    },
+  );
+}

@@ -1,0 +1,171 @@
+/**
+ * Drains a queue or a lane.
+ *
+ * `DRAIN` and `GDRAIN` remove jobs from the front without reading them, and stop at the first workflow that they must
+ * spare. The bulk scan finds the rest. It also empties a long ordered lane, from the back: between two calls, a worker
+ * would run a job whose predecessors are gone.
+ */
+
+import { assertBoolean } from "../../core/support/option-check.ts";
+import { progressHook, type SliceOptions } from "../../core/support/slice-options.ts";
+import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { activeCountsKey, laneKey, ringKey } from "../../transition/store/keys.ts";
+import { numberReply } from "../command/command-reply.ts";
+import { namePages } from "../command/key-pages.ts";
+import { Lanes } from "../command/lane-commands.ts";
+import { laneNameSnapshot } from "../command/lane-names.ts";
+import { OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
+import { requestRecall } from "../command/prefetch-recall.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { flushSignals } from "../flow/flow-delivery.ts";
+import { removalWord } from "../flow/job-actions.ts";
+import { drainLines } from "../permits/drain-lines.ts";
+import { applyToJobs, type BulkSource } from "./bulk-actions.ts";
+import type { BulkScan, MatchPages } from "./bulk-scan.ts";
+import { checkOptions } from "./missing-values.ts";
+
+/** Which jobs to remove in addition to pending jobs without a lane. */
+export interface DrainOptions extends SliceOptions {
+  /** Also removes jobs waiting in lanes. Default false. */
+  readonly lanes?: boolean;
+  /** Also removes delayed jobs and scheduled retries. Default false. */
+  readonly scheduled?: boolean;
+  /** Also removes workflows in progress, which have started a step. Their undos do not run. Default false. */
+  readonly suspended?: boolean;
+  /** @deprecated Use `scheduled`. */
+  readonly schedule?: boolean;
+}
+
+/** Removes pending jobs without a lane, plus those the options select. Returns the number removed. */
+export async function drainQueue(source: BulkSource, options: DrainOptions): Promise<number> {
+  checkOptions(options, source.logger, {
+    owner: "drain",
+    known: ["lanes", "scheduled", "schedule", "suspended", "onProgress"],
+    example: "drain({ scheduled: true })",
+    foreign: { delayed: "use scheduled: true to remove delayed jobs", lane: "use queue.lane(name).drain()" },
+  });
+  const { lanes = false, schedule: released = false, scheduled = released } = options;
+  assertBoolean(lanes, "lanes");
+  assertBoolean(released, "schedule");
+  assertBoolean(scheduled, "scheduled");
+  return await new Drain(source, options).ofQueue({ lanes, scheduled });
+}
+
+/** Removes a lane's waiting jobs, fails the parents that require them, and returns the count. */
+export async function drainLane(source: BulkSource, lane: string, options: DrainOptions): Promise<number> {
+  checkOptions(options, source.logger, { owner: "drain", known: ["suspended", "onProgress"] });
+  return await new Drain(source, options).ofLane(bytesOf(lane));
+}
+
+/** One drain. Each part stops at the number of jobs that it found at first, so producers cannot prolong it. */
+class Drain {
+  readonly #source: BulkSource;
+  readonly #keys: QueueKeys;
+  /** Whether to keep the jobs that have started a step. */
+  readonly #spares: boolean;
+  readonly #report: (done: number) => void;
+  #done = 0;
+
+  constructor(source: BulkSource, options: DrainOptions) {
+    const { suspended = false } = options;
+    assertBoolean(suspended, "suspended");
+    this.#source = source;
+    this.#keys = new QueueKeys(source.queue);
+    this.#spares = !suspended;
+    this.#report = progressHook(options);
+  }
+
+  async ofQueue({ lanes, scheduled }: { readonly lanes: boolean; readonly scheduled: boolean }): Promise<number> {
+    const { engine, jobs, queue } = this.#source;
+    const busy = activeCountsKey(this.#keys.base);
+    const removeHidden = () => this.#remove((scan) => scan.hidden({ implicit: true, delayed: scheduled }));
+    // A scheduled job can block its lane. Removing it first would let a worker take the jobs behind it.
+    if ((scheduled || lanes) && (await engine.command(["EXISTS", busy])) === 1)
+      await (lanes ? this.#emptyLanes(namePages(engine, busy, "hash")) : removeHidden());
+    if (scheduled && this.#spares) await this.#emptySchedule();
+    const schedule = scheduled && !this.#spares;
+    const counts = await jobs.getCounts(queue, ["pending", "schedule", "lanes"]);
+    const waiting = counts.pending + (schedule ? counts.schedule : 0) + (lanes ? counts.lanes : 0);
+    // One call is needed even if nothing waits, to mark the jobs that workers have prefetched.
+    const most = this.#done + Math.max(1, waiting);
+    const keys = [this.#keys.pending, this.#keys.base, ...(schedule ? [this.#keys.schedule] : [])];
+    const args = [String(OPERATOR_BUDGET_DEFAULT), lanes ? "1" : "0", removalWord(this.#spares)];
+    while (this.#done < most) {
+      const removed = numberReply(await engine.act("DRAIN", keys, args));
+      this.#count(removed);
+      if (removed < OPERATOR_BUDGET_DEFAULT) break;
+    }
+    // A marked job is deleted when its worker undoes the claim.
+    await requestRecall(engine, this.#keys);
+    if (this.#spares) await this.#remove((scan) => scan.inLane(""), Math.min(counts.pending, most - this.#done));
+    await (lanes ? this.#emptyLanes(laneNameSnapshot(engine, this.#keys), most) : removeHidden());
+    await this.#emptyLines(lanes ? undefined : "");
+    if (this.#done > 0) await flushSignals(engine, queue);
+    return this.#done;
+  }
+
+  async ofLane(lane: Bytes): Promise<number> {
+    await this.#emptyLanes([[lane]]);
+    await this.#emptyLines(lane);
+    return this.#done;
+  }
+
+  /** Spares the jobs that have started a step, which shift the next page. */
+  async #emptySchedule(): Promise<void> {
+    const { engine, jobs, queue } = this.#source;
+    const { pending, base, schedule } = this.#keys;
+    const size = (await jobs.getCounts(queue, ["schedule"])).schedule;
+    const before = this.#done;
+    for (let scanned = 0; scanned < size; scanned += OPERATOR_BUDGET_DEFAULT) {
+      const args = [String(OPERATOR_BUDGET_DEFAULT), "0", removalWord(true), String(scanned - (this.#done - before))];
+      this.#count(numberReply(await engine.act("DRAIN", [pending, base, schedule], args)));
+    }
+  }
+
+  /** Takes lanes one by one, such as those that `DRAIN` misses because too many empty lanes precede them. */
+  async #emptyLanes(pages: AsyncIterable<Bytes[]> | Bytes[][], most = Number.POSITIVE_INFINITY): Promise<void> {
+    if (this.#done >= most) return;
+    const sizeOf = (lane: Bytes) => this.#source.engine.command(["ZCARD", laneKey(this.#keys.base, lane)]);
+    for await (const lanes of pages) {
+      const sizes = await Promise.all(lanes.map(sizeOf));
+      for (const [at, lane] of lanes.entries()) if (this.#done < most) await this.#emptyLane(lane, numberReply(sizes[at]));
+    }
+  }
+
+  async #emptyLane(lane: Bytes, size: number): Promise<void> {
+    const { engine, queue } = this.#source;
+    const { base } = this.#keys;
+    const most = this.#done + size;
+    const removeRest = () => this.#remove((scan) => scan.inLane(lane), most - this.#done);
+    const isLong = size > OPERATOR_BUDGET_DEFAULT;
+    if (isLong && (await new Lanes(engine).counts(queue, [textOf(lane)]))[0]?.isOrdered) await removeRest();
+    while (this.#done < most) {
+      const budget = Math.min(most - this.#done, OPERATOR_BUDGET_DEFAULT);
+      const args = [lane, String(budget), removalWord(this.#spares)];
+      const removed = numberReply(await engine.act("GDRAIN", [laneKey(base, lane), ringKey(base), base], args));
+      if (removed > 0) await flushSignals(engine, queue);
+      this.#count(removed);
+      if (removed < budget) break;
+    }
+    if (this.#spares) await removeRest();
+  }
+
+  /** Call it last, because a job that waits for a limiter can block its lane. */
+  async #emptyLines(lane: Bytes | undefined): Promise<void> {
+    const { engine, queue } = this.#source;
+    this.#done += await drainLines({ engine, queue, lane, spares: this.#spares, onProgress: this.#reportMore });
+  }
+
+  async #remove(select: (scan: BulkScan) => MatchPages, limit?: number): Promise<void> {
+    if (limit !== undefined && limit <= 0) return;
+    const options = { limit, suspended: !this.#spares, onProgress: this.#reportMore };
+    this.#done += await applyToJobs(this.#source, "removeJobs", { filter: { state: "pending" }, options, select });
+  }
+
+  #count(removed: number): void {
+    this.#done += removed;
+    this.#report(this.#done);
+  }
+
+  readonly #reportMore = (more: number): void => this.#report(this.#done + more);
+}
