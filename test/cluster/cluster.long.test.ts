@@ -9,7 +9,7 @@ import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { slot } from "../../src/protocol/slot.ts";
 import type { LibraryClient } from "../../src/storage/valkey/client-types.ts";
 import { WAKE_LINES_MAX } from "../../src/storage/valkey/cluster/cluster-site.ts";
-import { accessCommands, PASSWORD } from "../integration/connection/access-lines.ts";
+import { grantsAfter, PASSWORD, rulesWith } from "../integration/connection/access-lines.ts";
 import { newIds, operate, produce, read, runClasses, work } from "../integration/connection/whole-api.ts";
 import { errorOf, openEngine, recordingPorts } from "../integration/valkey/setup-engine.ts";
 import type { TestCluster } from "../server/start-cluster.ts";
@@ -181,9 +181,9 @@ describe("a cluster", () => {
   it("works with the documented ACL rules plus the two cluster permissions", async () => {
     const { url, primaries } = cluster();
     for (const node of primaries) {
-      for (const parts of accessCommands("queue-3")) await node.command(...parts);
+      for (const parts of rulesWith([], "queue-3")) await node.command(...parts);
       for (const name of ["producer", "worker", "operator", "reader"]) {
-        await node.command("ACL", "SETUSER", name, "+cluster|slots", "+asking");
+        await node.command("ACL", "SETUSER", name, ...grantsAfter("On a cluster, add"));
       }
     }
     const engineOf = (username: string) =>
@@ -193,6 +193,11 @@ describe("a cluster", () => {
     await work(engineOf("worker"), "queue-3", admin);
     await read(engineOf("reader"), "queue-3", admin);
     await operate(engineOf("operator"), "queue-3", admin);
+    const [asWorker, asProducer] = [{ connection: engineOf("worker") }, { connection: engineOf("producer") }];
+    const [worker, queue] = [new Worker("queue-3", () => {}, asWorker), new Queue("queue-3", asProducer)];
+    await Promise.all([new Promise((resolve) => worker.once("completed", resolve)), queue.add("a", {})]);
+    await Promise.all([worker.close(), queue.close()]);
+    for (const node of primaries) expect(await node.command("ACL", "LOG")).toEqual([]);
     const foreign = new Jobs(engineOf("producer")).enqueue("queue-4", newIds()(), "x");
     expect(await errorOf(foreign)).toMatchObject({ code: "permission" });
     const wrong = openEngine({ connection: { url, username: "producer", password: "wrong" } });

@@ -13,18 +13,25 @@ export function accessCommands(queue: string, sources = [...FILES, PAGE]): strin
   return sources.flatMap((path) => commandsIn(readText(path), queue));
 }
 
-/** The basic rules for the queue `mail`, and only those of the page that are directly under these headings. */
-export function rulesWith(headings: readonly string[]): string[][] {
-  const basic = accessCommands("mail", FILES);
+/** The basic rules for a queue, and only those of the page that are directly under these headings. */
+export function rulesWith(headings: readonly string[], queue = "mail"): string[][] {
+  const basic = accessCommands(queue, FILES);
   const producer = basic.filter((rule) => rule[2] === "producer");
   const sections = readText(PAGE).split(/^#+ /m);
   const added = headings.flatMap((heading) => {
     const section = sections.find((text) => text.startsWith(`${heading}\n`));
     if (section === undefined) throw new Error(`${PAGE} has no section "${heading}"`);
-    return commandsIn(section, "mail");
+    return commandsIn(section, queue);
   });
   const producers = [...producer, ...added.filter((rule) => rule[2] === "producer")];
   return [...basic, ...["sender", "watcher"].flatMap((user) => producers.map((rule) => rule.with(2, user))), ...added];
+}
+
+/** The permissions that the page's text gives right after these words. */
+export function grantsAfter(words: string): string[] {
+  const grants = readText(PAGE).replaceAll("\n", " ").split(`${words} \``)[1]?.split("`")[0];
+  if (grants === undefined) throw new Error(`${PAGE} has no permissions after "${words}"`);
+  return grants.split(" ");
 }
 
 export function accessHeadings(): string[] {

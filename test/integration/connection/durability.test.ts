@@ -21,7 +21,7 @@ import { startReplica, startServer, type TestServer } from "../../server/start-s
 import { tempFolder } from "../../support/temp-folder.ts";
 import { until } from "../../support/until.ts";
 import { blockedLines, errorOf, recordingPorts } from "../valkey/setup-engine.ts";
-import { accessCommands, PASSWORD } from "./access-lines.ts";
+import { accessCommands, PASSWORD, rulesWith } from "./access-lines.ts";
 
 const ONE_REPLICA = { replicas: 1, timeout: "40s" } as const;
 
@@ -165,13 +165,19 @@ describe("durability.replicas", () => {
   });
 
   it("works with the documented ACL permissions, and names a missing one", async () => {
-    for (const parts of accessCommands("acl")) await primary.command(...parts);
+    for (const parts of rulesWith([], "acl")) await primary.command(...parts);
     await primary.command("ACL", "SETUSER", "producer", "+wait", "+waitaof");
     const connection = { url: primary.url, username: "producer", password: PASSWORD };
     const queue = openQueue("acl", { connection, durability: ONE_REPLICA });
     await expect(queue.add("a", {})).rejects.toThrow(/not confirmed as durable: NOPERM/);
-    await primary.command("ACL", "SETUSER", "producer", "(~emq:{acl}:durable +eval +set +del)");
+    for (const parts of [...rulesWith([], "acl"), ...accessCommands("acl", ["docs/operate/durability.md"])])
+      await primary.command(...parts);
+    await primary.command("ACL", "LOG", "RESET");
     expect((await queue.add("a", {})).outcome).toBe("added");
+    const asWorker = { ...connection, username: "worker", durability: { ...ONE_REPLICA, claims: true } };
+    const worker = closedAfterTest(new Worker("acl", () => {}, { connection: asWorker, lease: "2m" }));
+    await new Promise((resolve, reject) => worker.once("completed", resolve).on("error", reject));
+    expect(await primary.command("ACL", "LOG")).toEqual([]);
   });
 });
 

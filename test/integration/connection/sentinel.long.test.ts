@@ -7,7 +7,7 @@ import { type SentinelSet, startSentinel } from "../../server/start-sentinel.ts"
 import { freePort, type TestServer } from "../../server/start-server.ts";
 import { until } from "../../support/until.ts";
 import { errorOf, openEngine, recordingPorts } from "../valkey/setup-engine.ts";
-import { accessCommands, PASSWORD } from "./access-lines.ts";
+import { grantsAfter, PASSWORD, rulesWith } from "./access-lines.ts";
 import { produce, runClasses, work } from "./whole-api.ts";
 
 /** Two seconds as a rule; sentinels that had too little of the processor distrust their clocks for half a minute. */
@@ -24,7 +24,7 @@ function useSentinel() {
     const places = sentinels.map(({ port }) => ({ host: "127.0.0.1", port: port as number }));
     const hosts = places.map(({ host, port }) => `${host}:${port}`).join(",");
     const url = `valkey-sentinel://${hosts}/${name}`;
-    return { primary, replica, connection: { sentinels: places, name }, url };
+    return { primary, replica, sentinels, connection: { sentinels: places, name }, url };
   };
 }
 
@@ -63,12 +63,18 @@ describe("a Sentinel connection", () => {
   });
 
   it("works with the documented ACL rules, and fails permanently on a wrong password", async () => {
-    const { connection, primary } = setup();
-    for (const parts of accessCommands("users")) await primary.command(...parts);
-    for (const name of ["producer", "worker"]) await primary.command("ACL", "SETUSER", name, "+role");
+    const { primary, sentinels } = setup();
+    const connection = { ...setup().connection, sentinelUsername: "client", sentinelPassword: PASSWORD };
+    for (const sentinel of sentinels)
+      await sentinel.command("ACL", "SETUSER", "client", "on", `>${PASSWORD}`, ...grantsAfter("on the sentinels needs"));
+    for (const parts of rulesWith([], "users")) await primary.command(...parts);
+    for (const name of ["producer", "worker"]) await primary.command("ACL", "SETUSER", name, ...grantsAfter("With Sentinel, add"));
     const engineOf = (username: string) => openEngine({ connection: { ...connection, username, password: PASSWORD } });
     await produce(engineOf("producer"), "users");
-    await work(engineOf("worker"), "users", engineOf("producer"));
+    await work(engineOf("worker"), "users", openEngine({ connection }));
+    for (const sentinel of sentinels)
+      await until(async () => / sub=[1-9].* user=client /.test(String(await sentinel.command("CLIENT", "LIST"))));
+    for (const server of [primary, ...sentinels]) expect(await server.command("ACL", "LOG")).toEqual([]);
     const wrong = openEngine({ connection: { ...connection, username: "worker", password: "wrong" } });
     expect(await errorOf(wrong.ready())).toMatchObject({ code: "auth", retryable: false });
   });

@@ -13,7 +13,7 @@ import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts
 import { useServer } from "../../server/use-server.ts";
 import { until } from "../../support/until.ts";
 import { contentOf, POPULATED, populate } from "../../unit/features/admin/transfer/populated-queue.ts";
-import { accessCommands, PASSWORD } from "../connection/access-lines.ts";
+import { PASSWORD, rulesWith } from "../connection/access-lines.ts";
 import { openEngine } from "../valkey/setup-engine.ts";
 
 const source = useServer({ tcp: true });
@@ -86,9 +86,9 @@ it("a busy queue is copied and repaired, and every job that remained is in the c
   await until(async () => (await copied.getJobCounts("pending", "lanes")).pending === 0);
 }, 120_000);
 
-it("the documented ACL users can copy, and others get a permission error", async () => {
+it("the documented ACL users can copy with only the rules for that", async () => {
   const { from, to } = await emptied();
-  for (const parts of accessCommands("mail")) {
+  for (const parts of rulesWith(["Export and import"])) {
     await source().command(...parts);
     await target().command(...parts);
   }
@@ -100,6 +100,7 @@ it("the documented ACL users can copy, and others get a permission error", async
   const report = await importQueues(() => chunks, { connection: operator });
   expect(report.queues).toMatchObject([{ queue: "mail", isPaused: true, mended: 0 }]);
   for (const server of [source(), target()]) {
+    expect(await server.command("ACL", "LOG")).toEqual([]);
     for (const name of ["reader", "operator", "worker", "producer"]) await server.command("ACL", "DELUSER", name);
   }
 }, 60_000);
