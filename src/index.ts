@@ -113,9 +113,6 @@ export type { ReportedLimits } from "./features/permits/reported-limits.ts";
 export { WorkerPool, type WorkerPoolOptions } from "./features/pool/worker-pool.ts";
 export type { AddedBatch, AddedFlow, AddedGraph, JobRef } from "./features/queue/flow-producer.ts";
 export type { ObliterateOptions } from "./features/queue/operator.ts";
-export type { RetryDeadOptions } from "./features/search/bulk-actions.ts";
-export type { CleanOptions } from "./features/search/clean-jobs.ts";
-export type { DrainOptions } from "./features/search/drain-jobs.ts";
 export type { LocalQueueEvents } from "./features/queue/queue-reporter.ts";
 export type { AddedJobOf, BulkItem, StoredJobOf } from "./features/queue/queue-types.ts";
 export type { Fairness, LaneDefaults, TenantLimits, TenantLimitsChange } from "./features/rate-limit/lane-defaults.ts";
@@ -158,8 +155,10 @@ export {
   type SchedulerPageOptions,
   scheduleSlots,
 } from "./features/scheduler/scheduler-registry.ts";
-export type { BulkOptions, RetryJobsOptions } from "./features/search/bulk-actions.ts";
+export type { BulkOptions, RetryDeadOptions, RetryJobsOptions } from "./features/search/bulk-actions.ts";
 export type { CancelJobsOptions } from "./features/search/cancel-jobs.ts";
+export type { CleanOptions } from "./features/search/clean-jobs.ts";
+export type { DrainOptions } from "./features/search/drain-jobs.ts";
 export type { JobFilter } from "./features/search/job-filter.ts";
 export type { JobSummary, WaitKind } from "./features/search/job-summary.ts";
 export type { SearchOptions, SearchPage } from "./features/search/search-jobs.ts";

@@ -2,11 +2,11 @@
 
 import type { AddedJob } from "../features/job/job.ts";
 import type { JobOptions } from "../features/job/job-options.ts";
-import type { DrainOptions } from "../features/search/drain-jobs.ts";
 import type { ObliterateOptions } from "../features/queue/operator.ts";
 import { QueueCore } from "../features/queue/queue.ts";
 import type { PayloadMap, QueueOptions as QueueCoreOptions } from "../features/queue/queue-options.ts";
 import type { AddedJobOf, BulkItem, NameWithOptionalData } from "../features/queue/queue-types.ts";
+import type { DrainOptions } from "../features/search/drain-jobs.ts";
 import type { Durable } from "../runtime/connection/connection-input.ts";
 import { publishAdded, publishDrain, publishQueueAction } from "../runtime/telemetry/node-diagnostics.ts";
 import type { Connected } from "./connected.ts";

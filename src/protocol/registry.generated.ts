@@ -195,6 +195,7 @@ export const RECORD_FIELDS = [
   "deadline_at",
   "first_payload",
   "inherited",
+  "successor",
   "follows",
   "follow_at",
   "next",

@@ -4763,6 +4763,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "gheld",
       "gordered",
       "job:<id>",
+      "job:<id>:sent",
       "job:<id>:steps",
       "listeners",
       "paused",

@@ -61,7 +61,16 @@ const MEMBER_SOURCES = [
 ];
 
 /** Fields of a row that may become part of a key. */
-const ROW_FIELDS: ReadonlySet<string> = new Set(["group", "dedup", "alias", "next", "follows", "parent", "awaited_by"]);
+const ROW_FIELDS: ReadonlySet<string> = new Set([
+  "group",
+  "dedup",
+  "alias",
+  "next",
+  "follows",
+  "successor",
+  "parent",
+  "awaited_by",
+]);
 
 /** Fields of the record of a repeat that may become part of a key. */
 const REPEAT_FIELDS: ReadonlySet<string> = new Set(["group", "dedup", "last"]);

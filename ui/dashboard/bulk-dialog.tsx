@@ -23,6 +23,7 @@ const SKIPS = {
   cancelled: "The workflow was cancelled.",
   clean_up_failed: "The workflow's clean-up failed.",
   rejected: "The workflow ended itself with UnrecoverableError.",
+  out_of_order: "The workflow's messages could be handled out of order.",
   rolled_back: "The workflow may have rolled back its work.",
 };
 

@@ -9,6 +9,7 @@ const LISTED_MAX = 5;
 const REASONS: Readonly<Record<RetrySkipReason, readonly [text: string, flag: string]>> = {
   cancelled: ["the workflow was cancelled", ""],
   clean_up_failed: ["the workflow's clean-up failed", " --clean-up"],
+  out_of_order: ["the workflow's messages could be handled out of order", ""],
   rejected: ["the workflow ended itself with UnrecoverableError", ""],
   rolled_back: ["the workflow may have rolled back its work", ""],
 };

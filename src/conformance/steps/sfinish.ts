@@ -1,8 +1,9 @@
 /** `SFINISH` scenarios: an end that passes unread messages on. */
 
+import { stepArguments } from "../../features/flow/flow-steps.ts";
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
-import { journalOf } from "../step-world.ts";
+import { journalOf, NEVER } from "../step-world.ts";
 
 export const sfinishScenarios: readonly ScenarioDraft[] = [
   {
@@ -50,6 +51,33 @@ export const sfinishScenarios: readonly ScenarioDraft[] = [
       same([await t.field(first, "last_error"), await journalOf(t, first, "buffered")], ["no", ["0"]], "the dead job");
       same(await fail(next, "1", last, "0"), "unread", "a successor that has read nothing");
       same([await send(last), await journalOf(t, last, "buffered")], ["added", ["3"]], "the next job");
+    },
+  },
+  {
+    name: "sfinish_keeps_retried_jobs_in_order",
+    contract: "New messages go to the newest retried job of an alias, unless only a message can resume its holder.",
+    async run(t) {
+      const [first, second, third] = [t.id(), t.id(), t.id()];
+      const send = (id: string) => t.act("SSTART", ["go", "d", "", "j", "1", id, "p", "ada"]);
+      const retry = async (...ids: string[]) => {
+        await t.act("FEDIT", stepArguments(["retry", "leaf", ...ids]));
+        await t.jobs.claim(t.queue, 600_000);
+      };
+      const buffered = () => Promise.all([second, third].map((id) => journalOf(t, id, "buffered")));
+      for (const id of [first, second, third]) {
+        await send(id);
+        await t.jobs.claim(t.queue, 600_000);
+        await t.act("SSAVE", [id, "1", "1", "s:a", '{"messageNumber":1}', "m:1", ""]);
+        same(await t.act("SFINISH", [id, "1", "", "", "0", "0", "no", "0", "0"]), "dead", "a death");
+      }
+      same([await t.field(first, "successor"), await t.field(second, "successor")], [second, third], "the links");
+      await retry(first);
+      await t.act("SFINISH", [first, "2", "", "0", "0", "0"]);
+      same(await t.jobs.getNamed(t.queue, "ada"), third, "the alias after a retried job has ended");
+      await retry(second, third);
+      same([await send(t.id()), await buffered()], ["sent", [["0"], ["1"]]], "a new message");
+      same(await t.act("SPARK", [second, "2", "1", NEVER, "0", "go"]), 0, "a wait without a timeout");
+      same(await buffered(), [["1"], ["0"]], "the message after that");
     },
   },
 ];

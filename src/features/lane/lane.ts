@@ -12,7 +12,7 @@ import { assertOwnWire, isSharedMode } from "../../core/engine/shared-mode.ts";
 import { warnIfShared } from "../../core/engine/shared-mode-warnings.ts";
 import { assertBoolean } from "../../core/support/option-check.ts";
 import type { Rate } from "../../core/support/rate.ts";
-import { type SliceOptions } from "../../core/support/slice-options.ts";
+import type { SliceOptions } from "../../core/support/slice-options.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import type { LaneCounts, Lanes } from "../command/lane-commands.ts";
 import { requestRecall } from "../command/prefetch-recall.ts";

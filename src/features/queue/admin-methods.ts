@@ -3,11 +3,17 @@
 import { assertWorkerId } from "../admin/control-arguments.ts";
 import { type DoctorOptions, inspectOptions } from "../admin/doctor-options.ts";
 import { type DoctorReport, inspectQueue } from "../doctor/doctor.ts";
-import { applyToJobs, type BulkOptions, type RetryDeadOptions, type RetryJobsOptions, retryDead } from "../search/bulk-actions.ts";
+import {
+  applyToJobs,
+  type BulkOptions,
+  type RetryDeadOptions,
+  type RetryJobsOptions,
+  retryDead,
+} from "../search/bulk-actions.ts";
 import { type CancelJobsOptions, cancelJobs } from "../search/cancel-jobs.ts";
-import type { JobFilter } from "../search/job-filter.ts";
 import { type CleanOptions, cleanJobs } from "../search/clean-jobs.ts";
 import { type DrainOptions, drainQueue } from "../search/drain-jobs.ts";
+import type { JobFilter } from "../search/job-filter.ts";
 import type { ObliterateOptions } from "./operator.ts";
 import { QueryMethods } from "./query-methods.ts";
 import { CONTEXT } from "./queue-context.ts";
@@ -56,7 +62,8 @@ export abstract class AdminMethods<Payloads extends PayloadMap<Payloads>> extend
 
   /**
    * Requeues the dead jobs that match a filter and returns the count. It skips cancelled workflows, failed clean-ups
-   * and workflows that may have rolled back by hand, as well as their parents and children. It also skips jobs whose messages could be handled out of order; see `onSkip`.
+   * and workflows that may have rolled back by hand, as well as their parents and children. It also skips jobs whose
+   * messages could be handled out of order; see `onSkip`.
    */
   async retryJobs(filter: JobFilter, options: RetryJobsOptions = {}): Promise<number> {
     const context = this[CONTEXT].requireOpen();

@@ -32,11 +32,10 @@ import { readOverrides } from "../job/stored-options.ts";
 import type { WatchEvent, WatchOptions } from "../output/watch-event.ts";
 import { encodePayload } from "../payload/json-codec.ts";
 import type { SendOutcome } from "../steps/journal/step-commands.ts";
-import { warnOfHeld } from "../steps/messages/held-retries.ts";
 import type { MessageFor } from "../steps/messages/send-message.ts";
 import { cancelWorkflow } from "../steps/operator/cancel-workflow.ts";
 import { readSteps, type StepInfo } from "../steps/operator/read-steps.ts";
-import { retryFromStep } from "../steps/operator/retry-from-step.ts";
+import { retrySingle } from "../steps/operator/single-retry.ts";
 import { AddingMethods } from "./adding-methods.ts";
 import { CONTEXT, type QueueContext } from "./queue-context.ts";
 import type { PayloadMap } from "./queue-options.ts";
@@ -171,10 +170,7 @@ export abstract class JobMethods<Payloads extends PayloadMap<Payloads>> extends 
   async retry(id: string, state?: RetryState | RetryOptions): Promise<RetryOutcome> {
     const context = this[CONTEXT].requireOpen();
     const request = checkedRetry(state);
-    const job = await context.placeOf(id);
-    const outcome = await retryFromStep(context.engine, job, request);
-    if (outcome === "ok") await warnOfHeld(context, [job.id]);
-    return outcome;
+    return await retrySingle(context, await context.idOf(id), request);
   }
 
   /** Retries the flow that contains a job: its dead ancestors, and all their dead required descendants. */

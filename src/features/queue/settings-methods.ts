@@ -3,7 +3,6 @@
 import { assertLane } from "../../core/support/option-check.ts";
 import { type QueueOrder, readQueueOrder, setQueueOrder } from "../command/queue-order.ts";
 import { type EventKeeping, readEventKeeping, setEventKeeping } from "../event/event-storage.ts";
-import { type DrainOptions, drainLane } from "../search/drain-jobs.ts";
 import { Lane } from "../lane/lane.ts";
 import { type LimitsChange, type QueueLimits, readQueueLimits, setQueueLimits } from "../rate-limit/limits.ts";
 import { warnOfBareAge } from "../retention/bare-age-warning.ts";
@@ -13,6 +12,7 @@ import {
   readQueueRetention,
   setQueueRetention,
 } from "../retention/queue-retention.ts";
+import { type DrainOptions, drainLane } from "../search/drain-jobs.ts";
 import { AdminMethods } from "./admin-methods.ts";
 import { CONTEXT } from "./queue-context.ts";
 import type { PayloadMap } from "./queue-options.ts";

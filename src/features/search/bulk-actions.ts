@@ -108,10 +108,10 @@ export async function applyToJobs(
 /** Requeues all dead jobs and returns the count. */
 export async function retryDead(source: BulkSource, options: RetryDeadOptions): Promise<number> {
   checkOptions(options, source.logger, {
-      owner: "retryDead",
-      known: ["onProgress", "onSkip", "skipFailedChildren"],
-      foreign: { filter: "use retryJobs(filter)", limit: "use retryJobs({}, { limit })" },
-    });
+    owner: "retryDead",
+    known: ["onProgress", "onSkip", "skipFailedChildren"],
+    foreign: { filter: "use retryJobs(filter)", limit: "use retryJobs({}, { limit })" },
+  });
   const { onSkip, skipFailedChildren } = options;
   const own = { onSkip, skipFailedChildren, onProgress: progressHook(options) };
   return await applyToJobs(source, "retryJobs", { filter: {}, options: own });

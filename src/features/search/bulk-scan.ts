@@ -57,7 +57,9 @@ export class BulkScan {
     return isIndexed ? this.inState("pending") : this.#among(this.#unfinishedIds(), states);
   }
 
-  /** Yields the pending jobs that are in a lane which EchoMQ has chosen, or that spend their delay in an ordered one. */
+  /**
+   * Yields the pending jobs that are in a lane which EchoMQ has chosen, or that spend their delay in an ordered one.
+   */
   hidden(wanted: HiddenJobs): MatchPages {
     return this.#among(hiddenJobPages(this.#source.engine, this.#keys, wanted), ["pending"]);
   }

@@ -33,12 +33,12 @@ export interface CleanOptions extends SliceOptions {
 /** Removes jobs in a state by age and returns the count. */
 export async function cleanJobs(source: BulkSource, options: CleanOptions): Promise<number> {
   checkOptions(options, source.logger, {
-      owner: "clean",
-      known: ["state", "olderThan", "limit", "lane", "suspended", "dryRun", "onProgress"],
-      example: 'clean({ state: "dead", olderThan: "1d" })',
-      foreign: { grace: "use olderThan", age: "use olderThan", type: "use state", count: "use limit" },
-    });
-    const state = checkedCleanState(options);
+    owner: "clean",
+    known: ["state", "olderThan", "limit", "lane", "suspended", "dryRun", "onProgress"],
+    example: 'clean({ state: "dead", olderThan: "1d" })',
+    foreign: { grace: "use olderThan", age: "use olderThan", type: "use state", count: "use limit" },
+  });
+  const state = checkedCleanState(options);
   const { lane, limit, suspended, dryRun } = options;
   if (lane !== undefined && state !== "pending")
     throw badOption("lane", lane, `applies only to pending jobs, not ${state} jobs`);

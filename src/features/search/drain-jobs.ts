@@ -128,7 +128,8 @@ class Drain {
     const sizeOf = (lane: Bytes) => this.#source.engine.command(["ZCARD", laneKey(this.#keys.base, lane)]);
     for await (const lanes of pages) {
       const sizes = await Promise.all(lanes.map(sizeOf));
-      for (const [at, lane] of lanes.entries()) if (this.#done < most) await this.#emptyLane(lane, numberReply(sizes[at]));
+      for (const [at, lane] of lanes.entries())
+        if (this.#done < most) await this.#emptyLane(lane, numberReply(sizes[at]));
     }
   }
 

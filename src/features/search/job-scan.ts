@@ -94,7 +94,13 @@ export class JobScan {
     const { state, lane, after } = position;
     const key = lane === "" ? listKey(this.#keys, state, undefined) : laneKey(this.#keys.base, lane);
     const limit = Math.min(most, this.jobsPerStep);
-    const request = { key, cursor: after, limit, ascending: this.#ascending, ...(this.#isBulk && { rank: this.#passed }) };
+    const request = {
+      key,
+      cursor: after,
+      limit,
+      ascending: this.#ascending,
+      ...(this.#isBulk && { rank: this.#passed }),
+    };
     // Finished jobs are sorted by their finish time, so the first young one ends the scan.
     const until = this.#isBulk && (state === "dead" || state === "completed") ? this.#filter.until : undefined;
     const page = (await readScoredPage(engine, request)).filter(({ score }) => score <= Number(until ?? score));

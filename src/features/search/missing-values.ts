@@ -48,7 +48,11 @@ export function checkValues(action: BulkAction, filter: object, logger: Logger):
 }
 
 /** Checks an action's options. A condition that it does not take would otherwise pass just when it has no value. */
-export function checkOptions(options: object, logger: Logger, table: OptionTable & { readonly owner: BulkAction }): void {
+export function checkOptions(
+  options: object,
+  logger: Logger,
+  table: OptionTable & { readonly owner: BulkAction },
+): void {
   assertKnownOptions(options, table);
   checkValues(table.owner, options ?? {}, logger);
 }

@@ -3,6 +3,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
 import { KEEP_LOGS_DEFAULT, PRIORITY_MAX } from "../../core/support/defaults.ts";
 import { checkedDelayMs, type Duration } from "../../core/support/duration.ts";
 import { assertWhole } from "../../core/support/option-check.ts";
@@ -25,13 +26,14 @@ import { assertValidUpdate } from "../job/job-schema.ts";
 import { encodePayload } from "../payload/json-codec.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import type { CheckedSchemas } from "../payload/schema.ts";
-import { retryFromStep } from "../steps/operator/retry-from-step.ts";
+import { retrySingle } from "../steps/operator/single-retry.ts";
 
 /** The job commands of one worker. */
 export class WorkerCommands implements JobActions {
   readonly #engine: Engine;
   readonly #jobs: Jobs;
   readonly #queue: string;
+  readonly #logger: Logger;
   readonly #codec: PayloadCodec;
   readonly #payloadBytesMax: number;
   readonly #schemas: CheckedSchemas | undefined;
@@ -39,7 +41,8 @@ export class WorkerCommands implements JobActions {
   constructor(
     engine: Engine,
     queue: string,
-    encoding: {
+    settings: {
+      readonly logger?: Logger;
       readonly codec: PayloadCodec;
       readonly payloadBytesMax: number;
       readonly schemas: CheckedSchemas | undefined;
@@ -48,9 +51,10 @@ export class WorkerCommands implements JobActions {
     this.#engine = engine;
     this.#jobs = new Jobs(engine);
     this.#queue = queue;
-    this.#codec = encoding.codec;
-    this.#payloadBytesMax = encoding.payloadBytesMax;
-    this.#schemas = encoding.schemas;
+    this.#logger = settings.logger ?? engine.ports.logger;
+    this.#codec = settings.codec;
+    this.#payloadBytesMax = settings.payloadBytesMax;
+    this.#schemas = settings.schemas;
   }
 
   getState(id: string): Promise<StateAnswer> {
@@ -67,7 +71,11 @@ export class WorkerCommands implements JobActions {
   }
 
   async retry(id: string, state?: RetryState | RetryOptions): Promise<RetryOutcome> {
-    return await retryFromStep(this.#engine, { id, queueName: this.#queue }, checkedRetry(state));
+    return await retrySingle(
+      { engine: this.#engine, queue: this.#queue, logger: this.#logger },
+      id,
+      checkedRetry(state),
+    );
   }
 
   /** Always throws: a handler that awaits its own result would deadlock. */

@@ -138,10 +138,10 @@ export class WorkerParts {
     const jobs = new Jobs(engine);
     const { codec, resultBytesMax: payloadBytesMax } = settings;
     const schemas = schemasForWrites(settings.schemas, codec, payloadBytesMax);
-    const actions = new WorkerCommands(engine, name, { codec, payloadBytesMax, schemas });
+    const actions = new WorkerCommands(engine, name, { codec, payloadBytesMax, schemas, logger: settings.logger });
     this.poison =
       settings.onPoison === undefined ? undefined : this.#createPoisonReporter(settings.onPoison, jobs, actions);
-    this.deaths = new DeathReporter({ ...options, actions });
+    this.deaths = new DeathReporter({ ...options, actions, onAttemptDied: () => this.pace.quietFor(0) });
     this.outputRepair = this.#createOutputRepair();
     this.adder = this.#createChildAdder(schemas);
     const runner = this.#createRunner(handlers, { actions, schemas }, prefetchSizer);
@@ -298,6 +298,7 @@ export class WorkerParts {
         if (outcome === "dead") this.#reporter.endedByChild(attempt, this);
       },
     };
+    const emptied = new EmptiedResults(this.#settings.logger);
     const runner: HandlerRunner = new HandlerRunner({
       engine: this.#engine,
       queue: this.#options.queue,
@@ -323,7 +324,8 @@ export class WorkerParts {
       childrenOf: (attempt) => new AttemptChildren(family, attempt),
       outputOf: this.#outputsOf(family),
       limiterHostOf: (attempt) => this.lines.hostOf(attempt),
-      stepHostOf: this.#stepHostsOf(family, schemas),
+      emptied,
+      stepHostOf: this.#stepHostsOf(family, schemas, emptied),
       allowsSteps: !isSharedMode(this.#engine),
       onUnread: (attempt) => warnOfUnread(this.#engine, this.#options.queue, attempt, this.#reporter.log),
       isBatchDone: ({ id }) => isBatchDone(this.#engine, this.#options.queue, id),
@@ -335,10 +337,13 @@ export class WorkerParts {
     return runner;
   }
 
-  #stepHostsOf(family: ChildrenSource, schemas: CheckedSchemas | undefined): HandlerRunnerOptions["stepHostOf"] {
+  #stepHostsOf(
+    family: ChildrenSource,
+    schemas: CheckedSchemas | undefined,
+    emptied: EmptiedResults,
+  ): HandlerRunnerOptions["stepHostOf"] {
     const journals = new JournalCache(this.#settings.stepCacheBytes);
     const warnings = new WorkflowWarnings(this.#ports.clock, this.#settings.logger, this.#reporter.subject);
-    const emptied = new EmptiedResults(this.#settings.logger);
     return (attempt, overrides) => {
       const onOpen = () => this.loop.expectSteps();
       const onVersion = () => this.#olderWorkers.noteVersion();

@@ -4,7 +4,7 @@
  * The successor is the job as it was added, so it makes no difference whether a message arrives just before the end or
  * just after it. One that neither takes nor receives a message has no successor itself, or a message that the handler
  * never reads would start jobs forever. Nor has a job that dies with nothing but its first message, which would only
- * double its attempts. If a retried job has been waiting for the alias, that one is the successor.
+ * double its attempts. If retried jobs have been waiting for the alias, the newest is the successor.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -15,9 +15,9 @@ import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
 import { completedPolicy, deadPolicy } from "../logic/finish/retention.ts";
 import { integerMember } from "../logic/options/json-member.ts";
 import { fail } from "../logic/retry/requeue.ts";
-import { holderOf } from "../logic/steps/alias-holder.ts";
+import { holderOf, noteSuccessor, passNewest, recipientOf, returnAlias } from "../logic/steps/alias-holder.ts";
 import { resumeSoon, SOON_MS } from "../logic/steps/resume.ts";
-import { FIRST_MARK, hasUnread, mailboxMark, passMessages, readLeftMessages } from "../logic/steps/unread-messages.ts";
+import { FIRST_MARK, hasUnread, mailboxMark, readLeftMessages } from "../logic/steps/unread-messages.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, endChange } from "../store/change.ts";
 import { judge, readHolder } from "../store/holder.ts";
@@ -43,6 +43,7 @@ const FIRST_PAYLOAD = 1;
 const INHERITED = 2;
 const FOLLOWER = 3;
 const ALIAS = 4;
+const SUCCESSOR = 5;
 
 /** Positions in the arguments. */
 const NEXT_ID = 2;
@@ -103,7 +104,7 @@ export function sfinish(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const next = args[NEXT_ID];
   const verdict = judge(readHolder(s, row), args[1], "gone", "EMQSTALE complete token mismatch");
   if (verdict !== "") return verdict === "gone" ? verdict : s.error(verdict);
-  const job = readFields(s, row, ["steps", "first_payload", "inherited", "next", "alias"]);
+  const job = readFields(s, row, ["steps", "first_payload", "inherited", "next", "alias", "successor"]);
   const isUnread = job[STEPS] !== false && hasUnread(s, row);
   const mark = isUnread ? mailboxMark(s, row) : "";
   const isStuck = job[INHERITED] === mark || (args.length > MAX_ATTEMPTS && mark === FIRST_MARK);
@@ -120,10 +121,13 @@ export function sfinish(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
 
   const state = endAttempt(s, base, row, args);
   if (state !== "completed" && state !== "dead") return state;
-  if (mailbox === false) return isUnread ? "unread" : state;
+  if (mailbox === false) {
+    returnAlias(s, base, alias, orEmpty(job[SUCCESSOR]));
+    return isUnread ? "unread" : state;
+  }
   const holder = holderOf(s, base, alias);
   if (holder !== "") {
-    passMessages(s, row, jobKey(base, holder), mailbox);
+    passNewest(s, row, jobKey(base, recipientOf(s, base, holder)), mailbox);
     resumeSoon(s, base, holder, SOON_MS);
     return "passed_on";
   }
@@ -132,6 +136,7 @@ export function sfinish(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   // The messages were accepted, so a backlog cap must not lose them.
   admission.ignoresCaps = true;
   admitRuns(s, admission, waitingKey(base, false), run);
+  noteSuccessor(s, row, next);
   moveMailbox(s, row, nextRow, mailbox);
   writeFields(s, nextRow, ["first_payload", payload, "inherited", mailboxMark(s, nextRow)]);
   return "passed_on";

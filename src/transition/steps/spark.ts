@@ -7,12 +7,13 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSpark } from "../check/steps/spark.generated.ts";
 import { defer } from "../logic/retry/requeue.ts";
+import { recallMessages } from "../logic/steps/alias-holder.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, type Change, endChange, nestedChange, noteDue, noteFreeSlot } from "../store/change.ts";
 import { toSchedule } from "../store/destination.ts";
 import { findAudience, NO_AUDIENCE } from "../store/events.ts";
 import { JOB_CANCEL, JOB_DEFERRED, JOB_LANE, judge, readHolder } from "../store/holder.ts";
-import { countOf, readField, wholeOr, writeField } from "../store/job.ts";
+import { countOf, hasField, readField, wholeOr, writeField } from "../store/job.ts";
 import { hasStarted, hasUnseenCancel, markJournal, readJournalFields } from "../store/journal.ts";
 import { addBarrier, blocksStartedJob, holdLane } from "../store/lanes/lane-hold.ts";
 import { PARKED_AT } from "../store/name-release.ts";
@@ -42,9 +43,11 @@ export function spark(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (!hasStarted(readField(s, row, "steps"))) return s.error("EMQSTATE job has no steps");
   if (wholeOr(s, readJournalFields(s, row, ["version"])[0], 0) !== s.num(args[2])) return 0;
   if (holder[JOB_CANCEL] !== false && hasUnseenCancel(s, row)) return 0;
+  const due = s.num(args[3]);
+  const needsMessage = due >= PARKED_AT && args[4] !== "1" && args[5] !== "";
+  if (needsMessage && hasField(s, row, "successor") && recallMessages(s, base, id)) return 0;
   const change = beginChange(s, base);
   const group = holder[JOB_LANE];
-  const due = s.num(args[3]);
   if (group !== false && args[4] === "1") deferHolder(s, nestedChange(base, NO_AUDIENCE), id, holder, group, due);
   else if (group !== false && blocksStartedJob(s, base, id, group)) {
     deferHolder(s, nestedChange(base, findAudience(s, base)), id, holder, group, due);

@@ -9,12 +9,13 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSstart } from "../check/steps/sstart.generated.ts";
 import { BACKLOG_FULL } from "../logic/enqueue/admission.ts";
 import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
+import { noteSuccessor, recipientOf } from "../logic/steps/alias-holder.ts";
 import { bufferMessage, fitsMailbox, MAILBOX_FULL } from "../logic/steps/mailbox.ts";
 import { isRepeat } from "../logic/steps/message-keys.ts";
 import { mailboxMark, noteWantedJob, readLeftByDead } from "../logic/steps/unread-messages.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isJobId, jobExists, NO_JOB_ID, orEmpty, writeField } from "../store/job.ts";
-import { moveMailbox } from "../store/journal.ts";
+import { clearField, hasField, isJobId, jobExists, NO_JOB_ID, orEmpty, writeField } from "../store/job.ts";
+import { moveMailbox, numberOfKey, UNKNOWN_KEY } from "../store/journal.ts";
 import { jobKey } from "../store/keys.ts";
 import { assignName, assignNameFor, nameOwner } from "../store/names.ts";
 import { waitingKey } from "../store/ready.ts";
@@ -63,16 +64,29 @@ function addJob(s: Server, base: Bytes, run: Bytes[], alias: Bytes, finished: By
   return exception[1] === "lane" ? "lane_full" : "queue_full";
 }
 
+/** Buffers a message for the owner of an alias, or behind the messages of the retried jobs that wait for it. */
+function deliver(s: Server, base: Bytes, owner: Bytes, args: Bytes[], receipt: Bytes): Bytes {
+  const key = args[2];
+  const row = jobKey(base, owner);
+  let isNewer = hasField(s, row, "successor");
+  if (isNewer && key !== "") isNewer = numberOfKey(s, row, key) === UNKNOWN_KEY && !isRepeat(s, base, owner, key, "");
+  const id = isNewer ? recipientOf(s, base, owner) : owner;
+  const outcome = bufferMessage(s, base, id, args[0], args[1], key, receipt, true);
+  if (outcome !== "sent") return outcome;
+  noteWantedJob(s, jobKey(base, id));
+  if (isNewer) clearField(s, jobKey(base, id), "successor");
+  return outcome;
+}
+
 /** Returns the command's reply, which is one word, or an error. */
 function sendOrAdd(s: Server, base: Bytes, args: Bytes[], run: Bytes[], receipt: Bytes): Bytes {
   const id = run[ID];
   const alias = run[VALUES + run[SHAPE].indexOf("j")];
   const owner = nameOwner(s, base, alias);
   if (owner === false && isRepeat(s, base, "", args[2], receipt)) return "duplicate";
-  const outcome = owner === false ? "gone" : bufferMessage(s, base, owner, args[0], args[1], args[2], receipt, true);
+  const outcome = owner === false ? "gone" : deliver(s, base, owner, args, receipt);
   if (outcome === MAILBOX_FULL) return outcome;
   const ownerRow = jobKey(base, orEmpty(owner));
-  if (outcome === "sent") noteWantedJob(s, ownerRow);
   if (outcome === "sent" || outcome === "duplicate") return outcome;
   const row = jobKey(base, id);
   if (jobExists(s, row)) return "id_taken";
@@ -83,6 +97,7 @@ function sendOrAdd(s: Server, base: Bytes, args: Bytes[], run: Bytes[], receipt:
   const failure = addJob(s, base, run, alias, finished);
   if (failure !== "") return failure;
   writeField(s, row, "first_payload", run[PAYLOAD]);
+  if (finished !== false) noteSuccessor(s, ownerRow, id);
   if (left !== false) moveMailbox(s, ownerRow, row, left);
   bufferMessage(s, base, id, args[0], args[1], args[2], "", false);
   if (left !== false) writeField(s, row, "inherited", mailboxMark(s, row));

@@ -21,6 +21,7 @@ export type JobField =
   | "deadline_at"
   | "first_payload"
   | "inherited"
+  | "successor"
   | "follows"
   | "follow_at"
   | "next"

@@ -66,9 +66,17 @@ describe("a Sentinel connection", () => {
     const { primary, sentinels } = setup();
     const connection = { ...setup().connection, sentinelUsername: "client", sentinelPassword: PASSWORD };
     for (const sentinel of sentinels)
-      await sentinel.command("ACL", "SETUSER", "client", "on", `>${PASSWORD}`, ...grantsAfter("on the sentinels needs"));
+      await sentinel.command(
+        "ACL",
+        "SETUSER",
+        "client",
+        "on",
+        `>${PASSWORD}`,
+        ...grantsAfter("on the sentinels needs"),
+      );
     for (const parts of rulesWith([], "users")) await primary.command(...parts);
-    for (const name of ["producer", "worker"]) await primary.command("ACL", "SETUSER", name, ...grantsAfter("With Sentinel, add"));
+    for (const name of ["producer", "worker"])
+      await primary.command("ACL", "SETUSER", name, ...grantsAfter("With Sentinel, add"));
     const engineOf = (username: string) => openEngine({ connection: { ...connection, username, password: PASSWORD } });
     await produce(engineOf("producer"), "users");
     await work(engineOf("worker"), "users", openEngine({ connection }));

@@ -79,6 +79,8 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */
 export const NEW_DATA: readonly { readonly key: RegExp; readonly field: RegExp }[] = [
+  // The order of the jobs of an alias.
+  { key: /^job:\w+$/, field: /^successor$/ },
   // What retention spares.
   { key: /^job:\w+$/, field: /^kept$/ },
   { key: /^metrics:failed$/, field: /^spared/ },

@@ -22,7 +22,7 @@ export async function warnOfHeld({ engine, queue, logger }: RetriedQueue, ids: r
   const at = jobs.findIndex(([alias, follows, dedup]) => alias !== undefined && follows !== undefined && dedup === "");
   if (at < 0) return false;
   const jobId = aliasText(jobs[at]?.[0] ?? "");
-  const advice = "If that one never ends, cancel it to let the next one run.";
+  const advice = "New messages may wait too. If that job does not end, cancel it to let the next one run.";
   logger.warn(`Retried job ${ids[at]} waits for the unfinished job ${quote(jobId)}. ${advice}`, {
     queue,
     id: ids[at],

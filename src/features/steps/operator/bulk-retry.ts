@@ -1,4 +1,4 @@
-/** Retries many dead jobs of one queue, except those that retry-skips.ts finds. */
+/** Retries many dead jobs of one queue, except those that retry-skips.ts and message-order.ts find. */
 
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { assertValidId } from "../../../protocol/id.ts";
@@ -8,11 +8,15 @@ import { readEach } from "../../flow/job-place.ts";
 import type { Skipping } from "../../flow/retry-plan.ts";
 import { type RetryFlowOptions, skipsFailedChildren } from "../../job/job-arguments.ts";
 import { type RetriedQueue, warnOfHeld } from "../messages/held-retries.ts";
+import { MessageOrder } from "../messages/message-order.ts";
 import { type RetrySkip, RetrySkips } from "./retry-skips.ts";
 
 /** Options that all bulk retries take. */
 export interface BulkRetryOptions extends RetryFlowOptions {
-  /** Called for each job that is skipped because it, or a related job, may have rolled back its work. */
+  /**
+   * Called for each job that is skipped because it, or a related job, may have rolled back, or to keep messages in
+   * order.
+   */
   readonly onSkip?: ((skip: RetrySkip) => void) | undefined;
 }
 
@@ -22,7 +26,9 @@ export class BulkRetry {
   readonly #skipping: Skipping;
   readonly #onSkip: BulkRetryOptions["onSkip"];
   readonly #parents = new Set<string>();
+  readonly #order: MessageOrder;
   #hasWarned = false;
+  #outOfOrderCount = 0;
 
   /** @throws EchoMQError `invalid_option`. */
   constructor(source: RetriedQueue, { skipFailedChildren, onSkip }: BulkRetryOptions) {
@@ -32,6 +38,7 @@ export class BulkRetry {
     this.#source = source;
     this.#skipping = skipsFailedChildren({ skipFailedChildren }) ? "gone" : "none";
     this.#onSkip = onSkip;
+    this.#order = new MessageOrder(source.engine, source.queue);
   }
 
   /** The number of parents that wait for {@link BulkRetry.finish}. */
@@ -70,6 +77,11 @@ export class BulkRetry {
       for (const job of retried) if (job.queueName === this.#source.queue && this.#parents.delete(job.id)) count += 1;
       onProgress?.(count);
     }
+    if (this.#outOfOrderCount > 0 && this.#onSkip === undefined) {
+      const { logger, queue } = this.#source;
+      const skipped = `The retry skips ${this.#outOfOrderCount} dead job(s) whose messages could be handled out of order`;
+      logger.warn(`${skipped}. List them with onSkip, and retry each by its ID if that is safe.`, { queue });
+    }
     return count;
   }
 
@@ -79,6 +91,9 @@ export class BulkRetry {
       skips.find({ id: assertValidId(id), queueName: this.#source.queue }, areParents),
     );
     for (const skip of found) if (skip !== undefined) this.#onSkip?.(skip);
-    return ids.filter((_, at) => found[at] === undefined);
+    const { inOrder, outOfOrder } = await this.#order.arrange(ids.filter((_, at) => found[at] === undefined));
+    for (const id of outOfOrder) this.#onSkip?.({ id, reason: "out_of_order", cause: undefined });
+    this.#outOfOrderCount += outOfOrder.length;
+    return inOrder;
   }
 }

@@ -5,15 +5,14 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { textOf } from "../../../protocol/bytes.ts";
-import { isEchoMQError } from "../../../protocol/errors.ts";
 import { isValidId } from "../../../protocol/id.ts";
 import { readChildrenIn } from "../../flow/child-pages.ts";
 import { openChildren, placeOf } from "../../flow/flow-children.ts";
 import { type JobPlace, keyOf, readEach, readFields } from "../../flow/job-place.ts";
 import { isRequired } from "../../flow/retry-plan.ts";
 import { type CleanUpState, cleanUpOf } from "../../job/clean-up-state.ts";
+import { readIntactJournal } from "../journal/intact-journal.ts";
 import type { Journal, StepState } from "../journal/journal.ts";
-import { StepCommands } from "../journal/step-commands.ts";
 import { applyRetry, hasFailedCleanUp, mayHaveRolledBack, REJECTED } from "./retry-changes.ts";
 
 /**
@@ -23,8 +22,9 @@ import { applyRetry, hasFailedCleanUp, mayHaveRolledBack, REJECTED } from "./ret
  * - `clean_up_failed`: its clean-up failed.
  * - `rolled_back`: its handler ran further steps between a failure and its end, which may have undone earlier work.
  * - `rejected`: its versioned handler threw `UnrecoverableError`, and its steps were undone.
+ * - `out_of_order`: `send` has added it, and it could handle its messages after later ones of its `jobId`.
  */
-export type RetrySkipReason = "cancelled" | "clean_up_failed" | "rolled_back" | "rejected";
+export type RetrySkipReason = "cancelled" | "clean_up_failed" | "rolled_back" | "rejected" | "out_of_order";
 
 /** A dead job that a bulk retry has skipped. You can still retry it on its own. */
 export interface RetrySkip {
@@ -116,7 +116,7 @@ async function readFacts(engine: Engine, job: JobPlace): Promise<Facts> {
   const cleanUp = cleanUpOf(state, cleanUpField);
   if (cleanUp === "failed") return { state, reason: "clean_up_failed" };
   if (cancel !== undefined) return { state, reason: "cancelled" };
-  const journal = await readJournal(engine, job);
+  const journal = await readIntactJournal(engine, job);
   if (journal === undefined) return { state, parent };
   if (hasFailedCleanUp(journal)) return { state, reason: "clean_up_failed" };
   if (journal.fields.has(REJECTED)) return { state, reason: "rejected" };
@@ -125,17 +125,6 @@ async function readFacts(engine: Engine, job: JobPlace): Promise<Facts> {
   journal.fields.set("retry", "dead");
   applyRetry(journal);
   return { state, cleanUp, parent, calls: childrenIn(journal, "waiting"), caught: childrenIn(journal, "failed") };
-}
-
-/** A damaged journal must not stop a bulk retry. Its job runs no step, and dies again. */
-async function readJournal(engine: Engine, job: JobPlace): Promise<Journal | undefined> {
-  try {
-    const read = await new StepCommands(engine, job).read();
-    return read === "gone" ? undefined : read.journal;
-  } catch (error) {
-    if (isEchoMQError(error, "invalid_step")) return undefined;
-    throw error;
-  }
 }
 
 /** The children of the calls in one state. */

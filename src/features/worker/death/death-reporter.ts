@@ -37,6 +37,8 @@ interface DeathReporterOptions {
   readonly settings: WorkerSettings;
   readonly actions: JobActions;
   readonly reporter: WorkerReporter;
+  /** The job's parents may have died with it, which only a sweep reports. */
+  readonly onAttemptDied: () => void;
 }
 
 /** A dead job, with its data if a run has decoded it. */
@@ -68,6 +70,7 @@ export class DeathReporter {
   /** Reports an attempt whose job is dead. With `isHeard`, a `failed` listener has got it, so it needs no log line. */
   reportAttempt(attempt: Attempt, error: unknown, isHeard: boolean): void {
     const { id, name, lane, opts, bytes } = attempt.claimed;
+    this.#options.onAttemptDied();
     if (!this.#options.reporter.events.isHandled("dead")) {
       if (!isHeard) this.#log(attempt.claimed, errorText(error));
       return;

@@ -7,18 +7,24 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { errorBytes } from "../../../core/support/error-text.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
+import { within } from "../../../core/support/with-deadline.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import { rereadChildren } from "../../flow/flow-children.ts";
 import { readLinks } from "../../flow/flow-parents.ts";
 import { RESULT_PART } from "../../output/output-entry.ts";
 import { withCodecRetries } from "../../payload/codec-retries.ts";
+import { emptiedClasses } from "../../payload/emptied-classes.ts";
 import { DROPPED_RESULT } from "../../payload/payload-codec.ts";
 import { isStepChild } from "../../steps/journal/journal.ts";
 import type { Attempt, PendingOutput } from "../attempt.ts";
 import type { WorkerSettings } from "../worker-options.ts";
+import type { EmptiedResults } from "./emptied-results.ts";
 import type { HandlerCalls } from "./handler-calls.ts";
 import { withinTimeout } from "./within-timeout.ts";
+
+/** How long a completion waits for the check of its result. */
+const CHECK_MS_MAX = 1000;
 
 /** Dependencies of {@link encodeResult}. */
 export interface ResultSource {
@@ -26,6 +32,7 @@ export interface ResultSource {
   readonly queue: string;
   readonly settings: WorkerSettings;
   readonly calls: HandlerCalls;
+  readonly emptied: EmptiedResults;
   readonly log: ThrottledLog;
   readonly outputOf: (attempt: Attempt) => PendingOutput;
 }
@@ -38,14 +45,38 @@ export function encodeResult(
 ): Bytes | Promise<Bytes | undefined> {
   const { codec, resultBytesMax } = source.settings;
   let first: Bytes | Promise<Bytes>;
+  let needsCheck = false;
   try {
     first = codec.encodeResult(value, resultBytesMax);
+    needsCheck = source.emptied.needsCheck(attempt.claimed.name, value);
   } catch (error) {
     first = Promise.resolve().then(() => {
       throw error;
     });
   }
-  return typeof first === "string" ? first : finishEncoding(source, attempt, value, first);
+  const encoded = typeof first === "string" ? first : finishEncoding(source, attempt, value, first);
+  return needsCheck ? warnIfEmptied(source, attempt, value, encoded) : encoded;
+}
+
+/** The result of a `step.call` is a step's result too, but only the child's worker can see what it has lost. */
+async function warnIfEmptied(
+  source: ResultSource,
+  attempt: Attempt,
+  value: unknown,
+  encoded: Bytes | Promise<Bytes | undefined>,
+): Promise<Bytes | undefined> {
+  const { engine, settings, emptied } = source;
+  const bytes = await encoded;
+  if (bytes === undefined) return bytes;
+  const check = async (): Promise<void> => {
+    const classes = emptiedClasses(value, await settings.codec.decodeResult(bytes, settings.resultBytesMax));
+    if (classes.size === 0 || !(await isCalledByStep(source, attempt))) return;
+    for (const className of classes) emptied.report({ id: attempt.id, className });
+  };
+  // A failed check must not cost the job its result.
+  const checking = check().catch(() => {});
+  await within(engine.ports.clock, checking, CHECK_MS_MAX);
+  return bytes;
 }
 
 async function finishEncoding(

@@ -14,6 +14,7 @@ import type { PrefetchSizer } from "../claim/prefetch-size.ts";
 import type { WorkerCommands } from "../worker-commands.ts";
 import type { WorkerSettings } from "../worker-options.ts";
 import type { ChildAccess } from "./children.ts";
+import type { EmptiedResults } from "./emptied-results.ts";
 import type { HandlerCalls } from "./handler-calls.ts";
 import type { HandlerTable } from "./handler-table.ts";
 import type { WorkerJob } from "./worker-job.ts";
@@ -32,6 +33,7 @@ export interface HandlerRunnerOptions {
   readonly handlers: HandlerTable;
   readonly actions: WorkerCommands;
   readonly calls: HandlerCalls;
+  readonly emptied: EmptiedResults;
   readonly log: ThrottledLog;
   readonly settings: WorkerSettings;
   readonly ports: Ports;

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from "vitest";
 import type { ListedState } from "../../../../src/features/command/state-names.ts";
-import type { CleanOptions } from "../../../../src/features/queue/operator.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
+import type { CleanOptions } from "../../../../src/features/search/clean-jobs.ts";
 import { checkInvariants } from "../../../../src/integrations/testing/invariants.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import type { Verb } from "../../../../src/protocol/verbs.generated.ts";

@@ -14,7 +14,17 @@ class Answer extends Row {
   }
 }
 
+class Amount {
+  readonly #cents = 100;
+  readonly format = () => String(this.#cents);
+}
+
+class Price extends Amount {
+  currency = "EUR";
+}
+
 it.each([
+  [{ net: new Amount(), gross: new Price() }, ["Amount", "Price"]],
   [new Response(""), ["Response"]],
   [{ list: [new Answer(), Promise.resolve()] }, ["Answer", "Promise"]],
   [Object.assign(new RangeError("no"), { code: 1 }), ["RangeError"]],
@@ -41,6 +51,19 @@ it("warns once per class, and names the step", async () => {
     { step: "post", className: "Response" },
     { step: "ask", className: "Answer" },
   ]);
+});
+
+it("warns of the result of a called job, but not of another job's", async () => {
+  const warn = vi.fn<(message: string, fields?: object) => void>();
+  const { started, finished } = stepWorld(
+    {
+      ask: () => ({ answers: [new Answer()] }),
+      flow: (_, { step }) => step.call("ask", { name: "ask", queueName: "q" }).then(() => new Response("")),
+    },
+    { worker: { logger: { debug() {}, info() {}, warn, error() {} } } },
+  );
+  await finished(await started());
+  expect(warn.mock.calls.map(([, fields]) => fields)).toMatchObject([{ className: "Answer" }]);
 });
 
 it("sleeps until a Date that a step has returned", async () => {

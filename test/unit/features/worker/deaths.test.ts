@@ -104,6 +104,16 @@ it.each([{ deadline: 150 }, { expireIn: 150 }])(
   },
 );
 
+it.each([20_000, 24_000, 28_000])("a worker that was idle for %i ms reports a dead parent promptly", async (idleMs) => {
+  const { world, start, add } = setup();
+  const reasons: string[] = [];
+  start().on("dead", (_, { reason }) => reasons.push(reason));
+  await world.advance(idleMs);
+  await add("parent");
+  await world.advance(2500);
+  expect(reasons).toEqual(["failed", "child"]);
+});
+
 it("tells a handler and a step which attempt is their last", async () => {
   const { world, start, add } = setup();
   const seen: boolean[] = [];

@@ -1,0 +1,18 @@
+/** Reads the journal of a job that is about to be retried. */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { isEchoMQError } from "../../../protocol/errors.ts";
+import type { JobPlace } from "../../flow/job-place.ts";
+import type { Journal } from "./journal.ts";
+import { StepCommands } from "./step-commands.ts";
+
+/** A damaged journal must not stop a bulk retry, so it counts as missing. Its job runs no step, and dies again. */
+export async function readIntactJournal(engine: Engine, job: JobPlace): Promise<Journal | undefined> {
+  try {
+    const read = await new StepCommands(engine, job).read();
+    return read === "gone" ? undefined : read.journal;
+  } catch (error) {
+    if (isEchoMQError(error, "invalid_step")) return undefined;
+    throw error;
+  }
+}
