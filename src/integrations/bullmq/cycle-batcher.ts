@@ -179,6 +179,7 @@ export class CycleBatcher {
   }
 
   #jobOf([id, alias, payload, name, opts, more]: ClaimedJob, now: number): JobJson {
+    this.#store.session.knownIds.note(alias, id);
     const claimed = { id, alias, payload, name, opts, state: "active", attempts: "1" };
     const job = jobJsonOf(more === "" ? claimed : { ...claimed, ...recordOf(more) }, this.#store.name);
     job.processedOn = now;

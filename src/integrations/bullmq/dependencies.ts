@@ -1,14 +1,15 @@
 /**
  * Counts and lists a parent's children. Results and errors are read only for the children that are returned.
  *
- * A cursor below `SCAN_BASE` is a position among the children in the order in which they were added. Positions shift
- * while children finish, so a cursor over a large set uses `HSCAN`, as on the Redis backend, with `SCAN_BASE` added.
+ * As on the Redis backend, the cursor of failed children is a position, and that of other finished ones is `HSCAN`'s.
+ * Unprocessed children have no key of their own to scan. Their cursor counts those after the page, so children that
+ * finish meanwhile can make a later page repeat one, but not skip one.
  */
 
 import type { Reply } from "../../core/engine/engine.ts";
-import { readIndexed, UNINDEXED_MAX } from "../../features/flow/child-pages.ts";
+import { CHILD_STATES, readIndexed, UNINDEXED_MAX } from "../../features/flow/child-pages.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
-import { resolveRef } from "./job-reads.ts";
+import { readByRef } from "./job-reads.ts";
 import { fullIdOf, isShortened } from "./long-ids.ts";
 import { childKeyOf, qualifiedNameOf } from "./names.ts";
 import { type QueueStore, recordOf } from "./queue-store.ts";
@@ -39,7 +40,24 @@ const INDEX_STATES = { processed: "done", unprocessed: "open", ignored: "ignored
 /** The placeholder child of a parent that is still being added. */
 export const UNSEALED = "JOB00000000000";
 
-const SCAN_BASE = 2 ** 32;
+const OPEN_SCORE = CHILD_STATES.indexOf("open");
+const FAILED_SCORE = CHILD_STATES.indexOf("failed");
+
+/** A cursor of unprocessed children is `listed * CURSOR_BASE + left`. */
+const CURSOR_BASE = 2 ** 26;
+
+/** A place among the unprocessed children. */
+interface Place {
+  /** How many of them follow. */
+  readonly left: number;
+  /** How many children the parent had in all, which shows how many were added since. */
+  readonly listed: number;
+}
+
+const cursorOf = ({ left, listed }: Place) => (left > 0 ? listed * CURSOR_BASE + left : 0);
+
+/** About this many entries are read with the results, which saves most parents a round trip. */
+const ENTRIES_AHEAD = 20;
 
 /** The most IDs that are read at once to find a page, and the most values in one command. */
 const READ_MAX = 500;
@@ -53,14 +71,9 @@ type Hash = Record<string, Bytes>;
 interface IdPage {
   readonly ids: Bytes[];
   readonly total: number;
-  /** Their entries in `children`, if those were read too. */
-  readonly entries?: Hash;
+  /** Their entries in `children`. */
+  readonly entries: Hash;
 }
-
-const sliceOf = (ids: Bytes[], from: number, count: number): IdPage => ({
-  ids: ids.slice(from, from + count),
-  total: ids.length,
-});
 
 export class Dependencies {
   readonly #store: QueueStore;
@@ -73,8 +86,9 @@ export class Dependencies {
   }
 
   /** A job that does not exist has no children. */
-  static async of(store: QueueStore, ref: Bytes): Promise<Dependencies> {
-    return new Dependencies(store, (await resolveRef(store, ref)) ?? UNSEALED);
+  static async read<Result>(store: QueueStore, ref: Bytes, read: (children: Dependencies) => Promise<Result>): Promise<Result> {
+    const readParent = (id: Bytes) => read(new Dependencies(store, id));
+    return (await readByRef(store, ref, readParent)) ?? (await readParent(UNSEALED));
   }
 
   async count(status: ChildStatus): Promise<number> {
@@ -90,8 +104,16 @@ export class Dependencies {
   /** Returns the children of a status in the order in which they were added. */
   async list(status: ChildStatus): Promise<Child[]> {
     if (status === "unprocessed") return await this.#load(status, await this.#ids(status));
-    const values = await this.#hash(OUTCOME_KEYS[status]);
-    return await this.#load(status, Object.keys(values).sort(), { values });
+    const [values, [next, pairs] = [], listed] = await Promise.all([
+      this.#hash(OUTCOME_KEYS[status]),
+      status === "processed" ? this.#read<[Bytes, Bytes[]]>("HSCAN", "children", 0, "COUNT", ENTRIES_AHEAD) : undefined,
+      this.#read<number>("HLEN", "children"),
+    ]);
+    const ids = Object.keys(values).sort();
+    if (next === "0") return await this.#load(status, ids, { values, entries: recordOf(pairs ?? []) });
+    // A field costs about twice as much by name as in a read of the whole hash.
+    if (ids.length * 2 <= listed) return await this.#load(status, ids, { values });
+    return await this.#load(status, ids, { values, entries: await this.#hash("children") });
   }
 
   /** {@link Dependencies.list} for every status, with one read of each key. */
@@ -121,29 +143,60 @@ export class Dependencies {
   }
 
   async page(status: ChildStatus, cursor: number, count: number): Promise<ChildPage> {
-    if (cursor >= SCAN_BASE || (cursor === 0 && (await this.#isScanned(status))))
-      return await this.#scan(status, Math.max(0, cursor - SCAN_BASE), count);
-    const { ids, total } =
-      (await this.#indexed(status, cursor, count)) ?? sliceOf(await this.#ids(status), cursor, count);
-    return { children: await this.#load(status, ids), cursor: cursor + count < total ? cursor + count : 0 };
+    const size = Math.max(1, Math.min(Math.floor(count) || 1, CURSOR_BASE));
+    if (status === "unprocessed") {
+      const place = { left: cursor % CURSOR_BASE, listed: Math.floor(cursor / CURSOR_BASE) };
+      return (await this.#openPageByIndex(place, size)) ?? (await this.#openPage(place, size));
+    }
+    return await (status === "failed" ? this.#failedPage(cursor, size) : this.#scan(status, cursor, size));
   }
 
-  /** `end` is inclusive, or negative for the last child. Without an index, a large set is scanned up to `end`. */
+  /** `end` is inclusive, or negative for the last child. Without an index, many finished ones are scanned up to `end`. */
   async range(status: ChildStatus, start: number, end: number): Promise<Child[]> {
     const indexed = await this.#indexed(status, start, end < 0 ? Number.POSITIVE_INFINITY : end + 1 - start);
     if (indexed !== undefined) return await this.#load(status, indexed.ids, indexed);
-    if (end < 0 || !(await this.#isScanned(status)))
+    if (end < 0 || status === "unprocessed" || (await this.count(status)) <= READ_MAX)
       return await this.#load(status, (await this.#ids(status)).slice(start, end < 0 ? undefined : end + 1));
     return (await this.#scan(status, 0, end + 1)).children.slice(start, end + 1);
   }
 
-  /** A scan for unprocessed children passes the others, so it is used only while they are common. */
-  async #isScanned(status: ChildStatus): Promise<boolean> {
-    const [size, listed] = await Promise.all([
-      this.count(status),
-      status === "unprocessed" ? this.#read<number>("HLEN", "children") : 0,
+  async #failedPage(from: number, size: number): Promise<ChildPage> {
+    const [total, indexed, page] = await Promise.all([
+      this.count("failed"),
+      this.#read<number>("ZCOUNT", "states", FAILED_SCORE, FAILED_SCORE),
+      this.#read<Bytes[]>("ZRANGE", "states", FAILED_SCORE, FAILED_SCORE, "BYSCORE", "LIMIT", from, size),
     ]);
-    return size > READ_MAX && size * 10 >= listed;
+    const ids = indexed === total ? page : (await this.#ids("failed")).slice(from, from + size);
+    return { children: await this.#load("failed", ids), cursor: from + size < total ? from + size : 0 };
+  }
+
+  /** Resolves to `undefined` if the index is missing or outdated, or children were added since the last page. */
+  async #openPageByIndex(place: Place, size: number): Promise<ChildPage | undefined> {
+    const isFirst = place.left === 0;
+    const range = isFirst ? ["LIMIT", 0, size] : ["REV", "LIMIT", Math.max(0, place.left - size), Math.min(size, place.left)];
+    const [blocking, failed, indexed, open, ids, listed] = await Promise.all([
+      this.#read<Bytes | null>("GET", "dependencies"),
+      this.count("failed"),
+      this.#read<number>("ZCARD", "states"),
+      this.#read<number>("ZCOUNT", "states", OPEN_SCORE, OPEN_SCORE),
+      this.#read<Bytes[]>("ZRANGE", "states", OPEN_SCORE, OPEN_SCORE, "BYSCORE", ...range),
+      this.#read<number>("HLEN", "children"),
+    ]);
+    if (Number(blocking) <= failed) return { children: [], cursor: 0 };
+    const isCurrent = indexed === listed && open === Number(blocking) - failed;
+    if (!isCurrent || ids.includes(UNSEALED) || (!isFirst && listed !== place.listed)) return undefined;
+    // The workers have overtaken the cursor.
+    if (open < place.left) return await this.#openPageByIndex({ left: 0, listed }, size);
+    const cursor = cursorOf({ left: (isFirst ? open : place.left) - size, listed });
+    return { children: await this.#load("unprocessed", ids.sort()), cursor };
+  }
+
+  async #openPage(place: Place, size: number): Promise<ChildPage> {
+    const { ids, entries } = await this.#allOpen();
+    const listed = Object.keys(entries).filter((id) => id !== UNSEALED).length;
+    const rest = ids.slice(Math.max(0, ids.length - (place.left + listed - place.listed)));
+    const children = await this.#load("unprocessed", rest.slice(0, size), { entries });
+    return { children, cursor: cursorOf({ left: rest.length - size, listed }) };
   }
 
   #read<Result extends Reply>(command: string, suffix: string, ...args: (Bytes | number)[]): Promise<Result> {
@@ -177,52 +230,32 @@ export class Dependencies {
     if (count === 0) return [];
     const indexed = count <= READ_MAX ? await this.#indexed(status, 0, READ_MAX) : undefined;
     if (indexed !== undefined && indexed.ids.length >= indexed.total) return indexed.ids;
-    const [ids, ...finished] = await Promise.all(
-      ["children", ...Object.values(OUTCOME_KEYS)].map((suffix) => this.#read<Bytes[]>("HKEYS", suffix)),
-    );
+    return (await this.#allOpen()).ids;
+  }
+
+  /** Finds the unprocessed children without the index. `entries` has those of all children. */
+  async #allOpen(): Promise<{ ids: Bytes[]; entries: Hash }> {
+    const [entries, ...finished] = await Promise.all([
+      this.#hash("children"),
+      ...Object.values(OUTCOME_KEYS).map((suffix) => this.#read<Bytes[]>("HKEYS", suffix)),
+    ]);
     const ended = new Set(finished.flat());
-    const open = (ids ?? []).filter((id) => !ended.has(id)).sort();
-    const entries = await this.#values("children", open);
-    return open.filter((id, at) => isRegistered(id, entries[at]));
+    const ids = Object.keys(entries).filter((id) => !ended.has(id) && isRegistered(id, entries[id]));
+    return { ids: ids.sort(), entries };
   }
 
-  async #scan(status: ChildStatus, from: number, count: number): Promise<ChildPage> {
-    const found: Record<string, Bytes> = {};
-    const suffix = status === "unprocessed" ? "children" : OUTCOME_KEYS[status];
+  async #scan(status: keyof typeof OUTCOME_KEYS, from: number, count: number): Promise<ChildPage> {
+    const values: Hash = {};
     let cursor = String(from);
-    let ids: Bytes[] = [];
-    let scanned = 0;
+    let found = 0;
     do {
-      // Asking for only the rest would take many round trips where most children have finished.
-      const scannedPerFound = (scanned + 1) / (ids.length + 1);
-      const size = Math.min(Math.max(1, Math.ceil((count - ids.length) * scannedPerFound)), READ_MAX);
-      const [[next, pairs], outcomeKeys] = await Promise.all([
-        this.#read<[Bytes, Bytes[]]>("HSCAN", suffix, cursor, "COUNT", size),
-        status === "unprocessed" ? this.#usedOutcomeKeys() : [],
-      ]);
-      const page = recordOf(pairs);
-      const fresh = Object.keys(page).filter((id) => !(id in found));
-      scanned += fresh.length;
-      Object.assign(found, page);
-      ids = ids.concat(status === "unprocessed" ? await this.#withoutFinished(fresh, page, outcomeKeys) : fresh);
+      const size = Math.min(Math.max(1, Math.ceil(count - found)), READ_MAX);
+      const [next, pairs] = await this.#read<[Bytes, Bytes[]]>("HSCAN", OUTCOME_KEYS[status], cursor, "COUNT", size);
+      Object.assign(values, recordOf(pairs));
+      found += pairs.length / 2;
       cursor = next;
-    } while (cursor !== "0" && ids.length < count);
-    const children = await this.#load(status, ids, status === "unprocessed" ? { entries: found } : { values: found });
-    return { children, cursor: cursor === "0" ? 0 : SCAN_BASE + Number(cursor) };
-  }
-
-  async #usedOutcomeKeys(): Promise<string[]> {
-    const suffixes = Object.values(OUTCOME_KEYS);
-    const sizes = await Promise.all(suffixes.map((suffix) => this.#read<number>("HLEN", suffix)));
-    return suffixes.filter((_, at) => sizes[at] !== 0);
-  }
-
-  async #withoutFinished(ids: readonly Bytes[], entries: Hash, outcomeKeys: readonly string[]): Promise<Bytes[]> {
-    const registered = ids.filter((id) => isRegistered(id, entries[id]));
-    const outcomes = await Promise.all(
-      registered.map((id) => Promise.all(outcomeKeys.map((suffix) => this.#read<number>("HEXISTS", suffix, id)))),
-    );
-    return registered.filter((_, at) => !outcomes[at]?.includes(1));
+    } while (cursor !== "0" && found < count);
+    return { children: await this.#load(status, Object.keys(values), { values }), cursor: Number(cursor) };
   }
 
   async #values(suffix: string, ids: readonly Bytes[]): Promise<(Bytes | null)[]> {

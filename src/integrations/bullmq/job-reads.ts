@@ -3,9 +3,26 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { type QueueStore, recordOf, type StoredJob } from "./queue-store.ts";
 
-/** Returns the EchoMQ ID that a reference stands for. */
-export async function resolveRef(store: QueueStore, ref: Bytes): Promise<Bytes | undefined> {
-  return ref.startsWith("%") ? ((await store.command<Bytes | null>("GET", `de:${ref}`)) ?? undefined) : ref;
+/**
+ * Calls `read` with the EchoMQ ID that a reference stands for, or resolves to `undefined` if there is none. A round
+ * trip costs a server more than a small read, so a guessed ID is read while it is being checked.
+ */
+export async function readByRef<Result>(
+  store: QueueStore,
+  ref: Bytes,
+  read: (id: Bytes) => Promise<Result>,
+): Promise<Result | undefined> {
+  if (!ref.startsWith("%")) return await read(ref);
+  const { knownIds } = store.session;
+  const guess = knownIds.guess(ref);
+  const [id, guessed] = await Promise.all([
+    store.command<Bytes | null>("GET", `de:${ref}`),
+    guess === undefined ? undefined : read(guess),
+  ]);
+  if (id === null) return undefined;
+  if (id === guess) return guessed;
+  knownIds.note(ref, id);
+  return await read(id);
 }
 
 /** Reads at least the named fields of a job, or all of them. */
@@ -17,12 +34,10 @@ export function readJob(
   const readAtomically = () => store.job(ref, "read");
   // That call also lets timers run, which a loop that polls an in-process store depends on.
   if (store.session.engine.kind === "embedded") return readAtomically();
+  // Another job may have taken over the alias between the two reads.
   const read = async () => {
-    const id = await resolveRef(store, ref);
-    if (id === undefined) return undefined;
-    const job = await readHash(store, id, fields);
-    // Another job may have taken over the alias between the two reads.
-    return job ?? (await readAtomically());
+    const found = await readByRef(store, ref, async (id) => ({ job: await readHash(store, id, fields) }));
+    return found && (found.job ?? (await readAtomically()));
   };
   return store.session.run(() => store.session.reads.run(read));
 }

@@ -1,6 +1,6 @@
 /**
  * Finds the aliases of listed jobs, which are in their hashes. Some applications list a whole state before every add,
- * so the last long list is kept. A job's alias never changes.
+ * so the last whole list is kept. A job's alias never changes.
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
@@ -15,6 +15,8 @@ interface Position {
   readonly key: Bytes;
   readonly rank: number;
   readonly asc: boolean;
+  /** Whether they are all the jobs of their state. */
+  readonly isWhole: boolean;
 }
 
 /**
@@ -28,9 +30,8 @@ const SORTED_MAX = 5000;
 /** A read of one job costs about as much as this many jobs in a `SORT_RO`. */
 const SINGLE_COST = 4;
 
-/** The lengths of the lists that are kept. */
-const KEPT_MIN = 500;
-const KEPT_MAX = 20_000;
+/** The longest list that is kept. */
+const KEPT_MAX = 100_000;
 
 export class RefReader {
   readonly store: QueueStore;
@@ -55,8 +56,8 @@ export class RefReader {
       return [];
     });
     for (const job of await Promise.all(singles)) if (job !== undefined) refs.set(job.id, job.alias ?? job.id);
-    if (refs.size >= KEPT_MIN && refs.size <= KEPT_MAX) this.#kept.set(state, refs);
-    else this.#kept.delete(state);
+    // A dashboard's page must not displace a long list.
+    if (refs.size <= KEPT_MAX && (position.isWhole || refs.size >= (kept?.size ?? 0))) this.#kept.set(state, refs);
     return ids.flatMap((id) => refs.get(id) ?? []);
   }
 }

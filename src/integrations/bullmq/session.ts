@@ -9,6 +9,7 @@ import { generateIds, type IdGeneratorSource, openIdGenerator } from "../../feat
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
 import { CallSender, FIRST_CONNECTION_MS, type SenderOptions } from "./call-sender.ts";
 import { connectionClosed, translateError } from "./errors.ts";
+import { KnownIds } from "./known-ids.ts";
 import { ReadWaves } from "./read-waves.ts";
 
 export interface SessionOptions extends SenderOptions {
@@ -36,6 +37,7 @@ const LINGER_MS = 100;
 export class Session {
   readonly report: (error: unknown) => void;
   readonly reads = new ReadWaves();
+  readonly knownIds = new KnownIds();
   readonly #open: () => EngineLease;
   readonly #mayReconnect: (() => boolean) | undefined;
   readonly #queue: string | undefined;

@@ -152,8 +152,8 @@ export class JobMethods {
   }
 
   async removeUnprocessedChildren(jobId: string): Promise<void> {
-    const dependencies = await Dependencies.of(this.#store, refOf(jobId));
-    await removeChildren(await dependencies.list("unprocessed"), "unprocessed");
+    const children = await Dependencies.read(this.#store, refOf(jobId), (all) => all.list("unprocessed"));
+    await removeChildren(children, "unprocessed");
   }
 
   async removeChildDependency(jobId: string, parentKey: string): Promise<boolean> {

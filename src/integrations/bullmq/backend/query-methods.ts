@@ -6,7 +6,7 @@ import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { type Child, type ChildStatus, Dependencies } from "../dependencies.ts";
 import { jobError } from "../errors.ts";
-import { readJob, resolveRef } from "../job-reads.ts";
+import { readByRef, readJob } from "../job-reads.ts";
 import { jobJsonOf, parseOr } from "../job-record.ts";
 import { isShortened } from "../long-ids.ts";
 import { jobIdOf, refOf, stateNameOf } from "../names.ts";
@@ -38,6 +38,25 @@ function shapeOf(children: readonly Child[], status: ChildStatus): unknown {
   if (status === "processed") return Object.fromEntries(children.map((child) => [child.key, resultOf(child)]));
   return status === "ignored" ? valuesOf(children) : children.map(({ key }) => key);
 }
+
+async function readLists(dependencies: Dependencies, opts: DependenciesOpts): Promise<DependencyLists> {
+    const statuses = Object.keys(CURSORS) as ChildStatus[];
+    const isPaged = statuses.some((status) => opts[status]);
+    if (!isPaged) {
+      const lists = await dependencies.lists();
+      return Object.fromEntries(statuses.map((status) => [status, shapeOf(lists[status], status)]));
+    }
+    const reads = statuses.map(async (status): Promise<[string, unknown][]> => {
+      if (!opts[status]) return [];
+      const { cursor = 0, count = 20 } = opts[status];
+      const page = await dependencies.page(status, numberOf(cursor), numberOf(count));
+      return [
+        [status, shapeOf(page.children, status)],
+        [CURSORS[status], page.cursor],
+      ];
+    });
+    return Object.fromEntries((await Promise.all(reads)).flat());
+  }
 
 export class QueryMethods {
   readonly #store: QueueStore;
@@ -76,13 +95,12 @@ export class QueryMethods {
     end: number,
     asc: boolean,
   ): Promise<{ logs: string[]; count: number }> {
-    const id = await resolveRef(this.#store, refOf(jobId));
-    if (id === undefined) return { logs: [], count: 0 };
-    const key = `job:${id}:logs`;
-    const [lines, count] = await Promise.all([
-      this.#store.command<Bytes[]>("LRANGE", key, ...(asc ? [start, end] : [-end - 1, -start - 1])),
-      this.#store.command<number>("LLEN", key),
-    ]);
+    const read = (id: Bytes) =>
+      Promise.all([
+        this.#store.command<Bytes[]>("LRANGE", `job:${id}:logs`, ...(asc ? [start, end] : [-end - 1, -start - 1])),
+        this.#store.command<number>("LLEN", `job:${id}:logs`),
+      ]);
+    const [lines = [], count = 0] = (await readByRef(this.#store, refOf(jobId), read)) ?? [];
     return { logs: (asc ? lines : lines.reverse()).map(textOf), count };
   }
 
@@ -115,39 +133,22 @@ export class QueryMethods {
     return Promise.all(pages);
   }
 
-  async getDependencyCounts(jobId: string, types: string[]): Promise<number[]> {
-    const dependencies = await this.#dependenciesOf(jobId);
-    return await Promise.all(
-      types.map((type) => (type in CURSORS ? dependencies.count(type as ChildStatus) : Promise.resolve(0))),
+  getDependencyCounts(jobId: string, types: string[]): Promise<number[]> {
+    return this.#readChildren(jobId, (children) =>
+      Promise.all(types.map((type) => (type in CURSORS ? children.count(type as ChildStatus) : Promise.resolve(0)))),
     );
   }
 
-  async getDependencies(jobId: string, opts: DependenciesOpts = {}): Promise<DependencyLists> {
-    const dependencies = await this.#dependenciesOf(jobId);
-    const statuses = Object.keys(CURSORS) as ChildStatus[];
-    const isPaged = statuses.some((status) => opts[status]);
-    if (!isPaged) {
-      const lists = await dependencies.lists();
-      return Object.fromEntries(statuses.map((status) => [status, shapeOf(lists[status], status)]));
-    }
-    const reads = statuses.map(async (status): Promise<[string, unknown][]> => {
-      if (!opts[status]) return [];
-      const { cursor = 0, count = 20 } = opts[status];
-      const page = await dependencies.page(status, numberOf(cursor), numberOf(count));
-      return [
-        [status, shapeOf(page.children, status)],
-        [CURSORS[status], page.cursor],
-      ];
-    });
-    return Object.fromEntries((await Promise.all(reads)).flat());
+  getDependencies(jobId: string, opts: DependenciesOpts = {}): Promise<DependencyLists> {
+    return this.#readChildren(jobId, (children) => readLists(children, opts));
   }
 
   async getProcessedChildrenValues(jobId: string): Promise<Record<string, string>> {
-    return valuesOf(await (await this.#dependenciesOf(jobId)).list("processed"));
+    return valuesOf(await this.#readChildren(jobId, (children) => children.list("processed")));
   }
 
   async getIgnoredChildrenFailures(jobId: string): Promise<Record<string, string>> {
-    return valuesOf(await (await this.#dependenciesOf(jobId)).list("ignored"));
+    return valuesOf(await this.#readChildren(jobId, (children) => children.list("ignored")));
   }
 
   async paginate(
@@ -161,11 +162,9 @@ export class QueryMethods {
         `Cannot paginate ${quote(key)}. Only a job's processed and pending dependencies have pages.`,
       );
     const wanted = side === "processed" ? side : "unprocessed";
-    const dependencies = await this.#dependenciesOf(jobId);
-    const [page, total] = await Promise.all([
-      dependencies.range(wanted, numberOf(opts.start), numberOf(opts.end)),
-      dependencies.count(wanted),
-    ]);
+    const [page, total] = await this.#readChildren(jobId, (children) =>
+      Promise.all([children.range(wanted, numberOf(opts.start), numberOf(opts.end)), children.count(wanted)]),
+    );
     const jobs = (opts.fetchJobs ? page : []).map(async ({ store, id }) =>
       jobJsonOf((await readJob(store, id)) ?? { id }, store.name),
     );
@@ -191,8 +190,8 @@ export class QueryMethods {
     await Promise.all(reads);
   }
 
-  #dependenciesOf(jobId: string | undefined): Promise<Dependencies> {
-    return Dependencies.of(this.#store, refOf(jobId));
+  #readChildren<Result>(jobId: string | undefined, read: (children: Dependencies) => Promise<Result>): Promise<Result> {
+    return Dependencies.read(this.#store, refOf(jobId), read);
   }
 
   async #outcomeOf(jobId: string): Promise<[status: number, value: string]> {
