@@ -79,7 +79,10 @@ async function inPages(count, work) {
   for (let at = 0; at < count; at += 500) await work(Array.from({ length: Math.min(500, count - at) }, (_, n) => n));
 }
 
-/** `jobs` each are waiting, prioritized, delayed, completed and children of `parent`, of which half are done. The completed ones are the children of `readyParent`. */
+/**
+ * `jobs` each are waiting, prioritized, delayed, completed and children of `parent`, of which half are done. The
+ * completed ones are the children of `readyParent`.
+ */
 async function fill(backend, db) {
   const options = { connection: { ...address, db }, prefix: "bull" };
   const queue = new Queue("main", options, backend);

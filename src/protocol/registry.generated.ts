@@ -171,7 +171,16 @@ export const KEY_VALKEY_TYPES: Readonly<Record<(typeof KEY_TYPES)[number], strin
 };
 
 /** All suffixes of global keys under `{emq}:`. */
-export const RESERVE_TYPES = ["version", "queues", "ids", "migration", "migrated:<name>", "node:<n>", "nodes"] as const;
+export const RESERVE_TYPES = [
+  "version",
+  "queues",
+  "ids",
+  "migration",
+  "copying:<name>",
+  "migrated:<name>",
+  "node:<n>",
+  "nodes",
+] as const;
 
 /** The fields that every job hash starts with, in order. */
 export const BIRTH_FIELDS = ["state", "attempts", "payload"] as const;

@@ -64,7 +64,11 @@ it.each([
   const { job } = await app.flows.add({ name: "parent", queueName: "main", children });
   const parent = { id: job.id!, queue: job.queueQualifiedName };
   const remove = (from: number, to: number) => Promise.all(ids.slice(from, to).map((id) => app.queue.remove(id)));
-  const changes = [() => remove(0, 3), () => app.queue.add("child", {}, { jobId: "late", parent }), () => remove(3, 22)];
+  const changes = [
+    () => remove(0, 3),
+    () => app.queue.add("child", {}, { jobId: "late", parent }),
+    () => remove(3, 22),
+  ];
   const seen: string[] = [];
   let cursor = 0;
   do {

@@ -134,10 +134,11 @@ it.each([
   expect(await parents.getJobState("failParentOnFailure")).toBe("failed");
 });
 
-it("stops while a job is active, and copies it first once its lock is gone", async () => {
+it("stops while a job is active or a worker is connected, and then copies that job first", async () => {
   const before = open();
   await before.queue.addBulk(["first", "second"].map((name) => ({ name, data: {} })));
-  await take(before.worker());
+  const worker = before.worker();
+  await take(worker);
   await before.queue.pause();
   expect(await report()).toMatchObject({
     code: 1,
@@ -145,6 +146,9 @@ it("stops while a job is active, and copies it first once its lock is gone", asy
   });
   expect(await target().command("KEYS", "emq:*")).toEqual([]);
   await source().command("DEL", "bull:main:1:lock");
+  // The idle worker would run the originals after the copy.
+  expect(await report()).toMatchObject({ code: 1, error: { code: "jobs_active" } });
+  await worker.close(true);
   const { out, error } = await migrate();
   expect(out).toContain("bull:main -> main  waiting 2 (paused)");
   expect(error).toContain("note: bull:main: job 1: its worker has stopped");
@@ -241,9 +245,7 @@ it("rolls back from a folder to BullMQ 5, which runs the jobs of a paused queue 
   await fill(library, options);
   const queues = ["main", "parents", "children"].map((name) => new library.Queue(name, options));
   const [main] = queues as [bullmq6.Queue];
-  const worker = new library.Worker("main", async ({ name }) => void ran.push(name), { ...options, autorun: false });
-  const ran: string[] = [];
-  onTestFinished(async () => void (await Promise.all([worker, ...queues].map((opened) => opened.close()))));
+  onTestFinished(async () => void (await Promise.all(queues.map((opened) => opened.close()))));
   await main.pause();
   const before = await Promise.all(queues.map(snapshot));
   expect(await migrate(...flags)).toMatchObject({ code: 0 });
@@ -252,7 +254,9 @@ it("rolls back from a folder to BullMQ 5, which runs the jobs of a paused queue 
 
   await main.add("new", {});
   await main.resume();
-  void worker.run();
+  const ran: string[] = [];
+  const worker = new library.Worker("main", async ({ name }) => void ran.push(name), options);
+  onTestFinished(() => worker.close());
   await emitted(worker, "completed", 10);
   expect(ran).toEqual(["lifo", "retried", "custom", "long", "unique", "new", "high", "raised", "low", "tick"]);
   expect(await main.getJobScheduler("hourly")).toMatchObject({ iterationCount: 2 });

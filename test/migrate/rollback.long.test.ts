@@ -224,8 +224,8 @@ describe("after a migration", () => {
     await old.add("ran waits", { removeOnComplete: true, timestamp: Date.now() - 1 });
     await forward();
     expect(await moved.work(1)).toEqual(["ran"]);
-    await old.add("stray");
     await moved.add("added");
+    await old.add("stray");
     await expect(forward()).rejects.toMatchObject({
       code: "queue_changed",
       message: expect.stringContaining("--rollback"),
@@ -295,6 +295,50 @@ describe("after a migration", () => {
     expect(await old.queue.remove("early")).toBe(1);
     expect(await old.snapshots()).toEqual(expected);
     await expectNothingLeft();
+  });
+});
+
+describe("if the old version has run again after an unfinished migration", () => {
+  async function interrupt(): Promise<void> {
+    const onProgress = (phase: Phase) => {
+      if (phase === "comparing") throw new Error("interrupted");
+    };
+    await expect(forward({ onProgress })).rejects.toThrow("interrupted");
+  }
+
+  it("the next migration starts again", async () => {
+    await fillOn("redis");
+    const [old, moved] = [open("redis"), open("echomq")];
+    await old.queue.upsertJobScheduler("dropped", { pattern: "0 0 1 1 *" });
+    await old.add("once", { deduplication: { id: "dropped", ttl: HOUR } });
+    await interrupt();
+    await old.queue.removeJobScheduler("dropped");
+    await old.queue.removeDeduplicationKey("dropped");
+    await old.queue.removeGlobalConcurrency();
+    await old.app.otherQueue("children").add("late", {});
+    expect(await forward()).toEqual({ outcome: "migrated", problems: [] });
+    expect(await moved.snapshots()).toEqual(await old.snapshots());
+    expect([await moved.queue.getDeduplicationJobId("dropped"), await keys("{emq}:copying:*")]).toEqual([null, []]);
+  });
+
+  it.each([false, true])("a rollback keeps new jobs and repeats none (migration retried: %s)", async (retries) => {
+    const old = open("redis");
+    await old.add("ran waits", { removeOnComplete: true });
+    await interrupt();
+    await old.work(1);
+    await open("echomq").add("early");
+    if (retries) await expect(forward()).rejects.toMatchObject({ code: "queue_changed" });
+    expect(await back()).toMatchObject({ problems: [] });
+    expect([await old.work(), await keys("{emq}:copying:*")]).toEqual([["waits", "early"], []]);
+  });
+
+  it("a rollback restores the copies if BullMQ has lost the whole queue", async () => {
+    const old = open("redis");
+    await old.add("only");
+    await interrupt();
+    await old.queue.obliterate();
+    await back();
+    expect(await old.work()).toEqual(["only"]);
   });
 });
 

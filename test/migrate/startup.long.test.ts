@@ -11,7 +11,7 @@ import { MigrationSession } from "../../src/integrations/bullmq/migration/migrat
 import { QueueStore } from "../../src/integrations/bullmq/queue-store.ts";
 import { nodePorts } from "../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
-import { Application, connectionTo } from "../bullmq/application.ts";
+import { Application, connectionTo, take } from "../bullmq/application.ts";
 import { useCluster, useServer } from "../server/use-server.ts";
 import { tempFolder } from "../support/temp-folder.ts";
 import { until } from "../support/until.ts";
@@ -38,6 +38,38 @@ const addJobs = (count: number) =>
   open("redis").queue.addBulk(
     Array.from({ length: count }, (_, data) => ({ name: "job", data, opts: { removeOnComplete: true } })),
   );
+
+async function finishOne(backend: "redis" | "echomq"): Promise<void> {
+  const worker = open(backend).worker();
+  await (await take(worker)).moveToCompleted(1, "token", false);
+  await worker.close();
+}
+
+it("does not reuse the IDs of a queue that is empty for a moment", async () => {
+  const { queue } = open("echomq");
+  for (const name of ["a", "b"]) await (await queue.add(name, {})).remove();
+  await open("redis").queue.setGlobalConcurrency(1);
+  expect(await start()).toEqual(NOTHING);
+  await addJobs(1);
+  await expect(start()).rejects.toMatchObject({ code: "queue_not_empty" });
+  expect((await queue.add("c", {})).id).toBe("3");
+});
+
+it("reports that the old version ran after the copy, and avoids the IDs that it gave out", async () => {
+  const to = `file:${tempFolder()}`;
+  await addJobs(1);
+  await start({ to });
+  await finishOne("redis");
+  expect((await start({ to })).problems).toHaveLength(1);
+  await addJobs(1);
+  await finishOne("redis");
+  expect((await start({ to })).problems).toHaveLength(1);
+  await open("redis").queue.obliterate();
+  expect(await start({ to })).toEqual(NOTHING);
+  const moved = new Application(createBackend({ connection: to }), { connection: {} });
+  onTestFinished(() => moved.close());
+  expect((await moved.queue.add("job", {})).id).toBe("1000000003");
+});
 
 it("does nothing on a new installation, or beside an empty BullMQ queue", async () => {
   expect(await start({ queues: ["main"] })).toEqual(NOTHING);

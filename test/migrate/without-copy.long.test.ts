@@ -7,7 +7,7 @@ import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import type { Logger } from "../../src/core/engine/ports.ts";
 import { createBackend, migrateFromBullMQ } from "../../src/integrations/bullmq/index.ts";
 import { connectWithRealClock } from "../../src/runtime/connection/real-clock.ts";
-import { Application, connectionTo } from "../bullmq/application.ts";
+import { Application, connectionTo, take } from "../bullmq/application.ts";
 import { blocksOf } from "../docs/page.ts";
 import { useServer } from "../server/use-server.ts";
 import { root } from "../tidy/repository.ts";
@@ -70,7 +70,16 @@ it("warns about BullMQ's jobs and does not claim to remove them, until they are 
   expect([await after.queue.remove("reminder"), await after.queue.remove("reminder")]).toEqual([1, 1]);
   expect([(await after.queue.add("next", {})).id, after.codes()]).toEqual(["2", []]);
   await old.add("stray", {});
-  await expect.poll(openBackend().codes, PATIENTLY).toEqual(["bullmq_keys_in_use"]);
+  const late = openBackend();
+  await expect.poll(late.codes, PATIENTLY).toEqual(["bullmq_keys_in_use"]);
+  expect((await late.queue.add("next", {})).id).toBe("1000000003");
+});
+
+it("does not claim to remove a job that both sides have, unless BullMQ's has finished", async () => {
+  const [old, { queue }] = [open(bullmq.createRedisBackend), openBackend()];
+  for (const side of [old.queue, queue]) for (const jobId of ["ran", "waits"]) await side.add("job", {}, { jobId });
+  await (await take(old.worker())).moveToCompleted(1, "token", false);
+  expect([await queue.remove("ran"), await queue.remove("waits"), await queue.count()]).toEqual([1, 0, 0]);
 });
 
 it("runs each occurrence once on the guide's route", async () => {

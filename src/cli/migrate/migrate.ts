@@ -6,6 +6,7 @@ import { borrowed } from "../../core/support/engine-lease.ts";
 import { reportLeftOnBullMQ, reportLeftOnEchoMQ } from "../../integrations/bullmq/migration/left-queues.ts";
 import { migrate } from "../../integrations/bullmq/migration/migration.ts";
 import { MigrationSession } from "../../integrations/bullmq/migration/migration-session.ts";
+import { assertNoWorkers } from "../../integrations/bullmq/migration/old-workers.ts";
 import { LISTED_MAX, type Problem, problemText } from "../../integrations/bullmq/migration/problems.ts";
 import { countBackendJobs } from "../../integrations/bullmq/migration/rollback/backend-jobs.ts";
 import { findBackendQueues } from "../../integrations/bullmq/migration/rollback/backend-queue.ts";
@@ -155,6 +156,7 @@ async function runMigration(call: MigrateCall): Promise<void> {
     return await withSession(call, async (session) => {
       await reportLeftOnBullMQ({ from, found, session }, selection, observer);
       const copy = async () => {
+        await assertNoWorkers(from, sources, { canWait: false });
         const surveys = await surveyQueues(from, sources, observer);
         return migrationReport(await migrate({ ...observer, from, session, surveys }), surveys);
       };

@@ -38,7 +38,7 @@ export function migrationReport(outcome: Outcome | "dry-run", surveys: readonly 
     migrated: `Copied ${totalText(queues)}. The copies match the source.`,
     "already-migrated": "These queues were migrated earlier. Nothing was written.",
     different:
-      "The two sides differ, so the target queues stay paused. Stop all producers and workers, run this command with --rollback, and migrate again.",
+      "The two sides differ, so the target queues stay paused. Stop all producers and workers, and rerun. If they still differ, run this command with --rollback first.",
   };
   const text = (problemCount: number) =>
     linesText([

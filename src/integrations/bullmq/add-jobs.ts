@@ -174,7 +174,11 @@ async function writeWaves(entries: readonly Entry[]): Promise<AddResult[]> {
 }
 
 /** The BullMQ ID in the outcome of an add. After deduplication, it is that of another job. */
-function addedId(store: QueueStore, [, ref = "", storedId]: Outcome, jobId: string | undefined): string | Promise<string> {
+function addedId(
+  store: QueueStore,
+  [, ref = "", storedId]: Outcome,
+  jobId: string | undefined,
+): string | Promise<string> {
   if (storedId) store.session.knownIds.note(ref, storedId);
   const id = jobIdOf(ref);
   if (!isShortened(id)) return id;

@@ -4,12 +4,17 @@ import type { Reply } from "../../core/engine/engine.ts";
 import { unlessNodeDown } from "../../core/engine/node-status.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
-import { describeBacklog, hasMigration, readCopyRecord, readOriginalCounter } from "./original-queue.ts";
+import {
+  copyRecordKey,
+  describeBacklog,
+  hasMigration,
+  isUsedSince,
+  readCopyRecord,
+  readUsage,
+  skipOriginalIds,
+} from "./original-queue.ts";
 import type { QueueStore } from "./queue-store.ts";
 import type { Warnings } from "./warnings.ts";
-
-/** How far generated IDs start above BullMQ's, which old producers still advance. They usually still fit 32 bits. */
-const ID_GAP = 1_000_000_000;
 
 export class Coexistence {
   readonly #store: QueueStore;
@@ -41,33 +46,40 @@ export class Coexistence {
     });
   }
 
-  /** Warns if BullMQ's keys hold work that no migration has copied. */
+  /** Warns if BullMQ's keys hold work that no migration has copied, or were used after one. */
   async warnOfBacklog(): Promise<void> {
     const store = this.#store;
     const { engine } = store.session;
     if (engine.kind === "embedded" || !this.#warnings.isFirst("backlog check", this.#name)) return;
-    // The counter is missing only if BullMQ never had a job.
-    const counter = await readOriginalCounter(engine, this.#name);
-    const backlog = counter > 0 ? await describeBacklog(engine, this.#name) : undefined;
+    const usage = await readUsage(engine, this.#name);
+    if (usage.counter === 0) return;
+    const warn = (message: string, action: string) =>
+      this.#warnings.warn(store, { code: "bullmq_keys_in_use", message, action });
+    if (await hasMigration(store)) {
+      if (!isUsedSince((await readCopyRecord(store)) ?? usage, usage)) return;
+      return warn(
+        "BullMQ's own keys were used after this queue was migrated, so jobs may be missing here or run twice",
+        "stop the old version, run echomq migrate bullmq --rollback, and migrate again",
+      );
+    }
+    const backlog = await describeBacklog(engine, this.#name);
     if (backlog === undefined) return;
-    const isCopied = await hasMigration(store);
-    if (isCopied && counter === ((await readCopyRecord(store)) ?? counter)) return;
-    this.#warnings.warn(store, {
-      code: "bullmq_keys_in_use",
-      message: isCopied
-        ? "Jobs were added to BullMQ's own keys after this queue was migrated, and the backend does not see them"
-        : `BullMQ's own keys still hold work that the backend does not see (${backlog})`,
-      action: isCopied
-        ? "stop the old version, run echomq migrate bullmq --rollback, and migrate again"
-        : "migrate the queue, or let an old worker finish it; a scheduler that is on both sides runs twice",
-    });
+    warn(
+      `BullMQ's own keys still hold work that the backend does not see (${backlog})`,
+      "migrate the queue, or let an old worker finish it; a scheduler that is on both sides runs twice",
+    );
   }
 
-  /** Whether a job that EchoMQ lacks is in BullMQ's keys, and so cannot be removed. If so, it warns. */
-  async blocksRemoval(jobId: string): Promise<boolean> {
+  /**
+   * Whether BullMQ's keys have a job with this ID, which cannot be removed. If so, it warns. If EchoMQ had one too,
+   * BullMQ's counts only while it can still run.
+   */
+  async blocksRemoval(jobId: string, { hadOwn }: { hadOwn: boolean }): Promise<boolean> {
     const store = this.#store;
     if (store.session.engine.kind === "embedded") return false;
-    if ((await this.#read("HEXISTS", jobId, "data")) !== 1 || (await hasMigration(store))) return false;
+    const fields = await this.#read("HMGET", jobId, "timestamp", "finishedOn");
+    const [addedAt, finishedAt] = (fields ?? []) as (Bytes | null)[];
+    if (!addedAt || (hadOwn && finishedAt) || (await hasMigration(store))) return false;
     this.#warnings.warn(store, {
       code: "bullmq_job_not_removed",
       message: "A job was not removed, because it is in BullMQ's own keys",
@@ -80,12 +92,13 @@ export class Coexistence {
   async #separateIds(): Promise<void> {
     const store = this.#store;
     const [counter, hasMeta] = await Promise.all([this.#read("GET", "id"), this.#read("EXISTS", "meta")]);
-    if ((counter === null && hasMeta === 0) || (await hasMigration(store))) return;
-    const start = (Number(counter) || 0) + ID_GAP;
-    // Neither write can lower the counter, so processes may do this at the same time.
-    if ((await store.command("HSETNX", "meta", "serial", start)) === 1) return;
-    const lag = start - Number(await store.command<Bytes | null>("HGET", "meta", "serial"));
-    if (lag > ID_GAP / 2) await store.command("HINCRBY", "meta", "serial", lag);
+    if (counter === null && hasMeta === 0) return;
+    const last = Number(counter) || 0;
+    if (await hasMigration(store)) {
+      const copied = await unlessNodeDown(store.session.engine, copyRecordKey(store), () => readCopyRecord(store));
+      if (copied === undefined || last <= copied.counter) return;
+    }
+    await skipOriginalIds(store, last);
   }
 
   /** Resolves to `undefined` if the key is forbidden, has another type, or is on a cluster node that is down. */

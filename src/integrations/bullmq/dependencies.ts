@@ -86,7 +86,11 @@ export class Dependencies {
   }
 
   /** A job that does not exist has no children. */
-  static async read<Result>(store: QueueStore, ref: Bytes, read: (children: Dependencies) => Promise<Result>): Promise<Result> {
+  static async read<Result>(
+    store: QueueStore,
+    ref: Bytes,
+    read: (children: Dependencies) => Promise<Result>,
+  ): Promise<Result> {
     const readParent = (id: Bytes) => read(new Dependencies(store, id));
     return (await readByRef(store, ref, readParent)) ?? (await readParent(UNSEALED));
   }
@@ -151,7 +155,9 @@ export class Dependencies {
     return await (status === "failed" ? this.#failedPage(cursor, size) : this.#scan(status, cursor, size));
   }
 
-  /** `end` is inclusive, or negative for the last child. Without an index, many finished ones are scanned up to `end`. */
+  /**
+   * `end` is inclusive, or negative for the last child. Without an index, many finished ones are scanned up to `end`.
+   */
   async range(status: ChildStatus, start: number, end: number): Promise<Child[]> {
     const indexed = await this.#indexed(status, start, end < 0 ? Number.POSITIVE_INFINITY : end + 1 - start);
     if (indexed !== undefined) return await this.#load(status, indexed.ids, indexed);
@@ -173,7 +179,9 @@ export class Dependencies {
   /** Resolves to `undefined` if the index is missing or outdated, or children were added since the last page. */
   async #openPageByIndex(place: Place, size: number): Promise<ChildPage | undefined> {
     const isFirst = place.left === 0;
-    const range = isFirst ? ["LIMIT", 0, size] : ["REV", "LIMIT", Math.max(0, place.left - size), Math.min(size, place.left)];
+    const range = isFirst
+      ? ["LIMIT", 0, size]
+      : ["REV", "LIMIT", Math.max(0, place.left - size), Math.min(size, place.left)];
     const [blocking, failed, indexed, open, ids, listed] = await Promise.all([
       this.#read<Bytes | null>("GET", "dependencies"),
       this.count("failed"),

@@ -76,7 +76,12 @@ export async function listStateRefs(
     (asc ? min : max).endsWith("inf") ? 0 : store.command<number>("ZCOUNT", key, ...outside),
     start < 0 ? countState(store, type) : 0,
   ]);
-  return await reader.read(type, ids, { key, rank: ahead + Math.max(0, size + start), asc, isWhole: start === 0 && end === -1 });
+  return await reader.read(type, ids, {
+    key,
+    rank: ahead + Math.max(0, size + start),
+    asc,
+    isWhole: start === 0 && end === -1,
+  });
 }
 
 /** What a sweep's visitors read. A plain command costs the server a fraction of a `peek` step. */

@@ -35,6 +35,7 @@ describe("echomq/protocol", () => {
   it("lists every key type and reserved suffix once", () => {
     expect([...protocol.KEY_TYPES].sort()).toEqual(words(KEY_TYPES).sort());
     expect([...protocol.RESERVE_TYPES].sort()).toEqual([
+      "copying:<name>",
       "ids",
       "migrated:<name>",
       "migration",

@@ -141,14 +141,15 @@ export class JobMethods {
   async remove(jobId: string, withChildren: boolean): Promise<number> {
     const store = this.#store;
     const job = await store.job(refOf(jobId));
-    if (job === undefined) return (await this.#connection.coexistence.blocksRemoval(jobId)) ? 0 : 1;
+    const isLeft = () => this.#connection.coexistence.blocksRemoval(jobId, { hadOwn: job !== undefined });
+    if (job === undefined) return (await isLeft()) ? 0 : 1;
     if (await isNextRun(store, job)) throw jobError("scheduler", { command: "removeJob", jobId });
     const children = withChildren ? await readChildren(store, job.id, "all") : [];
     if (children.length > 0 && (await hasLockedDescendant(await readChildren(store, job.id, "unprocessed")))) return 0;
-    const [verdict] = await removeJob(store, job, "logged");
+    const [[verdict], isLeftOnBullMQ] = await Promise.all([removeJob(store, job, "logged"), isLeft()]);
     if (verdict === "locked") return 0;
     await removeChildren(children, "all");
-    return 1;
+    return isLeftOnBullMQ ? 0 : 1;
   }
 
   async removeUnprocessedChildren(jobId: string): Promise<void> {

@@ -40,23 +40,23 @@ function shapeOf(children: readonly Child[], status: ChildStatus): unknown {
 }
 
 async function readLists(dependencies: Dependencies, opts: DependenciesOpts): Promise<DependencyLists> {
-    const statuses = Object.keys(CURSORS) as ChildStatus[];
-    const isPaged = statuses.some((status) => opts[status]);
-    if (!isPaged) {
-      const lists = await dependencies.lists();
-      return Object.fromEntries(statuses.map((status) => [status, shapeOf(lists[status], status)]));
-    }
-    const reads = statuses.map(async (status): Promise<[string, unknown][]> => {
-      if (!opts[status]) return [];
-      const { cursor = 0, count = 20 } = opts[status];
-      const page = await dependencies.page(status, numberOf(cursor), numberOf(count));
-      return [
-        [status, shapeOf(page.children, status)],
-        [CURSORS[status], page.cursor],
-      ];
-    });
-    return Object.fromEntries((await Promise.all(reads)).flat());
+  const statuses = Object.keys(CURSORS) as ChildStatus[];
+  const isPaged = statuses.some((status) => opts[status]);
+  if (!isPaged) {
+    const lists = await dependencies.lists();
+    return Object.fromEntries(statuses.map((status) => [status, shapeOf(lists[status], status)]));
   }
+  const reads = statuses.map(async (status): Promise<[string, unknown][]> => {
+    if (!opts[status]) return [];
+    const { cursor = 0, count = 20 } = opts[status];
+    const page = await dependencies.page(status, numberOf(cursor), numberOf(count));
+    return [
+      [status, shapeOf(page.children, status)],
+      [CURSORS[status], page.cursor],
+    ];
+  });
+  return Object.fromEntries((await Promise.all(reads)).flat());
+}
 
 export class QueryMethods {
   readonly #store: QueueStore;

@@ -5,6 +5,7 @@ import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { addStep } from "../job-record.ts";
 import type { QueueStore, Steps } from "../queue-store.ts";
+import { listCopies } from "./partial-copy.ts";
 import type { SourceJob, State } from "./source-jobs.ts";
 import { PAGE, type SourceQueue } from "./source-queue.ts";
 
@@ -40,6 +41,7 @@ function stepsOf({ json, at }: SourceJob, id: string, state: State): Steps {
 
 export async function copyJobs(pair: QueuePair, state: State, jobs: readonly SourceJob[]): Promise<void> {
   const ids = await pair.store.session.generateIds(jobs.length);
+  await listCopies(pair.store, ids);
   const outcomes = await pair.store.put(jobs.map((job, at) => stepsOf(job, ids[at] ?? "", state)));
   const logs = jobs.map(async ({ key, json, logCount }, at) => {
     const [verdict, , id] = outcomes[at] ?? [];

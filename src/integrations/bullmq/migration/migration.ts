@@ -1,7 +1,8 @@
 /**
  * Runs a migration. Each target queue records its stage in a marker (marker.ts).
  *
- * While `copying`, the queue is paused and every write can be repeated. From `verified` on, nothing is copied again,
+ * While `copying`, the queue is paused and every write can be repeated. If the source has changed, the copy starts
+ * again. From `verified` on, nothing is copied again,
  * because workers may have finished and removed jobs.
  */
 
@@ -19,7 +20,10 @@ import { copyJobs, type QueuePair } from "./copy-jobs.ts";
 import { copyDedupKey, dedupPages, isDedupKeyCopied } from "./deduplication.ts";
 import { linkFlows } from "./flows.ts";
 import { type Marker, readMarker, recordCopy, type Stage, writeMarker } from "./marker.ts";
+import { copyPages, forgetCopies, removeCopies } from "./partial-copy.ts";
 import type { OnProblem } from "./problems.ts";
+import { backendDedupPages, removeDedupKey } from "./rollback/write-deduplication.ts";
+import { removeSettings } from "./rollback/write-settings.ts";
 import { copySchedulers } from "./schedulers.ts";
 import { copySettings, readSettings } from "./settings.ts";
 import { jobPages, STATES } from "./source-jobs.ts";
@@ -35,6 +39,17 @@ interface Migration extends Observer {
 
 type Move = Survey & QueuePair;
 
+const ADVICE = "To start over without losing a job, run echomq migrate bullmq --rollback first.";
+
+const sourceChanged = ({ source }: QueuePair) =>
+  new EchoMQError(
+    "queue_changed",
+    `The source queue ${quote(source.name)} has changed since the earlier migration. ${ADVICE}`,
+  );
+
+export const targetInUse = ({ store }: QueuePair): EchoMQError =>
+  new EchoMQError("queue_not_empty", `The target queue ${quote(store.name)} is already in use. ${ADVICE}`);
+
 /** Whether an EchoMQ queue has a job in any state. */
 export async function hasJobs(store: QueueStore): Promise<boolean> {
   if ((await store.command("EXISTS", "active", ...STATES.map(({ set }) => store.base + set))) !== 0) return true;
@@ -47,7 +62,9 @@ export async function hasJobs(store: QueueStore): Promise<boolean> {
   }
 }
 
-async function stageOf({ source, store, digest }: Move): Promise<Stage> {
+/** `outdated` is an unfinished copy of a source that has changed since. */
+async function stageOf(move: Move): Promise<Stage | "outdated"> {
+  const { source, store, digest } = move;
   const [marker, [rollback, paused]] = await Promise.all([
     readMarker(store),
     store.command<(Bytes | null)[]>("HMGET", "meta", "rollback", "paused"),
@@ -58,24 +75,37 @@ async function stageOf({ source, store, digest }: Move): Promise<Stage> {
       `The rollback of ${quote(source.name)} has not finished. Rerun it with --rollback first.`,
     );
   }
-  const advice = "To start over without losing a job, run echomq migrate bullmq --rollback first.";
   if (marker === undefined) {
-    if (!(await hasJobs(store))) return "copying";
-    throw new EchoMQError("queue_not_empty", `The target queue ${quote(store.name)} already has jobs. ${advice}`);
-  }
-  if (marker.digest !== digest) {
-    throw new EchoMQError(
-      "queue_changed",
-      `The source queue ${quote(source.name)} has changed since the earlier migration. ${advice}`,
-    );
+    if (await hasJobs(store)) throw targetInUse(move);
+    return "copying";
   }
   if (marker.stage === "copying" && paused === null) {
     throw new EchoMQError(
       "queue_changed",
-      `The target queue ${quote(store.name)} was resumed during the migration, so jobs may have run. ${advice}`,
+      `The target queue ${quote(store.name)} was resumed during the migration, so jobs may have run. ${ADVICE}`,
     );
   }
-  return marker.stage;
+  if (marker.digest === digest) return marker.stage;
+  if (marker.stage === "copying") return "outdated";
+  throw sourceChanged(move);
+}
+
+/** Empties the targets of outdated copies. Their markers stay, so a rerun continues here. */
+async function discard({ onNote, onProgress }: Observer, moves: readonly Move[]): Promise<void> {
+  for (const move of moves) {
+    const { source, store } = move;
+    for await (const ids of copyPages(store)) {
+      await removeCopies(store, ids);
+      onProgress("copying", 0);
+    }
+    if (await hasJobs(store)) throw sourceChanged(move);
+    for (const key of ["series", "series:records"]) await store.command("DEL", key);
+    await removeSettings(move);
+    await forgetCopies(store);
+    const reason = "the queue has changed since an unfinished migration, so it is copied again";
+    onNote?.({ queue: source.name, kind: "count", id: "jobs", reason });
+  }
+  for await (const page of backendDedupPages(moves)) await Promise.all(page.map(removeDedupKey));
 }
 
 const mark = ({ store, digest, newestAt }: Move, stage: Stage) => writeMarker(store, { stage, digest, newestAt });
@@ -135,12 +165,17 @@ async function matches(migration: Migration, moves: readonly Move[]): Promise<bo
 /** Reports differences to `onProblem`. If there are any, the queues stay paused. */
 export async function migrate(migration: Migration): Promise<Outcome> {
   const { session, surveys } = migration;
-  const moves: Record<Stage, Move[]> = { copying: [], verified: [], done: [] };
+  const moves: Record<Stage | "outdated", Move[]> = { outdated: [], copying: [], verified: [], done: [] };
   for (const survey of surveys) {
     const move = { ...survey, store: new QueueStore(session, survey.source.target) };
     moves[await stageOf(move)].push(move);
   }
   if (moves.done.length === surveys.length) return "already-migrated";
+  // A verified queue is not linked again, so its flows would lose the discarded jobs.
+  const linked = moves.outdated.find(({ source }) => moves.verified.some(({ related }) => related.has(source.name)));
+  if (linked !== undefined) throw sourceChanged(linked);
+  await discard(migration, moves.outdated);
+  moves.copying = moves.copying.concat(moves.outdated);
   await copy(migration, moves.copying);
   if (!(await matches(migration, moves.copying))) return "different";
   for (const move of moves.copying) await mark(move, "verified");
@@ -153,6 +188,7 @@ export async function activate(pair: QueuePair, { digest, newestAt }: Omit<Marke
   const { source, store } = pair;
   const { session } = store;
   await recordCopy(pair);
+  await forgetCopies(store);
   if (!(await readSettings(source)).isPaused) await session.call(() => new Jobs(session.engine).resume(store.name));
   await writeMarker(store, { stage: "done", digest, newestAt });
 }

@@ -24,17 +24,24 @@ async function readClientNames(engine: Engine): Promise<Set<Bytes> | undefined> 
   }
 }
 
-/** Throws `jobs_active` if a queue has a worker or a locked job. */
-export async function assertNoWorkers(engine: Engine, sources: readonly SourceQueue[]): Promise<void> {
+/**
+ * Throws `jobs_active` if a queue has a worker or a locked job. Where clients cannot be listed, a caller that can
+ * wait also gets it for a worker that has closed within its `stalledInterval`.
+ */
+export async function assertNoWorkers(
+  engine: Engine,
+  sources: readonly SourceQueue[],
+  { canWait }: { canWait: boolean },
+): Promise<void> {
   const clients = await readClientNames(engine);
   for (const source of sources) {
     await source.assertIdle();
     const clientName = bytesOf(source.name).replace(/[^:]*$/, (queue) => btoa(queue));
     // Each stalled check sets this key until the next one is due.
-    if (!(clients?.has(clientName) ?? (await source.hasAny("stalled-check")))) continue;
+    if (!(clients?.has(clientName) ?? (canWait && (await source.hasAny("stalled-check"))))) continue;
     throw new EchoMQError(
       "jobs_active",
-      `The queue ${quote(source.name)} still has a worker on BullMQ's own keys. Stop the old version before you start this one.`,
+      `The queue ${quote(source.name)} still has a worker on BullMQ's own keys. Stop the old version first.`,
     );
   }
 }

@@ -6,6 +6,7 @@ import { EchoMQError } from "../../../protocol/errors.ts";
 import { assertQueueName } from "../../../protocol/key.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { queueNameOf } from "../names.ts";
+import { readUsage } from "../original-queue.ts";
 import { recordOf } from "../queue-store.ts";
 import { discoverQueues, type FoundQueues } from "./discovery.ts";
 import { assertFound, type Selection, selectQueues } from "./selection.ts";
@@ -49,6 +50,10 @@ export class SourceQueue {
 
   read<Result extends Reply = number>(command: Read, key: Bytes, ...args: (Bytes | number)[]): Promise<Result> {
     return this.#engine.command([command, this.base + key, ...args.map(String)]) as Promise<Result>;
+  }
+
+  usage(): ReturnType<typeof readUsage> {
+    return readUsage(this.#engine, this.name);
   }
 
   async hash(key: Bytes): Promise<Record<string, string>> {

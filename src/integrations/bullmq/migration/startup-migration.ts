@@ -2,17 +2,18 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
-import { describeBacklog, readCopyRecord, readOriginalCounter } from "../original-queue.ts";
+import { describeBacklog, isUsedSince, readCopyRecord, skipOriginalIds } from "../original-queue.ts";
 import { QueueStore } from "../queue-store.ts";
 import type { QueuePair } from "./copy-jobs.ts";
 import { discoverQueues } from "./discovery.ts";
 import { reportLeftOnBullMQ } from "./left-queues.ts";
 import { readMarker, recordCopy } from "./marker.ts";
-import { activate, hasJobs, migrate } from "./migration.ts";
+import { activate, hasJobs, migrate, targetInUse } from "./migration.ts";
 import type { MigrationSession } from "./migration-session.ts";
 import { assertNoWorkers } from "./old-workers.ts";
+import { counterLag } from "./rollback/write-settings.ts";
 import { type Selection, selectQueues } from "./selection.ts";
-import { SourceQueue } from "./source-queue.ts";
+import { PAGE, SourceQueue } from "./source-queue.ts";
 import { type Observer, type Survey, surveyQueues } from "./survey.ts";
 
 interface Startup extends Observer {
@@ -41,26 +42,37 @@ export async function migrateAtStartup(startup: Startup): Promise<Survey[]> {
 
 async function pendingOf(startup: Startup, pairs: readonly QueuePair[]): Promise<QueuePair[]> {
   const pending: QueuePair[] = [];
-  for (const pair of pairs) if (await isPending(startup, pair)) pending.push(pair);
+  for (let at = 0; at < pairs.length; at += PAGE) {
+    const page = pairs.slice(at, at + PAGE);
+    const verdicts = await Promise.all(page.map((pair) => isPending(startup, pair)));
+    pending.push(...page.filter((_, index) => verdicts[index]));
+  }
   return pending;
 }
 
 async function isPending({ from, onProblem }: Startup, pair: QueuePair): Promise<boolean> {
   const { source, store } = pair;
   // This is read before the marker, so that the copies of a migration that has just begun do not count as use.
-  const isInUse = await hasJobs(store);
+  // A busy queue can be empty for a moment, but its ID counter shows that it has had jobs.
+  const isInUse = (await counterLag(pair)) > 0 || (await hasJobs(store));
   const [marker, record, isRollingBack] = await Promise.all([
     readMarker(store),
     readCopyRecord(store),
     store.command("HEXISTS", "meta", "rollback"),
   ]);
   if (isRollingBack === 1 || (marker !== undefined && marker.stage !== "done")) return true;
-  if (marker === undefined && record === undefined)
-    return !isInUse || (await describeBacklog(from, source.name)) !== undefined;
+  if (marker === undefined && record === undefined) {
+    if (isInUse && (await describeBacklog(from, source.name)) !== undefined) throw targetInUse(pair);
+    return !isInUse;
+  }
+  const usage = await source.usage();
   // Releases before 0.5.0 wrote only the marker.
   if (record === undefined) await recordCopy(pair);
-  else if (record !== (await readOriginalCounter(from, source.name)) && (await describeBacklog(from, source.name))) {
-    const reason = "jobs were added on BullMQ after the migration, and are not copied. Roll back, and migrate again";
+  else if (isUsedSince(record, usage)) {
+    if (usage.counter > record.counter) await skipOriginalIds(store, usage.counter);
+    const reason =
+      "it was used on BullMQ after the migration. Jobs that were added there are not copied, and those that " +
+      "finished there may run again. Roll back, and migrate again";
     onProblem({ queue: source.name, kind: "count", id: "jobs", reason });
   }
   return false;
@@ -80,7 +92,7 @@ async function waitForOldWorkers(startup: Startup, sources: readonly SourceQueue
   // One quiet moment could be a reconnection, or the gap between two stalled checks.
   for (let quietPolls = 0; ; await session.pause()) {
     try {
-      await assertNoWorkers(from, sources);
+      await assertNoWorkers(from, sources, { canWait: true });
       if (++quietPolls === 2) return;
     } catch (error) {
       if (!isEchoMQError(error, "jobs_active") || from.ports.clock.now() >= deadline) throw error;
@@ -98,7 +110,7 @@ async function copy(startup: Startup, pairs: readonly QueuePair[]): Promise<Surv
   if ((await migrate({ ...startup, surveys })) !== "different") return surveys;
   throw new EchoMQError(
     "queue_changed",
-    "The queues changed while they were copied, so they stay paused. Stop all producers and workers, run " +
-      "echomq migrate bullmq --rollback, and start again.",
+    "The queues changed while they were copied, so they stay paused. Stop the old version, and start again. " +
+      "If this repeats, run echomq migrate bullmq --rollback first.",
   );
 }

@@ -11,6 +11,7 @@ import { type Bytes, bytesOf, textOf } from "../../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../../protocol/errors.ts";
 import { quote } from "../../../../protocol/quote.ts";
 import { copyRecordKey } from "../../original-queue.ts";
+import { forgetCopies } from "../partial-copy.ts";
 import { PAGE } from "../source-queue.ts";
 import type { BackendQueue, WritableQueue } from "./backend-queue.ts";
 
@@ -120,6 +121,7 @@ export class Journal {
     await this.#queue.source.command("DEL", OWNER);
     const { store } = this.#queue;
     await store.session.call(() => store.session.engine.command(["DEL", copyRecordKey(store)]));
+    await forgetCopies(store);
     await store.command("HDEL", "meta", "rollback", "migration");
   }
 }

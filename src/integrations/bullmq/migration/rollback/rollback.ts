@@ -15,6 +15,7 @@ import type { Bytes } from "../../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../../protocol/errors.ts";
 import { quote } from "../../../../protocol/quote.ts";
 import { hasJobs } from "../migration.ts";
+import { removeCopies } from "../partial-copy.ts";
 import type { Observer } from "../survey.ts";
 import { type BackendJob, backendJobPages } from "./backend-jobs.ts";
 import type { BackendQueue } from "./backend-queue.ts";
@@ -22,6 +23,7 @@ import { type CountedQueue, countContents } from "./contents.ts";
 import { Journal, type Progress, readProgress } from "./journal.ts";
 import { deleteItem, type Fates, findOutdated } from "./outdated.ts";
 import { removeMovedJob, removeMovedSchedulers } from "./remove-jobs.ts";
+import { findSpentCopies } from "./spent-copies.ts";
 import { backendDedupPages, removeDedupKey, writeDedupKey } from "./write-deduplication.ts";
 import { writeFlows } from "./write-flows.ts";
 import { writeJobs } from "./write-jobs.ts";
@@ -135,7 +137,10 @@ async function deleteOutdated({ source, journal }: Move, { onProgress }: Observe
 
 async function plan(move: Move, observer: Observer): Promise<void> {
   const { journal } = move;
-  await (move.progress.stage === "planning" ? journal.clear() : deleteOutdated(move, observer));
+  if (move.progress.stage === "planning") {
+    await journal.clear();
+    await findSpentCopies(move, observer, (ids) => removeCopies(move.store, ids));
+  } else await deleteOutdated(move, observer);
   move.fates = await findOutdated(move, observer, async (items) => {
     await journal.assertOwner();
     await journal.pushOutdated(items);
@@ -208,10 +213,12 @@ async function finish(moves: readonly Move[], { onProblem }: Observer): Promise<
 /** Counts what {@link rollBack} would do, and reports the same problems. */
 export async function previewRollback(queues: readonly BackendQueue[], observer: Observer): Promise<RollbackResult> {
   const summaries = [];
-  for (const queue of await selectWork(queues, observer))
+  for (const queue of await selectWork(queues, observer)) {
+    await findSpentCopies(queue, observer);
     summaries.push(
       summaryOf({ ...queue, progress: await progressOf(queue), fates: await findOutdated(queue, observer) }),
     );
+  }
   return { outcome: "dry-run", queues: summaries };
 }
 

@@ -8,6 +8,7 @@ import { deduplicationKey, deduplicationNoteKey } from "../../../../transition/s
 import { jobJsonOf } from "../../job-record.ts";
 import { fullIdOf } from "../../long-ids.ts";
 import { jobIdOf } from "../../names.ts";
+import type { QueuePair } from "../copy-jobs.ts";
 import type { BackendQueue } from "./backend-queue.ts";
 import { readPlacement } from "./journal.ts";
 
@@ -17,7 +18,7 @@ export interface BackendDedupKey<Queue> {
 }
 
 /** Leaves out the other keys under `de:`, such as aliases, whose names start with `%`. */
-export async function* backendDedupPages<Queue extends BackendQueue>(
+export async function* backendDedupPages<Queue extends QueuePair>(
   queues: readonly Queue[],
 ): AsyncGenerator<BackendDedupKey<Queue>[]> {
   const byBase = new Map(queues.map((queue) => [queue.store.base, queue]));
@@ -55,6 +56,6 @@ export async function writeDedupKey({ queue: { source, store }, name }: BackendD
   );
 }
 
-export async function removeDedupKey({ queue: { store }, name }: BackendDedupKey<BackendQueue>): Promise<void> {
+export async function removeDedupKey({ queue: { store }, name }: BackendDedupKey<QueuePair>): Promise<void> {
   await store.command("DEL", `de:${name}`, deduplicationNoteKey(store.base, name));
 }

@@ -2,6 +2,7 @@
 
 import type { Bytes } from "../../../../protocol/bytes.ts";
 import { recordOf } from "../../queue-store.ts";
+import type { QueuePair } from "../copy-jobs.ts";
 import { readSettings, SETTINGS } from "../settings.ts";
 import { PAGE } from "../source-queue.ts";
 import type { BackendQueue, WritableQueue } from "./backend-queue.ts";
@@ -13,7 +14,7 @@ const SAMPLE_FIELDS = ["sampled", "sampled_at", "sampled_before"];
 const EVENTS_DEFAULT = 10_000;
 
 /** How far BullMQ's ID counter is behind EchoMQ's. */
-export async function counterLag({ source, store }: BackendQueue): Promise<number> {
+export async function counterLag({ source, store }: QueuePair): Promise<number> {
   const [ours, theirs] = await Promise.all([
     store.command("HGET", "meta", "serial"),
     source.read<Bytes | null>("GET", "id"),
@@ -63,7 +64,7 @@ export async function writeSettings(queue: BackendQueue): Promise<void> {
 }
 
 /** Removes from EchoMQ what a later migration would otherwise inherit. */
-export async function removeSettings({ store }: BackendQueue): Promise<void> {
+export async function removeSettings({ store }: QueuePair): Promise<void> {
   await store.command("HDEL", "meta", "concurrency", "max", "duration");
   await store.command("DEL", "limiter");
   for (const key of METRICS) {
