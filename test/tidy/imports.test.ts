@@ -60,7 +60,7 @@ const PACKAGES: Readonly<Record<string, RegExp>> = {
   telemetry: /^(?:prom-client|@opentelemetry\/api|node:.+)$/,
   bullmq: /^(?:bullmq|node:(?:crypto|events|util))$/,
   dashboard: /^(?:hono(?:\/.+)?|@hono\/node-server(?:\/.+)?|valibot|node:.+)$/,
-  http: /^(?:@hono\/node-server(?:\/.+)?|valibot|node:.+)$/,
+  http: /^(?:@hono\/node-server(?:\/.+)?|@valibot\/to-json-schema|valibot|node:.+)$/,
   sandbox: /^(?:@opentelemetry\/api|node:.+)$/,
   codec: /^node:zlib$/,
   server: /^node:.+$/,

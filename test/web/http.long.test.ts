@@ -62,6 +62,8 @@ describe("the HTTP API", { timeout: 480_000 }, () => {
     for (const framing of [[], ["-H", "Transfer-Encoding: chunked"]]) {
       expect(await curl(jobs, "--json", " ".repeat(100_000), ...framing)).toMatch(/^HTTP\/1.1 413.*payload_too_large/s);
     }
+    await curl(jobs, "--json", '{"name":"welcome","opts":{"jobId":"b"}}');
+    expect(await curl(`${jobs}/b/cancel`, "-X", "POST")).toContain('"removed"');
     const events = await fetch(`${jobs}/a/events`, { headers: { authorization: `Bearer ${TOKEN}` } });
     await curl(`${jobs}/a`);
     await server.stop();

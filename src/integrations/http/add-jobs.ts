@@ -11,8 +11,9 @@ import type { ADDED_JOB, NewJob } from "./schemas.ts";
 
 type Added = v.InferOutput<typeof ADDED_JOB>;
 
+/** The key applies per job name, so that the ID of one event can start several kinds of work. */
 export async function addJob({ queue, lane, idempotencyKey }: Call, job: NewJob): Promise<Added> {
-  const key = idempotencyKey === undefined ? undefined : digest([idempotencyKey]);
+  const key = idempotencyKey === undefined ? undefined : digest([idempotencyKey, job.name]);
   const { id, outcome } = await written(queue.add(job.name, job.data, optionsOf(job, lane, key)));
   return { id, outcome };
 }
@@ -35,8 +36,9 @@ export async function addJobs(
   return { jobs: added.map(({ id, outcome }) => ({ id, outcome })) };
 }
 
-function optionsOf({ opts }: NewJob, lane: string | undefined, key: string | undefined): JobOptions | undefined {
-  if (lane === undefined && key === undefined) return opts as JobOptions | undefined;
+function optionsOf(job: NewJob, lane: string | undefined, key: string | undefined): JobOptions | undefined {
+  const opts = job.opts ? (withoutNulls(job.opts) as JobOptions) : undefined;
+  if (lane === undefined && key === undefined) return opts;
   const { jobId, deduplication, keepResult } = opts ?? {};
   if (key !== undefined && deduplication !== undefined) {
     throw new Problem(422, "invalid_deduplication", "Use either the Idempotency-Key header or opts.deduplication");
@@ -53,8 +55,14 @@ function optionsOf({ opts }: NewJob, lane: string | undefined, key: string | und
   return {
     ...opts,
     ...(lane !== undefined && { lane }),
-    ...(jobId !== undefined && { jobId: laneKey(lane, jobId) }),
+    ...(jobId !== undefined && { jobId: laneKey(lane, String(jobId)) }),
     ...(deduplication !== undefined && { deduplication: { ...deduplication, id: laneKey(lane, deduplication.id) } }),
     ...(key !== undefined && { deduplication: { id: laneKey(lane, `http:${key}`), ttl: IDEMPOTENCY_TTL } }),
-  } as JobOptions;
+  };
+}
+
+function withoutNulls(value: unknown): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  const fields = Object.entries(value).filter(([, field]) => field !== null);
+  return Object.fromEntries(fields.map(([name, field]) => [name, withoutNulls(field)]));
 }

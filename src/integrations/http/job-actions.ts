@@ -11,7 +11,7 @@ import type { Call } from "./call.ts";
 import { digest, IDEMPOTENCY_TTL } from "./idempotency.ts";
 import { laneKey } from "./lane-key.ts";
 import { Problem, written } from "./problem.ts";
-import type { CANCELLED, JOB, SENT } from "./schemas.ts";
+import type { CANCELLATION, CANCELLED, JOB, SENT } from "./schemas.ts";
 
 export async function readJob(call: Call): Promise<v.InferOutput<typeof JOB>> {
   const { id, job } = await find(call);
@@ -50,10 +50,17 @@ export async function sendMessage(
   return { outcome };
 }
 
-export async function cancelJob(call: Call, { reason }: { reason?: string }): Promise<v.InferOutput<typeof CANCELLED>> {
+export async function cancelJob(
+  call: Call,
+  { reason }: v.InferOutput<typeof CANCELLATION>,
+): Promise<v.InferOutput<typeof CANCELLED>> {
+  if (call.idempotencyKey !== undefined && !isJobId(call.id)) {
+    const why = "a retry could cancel the next job with that jobId";
+    throw new Problem(422, "invalid_job_id", `With an Idempotency-Key, cancel by the job's generated ID: ${why}`);
+  }
   const { job } = await find(call);
   if (job === undefined) throw missing();
-  const outcome = await written(call.queue.cancel(job.id, reason), "stepwise");
+  const outcome = await written(call.queue.cancel(job.id, reason ?? undefined), "stepwise");
   if (outcome === "gone") throw new Problem(409, "state", "The job has finished");
   return { outcome };
 }
@@ -66,9 +73,13 @@ async function find({ queue, lane, id: given }: Call): Promise<{ id: string; job
   return { id, job };
 }
 
+/** A watch and the retry of a message must work after the job is deleted, and not only while it is slow. */
 async function reachableId(call: Call): Promise<string> {
   assertIdOrJobId(call.id);
-  return call.lane === undefined ? call.id : (await find(call)).id;
+  if (call.lane === undefined) return call.id;
+  if (!isJobId(call.id)) return (await find(call)).id;
+  const why = "a generated ID stops working when the job completes";
+  throw new Problem(422, "invalid_job_id", `In a lane, add the job with opts.jobId and use that here: ${why}`);
 }
 
 function missing(): Problem {

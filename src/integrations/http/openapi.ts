@@ -1,7 +1,8 @@
 /** The OpenAPI document. It names no queue, so it needs no authorisation. */
 
-import { jsonSchemaOf } from "./json-schema.ts";
-import { ROUTES, type Route, takesIdempotencyKey } from "./routes.ts";
+import { toJsonSchema } from "@valibot/to-json-schema";
+import * as v from "valibot";
+import { ROUTES, type Route } from "./routes.ts";
 import { NAME, PROBLEM } from "./schemas.ts";
 
 const EVENTS = {
@@ -38,7 +39,7 @@ function pathItemOf(route: Route): object {
   return {
     post: {
       ...operation,
-      requestBody: { required: true, content: { "application/json": { schema: jsonSchemaOf(body) } } },
+      requestBody: { required: !v.is(body, {}), content: { "application/json": { schema: jsonSchemaOf(body) } } },
     },
   };
 }
@@ -49,7 +50,7 @@ function parametersOf(route: Route): object[] {
     { name: "queue", in: "path", required: true, schema },
     route.path.includes("{id}") && { name: "id", in: "path", required: true, schema, description: "An ID or a jobId" },
     { name: "lane", in: "query", schema, description: "Confines the request to the jobs of this lane" },
-    takesIdempotencyKey(route) && {
+    route.body !== undefined && {
       name: "Idempotency-Key",
       in: "header",
       schema,
@@ -57,4 +58,9 @@ function parametersOf(route: Route): object[] {
     },
     route.action === "watch" && { name: "Last-Event-ID", in: "header", schema: { type: "string" } },
   ].filter((parameter) => parameter !== false);
+}
+
+/** Throws for a rule that JSON Schema cannot express. The `output` mode skips the array check before an object. */
+function jsonSchemaOf(schema: v.GenericSchema): object {
+  return { ...toJsonSchema(schema, { target: "draft-2020-12", typeMode: "output" }), $schema: undefined };
 }

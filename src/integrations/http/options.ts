@@ -13,6 +13,8 @@ export interface HttpAccess {
   readonly lane: string | undefined;
   /** The names of the jobs to add, or of the message to send. Otherwise empty. */
   readonly names: readonly string[];
+  /** The validated JSON of a POST, for example to restrict `data` or `opts`. */
+  readonly body: unknown;
 }
 
 /** Options of `createHttpApi`. Set `token`, `authorize` or both. */

@@ -10,14 +10,14 @@ import { readJsonBody } from "./json-body.ts";
 import { openApiDocument } from "./openapi.ts";
 import { BODY_BYTES_DEFAULT, type HttpApiOptions } from "./options.ts";
 import { JSON_HEADERS, Problem, problemOf, type Reply } from "./problem.ts";
-import { ROUTES, type Route, takesIdempotencyKey } from "./routes.ts";
+import { ROUTES, type Route } from "./routes.ts";
 import { NAME, parsed } from "./schemas.ts";
 
 const URL_PARTS = /^[^/]*\/\/[^/]*([^?#]*)\??([^#]*)/;
 
 const PATTERNS = ROUTES.map((route) => ({
   route,
-  pattern: new RegExp(`^/queues/([^/]+)${route.path.replace("{id}", "([^/]+)")}$`),
+  pattern: new RegExp(`^/queues/([^/]+)${route.path.replace("{id}", "([^/]+)")}/?$`),
 }));
 
 export class Router {
@@ -52,8 +52,10 @@ export class Router {
     if (token !== undefined) assertToken(request, token);
     const { route, name, id } = match(path);
     assertMethod(request, route.body === undefined ? "GET" : "POST");
+    // Hono's server creates the signal on first use, and would miss a client that leaves during `authorize`.
+    if (route.action === "watch") void request.signal;
     const lane = laneOf(query);
-    const key = takesIdempotencyKey(route) ? request.headers.get("idempotency-key") : null;
+    const key = route.body === undefined ? null : request.headers.get("idempotency-key");
     const idempotencyKey = key === null ? undefined : parsed(NAME, key, "Idempotency-Key");
     const body = route.body && parsed(route.body, await readJsonBody(request, bodyLimit), "The body");
     if (authorize !== undefined) {
@@ -62,6 +64,7 @@ export class Router {
         queue: name,
         lane,
         names: route.names?.(body) ?? [],
+        body,
       });
       if (verdict !== true) throw new Problem(403, "forbidden", "This request is not allowed");
     }

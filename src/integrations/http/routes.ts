@@ -79,7 +79,3 @@ export const ROUTES: readonly Route[] = [
     run: cancelJob,
   }),
 ];
-
-export function takesIdempotencyKey({ action }: Route): boolean {
-  return action === "add" || action === "send";
-}

@@ -2,11 +2,11 @@
  * What the API accepts and returns. The OpenAPI document is built from these validators.
  *
  * Job options that reach beyond the job's lane are left out on purpose: `id`, retention, `cost` and the deduplication
- * policies that choose a lane.
+ * policies that choose a lane. An optional field may be `null`, which is how many languages encode an unset one.
  */
 
 import * as v from "valibot";
-import { ATTEMPTS_MAX, MS_MAX, NAME_BYTES_MAX, PRIORITY_MAX } from "../../core/support/defaults.ts";
+import { ATTEMPTS_MAX, NAME_BYTES_MAX, PRIORITY_MAX } from "../../core/support/defaults.ts";
 import { Problem } from "./problem.ts";
 
 const BULK_JOBS_MAX = 1000;
@@ -23,23 +23,18 @@ function fields<Entries extends v.ObjectEntries>(entries: Entries) {
 }
 
 export const NAME = v.pipe(v.string(), v.minLength(1), v.maxLength(NAME_BYTES_MAX));
-const FLAG = v.exactOptional(v.boolean());
+const FLAG = v.nullish(v.boolean());
 const VALUE = v.exactOptional(v.unknown());
-const DURATION = v.exactOptional(
-  described(
-    v.union([whole(0, MS_MAX), v.pipe(v.string(), v.regex(/^[0-9]{1,6}(?:ms|s|m|h|d)$/))]),
-    'Milliseconds, or text such as "5m".',
-  ),
-);
+const DURATION = v.nullish(described(v.union([v.number(), v.string()]), 'Milliseconds, or text such as "1h30m".'));
 
 export const NEW_JOB = v.strictObject({
   name: NAME,
   data: VALUE,
-  opts: v.exactOptional(
+  opts: v.nullish(
     fields({
-      jobId: v.exactOptional(NAME),
+      jobId: v.nullish(v.union([NAME, whole(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER)])),
       replaceFinished: FLAG,
-      deduplication: v.exactOptional(
+      deduplication: v.nullish(
         v.strictObject({
           id: NAME,
           ttl: DURATION,
@@ -49,8 +44,8 @@ export const NEW_JOB = v.strictObject({
           keepLastIfActive: FLAG,
         }),
       ),
-      priority: v.exactOptional(whole(0, PRIORITY_MAX)),
-      attempts: v.exactOptional(whole(1, ATTEMPTS_MAX)),
+      priority: v.nullish(whole(0, PRIORITY_MAX)),
+      attempts: v.nullish(whole(1, ATTEMPTS_MAX)),
       delay: DURATION,
       timeout: DURATION,
       expireIn: DURATION,
@@ -66,7 +61,7 @@ export const NEW_JOBS = v.strictObject({ jobs: v.pipe(v.array(NEW_JOB), v.maxLen
 
 export const MESSAGE = v.strictObject({ name: NAME, data: VALUE });
 
-export const CANCELLATION = fields({ reason: v.exactOptional(v.pipe(v.string(), v.maxLength(1024))) });
+export const CANCELLATION = fields({ reason: v.nullish(v.pipe(v.string(), v.maxLength(1024))) });
 
 export const ADDED_JOB = v.object({
   id: v.string(),
@@ -108,6 +103,7 @@ export function parsed<Output>(schema: v.GenericSchema<unknown, Output>, input: 
   const result = v.safeParse(schema, input, { abortEarly: true });
   if (result.success) return result.output;
   const [issue] = result.issues;
-  const why = issue.expected === "never" ? "There is no such field" : issue.message;
+  const advice = issue.input === "lane" ? "Put ?lane= in the URL" : "openapi.json lists the fields";
+  const why = issue.expected === "never" ? `There is no such field. ${advice}` : issue.message;
   throw new Problem(400, "invalid_request", `${v.getDotPath(issue) ?? what}: ${why}`);
 }

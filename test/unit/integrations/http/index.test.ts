@@ -70,6 +70,8 @@ it.each<[number, string, ...Parameters<ReturnType<typeof setup>["call"]>]>([
   [404, "queue_absent", "../other/jobs", echo(1)],
   [405, "invalid_request", "jobs"],
   [415, "invalid_request", "jobs", echo(1), { "content-type": "text/plain" }],
+  [415, "invalid_request", "jobs/a/cancel", "", { "content-type": "text/plain", origin: "http://localhost:1" }],
+  [422, "invalid_option", "jobs", echo(1, { delay: "soon" })],
   [413, "payload_too_large", "jobs", echo("x".repeat(200))],
   [400, "invalid_request", "jobs?lame=a", echo(1)],
   [400, "invalid_request", "jobs?lane=a&lane=b", echo(1)],
@@ -86,6 +88,17 @@ it.each<[number, string, ...Parameters<ReturnType<typeof setup>["call"]>]>([
 ])("answers %i %s to %s and stores nothing (%#)", async (status, code, ...request) => {
   const { call, ran } = setup({ bodyLimit: 200 });
   expect([await call(...request), ran]).toMatchObject([{ status, code, mayHaveStored: false }, []]);
+});
+
+it("accepts nulls, a numeric jobId, any duration, a trailing slash and a cancel without a body", async () => {
+  const { call, ran } = setup();
+  await call("jobs/", { name: "echo", data: { kept: null }, opts: null });
+  await call("jobs", echo(2, { jobId: null, delay: -0.5, deduplication: { id: "d", ttl: null } }));
+  expect(ran).toEqual([{ kept: null }, 2]);
+  for (const [body, headers] of [["", { "content-type": "" }], [{ reason: null }]] as const) {
+    await call("jobs?lane=a", echo(3, { jobId: 7, delay: "1h30m", deduplication: null }));
+    expect(await call("jobs/7/cancel?lane=a", body, headers)).toMatchObject({ outcome: "removed" });
+  }
 });
 
 it("serves only below its basePath", async () => {
@@ -122,6 +135,24 @@ describe("a retry with an Idempotency-Key", () => {
     expect([(await call("bulk", { jobs }, KEY)).status, ran]).toEqual([200, [1, 1, { a: 1, b: 2 }]]);
   });
 
+  it("does not drop a job with another name", async () => {
+    const { call } = setup();
+    for (const outcome of ["added", "deduplicated"]) {
+      for (const name of ["echo", "wait"]) expect(await call("jobs", { name }, KEY)).toMatchObject({ outcome });
+    }
+  });
+
+  it("does not cancel the next job with that jobId", async () => {
+    const { call } = setup();
+    const add = () => call("jobs", echo(1, { jobId: "a", delay: "1h" }));
+    const { id } = await add();
+    expect(await call(`jobs/${id}/cancel`, {}, KEY)).toMatchObject({ outcome: "removed" });
+    await add();
+    expect(await call(`jobs/${id}/cancel`, {}, KEY)).toMatchObject({ status: 404 });
+    expect(await call("jobs/a/cancel", {}, KEY)).toMatchObject({ status: 422, mayHaveStored: false });
+    expect(await call("jobs/a")).toMatchObject({ state: "scheduled" });
+  });
+
   it("does not deliver a message to the next job with that jobId", async () => {
     const { call, ran } = setup();
     for (const outcome of ["sent", "duplicate"]) {
@@ -151,6 +182,7 @@ describe("tenants", () => {
       queue: "q",
       lane: "a b",
       names: ["echo"],
+      body: { jobs: [echo(1)] },
     });
     expect([replies[1]?.text.includes("secret"), logger.warn.mock.calls.length]).toEqual([false, 1]);
   });
@@ -183,6 +215,13 @@ describe("tenants", () => {
     for (const target of [id, "j", laneKey("a", "j")]) {
       expect((await call(`jobs/${target}?lane=b`)).status).toBe(404);
       expect((await call(`jobs/${target}/cancel?lane=b`, {})).status).toBe(404);
+    }
+    // The reply depends neither on whose job it is nor on how quickly it completes.
+    for (const lane of ["a", "b"]) {
+      expect(await call(`jobs/${id}/messages?lane=${lane}`, { name: "go" })).toMatchObject({ code: "invalid_job_id" });
+      expect(await call(`jobs/${id}/events?lane=${lane}`)).toMatchObject({ code: "invalid_job_id" });
+    }
+    for (const target of ["j", laneKey("a", "j")]) {
       expect((await call(`jobs/${target}/messages?lane=b`, { name: "go" })).status).toBe(404);
       expect((await call(`jobs/${target}/events?lane=b`)).text).toMatch(/not_found|"gone"/);
     }
