@@ -6,7 +6,7 @@ import type { WatchEvent, WatchOptions } from "../features/output/watch-event.ts
 import { CONTEXT, type QueueContext } from "../features/queue/queue-context.ts";
 import { EchoMQError, isEchoMQError } from "../protocol/errors.ts";
 import { nodePorts } from "../runtime/platform/node-ports.ts";
-import { endAtShutdown } from "../runtime/platform/open-streams.ts";
+import { endAtShutdown, STALLED_MS } from "../runtime/platform/open-streams.ts";
 import { clientError, clientJson } from "./client-json.ts";
 
 /** A queue of any job types. */
@@ -82,6 +82,14 @@ export function watchResponse(
     };
     timer = clock.after(KEEP_ALIVE_MS, send, { background: true });
   };
+  const shutDown = (stream: ReadableStreamDefaultController<Uint8Array>): void => {
+    leave();
+    const cut = (): void => {
+      if (isOpen) stream.error(new EchoMQError("closed", "The shutdown cut an event stream that was not being read"));
+      isOpen = false;
+    };
+    clock.after(STALLED_MS, cut, { background: true });
+  };
   const source = {
     start(stream: ReadableStreamDefaultController<Uint8Array>): void {
       stream.enqueue(encoder.encode(`retry: ${RECONNECT_MS}\n\n`));
@@ -90,7 +98,7 @@ export function watchResponse(
     },
     async pull(stream: ReadableStreamDefaultController<Uint8Array>): Promise<void> {
       if (timer === undefined) keepAlive(stream);
-      unregister ??= endAtShutdown(leave);
+      unregister ??= endAtShutdown(() => shutDown(stream));
       try {
         const { value } = await events.next();
         if (value !== undefined && isOpen) return stream.enqueue(encoder.encode(messageOf(value)));
@@ -100,6 +108,7 @@ export function watchResponse(
       }
       leave();
       if (isOpen) stream.close();
+      isOpen = false;
     },
     cancel(): void {
       isOpen = false;

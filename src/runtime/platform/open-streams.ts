@@ -5,6 +5,9 @@
 
 import { processWide } from "../../protocol/package-copies.ts";
 
+/** A client that has not taken the rest of its stream this long into a shutdown loses its connection. */
+export const STALLED_MS = 1000;
+
 const state = () => processWide("openStreams", () => ({ shutdowns: new Set<unknown>(), ends: new Set<() => void>() }));
 
 /** Calls `end` when a shutdown begins, or at once during one. Returns a function that unregisters it. */

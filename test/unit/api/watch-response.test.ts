@@ -3,6 +3,7 @@
 import { expect, it, vi } from "vitest";
 import { sendWatch, type WatchEvent, watchResponse } from "../../../src/index.ts";
 import { bytes } from "../../../src/integrations/codec/index.ts";
+import { endStreams } from "../../../src/runtime/platform/open-streams.ts";
 import { stepWorld } from "../features/steps/step-world.ts";
 
 const request = (cursor?: string, signal?: AbortSignal) =>
@@ -63,6 +64,15 @@ it.each(["cancel", "abort"])("keeps a quiet connection open, and stops reading a
   const act = vi.spyOn(world.connection, "act");
   await world.clock.advance("20s");
   expect(act.mock.calls.filter(([command]) => command === "OWATCH")).toEqual([]);
+});
+
+it("fails a stream that is not read during a shutdown, so that the server drops its connection", async () => {
+  const { world, queue, started } = stepWorld((_, { step }) => step.wait("go"));
+  const reader = watchResponse(queue, (await started()).id, request()).body!.getReader();
+  for (let count = 0; count < 2; count++) await reader.read();
+  endStreams()();
+  await world.clock.advance("1s");
+  await expect(reader.read()).rejects.toMatchObject({ code: "closed" });
 });
 
 it("names the right function for the other kind of framework", async () => {
