@@ -1,7 +1,7 @@
 /** The worker's side of a streamed answer. */
 
-/** They frame a whole message, which can span several model calls. */
-const SKIPPED: ReadonlySet<string> = new Set(["start", "finish"]);
+/** They frame a whole message, which can span several model calls. Only their metadata is kept. */
+const FRAMES: ReadonlySet<string> = new Set(["start", "finish"]);
 
 /**
  * Writes the chunks of `toUIMessageStream` to a job's output. The SDK reports a failed model, a failed `execute` and an
@@ -21,13 +21,16 @@ export async function writeAnswer(
       type,
       errorText = "aborted",
       providerExecuted,
-    } = chunk as { type: string; errorText?: string; providerExecuted?: boolean };
+      messageMetadata,
+    } = chunk as { type: string; errorText?: string; providerExecuted?: boolean; messageMetadata?: unknown };
     if (type === "error" || type === "abort" || (type === "tool-output-error" && providerExecuted !== true)) {
       throw new Error(`The answer failed: ${errorText}`);
     }
     if (failures.length > 0) break;
+    if (FRAMES.has(type) && messageMetadata === undefined) continue;
+    const kept = FRAMES.has(type) ? { type: "message-metadata", messageMetadata } : chunk;
     // Waiting for each chunk would cost a round trip per token. They are stored in order.
-    if (!SKIPPED.has(type)) latest = output(chunk).catch((error: unknown) => failures.push(error));
+    latest = output(kept).catch((error: unknown) => failures.push(error));
   }
   await latest;
   if (failures.length > 0) throw failures[0];
