@@ -24,6 +24,9 @@ const { outputFiles } = await build({ entryPoints, bundle: true, minify: true, j
 const PAGE = `<!doctype html><html lang="en"><title>Assistant</title><link rel="icon" href="data:,">
 <main style="font: 16px/1.5 system-ui; max-width: 40em; margin: 3em auto"></main><script src="/page.js"></script>`;
 
+// A long chat forgets its oldest turns, because a prompt that exceeds the whole quota could never run.
+const HISTORY_LENGTH_MAX = 10_000;
+
 const Turn = z.object({ question: z.string().min(1).max(20_000), earlier: z.array(z.string()).max(20) });
 const Decision = z.object({ id: z.string(), approved: z.boolean() });
 
@@ -44,7 +47,9 @@ app.post("/turns/:turn", async (req, res) => {
   const { question, earlier } = Turn.parse(req.body);
   // The history comes from the server, so a browser cannot invent a tool's result.
   const jobs = await Promise.all(earlier.map((turn) => queue.getJob(jobIdOf(req, turn))));
-  const history = jobs.flatMap((job) => job?.returnValue ?? []);
+  const turns = jobs.map((job) => job?.returnValue ?? []);
+  while (JSON.stringify(turns).length > HISTORY_LENGTH_MAX) turns.shift();
+  const history = turns.flat();
   await queue.add("turn", { question, history }, { jobId: jobIdOf(req), lane: tenantOf(req) });
   res.sendStatus(204);
 });

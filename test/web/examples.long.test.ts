@@ -123,5 +123,13 @@ It is a lamp for 49 euros. A refund needs a colleague's approval.
     await controls(other).see("Approve");
     expect((await parts()).at(-1)).toBe(denied.at(-1));
     expect(await page.getByRole("alert").textContent()).toBe("");
+
+    // This question and its echo are more than the whole quota, so the next prompt must leave them out.
+    await controls(other).press("Reject");
+    for (const question of ["x".repeat(20_000), "Thanks"]) {
+      await other.getByLabel("Question").fill(question);
+      await controls(other).press("Ask");
+      await controls(other).see(new RegExp(`was: ${question.slice(0, 6)}`));
+    }
   });
 });
