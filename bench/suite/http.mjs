@@ -10,7 +10,8 @@ import { startBenchServer } from "../bench-server.mjs";
 import { startRemote } from "../steps/remote.mjs";
 import { table, whole } from "../steps/table.mjs";
 
-const [REQUESTS, ROUNDS] = process.argv.includes("--quick") ? [2000, 3] : [10_000, 5];
+const [REQUESTS, ROUNDS] = process.argv.includes("--quick") ? [2000, 3] : [3000, 5];
+const WARM_UP_ROUNDS = 2;
 const CONNECTIONS = 50;
 const TOKEN = "benchmark-token-0123456789abcdef";
 const HEADERS = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" };
@@ -44,7 +45,7 @@ try {
   for (const [kind, label] of Object.entries(LABELS)) {
     const side = await startRemote("../http/side.mjs", { url: server.url, kind, token: TOKEN });
     systems.push({ label, side, runs: [] });
-    await measure(side);
+    for (let round = 0; round < WARM_UP_ROUNDS; round++) await measure(side);
   }
   for (let round = 0; round < ROUNDS; round++) for (const { side, runs } of systems) runs.push(await measure(side));
 } finally {

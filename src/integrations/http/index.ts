@@ -1,5 +1,6 @@
 /** The `echomq/http` entry point: lets any HTTP client add and follow jobs. */
 
+import { Buffer } from "node:buffer";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { getRequestListener } from "@hono/node-server";
 import { RESPONSE_ALREADY_SENT } from "@hono/node-server/utils/response";
@@ -29,9 +30,10 @@ export function createHttpApi(options: HttpApiOptions): HttpApi {
   checkOptions(options);
   const router = new Router(options);
   const listener = getRequestListener(
-    async (request, { outgoing }) => {
-      const reply = await router.answer(request);
+    async (request, { incoming, outgoing }) => {
+      const reply = await router.answer(request, incoming);
       if ("body" in reply) return reply;
+      reply.headers["content-length"] = String(Buffer.byteLength(reply.text));
       (outgoing as ServerResponse).writeHead(reply.status, reply.headers).end(reply.text);
       return RESPONSE_ALREADY_SENT;
     },

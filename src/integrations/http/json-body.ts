@@ -1,5 +1,7 @@
 /** Reads a request's JSON, and rejects what would not be stored as it was sent. */
 
+import { Buffer } from "node:buffer";
+import type { Readable } from "node:stream";
 import { exceededJsonLimit } from "../../core/support/json-limits.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { Problem } from "./problem.ts";
@@ -9,8 +11,8 @@ const UTF8 = new TextDecoder("utf-8", { fatal: true });
 /** A page on another site cannot send this type without the consent of CORS. */
 const JSON_TYPE = /^application\/json\s*(?:;|$)/i;
 
-/** A request without a body counts as `{}`. */
-export async function readJsonBody(request: Request, bytesMax: number): Promise<unknown> {
+/** A request without a body counts as `{}`. `incoming` is the same body, which is far cheaper to read. */
+export async function readJsonBody(request: Request, bytesMax: number, incoming?: Readable): Promise<unknown> {
   const { headers } = request;
   const isJson = JSON_TYPE.test(headers.get("content-type") ?? "");
   // Any page can make a browser post an empty form with the user's cookies.
@@ -18,9 +20,7 @@ export async function readJsonBody(request: Request, bytesMax: number): Promise<
   const length = headers.get("content-length");
   assertSize(Number(length), bytesMax);
   try {
-    // The server ends a body at its declared length, and reading it whole is much faster than a stream.
-    const bytes = new Uint8Array(await (length === null ? readChunked(request, bytesMax) : request.arrayBuffer()));
-    assertSize(bytes.length, bytesMax);
+    const bytes = await readBytes(request, bytesMax, incoming);
     if (bytes.length === 0) {
       if (Number(length) === 0 && !headers.has("transfer-encoding")) return {};
       throw invalid("is empty, or a body parser has read it before the API");
@@ -34,17 +34,23 @@ export async function readJsonBody(request: Request, bytesMax: number): Promise<
   }
 }
 
-async function readChunked({ body }: Request, bytesMax: number): Promise<ArrayBuffer> {
+/** Costs less than `request.arrayBuffer()`; see the `http` benchmark. */
+async function readBytes(request: Request, bytesMax: number, incoming: Readable | undefined): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let size = 0;
-  // A cancelled stream closes its socket, and the client would not get the 413.
-  const stream = (body as ReadableStream<Uint8Array> | null)?.values({ preventCancel: true });
-  for await (const chunk of stream ?? []) {
+  const add = (chunk: Uint8Array): void => {
     size += chunk.length;
     assertSize(size, bytesMax);
     chunks.push(chunk);
+  };
+  // Neither stream is cancelled: that closes its socket, and the client would not get the 413.
+  if (incoming?.readable === true) {
+    for await (const chunk of incoming.iterator({ destroyOnReturn: false })) add(chunk as Uint8Array);
+  } else {
+    const reader = (request.body as ReadableStream<Uint8Array> | null)?.getReader();
+    for (let read = await reader?.read(); read?.done === false; read = await reader?.read()) add(read.value);
   }
-  return await new Blob(chunks).arrayBuffer();
+  return Buffer.concat(chunks, size);
 }
 
 function assertSize(size: number, bytesMax: number): void {

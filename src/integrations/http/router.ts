@@ -1,5 +1,6 @@
 /** Answers a request: checks its token, finds its route, validates it, asks `authorize` and only then calls a queue. */
 
+import type { Readable } from "node:stream";
 import { clientJson } from "../../api/client-json.ts";
 import type { Queue } from "../../api/queue.ts";
 import { assertLane, checkedLogger } from "../../core/support/option-check.ts";
@@ -32,16 +33,16 @@ export class Router {
     this.#log = new ThrottledLog(clock, checkedLogger(options.logger, logger), "HTTP API");
   }
 
-  /** Never rejects. */
-  answer(request: Request): Promise<Reply | Response> {
-    return this.#dispatch(request).catch((error: unknown) => {
+  /** Never rejects. `incoming` is the request of Node.js, if there is one. */
+  answer(request: Request, incoming?: Readable): Promise<Reply | Response> {
+    return this.#dispatch(request, incoming).catch((error: unknown) => {
       const { reply, code, cause } = problemOf(error);
       if (reply.status >= 500) this.#log.warn(code, `answered ${reply.status}`, { error: cause });
       return reply;
     });
   }
 
-  async #dispatch(request: Request): Promise<Reply | Response> {
+  async #dispatch(request: Request, incoming: Readable | undefined): Promise<Reply | Response> {
     const { token, authorize, basePath = "", bodyLimit = BODY_BYTES_DEFAULT } = this.#options;
     const [, fullPath = "", query = ""] = URL_PARTS.exec(request.url) ?? [];
     const path = fullPath.startsWith(basePath) ? fullPath.slice(basePath.length) : "";
@@ -57,7 +58,7 @@ export class Router {
     const lane = laneOf(query);
     const key = route.body === undefined ? null : request.headers.get("idempotency-key");
     const idempotencyKey = key === null ? undefined : parsed(NAME, key, "Idempotency-Key");
-    const body = route.body && parsed(route.body, await readJsonBody(request, bodyLimit), "The body");
+    const body = route.body && parsed(route.body, await readJsonBody(request, bodyLimit, incoming), "The body");
     if (authorize !== undefined) {
       const verdict: unknown = await authorize(request, {
         action: route.action,
