@@ -62,6 +62,14 @@ export function watchResponse(
     return new Response("Invalid job ID or Last-Event-ID", { status: 400 });
   }
   if (after !== undefined && parseCursor(after).isLast) return new Response(null, { status: 204 });
+  return new Response(streamOf(events, { queue, id, signal: request.signal, leaving }), { headers: HEADERS });
+}
+
+/** `signal` says that the client has left, and `leaving` stops `events`. */
+function streamOf(
+  events: AsyncGenerator<WatchEvent, void, undefined>,
+  { queue, id, signal, leaving }: { queue: Watchable; id: string; signal: Signal; leaving: AbortController },
+): ReadableStream<Uint8Array> {
   // A queue from another copy of the package has another key.
   const context = (queue as { [CONTEXT]?: QueueContext })[CONTEXT];
   const { clock, logger } = context === undefined ? nodePorts() : { ...context.engine.ports, logger: context.logger };
@@ -73,7 +81,7 @@ export function watchResponse(
     leaving.abort();
     timer?.cancel();
     unregister?.();
-    request.signal.removeEventListener("abort", leave);
+    signal.removeEventListener("abort", leave);
   };
   const keepAlive = (stream: ReadableStreamDefaultController<Uint8Array>): void => {
     const send = (): void => {
@@ -93,8 +101,8 @@ export function watchResponse(
   const source = {
     start(stream: ReadableStreamDefaultController<Uint8Array>): void {
       stream.enqueue(encoder.encode(`retry: ${RECONNECT_MS}\n\n`));
-      if (request.signal.aborted) leave();
-      else request.signal.addEventListener("abort", leave);
+      if (signal.aborted) leave();
+      else signal.addEventListener("abort", leave);
     },
     async pull(stream: ReadableStreamDefaultController<Uint8Array>): Promise<void> {
       if (timer === undefined) keepAlive(stream);
@@ -116,7 +124,7 @@ export function watchResponse(
     },
   };
   // Nothing is read ahead, so a slow client holds back the watch, and a body that is never read starts none.
-  return new Response(new ReadableStream(source, { highWaterMark: 0 }), { headers: HEADERS });
+  return new ReadableStream(source, { highWaterMark: 0 });
 }
 
 /** JSON escapes line breaks, so a job's text cannot start a field or an event of its own. */

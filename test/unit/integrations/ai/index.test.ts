@@ -67,7 +67,7 @@ it("keeps the metadata of a message's start and finish", async () => {
   const written: unknown[] = [];
   const messageMetadata = { tokens: 2 };
   await writeAnswer(async (chunk) => void written.push(chunk), streamOf("start finish", { messageMetadata }));
-  expect(written).toEqual(Array(2).fill({ type: "message-metadata", messageMetadata }));
+  expect(written).toEqual(Array.from({ length: 2 }, () => ({ type: "message-metadata", messageMetadata })));
 });
 
 it("continues after a cut line, a 502 and silence, and gives up on a 401", async () => {
