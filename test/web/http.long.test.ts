@@ -108,6 +108,12 @@ describe("the HTTP API", { timeout: 480_000 }, () => {
     const post = { method: "POST", headers: { "content-type": "application/json" }, body: '{"name":"a"}' };
     expect((await new Hono().mount("/api", api.fetch).request("/api/queues/mail/jobs?lane=a", post)).status).toBe(200);
     expect(await curl(`${url}/api/queues/mail/jobs`, "--json", post.body)).toContain('"added"');
+    const data = "é".repeat(200_000);
+    await fetch(`${url}/api/queues/mail/jobs`, {
+      ...post,
+      body: JSON.stringify({ name: "a", data, opts: { jobId: 1 } }),
+    });
+    expect(await (await fetch(`${url}/api/queues/mail/jobs/1`)).json()).toMatchObject({ data });
     expect(await curl(`${url}/parsed/queues/mail/jobs`, "--json", post.body)).toContain("body parser");
   });
 });

@@ -1,9 +1,9 @@
 /** The `echomq/http` entry point: lets any HTTP client add and follow jobs. */
 
-import { Buffer } from "node:buffer";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { getRequestListener } from "@hono/node-server";
 import { RESPONSE_ALREADY_SENT } from "@hono/node-server/utils/response";
+import { bytesOf } from "../../protocol/bytes.ts";
 import { checkOptions, type HttpApiOptions } from "./options.ts";
 import { Router } from "./router.ts";
 
@@ -33,7 +33,7 @@ export function createHttpApi(options: HttpApiOptions): HttpApi {
     async (request, { incoming, outgoing }) => {
       const reply = await router.answer(request, incoming);
       if ("body" in reply) return reply;
-      reply.headers["content-length"] = String(Buffer.byteLength(reply.text));
+      reply.headers["content-length"] = String(bytesOf(reply.text).length);
       (outgoing as ServerResponse).writeHead(reply.status, reply.headers).end(reply.text);
       return RESPONSE_ALREADY_SENT;
     },

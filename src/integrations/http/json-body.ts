@@ -1,6 +1,5 @@
 /** Reads a request's JSON, and rejects what would not be stored as it was sent. */
 
-import { Buffer } from "node:buffer";
 import type { Readable } from "node:stream";
 import { exceededJsonLimit } from "../../core/support/json-limits.ts";
 import { causeText } from "../../protocol/cause-text.ts";
@@ -50,7 +49,8 @@ async function readBytes(request: Request, bytesMax: number, incoming: Readable 
     const reader = (request.body as ReadableStream<Uint8Array> | null)?.getReader();
     for (let read = await reader?.read(); read?.done === false; read = await reader?.read()) add(read.value);
   }
-  return Buffer.concat(chunks, size);
+  const [first = new Uint8Array()] = chunks;
+  return chunks.length <= 1 ? first : new Uint8Array(await new Blob(chunks).arrayBuffer());
 }
 
 function assertSize(size: number, bytesMax: number): void {
