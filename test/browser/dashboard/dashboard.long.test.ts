@@ -124,7 +124,7 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       ] as const) {
         await open(view, params);
         await see("bad \\u202efile");
-        if (view === "jobs") await page.locator("bdi", { hasText: "שלום" }).first().waitFor();
+        if (view === "jobs") await page.locator("bdi:visible", { hasText: "שלום" }).first().waitFor();
         expect(await page.locator("body").textContent()).not.toContain("\u202E");
       }
       await press("Edit and retry");
