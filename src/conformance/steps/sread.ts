@@ -52,6 +52,7 @@ export const sreadScenarios: readonly ScenarioDraft[] = [
         ["done", "head", "two\nlines", "\0go\0"],
         "the fields",
       );
+      same(fields.get("omitted"), "13", "the bytes left out");
     },
   },
   {

@@ -118,7 +118,7 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["0b10246db138254dd3d2935a2d4adc77c39af46a", "SNOTE"],
   ["5a110917abc5fcbf788ec3e4510416ecd2d5a730", "SPARK"],
   ["cb744b651c0c9a641019c4e6943ef36485738472", "SPOLL"],
-  ["8772b313020bc97a5b27b6a689feff578e53337d", "SREAD"],
+  ["4ce484adfcbd62f77bf896dfe3a464e1386b510e", "SREAD"],
   ["ecd2c8733038d99e62327497224b9b9f1bb4ad69", "SRESET"],
   ["d4beae4e11c4f0f8d1aa7edd71021c9dc199775d", "SRESUME"],
   ["8a097963532284f5270cd68f83ea138f44eda394", "SREWIND"],

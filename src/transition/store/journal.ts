@@ -67,15 +67,21 @@ function withoutContent(s: Server, field: Bytes, value: Bytes): Bytes {
   return cut < 0 ? value : s.between(value, 0, cut);
 }
 
-/** Like {@link readJournal}, without results and message data. */
+/** Like {@link readJournal}, without results and message data. The last pair, `omitted`, has their size. */
 export function readJournalHeaders(s: Server, row: Bytes): Bytes[] {
   const stored = readJournal(s, row);
   const pairs: Bytes[] = [];
   const stop = stored.length;
+  let omitted = 0;
   for (let i = 0; i < stop; i += 2) {
+    const value = stored[i + 1];
+    const header = withoutContent(s, stored[i], value);
+    omitted += value.length - header.length;
     pairs[pairs.length] = stored[i];
-    pairs[pairs.length] = withoutContent(s, stored[i], stored[i + 1]);
+    pairs[pairs.length] = header;
   }
+  pairs[pairs.length] = "omitted";
+  pairs[pairs.length] = s.text(omitted);
   return pairs;
 }
 

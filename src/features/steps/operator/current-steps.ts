@@ -3,7 +3,14 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import type { JobPlace } from "../../flow/job-place.ts";
-import { type Journal, publicName, type StepEntry, type StepKind, type StepState } from "../journal/journal.ts";
+import {
+  counterOf,
+  type Journal,
+  publicName,
+  type StepEntry,
+  type StepKind,
+  type StepState,
+} from "../journal/journal.ts";
 import { readOutline } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
 import { applyOperatorChanges } from "./operator-changes.ts";
@@ -42,7 +49,11 @@ export async function readCurrentSteps(
     if (read === "gone") return { steps: [], bytes: 0 };
     const { journal, state } = read;
     applyOperatorChanges(journal);
-    const bytes = journal.messages.reduce((sum, { data }) => sum + data.length, journal.bytes);
+    // The server has read what it left out, so that counts against a budget too.
+    const bytes = journal.messages.reduce(
+      (sum, { data }) => sum + data.length,
+      journal.bytes + counterOf(journal, "omitted"),
+    );
     const stored = currentSteps(journal, state === "dead");
     return { steps: runningFirst(stored, await readRunning(engine, job, read)), bytes };
   } catch (error) {
