@@ -165,7 +165,7 @@ export class Facts {
   }
 
   /** Whether the two versions of a job's own code differ, and the second does not check on which the job started. */
-  hasUnguardedEdits({ code }: Job): boolean {
+  hasUnguardedEdits({ code }: Pick<Job, "code">): boolean {
     const isEdited = (node: Node): boolean =>
       node.version !== undefined ||
       (node.kind !== "call" && node.kind !== "children" && blocksOf(node).flat().some(isEdited));

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { errorIn, type Facts, type Got, isPastDeadline, isValue, ROUNDING_MS, type Step } from "../facts.ts";
-import { CRASH_LIMIT, type NodeOf, nodesOf } from "../program.ts";
+import { blocksOf, CRASH_LIMIT, type NodeOf, nodesOf } from "../program.ts";
 import { inline } from "../program-text.ts";
 import { nameOf, type Rule } from "./rule.ts";
 
@@ -21,12 +21,17 @@ export const outcomesHaveACause: Rule = function* (facts) {
 export const replaysAgree: Rule = function* (facts) {
   for (const step of facts.steps) {
     const changes = facts.recent(step.gots).filter(({ isNew }) => isNew);
-    const isUnexplained = ({ run }: Got, at: number) =>
-      at > 0 && !facts.hasReopened(step.job, changes[at - 1]!.run.n, run.n);
+    const isGroup = step.node.kind === "Promise.all" || step.node.kind === "shield";
+    // A group stores nothing, so one with other members is another group. Its steps are compared by themselves.
+    const isOtherGroup = (got: Got) =>
+      isGroup &&
+      facts.hasUnguardedEdits({ code: blocksOf(step.node).flat() }) &&
+      step.gots[step.gots.indexOf(got) - 1]!.run.version !== got.run.version;
+    const isUnexplained = (got: Got, at: number) =>
+      at > 0 && !isOtherGroup(got) && !facts.hasReopened(step.job, changes[at - 1]!.run.n, got.run.n);
     if (!changes.some(isUnexplained) || step.node.kind === "stall" || facts.mayBeRetriedTwice(step.job)) continue;
     if (wasSkippedInVain(step, changes)) continue;
     // In a job that dies, a step that a deploy adds to a group can be skipped, or fail before the others.
-    const isGroup = step.node.kind === "Promise.all" || step.node.kind === "shield";
     if (
       isGroup &&
       changes.at(-1)!.run.version === 2 &&
