@@ -91,6 +91,16 @@ const PROGRAMS: Record<string, Program> = {
     rounds: [{ actions: [{ do: "cancel" }] }],
     versioning: { declares: [1, 1] },
   },
+  "a retry opens a race again whose winner a catch block has rolled back": {
+    seed: 6119,
+    unitMs: 100,
+    code: [
+      { kind: "step.race", name: "race1", branches: [[{ kind: "run", name: "run2", undo: {} }], [{ kind: "sleep", name: "sleep3", ms: 600 }]] },
+      { kind: "try", name: "try4", body: [{ kind: "run", name: "run5", fails: 1 }], catch: [{ kind: "rollback", name: "rollback6" }], ends: "own error" },
+    ],
+    rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [] }],
+    versioning: { declares: [1, 1] },
+  },
   "a hand-over repeats no log line": {
     seed: 4133,
     unitMs: 100,

@@ -43,7 +43,9 @@ export function discardRolledBack(journal: Journal, updates: Updates, reopenedAt
   for (const [name, entry] of entries)
     if (isForRollback(journal, entry) && entry.state !== "completed" && updates.has(entry.lostTo ?? ""))
       updates.set(name, undefined);
-  if (updates.size > count) discardRolledBack(journal, updates, reopenedAt);
+  if (updates.size === count) return;
+  reopenLosers(journal, updates);
+  discardRolledBack(journal, updates, reopenedAt);
 }
 
 /** Whether an undo ran for a rollback. */
