@@ -91,6 +91,9 @@ class Interpreter {
         return { is: "error", code: "own", since };
       case "restart":
         return this.#generation > 0 ? { is: "value", value: null, since } : this.#step(node, position);
+      case "rollback":
+        this.#noteRepeatedUndos(this.#job.steps);
+        return this.#step(node, position);
       case "try":
         return this.#try(node, position);
       case "shield":
@@ -209,14 +212,7 @@ class Interpreter {
 
   #race(node: Node & { readonly branches: readonly Code[] }, position: Position): Ending {
     const got = this.#got(node);
-    // A retry that repeats a loser's failed undo keeps the results of the steps that followed.
-    const { undos } =
-      this.#job.steps.find(
-        (step) =>
-          step.place.races.some(({ name }) => name === node.name) && step.undos.some(({ finish }) => !isValue(finish)),
-      ) ?? {};
-    if (undos !== undefined && undos[0]!.n < this.#facts.round.n)
-      this.#divertedAt = Math.max(this.#divertedAt, undos.at(-1)!.n);
+    this.#noteRepeatedUndos(this.#job.steps.filter(({ place }) => place.races.some(({ name }) => name === node.name)));
     if (isValue(got)) {
       const winner = winnerIn(got)!;
       const ending = this.sequence(node.branches[Number(winner.slice(1))]!, position);
@@ -231,6 +227,13 @@ class Interpreter {
       node.branches.map((branch) => other.sequence(branch, position)),
     );
     return failed?.is === "error" && failed.code === errorIn(got) ? failed : this.#step(node, position);
+  }
+
+  /** A retry that repeats the failed undo of a race or a rollback keeps the results of the steps that followed. */
+  #noteRepeatedUndos(steps: readonly Step[]): void {
+    const { undos } = steps.find((step) => step.undos.some(({ finish }) => !isValue(finish))) ?? {};
+    if (undos !== undefined && undos[0]!.n < this.#facts.round.n)
+      this.#divertedAt = Math.max(this.#divertedAt, undos.at(-1)!.n);
   }
 
   /** The earliest failure of the kind that the handler saw. */

@@ -101,6 +101,23 @@ const PROGRAMS: Record<string, Program> = {
     rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [] }],
     versioning: { declares: [1, 1] },
   },
+  "parallel catch blocks finish after their rollbacks": {
+    seed: 7930,
+    unitMs: 100,
+    code: [{ kind: "loop", name: "loop1", count: 2, isParallel: true, body: [
+      { kind: "try", name: "try2", body: [{ kind: "run", name: "run3", fails: 2, undo: {} }], catch: [{ kind: "rollback", name: "rollback4" }, { kind: "run", name: "run5", ms: 200 }] },
+    ] }],
+    rounds: [{ actions: [] }],
+    versioning: { declares: [1, 1] },
+  },
+  "a refunded step that has moved behind its rollback blocks the job": {
+    seed: 7086,
+    unitMs: 100,
+    code: [{ kind: "run", name: "run1", ms: 700, undo: {}, edit: "moved" }, { kind: "rollback", name: "rollback2" }, { kind: "sleep", name: "sleep3", ms: 500 }],
+    rounds: [{ actions: [{ afterMs: 800, do: "deploy", ms: 0 }] }],
+    versioning: { declares: [1, 1] },
+    deadline: 4000,
+  },
   "a hand-over repeats no log line": {
     seed: 4133,
     unitMs: 100,

@@ -14,6 +14,7 @@ import { CLEAN_UP_MS_DEFAULT } from "./run-phases.ts";
 /** Runs the undos so far, and throws the error of the first one that fails. */
 export async function runRollback(run: StepRun, name: string, scope: Scope): Promise<void> {
   await run.call(name, { kind: "rollback" }, scope);
+  const cause = run.causes.current;
   const errors = await run.shield(scope, async () => {
     const { ledger, conditions, undos, state } = await run.parts;
     const { journal } = ledger;
@@ -23,6 +24,9 @@ export async function runRollback(run: StepRun, name: string, scope: Scope): Pro
     // A parallel branch that awaits something other than a step may have yet to declare its undo.
     if (covered.some(isUncalled)) await conditions.until(() => !covered.some(isUncalled), CLEAN_UP_MS_DEFAULT / 2);
     const failures = await undos.run(undos.named(covered), name);
+    // Parallel rollbacks end with the same undo, but the code after each reacts to its own failure.
+    await conditions.ownTurn();
+    if (failures.length === 0) run.causes.current = cause;
     const left = covered.filter((step) => owesUndo(journal, step));
     return [
       ...failures,

@@ -8,6 +8,7 @@ import type { Clock } from "../../../core/engine/ports.ts";
 export class Conditions {
   readonly #clock: Clock;
   readonly #onChange: () => void;
+  readonly #turns: (() => void)[] = [];
   readonly #waiters = new Set<{ readonly test: () => boolean; readonly end: (isMet: boolean) => void }>();
 
   /** `onChange` must make the loop call {@link Conditions.check}. */
@@ -31,6 +32,14 @@ export class Conditions {
     });
   }
 
+  /** Resolves in a pass of the loop in which no other code goes on, before any condition is checked. */
+  ownTurn(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#turns.push(resolve);
+      this.#onChange();
+    });
+  }
+
   /** Has the conditions checked after a change that the loop does not see. */
   noteChange(): void {
     this.#onChange();
@@ -38,6 +47,10 @@ export class Conditions {
 
   /** Ends the first wait whose condition holds. Returns whether there was one. */
   check(): boolean {
+    if (this.#turns.length > 0) {
+      this.#turns.shift()?.();
+      return true;
+    }
     for (const { test, end } of this.#waiters) {
       if (!test()) continue;
       end(true);

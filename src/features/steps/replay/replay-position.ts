@@ -42,8 +42,9 @@ export class ReplayPosition {
   readonly #staggered = new Set<number>();
   /** The steps that have a running child or owe an undo, by their race. */
   readonly #unfinished = new Map<string, string[]>();
-  /** The `order` of each uncalled rollback that unchanged code comes to. */
+  /** The `order` of each uncalled rollback, and step with an undo, that unchanged code comes to. */
   readonly #rollbacks = new Map<string, number>();
+  readonly #undoable = new Map<string, number>();
   #storedOrders = 0;
   /** Like `lastOrder`, without the outcomes that are new in this run. */
   lastStoredOrder = 0;
@@ -126,6 +127,7 @@ export class ReplayPosition {
     this.uncalled.delete(name);
     this.expected.delete(name);
     this.#rollbacks.delete(name);
+    this.#undoable.delete(name);
     if (isCalledByHandler(this.#journal, entry)) this.#follow(entry, -1);
     return entry;
   }
@@ -139,9 +141,11 @@ export class ReplayPosition {
     return (after < latest || this.#staggered.has(latest)) && this.#hasFollowers(latest);
   }
 
-  /** Whether a step with an undo has moved in front of a stored rollback, which would return without undoing it. */
-  wouldEscapeRollback({ undo, order = 0 }: StepEntry): boolean {
-    return undo === true && [...this.#rollbacks.values()].some((rolledBackAt) => rolledBackAt < order);
+  /** Whether a step with an undo has moved across a stored rollback. The handler would be wrong about what is undone. */
+  wouldCrossRollback({ kind, undo, order = 0 }: StepEntry): boolean {
+    if (kind !== "rollback" && undo !== true) return false;
+    for (const skipped of (kind === "rollback" ? this.#undoable : this.#rollbacks).values()) if (skipped < order) return true;
+    return false;
   }
 
   noteDelivered({ kind, order = 0 }: StepEntry): void {
@@ -162,8 +166,9 @@ export class ReplayPosition {
     if (entry !== undefined) this.expected.set(name, entry);
   }
 
-  #noteSuccessor(name: string, { kind, order, after }: StepEntry): void {
+  #noteSuccessor(name: string, { kind, undo, order, after }: StepEntry): void {
     if (kind === "rollback" && order !== undefined) this.#rollbacks.set(name, order);
+    if (undo === true && order !== undefined) this.#undoable.set(name, order);
     if (after === 0) this.expect(name);
     else if (this.#successors.has(after)) this.#successors.get(after)?.push(name);
     else this.#successors.set(after, [name]);

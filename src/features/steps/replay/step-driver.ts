@@ -276,7 +276,7 @@ export class StepDriver {
     const { state } = this.#parts;
     const { position, phase, version } = state;
     const mayBlock = (phase === "forward" || phase === "stopped") && isBehind(state);
-    if (mayBlock && position.wouldEscapeRollback(entry)) return "block";
+    if (mayBlock && position.wouldCrossRollback(entry)) return "block";
     // After a retry or a swap of two steps, the next step can need an outcome that is older than the latest one.
     const isOverdue = version.isStrict && (entry.order ?? NEVER) < position.lastOrder;
     if (isOverdue || !position.wouldOvertake(entry)) return "deliver";
