@@ -157,7 +157,8 @@ export const undosRunLastAndInReverse: Rule = function* (facts) {
 export const rollbacksUndoEarlierSteps: Rule = function* (facts) {
   for (const rollback of [...facts.jobs.values()].flatMap(rollbacksOf)) {
     const { job, gots, asks } = rollback;
-    const got = facts.recent(gots).at(-1);
+    // A dying job is replayed only to collect its undos, all of which `effectsAreUndone` requires.
+    const got = facts.recent(gots).findLast(({ isNew }) => isNew || job.sighting.state !== "dead");
     if (got === undefined || errorIn(got) === "cancelled") continue;
     const askedAt = asks.find(({ run }) => run === got.run)!.n;
     const undoable = job.steps.filter((step) => undoOf(step) !== undefined);

@@ -141,6 +141,15 @@ export class ReplayPosition {
     return (after < latest || this.#staggered.has(latest)) && this.#hasFollowers(latest);
   }
 
+  /** Whether an expected step ran beside this one and ended first, as the winner of a race does. */
+  wouldReplaceWinner({ after, order = 0 }: StepEntry): boolean {
+    for (const other of this.expected.values()) {
+      const endedAt = other.order ?? order;
+      if (after < endedAt && endedAt < order && isCalledByHandler(this.#journal, other)) return true;
+    }
+    return false;
+  }
+
   /** Whether a step with an undo has moved across a stored rollback. The handler would be wrong about what is undone. */
   wouldCrossRollback({ kind, undo, order = 0 }: StepEntry): boolean {
     if (kind !== "rollback" && undo !== true) return false;

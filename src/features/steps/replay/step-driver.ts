@@ -278,8 +278,8 @@ export class StepDriver {
     const mayBlock = (phase === "forward" || phase === "stopped") && isBehind(state);
     if (mayBlock && position.wouldCrossRollback(entry)) return "block";
     // After a retry or a swap of two steps, the next step can need an outcome that is older than the latest one.
-    const isOverdue = version.isStrict && (entry.order ?? NEVER) < position.lastOrder;
-    if (isOverdue || !position.wouldOvertake(entry)) return "deliver";
+    if (version.isStrict && (entry.order ?? NEVER) < position.lastOrder) return "deliver";
+    if (!position.wouldOvertake(entry) && !(mayBlock && position.wouldReplaceWinner(entry))) return "deliver";
     if (this.mayHold) return "hold";
     return mayBlock ? "block" : "deliver";
   }

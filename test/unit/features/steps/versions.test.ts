@@ -152,13 +152,14 @@ describe("a deploy", () => {
     expect((await t.stored()).blocked?.message).toContain('step.race("race") with the branch "a"');
   });
 
-  test("that adds a step to the winner of a Promise.race does not let the loser win", async () => {
+  test.each(["quote", "book"])("that adds a step before %s in a Promise.race does not let the loser win", async (expected) => {
     const code = (t: Steps, hasCheck: boolean) =>
       versioned(1, async (step) => {
         const fast = async () => {
-          await step.run("quote", () => {});
-          if (hasCheck) await step.run("check", t.effect("check"));
-          await step.run("book", () => {});
+          for (const name of ["quote", "book"]) {
+            if (hasCheck && name === expected) await step.run("check", t.effect("check"));
+            await step.run(name, () => {});
+          }
           return "fast";
         };
         const slow = async () => await step.sleep("late", "1s").then(() => "slow");
@@ -169,7 +170,7 @@ describe("a deploy", () => {
     await t.pass();
     await t.deploy(code(t, true));
     await t.pack();
-    expect((await t.stored()).blocked).toMatchObject({ expected: "book", called: "check" });
+    expect((await t.stored()).blocked).toMatchObject({ expected, called: "check" });
     expect(new Set(t.done)).toEqual(new Set(["fast"]));
   });
 
