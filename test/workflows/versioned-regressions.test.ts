@@ -95,8 +95,18 @@ const PROGRAMS: Record<string, Program> = {
     seed: 6119,
     unitMs: 100,
     code: [
-      { kind: "step.race", name: "race1", branches: [[{ kind: "run", name: "run2", undo: {} }], [{ kind: "sleep", name: "sleep3", ms: 600 }]] },
-      { kind: "try", name: "try4", body: [{ kind: "run", name: "run5", fails: 1 }], catch: [{ kind: "rollback", name: "rollback6" }], ends: "own error" },
+      {
+        kind: "step.race",
+        name: "race1",
+        branches: [[{ kind: "run", name: "run2", undo: {} }], [{ kind: "sleep", name: "sleep3", ms: 600 }]],
+      },
+      {
+        kind: "try",
+        name: "try4",
+        body: [{ kind: "run", name: "run5", fails: 1 }],
+        catch: [{ kind: "rollback", name: "rollback6" }],
+        ends: "own error",
+      },
     ],
     rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [] }],
     versioning: { declares: [1, 1] },
@@ -104,19 +114,61 @@ const PROGRAMS: Record<string, Program> = {
   "parallel catch blocks finish after their rollbacks": {
     seed: 7930,
     unitMs: 100,
-    code: [{ kind: "loop", name: "loop1", count: 2, isParallel: true, body: [
-      { kind: "try", name: "try2", body: [{ kind: "run", name: "run3", fails: 2, undo: {} }], catch: [{ kind: "rollback", name: "rollback4" }, { kind: "run", name: "run5", ms: 200 }] },
-    ] }],
+    code: [
+      {
+        kind: "loop",
+        name: "loop1",
+        count: 2,
+        isParallel: true,
+        body: [
+          {
+            kind: "try",
+            name: "try2",
+            body: [{ kind: "run", name: "run3", fails: 2, undo: {} }],
+            catch: [
+              { kind: "rollback", name: "rollback4" },
+              { kind: "run", name: "run5", ms: 200 },
+            ],
+          },
+        ],
+      },
+    ],
     rounds: [{ actions: [] }],
     versioning: { declares: [1, 1] },
   },
   "a refunded step that has moved behind its rollback blocks the job": {
     seed: 7086,
     unitMs: 100,
-    code: [{ kind: "run", name: "run1", ms: 700, undo: {}, edit: "moved" }, { kind: "rollback", name: "rollback2" }, { kind: "sleep", name: "sleep3", ms: 500 }],
+    code: [
+      { kind: "run", name: "run1", ms: 700, undo: {}, edit: "moved" },
+      { kind: "rollback", name: "rollback2" },
+      { kind: "sleep", name: "sleep3", ms: 500 },
+    ],
     rounds: [{ actions: [{ afterMs: 800, do: "deploy", ms: 0 }] }],
     versioning: { declares: [1, 1] },
     deadline: 4000,
+  },
+  "a renamed winner behind a removed step does not lose its race in a cancelled job": {
+    seed: 8952,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run1", edit: "removed" },
+      {
+        kind: "Promise.race",
+        name: "race2",
+        branches: [[{ kind: "run", name: "run3", ms: 200 }], [{ kind: "run", name: "run4", edit: "renamed" }]],
+      },
+      { kind: "sleep", name: "sleep5", ms: 1200 },
+    ],
+    rounds: [
+      {
+        actions: [
+          { afterMs: 500, do: "deploy", ms: 0 },
+          { afterMs: 200, do: "cancel" },
+        ],
+      },
+    ],
+    versioning: { declares: [1, 1] },
   },
   "a hand-over repeats no log line": {
     seed: 4133,

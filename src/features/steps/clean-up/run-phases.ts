@@ -27,7 +27,8 @@ export function isQuiet({ outcomes, tasks, waiting, open }: RunParts): boolean {
 export async function enterPhase(run: RunParts, phase: "ending" | "undoing"): Promise<void> {
   const { state, conditions, sideCalls } = run;
   // A replay that stopped short of its last outcome must not deliver it after all.
-  if (state.phase === "collecting") run.outcomes.keepOnly(({ entry }) => entry.kind === "undo");
+  if (state.phase === "collecting" || state.phase === "stopped")
+    run.outcomes.keepOnly(({ entry }) => entry.kind === "undo");
   Object.assign(state, { phase, endCauses: run.causes.chain() });
   const isSettled = () =>
     state.phase === phase && isQuiet(run) && (phase === "undoing" || (state.root.shields === 0 && !isBehind(state)));

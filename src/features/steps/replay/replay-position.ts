@@ -42,9 +42,8 @@ export class ReplayPosition {
   readonly #staggered = new Set<number>();
   /** The steps that have a running child or owe an undo, by their race. */
   readonly #unfinished = new Map<string, string[]>();
-  /** The `order` of each uncalled rollback, and step with an undo, that unchanged code comes to. */
-  readonly #rollbacks = new Map<string, number>();
-  readonly #undoable = new Map<string, number>();
+  /** The uncalled outcomes that unchanged code comes to, in their order. Only a replay that is behind needs them. */
+  #ahead: Map<string, StepEntry> | undefined;
   #storedOrders = 0;
   /** Like `lastOrder`, without the outcomes that are new in this run. */
   lastStoredOrder = 0;
@@ -126,8 +125,7 @@ export class ReplayPosition {
     if (entry === undefined) return undefined;
     this.uncalled.delete(name);
     this.expected.delete(name);
-    this.#rollbacks.delete(name);
-    this.#undoable.delete(name);
+    this.#ahead?.delete(name);
     if (isCalledByHandler(this.#journal, entry)) this.#follow(entry, -1);
     return entry;
   }
@@ -141,19 +139,26 @@ export class ReplayPosition {
     return (after < latest || this.#staggered.has(latest)) && this.#hasFollowers(latest);
   }
 
-  /** Whether an expected step ran beside this one and ended first, as the winner of a race does. */
-  wouldReplaceWinner({ after, order = 0 }: StepEntry): boolean {
-    for (const other of this.expected.values()) {
-      const endedAt = other.order ?? order;
-      if (after < endedAt && endedAt < order && isCalledByHandler(this.#journal, other)) return true;
+  /**
+   * Whether this outcome would mislead a handler that has skipped an earlier one. The skipped step may have won a race
+   * against this one, or one of them is a rollback and the other has an undo.
+   */
+  wouldMislead({ kind, undo, after, order = 0 }: StepEntry): boolean {
+    this.#ahead ??= new Map(
+      [...this.expected.keys(), ...[...this.#successors.values()].flat()]
+        .flatMap((name) => {
+          const entry = this.uncalled.get(name);
+          return entry?.order !== undefined && isCalledByHandler(this.#journal, entry) ? [[name, entry] as const] : [];
+        })
+        .sort(([, a], [, b]) => (a.order ?? 0) - (b.order ?? 0)),
+    );
+    for (const skipped of this.#ahead.values()) {
+      const endedAt = skipped.order ?? 0;
+      if (endedAt >= order) return false;
+      const crossesRollback =
+        kind === "rollback" ? skipped.undo === true : undo === true && skipped.kind === "rollback";
+      if (after < endedAt || crossesRollback) return true;
     }
-    return false;
-  }
-
-  /** Whether a step with an undo has moved across a stored rollback. The handler would be wrong about what is undone. */
-  wouldCrossRollback({ kind, undo, order = 0 }: StepEntry): boolean {
-    if (kind !== "rollback" && undo !== true) return false;
-    for (const skipped of (kind === "rollback" ? this.#undoable : this.#rollbacks).values()) if (skipped < order) return true;
     return false;
   }
 
@@ -175,9 +180,7 @@ export class ReplayPosition {
     if (entry !== undefined) this.expected.set(name, entry);
   }
 
-  #noteSuccessor(name: string, { kind, undo, order, after }: StepEntry): void {
-    if (kind === "rollback" && order !== undefined) this.#rollbacks.set(name, order);
-    if (undo === true && order !== undefined) this.#undoable.set(name, order);
+  #noteSuccessor(name: string, { after }: StepEntry): void {
     if (after === 0) this.expect(name);
     else if (this.#successors.has(after)) this.#successors.get(after)?.push(name);
     else this.#successors.set(after, [name]);

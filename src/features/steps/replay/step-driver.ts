@@ -276,10 +276,10 @@ export class StepDriver {
     const { state } = this.#parts;
     const { position, phase, version } = state;
     const mayBlock = (phase === "forward" || phase === "stopped") && isBehind(state);
-    if (mayBlock && position.wouldCrossRollback(entry)) return "block";
+    if (mayBlock && position.wouldMislead(entry)) return "block";
     // After a retry or a swap of two steps, the next step can need an outcome that is older than the latest one.
     if (version.isStrict && (entry.order ?? NEVER) < position.lastOrder) return "deliver";
-    if (!position.wouldOvertake(entry) && !(mayBlock && position.wouldReplaceWinner(entry))) return "deliver";
+    if (!position.wouldOvertake(entry)) return "deliver";
     if (this.mayHold) return "hold";
     return mayBlock ? "block" : "deliver";
   }

@@ -152,27 +152,30 @@ describe("a deploy", () => {
     expect((await t.stored()).blocked?.message).toContain('step.race("race") with the branch "a"');
   });
 
-  test.each(["quote", "book"])("that adds a step before %s in a Promise.race does not let the loser win", async (expected) => {
-    const code = (t: Steps, hasCheck: boolean) =>
-      versioned(1, async (step) => {
-        const fast = async () => {
-          for (const name of ["quote", "book"]) {
-            if (hasCheck && name === expected) await step.run("check", t.effect("check"));
-            await step.run(name, () => {});
-          }
-          return "fast";
-        };
-        const slow = async () => await step.sleep("late", "1s").then(() => "slow");
-        t.done.push(await Promise.race([fast(), slow()]));
-        await step.wait("packed");
-      });
-    const t = await setup((steps) => code(steps, false));
-    await t.pass();
-    await t.deploy(code(t, true));
-    await t.pack();
-    expect((await t.stored()).blocked).toMatchObject({ expected, called: "check" });
-    expect(new Set(t.done)).toEqual(new Set(["fast"]));
-  });
+  test.each(["quote", "book"])(
+    "that adds a step before %s in a Promise.race does not let the loser win",
+    async (expected) => {
+      const code = (t: Steps, hasCheck: boolean) =>
+        versioned(1, async (step) => {
+          const fast = async () => {
+            for (const name of ["quote", "book"]) {
+              if (hasCheck && name === expected) await step.run("check", t.effect("check"));
+              await step.run(name, () => {});
+            }
+            return "fast";
+          };
+          const slow = async () => await step.sleep("late", "1s").then(() => "slow");
+          t.done.push(await Promise.race([fast(), slow()]));
+          await step.wait("packed");
+        });
+      const t = await setup((steps) => code(steps, false));
+      await t.pass();
+      await t.deploy(code(t, true));
+      await t.pack();
+      expect((await t.stored()).blocked).toMatchObject({ expected, called: "check" });
+      expect(new Set(t.done)).toEqual(new Set(["fast"]));
+    },
+  );
 
   test.each([
     ["a finished step goes on at once", (step: Step) => step.run("first", () => {}), { state: "completed" }],
