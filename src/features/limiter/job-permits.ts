@@ -16,16 +16,16 @@ import type { AttemptContext } from "../worker/attempt.ts";
 import type { Permit, PermitRequest } from "./permit.ts";
 import { RequestOrder, type Turn } from "./request-order.ts";
 import { SharedRefusals } from "./shared-refusals.ts";
-
-/** From this level on, a job has been restarted after a call. Each further restart multiplies its wait. */
-const REPEATED_LEVEL = 2;
-const LEVEL_MAX = 8;
-const WAIT_GROWTH = 4;
-const LONG_WAIT_MS_MIN = 1000;
-const LONG_WAIT_MS_MAX = 3_600_000;
+import { type History, nextLevel, REPEATED_LEVEL, waitOf } from "./wait-policy.ts";
 
 /** How long a job that has no slot to wait in is delayed. */
 const ASIDE_MS = 5000;
+
+/**
+ * After this many permits, a run's parallel steps stop passing the jobs that wait. Fewer would be fairer, but each turn
+ * costs a replay.
+ */
+const PERMITS_PER_TURN = 32;
 
 /** The code that calls a limiter. `run` is `undefined` if it is not a handler. */
 export interface Caller {
@@ -36,6 +36,8 @@ export interface Caller {
 /** A caller, with the permits of the calls that it runs inside. */
 interface NestedCaller extends Caller {
   readonly enclosing: readonly Permit[];
+  /** Whether a parallel step was refused while this call waited for its turn to ask. */
+  readonly followsRefusal?: boolean;
   readonly turn: Turn;
 }
 
@@ -45,15 +47,6 @@ interface Scope {
   readonly refusals: SharedRefusals;
   /** Set once a call was given up because that code has failed. The calls queued behind it are given up too. */
   hasGivenUp?: boolean;
-}
-
-/** What a call's job had done before it. */
-interface History {
-  readonly rank: PermitRequest["rank"];
-  /** Whether it is still started work once it has left its worker, and so goes first in a line. */
-  readonly staysStarted: boolean;
-  /** Whether a restart would repeat a call. */
-  readonly repeats: boolean;
 }
 
 /** Permits whose action has just been called. A limiter that it calls at once is part of the same request. */
@@ -76,6 +69,15 @@ interface Refusal {
   readonly mode: PermitWait["mode"];
 }
 
+type Request = Omit<PermitRequest, "host" | "signal" | "onWait" | "takeSlot"> & Pick<History, "slotNeed">;
+
+/** `ms` is the delay of a refusal. */
+interface Answer {
+  readonly ms: number | undefined;
+  readonly lacksSlot: boolean;
+  readonly hasWaited: boolean;
+}
+
 const byContext = new WeakMap<object, JobPermits>();
 
 export class JobPermits {
@@ -87,6 +89,9 @@ export class JobPermits {
   readonly #context: object;
   /** The granted permits that may not have ended yet. */
   readonly #held = new Set<Permit>();
+  #grantCount = 0;
+  /** The latest refusal that a step got without waiting. The steps that were queued behind it need not ask. */
+  #stepRefusal: { readonly line: Bytes; readonly ms: number } | undefined;
 
   private constructor(context: object) {
     this.#context = context;
@@ -132,10 +137,11 @@ export class JobPermits {
     const scope = this.#scopeOf(run);
     const { ports } = permits[0].source.engine;
     const askedAt = ports.clock.now();
+    const refusalBefore = this.#stepRefusal;
     if (run !== undefined && outer === undefined) await Promise.all([this.#order.enter(turn), scope.order.enter(turn)]);
     const lines = permits.map(({ line }) => line);
     const refusal = scope.refusals.share(lines, askedAt, ports.clock.now());
-    if (refusal === undefined) return await this.#acquire(permits, caller, outer, scope);
+    if (refusal === undefined) return await this.#acquire(permits, { ...caller, followsRefusal: this.#stepRefusal !== refusalBefore }, outer, scope);
     // A caller that retries without a pause must not block the event loop.
     await new Promise<void>((resolve) => ports.later(resolve));
     signal?.throwIfAborted();
@@ -160,9 +166,9 @@ export class JobPermits {
     this.#place ??= run?.host.readPlace().catch(() => undefined);
     const place = await this.#place;
     const level = place?.level ?? 0;
-    const history = outer?.history ?? this.#historyOf(run, scope, place);
+    const history = outer?.history ?? this.#historyOf(permits, caller, scope, place);
     // This job may wait for long. Without a slot to do that in, it would only repeat its calls once more.
-    if (level >= REPEATED_LEVEL && !this.#order.hasHadPermit && (await run?.host.takeWaitingSlot()) === false) {
+    if (level >= REPEATED_LEVEL && !this.#order.hasHadPermit && (await run?.host.takeWaitingSlot("optional")) === false) {
       throw this.#refuse(run, scope, { permit: permits[0], place, ms: ASIDE_MS, level, mustWait: true, mode: "aside" });
     }
     for (const permit of permits) {
@@ -173,10 +179,11 @@ export class JobPermits {
       const wait = waitOf(permit, claim, history, level);
       // An offer also lets a job pass the lines of its other limiters, but not the more urgent jobs in them.
       const yields = claim === "offered" && !usesOffer && (await run?.host.isOutranked(line)) === true;
-      const { ms, lacksSlot } = await acquireFor(caller, scope, permit, {
+      const { ms, lacksSlot } = await this.#ask(caller, scope, permit, {
         ...wait,
         rank: yields ? "new" : claim,
         usesOffer,
+        slotNeed: history.slotNeed,
       });
       if (ms === undefined) continue;
       assertNotSelfBlocked(permit, caller.enclosing);
@@ -195,7 +202,19 @@ export class JobPermits {
     return { permits, history, turn };
   }
 
-  #historyOf(run: CallerRun | undefined, scope: Scope, place: LinePlace | undefined): History {
+  /** Without sharing, a thousand parallel steps would all ask whenever their job resumes for a few permits. */
+  async #ask(caller: NestedCaller, scope: Scope, permit: Permit, request: Request): Promise<Answer> {
+    const { line, source } = permit;
+    // Under `maxWait`, a refusal can make its caller skip the call.
+    const shares = caller.run?.kind === "step" && request.slotNeed === "optional" && !request.usesOffer && !source.settings.hasMaxWait;
+    const last = shares && caller.followsRefusal === true ? this.#stepRefusal : undefined;
+    if (last?.line === line && !permit.isFree) return { ms: last.ms, lacksSlot: false, hasWaited: false };
+    const answer = await acquireFor(caller, scope, permit, request);
+    if (shares && answer.ms !== undefined && !answer.hasWaited) this.#stepRefusal = { line, ms: answer.ms };
+    return answer;
+  }
+
+  #historyOf(permits: readonly Permit[], { run, enclosing }: NestedCaller, scope: Scope, place: LinePlace | undefined): History {
     const repeats = scope.order.hasHadPermit;
     const isFirst = !this.#order.hasHadPermit;
     // A call outside the steps is made again by every replay.
@@ -203,8 +222,18 @@ export class JobPermits {
     const isUnderWay = run?.kind === "step" ? repeats || replaysCall : run?.kind === "clean-up" || !isFirst;
     // The place in the line is good for one permit.
     const staysStarted = run === undefined || isUnderWay || (isFirst && (place?.level ?? 0) > 0);
-    if (this.#holdsPermit() || staysStarted) return { rank: "started", staysStarted, repeats };
-    return { rank: isFirst && place?.isOffered === true ? "offered" : "new", staysStarted, repeats };
+    const isBareCleanUp = run?.kind === "clean-up" && run.scope === this.#context;
+    const slotNeed = repeats || replaysCall || isBareCleanUp ? "required" : "optional";
+    if (!staysStarted && enclosing.length === 0 && this.#hasHadTurn(permits))
+      return { rank: "new", staysStarted, repeats, slotNeed, yieldsTurn: true };
+    if (this.#holdsPermit() || staysStarted) return { rank: "started", staysStarted, repeats, slotNeed };
+    return { rank: isFirst && place?.isOffered === true ? "offered" : "new", staysStarted, repeats, slotNeed };
+  }
+
+  /** Holding another limiter's permit keeps a run first, because that one stays taken while it waits. */
+  #hasHadTurn(permits: readonly Permit[]): boolean {
+    if (this.#grantCount < PERMITS_PER_TURN || !this.#holdsPermit()) return false;
+    return [...this.#held].every((held) => permits.some(({ line }) => line === held.line));
   }
 
   #holdsPermit(): boolean {
@@ -226,6 +255,7 @@ export class JobPermits {
 
   #noteGrant(permits: readonly Permit[], { run, turn }: NestedCaller, scope: Scope): void {
     for (const permit of permits) this.#held.add(permit);
+    this.#grantCount += 1;
     this.#order.noteGrant(turn);
     scope.order.noteGrant(turn);
     for (const { line, source } of permits) {
@@ -249,8 +279,8 @@ async function acquireFor(
   { run, signal }: Caller,
   scope: Scope,
   permit: Permit,
-  request: Omit<PermitRequest, "host" | "signal" | "onWait" | "takeSlot">,
-): Promise<{ readonly ms: number | undefined; readonly lacksSlot: boolean }> {
+  request: Request,
+): Promise<Answer> {
   let hasWaited = false;
   const assertWanted = (): void => {
     scope.hasGivenUp ||= hasWaited && run?.hasFailed() === true;
@@ -264,22 +294,18 @@ async function acquireFor(
   };
   let hasSlot: boolean | undefined;
   const takeSlot = async (): Promise<boolean> => {
-    hasSlot = await run?.host.takeWaitingSlot();
+    // Asks anew, because a job that cannot leave may have taken the last slot meanwhile.
+    if (hasSlot === true) run?.host.returnWaitingSlot();
+    hasSlot = await run?.host.takeWaitingSlot(request.slotNeed);
     return hasSlot !== false;
   };
   try {
     const ms = await permit.acquire({ ...request, host: run?.host, signal, onWait, takeSlot });
     assertWanted();
-    return { ms, lacksSlot: hasSlot === false };
+    return { ms, lacksSlot: hasSlot === false, hasWaited };
   } finally {
     if (hasSlot === true) run?.host.returnWaitingSlot();
   }
-}
-
-/** The level with which a refused job joins its line. */
-function nextLevel({ repeats, staysStarted }: History, level: number): number {
-  if (repeats) return Math.min(Math.max(level, 1) + 1, LEVEL_MAX);
-  return staysStarted ? Math.max(level, 1) : 0;
 }
 
 /** Checked only after the wait, because an outer call that does not await the inner one may end in time. */
@@ -291,19 +317,3 @@ function assertNotSelfBlocked({ line, source }: Permit, enclosing: readonly Perm
   throw new EchoMQError("invalid_option", `${problem}. Move the inner call out, or raise concurrency.`);
 }
 
-/** How long a call waits in place. Without the longer waits, a job whose calls never fit would restart forever. */
-function waitOf(
-  { source }: Permit,
-  rank: PermitRequest["rank"],
-  history: History,
-  level: number,
-): Pick<PermitRequest, "waitMs" | "isPatient"> {
-  if (rank !== "started") {
-    return { waitMs: rank === "new" && source.settings.hasMaxWait ? source.settings.waitMs : 0, isPatient: false };
-  }
-  const waitMs = history.repeats ? source.settings.repeatWaitMs : source.settings.waitMs;
-  if (!history.repeats || level < REPEATED_LEVEL) return { waitMs, isPatient: false };
-  const longMs = Math.min(LONG_WAIT_MS_MAX, Math.max(waitMs, LONG_WAIT_MS_MIN) * WAIT_GROWTH ** (level - 1));
-  // Two jobs that hold each other's permits must not give up at the same moment.
-  return { waitMs: Math.floor(longMs * (1 - source.engine.ports.random() / 4)), isPatient: true };
-}

@@ -46,7 +46,7 @@ export interface PermitRequest {
   readonly waitMs: number;
   readonly isPatient: boolean;
   readonly signal: SignalLike | undefined;
-  /** Called before a new job first waits in place. Returns whether its worker can spare the slot. */
+  /** Called before each wait in place. Returns whether its worker can spare the slot. */
   readonly takeSlot: () => Promise<boolean>;
   /** Called before each wait in place, with its length. */
   readonly onWait: ((ms: number) => void) | undefined;
@@ -75,6 +75,11 @@ export class Permit {
     this.#rates = cost === 0 ? [] : source.settings.rates;
     this.#keys = limiterKeys(line);
     this.#id = id;
+  }
+
+  /** Whether no limit counts it. */
+  get isFree(): boolean {
+    return this.#rates.length === 0 && this.source.settings.concurrency === 0;
   }
 
   get hasEnded(): boolean {
@@ -111,13 +116,11 @@ export class Permit {
         if (this.#isListed) this.#renewLater();
         return undefined;
       }
-      if (isNew) {
-        if (!(await this.#mayWaitInPlace(request))) {
-          waitMs = 0;
-          continue;
-        }
-        [isNew, rank] = [false, "started"];
+      if ((isNew && (await this.#hasQueuedJobs())) || !(await request.takeSlot())) {
+        waitMs = 0;
+        continue;
       }
+      if (isNew) [isNew, rank] = [false, "started"];
       const pollMs = Math.min(POLL_MS_MAX, Math.max(POLL_MS_MIN, Math.floor((clock.now() - startedAt) / 4)));
       const sleepMs = ms > 0 ? Math.min(ms, SLEEP_MS_MAX) : Math.min(pollMs, waitMs);
       // After an early wake-up, the rest of the previous sleep has already been reported.
@@ -172,14 +175,14 @@ export class Permit {
 
   /** A call that no limit counts takes nothing from the jobs that wait, so it may pass them. */
   #rankOf({ rank }: PermitRequest): PermitRequest["rank"] {
-    return this.#rates.length === 0 && this.source.settings.concurrency === 0 ? "started" : rank;
+    return this.isFree ? "started" : rank;
   }
 
   /** Callers that wait in place go first, so a new job may join them only while no job waits in a queue. */
-  async #mayWaitInPlace({ takeSlot }: PermitRequest): Promise<boolean> {
+  async #hasQueuedJobs(): Promise<boolean> {
     const { engine } = this.source;
     const { limiter, key } = parseLine(this.line);
-    return (await readLimiterStatus(engine, limiter, key)).queues.length === 0 && (await takeSlot());
+    return (await readLimiterStatus(engine, limiter, key)).queues.length > 0;
   }
 
   async #sleep(ms: number, signal: SignalLike | undefined): Promise<void> {

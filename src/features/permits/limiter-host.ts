@@ -41,6 +41,9 @@ export interface RefusalWait {
   readonly permit: PermitWait;
 }
 
+/** `required`: leaving the worker would repeat or lose a call, so the job gets even the last slot. */
+export type SlotNeed = "optional" | "required";
+
 /** One attempt's access to its worker. */
 export interface LimiterHost {
   /** The handler is only being replayed by `checkReplay`, so it takes no permits. */
@@ -57,7 +60,7 @@ export interface LimiterHost {
   /** Whether a job of the same lane and a higher priority waits in this line. */
   isOutranked(line: Bytes): Promise<boolean>;
   /** Lets the job wait in its worker slot, unless that would leave none for other work. This ends with the run. */
-  takeWaitingSlot(): Promise<boolean>;
+  takeWaitingSlot(need: SlotNeed): Promise<boolean>;
   /** Reverses one successful {@link LimiterHost.takeWaitingSlot}. */
   returnWaitingSlot(): void;
   /** Extends the job's timeout. */

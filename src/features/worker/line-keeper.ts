@@ -110,9 +110,9 @@ export class LineKeeper extends PeriodicService {
       readPlace: () => this.#readPlace(attempt),
       isOutranked: (line) => isOutrankedIn(engine, line, { id: attempt.id, queueName: queue }),
       // An outdated server cannot set a job aside.
-      takeWaitingSlot: () =>
+      takeWaitingSlot: (need) =>
         Promise.resolve(
-          engine.outdatedServer !== undefined || this.#slots.take(attempt, Math.ceil(concurrency() / batchSize)),
+          engine.outdatedServer !== undefined || this.#slots.take(attempt, Math.ceil(concurrency() / batchSize), need),
         ),
       returnWaitingSlot: () => this.#slots.release(attempt),
       excuse: (ms) => {

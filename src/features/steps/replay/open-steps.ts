@@ -141,7 +141,8 @@ export class OpenSteps {
       this.deadlines.delete(call);
       call.isTimedFromRun ||= deadline !== undefined && "inMs" in deadline;
       const dueAt = deadline && ("atMs" in deadline ? deadline.atMs : Math.min(now + deadline.inMs, MS_MAX));
-      tasks.spawn(tasks.record(call, { ...call.entry, dueAt }));
+      if (this.#isRefusedAgain(call)) call.entry = { ...call.entry, dueAt };
+      else tasks.spawn(tasks.record(call, { ...call.entry, dueAt }));
     }
   }
 
@@ -165,6 +166,12 @@ export class OpenSteps {
     if ((isNamed && !state.position.isBeforeStoredSteps) || call.isStored || state.version.isNumbered)
       tasks.spawn(tasks.record(call, entry));
     else onPass(call, undefined);
+  }
+
+  /** Whether the journal already says that it waits for its limiter. No later run uses such a step's due time. */
+  #isRefusedAgain({ name, entry }: StepCall): boolean {
+    const stored = this.#source.ledger.journal.entries.get(name);
+    return entry.kind === "run" && entry.limiter !== undefined && stored?.limiter === entry.limiter && stored.startedAfter === entry.startedAfter;
   }
 
   #isHandedOver({ entry }: StepCall): boolean {

@@ -91,7 +91,7 @@ function remoteLimiterHost(
     introduce: ({ name, concurrency, rates }) => void call("introduce", { name, concurrency, rates }).catch(() => {}),
     readPlace: () => call("readPlace") as Promise<LinePlace | undefined>,
     isOutranked: (line) => call("isOutranked", line) as Promise<boolean>,
-    takeWaitingSlot: () => call("takeWaitingSlot") as Promise<boolean>,
+    takeWaitingSlot: (need) => call("takeWaitingSlot", need) as Promise<boolean>,
     returnWaitingSlot: () => void call("returnWaitingSlot").catch(() => {}),
     excuse: (ms) => void call("excuse", ms).catch(() => {}),
     noteRefusal: (limiter, wait) => void call("noteRefusal", limiter, wait).catch(() => {}),

@@ -1,6 +1,6 @@
 /** One tenant's started jobs take neither all permits nor all worker slots. */
 
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { LimiterCore } from "../../../../src/features/limiter/limiter.ts";
 import type { Handler } from "../../../../src/features/worker/worker-events.ts";
 import { setup } from "./limited-world.ts";
@@ -35,6 +35,37 @@ describe("a step's first permit", () => {
     await queue("a").addBulk([..."abc"].map((name) => ({ name, data: 3 })));
     await world.advance(9000);
     expect(names().join("")).toBe("aaabbbccc");
+  });
+
+  it("is not requested or stored again for every parallel step whenever the job resumes", async () => {
+    const { world, names, call, work, add, limiterOf } = setup({ rate: { max: 5, duration: "5s" } });
+    const limiter = limiterOf();
+    await add("a", 1, 0);
+    work("a", (_job, context) => {
+      const embed = (at: number) => context.step.run(`embed ${at}`, () => limiter.run(context, () => call(at, 10)));
+      return Promise.all([...Array(100).keys()].map(embed));
+    });
+    await world.advance(1000);
+    const act = vi.spyOn(world.engine, "act");
+    await world.advance(5000);
+    expect(names()).toEqual([...Array(10).keys()]);
+    expect(act.mock.calls.filter(([command]) => command === "PTAKE").length).toBe(6);
+    expect(act.mock.calls.flatMap(([, , args]) => args.filter((word) => word.startsWith("s:embed")))).toHaveLength(5);
+  });
+
+  it.each([{ concurrency: 2 }, { rate: { max: 10, duration: "1s" } }] as const)("lets another tenant interrupt a fan-out under %j", async (limits) => {
+    const { world, names, seen, call, work, queue, limiterOf } = setup(limits);
+    const limiter = limiterOf();
+    await queue("a").add("import", 60, { lane: "acme" });
+    work("a", ({ name, data }, context) => {
+      const embed = (at: number) => context.step.run(`embed ${at}`, () => limiter.run(context, () => call(name, 100)));
+      return Promise.all([...Array(Number(data)).keys()].map(embed));
+    });
+    await world.advance(50);
+    await queue("a").add("urgent", 1, { lane: "globex" });
+    await world.advance(8000);
+    expect([names().length, seen.completed]).toEqual([61, 2]);
+    expect(names().indexOf("urgent")).toBeLessThan(45);
   });
 
   it.each(["an undo", "a call outside the steps"])("goes ahead of more urgent jobs with %s", async (kind) => {
@@ -75,6 +106,38 @@ describe("a worker keeps a slot for other work", () => {
     await world.advance(60_000);
     expect([seen.completed, names().filter((name) => name === 1).length]).toEqual([4, 6]);
     expect(seen.runs).toBeLessThan(20);
+  });
+
+  it.each(["new job", "undo"])("beside started work, for which a waiting %s gives up its slot", async (kind) => {
+    const { world, names, call, work, queue, limiterOf } = setup({ concurrency: 5, maxWait: "1m" });
+    const [open, paused] = [limiterOf("open"), limiterOf("paused")];
+    await paused.pauseFor("3s");
+    await queue("a").addBulk([kind, "started", "other"].map((name) => ({ name, data: 0 })));
+    const handler: Handler = async ({ name }, context) => {
+      if (name === "other") return await call(name);
+      const limited = () => paused.run(context, () => call(name));
+      if (name === "started") await open.run(context, () => call("first", 100));
+      if (name !== "undo") return await limited();
+      await context.step.run("book", () => {}, { undo: limited });
+      throw new Error("no stock");
+    };
+    work("a", handler, { concurrency: 2 });
+    await world.advance(1200);
+    expect(names()).toEqual(["first", "other"]);
+    await world.advance(5000);
+    expect(names().slice(2).map(String).sort()).toEqual(["started", kind].sort());
+  });
+
+  it("unless every job would repeat a call by leaving", async () => {
+    const { world, names, call, work, add, limiterOf } = setup({ rate: { max: 2, duration: "5s" } });
+    const limiter = limiterOf();
+    await add("a", 2, 0);
+    const handler: Handler = async (_job, context) => {
+      for (const name of ["charge", "receipt"]) await limiter.run(context, () => call(name, 100));
+    };
+    work("a", handler, { concurrency: 2 });
+    await world.advance(20_000);
+    expect(names()).toEqual(["charge", "charge", "receipt", "receipt"]);
   });
 
   it("beside new jobs that wait under maxWait, and none of their calls is lost", async () => {
