@@ -8,8 +8,7 @@
 import { isOutage } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Jobs } from "../command/job-commands.ts";
-import type { DeliveryPass } from "./flow-delivery.ts";
-import { deliverSignals } from "./flow-delivery.ts";
+import { deliverAll } from "./flow-delivery.ts";
 import type { JobPlace } from "./job-place.ts";
 
 /**
@@ -38,32 +37,4 @@ export async function flushFinished(
     }
   }
   return found;
-}
-
-interface SharedPass {
-  readonly ended: Promise<DeliveryPass>;
-  hasBegun: boolean;
-}
-
-/** The latest pass over each queue's signal list, until it has ended. */
-const latestPasses = new WeakMap<Engine, Map<string, SharedPass>>();
-
-/**
- * Delivers every entry that a signal list has now. Callers share the next pass, because each of a workflow's parallel
- * calls would otherwise deliver the results of them all.
- */
-function deliverAll(engine: Engine, queue: string): Promise<DeliveryPass> {
-  const passes = latestPasses.get(engine) ?? new Map<string, SharedPass>();
-  latestPasses.set(engine, passes);
-  const latest = passes.get(queue);
-  if (latest?.hasBegun === false) return latest.ended;
-  const begin = (): Promise<DeliveryPass> => {
-    pass.hasBegun = true;
-    return deliverSignals(engine, queue, Number.MAX_SAFE_INTEGER).finally(
-      () => passes.get(queue) === pass && passes.delete(queue),
-    );
-  };
-  const pass = { ended: Promise.resolve(latest?.ended).then(begin, begin), hasBegun: false };
-  passes.set(queue, pass);
-  return pass.ended;
 }

@@ -9,7 +9,6 @@
 import { isOutage } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import { isNodeDown } from "../../core/engine/node-status.ts";
-import { FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
@@ -72,6 +71,34 @@ export async function deliverSignals(engine: Engine, queue: string, limit: numbe
   return { delivered, bad, left, error, further: [...pass.further].map((name) => textOf(name)) };
 }
 
+interface SharedPass {
+  readonly ended: Promise<DeliveryPass>;
+  hasBegun: boolean;
+}
+
+/** The latest pass over each queue's signal list, until it has ended. */
+const latestPasses = new WeakMap<Engine, Map<string, SharedPass>>();
+
+/**
+ * Delivers every entry that a signal list has now. Callers share the next pass, because each of a workflow's parallel
+ * calls would otherwise deliver the results of them all.
+ */
+export function deliverAll(engine: Engine, queue: string): Promise<DeliveryPass> {
+  const passes = latestPasses.get(engine) ?? new Map<string, SharedPass>();
+  latestPasses.set(engine, passes);
+  const latest = passes.get(queue);
+  if (latest?.hasBegun === false) return latest.ended;
+  const begin = (): Promise<DeliveryPass> => {
+    pass.hasBegun = true;
+    return deliverSignals(engine, queue, Number.MAX_SAFE_INTEGER).finally(
+      () => passes.get(queue) === pass && passes.delete(queue),
+    );
+  };
+  const pass = { ended: Promise.resolve(latest?.ended).then(begin, begin), hasBegun: false };
+  passes.set(queue, pass);
+  return pass.ended;
+}
+
 /**
  * Delivers what an operator's action left in a signal list, and the failures that follow from it, because the queue may
  * have no worker. Never throws: the entries stay for a relay.
@@ -81,10 +108,9 @@ export async function flushSignals(engine: Engine, queue: string): Promise<void>
   let passes = 0;
   for (const name of queues) {
     queues.delete(name);
-    const pass = await deliverSignals(engine, name, FLOW_JOBS_MAX).catch(() => NOTHING);
+    const pass = await deliverAll(engine, name).catch(() => NOTHING);
     if (++passes === FLUSH_PASSES_MAX) return;
     for (const further of pass.further) queues.add(further);
-    if (pass.delivered >= FLOW_JOBS_MAX && pass.error === undefined) queues.add(name);
   }
 }
 
