@@ -13,6 +13,7 @@ import { selectRows } from "../runner/options.mjs";
 import { runRows } from "../runner/run-rows.mjs";
 import { compare, guardTable, isWithinBaseline } from "./compare.mjs";
 import { featureCosts } from "./feature-costs.mjs";
+import { growthCosts } from "./growth-costs.mjs";
 
 const BASELINE = new URL("baseline.json", import.meta.url);
 const SERVERS = ["lua", "native"];
@@ -48,10 +49,14 @@ async function measureTraffic(options) {
   return { measured, lacking, hasFailed };
 }
 
-/** Runs no timed rounds, so a busy machine gives the same figures. A row is a feature. */
+/** Runs no timed rounds, so a busy machine gives the same figures. A row is a feature, or `growth`. */
 async function countInstructions({ column, row }) {
   const countsInstructions = spawnSync("valgrind", ["--version"]).status === 0;
-  const measured = await countFeatures(column, { names: row, countsInstructions });
+  const names = row?.filter((name) => name !== "growth");
+  const measured = {
+    ...(names?.length !== 0 && (await countFeatures(column, { names, countsInstructions }))),
+    ...((row?.includes("growth") ?? true) && (await growthCosts())),
+  };
   const lacking = countsInstructions ? [] : ["Instructions were not counted: Valgrind is not installed."];
   return { measured, lacking, hasFailed: false };
 }

@@ -8,93 +8,95 @@ import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Queue, Worker } from "../../dist/index.js";
 import { startBenchServer } from "../bench-server.mjs";
-import { startMeter } from "../meter.mjs";
+import { percentile, startMeter } from "../meter.mjs";
+import { startWorkflows, storing, WORKFLOWS } from "../steps/growing-workflows.mjs";
 import { table, whole } from "../steps/table.mjs";
-import { infoOf } from "../wire.mjs";
+import { Exchange, infoOf } from "../wire.mjs";
 
-const times = (length, make) => Array.from({ length }, (_, at) => make(at));
-const page = (queueName) => ({ queueName, name: "page", data: {} });
-const calls =
-  (queueName) =>
-  (size, { step }) =>
-    Promise.all(times(size, (at) => step.call(`page-${at}`, page(queueName))));
-
-/** The smaller size of each row, and its workflow. */
-const ROWS = {
-  turns: [
-    30,
-    async (size, { step }) => {
-      for (let turn = 0; turn < size; turn++) {
-        await step.run(`model-${turn}`, () => "x".repeat(20_000));
-        await step.sleep(`pause-${turn}`, 30);
-      }
-    },
-  ],
-  "children.run": [
-    100,
-    (size, { children }) => children.run(Object.fromEntries(times(size, (at) => [`page-${at}`, page("flows")]))),
-  ],
-  calls: [100, calls("flows")],
-  "calls across queues": [100, calls("pages")],
-  undos: [
-    100,
-    async (size, { step }) => {
-      for (let at = 0; at < size; at++) await step.run(`book-${at}`, () => at, { undo() {} });
-      await step.rollback("all");
-    },
-  ],
-  "race branches": [
-    100,
-    (size, { step }) =>
-      step.race(
-        "race",
-        Object.fromEntries(times(size, (at) => [at, () => step.sleep(`sleep-${at}`, 500 + at * 1000)])),
-      ),
-  ],
-};
+const REPLAYS = 30;
+const HEADINGS = ["Work", "Size", "Runs", "Traffic, kB", "Server CPU, ms", "Client CPU, ms", "Longest call, ms"];
 
 const { values } = parseArgs({ options: { quick: { type: "boolean" }, row: { type: "string", multiple: true } } });
-const names = values.row ?? Object.keys(ROWS);
-const unknown = names.find((name) => !Object.hasOwn(ROWS, name));
-if (unknown !== undefined) throw new Error(`--row must be one of ${Object.keys(ROWS).join(", ")}, not ${unknown}.`);
+const names = values.row ?? Object.keys(WORKFLOWS);
+const unknown = names.find((name) => !Object.hasOwn(WORKFLOWS, name));
+if (unknown !== undefined)
+  throw new Error(`--row must be one of ${Object.keys(WORKFLOWS).join("; ")}, not ${unknown}.`);
+const scale = values.quick ? 0.1 : 1;
 
-const server = await startBenchServer();
-const options = { connection: server.url, concurrency: 25 };
-const handlers = {
-  page: () => pause(200 + Math.random() * 400, "x".repeat(1000)),
-  async flow({ data, token }, context) {
-    await context.step.version(1);
-    await ROWS[data.row][1](data.size, context);
-    return token;
-  },
-};
+const server = await startBenchServer(["--slowlog-log-slower-than", "1000", "--slowlog-max-len", "10000"]);
+const exchange = await Exchange.open(server.url);
 const queue = new Queue("flows", { connection: server.url });
-const workers = ["flows", "flows", "pages", "pages"].map((name) => new Worker(name, handlers, options));
+const workers = [];
+const run = startWorkflows({ queue, pause, startWorker });
+
+function startWorker(name, handlers, options) {
+  workers.push(new Worker(name, handlers, { ...options, connection: server.url }));
+  return workers.at(-1);
+}
 
 async function traffic() {
   const stats = await infoOf(server.url, "stats");
   return Number(stats.total_net_input_bytes) + Number(stats.total_net_output_bytes);
 }
 
-async function measure(row, size) {
+/** `work` resolves to the number of the workflow's runs. */
+async function measure(name, size, work) {
+  await exchange.ask("SLOWLOG", "RESET");
   const before = await traffic();
   const read = startMeter(server.pid);
-  const runs = await queue.addAndWait("flow", { row, size }, { timeout: "5m" });
+  const runs = await work();
   const { clientUs, serverUs } = read(1);
-  return [row, ...[size, runs, ((await traffic()) - before) / 1000, serverUs / 1000, clientUs / 1000].map(whole)];
+  const figures = [size, runs, ((await traffic()) - before) / 1000, serverUs / 1000, clientUs / 1000];
+  const longestUs = Math.max(0, ...(await exchange.ask("SLOWLOG", "GET", "-1")).map(([, , us]) => us));
+  return [name, ...figures.map(whole), longestUs === 0 ? "under 1" : (longestUs / 1000).toFixed(1)];
+}
+
+async function measureReads(size) {
+  const rows = [];
+  const inspect = async (id) => {
+    for (const [method, ...args] of [["searchJobs"], ["explain", id], ["getSteps", id]]) {
+      const read = () => queue[method](...args).then(() => 0);
+      await read();
+      rows.push(await measure(`${method}, results of 20 kB`, size, read));
+    }
+  };
+  await run(storing(queue, inspect), size);
+  return rows;
+}
+
+/** The median CPU time of a resumption, from the end of one replay to that of the next, for each stored step. */
+async function replayedStepUs(size, bytes) {
+  const samples = [];
+  let read;
+  const workflow = async (_size, { step }) => {
+    for (let at = 0; at < size; at++) await step.run(`step-${at}`, () => "x".repeat(bytes));
+    if (read !== undefined) samples.push(read(size).clientUs);
+    read = startMeter(0);
+    for (let at = 0; at < REPLAYS; at++) await step.sleep(`pause-${at}`, 20);
+  };
+  await run({ run: workflow }, size);
+  return whole(percentile(samples, 0.5));
 }
 
 try {
   const rows = [];
-  for (const row of names) {
-    const size = ROWS[row][0] / (values.quick ? 10 : 1);
+  for (const name of names) {
+    const workflow = WORKFLOWS[name];
     // Loads the scripts.
-    await measure(row, 3);
-    rows.push(await measure(row, size), await measure(row, 10 * size));
+    await run(workflow, 3);
+    for (const size of [1, 10].map((times) => Math.round(workflow.size * times * scale)))
+      rows.push(await measure(name, size, () => run(workflow, size)));
   }
-  console.log(table(["Workflow", "Size", "Runs", "Traffic, kB", "Server CPU, ms", "Client CPU, ms"], rows));
+  if (values.row === undefined) rows.push(...(await measureReads(750 * scale)));
+  console.log(table(HEADINGS, rows));
   console.log("\nA turn stores 20 kB and sleeps. A child takes 200 to 600 ms and returns 1 kB, and 50 run at once.");
+  console.log("Messages have 1 kB and a key, and all arrive before the job starts.");
+  if (values.row === undefined) {
+    const [small, large] = [await replayedStepUs(1000 * scale, 100), await replayedStepUs(500 * scale, 20_000)];
+    console.log(`\nWorker CPU per replayed step: ${small} µs with a result of 100 bytes, and ${large} µs with 20 kB.`);
+  }
 } finally {
   await Promise.all([queue, ...workers].map((client) => client.close()));
+  exchange.close();
   await server.stop();
 }

@@ -1,0 +1,122 @@
+/** A workflow for each quantity that can grow. The growth suite times them, and the guard counts their costs. */
+
+import { signal } from "../meter.mjs";
+
+const RESULT = "x".repeat(20_000);
+const PAGE = "x".repeat(1000);
+
+const times = (length, make) => Array.from({ length }, (_, at) => make(at));
+const page = (queueName, at) => ({ queueName, name: "page", data: { ms: 200 + ((at * 137) % 400) } });
+const calls =
+  (queueName) =>
+  (size, { step }) =>
+    Promise.all(times(size, (at) => step.call(`page-${at}`, page(queueName, at))));
+
+/**
+ * `size` is the smaller of a row's two sizes. With `message`, which names them, the job starts with that many unread
+ * messages. `run` returns false if it leaves work to a successor.
+ */
+export const WORKFLOWS = {
+  turns: {
+    size: 30,
+    async run(size, { step }) {
+      for (let turn = 0; turn < size; turn++) {
+        await step.run(`model-${turn}`, () => RESULT);
+        await step.sleep(`pause-${turn}`, 30);
+      }
+    },
+  },
+  "children.run": {
+    size: 100,
+    run: (size, { children }) =>
+      children.run(Object.fromEntries(times(size, (at) => [`page-${at}`, page("flows", at)]))),
+  },
+  calls: { size: 100, run: calls("flows") },
+  "calls across queues": { size: 100, run: calls("pages") },
+  undos: {
+    size: 100,
+    async run(size, { step }) {
+      for (let at = 0; at < size; at++) await step.run(`book-${at}`, () => at, { undo() {} });
+      await step.rollback("all");
+    },
+  },
+  "race branches": {
+    size: 100,
+    run: (size, { step }) =>
+      step.race(
+        "race",
+        Object.fromEntries(times(size, (at) => [at, () => step.sleep(`sleep-${at}`, 500 + at * 1000)])),
+      ),
+  },
+  "messages, parallel waits": {
+    size: 100,
+    message: (at) => `reply-${at}`,
+    run: (size, { step }) => Promise.all(times(size, (at) => step.wait(`reply-${at}`))),
+  },
+  "messages, a sleep after each": {
+    size: 20,
+    message: () => "event",
+    async run(size, { step }) {
+      for (let at = 0; at < size; at++) {
+        await step.wait(`event-${at}`, { for: "event" });
+        await step.sleep(`pause-${at}`, 10);
+      }
+    },
+  },
+  "messages, a restart after each": {
+    size: 50,
+    message: () => "event",
+    run: async (_size, { step }) => (await step.wait("event")).data.isLast || (await step.restart()),
+  },
+  "messages, a successor for each": {
+    size: 50,
+    message: () => "event",
+    run: async (_size, { step }) => (await step.wait("event")).data.isLast,
+  },
+};
+
+/**
+ * Starts two workers for each of the queues `flows` and `pages`. Returns a function that runs a workflow to its end,
+ * and resolves to the number of its runs.
+ */
+export function startWorkflows({ queue, startWorker, pause }) {
+  let current;
+  const handlers = {
+    page: ({ data }) => pause(data.ms).then(() => PAGE),
+    async flow(_job, context) {
+      current.runs += 1;
+      await context.step.version(1);
+      return (await current.run(current.size, context)) !== false;
+    },
+  };
+  for (const name of ["flows", "flows", "pages", "pages"]) {
+    startWorker(name, handlers, { concurrency: 25 })
+      .on("completed", (_job, isDone) => isDone === true && current.tell())
+      .on("failed", (_job, error) => current.tell(Promise.reject(error)));
+  }
+  return async ({ run, message }, size) => {
+    current = { run, size, runs: 0, ...signal() };
+    await (message === undefined ? queue.add("flow", {}) : sendBacklog(queue, times(size, message)));
+    await current.heard;
+    return current.runs;
+  };
+}
+
+async function sendBacklog(queue, names) {
+  await queue.pause();
+  for (const [at, name] of names.entries()) {
+    const data = { text: PAGE, isLast: at === names.length - 1 };
+    await queue.send("mailbox", name, data, { key: `key-${at}`, add: { name: "flow", data: {} } });
+  }
+  await queue.resume();
+}
+
+/** A workflow that stores `size` results of 20 kB, and calls `inspect` with its ID before it ends. */
+export function storing(queue, inspect) {
+  return {
+    async run(size, { step }) {
+      for (let at = 0; at < size; at++) await step.run(`model-${at}`, () => RESULT);
+      await inspect((await queue.searchJobs()).jobs[0].id);
+    },
+  };
+}
