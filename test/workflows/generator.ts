@@ -181,7 +181,7 @@ class Generator {
   }
 
   #withLargeJournal(code: Code): Pick<Program, "code" | "stepCacheBytes"> {
-    const cache = this.#draw.oneOf({}, {}, { stepCacheBytes: 0 }, { stepCacheBytes: 50_000 });
+    const cache = this.#draw.oneOf({}, {}, { stepCacheBytes: 0 }, { stepCacheBytes: 34_500 });
     return { code: [{ kind: "run", name: this.#name("run"), returns: "large" }, ...code], ...cache };
   }
 

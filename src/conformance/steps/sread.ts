@@ -27,7 +27,7 @@ export const sreadScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "sread_brief",
-    contract: "With `brief`, a journal that is marked as large is returned without its steps.",
+    contract: "With `brief`, a journal that is marked as large, or has 8 KiB of messages, is returned without its steps.",
     async run(t) {
       const id = await withStep(t);
       const read = async () =>
@@ -37,6 +37,9 @@ export const sreadScenarios: readonly ScenarioDraft[] = [
       same(await read(), ["1", "done", "s:a", "writes"], "a small journal");
       await t.act("SSAVE", [id, "1", "2", "w:large", "stamp"]);
       same(await read(), ["1", "2", "brief", "stamp", "w:large", "writes"], "a large journal");
+      await t.act("SSAVE", [id, "1", "3", "w:large", ""]);
+      await t.act("SSEND", [id, "note", "x".repeat(8192), ""]);
+      same((await read()).filter((word) => word === "brief" || word.includes(":")), ["brief"], "a large mailbox");
     },
   },
   {

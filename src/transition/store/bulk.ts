@@ -92,6 +92,42 @@ export function writePairs(s: Server, key: Bytes, pairs: Bytes[]): void {
   }
 }
 
+/** Returns alternating fields and values for those of the fields that a hash has. */
+export function readPairs(s: Server, key: Bytes, fields: Bytes[]): Bytes[] {
+  const pairs: Bytes[] = [];
+  const stop = fields.length;
+  let part: Bytes[] = [];
+  for (let i = 0; i < stop; i += 1) {
+    part[part.length] = fields[i];
+    if (part.length >= SPREAD_MAX || i === stop - 1) {
+      const values = s.call("HMGET", key, ...part);
+      const count = part.length;
+      for (let at = 0; at < count; at += 1) {
+        const value = values[at];
+        if (value !== false) {
+          pairs[pairs.length] = part[at];
+          pairs[pairs.length] = value;
+        }
+      }
+      part = [];
+    }
+  }
+  return pairs;
+}
+
+/** Deletes fields of a hash. */
+export function deleteFields(s: Server, key: Bytes, fields: Bytes[]): void {
+  const stop = fields.length;
+  let part: Bytes[] = [];
+  for (let i = 0; i < stop; i += 1) {
+    part[part.length] = fields[i];
+    if (part.length >= SPREAD_MAX || i === stop - 1) {
+      s.call("HDEL", key, ...part);
+      part = [];
+    }
+  }
+}
+
 /** Deletes keys and returns how many existed. `UNLINK` frees memory in the background. */
 export function deleteKeys(s: Server, command: "DEL" | "UNLINK", toDelete: Bytes[]): number {
   const stop = toDelete.length;

@@ -7,7 +7,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { Argument, Server } from "../server.ts";
-import { addMembers, writePairs } from "./bulk.ts";
+import { addMembers, deleteFields, readPairs, writePairs } from "./bulk.ts";
 import { ensureOpenCount } from "./flows/children.ts";
 import { clearField, orEmpty, readField, wholeOr, writeField, writeFields } from "./job.ts";
 import { blockedKey, sentKey, stepsKey } from "./keys.ts";
@@ -22,6 +22,9 @@ export const MESSAGE_BYTES_MAX = 16777216;
 
 /** How many of a job's latest message keys are remembered. */
 const MESSAGE_KEYS_MAX = 10000;
+
+/** From this size on, the messages alone make a journal large. */
+const LARGE_MAILBOX_BYTES = 8192;
 
 /** Whether the job's handler has started a step. */
 export function hasStarted(steps: Bytes | false): boolean {
@@ -87,7 +90,8 @@ export function readJournalHeaders(s: Server, row: Bytes): Bytes[] {
 
 /** Whether its workers read the journal in pages. */
 export function isLargeJournal(s: Server, row: Bytes): boolean {
-  return s.call("HEXISTS", stepsKey(row), "w:large") === 1;
+  const marks = s.call("HMGET", stepsKey(row), "w:large", "buffered_bytes");
+  return marks[0] !== false || wholeOr(s, marks[1], 0) >= LARGE_MAILBOX_BYTES;
 }
 
 /** Like {@link readJournal}, for the counters and marks that a run needs. Add any new one here. */
@@ -128,7 +132,7 @@ export function readJournalMarks(s: Server, row: Bytes): Bytes[] {
   return pairs;
 }
 
-/** Whether the journal is a hash of at most `fieldsMax` fields, and not marked as large. Never raises. */
+/** Whether the journal is a hash of at most `fieldsMax` fields, and not large. Never raises. */
 export function isSmallJournal(s: Server, row: Bytes, fieldsMax: number): boolean {
   return s.holds(stepsKey(row)) === "hash" && s.call("HLEN", stepsKey(row)) <= fieldsMax && !isLargeJournal(s, row);
 }
@@ -163,25 +167,26 @@ export function deleteFromJournal(s: Server, row: Bytes, field: Bytes): void {
   s.call("HINCRBY", journal, "buffered_bytes", 0 - message.length);
 }
 
-/** Returns the fields and values that outlast a restart: the mailbox, the lowest version and the next epoch. */
+/** Returns the fields and values that outlast a restart: the mailbox's counters, the lowest version and the next epoch. */
 export function readLastingFields(s: Server, row: Bytes): Bytes[] {
   const journal = stepsKey(row);
-  const kept: Bytes[] = ["epoch", s.text(wholeOr(s, s.call("HGET", journal, "epoch"), 0) + 1)];
-  for (const field of s.call("HKEYS", journal)) {
-    const isCounter = field === "sent" || field === "buffered" || field === "buffered_bytes" || field === "version";
-    const value =
-      isCounter || field === "w:lowest" || field.slice(0, 2) === "m:" ? s.call("HGET", journal, field) : false;
-    if (value !== false) {
-      kept[kept.length] = field;
-      kept[kept.length] = value;
-    }
-  }
+  const kept = readPairs(s, journal, ["sent", "buffered", "buffered_bytes", "version", "w:lowest"]);
+  kept[kept.length] = "epoch";
+  kept[kept.length] = s.text(wholeOr(s, s.call("HGET", journal, "epoch"), 0) + 1);
   return kept;
 }
 
-/** Replaces the journal with the reply of {@link readLastingFields}. */
+/** Replaces all but the messages with the reply of {@link readLastingFields}. */
 export function resetJournal(s: Server, row: Bytes, kept: Bytes[]): void {
-  s.call("DEL", stepsKey(row));
+  const journal = stepsKey(row);
+  if (wholeOr(s, s.call("HGET", journal, "buffered"), 0) === 0) s.call("DEL", journal);
+  else {
+    const others: Bytes[] = [];
+    for (const field of s.call("HKEYS", journal)) {
+      if (field.slice(0, 2) !== "m:") others[others.length] = field;
+    }
+    deleteFields(s, journal, others);
+  }
   writeJournal(s, row, kept);
 }
 
@@ -200,18 +205,16 @@ export interface Mailbox {
 /** Returns the buffered messages from number `first` on, or `false` if there are none. */
 export function readMailbox(s: Server, row: Bytes, first: number): Mailbox | false {
   const journal = stepsKey(row);
-  const messages: Bytes[] = [];
-  let bytes = 0;
+  const fields: Bytes[] = [];
   for (const field of s.call("HKEYS", journal)) {
-    const isWanted = field.slice(0, 2) === "m:" && wholeOr(s, field.slice(2), 0) >= first;
-    const message = isWanted ? s.call("HGET", journal, field) : false;
-    if (message !== false) {
-      messages[messages.length] = field;
-      messages[messages.length] = message;
-      bytes += message.length;
-    }
+    const isWanted = field.slice(0, 2) === "m:" && (first === 0 || wholeOr(s, field.slice(2), 0) >= first);
+    if (isWanted) fields[fields.length] = field;
   }
-  if (messages.length === 0) return false;
+  if (fields.length === 0) return false;
+  const messages = readPairs(s, journal, fields);
+  const messagesStop = messages.length;
+  let bytes = 0;
+  for (let i = 1; i < messagesStop; i += 2) bytes += messages[i].length;
   const ranked = s.call("ZRANGE", sentKey(row), 0, -1, "WITHSCORES");
   const messageKeys: (Bytes | number)[] = [];
   const stop = ranked.length;
@@ -223,16 +226,25 @@ export function readMailbox(s: Server, row: Bytes, first: number): Mailbox | fal
   return { messages, count: messages.length / 2, bytes, sent, messageKeys };
 }
 
-/** Moves the messages that {@link readMailbox} has read to a new job. Their old job may have been deleted since. */
+/** Deletes the messages that {@link readMailbox} has read, unless their job has been deleted since. @cold */
+function deleteMailbox(s: Server, row: Bytes, mailbox: Mailbox): void {
+  const journal = stepsKey(row);
+  if (s.call("EXISTS", journal) === 0) return;
+  const messages = mailbox.messages;
+  const fields: Bytes[] = [];
+  const stop = messages.length;
+  for (let i = 0; i < stop; i += 2) fields[fields.length] = messages[i];
+  deleteFields(s, journal, fields);
+  s.call("HINCRBY", journal, "buffered", 0 - mailbox.count);
+  s.call("HINCRBY", journal, "buffered_bytes", 0 - mailbox.bytes);
+}
+
+/** Moves the messages that {@link readMailbox} has read to a new job. */
 export function moveMailbox(s: Server, from: Bytes, to: Bytes, mailbox: Mailbox): void {
   writeField(s, to, "steps", ONLY_MESSAGES);
   createJournal(s, to);
-  const messages = mailbox.messages;
-  const stop = messages.length;
-  for (let i = 0; i < stop; i += 2) {
-    deleteFromJournal(s, from, messages[i]);
-    s.call("HSET", stepsKey(to), messages[i], messages[i + 1]);
-  }
+  deleteMailbox(s, from, mailbox);
+  writeJournal(s, to, mailbox.messages);
   s.call("HSET", stepsKey(to), "sent", mailbox.sent, "buffered", mailbox.count, "buffered_bytes", mailbox.bytes);
   addMembers(s, sentKey(to), mailbox.messageKeys);
 }
@@ -255,8 +267,8 @@ export function appendMailbox(s: Server, from: Bytes, to: Bytes, mailbox: Mailbo
   let first = last;
   for (let i = 0; i < stop; i += 2) first = Math.min(first, wholeOr(s, messages[i].slice(2), 0));
   const shift = wholeOr(s, s.call("HGET", journal, "sent"), 0) + 1 - first;
+  deleteMailbox(s, from, mailbox);
   for (let i = 0; i < stop; i += 2) {
-    deleteFromJournal(s, from, messages[i]);
     s.call("HSET", journal, `m:${s.text(wholeOr(s, messages[i].slice(2), 0) + shift)}`, messages[i + 1]);
   }
   s.call("HSET", journal, "sent", last + shift);

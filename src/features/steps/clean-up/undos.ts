@@ -41,7 +41,10 @@ export class Undos {
 
   /** The steps that may have something to undo in some scopes. */
   within(scopes: readonly Scope[]): StepCall[] {
-    return [...this.#declared.values()].filter((call) => scopes.some((scope) => call.scope.isWithin(scope)));
+    const wanted = new Set(scopes);
+    const isWanted = (scope: Scope | undefined): boolean =>
+      scope !== undefined && (wanted.has(scope) || isWanted(scope.parent));
+    return [...this.#declared.values()].filter(({ scope }) => isWanted(scope));
   }
 
   /** Those of the named steps that may have something to undo. */

@@ -8,10 +8,11 @@
 import type { Clock } from "../../../core/engine/ports.ts";
 import { PARKED_AT } from "../../../protocol/score.ts";
 import type { PermitWait } from "../../retry/control-error.ts";
-import type { Journal, Message, StepEntry } from "../journal/journal.ts";
+import { counterOf, type Journal, type Message, type StepEntry } from "../journal/journal.ts";
 import type { CancelPlace, PollRequest, Signals, Suspension } from "../journal/step-commands.ts";
 import { hasChildren, outlastsCancel, type StepCall } from "../replay/step-call.ts";
 import { endedCall } from "./child-outcome.ts";
+import { Inbox } from "./inbox.ts";
 
 /** How often a job that stays active looks for messages and child outcomes. Messages are also announced. */
 const MESSAGE_POLL_MS = 1000;
@@ -50,13 +51,14 @@ export interface RunActivity {
 export class WaitingSteps {
   readonly calls: Set<StepCall> = new Set();
   /** The number of the last message that was read. */
-  seen = 0;
-  /** Whether the snapshot is out of date, and no new one has been requested. */
-  isStale = true;
+  #seen = 0;
+  /** Whether the snapshot has later messages that were not read. */
+  #hasBacklog = false;
+  #isOutdated = true;
   /** The journal when the run began. It has the times at which children finished while the job was suspended. */
-  journalFields: Journal["fields"] = new Map();
+  #journalFields: Journal["fields"] = new Map();
   readonly #clock: Clock;
-  #messages: Message[] = [];
+  readonly #inbox = new Inbox();
   #children: Signals["children"] = new Map();
   #ownChildren: Signals["ownChildren"];
   #stillStopping = new Set<string>();
@@ -77,11 +79,26 @@ export class WaitingSteps {
     return this.#serverAt + this.#clock.now() - this.#clientAt;
   }
 
+  /** Whether the snapshot is out of date and no new one has been requested, or a wait needs more of its messages. */
+  get isStale(): boolean {
+    return this.#isOutdated || (this.#hasBacklog && this.#lacksMessage);
+  }
+
+  set isStale(value: boolean) {
+    this.#isOutdated = value;
+  }
+
+  get #lacksMessage(): boolean {
+    for (const call of this.calls) if (call.request.kind === "wait" && !this.#messageFor(call)) return true;
+    return false;
+  }
+
   get pollRequest(): PollRequest {
     const calls = [...this.calls];
     const childIds = calls.flatMap(({ entry }) => entry.child?.id ?? []);
     return {
-      seen: this.seen,
+      seen: this.#seen,
+      inbox: { size: this.#inbox.size, wantsMore: this.#lacksMessage },
       childIds,
       wantsTimes: this.#hasWorked || calls.length > 1 || calls.some(hasDeadline),
       wantsOwnChildren: calls.some(({ entry }) => entry.kind === "children"),
@@ -117,10 +134,22 @@ export class WaitingSteps {
     return { version: this.#version, dueAt, hasChildren: [...this.calls].some(hasChildren), ...waits };
   }
 
+  /** Takes the journal as the first snapshot, if it was read at the server time `now`. */
+  load(journal: Journal, now: number | undefined): void {
+    this.#journalFields = journal.fields;
+    if (now === undefined) return;
+    const { messages } = journal;
+    this.update({ now, version: counterOf(journal, "version"), messages, children: new Map(), ownChildren: undefined });
+    this.#hasBacklog = messages.length < counterOf(journal, "buffered");
+    if (!this.#hasBacklog) this.#seen = counterOf(journal, "sent");
+    this.#isOutdated = false;
+  }
+
   update({
     now,
     version,
     messages,
+    backlogAfter,
     children,
     ownChildren,
     stillStopping,
@@ -131,8 +160,9 @@ export class WaitingSteps {
     this.#children = children;
     this.#ownChildren = ownChildren;
     this.#stillStopping = new Set(stillStopping);
-    this.#messages.push(...messages);
-    this.seen = Math.max(this.seen, messages.at(-1)?.number ?? 0);
+    for (const message of messages) this.#inbox.add(message);
+    this.#seen = Math.max(this.#seen, backlogAfter ?? messages.at(-1)?.number ?? 0);
+    this.#hasBacklog = backlogAfter !== undefined;
   }
 
   /** Lets the waits of `context.children` end on this snapshot, although children are pending. */
@@ -152,7 +182,8 @@ export class WaitingSteps {
    * delivered. If the run is late, it also leaves the other branches as much time as they would have had.
    */
   takeEnded({ isStoring, hasTasks, cancel }: RunActivity): EndedWait[] {
-    const all = [...this.calls].flatMap((call) => this.#endOf(call, outlastsCancel(call) ? undefined : cancel) ?? []);
+    const calls = cancel === undefined ? this.#withoutLaterMessages() : [...this.calls];
+    const all = calls.flatMap((call) => this.#endOf(call, outlastsCancel(call) ? undefined : cancel) ?? []);
     const ended: EndedWait[] = [];
     for (const wait of all.sort(byTime)) {
       const { call, at, message } = wait;
@@ -163,7 +194,7 @@ export class WaitingSteps {
       this.calls.delete(call);
       // A time of 0 is unknown.
       this.#lagMs = at === 0 ? 0 : Math.max(0, Math.min(this.#lagMs, this.now - at));
-      if (message !== undefined) this.#messages = this.#messages.filter((other) => other !== message);
+      if (message !== undefined) this.#inbox.remove(message);
       if (isRacing || message !== undefined) break;
     }
     return ended;
@@ -177,9 +208,22 @@ export class WaitingSteps {
   /** Whether the snapshot covers the time `at`, and every wait that had ended before then has been taken. */
   isSettledUpTo(at: number): boolean {
     if (this.#serverAt < Math.floor(at)) return this.calls.size === 0;
+    if (this.#hasBacklog && this.#lacksMessage) return false;
     return [...this.calls]
       .flatMap((call) => this.#endOf(call, undefined) ?? [])
       .every((wait) => this.#dueInRun(wait) >= at);
+  }
+
+  /** Leaves out the waits whose message is not the next, because only one message is delivered at a time. */
+  #withoutLaterMessages(): StepCall[] {
+    const calls = [...this.calls];
+    const numbers = calls.map((call) => this.#messageFor(call)?.number ?? NEVER);
+    const next = numbers.reduce((lowest, number) => Math.min(lowest, number), NEVER);
+    return calls.filter((_, at) => numbers[at] === next || numbers[at] === NEVER);
+  }
+
+  #messageFor(call: StepCall): Message | undefined {
+    return call.request.kind === "wait" ? this.#inbox.find(call.request.names, dueAtOf(call)) : undefined;
   }
 
   /** When a wait's end counts for this run, whose functions started as much later as the run is late. */
@@ -197,7 +241,7 @@ export class WaitingSteps {
   }
 
   #storedTime({ child }: StepEntry): number | undefined {
-    const at = child && this.journalFields.get(`c:${child.id}`);
+    const at = child && this.#journalFields.get(`c:${child.id}`);
     return at === undefined ? undefined : Number(at);
   }
 
@@ -225,7 +269,7 @@ export class WaitingSteps {
       return { call, at, entry: state === "done" ? { ...entry, state: "completed" } : entry };
     }
     if (request.kind === "wait") {
-      const message = this.#messages.find(({ name, sentAt }) => request.names.includes(name) && sentAt <= dueAt);
+      const message = this.#messageFor(call);
       if (message !== undefined && message.number <= (cancel?.sent ?? NEVER)) {
         const received = {
           message: message.name,

@@ -4,12 +4,13 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import type { JobPlace } from "../../flow/job-place.ts";
 import type { Journal } from "./journal.ts";
+import { readEntries } from "./journal-reader.ts";
 import { StepCommands } from "./step-commands.ts";
 
 /** A damaged journal must not stop a bulk retry, so it counts as missing. Its job runs no step, and dies again. */
 export async function readIntactJournal(engine: Engine, job: JobPlace): Promise<Journal | undefined> {
   try {
-    const read = await new StepCommands(engine, job).read();
+    const read = await readEntries(new StepCommands(engine, job));
     return read === "gone" ? undefined : read.journal;
   } catch (error) {
     if (isEchoMQError(error, "invalid_step")) return undefined;

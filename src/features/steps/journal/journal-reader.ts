@@ -6,14 +6,19 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { isEntryField, parseEntry, parseJournal } from "./journal.ts";
 import { HEADER_PREFIX, LATEST_STAMP, LOG_PREFIX, LOG_WRITES, logField, parseLogEntry } from "./journal-index.ts";
+import { type Backlog, messageNumbers } from "./mailbox-reader.ts";
+import { PAGE_BYTES, PAGE_FIELDS } from "./page-size.ts";
 import type { StepCommands, StoredJournal } from "./step-commands.ts";
 
 /** The stored fields of a journal. */
 export type JournalFields = ReadonlyMap<string, Bytes>;
 
-/** A page ends at this many fields, or once their known sizes reach this many bytes. */
-const PAGE_FIELDS = 500;
-const PAGE_BYTES = 2 ** 19;
+/** The most messages in an outline, and their expected size. Only their names are shown. */
+const OUTLINE_MESSAGES = 100;
+const OUTLINE_MESSAGE_BYTES = 2 ** 17;
+
+/** Where a copy keeps the numbers of its messages. After a failover, a number can belong to another message. */
+const MESSAGE_NUMBERS = "message numbers";
 
 /**
  * Reads a journal for display. Steps with a large result have `resultBytes` instead of `result`. `headers` is for
@@ -26,7 +31,9 @@ export async function readOutline(
   const brief = await commands.read(size);
   if (brief === "gone" || !brief.journal.fields.delete("brief")) return brief;
   const pages = new PagedRead(commands, brief.journal.fields);
-  const large = await pages.loadSmall(await pages.listAll());
+  const fields = await pages.listAll();
+  const count = Math.min(OUTLINE_MESSAGES, Math.ceil(OUTLINE_MESSAGE_BYTES / pages.backlog.averageBytes));
+  const large = await pages.loadSmall([...fields, ...pages.firstMessages(count)]);
   for (const field of large) {
     const header = pages.fields.get(HEADER_PREFIX + field);
     if (header !== undefined) pages.fields.set(field, header);
@@ -34,19 +41,29 @@ export async function readOutline(
   return { ...brief, journal: parseJournal(pages.fields) };
 }
 
+/** Reads the steps with their results. If the job is running, they can be from different moments. */
+export async function readEntries(commands: StepCommands): Promise<StoredJournal | "gone"> {
+  const brief = await commands.read("brief");
+  if (brief === "gone" || !brief.journal.fields.delete("brief")) return brief;
+  const pages = new PagedRead(commands, brief.journal.fields);
+  await pages.load(await pages.loadSmall(await pages.listAll()));
+  return { ...brief, journal: parseJournal(pages.fields) };
+}
+
 /**
- * Reads a whole journal. If it is large, also returns its `fields`. Pass those as `earlier` next time: they are used
+ * Reads one state of a journal, for a replay. A large one comes with only the first message of its `backlog`, and with its `fields`. Pass those as `earlier` next time: they are used
  * only if the log shows every change since.
  */
 export async function readJournal(
   commands: StepCommands,
   earlier?: JournalFields,
-): Promise<(StoredJournal & { readonly fields?: JournalFields }) | "gone"> {
+): Promise<(StoredJournal & { readonly fields?: JournalFields; readonly backlog?: Backlog }) | "gone"> {
   const brief = await commands.read("brief");
   if (brief === "gone" || !brief.journal.fields.delete("brief")) return brief;
   const pages = new PagedRead(commands, brief.journal.fields);
   const changed = earlier && (await pages.listChanged(earlier));
-  await pages.load(await pages.loadSmall(changed ?? (await pages.listAll())));
+  const fields = changed ?? (await pages.listAll());
+  await pages.load(await pages.loadSmall([...fields, ...pages.firstMessages(1)]));
   const journal = parseJournal(pages.fields);
   // The server writes when a child has ended, so the log does not show it.
   const times = [...journal.entries.values()].flatMap(({ child, state }) =>
@@ -54,9 +71,11 @@ export async function readJournal(
   );
   await pages.load(times);
   for (const field of times) if (pages.fields.has(field)) journal.fields.set(field, pages.fields.get(field) ?? "");
-  const isWhole = !pages.hasChanged && journal.messages.length === countOf(pages.fields, "buffered");
+  const { backlog } = pages;
+  pages.fields.set(MESSAGE_NUMBERS, backlog.numbers.join());
+  const isWhole = !pages.hasChanged && backlog.numbers.length === countOf(pages.fields, "buffered");
   // A failover or another run has come between the pages.
-  return isWhole ? { ...brief, journal, fields: pages.fields } : await commands.read();
+  return isWhole ? { ...brief, journal, backlog, fields: pages.fields } : await commands.read();
 }
 
 /** One read. It starts from the counters and marks, which are one snapshot. */
@@ -66,6 +85,7 @@ class PagedRead {
   hasChanged = false;
   readonly #commands: StepCommands;
   readonly #marks: JournalFields;
+  #messages: number[] = [];
 
   constructor(commands: StepCommands, marks: JournalFields) {
     this.#commands = commands;
@@ -73,11 +93,21 @@ class PagedRead {
     this.fields = new Map(marks);
   }
 
-  /** Leaves out the messages after the snapshot, which the run's next poll reads. */
+  /** The listed messages. Those after the snapshot are left to the run's next poll. */
+  get backlog(): Backlog {
+    const averageBytes = countOf(this.#marks, "buffered_bytes") / (countOf(this.#marks, "buffered") || 1);
+    return { numbers: this.#messages, sent: countOf(this.#marks, "sent"), averageBytes };
+  }
+
+  firstMessages(count: number): Bytes[] {
+    return this.#messages.slice(0, count).map((number) => `m:${number}`);
+  }
+
+  /** Lists the messages, and returns the other fields to read. */
   async listAll(): Promise<Bytes[]> {
-    const sent = countOf(this.#marks, "sent");
     const fields = await this.#commands.listFields();
-    return fields.filter((field) => isLogged(field) || (field.startsWith("m:") && Number(field.slice(2)) <= sent));
+    this.#messages = messageNumbers(fields, countOf(this.#marks, "sent"));
+    return fields.filter(isLogged);
   }
 
   /**
@@ -86,17 +116,17 @@ class PagedRead {
   async listChanged(earlier: JournalFields): Promise<Bytes[] | undefined> {
     const writes = range(countOf(earlier, "writes"), countOf(this.#marks, "writes"));
     const messages = range(countOf(earlier, "sent"), countOf(this.#marks, "sent"));
-    if (writes === undefined || messages === undefined) return undefined;
+    if (!earlier.has(LATEST_STAMP) || writes === undefined || messages === undefined) return undefined;
     const values = await this.#readPage(writes.map(logField));
     const [known, ...later] = writes.map((write, at) => parseLogEntry(write, values[at]));
     if (known?.stamp !== earlier.get(LATEST_STAMP) || later.includes(undefined)) return undefined;
-    const changed = new Set(later.flatMap((entry) => entry?.fields.filter(isLogged) ?? []));
-    for (const [field, value] of earlier) {
-      if (isLogged(field)) this.fields.set(field, value);
-      // After a failover, a message's number can belong to another message.
-      else if (field.startsWith("m:")) changed.add(field);
-    }
-    return [...changed, ...messages.slice(1).map((number) => `m:${number}`)];
+    const changed = new Set(later.flatMap((entry) => entry?.fields ?? []));
+    const before = earlier.get(MESSAGE_NUMBERS)?.match(/\d+/g)?.map(Number) ?? [];
+    this.#messages = [...before, ...messages.slice(1)].filter((number) => !changed.has(`m:${number}`));
+    // The log does not show the messages that the server has passed to another job.
+    if (this.#messages.length !== countOf(this.#marks, "buffered")) return undefined;
+    for (const [field, value] of earlier) if (isLogged(field)) this.fields.set(field, value);
+    return [...changed].filter(isLogged);
   }
 
   /** Loads the fields, except the steps that have a header copy among them, which it returns. */
@@ -127,7 +157,6 @@ class PagedRead {
   }
 
   #sizeOf(field: Bytes): number {
-    if (field.startsWith("m:")) return countOf(this.#marks, "buffered_bytes") / (countOf(this.#marks, "buffered") || 1);
     const header = this.fields.get(HEADER_PREFIX + field);
     return header === undefined ? 0 : (parseEntry(field, header).resultBytes ?? 0);
   }

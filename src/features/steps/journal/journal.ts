@@ -136,7 +136,7 @@ export type Change = readonly [field: Bytes, value: Bytes];
 /** A journal's content. */
 export interface Journal {
   readonly entries: Map<string, StepEntry>;
-  /** Oldest first. */
+  /** Oldest first. A paged read has only the first ones, and the field `buffered` counts them all. */
   readonly messages: readonly Message[];
   /** The other fields, such as counters. */
   readonly fields: Map<string, Bytes>;

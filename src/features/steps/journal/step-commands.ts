@@ -22,9 +22,13 @@ import {
   parseJournal,
   type StepChild,
 } from "./journal.ts";
+import { PAGE_FIELDS, PAGE_GROWTH, pageLength } from "./page-size.ts";
 
-/** Maximum children per `SPOLL`. */
-const CHILDREN_PER_CALL = 1000;
+/** The children in a poll's first call, before the size of their results is known. */
+const FIRST_CHILDREN = 16;
+
+/** The value of `seen` for a poll that reads no message. */
+export const NO_MESSAGES: number = Number.MAX_SAFE_INTEGER;
 
 /** What every reply to a worker includes. */
 export interface Status {
@@ -68,6 +72,8 @@ export interface OwnChildren {
 export interface PollRequest {
   /** The number of the last message that is already known. */
   readonly seen: number;
+  /** How many messages the run holds, and whether a wait has none among them. With it, a backlog comes in pages. */
+  readonly inbox?: { readonly size: number; readonly wantsMore: boolean };
   readonly childIds: readonly string[];
   /** Whether the order of the children's outcomes among other events matters. */
   readonly wantsTimes: boolean;
@@ -80,6 +86,8 @@ export interface PollRequest {
 export interface Signals extends Status {
   readonly version: number;
   readonly messages: readonly Message[];
+  /** Set if the messages after this number were left out. */
+  readonly backlogAfter?: number | undefined;
   /** The finished children by ID. */
   readonly children: ReadonlyMap<string, ChildOutcome>;
   readonly ownChildren: OwnChildren | undefined;
@@ -153,23 +161,28 @@ export class StepCommands {
   async poll({ seen, childIds, wantsTimes, wantsOwnChildren }: PollRequest): Promise<Signals | "gone"> {
     const children = new Map<string, ChildOutcome>();
     let first: Reply | undefined;
-    for (let at = 0; first === undefined || at < childIds.length; at += CHILDREN_PER_CALL) {
-      const args = [this.#id, String(seen), ...childIds.slice(at, at + CHILDREN_PER_CALL)];
+    let [length, largestBytes, hasChanged] = [FIRST_CHILDREN, 0, false];
+    for (let at = 0; first === undefined || at < childIds.length; ) {
+      const args = [this.#id, String(at === 0 ? seen : NO_MESSAGES), ...childIds.slice(at, at + length)];
       const reply = await this.#engine.act("SPOLL", [this.#row, this.#base], args);
       if (reply === -1) return "gone";
       first ??= reply;
-      const [, , , , list = []] = listOf(reply);
+      const [, , pageVersion, , list = []] = listOf(reply);
+      hasChanged ||= pageVersion !== listOf(first)[2];
       const outcomes = listOf(list);
       for (let i = 0; i < outcomes.length; i += 3) {
-        children.set(bytesReply(outcomes[i]), {
-          isDone: outcomes[i + 1] === "done",
-          value: bytesReply(outcomes[i + 2]),
-        });
+        const value = bytesReply(outcomes[i + 2]);
+        children.set(bytesReply(outcomes[i]), { isDone: outcomes[i + 1] === "done", value });
+        largestBytes = Math.max(largestBytes, value.length);
       }
+      at += length;
+      length = pageLength(length * PAGE_GROWTH, largestBytes);
     }
     const [, , version, messages = []] = listOf(first);
     const status = statusOf(first);
     if (wantsTimes || status.cancel !== undefined) await this.#addTimes(children);
+    // A child that finished between the pages must not overtake one that an earlier page just missed.
+    if (hasChanged) for (const [id, { at = 0 }] of children) if (at > status.now) children.delete(id);
     return {
       ...status,
       ownChildren: wantsOwnChildren ? await this.#readOwnChildren() : undefined,
@@ -236,8 +249,8 @@ export class StepCommands {
 
   async #addTimes(children: Map<string, ChildOutcome>): Promise<void> {
     const all = [...children];
-    for (let from = 0; from < all.length; from += CHILDREN_PER_CALL) {
-      const page = all.slice(from, from + CHILDREN_PER_CALL);
+    for (let from = 0; from < all.length; from += PAGE_FIELDS) {
+      const page = all.slice(from, from + PAGE_FIELDS);
       const times = await this.readFields(page.map(([id]) => `c:${id}`));
       for (const [at, [id, outcome]] of page.entries()) {
         if (times[at] !== undefined) children.set(id, { ...outcome, at: Number(times[at]) });

@@ -14,6 +14,7 @@ import { type CancelOutcome, cancelJob } from "../../flow/job-actions.ts";
 import { isUnfinished, type JobPlace, keyOf, readEach, readFields } from "../../flow/job-place.ts";
 import { isOwnChild } from "../../flow/own-child.ts";
 import { isStepChild } from "../journal/journal.ts";
+import { readEntries } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
 
 /** Like {@link cancelJob}. Leaves the children to the job's next run if they cannot be reached now. */
@@ -112,7 +113,7 @@ export async function cancelChildren(engine: Engine, job: JobPlace, reason: stri
   const [steps] = await readFields(engine, job, "steps");
   if (!hasStarted(steps)) return;
   const children = await readChildrenIn(engine, job, "open");
-  const read = children.length === 0 ? "gone" : await new StepCommands(engine, job).read();
+  const read = children.length === 0 ? "gone" : await readEntries(new StepCommands(engine, job));
   if (read === "gone") return;
   const { entries, fields } = read.journal;
   // Once the job is cleaning up, its children must finish. So must those in a shield.

@@ -13,7 +13,7 @@ import {
   type StepKind,
   type StepState,
 } from "../journal/journal.ts";
-import { readJournal } from "../journal/journal-reader.ts";
+import { readEntries } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
 import { applyOperatorChanges } from "./operator-changes.ts";
 
@@ -53,7 +53,7 @@ export async function readSteps(
   job: JobPlace,
   decode: (bytes: Bytes) => unknown,
 ): Promise<StepInfo[] | "gone"> {
-  const read = await readJournal(new StepCommands(engine, job));
+  const read = await readEntries(new StepCommands(engine, job));
   if (read === "gone") return read;
   const steps: StepInfo[] = [];
   for (const step of listSteps(read.journal)) {

@@ -10,6 +10,7 @@ import { type JobPlace, readFields } from "../../flow/job-place.ts";
 import { blockedOf } from "../../job/blocked-state.ts";
 import type { RetryOutcome, RetryRequest } from "../../job/job-arguments.ts";
 import { FROM_CLEAN_UP, mayNeedUndo, owesUndo } from "../journal/journal.ts";
+import { readEntries } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
 import { invalidStep } from "../step-errors.ts";
 import { tryBlockedJob } from "./blocked-jobs.ts";
@@ -57,7 +58,7 @@ async function isOverridable(engine: Engine, job: JobPlace): Promise<boolean> {
  * would run again, because it follows a step that was.
  */
 async function assertNoUndoInDoubt(commands: StepCommands, id: string, fromStep: string): Promise<void> {
-  const read = await commands.read();
+  const read = await readEntries(commands);
   if (read === "gone" || !read.journal.entries.has(fromStep)) return;
   const { journal } = read;
   const discardedFrom = journal.entries.get(fromStep)?.order ?? Number.POSITIVE_INFINITY;
@@ -82,7 +83,7 @@ async function repeatsCleanUp(engine: Engine, job: JobPlace, wantsCleanUp: boole
     throw new EchoMQError("invalid_option", `Job ${job.id} has no failed clean-up. Retry it without cleanUp.`);
   }
   if (wantsCleanUp || !hasFailed) return wantsCleanUp;
-  const read = await new StepCommands(engine, job).read();
+  const read = await readEntries(new StepCommands(engine, job));
   if (read === "gone") return false;
   // Without undos, the step that failed is the clean-up step, and a plain retry repeats that.
   if (read.journal.fields.has("w:unclean") && ![...read.journal.entries.values()].some(mayNeedUndo)) return true;

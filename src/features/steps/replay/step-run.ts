@@ -20,7 +20,7 @@ import { type Ending, RunningStep } from "../execution/running-step.ts";
 import { needsUndoMark } from "../execution/step-tasks.ts";
 import type { BeginStep } from "../execution/step-trace.ts";
 import { WaitingSteps } from "../execution/waiting-steps.ts";
-import { counterOf, hasUsedSteps, internalName, publicName, type StepEntry } from "../journal/journal.ts";
+import { hasUsedSteps, internalName, publicName, type StepEntry } from "../journal/journal.ts";
 import { invalidStep, isInterruption } from "../step-errors.ts";
 import type { OpenedJournal, StepHost } from "../step-host.ts";
 import type { StepRequest } from "../step-request.ts";
@@ -386,13 +386,7 @@ export class StepRun {
         finishWith: (work) => this.#finishWith(work),
       });
     }
-    this.#waiting.journalFields = journal.fields;
-    if (now !== undefined) {
-      const version = counterOf(journal, "version");
-      this.#waiting.update({ now, version, messages: journal.messages, children: new Map(), ownChildren: undefined });
-      this.#waiting.seen = counterOf(journal, "sent");
-      this.#waiting.isStale = false;
-    }
+    this.#waiting.load(journal, now);
     if (journal.fields.has("dying") && !this.#version.isCheck) {
       parts.state.phase = "collecting";
       this.#isCollecting = true;

@@ -52,6 +52,7 @@ import { JournalIndex } from "../../steps/journal/journal-index.ts";
 import { readJournal } from "../../steps/journal/journal-reader.ts";
 import { JournalWriter } from "../../steps/journal/journal-writer.ts";
 import { RunningNote } from "../../steps/journal/running-note.ts";
+import { MailboxReader } from "../../steps/journal/mailbox-reader.ts";
 import {
   type PollRequest,
   readOwnChildren,
@@ -123,6 +124,7 @@ export class AttemptSteps implements StepHost {
   readonly #overrides: JobOverrides;
   readonly #commands: StepCommands;
   readonly #running: RunningNote;
+  readonly #mailbox: MailboxReader;
   readonly #writer = new JournalWriter(
     (changes) => this.#write(changes),
     (flush) => gatherWrites(this.#source.engine, flush),
@@ -142,6 +144,7 @@ export class AttemptSteps implements StepHost {
     this.#overrides = overrides;
     this.#commands = new StepCommands(source.engine, { id: attempt.id, queueName: source.queue });
     this.#running = new RunningNote(this.#commands, attempt.claimed.token, source.engine.ports.clock);
+    this.#mailbox = new MailboxReader(this.#commands);
     this.resume = resumerOf(this.#commands, attempt.claimed, source.settings.logger);
   }
 
@@ -220,7 +223,7 @@ export class AttemptSteps implements StepHost {
   }
 
   poll(request: PollRequest): Promise<Signals> {
-    const polling = this.#call(() => this.#commands.poll(request));
+    const polling = this.#call(() => this.#mailbox.poll(request));
     if (request.stopping.length === 0) return polling;
     // After the outcomes, because a child can add children until it ends.
     return polling.then(async (signals) => {
@@ -448,6 +451,7 @@ export class AttemptSteps implements StepHost {
     const { journals } = this.#source;
     const read = await readJournal(this.#commands, journals.take(this.#attempt.id));
     if (read !== "gone" && read.fields !== undefined) journals.put(this.#attempt.id, read.fields);
+    if (read !== "gone" && read.backlog !== undefined) this.#mailbox.backlog = read.backlog;
     return read;
   }
 
@@ -463,6 +467,7 @@ export class AttemptSteps implements StepHost {
     if (attempt.output?.pending !== undefined) await attempt.output.pending;
     const announced = attempt.announcedMessages;
     const { unread } = await this.#call(() => this.#commands.save(attempt.claimed.token, this.#source.worker, write));
+    this.#mailbox.unread = unread;
     // A message that was announced meanwhile may have arrived after this write.
     attempt.mayHaveUnread = unread > 0 || attempt.announcedMessages > announced;
   }

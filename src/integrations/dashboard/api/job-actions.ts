@@ -8,6 +8,7 @@ import { cleanUpOf } from "../../../features/job/clean-up-state.ts";
 import type { JobOptions } from "../../../features/job/job-options.ts";
 import { bytes } from "../../../features/payload/payload-codec.ts";
 import { QueueCore } from "../../../features/queue/queue.ts";
+import { readEntries } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
 import { listSteps } from "../../../features/steps/operator/read-steps.ts";
 import { arrayOf } from "../../../protocol/bytes.ts";
@@ -80,7 +81,7 @@ async function assertStepsChosen(
   { retry, fromStep, keepResults }: { retry: boolean; fromStep: string | undefined; keepResults: boolean },
 ): Promise<void> {
   const [read, [cleanUp]] = await Promise.all([
-    new StepCommands(engine, job).read(),
+    readEntries(new StepCommands(engine, job)),
     readFields(engine, job, "clean_up"),
   ]);
   if (read === "gone") return;

@@ -77,7 +77,7 @@ export const steps = queueEndpoint(
       },
       /** Messages that no wait has taken yet, oldest first. */
       messages: journal.messages.slice(0, NAMES_MAX).map(({ number, name, sentAt }) => ({ number, name, sentAt })),
-      messageCount: journal.messages.length,
+      messageCount: Number(journal.fields.get("buffered") ?? 0),
       pollMs: POLL_MS * Math.max(1, Math.ceil(bytes / POLL_BYTES)),
     };
   },

@@ -5,7 +5,8 @@ import type { Engine } from "../../../../src/core/engine/engine.ts";
 import { readJournal } from "../../../../src/features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../../src/features/steps/journal/step-commands.ts";
 import type { Handler } from "../../../../src/index.ts";
-import { stepWorld } from "./step-world.ts";
+import { Draw } from "../../../guarantees/draw.ts";
+import { failing, stepWorld } from "./step-world.ts";
 
 const RESULT_BYTES = 20_000;
 
@@ -33,7 +34,7 @@ async function setup(stepCacheBytes = 2 ** 26) {
   const base = stepWorld(agent, { worker: { stepCacheBytes } });
   base.start();
   const job = await base.started();
-  async function ask(letters: Iterable<string>, { id } = job) {
+  async function ask(letters: Iterable<string>, { id }: { id: string } = job) {
     for (const letter of letters) await base.queue.send(id, "ask", letter).then(() => base.world.drain());
   }
   return { ...base, job, ask, engine: base.world.connection, key: `emq:{q}:job:${job.id}:steps` };
@@ -104,4 +105,105 @@ test("children that complete close together share a resumption, and the last one
   const from = world.clock.now();
   expect((await finished(await started())).attempts).toBeLessThan(20);
   expect(world.clock.now() - from).toBeLessThan(1100);
+});
+
+test.each([0, 150_000, 2 ** 26])("a cache of %i bytes follows random retries and failovers", async (bytes) => {
+  const { engine, ask, queue, job, result, started, world } = await setup(bytes);
+  const draw = new Draw(bytes, 1);
+  const jobs = [job, await started()].map(({ id }) => ({ id, text: "", replicas: [] as [string, string[]][] }));
+  for (let round = 0; round < 20; round++) {
+    const one = jobs[draw.int(0, 1)]!;
+    const key = `emq:{q}:job:${one.id}:steps`;
+    const letters = draw.times(1, 3, () => draw.int(0, 35).toString(36));
+    await Promise.all(letters.map((letter) => queue.send(one.id, "ask", letter)));
+    await world.drain();
+    one.text += letters.join("");
+    one.replicas.push([one.text, (await engine.command(["HGETALL", key])) as string[]]);
+    if (draw.chance()) {
+      one.replicas.length = draw.int(1, one.replicas.length);
+      const [text, fields] = one.replicas.at(-1)!;
+      await engine.command(["DEL", key]);
+      await engine.command(["HSET", key, ...fields]);
+      one.text = text;
+    } else {
+      await ask(["end"], one);
+      expect(await result(one)).toBe(one.text);
+      one.text = one.text.slice(0, draw.int(0, one.text.length));
+      await queue.retry(one.id, { state: "completed", fromStep: `ask-${one.text.length}` });
+      await world.drain();
+    }
+  }
+});
+
+/** Sends messages of 5 kB to a job that has not started. */
+async function withBacklog(handler: Handler, names: readonly string[]) {
+  const base = stepWorld(handler);
+  await base.queue.pause();
+  for (const [at, name] of names.entries())
+    await base.queue.send("chat", name, String(at).padEnd(5000), { add: { name: "flow", data: {} } });
+  const sizes = replySizes(base.world.connection);
+  await base.queue.resume();
+  await base.world.clock.advance(1000);
+  return sizes();
+}
+
+test.each(["sleep", "restart", "successor"])("a backlog is not read again after each %s", async (pause) => {
+  const taken: number[] = [];
+  const handler: Handler = async (_job, { step }) => {
+    await step.version(1);
+    for (let turn = 0; ; turn++) {
+      const { data } = await step.wait(`event-${turn}`, { for: "event" });
+      await step.run(`handle-${turn}`, () => taken.push(Number(data)));
+      if (pause !== "sleep") return pause === "restart" && (await step.restart());
+      await step.sleep(`pause-${turn}`, 1);
+    }
+  };
+  const sizes = await withBacklog(handler, Array<string>(40).fill("event"));
+  expect(taken).toEqual([...Array(40).keys()]);
+  expect(sum(sizes)).toBeLessThan(4 * 40 * 5000);
+});
+
+test.each([0, 10])("a wait finds its message at the end of a backlog, after a sleep of %i ms", async (ms) => {
+  const taken: number[] = [];
+  const handler: Handler = async (_job, { step }) => {
+    await step.version(1);
+    if (ms > 0) await step.sleep("pause", ms);
+    for (const name of ["stop", "absent", "event"]) {
+      const reply = await step.wait(name, { timeout: 1 });
+      await step.run(`note-${name}`, () => taken.push(Number(reply?.data ?? -1)));
+    }
+    await step.sleep("rest", "1h");
+  };
+  const sizes = await withBacklog(handler, [...Array<string>(200).fill("event"), "stop"]);
+  expect(taken).toEqual([200, -1, 0]);
+  expect(Math.max(...sizes)).toBeLessThan(2 ** 19 + RESULT_BYTES);
+});
+
+test("the results of many children, and the journal for a bulk retry, are read in bounded pages", async () => {
+  const page = { queueName: "q", name: "page", data: {}, opts: { delay: 10 } };
+  const { started, finished, world, queue } = stepWorld({
+    async flow(_job, { step }) {
+      await Promise.all(Array.from({ length: 60 }, (_, at) => step.call(`page-${at}`, page)));
+      await step.run("merge", failing("busy"), { attempts: 1 });
+    },
+    page: () => "x".repeat(RESULT_BYTES),
+  });
+  const sizes = replySizes(world.connection);
+  await finished(await started(), "dead");
+  await queue.retryDead();
+  expect(Math.max(...sizes())).toBeLessThan(2 ** 19 + 2 * RESULT_BYTES);
+});
+
+test("cancelling many calls delivers each child's end a few times at most", async () => {
+  const page = { queueName: "pages", name: "page", data: {}, opts: { delay: "1h" } };
+  const { started, finished, world, queue } = stepWorld((_job, { step }) =>
+    Promise.all(Array.from({ length: 60 }, (_, at) => step.call(`page-${at}`, page))),
+  );
+  const job = await started();
+  const act = vi.spyOn(world.connection, "act");
+  await queue.cancel(job.id);
+  await finished(job, "dead");
+  const ends = act.mock.calls.flatMap(([, , args]) => args.filter((word) => word === "fail"));
+  expect(ends.length).toBeGreaterThanOrEqual(60);
+  expect(ends.length).toBeLessThan(3 * 60);
 });
