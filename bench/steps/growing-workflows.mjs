@@ -34,7 +34,7 @@ export const WORKFLOWS = {
   calls: { size: 100, run: calls("flows") },
   "calls across queues": { size: 100, run: calls("pages") },
   undos: {
-    size: 100,
+    size: 50,
     async run(size, { step }) {
       for (let at = 0; at < size; at++) await step.run(`book-${at}`, () => at, { undo() {} });
       await step.rollback("all");
@@ -49,12 +49,12 @@ export const WORKFLOWS = {
       ),
   },
   "messages, parallel waits": {
-    size: 100,
+    size: 50,
     message: (at) => `reply-${at}`,
     run: (size, { step }) => Promise.all(times(size, (at) => step.wait(`reply-${at}`))),
   },
   "messages, a sleep after each": {
-    size: 20,
+    size: 15,
     message: () => "event",
     async run(size, { step }) {
       for (let at = 0; at < size; at++) {
@@ -64,12 +64,12 @@ export const WORKFLOWS = {
     },
   },
   "messages, a restart after each": {
-    size: 50,
+    size: 30,
     message: () => "event",
     run: async (_size, { step }) => (await step.wait("event")).data.isLast || (await step.restart()),
   },
   "messages, a successor for each": {
-    size: 50,
+    size: 30,
     message: () => "event",
     run: async (_size, { step }) => (await step.wait("event")).data.isLast,
   },

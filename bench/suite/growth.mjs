@@ -13,7 +13,7 @@ import { startWorkflows, storing, WORKFLOWS } from "../steps/growing-workflows.m
 import { table, whole } from "../steps/table.mjs";
 import { Exchange, infoOf } from "../wire.mjs";
 
-const REPLAYS = 30;
+const REPLAYS = 15;
 const HEADINGS = ["Work", "Size", "Runs", "Traffic, kB", "Server CPU, ms", "Client CPU, ms", "Longest call, ms"];
 
 const { values } = parseArgs({ options: { quick: { type: "boolean" }, row: { type: "string", multiple: true } } });
