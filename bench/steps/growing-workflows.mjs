@@ -92,12 +92,13 @@ export function startWorkflows({ queue, startWorker, pause }) {
   for (const name of ["flows", "flows", "pages", "pages"]) {
     startWorker(name, handlers, { concurrency: 25 })
       .on("completed", (_job, isDone) => isDone === true && current.tell())
-      .on("failed", (_job, error) => current.tell(Promise.reject(error)));
+      .on("failed", (_job, error) => current.tell(error));
   }
   return async ({ run, message }, size) => {
     current = { run, size, runs: 0, ...signal() };
     await (message === undefined ? queue.add("flow", {}) : sendBacklog(queue, times(size, message)));
-    await current.heard;
+    const cause = await current.heard;
+    if (cause !== undefined) throw new Error("The workflow failed.", { cause });
     return current.runs;
   };
 }

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "5c8744edc6723e67";
+export const REVISION: string = "d7349dfa96788bbd";

@@ -27,7 +27,8 @@ export const sreadScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "sread_brief",
-    contract: "With `brief`, a journal that is marked as large, or has 8 KiB of messages, is returned without its steps.",
+    contract:
+      "With `brief`, a journal that is marked as large, or has 8 KiB of messages, is returned without its steps.",
     async run(t) {
       const id = await withStep(t);
       const read = async () =>
@@ -39,7 +40,11 @@ export const sreadScenarios: readonly ScenarioDraft[] = [
       same(await read(), ["1", "2", "brief", "stamp", "w:large", "writes"], "a large journal");
       await t.act("SSAVE", [id, "1", "3", "w:large", ""]);
       await t.act("SSEND", [id, "note", "x".repeat(8192), ""]);
-      same((await read()).filter((word) => word === "brief" || word.includes(":")), ["brief"], "a large mailbox");
+      same(
+        (await read()).filter((word) => word === "brief" || word.includes(":")),
+        ["brief"],
+        "a large mailbox",
+      );
     },
   },
   {

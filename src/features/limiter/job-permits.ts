@@ -141,7 +141,13 @@ export class JobPermits {
     if (run !== undefined && outer === undefined) await Promise.all([this.#order.enter(turn), scope.order.enter(turn)]);
     const lines = permits.map(({ line }) => line);
     const refusal = scope.refusals.share(lines, askedAt, ports.clock.now());
-    if (refusal === undefined) return await this.#acquire(permits, { ...caller, followsRefusal: this.#stepRefusal !== refusalBefore }, outer, scope);
+    if (refusal === undefined)
+      return await this.#acquire(
+        permits,
+        { ...caller, followsRefusal: this.#stepRefusal !== refusalBefore },
+        outer,
+        scope,
+      );
     // A caller that retries without a pause must not block the event loop.
     await new Promise<void>((resolve) => ports.later(resolve));
     signal?.throwIfAborted();
@@ -168,7 +174,11 @@ export class JobPermits {
     const level = place?.level ?? 0;
     const history = outer?.history ?? this.#historyOf(permits, caller, scope, place);
     // This job may wait for long. Without a slot to do that in, it would only repeat its calls once more.
-    if (level >= REPEATED_LEVEL && !this.#order.hasHadPermit && (await run?.host.takeWaitingSlot("optional")) === false) {
+    if (
+      level >= REPEATED_LEVEL &&
+      !this.#order.hasHadPermit &&
+      (await run?.host.takeWaitingSlot("optional")) === false
+    ) {
       throw this.#refuse(run, scope, { permit: permits[0], place, ms: ASIDE_MS, level, mustWait: true, mode: "aside" });
     }
     for (const permit of permits) {
@@ -206,7 +216,11 @@ export class JobPermits {
   async #ask(caller: NestedCaller, scope: Scope, permit: Permit, request: Request): Promise<Answer> {
     const { line, source } = permit;
     // Under `maxWait`, a refusal can make its caller skip the call.
-    const shares = caller.run?.kind === "step" && request.slotNeed === "optional" && !request.usesOffer && !source.settings.hasMaxWait;
+    const shares =
+      caller.run?.kind === "step" &&
+      request.slotNeed === "optional" &&
+      !request.usesOffer &&
+      !source.settings.hasMaxWait;
     const last = shares && caller.followsRefusal === true ? this.#stepRefusal : undefined;
     if (last?.line === line && !permit.isFree) return { ms: last.ms, lacksSlot: false, hasWaited: false };
     const answer = await acquireFor(caller, scope, permit, request);
@@ -214,7 +228,12 @@ export class JobPermits {
     return answer;
   }
 
-  #historyOf(permits: readonly Permit[], { run, enclosing }: NestedCaller, scope: Scope, place: LinePlace | undefined): History {
+  #historyOf(
+    permits: readonly Permit[],
+    { run, enclosing }: NestedCaller,
+    scope: Scope,
+    place: LinePlace | undefined,
+  ): History {
     const repeats = scope.order.hasHadPermit;
     const isFirst = !this.#order.hasHadPermit;
     // A call outside the steps is made again by every replay.
@@ -275,12 +294,7 @@ export class JobPermits {
 }
 
 /** Asks for one permit. A call that has to wait is given up if its handler or step fails meanwhile. */
-async function acquireFor(
-  { run, signal }: Caller,
-  scope: Scope,
-  permit: Permit,
-  request: Request,
-): Promise<Answer> {
+async function acquireFor({ run, signal }: Caller, scope: Scope, permit: Permit, request: Request): Promise<Answer> {
   let hasWaited = false;
   const assertWanted = (): void => {
     scope.hasGivenUp ||= hasWaited && run?.hasFailed() === true;
@@ -316,4 +330,3 @@ function assertNotSelfBlocked({ line, source }: Permit, enclosing: readonly Perm
   const problem = `The limiter ${quote(name)} is called inside its own calls, which hold all its permits`;
   throw new EchoMQError("invalid_option", `${problem}. Move the inner call out, or raise concurrency.`);
 }
-

@@ -120,7 +120,7 @@ export class Permit {
         waitMs = 0;
         continue;
       }
-      if (isNew) [isNew, rank] = [false, "started"];
+      [isNew, rank] = [false, "started"];
       const pollMs = Math.min(POLL_MS_MAX, Math.max(POLL_MS_MIN, Math.floor((clock.now() - startedAt) / 4)));
       const sleepMs = ms > 0 ? Math.min(ms, SLEEP_MS_MAX) : Math.min(pollMs, waitMs);
       // After an early wake-up, the rest of the previous sleep has already been reported.

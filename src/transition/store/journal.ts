@@ -88,10 +88,14 @@ export function readJournalHeaders(s: Server, row: Bytes): Bytes[] {
   return pairs;
 }
 
+/** Positions in the fields that make a journal large. */
+const STAMP = 0;
+const MAILBOX_BYTES = 1;
+
 /** Whether its workers read the journal in pages. */
 export function isLargeJournal(s: Server, row: Bytes): boolean {
   const marks = s.call("HMGET", stepsKey(row), "w:large", "buffered_bytes");
-  return marks[0] !== false || wholeOr(s, marks[1], 0) >= LARGE_MAILBOX_BYTES;
+  return marks[STAMP] !== false || wholeOr(s, marks[MAILBOX_BYTES], 0) >= LARGE_MAILBOX_BYTES;
 }
 
 /** Like {@link readJournal}, for the counters and marks that a run needs. Add any new one here. */
@@ -167,7 +171,9 @@ export function deleteFromJournal(s: Server, row: Bytes, field: Bytes): void {
   s.call("HINCRBY", journal, "buffered_bytes", 0 - message.length);
 }
 
-/** Returns the fields and values that outlast a restart: the mailbox's counters, the lowest version and the next epoch. */
+/**
+ * Returns the fields and values that outlast a restart: the mailbox's counters, the lowest version and the next epoch.
+ */
 export function readLastingFields(s: Server, row: Bytes): Bytes[] {
   const journal = stepsKey(row);
   const kept = readPairs(s, journal, ["sent", "buffered", "buffered_bytes", "version", "w:lowest"]);

@@ -51,8 +51,8 @@ export async function readEntries(commands: StepCommands): Promise<StoredJournal
 }
 
 /**
- * Reads one state of a journal, for a replay. A large one comes with only the first message of its `backlog`, and with its `fields`. Pass those as `earlier` next time: they are used
- * only if the log shows every change since.
+ * Reads one state of a journal, for a replay. A large one comes with only the first message of its `backlog`, and with
+ * its `fields`. Pass those as `earlier` next time: they are used only if the log shows every change since.
  */
 export async function readJournal(
   commands: StepCommands,

@@ -171,7 +171,12 @@ export class OpenSteps {
   /** Whether the journal already says that it waits for its limiter. No later run uses such a step's due time. */
   #isRefusedAgain({ name, entry }: StepCall): boolean {
     const stored = this.#source.ledger.journal.entries.get(name);
-    return entry.kind === "run" && entry.limiter !== undefined && stored?.limiter === entry.limiter && stored.startedAfter === entry.startedAfter;
+    return (
+      entry.kind === "run" &&
+      entry.limiter !== undefined &&
+      stored?.limiter === entry.limiter &&
+      stored.startedAfter === entry.startedAfter
+    );
   }
 
   #isHandedOver({ entry }: StepCall): boolean {

@@ -51,8 +51,8 @@ import type { JournalCache } from "../../steps/journal/journal-cache.ts";
 import { JournalIndex } from "../../steps/journal/journal-index.ts";
 import { readJournal } from "../../steps/journal/journal-reader.ts";
 import { JournalWriter } from "../../steps/journal/journal-writer.ts";
-import { RunningNote } from "../../steps/journal/running-note.ts";
 import { MailboxReader } from "../../steps/journal/mailbox-reader.ts";
+import { RunningNote } from "../../steps/journal/running-note.ts";
 import {
   type PollRequest,
   readOwnChildren,

@@ -53,20 +53,24 @@ describe("a step's first permit", () => {
     expect(act.mock.calls.flatMap(([, , args]) => args.filter((word) => word.startsWith("s:embed")))).toHaveLength(5);
   });
 
-  it.each([{ concurrency: 2 }, { rate: { max: 10, duration: "1s" } }] as const)("lets another tenant interrupt a fan-out under %j", async (limits) => {
-    const { world, names, seen, call, work, queue, limiterOf } = setup(limits);
-    const limiter = limiterOf();
-    await queue("a").add("import", 60, { lane: "acme" });
-    work("a", ({ name, data }, context) => {
-      const embed = (at: number) => context.step.run(`embed ${at}`, () => limiter.run(context, () => call(name, 100)));
-      return Promise.all([...Array(Number(data)).keys()].map(embed));
-    });
-    await world.advance(50);
-    await queue("a").add("urgent", 1, { lane: "globex" });
-    await world.advance(8000);
-    expect([names().length, seen.completed]).toEqual([61, 2]);
-    expect(names().indexOf("urgent")).toBeLessThan(45);
-  });
+  it.each([{ concurrency: 2 }, { rate: { max: 10, duration: "1s" } }] as const)(
+    "lets another tenant interrupt a fan-out under %j",
+    async (limits) => {
+      const { world, names, seen, call, work, queue, limiterOf } = setup(limits);
+      const limiter = limiterOf();
+      await queue("a").add("import", 60, { lane: "acme" });
+      work("a", ({ name, data }, context) => {
+        const embed = (at: number) =>
+          context.step.run(`embed ${at}`, () => limiter.run(context, () => call(name, 100)));
+        return Promise.all([...Array(Number(data)).keys()].map(embed));
+      });
+      await world.advance(50);
+      await queue("a").add("urgent", 1, { lane: "globex" });
+      await world.advance(8000);
+      expect([names().length, seen.completed]).toEqual([61, 2]);
+      expect(names().indexOf("urgent")).toBeLessThan(45);
+    },
+  );
 
   it.each(["an undo", "a call outside the steps"])("goes ahead of more urgent jobs with %s", async (kind) => {
     const { world, names, call, work, add, queue, limiterOf } = setup({ rate: { max: 1, duration: "1s" } });
