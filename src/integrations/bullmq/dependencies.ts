@@ -62,6 +62,9 @@ const ENTRIES_AHEAD = 20;
 /** The most IDs that are read at once to find a page, and the most values in one command. */
 const READ_MAX = 500;
 
+/** By default, a server searches a hash of up to this many fields from its start for each field that is asked for. */
+const COMPACT_MAX = 512;
+
 const isRegistered = (id: Bytes, entry: Bytes | null | undefined): entry is Bytes =>
   typeof entry === "string" && id !== UNSEALED && !entry.startsWith("-");
 
@@ -263,7 +266,9 @@ export class Dependencies {
       found += pairs.length / 2;
       cursor = next;
     } while (cursor !== "0" && found < count);
-    return { children: await this.#load(status, Object.keys(values), { values }), cursor: Number(cursor) };
+    const isCompact = found > COMPACT_MAX / 10 && (await this.#read<number>("HLEN", "children")) <= COMPACT_MAX;
+    const known = isCompact ? { values, entries: await this.#hash("children") } : { values };
+    return { children: await this.#load(status, Object.keys(values), known), cursor: Number(cursor) };
   }
 
   async #values(suffix: string, ids: readonly Bytes[]): Promise<(Bytes | null)[]> {
