@@ -483,6 +483,13 @@ const OPERATOR: Record<string, Feature> = {
     covers: "JobFilter.state",
     acts: (t) => [t.call("removeJobs", { state: t.oneOf("pending", "scheduled", "dead", "awaiting_children") })],
   },
+  "act by kind of wait": {
+    since: "0.5.0",
+    covers: "JobFilter.waitKind",
+    acts: (t) => [
+      t.call(t.oneOf("removeJobs", "promoteJobs"), { state: "scheduled", waitKind: t.oneOf("delay", "message", "permit", "job") }),
+    ],
+  },
   drain: {
     covers: "DrainOptions.lanes DrainOptions.schedule",
     acts: (t) => [t.call("drain", { lanes: t.chance(), schedule: t.chance() })],
