@@ -7,7 +7,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { typeCheckAwaiting, unlistAwaiting } from "../../store/awaiting.ts";
-import { findDueDeadlines, listDeadline, unlistDeadlines } from "../../store/deadlines.ts";
+import { findDueDeadlines, leaveToSweep, listDeadline, unlistDeadlines } from "../../store/deadlines.ts";
 import { expireAfter, isFinished, unlistFinished } from "../../store/finished.ts";
 import { deleteKept, orEmpty, readField } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
@@ -142,6 +142,11 @@ function retainEnded(s: Server, base: Bytes, id: Bytes, policy: RetentionPolicy,
   }
 }
 
+/** Reads a job's state again, because the end of its child or predecessor may have changed it. */
+function currentState(s: Server, base: Bytes, job: Overdue): Bytes | false {
+  return readField(s, jobKey(base, job.id), "state");
+}
+
 /** Applies the findings of {@link findOverdue} and returns the IDs of the newly dead jobs. */
 export function applyOverdue(s: Server, base: Bytes, found: OverdueEntries, reports: DeathReports): Bytes[] {
   const dead: Bytes[] = [];
@@ -149,9 +154,13 @@ export function applyOverdue(s: Server, base: Bytes, found: OverdueEntries, repo
   const stop = found.later.length;
   for (let i = 0; i < stop; i += 1) listDeadline(s, base, found.later[i], found.laterDeadlines[i]);
   for (const job of found.overdue) {
-    reportDeath(s, base, reports, job.id, job.error === EXPIRED_ERROR ? "expired" : "child", job.error);
-    endWaiting(s, base, job);
-    dead[dead.length] = job.id;
+    // A child that died earlier in this sweep may have failed it.
+    if (currentState(s, base, job) === "dead") leaveToSweep(s, base, job.id);
+    else {
+      reportDeath(s, base, reports, job.id, job.error === EXPIRED_ERROR ? "expired" : "child", job.error);
+      endWaiting(s, base, job);
+      dead[dead.length] = job.id;
+    }
   }
   const endedCount = found.ended.length;
   for (let i = 0; i < endedCount; i += 1) retainEnded(s, base, found.ended[i], found.endedPolicies[i], reports);
@@ -162,8 +171,9 @@ export function applyOverdue(s: Server, base: Bytes, found: OverdueEntries, repo
 
 /** Takes a job out of the place in which it waits, and fails it. */
 export function endWaiting(s: Server, base: Bytes, job: Overdue): void {
-  if (job.state === "awaiting_children") unlistAwaiting(s, base, job.id);
-  if (job.state === "scheduled" || job.state === "awaiting_children") unscheduleJob(s, base, job.id);
+  const state = currentState(s, base, job);
+  if (state === "awaiting_children") unlistAwaiting(s, base, job.id);
+  if (state === "scheduled" || state === "awaiting_children") unscheduleJob(s, base, job.id);
   else stopWaiting(s, base, job.id, job.group);
   // Read again: its predecessor may have finished and passed it a name.
   endOverdue(s, base, job, readNames(s, base, job.id, job.dedup, job.retention.deadCount === 0));

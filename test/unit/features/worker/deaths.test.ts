@@ -104,6 +104,25 @@ it.each([{ deadline: 150 }, { expireIn: 150 }])(
   },
 );
 
+it.each([
+  ["expires", "fail-parent", "child"],
+  ["expires", "ignore", "expired"],
+  ["has crashed", "fail-parent", "child"],
+  ["has crashed", "ignore", "expired"],
+] as const)("an expired parent dies once if its child %s in that sweep, with %s", async (fate, onFailure, reason) => {
+  const { world, queue, flows, start, done } = setup();
+  const children = [{ name: "fail", queueName: QUEUE, opts: { expireIn: 100, onFailure } }];
+  const { job } = await done(flows.add({ name: "fail", queueName: QUEUE, opts: { expireIn: 200 }, children }));
+  if (fate === "has crashed") await world.jobs.claim(QUEUE, 100);
+  await done(queue.pause());
+  await world.advance(1000);
+  const reasons: string[] = [];
+  start().on("dead", ({ id }, death) => id === job.id && reasons.push(death.reason));
+  await world.advance(20_000);
+  expect([reasons, await world.violations()]).toEqual([[reason], []]);
+  expect(await world.counts()).toMatchObject({ dead: 2, pending: 0 });
+});
+
 it.each([20_000, 24_000, 28_000])("a worker that was idle for %i ms reports a dead parent promptly", async (idleMs) => {
   const { world, start, add } = setup();
   const reasons: string[] = [];
