@@ -487,7 +487,10 @@ const OPERATOR: Record<string, Feature> = {
     since: "0.5.0",
     covers: "JobFilter.waitKind",
     acts: (t) => [
-      t.call(t.oneOf("removeJobs", "promoteJobs"), { state: "scheduled", waitKind: t.oneOf("delay", "message", "permit", "job") }),
+      t.call(t.oneOf("removeJobs", "promoteJobs"), {
+        state: "scheduled",
+        waitKind: t.oneOf("delay", "message", "permit", "job"),
+      }),
     ],
   },
   drain: {
