@@ -156,7 +156,11 @@ class Interpreter {
     const last = step.executions
       .slice(-1)
       .find(({ run }) => run.version === this.#version || !this.#facts.hasUnguardedEdits(this.#job));
-    if (last !== undefined && last.n < position.since && last.n > this.#divertedAt && !this.#mayHaveOtherWinner) {
+    // A retry keeps an effect that its undo has failed to take back, because running the step again would double it.
+    const undos = step.undos.filter(({ n, undoes }) => n < this.#facts.round.n && undoes!.key === last?.key);
+    const isKept = undos.length > 0 && !undos.some(({ finish }) => isValue(finish));
+    const isOld = last !== undefined && last.n < position.since && last.n > this.#divertedAt;
+    if (isOld && !isKept && !this.#mayHaveOtherWinner) {
       this.objections.push([
         "laterStepsRunAgain",
         `${node.name} returned a result that is older than the steps before it`,
