@@ -135,10 +135,16 @@ export class DeferredEngine implements Engine {
     };
     const current = (): ConnectionStatus =>
       this.#engine === undefined || this.#isClosed ? this : statusIn(this.#engine);
-    return new DeferredStatus(current, {
+    return {
+      get state() {
+        return current().state;
+      },
+      get whyDown() {
+        return current().whyDown;
+      },
       ready: async () => await statusIn(await this.#loaded()).ready(),
       onState: (listener) => this.#watch(listener, statusIn),
-    });
+    };
   }
 
   #watch(listener: (state: EngineState) => void, statusIn: (engine: Engine) => ConnectionStatus): () => void {
@@ -190,30 +196,6 @@ export class DeferredEngine implements Engine {
     if (this.#isClosed) return Promise.reject(new EchoMQError("closed", "The engine was closed."));
     if (this.#mayRetry) this.#loading = this.#attempt();
     return this.#loading;
-  }
-}
-
-/**
- * The status of one server of an engine that may still be loading. Workers read `state` several times per job, and the
- * getters of an object literal are much slower than those of a class.
- */
-class DeferredStatus implements ConnectionStatus {
-  readonly ready: ConnectionStatus["ready"];
-  readonly onState: ConnectionStatus["onState"];
-  readonly #current: () => ConnectionStatus;
-
-  constructor(current: () => ConnectionStatus, { ready, onState }: Pick<DeferredStatus, "ready" | "onState">) {
-    this.#current = current;
-    this.ready = ready;
-    this.onState = onState;
-  }
-
-  get state(): EngineState {
-    return this.#current().state;
-  }
-
-  get whyDown(): unknown {
-    return this.#current().whyDown;
   }
 }
 
