@@ -172,20 +172,27 @@ export class FlowWriter {
   }
 
   /** Throws if the flow must not be stored. Returns true after finishing a resumed flow whose roots are gone. */
-  async #checkBeforeLevels(plan: FlowPlan): Promise<boolean> {
-    const orphan = await this.#findOrphan(plan);
+  async #checkBeforeLevels(plan: FlowPlan, suspects = plan.items): Promise<boolean> {
+    const orphan = await this.#findOrphan(suspects);
     if (orphan === undefined) {
       await this.#rejectIfFull(plan);
       return false;
     }
     const isOwn = this.#options.isResumed === true && (await this.#isStoredEarlier(orphan));
-    if (!isOwn) throw childExists(this.#options.ids.jobId(orphan), orphan.at);
+    if (!isOwn) return await this.#rejectUnlessGone(plan, orphan, suspects);
     await this.#writeLevels(plan.items);
     return true;
   }
 
+  /** Rejects a flow whose child exists. One that has gone since may have been its own, so the check starts again. */
+  async #rejectUnlessGone(plan: FlowPlan, child: FlowItem, suspects = plan.items): Promise<boolean> {
+    if (!this.#mayBeStored || (await this.#exists(child))) throw childExists(this.#options.ids.jobId(child), child.at);
+    const others = suspects.filter((item) => item !== child);
+    return await this.#checkBeforeLevels(plan, others);
+  }
+
   /** Finds a job with an explicit ID that exists although no root does. */
-  async #findOrphan({ items }: FlowPlan): Promise<FlowItem | undefined> {
+  async #findOrphan(items: readonly FlowItem[]): Promise<FlowItem | undefined> {
     const named = items.filter(({ draft, parents }) => draft.plan.id !== undefined && parents.length > 0);
     if (named.length === 0) return undefined;
     for (const root of items.filter(({ parents }) => parents.length === 0)) {
@@ -237,7 +244,7 @@ export class FlowWriter {
       if (child === undefined) throw childExists(id, "");
       // After a lost reply, the flow may have run already and left this child behind.
       isNew = await this.#isStoredEarlier(child);
-      if (!isNew && !hasGeneratedId(child)) throw childExists(id, child.at);
+      if (!isNew && !hasGeneratedId(child)) return await this.#rejectUnlessGone(plan, child);
     }
     if (isNew) for (const item of [root, ...root.children]) this.#outcomes.set(item, ADDED);
     return isNew;

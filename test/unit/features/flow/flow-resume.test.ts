@@ -368,3 +368,24 @@ describe("a child that joined another job, whose reply was lost", () => {
     expect([runs, await world.violations("a", "b")]).toEqual([["first", "top"], []]);
   });
 });
+
+it.each(["a", "b"])("a resumed flow is not rejected for a child in queue %s that has just gone", async (queueName) => {
+  const world = setup();
+  const flows = world.producer();
+  breakAt(world, queueName === "a" ? 1 : 2, "after");
+  const first = flows.add({ name: "top", queueName: "a", children: [{ name: "leaf", queueName }] });
+  const flow = (await first.catch((error: EchoMQError) => error.details["flow"])) as FlowJob;
+  world.engine.faultOf = () => undefined;
+  await world.queue("a").remove(flow.opts.id);
+  const command = world.engine.command.bind(world.engine);
+  // The child goes after the add has found it, and before the add reads whose it is.
+  world.engine.command = async (parts) => {
+    if (parts.at(-1) === "parent") {
+      world.engine.command = command;
+      await world.queue(queueName).remove(flow.children[0].opts.id);
+    }
+    return await command(parts);
+  };
+  await flows.add(flow);
+  expect(await runAll(world)).toEqual({ top: 1, leaf: 1 });
+});
