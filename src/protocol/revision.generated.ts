@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "092091137a35996d";
+export const REVISION: string = "cfce2f1b70318cc2";

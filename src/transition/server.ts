@@ -122,6 +122,8 @@ export interface Server {
   readonly holds: (this: void, key: Bytes) => Bytes;
   /** Like `HINCRBY`, but returns 0 instead of raising if the key or the field holds something else. */
   readonly increment: (this: void, key: Bytes, field: Argument, amount: number) => number;
+  /** Like `RENAME`, but returns false instead of raising, as when the ACL of an earlier release forbids it. */
+  readonly rename: (this: void, from: Bytes, to: Bytes) => boolean;
   /** Whether protocol 3 clients may serve the queues. Their connections support neither Cluster nor `echomq serve`. */
   readonly shared: (this: void) => boolean;
   /** The text as a JSON string with its quotes. Control characters are escaped, invalid UTF-8 becomes U+FFFD. */

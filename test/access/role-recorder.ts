@@ -122,13 +122,18 @@ export class RoleRecorder {
     return (server, keys, args) => {
       const role = this.#callers.get(keys);
       if (role === undefined) return transition(server, keys, args);
-      const noting = (primitive: "call" | "increment" | "holds", ...command: string[]) => ({
+      const noting = (primitive: "call" | "increment" | "rename" | "holds", ...command: string[]) => ({
         [primitive]: (...parts: Argument[]): unknown => {
           this.#onCommand(role, [...command, ...parts], name);
           return Reflect.apply(server[primitive], server, parts);
         },
       });
-      const primitives = { ...noting("call"), ...noting("increment", "HINCRBY"), ...noting("holds", "TYPE") };
+      const primitives = {
+        ...noting("call"),
+        ...noting("increment", "HINCRBY"),
+        ...noting("rename", "RENAME"),
+        ...noting("holds", "TYPE"),
+      };
       return transition({ ...server, ...primitives } satisfies Server, keys, args);
     };
   }

@@ -192,7 +192,11 @@ export function watchedTransitions(transitions: Readonly<Record<Verb, Transition
         check([key]);
         return server.increment(key, field, amount);
       };
-      return transition({ ...server, call: call as Server["call"], increment }, keys, args);
+      const rename: Server["rename"] = (from, to) => {
+        check([from, to]);
+        return server.rename(from, to);
+      };
+      return transition({ ...server, call: call as Server["call"], increment, rename }, keys, args);
     };
   };
   const table = Object.fromEntries((Object.keys(transitions) as Verb[]).map((command) => [command, watched(command)]));

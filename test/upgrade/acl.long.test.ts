@@ -13,16 +13,17 @@ async function createUsers(rules: string) {
   return (user: string) => ({ connection: server.url.replace("//", `//${user}:PASSWORD@`) });
 }
 
-it("the basic worker of 0.4.0, which cannot reserve IDs, passes unread messages to a successor", async () => {
+it("the basic worker of 0.4.0, which cannot reserve IDs or rename, passes unread messages to a successor", async () => {
   const { folder } = await releasedBuild("0.4.0");
   const as = await createUsers(readFileSync(join(folder, "acl/worker.txt"), "utf8"));
   const { Queue, Worker } = currentBuild().api;
   const queue = closing(new Queue("mail", as("default")));
-  for (const item of ["tea", "milk"]) await queue.send("cart", "item", item, { add: { name: "cart", data: 1 } });
+  const items = Array.from({ length: 30 }, (_, at) => `item-${at}`);
+  for (const item of items) await queue.send("cart", "item", item, { key: item, add: { name: "cart", data: 1 } });
   const handled: unknown[] = [];
   closing(new Worker("mail", async (_, { step }) => handled.push((await step.wait("item")).data), as("worker")));
-  await expect.poll(() => queue.getJobCounts("completed"), PATIENCE).toEqual({ completed: 2 });
-  expect(handled).toEqual(["tea", "milk"]);
+  await expect.poll(() => queue.getJobCounts("completed"), PATIENCE).toEqual({ completed: items.length });
+  expect(handled).toEqual(items);
 });
 
 it.each(RELEASES)("current clients work with the ACL users that %s documented", async (release) => {

@@ -26,6 +26,7 @@ const PRIMITIVES = {
   text: { type: TEXT },
   holds: { type: TEXT, fails: true },
   increment: { type: INT },
+  rename: { type: BOOL },
   shared: { type: BOOL },
   json: { type: TEXT },
   error: { type: VALUE },

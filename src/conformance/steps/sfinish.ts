@@ -34,6 +34,30 @@ export const sfinishScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "sfinish_passes_a_backlog_on",
+    contract: "A successor gets every message and key of a backlog, and no step. A retained job keeps its steps.",
+    async run(t) {
+      const [first, second, third] = [t.id(), t.id(), t.id()];
+      const step = '{"messageNumber":1}';
+      const send = (id: string, key: number) => t.act("SSTART", ["go", "d", `k${key}`, "j", "1", id, "p", "ada"]);
+      const finish = async (id: string, message: string, successor: string, kept: string) => {
+        await t.jobs.claim(t.queue, 600_000);
+        await t.act("SSAVE", [id, "1", "1", "s:a", step, message, ""]);
+        same(await t.act("SFINISH", [id, "1", successor, kept, "0", "0"]), "passed_on", "a completion");
+      };
+      for (let key = 1; key <= 20; key++) await send(first, key);
+      const last = await t.command("HGET", `${t.row(first)}:steps`, "m:20");
+      await finish(first, "m:1", second, "5");
+      await finish(second, "m:2", third, "0");
+      const stored = (id: string) => journalOf(t, id, "s:a", "buffered", "m:20");
+      same(await stored(first), [step, "0", null], "the retained job");
+      same(await stored(second), [null, null, null], "the deleted job");
+      same(await stored(third), [null, "18", last], "the last successor");
+      same([await send(t.id(), 1), await send(t.id(), 20)], ["duplicate", "duplicate"], "known keys");
+      same(await t.act("SSEND", [first, "go", "d", "k1"]), "duplicate", "the retained job's own key");
+    },
+  },
+  {
     name: "sfinish_fails_a_job",
     contract:
       "Only a job's last failure passes its messages on. Without a successor, the next `SSTART` takes them over.",

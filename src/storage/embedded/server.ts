@@ -48,18 +48,20 @@ export function createServer(table: CommandTable, keyspace: Keyspace): Server {
     between: (text, from, to) => text.slice(from, to),
     name: isName,
     holds: (key) => table.run("TYPE", [key]) as Bytes,
-    increment: (key, field, amount) => increment(table, [key, field, amount]),
+    increment: (key, field, amount) => Number(tryCommand(table, "HINCRBY", [key, field, amount]) ?? 0),
+    rename: (from, to) => tryCommand(table, "RENAME", [from, to]) !== undefined,
     shared: () => false,
     json: jsonText,
     error: (text) => ({ err: text }),
   };
 }
 
-function increment(table: CommandTable, args: Argument[]): number {
+/** Returns the reply, or `undefined` if the command is rejected. */
+function tryCommand(table: CommandTable, command: string, args: Argument[]): unknown {
   try {
-    return Number(table.run("HINCRBY", args));
+    return table.run(command, args);
   } catch (error) {
-    if (error instanceof CommandError) return 0;
+    if (error instanceof CommandError) return undefined;
     throw error;
   }
 }

@@ -16,14 +16,25 @@ import { completedPolicy, deadPolicy } from "../logic/finish/retention.ts";
 import { integerMember } from "../logic/options/json-member.ts";
 import { fail } from "../logic/retry/requeue.ts";
 import { holderOf, noteSuccessor, passNewest, recipientOf, returnAlias } from "../logic/steps/alias-holder.ts";
+import { passMessageKeys } from "../logic/steps/message-keys.ts";
 import { resumeSoon, SOON_MS } from "../logic/steps/resume.ts";
 import { FIRST_MARK, hasUnread, mailboxMark, readLeftMessages } from "../logic/steps/unread-messages.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, endChange } from "../store/change.ts";
+import { ONLY_JOURNAL_KEPT } from "../store/destination.ts";
 import { judge, readHolder } from "../store/holder.ts";
-import { isJobId, jobExists, NO_JOB_ID, orEmpty, readField, readFields, writeFields } from "../store/job.ts";
-import { moveMailbox } from "../store/journal.ts";
+import {
+  deleteRareKeys,
+  isJobId,
+  jobExists,
+  NO_JOB_ID,
+  orEmpty,
+  readField,
+  readFields,
+  writeFields,
+} from "../store/job.ts";
 import { jobKey } from "../store/keys.ts";
+import { type Mailbox, moveMailbox } from "../store/mailbox-move.ts";
 import { freeName } from "../store/names.ts";
 import { waitingKey } from "../store/ready.ts";
 
@@ -36,6 +47,10 @@ const DELAY_COLUMN = "i";
 const ALIAS_COLUMN = "j";
 const COST_COLUMN = "c";
 const DEADLINE_COLUMN = "e";
+
+/** Positions in that run. */
+const RUN_ID = 2;
+const RUN_PAYLOAD = 3;
 
 /** Positions in the job's fields. */
 const STEPS = 0;
@@ -77,19 +92,42 @@ function successorRun(s: Server, base: Bytes, id: Bytes, next: Bytes, payload: B
 }
 
 /** Ends the attempt. Returns `completed`, or the reply of {@link fail}. */
-function endAttempt(s: Server, base: Bytes, row: Bytes, args: Bytes[]): Bytes {
-  if (args.length <= MAX_ATTEMPTS) {
+function endAttempt(s: Server, base: Bytes, row: Bytes, args: Bytes[], leavesMessages: boolean): Bytes {
+  const isCompletion = args.length <= MAX_ATTEMPTS;
+  const policy = isCompletion ? completedPolicy(s, args, RETENTION_AT) : deadPolicy(s, args, RETENTION_AT);
+  if (leavesMessages) policy.deletion = ONLY_JOURNAL_KEPT;
+  if (isCompletion) {
     const completion: Bytes[] = [args[0], args[1]];
     if (args.length > OUTCOME) completion[2] = args[OUTCOME];
-    completeWith(s, base, row, completion, completedPolicy(s, args, RETENTION_AT));
+    completeWith(s, base, row, completion, policy);
     return "completed";
   }
   const delay = args.length > DELAY_MS ? s.num(args[DELAY_MS]) : 0;
-  const policy = deadPolicy(s, args, RETENTION_AT);
   const change = beginChange(s, base);
   const state = fail(s, change, args[0], readHolder(s, row), delay, s.num(args[MAX_ATTEMPTS]), args[OUTCOME], policy);
   endChange(s, change);
   return state;
+}
+
+/** Gives the messages of a job that has ended to a retried job of its alias, or else adds the successor `run`. */
+function passOn(s: Server, base: Bytes, row: Bytes, alias: Bytes | false, run: Bytes[], mailbox: Mailbox): void {
+  const holder = holderOf(s, base, alias);
+  if (holder !== "") {
+    passNewest(s, row, jobKey(base, recipientOf(s, base, holder)), mailbox);
+    resumeSoon(s, base, holder, SOON_MS);
+    return;
+  }
+  const next = run[RUN_ID];
+  const nextRow = jobKey(base, next);
+  if (alias !== false) freeName(s, base, alias);
+  const admission = startAdmission(base);
+  // The messages were accepted, so a backlog cap must not lose them.
+  admission.ignoresCaps = true;
+  admitRuns(s, admission, waitingKey(base, false), run);
+  noteSuccessor(s, row, next);
+  moveMailbox(s, row, nextRow, mailbox);
+  passMessageKeys(s, row, nextRow);
+  writeFields(s, nextRow, ["first_payload", run[RUN_PAYLOAD], "inherited", mailboxMark(s, nextRow)]);
 }
 
 /**
@@ -119,25 +157,13 @@ export function sfinish(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const run: Bytes[] = mailbox === false ? [""] : successorRun(s, base, args[0], next, payload);
   const alias = job[ALIAS];
 
-  const state = endAttempt(s, base, row, args);
+  const state = endAttempt(s, base, row, args, mailbox !== false);
   if (state !== "completed" && state !== "dead") return state;
   if (mailbox === false) {
     returnAlias(s, base, alias, orEmpty(job[SUCCESSOR]));
     return isUnread ? "unread" : state;
   }
-  const holder = holderOf(s, base, alias);
-  if (holder !== "") {
-    passNewest(s, row, jobKey(base, recipientOf(s, base, holder)), mailbox);
-    resumeSoon(s, base, holder, SOON_MS);
-    return "passed_on";
-  }
-  if (alias !== false) freeName(s, base, alias);
-  const admission = startAdmission(base);
-  // The messages were accepted, so a backlog cap must not lose them.
-  admission.ignoresCaps = true;
-  admitRuns(s, admission, waitingKey(base, false), run);
-  noteSuccessor(s, row, next);
-  moveMailbox(s, row, nextRow, mailbox);
-  writeFields(s, nextRow, ["first_payload", payload, "inherited", mailboxMark(s, nextRow)]);
+  passOn(s, base, row, alias, run, mailbox);
+  if (!jobExists(s, row)) deleteRareKeys(s, row);
   return "passed_on";
 }

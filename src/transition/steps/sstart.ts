@@ -11,12 +11,13 @@ import { BACKLOG_FULL } from "../logic/enqueue/admission.ts";
 import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
 import { noteSuccessor, recipientOf } from "../logic/steps/alias-holder.ts";
 import { bufferMessage, fitsMailbox, MAILBOX_FULL } from "../logic/steps/mailbox.ts";
-import { isRepeat } from "../logic/steps/message-keys.ts";
+import { isRepeat, passMessageKeys } from "../logic/steps/message-keys.ts";
 import { mailboxMark, noteWantedJob, readLeftByDead } from "../logic/steps/unread-messages.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { clearField, hasField, isJobId, jobExists, NO_JOB_ID, orEmpty, writeField } from "../store/job.ts";
-import { moveMailbox, numberOfKey, UNKNOWN_KEY } from "../store/journal.ts";
+import { numberOfKey, UNKNOWN_KEY } from "../store/journal.ts";
 import { jobKey } from "../store/keys.ts";
+import { moveMailbox } from "../store/mailbox-move.ts";
 import { assignName, assignNameFor, nameOwner } from "../store/names.ts";
 import { waitingKey } from "../store/ready.ts";
 
@@ -98,7 +99,10 @@ function sendOrAdd(s: Server, base: Bytes, args: Bytes[], run: Bytes[], receipt:
   if (failure !== "") return failure;
   writeField(s, row, "first_payload", run[PAYLOAD]);
   if (finished !== false) noteSuccessor(s, ownerRow, id);
-  if (left !== false) moveMailbox(s, ownerRow, row, left);
+  if (left !== false) {
+    moveMailbox(s, ownerRow, row, left);
+    passMessageKeys(s, ownerRow, row);
+  }
   bufferMessage(s, base, id, args[0], args[1], args[2], "", false);
   if (left !== false) writeField(s, row, "inherited", mailboxMark(s, row));
   return "added";

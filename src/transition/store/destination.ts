@@ -16,6 +16,8 @@ export const UNLISTED = 9;
 
 /** In place of an age limit: the finished job is not retained. */
 export const NOT_KEPT = -1;
+/** The same, but its journal outlasts it until the command has taken the messages and calls `deleteRareKeys`. */
+export const ONLY_JOURNAL_KEPT = -2;
 
 export interface Destination {
   readonly targetKind: number;
@@ -24,7 +26,7 @@ export interface Destination {
   readonly position: number;
   /** The result or the error of a finished job. */
   readonly outcome: Bytes | false;
-  /** A finished job's age limit, 0 for none, or {@link NOT_KEPT}. */
+  /** A finished job's age limit, 0 for none, or one of the negative values above. */
   readonly keepMs: number;
   /** Whether the job may have been blocking its ordered lane, and so goes ahead of the other jobs there. */
   readonly resumesLane: boolean;

@@ -191,12 +191,12 @@ export function setCount(s: Server, row: Bytes, field: Attribute, count: number)
 }
 
 /** Deletes a job's steps, messages and child index. Only a job that has a child count can have them. */
-function deleteRareKeys(s: Server, row: Bytes): void {
+export function deleteRareKeys(s: Server, row: Bytes): void {
   s.call("DEL", stepsKey(row), sentKey(row), childStatesKey(row));
 }
 
 /** Deletes a job hash, `extra` and the keys of {@link SIDE_TYPES}. Every deletion runs this, so it builds no list. */
-function deleteWith(s: Server, row: Bytes, extra: Bytes): void {
+function deleteWith(s: Server, row: Bytes, extra: Bytes, withRareKeys: boolean): void {
   const deleted = s.call(
     "DEL",
     row,
@@ -210,12 +210,17 @@ function deleteWith(s: Server, row: Bytes, extra: Bytes): void {
     childrenKey(row),
     parentsKey(row),
   );
-  if (deleted > 1) deleteRareKeys(s, row);
+  if (deleted > 1 && withRareKeys) deleteRareKeys(s, row);
 }
 
 /** Deletes a job hash and all its related keys. */
 export function deleteRow(s: Server, row: Bytes): void {
-  deleteWith(s, row, resultKey(row));
+  deleteWith(s, row, resultKey(row), true);
+}
+
+/** Like {@link deleteRow}, but can leave {@link deleteRareKeys} to the caller. @inline */
+export function deleteEnded(s: Server, row: Bytes, withRareKeys: boolean): void {
+  deleteWith(s, row, resultKey(row), withRareKeys);
 }
 
 /** Deletes a job that has no related keys but its log, and the alias that it owns. */
@@ -225,7 +230,7 @@ export function deletePlainJob(s: Server, base: Bytes, row: Bytes, alias: Bytes)
 
 /** Deletes a retained job and its related keys. A stored outcome is left to expire. */
 export function deleteKept(s: Server, row: Bytes): void {
-  deleteWith(s, row, row);
+  deleteWith(s, row, row, true);
 }
 
 /**

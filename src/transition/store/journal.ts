@@ -7,9 +7,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { Argument, Server } from "../server.ts";
-import { addMembers, deleteFields, readPairs, writePairs } from "./bulk.ts";
+import { deleteFields, readPairs, writePairs } from "./bulk.ts";
 import { ensureOpenCount } from "./flows/children.ts";
-import { clearField, orEmpty, readField, wholeOr, writeField, writeFields } from "./job.ts";
+import { clearField, readField, wholeOr, writeField, writeFields } from "./job.ts";
 import { blockedKey, sentKey, stepsKey } from "./keys.ts";
 
 /** Values of the field `steps`. While the job is suspended, the value is its fencing token instead. */
@@ -194,101 +194,6 @@ export function resetJournal(s: Server, row: Bytes, kept: Bytes[]): void {
     deleteFields(s, journal, others);
   }
   writeJournal(s, row, kept);
-}
-
-/** Buffered messages of a job, with what another job needs to continue after them. */
-export interface Mailbox {
-  /** Alternating journal fields and values. */
-  readonly messages: Bytes[];
-  readonly count: number;
-  readonly bytes: number;
-  /** The latest message number. */
-  readonly sent: Bytes;
-  /** The scores and members of all message keys. */
-  readonly messageKeys: (Bytes | number)[];
-}
-
-/** Returns the buffered messages from number `first` on, or `false` if there are none. */
-export function readMailbox(s: Server, row: Bytes, first: number): Mailbox | false {
-  const journal = stepsKey(row);
-  const fields: Bytes[] = [];
-  for (const field of s.call("HKEYS", journal)) {
-    const isWanted = field.slice(0, 2) === "m:" && (first === 0 || wholeOr(s, field.slice(2), 0) >= first);
-    if (isWanted) fields[fields.length] = field;
-  }
-  if (fields.length === 0) return false;
-  const messages = readPairs(s, journal, fields);
-  const messagesStop = messages.length;
-  let bytes = 0;
-  for (let i = 1; i < messagesStop; i += 2) bytes += messages[i].length;
-  const ranked = s.call("ZRANGE", sentKey(row), 0, -1, "WITHSCORES");
-  const messageKeys: (Bytes | number)[] = [];
-  const stop = ranked.length;
-  for (let i = 0; i < stop; i += 2) {
-    messageKeys[i] = s.scaled(ranked[i + 1], 1);
-    messageKeys[i + 1] = ranked[i];
-  }
-  const sent = orEmpty(s.call("HGET", journal, "sent"));
-  return { messages, count: messages.length / 2, bytes, sent, messageKeys };
-}
-
-/** Deletes the messages that {@link readMailbox} has read, unless their job has been deleted since. @cold */
-function deleteMailbox(s: Server, row: Bytes, mailbox: Mailbox): void {
-  const journal = stepsKey(row);
-  if (s.call("EXISTS", journal) === 0) return;
-  const messages = mailbox.messages;
-  const fields: Bytes[] = [];
-  const stop = messages.length;
-  for (let i = 0; i < stop; i += 2) fields[fields.length] = messages[i];
-  deleteFields(s, journal, fields);
-  s.call("HINCRBY", journal, "buffered", 0 - mailbox.count);
-  s.call("HINCRBY", journal, "buffered_bytes", 0 - mailbox.bytes);
-}
-
-/** Moves the messages that {@link readMailbox} has read to a new job. */
-export function moveMailbox(s: Server, from: Bytes, to: Bytes, mailbox: Mailbox): void {
-  writeField(s, to, "steps", ONLY_MESSAGES);
-  createJournal(s, to);
-  deleteMailbox(s, from, mailbox);
-  writeJournal(s, to, mailbox.messages);
-  s.call("HSET", stepsKey(to), "sent", mailbox.sent, "buffered", mailbox.count, "buffered_bytes", mailbox.bytes);
-  addMembers(s, sentKey(to), mailbox.messageKeys);
-}
-
-/**
- * Moves the messages that {@link readMailbox} has read behind those of an existing job, with their keys. Returns the
- * new number of the first. They were accepted, so the job takes them even if its mailbox is full.
- *
- * @cold
- */
-export function appendMailbox(s: Server, from: Bytes, to: Bytes, mailbox: Mailbox): number {
-  if (readField(s, to, "steps") === false) {
-    writeField(s, to, "steps", ONLY_MESSAGES);
-    createJournal(s, to);
-  }
-  const journal = stepsKey(to);
-  const messages = mailbox.messages;
-  const stop = messages.length;
-  const last = wholeOr(s, mailbox.sent, 0);
-  let first = last;
-  for (let i = 0; i < stop; i += 2) first = Math.min(first, wholeOr(s, messages[i].slice(2), 0));
-  const shift = wholeOr(s, s.call("HGET", journal, "sent"), 0) + 1 - first;
-  deleteMailbox(s, from, mailbox);
-  for (let i = 0; i < stop; i += 2) {
-    s.call("HSET", journal, `m:${s.text(wholeOr(s, messages[i].slice(2), 0) + shift)}`, messages[i + 1]);
-  }
-  s.call("HSET", journal, "sent", last + shift);
-  s.call("HINCRBY", journal, "buffered", mailbox.count);
-  s.call("HINCRBY", journal, "buffered_bytes", mailbox.bytes);
-  advanceVersion(s, to);
-  const keys = mailbox.messageKeys;
-  const keysStop = keys.length;
-  for (let i = 0; i < keysStop; i += 2) {
-    const number = keys[i] as number;
-    const key = keys[i + 1] as Bytes;
-    if (number >= first) s.call("ZADD", sentKey(to), number + shift, key);
-  }
-  return first + shift;
 }
 
 /** What {@link numberOfKey} returns for a key that the job has not seen, and for one that a retry has reopened. */

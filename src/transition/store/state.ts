@@ -27,7 +27,7 @@ import {
 import { aliasOfRow, emitCompleted, emitDead, emitJobEvent } from "./events.ts";
 import { expireAfter, listFinished } from "./finished.ts";
 import { JOB_DEDUP, JOB_TOKEN, JOB_WAIT } from "./holder.ts";
-import { deleteRow, orEmpty, readField, scoreOf, writeField } from "./job.ts";
+import { deleteEnded, orEmpty, readField, scoreOf, writeField } from "./job.ts";
 import { jobKey, queueKey } from "./keys.ts";
 import { readLanes } from "./lanes/lane.ts";
 import { resumeHolder } from "./lanes/lane-hold.ts";
@@ -104,10 +104,10 @@ function enterReady(s: Server, base: Bytes, from: Origin, to: Destination, field
 }
 
 /** Deletes a dead job, and saves its fencing token in case the ID is used again. */
-function deleteDead(s: Server, base: Bytes, id: Bytes): void {
+function deleteDead(s: Server, base: Bytes, id: Bytes, withRareKeys: boolean): void {
   const row = jobKey(base, id);
   const token = lastToken(s, base, readField(s, row, "attempts"));
-  deleteRow(s, row);
+  deleteEnded(s, row, withRareKeys);
   rememberTokens(s, base, [id], [token]);
 }
 
@@ -116,15 +116,15 @@ function enterFinished(s: Server, base: Bytes, id: Bytes, to: Destination, field
   const row = jobKey(base, id);
   const isDead = to.targetKind === DEAD;
   if (isDead) tallyDeathCauses(s, base, row);
-  if (to.keepMs !== NOT_KEPT) {
+  if (to.keepMs >= 0) {
     if (isDead)
       s.call("HSET", row, "state", "dead", "last_error", orEmpty(to.outcome), "finished_at", s.now(), ...fields);
     else s.call("HSET", row, "state", "completed", "finished_at", s.now(), ...fields);
     if (!isDead && to.outcome !== false) writeField(s, row, "result", to.outcome);
     listFinished(s, base, to.newState, id, s.now());
     if (to.keepMs > 0) expireAfter(s, base, id, to.keepMs);
-  } else if (isDead) deleteDead(s, base, id);
-  else deleteRow(s, row);
+  } else if (isDead) deleteDead(s, base, id, to.keepMs === NOT_KEPT);
+  else deleteEnded(s, row, to.keepMs === NOT_KEPT);
   tally(s, base, isDead ? "failed" : "completed", 1);
 }
 
@@ -145,7 +145,7 @@ export function changeState(s: Server, change: Change, from: Origin, to: Destina
   // Watchers poll for the other changes, because only these can tell at no cost to ordinary jobs whether there are any.
   const mayBeWatched = isLease(from) ? from.holder[JOB_WAIT] !== false : to.targetKind === DEAD;
   const watch = mayBeWatched ? announceToWatchers(s, base, id, to.newState) : false;
-  leaveOrigin(s, change, from, to.keepMs !== NOT_KEPT);
+  leaveOrigin(s, change, from, to.keepMs >= 0);
   if (watch !== false) recordForWatchers(s, base, id, watch, to);
   if (to.targetKind === COMPLETED || to.targetKind === DEAD) enterFinished(s, base, id, to, fields);
   else if (to.targetKind === IMPORTED) {

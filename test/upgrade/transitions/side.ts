@@ -71,7 +71,11 @@ function tracing(server: Server, trace: string[][]): Server {
     trace.push(["HINCRBY", key]);
     return server.increment(key, field, amount);
   };
-  return { ...server, call: call as Server["call"], increment };
+  const rename: Server["rename"] = (from, to) => {
+    trace.push(["RENAME", from, to]);
+    return server.rename(from, to);
+  };
+  return { ...server, call: call as Server["call"], increment, rename };
 }
 
 /** A full server rejects a script's first write if that needs memory, and otherwise allows all its writes. */

@@ -1,4 +1,4 @@
-//! Key existence checks and deletion.
+//! Key existence checks, renaming and deletion.
 
 use std::ffi::CStr;
 
@@ -33,6 +33,11 @@ impl<'a> Server<'a> {
         let string = OwnedString::new(name.0);
         // SAFETY: `ctx` is the current command's context.
         unsafe { raw::RedisModule_KeyExists.unwrap()(self.ctx, string.0) == 1 }
+    }
+
+    /// Returns false if the server rejects it.
+    pub fn rename(&self, from: Text<'a>, to: Text<'a>) -> bool {
+        self.writing(c"RENAME", &[Arg::Text(from), Arg::Text(to)]).is_ok()
     }
 
     pub fn del(&self, args: &[Arg<'a>]) -> Fallible<i64> {

@@ -7,7 +7,7 @@ import type { Argument, Server } from "../../server.ts";
 import { areDistinct } from "../../store/bulk.ts";
 import { nestedChange } from "../../store/change.ts";
 import { tally } from "../../store/counters.ts";
-import { NOT_KEPT, toCompleted } from "../../store/destination.ts";
+import { toCompleted } from "../../store/destination.ts";
 import { emitCompleted } from "../../store/events.ts";
 import {
   countExpiring,
@@ -87,7 +87,7 @@ export function completeOne(
   const finder = policy.resultMs > 0 && holder[JOB_DEDUP] !== false ? resultAliasKey(s, base, id) : "";
   const notice = noteEnd(s, base, id, holder[JOB_PARENT], "done", "", policy.wakes, false);
   const owner = holder[JOB_OWNER];
-  const to = toCompleted(result, isKept ? policy.doneMs : NOT_KEPT);
+  const to = toCompleted(result, isKept ? policy.doneMs : policy.deletion);
   // Only a job with a history records its worker.
   const hasWorker = isKept && owner !== false && owner !== "" && holder[JOB_STARTED_AT] !== false;
   const fields: Argument[] = hasWorker ? ["worker", orEmpty(owner)] : [];

@@ -9,6 +9,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { NOT_KEPT } from "../../store/destination.ts";
 import { ALL } from "../../store/finished.ts";
 import { readSettings } from "../../store/settings.ts";
 
@@ -33,11 +34,22 @@ export interface RetentionPolicy {
   audience: number;
   /** Whether releasing a parent wakes a worker. False in `TURN`, which sends its own signal. */
   wakes: boolean;
+  /** What is left of a job that is not retained: `NOT_KEPT` or `ONLY_JOURNAL_KEPT`. */
+  deletion: number;
 }
 
 /** The default policy. */
 export function defaultPolicy(): RetentionPolicy {
-  return { doneCount: -1, doneMs: 0, deadCount: -1, deadMs: 0, resultMs: 0, audience: 0, wakes: true };
+  return {
+    doneCount: -1,
+    doneMs: 0,
+    deadCount: -1,
+    deadMs: 0,
+    resultMs: 0,
+    audience: 0,
+    wakes: true,
+    deletion: NOT_KEPT,
+  };
 }
 
 /** Returns the `dead_n` for a count that a user has set. */

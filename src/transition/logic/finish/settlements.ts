@@ -18,6 +18,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { type Change, nestedChange } from "../../store/change.ts";
+import { NOT_KEPT } from "../../store/destination.ts";
 import { JOB_LANE, JOB_STATE, judge, readHolder } from "../../store/holder.ts";
 import { isJobId, NO_JOB_ID } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
@@ -167,7 +168,16 @@ function takePolicy(s: Server, settled: Settled, args: Bytes[], at: number): voi
   const resultMs = numberAt(s, args, at + 4);
   const deadCount = s.num(args[at + 2]);
   const audience = settled.features.audience;
-  const policy: RetentionPolicy = { doneCount, doneMs, deadCount, deadMs, resultMs, audience, wakes: false };
+  const policy: RetentionPolicy = {
+    doneCount,
+    doneMs,
+    deadCount,
+    deadMs,
+    resultMs,
+    audience,
+    wakes: false,
+    deletion: NOT_KEPT,
+  };
   if (settled.features.settings !== false) applyQueuePolicy(s, settled.features, policy);
   settled.policy = policy;
 }

@@ -5,7 +5,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { nestedChange } from "../../store/change.ts";
-import { NOT_KEPT, toDead } from "../../store/destination.ts";
+import { toDead } from "../../store/destination.ts";
 import { NO_AUDIENCE } from "../../store/events.ts";
 import { fromNoSet } from "../../store/origin.ts";
 import { leaveOutcome } from "../../store/results.ts";
@@ -17,7 +17,7 @@ import type { RetentionPolicy } from "../finish/retention.ts";
  * A job whose clean-up has failed is always kept, because it is the only record of what is left to undo.
  */
 export function deadKeepMs(policy: RetentionPolicy, cleanUp: Bytes | false): number {
-  return policy.deadCount === 0 && (cleanUp === false || cleanUp === "done") ? NOT_KEPT : policy.deadMs;
+  return policy.deadCount === 0 && (cleanUp === false || cleanUp === "done") ? policy.deletion : policy.deadMs;
 }
 
 /**

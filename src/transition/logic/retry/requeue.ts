@@ -8,7 +8,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn } from "../../bound.ts";
 import type { Argument, Server } from "../../server.ts";
 import { type Change, hasListeners } from "../../store/change.ts";
-import { NOT_KEPT, toDead, toReadyAgain, toSchedule } from "../../store/destination.ts";
+import { toDead, toReadyAgain, toSchedule } from "../../store/destination.ts";
 import { emitFailed } from "../../store/events.ts";
 import { recordAttempt } from "../../store/history.ts";
 import {
@@ -94,13 +94,13 @@ export function kill(
   const keepMs = deadKeepMs(policy, cleanUp);
   const oldest = readDeaths(s, base, policy, 1, []);
   if (holder[JOB_LANE] !== false) readLanes(s, base, [holder[JOB_LANE]], 1);
-  const names = readNames(s, base, id, holder[JOB_DEDUP], keepMs === NOT_KEPT);
+  const names = readNames(s, base, id, holder[JOB_DEDUP], keepMs < 0);
   const until = waitedUntil(s, holder[JOB_WAIT], policy.resultMs);
   const notice = noteEnd(s, base, id, holder[JOB_PARENT], "failed", error, policy.wakes, false);
   if (until > 0) notifyWaiters(s, base, id);
   if (hasListeners(s, change)) emitFailed(s, base, id, holder[JOB_DEDUP], orEmpty(holder[JOB_TOKEN]), error);
   changeState(s, change, fromLease(id, holder, false), toDead(error, keepMs), []);
-  if (keepMs !== NOT_KEPT) recordAttempt(s, jobKey(base, id), holder[JOB_OWNER], error);
+  if (keepMs >= 0) recordAttempt(s, jobKey(base, id), holder[JOB_OWNER], error);
   if (until > 0) leaveOutcome(s, base, id, `k${error}`, until);
   notifyDead(s, base, notice, error);
   markKept(s, base, id, policy);

@@ -9,11 +9,11 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { clearField, hasField, orEmpty, readField, readFields, writeField } from "../../store/job.ts";
-import { type Mailbox, readJournal } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
+import type { Mailbox } from "../../store/mailbox-move.ts";
 import { assignName, nameOwner } from "../../store/names.ts";
 import { isUnfinished } from "../deduplication/successor.ts";
-import { takenBy } from "./reopened-keys.ts";
+import { listTaken } from "./reopened-keys.ts";
 import { passMessages, readLeftByDead, readLeftMessages } from "./unread-messages.ts";
 
 /** Maximum jobs of an alias that one walk passes. */
@@ -92,11 +92,7 @@ export function returnAlias(s: Server, base: Bytes, alias: Bytes | false, succes
 /** Whether a dead successor of a job has taken a message. @cold */
 function hasBusySuccessor(s: Server, base: Bytes, row: Bytes): boolean {
   for (const id of deadFrom(s, base, orEmpty(readField(s, row, "successor")))) {
-    const journal = readJournal(s, jobKey(base, id));
-    const stop = journal.length;
-    for (let i = 0; i < stop; i += 2) {
-      if (journal[i].slice(0, 2) === "s:" && takenBy(s, journal[i + 1]) > 0) return true;
-    }
+    if (listTaken(s, jobKey(base, id)).length > 0) return true;
   }
   return false;
 }

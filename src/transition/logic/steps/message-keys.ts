@@ -6,10 +6,19 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { hasField, orEmpty, readFields } from "../../store/job.ts";
-import { numberOfKey, REOPENED_KEY, UNKNOWN_KEY } from "../../store/journal.ts";
+import { hasField, jobExists, orEmpty, readFields } from "../../store/job.ts";
+import {
+  keyOfNumber,
+  numberOfKey,
+  REOPENED_KEY,
+  readJournalFields,
+  rememberMessageKey,
+  UNKNOWN_KEY,
+} from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
+import { copyMessageKeys, moveMessageKeys } from "../../store/mailbox-move.ts";
 import { isNameTaken } from "../../store/names.ts";
+import { listTaken } from "./reopened-keys.ts";
 
 /** Positions in a job's fields. */
 const STEPS = 0;
@@ -31,4 +40,25 @@ export function isRepeat(s: Server, base: Bytes, id: Bytes, key: Bytes, receipt:
     count += 1;
   }
   return receipt !== "" && isNameTaken(s, base, receipt);
+}
+
+/** Positions in the journal's fields. */
+const EPOCH = 0;
+const BUFFERED = 1;
+
+/**
+ * Gives a successor all message keys of a job that has ended. A retained job needs those of its own messages for a
+ * retry. Its waits show which they are, unless it has discarded steps or keeps unread messages.
+ */
+export function passMessageKeys(s: Server, from: Bytes, to: Bytes): void {
+  const isRetained = jobExists(s, from);
+  const journal = readJournalFields(s, from, ["epoch", "buffered"]);
+  const keepsAll = isRetained && (journal[EPOCH] !== false || journal[BUFFERED] !== "0");
+  if (keepsAll || !moveMessageKeys(s, from, to)) copyMessageKeys(s, from, to, 0, 0);
+  else if (isRetained) {
+    for (const number of listTaken(s, from)) {
+      const key = keyOfNumber(s, to, number);
+      if (key !== "") rememberMessageKey(s, from, key, number);
+    }
+  }
 }

@@ -21,6 +21,7 @@ import {
   rememberMessageKey,
   writeJournal,
 } from "../../store/journal.ts";
+import { readAllButMessages } from "../../store/mailbox-move.ts";
 import { integerMember } from "../options/json-member.ts";
 
 /** Positions in the fields that {@link setRepeatAside} reads. */
@@ -65,9 +66,21 @@ function deliverRepeats(s: Server, row: Bytes): void {
 }
 
 /** Returns the number of the message that a stored step has taken, or 0. */
-export function takenBy(s: Server, step: Bytes): number {
+function takenBy(s: Server, step: Bytes): number {
   const stop = step.indexOf("\n");
   return integerMember(s, stop < 0 ? step : s.between(step, 0, stop), "messageNumber", NUMBER_MAX, 0);
+}
+
+/** Returns the numbers of the messages that a job's stored steps have taken. @cold */
+export function listTaken(s: Server, row: Bytes): number[] {
+  const numbers: number[] = [];
+  const journal = readAllButMessages(s, row);
+  const stop = journal.length;
+  for (let i = 0; i < stop; i += 2) {
+    const number = journal[i].slice(0, 2) === "s:" ? takenBy(s, journal[i + 1]) : 0;
+    if (number > 0) numbers[numbers.length] = number;
+  }
+  return numbers;
 }
 
 /**

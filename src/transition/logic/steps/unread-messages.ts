@@ -9,7 +9,8 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { DEADLINE_REASON } from "../../store/counters.ts";
 import { orEmpty, readField, readFields, wholeOr } from "../../store/job.ts";
-import { appendMailbox, type Mailbox, markJournal, readJournalFields, readMailbox } from "../../store/journal.ts";
+import { markJournal, readJournalFields } from "../../store/journal.ts";
+import { appendMailbox, type Mailbox, readMailbox } from "../../store/mailbox-move.ts";
 import { EXPIRED_ERROR } from "../claim/ttl.ts";
 
 /** Positions in the journal's fields. */
@@ -49,8 +50,7 @@ export function noteWantedJob(s: Server, row: Bytes): void {
 
 /** Returns the messages that a job with a journal leaves to the next one, or `false` if there are none. */
 export function readLeftMessages(s: Server, row: Bytes): Mailbox | false {
-  if (!isCancelled(s, row)) return readMailbox(s, row, 0);
-  const first = readCounters(s, row)[NEXT_FROM];
+  const first = isCancelled(s, row) ? readCounters(s, row)[NEXT_FROM] : "0";
   return first === false ? false : readMailbox(s, row, wholeOr(s, first, 0));
 }
 
