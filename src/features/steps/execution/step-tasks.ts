@@ -14,13 +14,14 @@ import type { Conditions } from "../replay/conditions.ts";
 import type { StepCall } from "../replay/step-call.ts";
 import type { StepLedger } from "../replay/step-ledger.ts";
 import { isInterruption, storedError, withFailure } from "../step-errors.ts";
-import type { OpenedJournal, StepHost } from "../step-host.ts";
+import type { OpenedJournal } from "../step-host.ts";
 import { type CallRequest, type ChildrenRequest, type Deadline, type RunRequest, undoOf } from "../step-request.ts";
+import { type ChargeOwner, RetryCharges } from "./retry-charges.ts";
 import { RunningStep } from "./running-step.ts";
 import { judgeAttempt } from "./step-attempt.ts";
 import { type BeginStep, traceEnded, traceWork } from "./step-trace.ts";
 import { StepValues } from "./step-values.ts";
-import { CHILD_STOP_MS_MAX, type EndedWait, type WaitingSteps } from "./waiting-steps.ts";
+import { CHILD_STOP_MS_MAX, type EndedWait } from "./waiting-steps.ts";
 
 /** How long an undo waits for a function that has ignored its signal and its grace period. */
 const ABANDONED_MS_MAX = 60_000;
@@ -32,28 +33,18 @@ const CHILD_CHECK_MS_MAX = 1000;
 const UNDO_CRASHES_MAX = 3;
 
 /** What {@link StepTasks} needs from its run. */
-export interface TaskOwner {
+export interface TaskOwner extends ChargeOwner {
   readonly id: string;
-  readonly host: StepHost;
   readonly ports: Ports;
   readonly beginStep: BeginStep | undefined;
   readonly opened: OpenedJournal;
   readonly ledger: StepLedger;
-  readonly waiting: WaitingSteps;
   readonly conditions: Conditions;
   /** Resolves when the run's loop stops, after which no condition is checked. */
   readonly stopped: Promise<void>;
   /** Identifies the run to {@link RunningStep.enclosing}. */
   readonly run: object;
-  /** Whether the retries of steps count against the rate limits of the queue and lane. */
-  readonly chargesRetries: () => boolean;
-  /** Whether a step may still start. */
-  readonly mayStart: (call: StepCall) => boolean;
   readonly onAttempt: (name: string) => void;
-  /** The step has not ended, and nothing is working on it. */
-  readonly onIdle: (call: StepCall) => void;
-  /** The step waits. A deadline starts at the next snapshot. */
-  readonly onWaiting: (call: StepCall, deadline: Deadline | undefined) => void;
   readonly onOutcome: (call: StepCall) => void;
   /** The step throws an error that is not stored. */
   readonly onThrown: (call: StepCall, error: unknown) => void;
@@ -69,6 +60,7 @@ export function keyOf(id: string, { name, entry }: Pick<StepCall, "name" | "entr
 /** The tasks of one run. */
 export class StepTasks {
   readonly values: StepValues;
+  readonly charges: RetryCharges;
   count = 0;
   /** Outcomes that have their place in the order, but are not stored yet. */
   storing = 0;
@@ -89,6 +81,7 @@ export class StepTasks {
     const inRunContext = beginStep && captureContext();
     this.#owner = owner;
     this.#beginStep = inRunContext && ((step) => inRunContext(() => beginStep(step)));
+    this.charges = new RetryCharges(owner, owner.ledger.journal);
     this.values = new StepValues({
       host: owner.host,
       clock: owner.ports.clock,
@@ -136,10 +129,8 @@ export class StepTasks {
   }
 
   /** Runs a function once. */
-  attempt(call: StepCall, request: RunRequest): Promise<void> {
-    return isRetry(call) && this.#owner.chargesRetries()
-      ? this.#chargeRetry(call, request)
-      : this.#attempt(call, request);
+  async attempt(call: StepCall, request: RunRequest): Promise<void> {
+    if (!this.charges.appliesTo(call.entry) || (await this.charges.charge(call))) await this.#attempt(call, request);
   }
 
   async #attempt(call: StepCall, request: RunRequest): Promise<void> {
@@ -344,14 +335,6 @@ export class StepTasks {
     if (lastOrder !== call.entry.after) call.entry = { ...call.entry, startedAfter: lastOrder };
   }
 
-  /** Runs a retry if the rate limits allow it. Otherwise it waits, which uses no attempt. */
-  async #chargeRetry(call: StepCall, request: RunRequest): Promise<void> {
-    const inMs = await this.#owner.host.chargeRetry();
-    if (!this.#owner.mayStart(call)) this.#owner.onIdle(call);
-    else if (inMs > 0) this.#owner.onWaiting(call, { inMs });
-    else await this.#attempt(call, request);
-  }
-
   /** Declares an undo before its step starts. Returns whether the step may still start afterwards. */
   async #markUndo(call: StepCall): Promise<boolean> {
     await this.declareUndo(call);
@@ -383,9 +366,4 @@ export class StepTasks {
 /** Whether a step declares an undo that its entry does not record. */
 export function needsUndoMark({ request, entry }: StepCall): boolean {
   return entry.undo !== true && undoOf(request) !== undefined;
-}
-
-/** Whether a step's function runs after a failure. One that comes back from a limiter continues its attempt. */
-function isRetry({ entry }: StepCall): boolean {
-  return entry.kind === "run" && (entry.failed ?? 0) > 0 && entry.limiter === undefined;
 }

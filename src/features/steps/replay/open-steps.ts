@@ -212,6 +212,7 @@ export class OpenSteps {
       case "undo":
         // A limiter resumes the job when it has a permit, whatever the step's due time.
         if (entry.limiter !== undefined && call.permit === undefined) call.entry = { ...entry, dueAt: undefined };
+        else call.entry = { ...entry, dueAt: tasks.charges.heldUntil(entry) ?? entry.dueAt };
         if (call.entry.dueAt === undefined) tasks.spawn(tasks.attempt(call, request));
         else waiting.calls.add(call);
         return;
@@ -273,7 +274,7 @@ export class OpenSteps {
       call.isLate = true;
       tasks.spawn(tasks.stopChildren(call, "its deadline has passed"));
     } else {
-      call.entry = { ...call.entry, dueAt: undefined };
+      call.entry = { ...call.entry, dueAt: tasks.charges.heldUntil(call.entry), throttled: undefined };
       this.add(call);
     }
   }

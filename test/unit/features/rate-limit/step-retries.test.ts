@@ -1,6 +1,6 @@
 /** The retries of a versioned workflow's steps keep to the rate limits of its queue and lane. */
 
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { setup } from "../limiter/limited-world.ts";
 
 const RETRY = { attempts: 3, backoff: { type: "fixed", delay: 10 } } as const;
@@ -61,4 +61,35 @@ it.each([500, 1500])("a job that is cancelled after %d ms undoes its step withou
   await texts.cancel(id);
   await world.advance(100);
   expect(names()).toEqual(["charge", "refund"]);
+});
+
+it("parallel retries share a refusal, and are not stored again for it", async () => {
+  const { world, work, flaky, texts, seen, names } = outage();
+  await texts.setLimits({ rate: { max: 5, duration: 1000 } });
+  await texts.add("a", {});
+  const act = vi.spyOn(world.engine, "act");
+  work("texts", async (_, { step }) => {
+    await step.version(1);
+    await Promise.all([...Array(30).keys()].map((at) => step.run(`send ${at}`, flaky("a"), RETRY)));
+  });
+  await world.advance(5500);
+  expect(names()).toHaveLength(30 + 29);
+  await world.advance(7000);
+  expect(seen.completed).toBe(1);
+  expect(act.mock.calls.filter(([command]) => command === "SCHARGE").length).toBeLessThan(3 * 30);
+  const stored = act.mock.calls.flatMap(([, , args]) => args.filter((word) => word.startsWith("s:send")));
+  expect(stored.length).toBeLessThan(4 * 30);
+});
+
+it("retries that the rate has held back lose a race against an earlier deadline", async () => {
+  const { world, work, flaky, texts, seen, seconds } = outage();
+  await texts.setLimits({ rate: { max: 1, duration: 1000 } });
+  await texts.add("a", {});
+  work("texts", async (_, { step }) => {
+    await step.version(1);
+    const sends = () => Promise.all([..."abc"].map((name) => step.run(name, flaky(name), RETRY)));
+    await step.race("race", { sends, late: () => step.sleep("late", 500) });
+  });
+  await world.advance(1500);
+  expect([seconds(), seen.completed]).toEqual(["a0 b0 c0", 1]);
 });
