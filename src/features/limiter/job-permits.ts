@@ -13,6 +13,8 @@ import { quote } from "../../protocol/quote.ts";
 import type { CallerRun, LinePlace } from "../permits/limiter-host.ts";
 import { limiterDelay, type PermitWait } from "../retry/control-error.ts";
 import type { AttemptContext } from "../worker/attempt.ts";
+import { FanOut } from "./fan-out.ts";
+import { onAbort } from "./on-abort.ts";
 import type { Permit, PermitRequest } from "./permit.ts";
 import { RequestOrder, type Turn } from "./request-order.ts";
 import { SharedRefusals } from "./shared-refusals.ts";
@@ -20,12 +22,6 @@ import { type History, nextLevel, REPEATED_LEVEL, waitOf } from "./wait-policy.t
 
 /** How long a job that has no slot to wait in is delayed. */
 const ASIDE_MS = 5000;
-
-/**
- * After this many permits, a run's parallel steps stop passing the jobs that wait. Fewer would be fairer, but each turn
- * costs a replay.
- */
-const PERMITS_PER_TURN = 32;
 
 /** The code that calls a limiter. `run` is `undefined` if it is not a handler. */
 export interface Caller {
@@ -36,8 +32,8 @@ export interface Caller {
 /** A caller, with the permits of the calls that it runs inside. */
 interface NestedCaller extends Caller {
   readonly enclosing: readonly Permit[];
-  /** Whether a parallel step was refused while this call waited for its turn to ask. */
-  readonly followsRefusal?: boolean;
+  /** Set for a step's first call: the refusal that each line had when the call began to wait behind other steps. */
+  readonly refusalsBefore?: readonly FanOut["refusal"][] | undefined;
   readonly turn: Turn;
 }
 
@@ -69,13 +65,16 @@ interface Refusal {
   readonly mode: PermitWait["mode"];
 }
 
-type Request = Omit<PermitRequest, "host" | "signal" | "onWait" | "takeSlot"> & Pick<History, "slotNeed">;
+type Request = Omit<PermitRequest, "host" | "signal" | "onWait" | "takeSlot"> &
+  Pick<History, "slotNeed"> & {
+    /** Its call holds no other permit while it waits for this one. */
+    readonly isFirst: boolean;
+  };
 
 /** `ms` is the delay of a refusal. */
 interface Answer {
   readonly ms: number | undefined;
   readonly lacksSlot: boolean;
-  readonly hasWaited: boolean;
 }
 
 const byContext = new WeakMap<object, JobPermits>();
@@ -89,9 +88,7 @@ export class JobPermits {
   readonly #context: object;
   /** The granted permits that may not have ended yet. */
   readonly #held = new Set<Permit>();
-  #grantCount = 0;
-  /** The latest refusal that a step got without waiting. The steps that were queued behind it need not ask. */
-  #stepRefusal: { readonly line: Bytes; readonly ms: number } | undefined;
+  readonly #fanOuts = new Map<Bytes, FanOut>();
 
   private constructor(context: object) {
     this.#context = context;
@@ -133,25 +130,55 @@ export class JobPermits {
     caller: NestedCaller,
     outer: Grant | undefined,
   ): Promise<Grant> {
-    const { run, signal, turn } = caller;
+    const { run, signal } = caller;
     const scope = this.#scopeOf(run);
     const { ports } = permits[0].source.engine;
     const askedAt = ports.clock.now();
-    const refusalBefore = this.#stepRefusal;
-    if (run !== undefined && outer === undefined) await Promise.all([this.#order.enter(turn), scope.order.enter(turn)]);
+    const refusalsBefore = outer === undefined ? await this.#awaitTurn(permits, caller, scope) : undefined;
     const lines = permits.map(({ line }) => line);
     const refusal = scope.refusals.share(lines, askedAt, ports.clock.now());
-    if (refusal === undefined)
-      return await this.#acquire(
-        permits,
-        { ...caller, followsRefusal: this.#stepRefusal !== refusalBefore },
-        outer,
-        scope,
-      );
+    if (refusal === undefined) return await this.#acquire(permits, { ...caller, refusalsBefore }, outer, scope);
     // A caller that retries without a pause must not block the event loop.
     await new Promise<void>((resolve) => ports.later(resolve));
     signal?.throwIfAborted();
     throw refusal;
+  }
+
+  /** Waits for the earlier requests of the run, and returns {@link NestedCaller.refusalsBefore}. */
+  async #awaitTurn(
+    permits: readonly Permit[],
+    { run, signal, turn, enclosing }: NestedCaller,
+    scope: Scope,
+  ): Promise<NestedCaller["refusalsBefore"]> {
+    if (run === undefined) return undefined;
+    await scope.order.enter(turn);
+    if (scope.order.hasHadPermit) return undefined;
+    const isFanOut = run.kind === "step" && enclosing.length === 0 && !this.#replaysCall;
+    const fanOuts = isFanOut ? permits.map((permit) => this.#fanOutOf(permit)) : undefined;
+    const refusals = fanOuts?.map(({ refusal }) => refusal);
+    const queued = isFanOut
+      ? permits.filter(sharesWait).flatMap((permit) => this.#fanOutOf(permit).enter(turn) ?? [])
+      : [];
+    const ahead = Promise.all(queued).then(() => (signal?.aborted === true ? undefined : this.#order.enter(turn)));
+    await run.excuseWhile(
+      new Promise((resolve) => {
+        void ahead.then(onAbort(signal, resolve)).then(resolve);
+      }),
+    );
+    signal?.throwIfAborted();
+    scope.hasGivenUp ||= queued.length > 0 && run.hasFailed();
+    return refusals;
+  }
+
+  #fanOutOf({ line, source }: Permit): FanOut {
+    const fanOut = this.#fanOuts.get(line) ?? new FanOut(source.engine.ports.clock);
+    this.#fanOuts.set(line, fanOut);
+    return fanOut;
+  }
+
+  /** A call outside the steps is made again by every replay. */
+  get #replaysCall(): boolean {
+    return this.#scopes.get(this.#context)?.order.hasHadPermit === true;
   }
 
   /** Outside a handler, each call stands alone. */
@@ -172,7 +199,7 @@ export class JobPermits {
     this.#place ??= run?.host.readPlace().catch(() => undefined);
     const place = await this.#place;
     const level = place?.level ?? 0;
-    const history = outer?.history ?? this.#historyOf(permits, caller, scope, place);
+    const history = outer?.history ?? (await this.#historyOf(permits, caller, scope, place));
     // This job may wait for long. Without a slot to do that in, it would only repeat its calls once more.
     if (
       level >= REPEATED_LEVEL &&
@@ -190,6 +217,7 @@ export class JobPermits {
       // An offer also lets a job pass the lines of its other limiters, but not the more urgent jobs in them.
       const yields = claim === "offered" && !usesOffer && (await run?.host.isOutranked(line)) === true;
       const { ms, lacksSlot } = await this.#ask(caller, scope, permit, {
+        isFirst: permit === permits[0],
         ...wait,
         rank: yields ? "new" : claim,
         usesOffer,
@@ -212,52 +240,57 @@ export class JobPermits {
     return { permits, history, turn };
   }
 
-  /** Without sharing, a thousand parallel steps would all ask whenever their job resumes for a few permits. */
   async #ask(caller: NestedCaller, scope: Scope, permit: Permit, request: Request): Promise<Answer> {
-    const { line, source } = permit;
-    // Under `maxWait`, a refusal can make its caller skip the call.
-    const shares =
-      caller.run?.kind === "step" &&
-      request.slotNeed === "optional" &&
-      !request.usesOffer &&
-      !source.settings.hasMaxWait;
-    const last = shares && caller.followsRefusal === true ? this.#stepRefusal : undefined;
-    if (last?.line === line && !permit.isFree) return { ms: last.ms, lacksSlot: false, hasWaited: false };
-    const answer = await acquireFor(caller, scope, permit, request);
-    if (shares && answer.ms !== undefined && !answer.hasWaited) this.#stepRefusal = { line, ms: answer.ms };
+    const { run, refusalsBefore } = caller;
+    if (refusalsBefore === undefined) return await acquireFor(caller, scope, permit, request);
+    const fanOut = this.#fanOutOf(permit);
+    const { refusal } = fanOut;
+    const shares = sharesWait(permit) && request.slotNeed === "optional" && !request.usesOffer;
+    if (shares && refusal !== undefined && !refusalsBefore.includes(refusal))
+      return { ms: refusal.ms, lacksSlot: false };
+    // The running call keeps the job in its slot anyway, and a refusal would only start every waiting step again.
+    const keepsWaiting = () =>
+      shares && request.isFirst && run?.isHandingOver() === false && this.#holdsPermit(permit.line);
+    const answer = await acquireFor(caller, scope, permit, { ...request, keepsWaiting });
+    if (answer.ms !== undefined) return { ...answer, ms: fanOut.noteRefusal(answer.ms) };
+    fanOut.noteGrant({ wentAhead: request.rank === "started" });
     return answer;
   }
 
-  #historyOf(
+  async #historyOf(
     permits: readonly Permit[],
-    { run, enclosing }: NestedCaller,
+    { run, refusalsBefore }: NestedCaller,
     scope: Scope,
     place: LinePlace | undefined,
-  ): History {
+  ): Promise<History> {
     const repeats = scope.order.hasHadPermit;
     const isFirst = !this.#order.hasHadPermit;
-    // A call outside the steps is made again by every replay.
-    const replaysCall = this.#scopes.get(this.#context)?.order.hasHadPermit === true;
+    const replaysCall = this.#replaysCall;
     const isUnderWay = run?.kind === "step" ? repeats || replaysCall : run?.kind === "clean-up" || !isFirst;
     // The place in the line is good for one permit.
     const staysStarted = run === undefined || isUnderWay || (isFirst && (place?.level ?? 0) > 0);
     const isBareCleanUp = run?.kind === "clean-up" && run.scope === this.#context;
     const slotNeed = repeats || replaysCall || isBareCleanUp ? "required" : "optional";
-    if (!staysStarted && enclosing.length === 0 && this.#hasHadTurn(permits))
-      return { rank: "new", staysStarted, repeats, slotNeed, yieldsTurn: true };
-    if (this.#holdsPermit() || staysStarted) return { rank: "started", staysStarted, repeats, slotNeed };
+    if (staysStarted || (refusalsBefore === undefined ? this.#holdsPermit() : await this.#goesAhead(permits, run)))
+      return { rank: "started", staysStarted, repeats, slotNeed };
     return { rank: isFirst && place?.isOffered === true ? "offered" : "new", staysStarted, repeats, slotNeed };
   }
 
-  /** Holding another limiter's permit keeps a run first, because that one stays taken while it waits. */
-  #hasHadTurn(permits: readonly Permit[]): boolean {
-    if (this.#grantCount < PERMITS_PER_TURN || !this.#holdsPermit()) return false;
-    return [...this.#held].every((held) => permits.some(({ line }) => line === held.line));
+  /** On a closing worker no step waits in place, so that the running calls can end in time. */
+  async #goesAhead(permits: readonly Permit[], { host, isHandingOver }: CallerRun): Promise<boolean> {
+    if (isHandingOver()) return false;
+    const isHolding = this.#holdsPermit();
+    const answers = permits.map((permit) => this.#fanOutOf(permit).goesAhead(permit, host, isHolding));
+    const ahead = await Promise.all(answers);
+    return ahead.includes(true) && !permits.some((permit) => this.#fanOutOf(permit).isYielding);
   }
 
-  #holdsPermit(): boolean {
-    for (const permit of this.#held) if (permit.hasEnded) this.#held.delete(permit);
-    return this.#held.size > 0;
+  #holdsPermit(line?: Bytes): boolean {
+    for (const permit of this.#held) {
+      if (permit.hasEnded) this.#held.delete(permit);
+      else if (line === undefined || permit.line === line) return true;
+    }
+    return false;
   }
 
   /** Returns the error that makes the caller wait. */
@@ -274,7 +307,6 @@ export class JobPermits {
 
   #noteGrant(permits: readonly Permit[], { run, turn }: NestedCaller, scope: Scope): void {
     for (const permit of permits) this.#held.add(permit);
-    this.#grantCount += 1;
     this.#order.noteGrant(turn);
     scope.order.noteGrant(turn);
     for (const { line, source } of permits) {
@@ -291,6 +323,11 @@ export class JobPermits {
   #unusedOffer(place: LinePlace | undefined): Bytes | undefined {
     return place?.isOffered === true && !this.#hasUsedOffer ? place.line : undefined;
   }
+}
+
+/** Under `maxWait`, each call has its own wait, and a refusal can make its caller skip the call. */
+function sharesWait({ source, isFree }: Permit): boolean {
+  return !source.settings.hasMaxWait && !isFree;
 }
 
 /** Asks for one permit. A call that has to wait is given up if its handler or step fails meanwhile. */
@@ -316,7 +353,7 @@ async function acquireFor({ run, signal }: Caller, scope: Scope, permit: Permit,
   try {
     const ms = await permit.acquire({ ...request, host: run?.host, signal, onWait, takeSlot });
     assertWanted();
-    return { ms, lacksSlot: hasSlot === false, hasWaited };
+    return { ms, lacksSlot: hasSlot === false };
   } finally {
     if (hasSlot === true) run?.host.returnWaitingSlot();
   }

@@ -45,6 +45,8 @@ export interface PermitRequest {
   readonly usesOffer: boolean;
   readonly waitMs: number;
   readonly isPatient: boolean;
+  /** While this returns true, `waitMs` does not run out. */
+  readonly keepsWaiting?: () => boolean;
   readonly signal: SignalLike | undefined;
   /** Called before each wait in place. Returns whether its worker can spare the slot. */
   readonly takeSlot: () => Promise<boolean>;
@@ -102,6 +104,7 @@ export class Permit {
     let rank = this.#rankOf(request);
     let isNew = request.rank === "new";
     let reportedUntil = startedAt;
+    let endsAt = startedAt + request.waitMs;
     for (let [waitMs, usesOffer] = [request.waitMs, request.usesOffer]; ; usesOffer = false) {
       signal?.throwIfAborted();
       this.#isListed = true;
@@ -116,21 +119,28 @@ export class Permit {
         if (this.#isListed) this.#renewLater();
         return undefined;
       }
-      if ((isNew && (await this.#hasQueuedJobs())) || !(await request.takeSlot())) {
+      // Callers that wait in place go first, so a new job may join them only while no job waits in a queue.
+      if ((isNew && (await this.readWaitingQueues()).length > 0) || !(await request.takeSlot())) {
         waitMs = 0;
         continue;
       }
       [isNew, rank] = [false, "started"];
-      const pollMs = Math.min(POLL_MS_MAX, Math.max(POLL_MS_MIN, Math.floor((clock.now() - startedAt) / 4)));
-      const sleepMs = ms > 0 ? Math.min(ms, SLEEP_MS_MAX) : Math.min(pollMs, waitMs);
+      const sleepMs = sleepMsOf({ knownMs: ms, waitedMs: clock.now() - startedAt, leftMs: waitMs });
       // After an early wake-up, the rest of the previous sleep has already been reported.
       const wakesAt = clock.now() + sleepMs;
       request.onWait?.(Math.max(0, Math.min(sleepMs, wakesAt - reportedUntil)));
       reportedUntil = Math.max(reportedUntil, wakesAt);
       await this.#sleep(sleepMs, signal);
+      if (request.keepsWaiting?.() === true) [waitMs, endsAt] = [request.waitMs, clock.now() + request.waitMs];
       // The clock may have been set back.
-      waitMs = Math.max(0, Math.min(waitMs - 1, Math.floor(startedAt + request.waitMs - clock.now())));
+      waitMs = Math.max(0, Math.min(waitMs - 1, Math.floor(endsAt - clock.now())));
     }
+  }
+
+  /** The names of the queues in which jobs wait for its line. */
+  async readWaitingQueues(): Promise<string[]> {
+    const { limiter, key } = parseLine(this.line);
+    return (await readLimiterStatus(this.source.engine, limiter, key)).queues.map(({ name }) => name);
   }
 
   /** Makes a waiting permit ask again at once. Returns whether it was waiting. */
@@ -178,13 +188,6 @@ export class Permit {
     return this.isFree ? "started" : rank;
   }
 
-  /** Callers that wait in place go first, so a new job may join them only while no job waits in a queue. */
-  async #hasQueuedJobs(): Promise<boolean> {
-    const { engine } = this.source;
-    const { limiter, key } = parseLine(this.line);
-    return (await readLimiterStatus(engine, limiter, key)).queues.length > 0;
-  }
-
   async #sleep(ms: number, signal: SignalLike | undefined): Promise<void> {
     let wake = (): void => {};
     const woken = new Promise<void>((resolve) => {
@@ -219,4 +222,10 @@ export class Permit {
     }
     if (this.#isListed) this.#renewLater();
   }
+}
+
+/** How long a waiting caller sleeps. `knownMs` is 0 if it waits for a release. */
+function sleepMsOf({ knownMs, waitedMs, leftMs }: Record<"knownMs" | "waitedMs" | "leftMs", number>): number {
+  if (knownMs > 0) return Math.min(knownMs, SLEEP_MS_MAX);
+  return Math.min(leftMs, POLL_MS_MAX, Math.max(POLL_MS_MIN, Math.floor(waitedMs / 4)));
 }

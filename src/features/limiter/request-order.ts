@@ -19,7 +19,7 @@ export function createTurn(): Turn {
 }
 
 export class RequestOrder {
-  #last: Turn | undefined;
+  #last: Promise<void> | undefined;
   #firstGranted: Turn | undefined;
 
   get hasHadPermit(): boolean {
@@ -31,8 +31,9 @@ export class RequestOrder {
     // This request may come from inside a call whose permit the earlier ones wait for.
     if (this.#firstGranted !== undefined) return this.#firstGranted.ended;
     const previous = this.#last;
-    this.#last = turn;
-    return previous?.ended;
+    // An aborted request ends before its turn.
+    this.#last = turn.ended.then(() => previous);
+    return previous;
   }
 
   noteGrant(turn: Turn): void {

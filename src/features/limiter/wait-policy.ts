@@ -18,8 +18,6 @@ export interface History {
   /** Whether a restart would repeat a call. */
   readonly repeats: boolean;
   readonly slotNeed: SlotNeed;
-  /** It is a step that has only the permits of parallel steps, whose turn is over if any job waits. */
-  readonly yieldsTurn?: boolean;
 }
 
 /** The level with which a refused job joins its line. */
@@ -36,8 +34,7 @@ export function waitOf(
   level: number,
 ): Pick<PermitRequest, "waitMs" | "isPatient"> {
   if (rank !== "started") {
-    const mayWait = source.settings.hasMaxWait || history.yieldsTurn === true;
-    return { waitMs: rank === "new" && mayWait ? source.settings.waitMs : 0, isPatient: false };
+    return { waitMs: rank === "new" && source.settings.hasMaxWait ? source.settings.waitMs : 0, isPatient: false };
   }
   const waitMs = history.repeats ? source.settings.repeatWaitMs : source.settings.waitMs;
   if (!history.repeats || level < REPEATED_LEVEL) return { waitMs, isPatient: false };

@@ -59,6 +59,8 @@ export interface LimiterHost {
   readPlace(): Promise<LinePlace | undefined>;
   /** Whether a job of the same lane and a higher priority waits in this line. */
   isOutranked(line: Bytes): Promise<boolean>;
+  /** Whether such a job, started work or another lane waits in this line. */
+  hasRival(line: Bytes): Promise<boolean>;
   /** Lets the job wait in its worker slot, unless that would leave none for other work. This ends with the run. */
   takeWaitingSlot(need: SlotNeed): Promise<boolean>;
   /** Reverses one successful {@link LimiterHost.takeWaitingSlot}. */
@@ -87,6 +89,10 @@ export interface CallerRun {
   readonly hasFailed: () => boolean;
   /** Extends its timeout. */
   readonly excuse: (ms: number) => void;
+  /** Stops a step's timeout while it waits behind another call of its job, which extends the job's. */
+  readonly excuseWhile: (wait: Promise<void>) => Promise<void>;
+  /** Whether its worker is closing. */
+  readonly isHandingOver: () => boolean;
   /** Keeps the job from being suspended until `call` settles. */
   readonly during: <Result>(call: Promise<Result>) => Promise<Result>;
   /** Calls `listener` if the job is suspended, unless the returned function was called. */

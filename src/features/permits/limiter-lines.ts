@@ -4,7 +4,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
-import { laneAwayKey, lineJobsKey, lineLanesKey, linesKey } from "../../transition/store/keys.ts";
+import { laneAwayKey, lineJobsKey, lineLanesKey, lineStartedKey, linesKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { earlier, readReadyTime } from "../command/ready-time.ts";
@@ -98,6 +98,19 @@ export async function isOutrankedIn(
   const key = lineJobsKey(new QueueKeys(job.queueName).base, line, lane);
   const [, score] = listOf(await engine.command(["ZRANGE", key, "0", "0", "WITHSCORES"]));
   return Number(score) < 2 * Number(priority);
+}
+
+/** Whether a line has started work, or jobs of another lane than this one. */
+export async function hasOtherTurns(
+  engine: Engine,
+  line: Bytes,
+  { base, lane }: { readonly base: Bytes; readonly lane: Bytes },
+): Promise<boolean> {
+  const [lanes, started] = await Promise.all([
+    engine.command(["ZRANGE", lineLanesKey(base, line), "0", "1"]),
+    engine.command(["ZCARD", lineStartedKey(base, line)]),
+  ]);
+  return numberReply(started) > 0 || listOf(lanes).some((other) => other !== lane);
 }
 
 /** Returns a job's wait, unless the job is gone or has run since. A line's entry may be outdated in that way. */

@@ -51,6 +51,7 @@ export function readOnlyContextParts(
     readPlace: drop,
     excuse: ignore,
     noteRefusal: ignore,
+    hasRival: unreachable,
     isOutranked: unreachable,
     takeWaitingSlot: unreachable,
     returnWaitingSlot: ignore,

@@ -17,7 +17,7 @@ import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 import type { LimiterHost, LimiterLimits, LinePlace, LocalLimiter } from "../permits/limiter-host.ts";
 import { parseLine, requestKeys } from "../permits/limiter-keys.ts";
-import { isOutrankedIn, parseLimiterWait } from "../permits/limiter-lines.ts";
+import { hasOtherTurns, isOutrankedIn, parseLimiterWait } from "../permits/limiter-lines.ts";
 import type { PermitWait } from "../retry/control-error.ts";
 import type { Attempt } from "./attempt.ts";
 import { WaitingSlots } from "./waiting-slots.ts";
@@ -100,7 +100,8 @@ export class LineKeeper extends PeriodicService {
   }
 
   hostOf(attempt: Attempt): LimiterHost {
-    const { engine, queue, stopGraceMs, concurrency, batchSize } = this.#options;
+    const { engine, queue, keys, stopGraceMs, concurrency, batchSize } = this.#options;
+    const isOutranked = (line: Bytes) => isOutrankedIn(engine, line, { id: attempt.id, queueName: queue });
     return {
       queue,
       jobId: attempt.id,
@@ -108,7 +109,10 @@ export class LineKeeper extends PeriodicService {
       stopGraceMs,
       introduce: (limits, local) => this.#introduce(limits, local),
       readPlace: () => this.#readPlace(attempt),
-      isOutranked: (line) => isOutrankedIn(engine, line, { id: attempt.id, queueName: queue }),
+      isOutranked,
+      hasRival: async (line) =>
+        (await hasOtherTurns(engine, line, { base: keys.base, lane: bytesOf(attempt.job?.lane ?? "") })) ||
+        (await isOutranked(line)),
       // An outdated server cannot set a job aside.
       takeWaitingSlot: (need) =>
         Promise.resolve(

@@ -48,6 +48,8 @@ export class RunningStep {
   #endsBy: number;
   #timer: Timer | undefined;
   #excusedMs = 0;
+  /** Set while its timeout stands still: the time up to which that has been excused. */
+  #pausedAt: number | undefined;
   #refusal: RefusalWait | undefined;
   #resolve: ((ending: Ending) => void) | undefined;
 
@@ -59,7 +61,7 @@ export class RunningStep {
 
   /** How long it may still run; at least 1 ms. */
   get remainingMs(): number {
-    return Math.max(1, this.#endsBy - this.#options.clock.now());
+    return Math.max(1, this.#endsBy - (this.#pausedAt ?? this.#options.clock.now()));
   }
 
   get name(): string {
@@ -132,15 +134,31 @@ export class RunningStep {
     this.#endsBy += ms;
   }
 
+  /** Stops the timeout until `wait` resolves. Only one such wait may be open. */
+  async excuseWhile(wait: Promise<unknown>): Promise<void> {
+    this.#pausedAt = this.#options.clock.now();
+    await wait;
+    this.#excusePause();
+    this.#pausedAt = undefined;
+  }
+
   /** With `wait`, the step waits for a permit even if its function swallows the refusal. */
   noteRefusal(wait: RefusalWait | undefined): void {
     this.#refusal = wait;
+  }
+
+  #excusePause(): void {
+    if (this.#pausedAt === undefined) return;
+    const now = this.#options.clock.now();
+    this.excuse(Math.max(0, now - this.#pausedAt));
+    this.#pausedAt = now;
   }
 
   #limit(ms: number): void {
     const { clock, timeoutMs, name } = this.#options;
     this.#excusedMs = 0;
     this.#timer = clock.after(ms, () => {
+      this.#excusePause();
       if (this.#excusedMs > 0) return this.#limit(this.#excusedMs);
       const message = `The step ran longer than its timeout of ${timeoutMs} ms`;
       this.stop(new EchoMQError("job_timeout", message, { details: { step: name, timeoutMs } }));

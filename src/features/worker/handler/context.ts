@@ -110,6 +110,8 @@ export class JobContext implements Context, AttemptContext {
         step?.excuse(ms);
         host.excuse(ms);
       },
+      excuseWhile: (wait) => step?.excuseWhile(wait) ?? wait,
+      isHandingOver: () => this.#isHandingOver,
       during: (call) => run?.during(call) ?? call,
       onSuspend: (listener) => this.#onSuspend(listener),
     };

@@ -90,6 +90,7 @@ function remoteLimiterHost(
     stopGraceMs: Math.floor(stopGraceMs * GRACE_SHARE),
     introduce: ({ name, concurrency, rates }) => void call("introduce", { name, concurrency, rates }).catch(() => {}),
     readPlace: () => call("readPlace") as Promise<LinePlace | undefined>,
+    hasRival: (line) => call("hasRival", line) as Promise<boolean>,
     isOutranked: (line) => call("isOutranked", line) as Promise<boolean>,
     takeWaitingSlot: (need) => call("takeWaitingSlot", need) as Promise<boolean>,
     returnWaitingSlot: () => void call("returnWaitingSlot").catch(() => {}),
