@@ -61,7 +61,7 @@ export function generateProgram(seed: number, hasNewApi: boolean): Program {
     seed,
     limiters,
     workers: Object.fromEntries(queues.map((queue) => [queue, draw.oneOf(3, 10, 30)])),
-    ...(draw.chance(0.2) && { laneCap: draw.int(10, 20) }),
+    ...(draw.chance(0.2) && { laneCap: draw.int(4, 20) }),
     steps: [backlog, ...later],
   };
 }
