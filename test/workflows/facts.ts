@@ -155,6 +155,10 @@ export class Facts {
     return items.filter(({ n }) => n > this.round.n);
   }
 
+  get hasFailedOver(): boolean {
+    return this.all("action").some(({ action }) => action.do === "fail over");
+  }
+
   /** The steps of every job and generation. */
   get steps(): Step[] {
     return [...this.jobs.values()].flatMap((job) => job.allSteps);

@@ -24,6 +24,8 @@ export interface Choices {
   readonly versionings?: readonly Versioning[];
   /** The operator overrides blocked jobs with `fromStep`. */
   readonly overrides?: boolean;
+  /** The store loses recent writes. */
+  readonly failovers?: boolean;
 }
 
 interface Abilities extends Choices {
@@ -49,6 +51,11 @@ export const VERSIONED: Choices = {
 };
 
 export const OVERRIDDEN: Choices = { versionings: [{ declares: [1, 1] }], overrides: true };
+
+export const FAILED_OVER: Choices = {
+  versionings: [{ declares: [1, 2], isGuarded: true }, { declares: [1, 1] }],
+  failovers: true,
+};
 
 /** Unchanged code without a version that uses `step.rollback` and `undoAttempts`. */
 export const UNDECLARED: Choices = { versionings: [{ declares: [0, 0] }] };
@@ -83,7 +90,9 @@ const NODE_WEIGHTS: Record<Exclude<Node["kind"], "rollback">, number> = {
   restart: 1,
 };
 
-const ACTION_WEIGHTS: Record<Action["do"], number> = {
+type ActionKind = Exclude<Action["do"], "replicate" | "fail over">;
+
+const ACTION_WEIGHTS: Record<ActionKind, number> = {
   send: 5,
   cancel: 6,
   "cancel a child": 1,
@@ -106,7 +115,7 @@ class Generator {
   readonly #abilities: Abilities;
   readonly #draw: Draw;
   readonly #kinds: Node["kind"][];
-  readonly #actions: Action["do"][];
+  readonly #actions: ActionKind[];
   readonly #failureRate: number;
   readonly #undoRate: number;
   readonly #changeRate: number;
@@ -172,6 +181,7 @@ class Generator {
       ...(this.#versioning && chance(0.3) && this.#withRejections(this.#versioning)),
       ...(this.#versioning && chance() && { onBlocked: "promote" }),
       ...(this.#abilities.overrides && { onBlocked: "fromStep", rounds: rounds.slice(0, 1) }),
+      ...(this.#abilities.failovers && this.#withFailovers(code, rounds)),
     };
   }
 
@@ -183,6 +193,28 @@ class Generator {
   #withLargeJournal(code: Code): Pick<Program, "code" | "stepCacheBytes"> {
     const cache = this.#draw.oneOf({}, {}, { stepCacheBytes: 0 }, { stepCacheBytes: 34_500 });
     return { code: [{ kind: "run", name: this.#name("run"), returns: "large" }, ...code], ...cache };
+  }
+
+  /** A first loop fills the caches, and a last step fails so that the operator retries. */
+  #withFailovers(code: Code, rounds: readonly Round[]): Partial<Program> {
+    const { chance, int, ms } = this.#draw;
+    const run = () => ({ kind: "run", name: this.#name("run") }) as const;
+    const body: Code = [run(), { kind: "sleep", name: this.#name("sleep"), ms: ms(1, 3) }];
+    const loop: Node = { kind: "loop", name: this.#name("loop"), count: int(3, 5), body };
+    const withFailover = (round: Round): Round => {
+      const at = int(0, Math.min(1, round.actions.length));
+      const actions = round.actions.toSpliced(at + int(0, 1), 0, { do: "fail over", afterMs: ms(2, 8) + int(0, 9), ms: ms(4, 16) });
+      // A replica that does not catch up loses this round's retry too.
+      return { ...round, actions: chance(0.8) ? actions.toSpliced(at, 0, { do: "replicate", afterMs: ms(0, 4) + int(0, 9) }) : actions };
+    };
+    return {
+      code: [{ ...run(), returns: "large" }, loop, ...code, { ...run(), fails: int(0, 3) }],
+      rounds: rounds.map((round) => (chance(0.8) ? withFailover(round) : round)),
+      // The third holds the journal for about ten steps.
+      stepCacheBytes: [2 ** 26, 0, 36_500, 2 ** 26][this.#seed % 4]!,
+      hasTwoWorkers: true,
+      hasReplica: true,
+    };
   }
 
   #code(): Node[] {
@@ -365,7 +397,7 @@ class Generator {
     return { ...deploy, ...(chance(0.4) && { overlapMs: ms(0, 30) }), ...(isRollback && { isRollback }) };
   }
 
-  #action(kind: Action["do"]): Action[] {
+  #action(kind: ActionKind): Action[] {
     const { chance, int, ms, oneOf, times } = this.#draw;
     const message = (): Message => ({
       name: oneOf("a", "a", "b"),

@@ -6,6 +6,12 @@ import { inline } from "./program-text.ts";
 /** `error` is the error's code, and `cause` has the name, code and message of its cause. */
 export type Outcome = { readonly value: unknown } | { readonly error: string; readonly cause?: string };
 
+/** What the store has for a step. Only programs with failovers record it. */
+export interface Stored {
+ readonly state: string;
+ readonly result: string | undefined;
+}
+
 /** A job after a round. */
 export interface Sighting {
   readonly id: string;
@@ -57,6 +63,7 @@ export type Report =
       readonly run: string;
       readonly step: string;
       readonly outcome: Outcome;
+      readonly stored?: Stored;
       /** The code with which the handler's signal had aborted. */
       readonly abort?: string | undefined;
     }
@@ -69,6 +76,7 @@ export type Report =
       readonly step: string;
       readonly execution: string;
       readonly key: string;
+      readonly stored?: Stored;
       readonly undoes?: { readonly key: string; readonly result: unknown } | undefined;
     }
   | {

@@ -5,7 +5,7 @@ import { memoryTarget } from "../guarantees/target.ts";
 import { currentBuild } from "../upgrade/release.ts";
 import { checkAll } from "./checker.ts";
 import { randomPrograms } from "./current-build.ts";
-import { OVERRIDDEN, VERSIONED } from "./generator.ts";
+import { FAILED_OVER, OVERRIDDEN, VERSIONED } from "./generator.ts";
 import type { Event } from "./history.ts";
 
 /** Without these, the rules would pass by having nothing to judge. */
@@ -33,6 +33,7 @@ it.for([
   { kind: "random", choices: {}, count: 200, situations: SITUATIONS },
   { kind: "versioned", choices: VERSIONED, count: 80, situations: VERSIONED_SITUATIONS },
   { kind: "overridden", choices: OVERRIDDEN, count: 20, situations: ["fromStep"] },
+  { kind: "failed-over", choices: FAILED_OVER, count: 32, situations: ["fail over", "retry", "compared"] },
 ])("$kind workflows keep the rules", { timeout: 7_200_000 }, async ({ choices, count, situations }) => {
   const target = memoryTarget(currentBuild());
   const programs = randomPrograms(target, count, choices);
@@ -50,7 +51,9 @@ function situationsIn(event: Event): string[] {
   if (event.type === "exit") return [event.how];
   if (event.type === "blocked") return [`blocked for its ${event.reason}`];
   if (event.type === "version") return event.declared === 2 && event.follows === 1 ? ["took the old path"] : [];
+  if (event.type === "action") return event.action.do === "fail over" ? ["fail over"] : [];
   if (event.type !== "got") return [];
+  if (event.stored !== undefined) return ["compared"];
   if (event.step.startsWith("rollback")) return ["rolled back"];
   return "error" in event.outcome
     ? [`error ${event.outcome.error}`]

@@ -101,6 +101,10 @@ export class Operator {
   async pause(ms: number): Promise<void> {
     await this.#patiently(() => this.#main.pause());
     await this.#session.sleep(ms);
+    await this.resume();
+  }
+
+  async resume(): Promise<void> {
     await this.#patiently(() => this.#main.resume());
   }
 
@@ -127,6 +131,11 @@ export class Operator {
       return reply;
     });
     return reply === "ok";
+  }
+
+  async awaitedMessages(): Promise<string[]> {
+    const steps = await this.#main.getSteps(this.id);
+    return steps === "gone" ? [] : steps.flatMap((step) => (step.state === "waiting" && step.for?.[0]) || []);
   }
 
   isIdle(): Promise<boolean> {

@@ -23,6 +23,7 @@ import * as outcomes from "./rules/outcomes.ts";
 import * as replay from "./rules/replay.ts";
 import * as retries from "./rules/retries.ts";
 import type { Rule } from "./rules/rule.ts";
+import * as store from "./rules/store.ts";
 import * as versions from "./rules/versions.ts";
 
 export interface Violation {
@@ -52,6 +53,7 @@ const RULES: Record<string, Rule> = {
   ...ledger,
   ...retries,
   ...replay,
+  ...store,
   ...versions,
 };
 
@@ -66,6 +68,9 @@ const RULES_AFTER_OVERRIDE = new Set<Rule>([
   versions.overriddenStepsBlockNoMore,
 ]);
 
+/** A failover makes finished work run again, so from its round on, the store is the judge instead of the history. */
+const RULES_AFTER_FAILOVER = new Set<Rule>([everyJobEnds, ...Object.values(store)]);
+
 export function violationsOf(program: Program, history: History): Violation[] {
   const ends = history.events.flatMap(({ type }, at) => (type === "rest" ? [at + 1] : []));
   let facts: Facts | undefined;
@@ -73,9 +78,10 @@ export function violationsOf(program: Program, history: History): Violation[] {
     const now = new Facts(program, { ...history, events: history.events.slice(0, end) }, facts);
     facts = now;
     const isOverridden = now.calls.some(({ method, reply }) => method === "fromStep" && reply?.reply === "ok");
-    const rules = Object.entries(RULES).filter(([, check]) => !isOverridden || RULES_AFTER_OVERRIDE.has(check));
+    const only = now.hasFailedOver ? RULES_AFTER_FAILOVER : isOverridden ? RULES_AFTER_OVERRIDE : undefined;
+    const rules = Object.entries(RULES).filter(([, check]) => only?.has(check) ?? true);
     const broken = rules.flatMap(([rule, check]) => [...check(now)].map((text) => [rule, text] as const));
-    return [...broken, ...(isOverridden ? [] : objectionsOfReference(now))].map(([rule, text]) => ({
+    return [...broken, ...(only ? [] : objectionsOfReference(now))].map(([rule, text]) => ({
       rule,
       round,
       text,

@@ -81,6 +81,10 @@ export type Action = { readonly afterMs?: number } /** The messages are sent wit
   /** Running handlers get `ms` to finish. Before that, old and new workers share the queues for `overlapMs`. */
   | { readonly do: "deploy"; readonly ms: number; readonly overlapMs?: number; readonly isRollback?: boolean }
   | { readonly do: "crash" | "lose a reply"; readonly queue: QueueName; readonly afterCalls: number }
+  /** The replica catches up with the store. It starts with the added workflow. */
+  | { readonly do: "replicate" }
+  /** The replica replaces the store. The worker that ran the workflow last stays away for `ms`, and then the others. */
+  | { readonly do: "fail over"; readonly ms: number }
   /** The next run throws before its first step, or the next use of the codec fails. */
   | { readonly do: "blip"; readonly in: Blip }
 );
@@ -116,6 +120,8 @@ export interface Program {
   /** What the operator tries on a job that stays blocked, before it deploys the other version. */
   readonly onBlocked?: "promote" | "fromStep";
   readonly stepCacheBytes?: number;
+  /** It runs only on the embedded engine. */
+  readonly hasReplica?: boolean;
   readonly latencyMs?: number;
   /** The `timeout` of every job. */
   readonly timeout?: number;

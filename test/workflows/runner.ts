@@ -6,6 +6,7 @@ import { Facts, type Step } from "./facts.ts";
 import type { History } from "./history.ts";
 import { Operator } from "./operator.ts";
 import type { Action, Program, Round } from "./program.ts";
+import { failOver, replicate } from "./replica.ts";
 import { Session } from "./session.ts";
 import { WorkerFleet } from "./worker-fleet.ts";
 
@@ -21,6 +22,7 @@ export async function runProgram(program: Program, target: Target): Promise<Hist
   const run = async () => {
     try {
       await operator.add();
+      if (program.hasReplica) replicate(session.store);
       const runner = new Runner(session, operator, fleet);
       for (const round of program.rounds) if (!(await runner.play(round))) break;
       history = { ...session.history(), events: [...session.history().events] };
@@ -94,6 +96,12 @@ class Runner {
         return this.#fleet.crash(action.queue, action.afterCalls);
       case "lose a reply":
         return this.#fleet.loseReply(action.queue, action.afterCalls);
+      case "replicate":
+        return replicate(this.#session.store);
+      case "fail over":
+        failOver(this.#session.store);
+        // The replica may have missed the end of a pause.
+        return Promise.all([this.#fleet.takeTurns(operator.id, action.ms), operator.resume()]);
       case "blip":
         return this.#session.blips.add(action.in);
     }
@@ -163,6 +171,11 @@ class Runner {
   /** Sends what endless waits are waiting for, unless a message or a cancellation should already have ended them. */
   async #answerWaits(): Promise<void> {
     const facts = this.#facts();
+    // The history cannot tell which messages and cancellations the store has lost.
+    if (facts.hasFailedOver) {
+      for (const name of await this.#operator.awaitedMessages()) await this.#operator.send({ name });
+      return;
+    }
     const { root, round } = facts;
     const [cancel] = root.cancels;
     const deploy = facts.all("exit").findLast(({ how }) => how !== "crash");

@@ -1,11 +1,13 @@
 /** What the parts of the runner share while one program runs: the clock, the history, counters and the codec. */
 
 import type * as Api from "../../src/index.ts";
+import type { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
 import { SimulatedProcess } from "../guarantees/simulated-process.ts";
 import type { Stage, Target } from "../guarantees/target.ts";
 import type { Event, History, Report } from "./history.ts";
 import { type Blip, JOB_ATTEMPTS, type Program, type QueueName } from "./program.ts";
 import { SandboxModules } from "./sandbox-modules.ts";
+import { StoreWitness } from "./store-witness.ts";
 
 export class Session {
   readonly program: Program;
@@ -17,6 +19,7 @@ export class Session {
   readonly sandboxes: SandboxModules | undefined;
   /** The blips that have not struck yet. */
   readonly blips = new Set<Blip>();
+  readonly #witness: StoreWitness | undefined;
   readonly #events: Event[] = [];
   readonly #counts = new Map<string, number>();
 
@@ -29,6 +32,11 @@ export class Session {
     this.jobOptions = { attempts: JOB_ATTEMPTS, backoff: unitMs, timeout, removeOnComplete: false };
     this.queueNames = program.hasOneQueue ? ["main"] : ["main", "side"];
     this.sandboxes = program.sandbox && new SandboxModules();
+    this.#witness = program.hasReplica ? new StoreWitness(this.store) : undefined;
+  }
+
+  get store(): EmbeddedEngine["adapter"] {
+    return (this.stage.engine as EmbeddedEngine).adapter;
   }
 
   history(): History {
@@ -40,7 +48,7 @@ export class Session {
   }
 
   readonly report = (report: Report): void => {
-    this.#events.push({ ...report, at: this.stage.now() });
+    this.#events.push({ ...(this.#witness?.annotate(report) ?? report), at: this.stage.now() });
   };
 
   readonly count = (name: string): number => {

@@ -75,6 +75,18 @@ export class WorkerFleet {
     this.#memberOf(queue)?.process.loseReplyAfter(afterCalls);
   }
 
+  /** Lets the other workers take a job further, and then the one with the latest copy of its journal. */
+  async takeTurns(job: string, ms: number): Promise<void> {
+    const runs = this.#session.history().events.filter((event) => event.type === "run");
+    const latest = runs.findLast((run) => run.job === job)?.worker;
+    for (const isLatest of [true, false]) {
+      const away = [...this.#members].filter(({ name, queue }) => queue === "main" && (name === latest) === isLatest);
+      for (const { worker } of away) void worker.pause({ waitForActive: false });
+      await this.#session.sleep(ms);
+      for (const member of away) if (this.#members.has(member)) member.worker.resume();
+    }
+  }
+
   /** Forgets the faults that have not struck yet. */
   heal(): void {
     for (const { process } of this.#members) process.heal();

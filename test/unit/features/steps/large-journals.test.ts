@@ -5,7 +5,6 @@ import type { Engine } from "../../../../src/core/engine/engine.ts";
 import { readJournal } from "../../../../src/features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../../src/features/steps/journal/step-commands.ts";
 import type { Handler } from "../../../../src/index.ts";
-import { Draw } from "../../../guarantees/draw.ts";
 import { failing, stepWorld } from "./step-world.ts";
 
 const RESULT_BYTES = 20_000;
@@ -105,34 +104,6 @@ test("children that complete close together share a resumption, and the last one
   const from = world.clock.now();
   expect((await finished(await started())).attempts).toBeLessThan(20);
   expect(world.clock.now() - from).toBeLessThan(1100);
-});
-
-test.each([0, 150_000, 2 ** 26])("a cache of %i bytes follows random retries and failovers", async (bytes) => {
-  const { engine, ask, queue, job, result, started, world } = await setup(bytes);
-  const draw = new Draw(bytes, 1);
-  const jobs = [job, await started()].map(({ id }) => ({ id, text: "", replicas: [] as [string, string[]][] }));
-  for (let round = 0; round < 20; round++) {
-    const one = jobs[draw.int(0, 1)]!;
-    const key = `emq:{q}:job:${one.id}:steps`;
-    const letters = draw.times(1, 3, () => draw.int(0, 35).toString(36));
-    await Promise.all(letters.map((letter) => queue.send(one.id, "ask", letter)));
-    await world.drain();
-    one.text += letters.join("");
-    one.replicas.push([one.text, (await engine.command(["HGETALL", key])) as string[]]);
-    if (draw.chance()) {
-      one.replicas.length = draw.int(1, one.replicas.length);
-      const [text, fields] = one.replicas.at(-1)!;
-      await engine.command(["DEL", key]);
-      await engine.command(["HSET", key, ...fields]);
-      one.text = text;
-    } else {
-      await ask(["end"], one);
-      expect(await result(one)).toBe(one.text);
-      one.text = one.text.slice(0, draw.int(0, one.text.length));
-      await queue.retry(one.id, { state: "completed", fromStep: `ask-${one.text.length}` });
-      await world.drain();
-    }
-  }
 });
 
 /** Sends messages of 5 kB to a job that has not started. */
