@@ -3,6 +3,7 @@
  * the counts do not depend on timing. The cost is linear if a unit costs as much at both sizes.
  */
 
+import { Limiter } from "../../dist/index.js";
 import { createTestWorld } from "../../dist/integrations/testing/index.js";
 import { CommandTable } from "../../dist/storage/embedded/command/command-table.js";
 import { startWorkflows, storing, WORKFLOWS } from "../steps/growing-workflows.mjs";
@@ -69,6 +70,7 @@ async function measure(name, size) {
   const run = startWorkflows({
     queue,
     startWorker: (...args) => world.worker(...args),
+    createLimiter: (limiter, limits) => new Limiter(limiter, { ...limits, connection: engine }),
     pause: (ms) => new Promise((resolve) => engine.ports.clock.after(ms, resolve)),
   });
   const state = { hasEnded: false };

@@ -3,6 +3,8 @@
 import { signal } from "../meter.mjs";
 
 const RESULT = "x".repeat(20_000);
+/** A call outlasts the second for which a step waits in place by default. */
+const PROVIDER = { concurrency: 20, callMs: 1100 };
 const PAGE = "x".repeat(1000);
 
 const times = (length, make) => Array.from({ length }, (_, at) => make(at));
@@ -11,10 +13,19 @@ const calls =
   (queueName) =>
   (size, { step }) =>
     Promise.all(times(size, (at) => step.call(`page-${at}`, page(queueName, at))));
+const retries =
+  (backoff) =>
+  (size, { step }) =>
+    Promise.all(times(size, (at) => step.run(`send-${at}`, failOnce, { attempts: 2, backoff })));
+
+/** The error has no stack, whose size would depend on the checkout's path. */
+function failOnce({ attempt }) {
+  if (attempt === 1) throw Object.assign(new Error("HTTP 503"), { stack: undefined });
+}
 
 /**
  * `size` is the smaller of a row's two sizes. With `message`, which names them, the job starts with that many unread
- * messages. `run` returns false if it leaves work to a successor.
+ * messages. `run` returns false if it leaves work to a successor. With `rate`, the job is in a lane with that limit.
  */
 export const WORKFLOWS = {
   turns: {
@@ -39,6 +50,17 @@ export const WORKFLOWS = {
       for (let at = 0; at < size; at++) await step.run(`book-${at}`, () => at, { undo() {} });
       await step.rollback("all");
     },
+  },
+  "parallel retries under a rate limit": { size: 100, rate: { max: 10, duration: 100 }, run: retries(10) },
+  "parallel retries with jitter": { size: 100, run: retries({ type: "fixed", delay: 1000, jitter: 1 }) },
+  "parallel sleeps": {
+    size: 100,
+    run: (size, { step }) => Promise.all(times(size, (at) => step.sleep(`sleep-${at}`, 10 + 5 * at))),
+  },
+  "parallel permits": {
+    size: 100,
+    run: (size, context, callProvider) =>
+      Promise.all(times(size, (at) => context.step.run(`embed-${at}`, () => callProvider(context)))),
   },
   "race branches": {
     size: 100,
@@ -79,14 +101,16 @@ export const WORKFLOWS = {
  * Starts two workers for each of the queues `flows` and `pages`. Returns a function that runs a workflow to its end,
  * and resolves to the number of its runs.
  */
-export function startWorkflows({ queue, startWorker, pause }) {
+export function startWorkflows({ queue, startWorker, createLimiter, pause }) {
+  const provider = createLimiter("provider", { concurrency: PROVIDER.concurrency });
+  const callProvider = (context) => provider.run(context, () => pause(PROVIDER.callMs));
   let current;
   const handlers = {
     page: ({ data }) => pause(data.ms).then(() => PAGE),
     async flow(_job, context) {
       current.runs += 1;
       await context.step.version(1);
-      return (await current.run(current.size, context)) !== false;
+      return (await current.run(current.size, context, callProvider)) !== false;
     },
   };
   for (const name of ["flows", "flows", "pages", "pages"]) {
@@ -94,9 +118,12 @@ export function startWorkflows({ queue, startWorker, pause }) {
       .on("completed", (_job, isDone) => isDone === true && current.tell())
       .on("failed", (_job, error) => current.tell(error));
   }
-  return async ({ run, message }, size) => {
+  return async ({ run, message, rate }, size) => {
+    if (rate !== undefined) await queue.lane("limited").rate(rate);
     current = { run, size, runs: 0, ...signal() };
-    await (message === undefined ? queue.add("flow", {}) : sendBacklog(queue, times(size, message)));
+    await (message === undefined
+      ? queue.add("flow", {}, rate && { lane: "limited" })
+      : sendBacklog(queue, times(size, message)));
     const cause = await current.heard;
     if (cause !== undefined) throw new Error("The workflow failed.", { cause });
     return current.runs;

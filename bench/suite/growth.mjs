@@ -6,7 +6,7 @@
 
 import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { Queue, Worker } from "../../dist/index.js";
+import { Limiter, Queue, Worker } from "../../dist/index.js";
 import { startBenchServer } from "../bench-server.mjs";
 import { percentile, startMeter } from "../meter.mjs";
 import { startWorkflows, storing, WORKFLOWS } from "../steps/growing-workflows.mjs";
@@ -27,11 +27,17 @@ const server = await startBenchServer(["--slowlog-log-slower-than", "1000", "--s
 const exchange = await Exchange.open(server.url);
 const queue = new Queue("flows", { connection: server.url });
 const workers = [];
-const run = startWorkflows({ queue, pause, startWorker });
+const limiters = [];
+const run = startWorkflows({ queue, pause, startWorker, createLimiter });
 
 function startWorker(name, handlers, options) {
   workers.push(new Worker(name, handlers, { ...options, connection: server.url }));
   return workers.at(-1);
+}
+
+function createLimiter(name, limits) {
+  limiters.push(new Limiter(name, { ...limits, connection: server.url }));
+  return limiters.at(-1);
 }
 
 async function traffic() {
@@ -96,7 +102,7 @@ try {
     console.log(`\nWorker CPU per replayed step: ${small} µs with a result of 100 bytes, and ${large} µs with 20 kB.`);
   }
 } finally {
-  await Promise.all([queue, ...workers].map((client) => client.close()));
+  await Promise.all([queue, ...workers, ...limiters].map((client) => client.close()));
   exchange.close();
   await server.stop();
 }

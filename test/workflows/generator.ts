@@ -203,9 +203,16 @@ class Generator {
     const loop: Node = { kind: "loop", name: this.#name("loop"), count: int(3, 5), body };
     const withFailover = (round: Round): Round => {
       const at = int(0, Math.min(1, round.actions.length));
-      const actions = round.actions.toSpliced(at + int(0, 1), 0, { do: "fail over", afterMs: ms(2, 8) + int(0, 9), ms: ms(4, 16) });
+      const actions = round.actions.toSpliced(at + int(0, 1), 0, {
+        do: "fail over",
+        afterMs: ms(2, 8) + int(0, 9),
+        ms: ms(4, 16),
+      });
       // A replica that does not catch up loses this round's retry too.
-      return { ...round, actions: chance(0.8) ? actions.toSpliced(at, 0, { do: "replicate", afterMs: ms(0, 4) + int(0, 9) }) : actions };
+      return {
+        ...round,
+        actions: chance(0.8) ? actions.toSpliced(at, 0, { do: "replicate", afterMs: ms(0, 4) + int(0, 9) }) : actions,
+      };
     };
     return {
       code: [{ ...run(), returns: "large" }, loop, ...code, { ...run(), fails: int(0, 3) }],

@@ -8,8 +8,8 @@ export type Outcome = { readonly value: unknown } | { readonly error: string; re
 
 /** What the store has for a step. Only programs with failovers record it. */
 export interface Stored {
- readonly state: string;
- readonly result: string | undefined;
+  readonly state: string;
+  readonly result: string | undefined;
 }
 
 /** A job after a round. */

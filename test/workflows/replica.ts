@@ -23,5 +23,8 @@ export function failOver(store: ServerAdapter): void {
 
 function keysOf(store: ServerAdapter): { primary: string[]; copies: string[] } {
   const keys = store.run("KEYS", ["*"]) as string[];
-  return { primary: keys.filter((key) => !key.startsWith(PREFIX)), copies: keys.filter((key) => key.startsWith(PREFIX)) };
+  return {
+    primary: keys.filter((key) => !key.startsWith(PREFIX)),
+    copies: keys.filter((key) => key.startsWith(PREFIX)),
+  };
 }
