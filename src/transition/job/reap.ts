@@ -6,6 +6,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkReap } from "../check/job/reap.generated.ts";
 import { defaultPolicy } from "../logic/finish/retention.ts";
+import { startNotified } from "../logic/flow/parent-links.ts";
 import { takeBack } from "../logic/retry/stalled.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, endChange, noteClaimable } from "../store/change.ts";
@@ -15,7 +16,7 @@ export function reap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkReap(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const change = beginChange(s, keys[2]);
-  const expiredLeases = takeBack(s, keys[2], -1, s.num(args[0]), defaultPolicy(), false);
+  const expiredLeases = takeBack(s, keys[2], -1, s.num(args[0]), defaultPolicy(), false, startNotified());
   // Dropping a stale member may have freed a concurrency slot.
   if (expiredLeases.recovered.length + expiredLeases.dropped > 0) noteClaimable(change);
   endChange(s, change);

@@ -18,7 +18,7 @@ import { stopWaiting, typeCheckPending } from "../../store/ready.ts";
 import { typeCheckSchedule, unscheduleJob } from "../../store/schedule.ts";
 import { lastToken, rememberTokens } from "../../store/tokens.ts";
 import { deadLimit, defaultPolicy, type RetentionPolicy } from "../finish/retention.ts";
-import { startNotified } from "../flow/parent-links.ts";
+import type { Notified } from "../flow/parent-links.ts";
 import { ownDeadPolicy } from "../options/job-policy.ts";
 import { type DeadTrim, markKept, readDeaths, trimDead } from "../retry/dead-trim.ts";
 import { type DeathReports, reportDeath } from "../retry/death-report.ts";
@@ -83,7 +83,13 @@ function strictestOf(first: RetentionPolicy, others: RetentionPolicy[]): Retenti
 }
 
 /** Finds up to `limit` due entries and notifies callers waiting for the expired jobs. */
-export function findOverdue(s: Server, base: Bytes, limit: number, policy: RetentionPolicy): OverdueEntries {
+export function findOverdue(
+  s: Server,
+  base: Bytes,
+  limit: number,
+  policy: RetentionPolicy,
+  notified: Notified,
+): OverdueEntries {
   const none: Bytes[] = [];
   const ids = limit > 0 ? findDueDeadlines(s, base, limit) : none;
   const overdue: Overdue[] = [];
@@ -111,7 +117,6 @@ export function findOverdue(s: Server, base: Bytes, limit: number, policy: Reten
     return { ids, overdue, ended, endedPolicies: [], aliases: [], later, laterDeadlines, oldest: false };
   }
   typeCheckWaiting(s, base, lanes);
-  const notified = startNotified();
   const policies = policiesOf(s, base, waiting, policy);
   const endedPolicies = policiesOf(s, base, ended, policy);
   const strictest = strictestOf(strictestOf(defaultPolicy(), policies), endedPolicies);

@@ -20,7 +20,7 @@ import { type Names, readNames, releaseNames } from "../../store/name-release.ts
 import { notifyWaiters, waitedUntil } from "../../store/results.ts";
 import type { RetentionPolicy } from "../finish/retention.ts";
 import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
-import type { Notified } from "../flow/parent-links.ts";
+import { claimAnnouncement, type Notified } from "../flow/parent-links.ts";
 import { deadKeepMs, deadLetter } from "../retry/dead-letter.ts";
 
 /** The error for a job whose TTL expired. */
@@ -111,7 +111,7 @@ export function readOverdue(
   const error = errorOf(fields[DOOMED]);
   const notice = noteEnd(s, base, id, fields[PARENT], "failed", error, true, notified);
   if (until > 0) notifyWaiters(s, base, id);
-  if (findAudience(s, base) > 0) {
+  if (findAudience(s, base) > 0 && claimAnnouncement(notified, id)) {
     if (error === EXPIRED_ERROR) emitJobEvent(s, base, "expired", id, fields[DEDUP], []);
     emitDead(s, base, id, fields[DEDUP], error);
   }

@@ -101,11 +101,20 @@ export interface Notified {
   readonly decided: Record<string, boolean>;
   /** By `p:<id>`: whether the parent's keys were type-checked. */
   readonly read: Record<string, boolean>;
+  /** By `p:<id>`: whether the job's death was announced. A parent can expire and lose a child in one call. */
+  readonly announced: Record<string, boolean>;
 }
 
 /** Creates an empty tracker. */
 export function startNotified(): Notified {
-  return { outbox: false, decided: {}, read: {} };
+  return { outbox: false, decided: {}, read: {}, announced: {} };
+}
+
+/** Returns true only for a call's first announcement of a job's death. */
+export function claimAnnouncement(notified: Notified, id: Bytes): boolean {
+  const isFirst = notified.announced[`p:${id}`] !== true;
+  notified.announced[`p:${id}`] = true;
+  return isFirst;
 }
 
 /**

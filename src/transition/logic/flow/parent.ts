@@ -58,6 +58,7 @@ import { resumeNow, signalSteps } from "../steps/resume.ts";
 import {
   CONTINUE,
   callDeliverer,
+  claimAnnouncement,
   FAIL_PARENT,
   FORGET,
   IGNORE,
@@ -115,7 +116,8 @@ function readKill(
     callDeliverer(s, base, notified);
   }
   if (waitedUntil(s, fields[READ_WAIT], 0) > 0) notifyWaiters(s, base, parent);
-  if (findAudience(s, base) > 0) emitDead(s, base, parent, fields[READ_DEDUP], error);
+  if (findAudience(s, base) > 0 && claimAnnouncement(notified, parent))
+    emitDead(s, base, parent, fields[READ_DEDUP], error);
 }
 
 /**

@@ -25,7 +25,7 @@ import { notifyWaiters, waitedUntil } from "../../store/results.ts";
 import { changeState } from "../../store/state.ts";
 import { DEAD_KEPT, type RetentionPolicy } from "../finish/retention.ts";
 import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
-import { startNotified } from "../flow/parent-links.ts";
+import type { Notified } from "../flow/parent-links.ts";
 import { ownDeadPolicy } from "../options/job-policy.ts";
 import { beginCleanUp, DECLARED, deathError } from "../steps/clean-up.ts";
 import { deadKeepMs, deadLetter } from "./dead-letter.ts";
@@ -191,9 +191,14 @@ function lastError(fields: (Bytes | false)[]): Bytes {
 }
 
 /** Prepares parent notifications for failing jobs; `false` for the others. */
-function noteDeaths(s: Server, base: Bytes, ids: Bytes[], rows: (Bytes | false)[][]): (Notice | false)[] {
+function noteDeaths(
+  s: Server,
+  base: Bytes,
+  ids: Bytes[],
+  rows: (Bytes | false)[][],
+  notified: Notified,
+): (Notice | false)[] {
   const notices: (Notice | false)[] = [];
-  const notified = startNotified();
   const stop = ids.length;
   for (let i = 0; i < stop; i += 1) {
     const fields = rows[i];
@@ -226,12 +231,12 @@ function emitStalled(s: Server, base: Bytes, ids: Bytes[], rows: (Bytes | false)
  */
 export function takeBack(
   s: Server,
-
   base: Bytes,
   maxStalled: number,
   limit: number,
   policy: RetentionPolicy,
   reports: DeathReports,
+  notified: Notified,
 ): StalledJobs {
   const expiredLeases: StalledJobs = { recovered: [], dead: [], dropped: 0 };
   if (limit === 0) return expiredLeases;
@@ -241,7 +246,7 @@ export function takeBack(
   const rows = readStalled(s, base, ids, maxStalled);
   const names = readNamesOfDead(s, base, ids, rows, policy);
   const untils = notifyOfDeaths(s, base, ids, rows, policy);
-  const notices = noteDeaths(s, base, ids, rows);
+  const notices = noteDeaths(s, base, ids, rows, notified);
   const audience = findAudience(s, base);
   const oldest = maxStalled >= 0 ? readDeaths(s, base, policy, countFatal(rows), []) : false;
   if (audience > 0) emitStalled(s, base, ids, rows);

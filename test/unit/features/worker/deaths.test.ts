@@ -1,7 +1,7 @@
 /** Every death is reported once, with its cause, whether or not a handler was running. */
 
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { FlowProducer, type Handlers, Queue, type WorkerOptions } from "../../../../src/index.ts";
+import { FlowProducer, type Handlers, Queue, QueueEvents, type WorkerOptions } from "../../../../src/index.ts";
 import { failing, untilAborted } from "../steps/step-world.ts";
 import { QUEUE, WorkerWorld } from "./worker-world.ts";
 
@@ -121,6 +121,26 @@ it.each([
   await world.advance(20_000);
   expect([reasons, await world.violations()]).toEqual([[reason], []]);
   expect(await world.counts()).toMatchObject({ dead: 2, pending: 0 });
+});
+
+it.each([
+  ["expires first", 100],
+  ["expires later", 300],
+  ["has crashed", 100],
+])("QueueEvents gets one death of an expired parent whose child %s", async (fate, expireIn) => {
+  const { world, queue, flows, start, done } = setup();
+  const events = new QueueEvents(QUEUE, { connection: world.engine.store });
+  onTestFinished(() => events.close());
+  const onDead = vi.fn();
+  events.on("dead", onDead);
+  const children = [{ name: "fail", queueName: QUEUE, opts: { expireIn } }];
+  await done(flows.add({ name: "fail", queueName: QUEUE, opts: { expireIn: 200 }, children }));
+  if (fate === "has crashed") await world.jobs.claim(QUEUE, 100);
+  await done(queue.pause());
+  await world.advance(1000);
+  start();
+  await world.advance(20_000);
+  expect(onDead).toHaveBeenCalledTimes(2);
 });
 
 it.each([20_000, 24_000, 28_000])("a worker that was idle for %i ms reports a dead parent promptly", async (idleMs) => {
