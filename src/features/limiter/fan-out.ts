@@ -8,7 +8,7 @@
 
 import type { Clock } from "../../core/engine/ports.ts";
 import type { LimiterHost } from "../permits/limiter-host.ts";
-import type { Permit } from "./permit.ts";
+import type { Permit, PermitRequest } from "./permit.ts";
 import type { Turn } from "./request-order.ts";
 
 /** How many calls go ahead before the steps give way. Fewer would be fairer, but each turn costs a replay. */
@@ -20,9 +20,18 @@ const YIELD_MS_MIN = 1000;
 /** How long the answer that nothing else waits is used. */
 const RIVAL_CHECK_MS = 100;
 
+/** A step's refusal, and what it had asked for. */
+interface Refusal {
+  readonly ms: number;
+  readonly rank: PermitRequest["rank"];
+  readonly cost: number;
+  /** The limiter gave it no chance to wait in place. */
+  readonly isInstant: boolean;
+}
+
 export class FanOut {
   /** The latest refusal, unless a permit has followed. */
-  refusal: { readonly ms: number; readonly at: number } | undefined;
+  refusal: (Refusal & { readonly at: number }) | undefined;
   readonly #clock: Clock;
   #last: Promise<unknown> | undefined;
   /** The calls that have gone ahead in this turn, when the first did, and how long a full turn took. */
@@ -72,9 +81,9 @@ export class FanOut {
   }
 
   /** Returns the steps' delay. The limiter's own covers its whole line, which would outlast their next turn. */
-  noteRefusal(limiterMs: number): number {
+  noteRefusal({ ms: limiterMs, ...asked }: Refusal): number {
     const ms = this.#yieldedAt === undefined ? limiterMs : Math.min(limiterMs, Math.ceil(this.#turnMs));
-    this.refusal = { ms, at: this.#clock.now() };
+    this.refusal = { ...asked, ms, at: this.#clock.now() };
     return ms;
   }
 

@@ -75,6 +75,7 @@ type Request = Omit<PermitRequest, "host" | "signal" | "onWait" | "takeSlot"> &
 interface Answer {
   readonly ms: number | undefined;
   readonly lacksSlot: boolean;
+  readonly isInstant: boolean;
 }
 
 const byContext = new WeakMap<object, JobPermits>();
@@ -242,18 +243,21 @@ export class JobPermits {
 
   async #ask(caller: NestedCaller, scope: Scope, permit: Permit, request: Request): Promise<Answer> {
     const { run, refusalsBefore } = caller;
-    if (refusalsBefore === undefined) return await acquireFor(caller, scope, permit, request);
+    if (refusalsBefore === undefined || request.slotNeed === "required") return await acquireFor(caller, scope, permit, request);
     const fanOut = this.#fanOutOf(permit);
     const { refusal } = fanOut;
-    const shares = sharesWait(permit) && request.slotNeed === "optional" && !request.usesOffer;
-    if (shares && refusal !== undefined && !refusalsBefore.includes(refusal))
-      return { ms: refusal.ms, lacksSlot: false };
+    const { rank, usesOffer } = request;
+    const shares = sharesWait(permit) && !usesOffer;
+    if (refusal !== undefined && !refusalsBefore.includes(refusal)) {
+      const wouldGetSame = refusal.isInstant && refusal.rank === rank && refusal.cost <= permit.cost;
+      if (shares || (wouldGetSame && !usesOffer && !permit.isFree)) return { ...refusal, lacksSlot: false };
+    }
     // The running call keeps the job in its slot anyway, and a refusal would only start every waiting step again.
     const keepsWaiting = () =>
       shares && request.isFirst && run?.isHandingOver() === false && this.#holdsPermit(permit.line);
     const answer = await acquireFor(caller, scope, permit, { ...request, keepsWaiting });
-    if (answer.ms !== undefined) return { ...answer, ms: fanOut.noteRefusal(answer.ms) };
-    fanOut.noteGrant({ wentAhead: request.rank === "started" });
+    if (answer.ms !== undefined) return { ...answer, ms: fanOut.noteRefusal({ ms: answer.ms, isInstant: answer.isInstant, rank, cost: permit.cost }) };
+    fanOut.noteGrant({ wentAhead: rank === "started" });
     return answer;
   }
 
@@ -353,7 +357,7 @@ async function acquireFor({ run, signal }: Caller, scope: Scope, permit: Permit,
   try {
     const ms = await permit.acquire({ ...request, host: run?.host, signal, onWait, takeSlot });
     assertWanted();
-    return { ms, lacksSlot: hasSlot === false };
+    return { ms, lacksSlot: hasSlot === false, isInstant: hasSlot === undefined };
   } finally {
     if (hasSlot === true) run?.host.returnWaitingSlot();
   }

@@ -103,3 +103,13 @@ it("steps that lose a race do not wait for those ahead of them", async () => {
   await made.world.advance(6000);
   expect(made.names()).toEqual(["page", "next", "page"]);
 });
+
+it("under maxWait, they share a refusal that came without a wait", async () => {
+  const limits = { rate: { max: 5, duration: 5000 }, maxWait: 1000 };
+  const { world, begin, seen, count } = importer(limits, (_, pages) => pages(30, 10));
+  const act = vi.spyOn(world.engine, "act");
+  await begin();
+  await world.advance(26_000);
+  expect([count("page"), seen.completed]).toEqual([30, 1]);
+  expect(act.mock.calls.filter(([command]) => command === "PTAKE").length).toBeLessThan(45);
+});
