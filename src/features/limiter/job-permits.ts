@@ -243,7 +243,8 @@ export class JobPermits {
 
   async #ask(caller: NestedCaller, scope: Scope, permit: Permit, request: Request): Promise<Answer> {
     const { run, refusalsBefore } = caller;
-    if (refusalsBefore === undefined || request.slotNeed === "required") return await acquireFor(caller, scope, permit, request);
+    if (refusalsBefore === undefined || request.slotNeed === "required")
+      return await acquireFor(caller, scope, permit, request);
     const fanOut = this.#fanOutOf(permit);
     const { refusal } = fanOut;
     const { rank, usesOffer } = request;
@@ -256,7 +257,11 @@ export class JobPermits {
     const keepsWaiting = () =>
       shares && request.isFirst && run?.isHandingOver() === false && this.#holdsPermit(permit.line);
     const answer = await acquireFor(caller, scope, permit, { ...request, keepsWaiting });
-    if (answer.ms !== undefined) return { ...answer, ms: fanOut.noteRefusal({ ms: answer.ms, isInstant: answer.isInstant, rank, cost: permit.cost }) };
+    if (answer.ms !== undefined)
+      return {
+        ...answer,
+        ms: fanOut.noteRefusal({ ms: answer.ms, isInstant: answer.isInstant, rank, cost: permit.cost }),
+      };
     fanOut.noteGrant({ wentAhead: rank === "started" });
     return answer;
   }

@@ -15,6 +15,9 @@ export const LATEST_STAMP = "w:large";
 export const LOG_PREFIX = "w:log:";
 export const HEADER_PREFIX = "w:h:";
 
+/** A journal with this many pending timers counts as large, because each can resume the job. */
+const TIMERS_MIN = 16;
+
 /** How many writes the log holds. */
 export const LOG_WRITES = 1000;
 
@@ -42,11 +45,12 @@ export class JournalIndex {
   #isMarked = false;
 
   /** `createStamp` must not repeat itself, even on another worker after a failover. */
-  constructor({ fields, bytes }: Journal, createStamp: () => Bytes) {
+  constructor(journal: Journal, createStamp: () => Bytes) {
+    const { fields, bytes } = journal;
     this.#isFirstRun = bytes === 0;
     this.#createStamp = createStamp;
     this.#headers = new Set([...fields.keys()].filter((field) => field.startsWith(HEADER_PREFIX)));
-    this.#bytes = fields.has(LATEST_STAMP) ? JOURNAL_BYTES_MIN : bytes;
+    this.#bytes = fields.has(LATEST_STAMP) || resumesOften(journal) ? JOURNAL_BYTES_MIN : bytes;
   }
 
   /** Returns the changes, and those to the header copies of their steps. */
@@ -79,4 +83,10 @@ export class JournalIndex {
     this.#headers.add(copy);
     return [[copy, `${value.slice(0, end - 1)},"resultBytes":${resultBytes}}`]];
   }
+}
+
+function resumesOften({ entries }: Journal): boolean {
+  return (
+    [...entries.values()].filter(({ state, dueAt }) => state === "waiting" && dueAt !== undefined).length >= TIMERS_MIN
+  );
 }

@@ -91,6 +91,15 @@ test.each(["a failover that reuses its write numbers", "an older worker's write"
   },
 );
 
+test("a small journal is not read whole for each of many parallel sleeps", async () => {
+  const { started, finished, world } = stepWorld((_job, { step }) =>
+    Promise.all(Array.from({ length: 60 }, (_, at) => step.sleep(`sleep-${at}`, 10 * (at + 1)))),
+  );
+  const sizes = replySizes(world.connection);
+  await finished(await started());
+  expect(sum(sizes())).toBeLessThan(60 * 2000);
+});
+
 test("children that complete close together share a resumption, and the last one resumes their parent at once", async () => {
   const { started, finished, world } = stepWorld({
     flow: (_job, { step }) =>
