@@ -2,12 +2,13 @@
  * The flow relay: delivers child outcomes to parents in other queues.
  *
  * A message wakes it when the signal list becomes non-empty; sweeps or polling cover lost messages. It drains the
- * signal list and backs off during outages. Any number may share a queue.
+ * signal list and backs off during outages. Any number may share a queue. One that only repeats the deliveries of
+ * another stands by, so that a result does not travel once for each worker.
  */
 
 import type { ConnectionStatus, Engine } from "../../core/engine/engine.ts";
 import { queueStatus } from "../../core/engine/node-status.ts";
-import type { Logger } from "../../core/engine/ports.ts";
+import type { Logger, Timer } from "../../core/engine/ports.ts";
 import { FLOW_DELIVERY_MAX } from "../../core/support/defaults.ts";
 import { type PeriodicOptions, PeriodicService } from "../../core/support/service.ts";
 import { baseKey } from "../../protocol/key.ts";
@@ -23,6 +24,10 @@ export const RELAY_RETRY_MS_MAX = 5000;
 
 /** Maximum parent signal lists to drain per round. */
 const FURTHER_MAX = 1000;
+
+/** After this many passes in a row that only repeated deliveries, a relay gives the others a head start. */
+const REPEATS_MAX = 2;
+const HEAD_START_MS = 100;
 
 /** Dependencies of {@link ChildResultRelay}. */
 export interface ChildResultRelayOptions extends PeriodicOptions {
@@ -41,11 +46,23 @@ export class ChildResultRelay extends PeriodicService {
   #isEnded = false;
   /** The last round ended before the signal list was empty. */
   #isBehind = false;
+  #repeats = 0;
+  #headStart: Timer | undefined;
 
   constructor(options: ChildResultRelayOptions) {
     super(options);
     this.#options = options;
     this.#status = queueStatus(options.engine, options.queue);
+  }
+
+  override kick(): void {
+    if (this.#repeats < REPEATS_MAX || !this.isRunning) return super.kick();
+    const { clock, engine } = this.#options;
+    // Without a network, the other relay needs no time.
+    this.#headStart ??= clock.after(engine.kind === "embedded" ? 0 : HEAD_START_MS, () => {
+      this.#headStart = undefined;
+      super.kick();
+    });
   }
 
   /** For shutdown: resolves when the signal list is empty or blocked, and starts nothing afterwards. */
@@ -58,6 +75,7 @@ export class ChildResultRelay extends PeriodicService {
   /** Stops after the current pass. */
   override async stop(): Promise<void> {
     this.#isEnded = true;
+    this.#headStart?.cancel();
     await super.stop();
   }
 
@@ -108,7 +126,13 @@ export class ChildResultRelay extends PeriodicService {
       }
       for (const name of pass.further) further.add(name);
       if (pass.error !== undefined) return { further, failure: { error: pass.error } };
+      if (pass.delivered > 0) this.#repeats = pass.repeated === pass.delivered ? this.#repeats + 1 : 0;
       if (pass.left === 0) return { further, failure: undefined };
+      // A relay that is closing, or that follows a failure into another queue, will not come back.
+      if (this.#repeats >= REPEATS_MAX && this.isRunning && queue === this.#options.queue) {
+        this.kick();
+        return { further, failure: undefined };
+      }
     }
     this.#isBehind = true;
     return { further, failure: undefined };

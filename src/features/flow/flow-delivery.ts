@@ -25,6 +25,8 @@ import { type OutboxEntry, outboxEntry } from "./outbox-entry.ts";
 export interface DeliveryPass {
   /** Delivered entries, including duplicates. */
   readonly delivered: number;
+  /** Those of them that another client has delivered too, and removed first. */
+  readonly repeated: number;
   /** Entries moved to `flow:outbox:bad` because they or their parent's keys are damaged. */
   readonly bad: number;
   /** Entries remaining after the pass, both new and undeliverable. */
@@ -67,8 +69,8 @@ export async function deliverSignals(engine: Engine, queue: string, limit: numbe
     await pass.deliver(entries.map((entry) => bytesReply(entry)));
   }
   const left = numberReply(await engine.command(["LLEN", outbox]));
-  const { delivered, bad, error } = pass;
-  return { delivered, bad, left, error, further: [...pass.further].map((name) => textOf(name)) };
+  const { delivered, repeated, bad, error } = pass;
+  return { delivered, repeated, bad, left, error, further: [...pass.further].map((name) => textOf(name)) };
 }
 
 interface SharedPass {
@@ -121,13 +123,14 @@ const FLUSH_PASSES_MAX = 1000;
 const PARENT_SIGNALLED = 2;
 
 /** A pass over an empty signal list. */
-const NOTHING: DeliveryPass = Object.freeze({ delivered: 0, bad: 0, left: 0, error: undefined, further: [] });
+const NOTHING: DeliveryPass = Object.freeze({ delivered: 0, repeated: 0, bad: 0, left: 0, error: undefined, further: [] });
 
 /** Entries per delivery batch. */
 const ENTRIES_AT_ONCE = 100;
 
 class Pass {
   delivered = 0;
+  repeated = 0;
   bad = 0;
   stays = 0;
   error: Error | undefined;
@@ -162,7 +165,9 @@ class Pass {
 
   async #clear(outcome: "done" | "bad", deliveries: readonly Delivery[]): Promise<void> {
     const entries = deliveries.filter((delivery) => delivery.outcome === outcome).map(({ entry }) => entry);
-    if (entries.length > 0) await this.#flows.clear(this.#queue, outcome, entries);
+    if (entries.length === 0) return;
+    const removed = await this.#flows.clear(this.#queue, outcome, entries);
+    if (outcome === "done") this.repeated += entries.length - removed;
   }
 
   /** Delivers the signals for one queue in one call. If the server rejects it, single calls isolate the cause. */

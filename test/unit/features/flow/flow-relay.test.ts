@@ -1,6 +1,6 @@
 /** How the ends of children reach parents in other queues: who carries them, when, and through which trouble. */
 
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { RELAY_RETRY_MS_MAX } from "../../../../src/features/flow/child-result-relay.ts";
 import { deliverSignals } from "../../../../src/features/flow/flow-delivery.ts";
 import type { FlowJob } from "../../../../src/features/flow/flow-literal.ts";
@@ -63,6 +63,26 @@ describe("a worker", () => {
     await world.advance(900);
     expect(ranAt).toHaveLength(1);
     expect((ranAt[0] ?? 0) - (endedAt[0] ?? 0)).toBeLessThanOrEqual(50);
+  });
+
+  it("leaves outcomes to a faster relay, and takes over within 200 ms when that closes", async () => {
+    const world = setup();
+    const [fast, slow] = [world.otherEngine(), world.otherEngine()];
+    [fast.latencyMs, slow.latencyMs] = [4, 5];
+    const first = relayOn(world, fast);
+    relayOn(world, slow);
+    const act = vi.spyOn(slow, "act");
+    const finishChild = async () => {
+      await world.producer().add(flow(1));
+      await completeAll(world, "c");
+      await world.advance(200);
+      expect(await outboxOf(world)).toBe(0);
+    };
+    await world.advance(100);
+    for (let count = 0; count < 20; count++) await finishChild();
+    expect(act.mock.calls.filter(([command]) => command === "FDELIVER").length).toBeLessThan(5);
+    await Promise.all([first.close(), world.advance(100)]);
+    await finishChild();
   });
 
   it("finds by a sweep an outcome whose message was lost", async () => {
@@ -171,7 +191,7 @@ describe("an outbox", () => {
     await world.engine.store.command(["RPUSH", outbox, ...bad]);
     await completeAll(world, "c");
     const pass = await deliverSignals(world.engine, "c", 100);
-    expect(pass).toEqual({ delivered: 1, bad: 5, left: 0, error: undefined, further: [] });
+    expect(pass).toEqual({ delivered: 1, repeated: 0, bad: 5, left: 0, error: undefined, further: [] });
     expect(await world.engine.store.command(["LRANGE", `${outbox}:bad`, "0", "-1"])).toEqual(bad);
     expect(await job.getState()).toBe("pending");
   });
