@@ -35,6 +35,9 @@ export const PORTABLE_ARGUMENTS_MAX = 3999;
 /** Links per command. Each takes five arguments, which stays below {@link PORTABLE_ARGUMENTS_MAX}. */
 export const LINKS_PER_CALL = 750;
 
+/** Children per `EXPECT`. Each takes four server commands, so a call lasts a few milliseconds. */
+export const CHILDREN_PER_EXPECT = 200;
+
 /** Protocol codes for child failure policies. */
 export const POLICY_WORDS = {
   "fail-parent": "fp",

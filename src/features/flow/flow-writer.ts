@@ -25,6 +25,7 @@ import { flushFinished } from "./finished-children.ts";
 import { assertFlowFits } from "./flow-backlog.ts";
 import { readChildStates } from "./flow-children.ts";
 import {
+  CHILDREN_PER_EXPECT,
   type ChildOutcome,
   type Flows,
   type KnownChild,
@@ -296,8 +297,8 @@ export class FlowWriter {
     }
     this.#outcomes.set(item, ADDED);
     const wanted = new Set(first.map(({ id }) => id));
-    for (let at = first.length; at < known.length; at += LINKS_PER_CALL) {
-      for (const id of await this.#expected(item, known.slice(at, at + LINKS_PER_CALL))) wanted.add(id);
+    for (let at = first.length; at < known.length; at += CHILDREN_PER_EXPECT) {
+      for (const id of await this.#expected(item, known.slice(at, at + CHILDREN_PER_EXPECT))) wanted.add(id);
     }
     this.#want(item, wanted);
   }
@@ -329,8 +330,8 @@ export class FlowWriter {
     if (item.children.length === 0) return;
     const known = item.children.map((child) => this.#knownOf(child, item));
     const wanted = new Set<string>();
-    for (let at = 0; at < known.length; at += LINKS_PER_CALL) {
-      for (const id of await this.#awaited(item, known.slice(at, at + LINKS_PER_CALL))) wanted.add(id);
+    for (let at = 0; at < known.length; at += CHILDREN_PER_EXPECT) {
+      for (const id of await this.#awaited(item, known.slice(at, at + CHILDREN_PER_EXPECT))) wanted.add(id);
     }
     this.#want(item, wanted);
   }

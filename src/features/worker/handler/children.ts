@@ -26,7 +26,7 @@ import { flushFinished } from "../../flow/finished-children.ts";
 import type { ChildAdder } from "../../flow/flow-child-adder.ts";
 import { byKey, type Child, childResult, openChildren, placeOf } from "../../flow/flow-children.ts";
 import type { Flows, KnownChild } from "../../flow/flow-commands.ts";
-import { LINKS_PER_CALL } from "../../flow/flow-commands.ts";
+import { CHILDREN_PER_EXPECT } from "../../flow/flow-commands.ts";
 import type { ChildPolicy, FlowJob } from "../../flow/flow-literal.ts";
 import { retryDeadChildren } from "../../flow/retry-children.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
@@ -291,8 +291,8 @@ export class AttemptChildren implements ChildAccess {
 
   /** Records children in the parent, under the fencing token. */
   async #expect(children: readonly KnownChild[]): Promise<void> {
-    for (let at = 0; at < children.length; at += LINKS_PER_CALL) {
-      const page = children.slice(at, at + LINKS_PER_CALL);
+    for (let at = 0; at < children.length; at += CHILDREN_PER_EXPECT) {
+      const page = children.slice(at, at + CHILDREN_PER_EXPECT);
       await expectChildren(this.#source, this.#attempt, page).finally(() => this.#reader.invalidate());
     }
   }
