@@ -20,7 +20,8 @@ interface Resolver {
 type Callback<Argument, Result> = ((argument: Argument) => Result | PromiseLike<Result>) | null | undefined;
 type Executor<Value> = (resolve: (value: Value) => void, reject: (error: unknown) => void) => void;
 
-const resolvers = new WeakMap<object, Resolver>();
+/** The property of such a function that holds its state. A `WeakMap` would take a sixth of a wide fan-out's replay. */
+const RESOLVER = Symbol("resolver");
 
 /** The promise of a step, or one that `then` derived from it. */
 export class StepPromise<Value = unknown> extends Promise<Value> {
@@ -92,16 +93,20 @@ export class StepPromise<Value = unknown> extends Promise<Value> {
   }
 }
 
+function resolverOf(callback: object): Resolver | undefined {
+  return (callback as { [RESOLVER]?: Resolver })[RESOLVER];
+}
+
 function joined(callback: object): Resolver {
-  const resolver = resolvers.get(callback) ?? { members: 0, isCalled: false };
+  const resolver = resolverOf(callback) ?? { members: 0, isCalled: false };
   resolver.members += 1;
-  resolvers.set(callback, resolver);
+  Reflect.set(callback, RESOLVER, resolver);
   return resolver;
 }
 
 function noted<Argument, Result>(callback: (argument: Argument) => Result): (argument: Argument) => Result {
   return (argument) => {
-    const resolver = resolvers.get(callback);
+    const resolver = resolverOf(callback);
     if (resolver !== undefined) resolver.isCalled = true;
     return callback(argument);
   };
