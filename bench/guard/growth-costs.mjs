@@ -12,16 +12,33 @@ import { startWorkflows, storing, WORKFLOWS } from "../steps/growing-workflows.m
 const SIZE_DIVISOR = 4;
 
 const TICK_MS = 100;
-const VIRTUAL_MS_MAX = 120_000;
+const TICKS_MAX = 1200;
 
 const workflowRow = (workflow) => ({
   size: Math.ceil(workflow.size / SIZE_DIVISOR),
   work: ({ count, run }, size) => count(() => run(workflow, size)),
 });
 
+/** A child of 2 to 60 s. Only virtual time can wait for many of them. */
+const slowCall = (step, at) =>
+  step.call(`page-${at}`, { queueName: "pages", name: "page", data: { ms: 2000 + ((at * 7919) % 58_000) } });
+
+const slowRow = (size, run) => ({ size, tickMs: 2000, work: workflowRow({ size, run }).work });
+
+/** Makes `size` slow calls, `width` at a time. */
+function slowPool(size, { step }, width = size) {
+  let next = 0;
+  const callInTurn = async () => {
+    while (next < size) await slowCall(step, next++);
+  };
+  return Promise.all(Array.from({ length: width }, callInTurn));
+}
+
 /** Each row passes the part of its work that is measured to `count`. */
 const ROWS = {
   ...Object.fromEntries(Object.entries(WORKFLOWS).map(([name, workflow]) => [name, workflowRow(workflow)])),
+  "slow calls": slowRow(60, slowPool),
+  "slow calls, ten at a time": slowRow(20, (size, context) => slowPool(size, context, 10)),
   "cancelled calls": {
     size: 25,
     work({ count, run }, size) {
@@ -80,9 +97,9 @@ async function measure(name, size) {
   const working = ROWS[name].work({ count, run, queue }, size).finally(() => {
     state.hasEnded = true;
   });
-  for (let ms = 0; !state.hasEnded; ms += TICK_MS) {
-    if (ms > VIRTUAL_MS_MAX) throw new Error(`The row "${name}" did not end at size ${size}.`);
-    await Promise.race([working, world.clock.advance(TICK_MS)]);
+  for (let ticks = 0; !state.hasEnded; ticks++) {
+    if (ticks > TICKS_MAX) throw new Error(`The row "${name}" did not end at size ${size}.`);
+    await Promise.race([working, world.clock.advance(ROWS[name].tickMs ?? TICK_MS)]);
   }
   await world.close();
   return state.costs;

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "cd0bf31dff7f3938";
+export const REVISION: string = "8f43a3450c12110c";

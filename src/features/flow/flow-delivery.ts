@@ -123,7 +123,14 @@ const FLUSH_PASSES_MAX = 1000;
 const PARENT_SIGNALLED = 2;
 
 /** A pass over an empty signal list. */
-const NOTHING: DeliveryPass = Object.freeze({ delivered: 0, repeated: 0, bad: 0, left: 0, error: undefined, further: [] });
+const NOTHING: DeliveryPass = Object.freeze({
+  delivered: 0,
+  repeated: 0,
+  bad: 0,
+  left: 0,
+  error: undefined,
+  further: [],
+});
 
 /** Entries per delivery batch. */
 const ENTRIES_AT_ONCE = 100;

@@ -14,7 +14,7 @@ import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, type Change, endChange, noteClaimable, noteDue } from "../store/change.ts";
 import { openChildCount } from "../store/flows/children.ts";
 import { readField, readFields, replaceField } from "../store/job.ts";
-import { resumesSteps } from "../store/journal.ts";
+import { CALLS_NOTE, markJournal, resumesSteps } from "../store/journal.ts";
 import { jobKey } from "../store/keys.ts";
 import { allowPass, reopenLane, verifyHold } from "../store/lanes/lane-hold.ts";
 import { scheduleJob, unscheduleJob } from "../store/schedule.ts";
@@ -135,6 +135,7 @@ function resumeJob(s: Server, change: Change, id: Bytes): number {
   const state = readField(s, row, "state");
   const isAtStep = state === "scheduled" && resumesSteps(s, row, readField(s, row, "attempts"));
   if (state !== "awaiting_children" && !isAtStep) return 0;
+  markJournal(s, row, CALLS_NOTE, "");
   unscheduleJob(s, base, id);
   scheduleJob(s, base, id, s.now());
   noteDue(change, id);

@@ -26,6 +26,13 @@ const MESSAGE_KEYS_MAX = 10000;
 /** From this size on, the messages alone make a journal large. */
 const LARGE_MAILBOX_BYTES = 8192;
 
+/** A large journal logs its latest versions while the job has more unfinished children than this. */
+export const UNLOGGED_CHILDREN_MAX = 32;
+export const LOGGED_VERSIONS = 1000;
+
+/** The field in which a worker notes that the children of its calls are stored. */
+export const CALLS_NOTE = "w:calls";
+
 /** Whether the job's handler has started a step. */
 export function hasStarted(steps: Bytes | false): boolean {
   return steps !== false && steps !== ONLY_MESSAGES;
@@ -256,6 +263,22 @@ export function markBlocked(s: Server, base: Bytes, row: Bytes, id: Bytes, reaso
 /** Records that a wait may have ended. A worker suspends a job only at the version that it has seen. */
 export function advanceVersion(s: Server, row: Bytes): void {
   s.call("HINCRBY", stepsKey(row), "version", 1);
+}
+
+/** Positions in the fields that {@link logVersion} reads. */
+const LARGE = 0;
+const VERSION = 1;
+
+/** Logs which children have ended at the current version, unless the journal is read whole. @cold */
+export function logVersion(s: Server, row: Bytes, children: Bytes[]): void {
+  const journal = stepsKey(row);
+  const marks = s.call("HMGET", journal, "w:large", "version");
+  if (marks[LARGE] === false) return;
+  const version = wholeOr(s, marks[VERSION], 0);
+  let ended = "";
+  for (const child of children) ended = `${ended} ${child}`;
+  const slot = version - Math.floor(version / LOGGED_VERSIONS) * LOGGED_VERSIONS;
+  s.call("HSET", journal, `v:${s.text(slot)}`, `${s.text(version)} ${s.text(s.now())}${ended}`);
 }
 
 /** Records when a child finished: that of a call under its ID, and any child under the empty one. @cold */

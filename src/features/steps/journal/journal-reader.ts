@@ -65,12 +65,6 @@ export async function readJournal(
   const fields = changed ?? (await pages.listAll());
   await pages.load(await pages.loadSmall([...fields, ...pages.firstMessages(1)]));
   const journal = parseJournal(pages.fields);
-  // The server writes when a child has ended, so the log does not show it.
-  const times = [...journal.entries.values()].flatMap(({ child, state }) =>
-    child && state !== "completed" ? [`c:${child.id}`] : [],
-  );
-  await pages.load(times);
-  for (const field of times) if (pages.fields.has(field)) journal.fields.set(field, pages.fields.get(field) ?? "");
   const { backlog } = pages;
   pages.fields.set(MESSAGE_NUMBERS, backlog.numbers.join());
   const isWhole = !pages.hasChanged && backlog.numbers.length === countOf(pages.fields, "buffered");

@@ -12,6 +12,7 @@ import { within } from "../../../core/support/with-deadline.ts";
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { PARKED_AT } from "../../../protocol/score.ts";
+import { CALLS_NOTE } from "../../../transition/store/journal.ts";
 import { jobPartKey, unsuccessfulKey } from "../../../transition/store/keys.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { DEAD_KEEP_DEFAULT, RetentionPolicy } from "../../command/retention-policy.ts";
@@ -52,6 +53,7 @@ import { JournalIndex } from "../../steps/journal/journal-index.ts";
 import { readJournal } from "../../steps/journal/journal-reader.ts";
 import { JournalWriter } from "../../steps/journal/journal-writer.ts";
 import { MailboxReader } from "../../steps/journal/mailbox-reader.ts";
+import { OpenCalls } from "../../steps/journal/open-calls.ts";
 import { RunningNote } from "../../steps/journal/running-note.ts";
 import {
   type PollRequest,
@@ -125,6 +127,7 @@ export class AttemptSteps implements StepHost {
   readonly #commands: StepCommands;
   readonly #running: RunningNote;
   readonly #mailbox: MailboxReader;
+  readonly #openCalls: OpenCalls;
   readonly #writer = new JournalWriter(
     (changes) => this.#write(changes),
     (flush) => gatherWrites(this.#source.engine, flush),
@@ -137,6 +140,9 @@ export class AttemptSteps implements StepHost {
   #writeCount = 0;
   #childCount = 0;
   #refusedCalls = 0;
+  /** A journal that was read in pages lacks the times at which children ended. */
+  #lacksChildTimes = false;
+  #awaitsOwnChildren = false;
 
   constructor(source: StepsSource, attempt: Attempt, overrides: JobOverrides) {
     this.#source = source;
@@ -145,6 +151,7 @@ export class AttemptSteps implements StepHost {
     this.#commands = new StepCommands(source.engine, { id: attempt.id, queueName: source.queue });
     this.#running = new RunningNote(this.#commands, attempt.claimed.token, source.engine.ports.clock);
     this.#mailbox = new MailboxReader(this.#commands);
+    this.#openCalls = new OpenCalls(this.#commands);
     this.resume = resumerOf(this.#commands, attempt.claimed, source.settings.logger);
   }
 
@@ -205,6 +212,7 @@ export class AttemptSteps implements StepHost {
 
   save(changes: readonly Change[]): Promise<void> {
     if (changes.some(([field]) => field === STARTED_ON)) this.#source.onVersion();
+    this.#openCalls.noteChanges(changes);
     return this.#writer.save(this.#index.withHeaders(changes));
   }
 
@@ -223,7 +231,8 @@ export class AttemptSteps implements StepHost {
   }
 
   poll(request: PollRequest): Promise<Signals> {
-    const polling = this.#call(() => this.#mailbox.poll(request));
+    this.#awaitsOwnChildren = request.wantsOwnChildren;
+    const polling = this.#readSignals(this.#lacksChildTimes ? { ...request, wantsTimes: true } : request);
     if (request.stopping.length === 0) return polling;
     // After the outcomes, because a child can add children until it ends.
     return polling.then(async (signals) => {
@@ -234,17 +243,41 @@ export class AttemptSteps implements StepHost {
     });
   }
 
+  async #readSignals(request: PollRequest): Promise<Signals> {
+    if (!this.#openCalls.isWide) return await this.#call(() => this.#mailbox.poll(request));
+    const snapshot = await this.#call(() => this.#mailbox.poll({ ...request, childIds: [] }));
+    return await this.#call(() => this.#openCalls.addOutcomes(snapshot, request));
+  }
+
+  /**
+   * Leaves the next run a note of the open calls. Returns false instead if a child has gone without an outcome, as
+   * after a failover. That run then checks every child, and adds the missing ones again.
+   */
+  async #noteOpenCalls(): Promise<boolean> {
+    const { engine, calls } = this.#source;
+    const states = await readEach(this.#openCalls.sample(this.#attempt.claimed.token), (child) =>
+      calls.retrying(this.#attempt, () => readFields(engine, placeOf(openChild(child)), "state")),
+    );
+    const isIntact = states.every(([state]) => state !== undefined && state !== "completed" && state !== "dead");
+    if (!isIntact) await this.save([[CALLS_NOTE, ""]]);
+    else if (this.#openCalls.isWide) await this.save([this.#openCalls.note(this.#writeCount + 1)]);
+    return isIntact;
+  }
+
   async suspend(suspension: Suspension): Promise<boolean> {
     const { engine, queue: queueName } = this.#source;
     const { id, claimed } = this.#attempt;
     if (suspension.dueAt < PARKED_AT)
       warnOfDistantStep(id, suspension.dueAt - engine.ports.clock.now(), this.#source.settings.logger);
+    const isIntact = !suspension.hasChildren || (await this.#noteOpenCalls());
+    const waits = isIntact ? suspension : { ...suspension, dueAt: 0, otherDueAt: 0 };
+    const hasNewChildren = suspension.hasChildren && (this.#awaitsOwnChildren || !this.#openCalls.isAllNoted);
     return await this.#release(async () => {
-      const reply = await this.#commands.suspend(claimed.token, suspension);
+      const reply = await this.#commands.suspend(claimed.token, waits);
       // Before the run ends, because a worker that is closing does not wait for what follows.
-      const { permits, otherDueAt } = suspension;
+      const { permits, otherDueAt } = waits;
       if (reply === true) for (const permit of permits) this.#source.lines.join(this.#attempt, permit, otherDueAt);
-      if (reply === true && suspension.hasChildren) await markIfHolding(engine, { id, queueName }).catch(() => {});
+      if (reply === true && hasNewChildren) await markIfHolding(engine, { id, queueName }).catch(() => {});
       return reply;
     });
   }
@@ -315,6 +348,8 @@ export class AttemptSteps implements StepHost {
     const { adder, calls, engine, queue } = this.#source;
     const { id, claimed } = this.#attempt;
     let { child } = entry;
+    // Only a repeated add finds a missing descendant.
+    if (child !== undefined && this.#openCalls.isNoted(child) && job.children === undefined) return child;
     if (child !== undefined && entry.failures !== undefined && !this.#retriedCalls.has(name)) {
       const dead = child;
       await calls.retrying(this.#attempt, () => this.#expectAgain(dead));
@@ -327,6 +362,7 @@ export class AttemptSteps implements StepHost {
     const note = async (link: KnownChild, substituteId: string | undefined): Promise<void> => {
       if (link.id === child?.id && substituteId === child.substituteId) return;
       const next = { id: link.id, queueName: textOf(link.queue) || queue, key, substituteId };
+      this.#openCalls.set(next, "unsure");
       await this.save([entryChange(name, { ...entry, failures: undefined, child: next })]);
       child = next;
     };
@@ -347,6 +383,7 @@ export class AttemptSteps implements StepHost {
       });
     await calls.retrying(this.#attempt, add, isServerFull);
     if (child === undefined) throw new EchoMQError("internal", "A child was added without being recorded");
+    this.#openCalls.set(child, "stored");
     return child;
   }
 
@@ -372,6 +409,7 @@ export class AttemptSteps implements StepHost {
   async cancelChildren(child: StepChild | undefined, reason: string): Promise<boolean> {
     const { engine, calls, queue: queueName } = this.#source;
     const job = { id: this.#attempt.id, queueName };
+    if (child !== undefined) this.#openCalls.set(child, "unsure");
     return await calls.retrying(this.#attempt, async () => {
       const tree = this.#cancelledTree();
       if (child !== undefined) return await cancelChild(tree, openChild(child), reason);
@@ -434,6 +472,7 @@ export class AttemptSteps implements StepHost {
       await calls.retrying(this.#attempt, () => removeSuperseded(engine, superseded));
     }
     await Promise.all(groups.map((changes) => this.save(changes)));
+    await this.#source.calls.retrying(this.#attempt, () => this.#openCalls.load(journal, this.#writeCount));
     this.#attempt.retriesOwnChildren = journal.fields.has(BASE_EPOCH);
     const { cancelReason } = this.#attempt;
     // A retry of the clean-up has just cancelled the job again.
@@ -450,6 +489,7 @@ export class AttemptSteps implements StepHost {
     if (isRecent) return storedJournalOf(journal.reply);
     const { journals } = this.#source;
     const read = await readJournal(this.#commands, journals.take(this.#attempt.id));
+    this.#lacksChildTimes = read !== "gone" && read.fields !== undefined;
     if (read !== "gone" && read.fields !== undefined) journals.put(this.#attempt.id, read.fields);
     if (read !== "gone" && read.backlog !== undefined) this.#mailbox.backlog = read.backlog;
     return read;

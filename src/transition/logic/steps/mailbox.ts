@@ -5,8 +5,10 @@ import type { Server } from "../../server.ts";
 import { notifyWorkers } from "../../store/events.ts";
 import { allowAtMaxmemory, readFields, wholeOr, writeField } from "../../store/job.ts";
 import {
+  CALLS_NOTE,
   createJournal,
   hasStarted,
+  logVersion,
   MESSAGE_BYTES_MAX,
   MESSAGES_MAX,
   ONLY_MESSAGES,
@@ -33,6 +35,7 @@ const BUFFERED_BYTES = 2;
 const VERSION = 3;
 const AWAITS = 4;
 const RETRY = 5;
+const CALLS = 6;
 
 /** The error for a job that cannot buffer another message. */
 export const MAILBOX_FULL = "EMQFULL messages of a job";
@@ -72,8 +75,8 @@ export function bufferMessage(
   if (state === false) return "gone";
   if (isFinished) return "finished";
   const journal: (Bytes | false)[] = isFirst
-    ? [false, false, false, false, false, false]
-    : readJournalFields(s, row, ["sent", "buffered", "buffered_bytes", "version", "awaits", "retry"]);
+    ? [false, false, false, false, false, false, false]
+    : readJournalFields(s, row, ["sent", "buffered", "buffered_bytes", "version", "awaits", "retry", CALLS_NOTE]);
   const buffered = wholeOr(s, journal[BUFFERED], 0) + 1;
   const bytes = wholeOr(s, journal[BUFFERED_BYTES], 0) + message.length;
   if (buffered > MESSAGES_MAX || bytes > MESSAGE_BYTES_MAX) return MAILBOX_FULL;
@@ -105,6 +108,7 @@ export function bufferMessage(
     "version",
     s.text(version),
   ]);
+  if (journal[CALLS] !== false) logVersion(s, row, []);
   if (key !== "") rememberMessageKey(s, row, key, number);
   if (resumesParent) resumeNow(s, base, id, open);
   else if (isAwaited) resumeSteps(s, base, id, open);
