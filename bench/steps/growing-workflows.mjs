@@ -23,6 +23,12 @@ function failOnce({ attempt }) {
   if (attempt === 1) throw Object.assign(new Error("HTTP 503"), { stack: undefined });
 }
 
+/** Takes the next event unless `stop` comes first, which it never does. Resolves to whether it was the last. */
+async function eventOrStop(step, at = 0) {
+  const { data } = await Promise.race(["event", "stop"].map((name) => step.wait(`${name}-${at}`, { for: name })));
+  return data.isLast;
+}
+
 /**
  * `size` is the smaller of a row's two sizes. With `message`, which names them, the job starts with that many unread
  * messages. `run` returns false if it leaves work to a successor. With `rate`, the job is in a lane with that limit.
@@ -95,6 +101,26 @@ export const WORKFLOWS = {
     message: () => "event",
     run: async (_size, { step }) => (await step.wait("event")).data.isLast,
   },
+  "messages or a stop, a sleep after each": {
+    size: 15,
+    message: () => "event",
+    async run(_size, { step }) {
+      for (let at = 0; !(await eventOrStop(step, at)); at++) await step.sleep(`pause-${at}`, 10);
+    },
+  },
+  "messages or a stop, a successor for each": {
+    size: 30,
+    message: () => "event",
+    run: (_size, { step }) => eventOrStop(step),
+  },
+  "messages behind unread ones, a restart after each": {
+    size: 30,
+    message: (at, size) => (at < size / 2 ? "note" : "event"),
+    async run(size, { step }) {
+      if (!(await step.wait("event")).data.isLast) await step.restart();
+      for (let at = 0; at < size / 2; at++) await step.wait(`note-${at}`, { for: "note" });
+    },
+  },
 };
 
 /**
@@ -123,7 +149,7 @@ export function startWorkflows({ queue, startWorker, createLimiter, pause }) {
     current = { run, size, runs: 0, ...signal() };
     await (message === undefined
       ? queue.add("flow", {}, rate && { lane: "limited" })
-      : sendBacklog(queue, times(size, message)));
+      : sendBacklog(queue, times(size, (at) => message(at, size))));
     const cause = await current.heard;
     if (cause !== undefined) throw new Error("The workflow failed.", { cause });
     return current.runs;
