@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "8f43a3450c12110c";
+export const REVISION: string = "24649239c6fed27e";

@@ -28,7 +28,7 @@ export const sreadScenarios: readonly ScenarioDraft[] = [
   {
     name: "sread_brief",
     contract:
-      "With `brief`, a journal that is marked as large, or has 8 KiB of messages, is returned without its steps.",
+      "With `brief`, a large journal is returned without its steps.",
     async run(t) {
       const id = await withStep(t);
       const read = async () =>
@@ -37,8 +37,10 @@ export const sreadScenarios: readonly ScenarioDraft[] = [
           .sort();
       same(await read(), ["1", "done", "s:a", "writes"], "a small journal");
       await t.act("SSAVE", [id, "1", "2", "w:large", "stamp"]);
-      same(await read(), ["1", "2", "brief", "stamp", "w:large", "writes"], "a large journal");
-      await t.act("SSAVE", [id, "1", "3", "w:large", ""]);
+      same(await read(), ["2", "3", "brief", "stamp", "w:large", "writes"], "a large journal");
+      await t.act("SSAVE", [id, "1", "3", "w:large", "", "s:b", "x".repeat(2 ** 18)]);
+      same(await read(), ["3", "3", "brief", "writes"], "an older worker's large journal");
+      await t.act("SSAVE", [id, "1", "4", "s:b", ""]);
       await t.act("SSEND", [id, "note", "x".repeat(8192), ""]);
       same(
         (await read()).filter((word) => word === "brief" || word.includes(":")),

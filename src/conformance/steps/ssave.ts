@@ -2,7 +2,7 @@
 
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
-import { withStep } from "../step-world.ts";
+import { journalOf, withStep } from "../step-world.ts";
 
 export const ssaveScenarios: readonly ScenarioDraft[] = [
   {
@@ -21,6 +21,20 @@ export const ssaveScenarios: readonly ScenarioDraft[] = [
       same(await t.rejectionOf("SSAVE", [t.id(), "1", "3", "s:b", "x"]), "EMQSTALE job gone", "a deleted job");
       same(await t.rejectionOf("SSAVE", [dead, "1", "3", "s:b", "x"]), "EMQSTATE job is not active", "a dead job");
       same(await t.snapshot(), before, "keys after the calls");
+    },
+  },
+  {
+    name: "ssave_message_names",
+    contract: "`w:names` is stored only if it starts with the number and time of a buffered message.",
+    async run(t) {
+      const id = await withStep(t);
+      await t.act("SSEND", [id, "go", "", ""]);
+      const [sentAt] = String(await journalOf(t, id, "m:1")).split("\0");
+      const notes = [`1\0${sentAt}\0go`, `1\0${sentAt}0\0go`, `2\0${sentAt}\0go`, "1"];
+      for (const [at, note] of notes.entries()) {
+        await t.act("SSAVE", [id, "1", String(at + 2), "w:names", note]);
+        same(await journalOf(t, id, "w:names"), [at === 0 ? note : null], `note ${at}`);
+      }
     },
   },
   {

@@ -12,7 +12,7 @@ import { forgiveCrashes } from "../logic/steps/clean-up.ts";
 import { reopenKeys } from "../logic/steps/reopened-keys.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { hasOtherOwner, isCurrent } from "../store/holder.ts";
-import { noteInOptions, readFields, wholeOr, writeField, writeFields } from "../store/job.ts";
+import { noteInOptions, orEmpty, readFields, wholeOr, writeField, writeFields } from "../store/job.ts";
 import {
   createJournal,
   deleteFromJournal,
@@ -41,12 +41,20 @@ const WRITES = 0;
 const BUFFERED = 1;
 const RETRY = 2;
 
+/** Whether a note of message names starts with the number and time of a message that a failover has not lost. @cold */
+function describesMailbox(s: Server, row: Bytes, note: Bytes): boolean {
+  const number = s.between(note, 0, Math.max(0, note.indexOf("\0")));
+  const message = orEmpty(readJournalFields(s, row, [`m:${number}`])[0]);
+  const start = `${number}\0${s.between(message, 0, message.indexOf("\0") + 1)}`;
+  return message !== "" && s.between(note, 0, start.length) === start;
+}
+
 /** Applies the changes up to position `stop`. Two of them are fields of the job hash, and two also show there. */
 function applyChanges(s: Server, base: Bytes, row: Bytes, args: Bytes[], stop: number): void {
   const pairs: Bytes[] = ["writes", args[2]];
   for (let at = CHANGES_AT; at < stop; at += 2) {
     const field = args[at];
-    const value = args[at + 1];
+    const value = field === "w:names" && !describesMailbox(s, row, args[at + 1]) ? "" : args[at + 1];
     if (field === "w:blocked") markBlocked(s, base, row, args[0], value);
     else if (field === "w:version") noteInOptions(s, row, '"versioned":1');
     if (field === "clean_up" || field === "cancel") writeField(s, row, field, value);

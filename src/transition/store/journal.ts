@@ -9,7 +9,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import type { Argument, Server } from "../server.ts";
 import { deleteFields, readPairs, writePairs } from "./bulk.ts";
 import { ensureOpenCount } from "./flows/children.ts";
-import { clearField, readField, wholeOr, writeField, writeFields } from "./job.ts";
+import { clearField, orEmpty, readField, wholeOr, writeField, writeFields } from "./job.ts";
 import { blockedKey, sentKey, stepsKey } from "./keys.ts";
 
 /** Values of the field `steps`. While the job is suspended, the value is its fencing token instead. */
@@ -98,17 +98,36 @@ export function readJournalHeaders(s: Server, row: Bytes): Bytes[] {
 /** Positions in the fields that make a journal large. */
 const STAMP = 0;
 const MAILBOX_BYTES = 1;
+const WRITES = 2;
+const INDEXED = 3;
+
+/** Older workers do not mark a journal as large. Theirs is large above this many fields or bytes. */
+const UNMARKED_FIELDS_MAX = 500;
+const UNMARKED_BYTES_MAX = 262144;
+
+/** Measures an older worker's journal. Their ACL rules do not grant `HSTRLEN`. @cold */
+function isLargeUnmarked(s: Server, journal: Bytes): boolean {
+  if (s.call("HLEN", journal) > UNMARKED_FIELDS_MAX) return true;
+  let bytes = 0;
+  for (const field of s.call("HKEYS", journal)) {
+    bytes += orEmpty(s.call("HGET", journal, field)).length;
+    if (bytes > UNMARKED_BYTES_MAX) return true;
+  }
+  return false;
+}
 
 /** Whether its workers read the journal in pages. */
 export function isLargeJournal(s: Server, row: Bytes): boolean {
-  const marks = s.call("HMGET", stepsKey(row), "w:large", "buffered_bytes");
-  return marks[STAMP] !== false || wholeOr(s, marks[MAILBOX_BYTES], 0) >= LARGE_MAILBOX_BYTES;
+  const marks = s.call("HMGET", stepsKey(row), "w:large", "buffered_bytes", "writes", "w:index");
+  if (marks[STAMP] !== false || wholeOr(s, marks[MAILBOX_BYTES], 0) >= LARGE_MAILBOX_BYTES) return true;
+  return orEmpty(marks[WRITES]) !== orEmpty(marks[INDEXED]) && isLargeUnmarked(s, stepsKey(row));
 }
 
 /** Like {@link readJournal}, for the counters and marks that a run needs. Add any new one here. */
 export function readJournalMarks(s: Server, row: Bytes): Bytes[] {
   const fields: Bytes[] = [
     "w:large",
+    "w:index",
     "writes",
     "epoch",
     "cancelled",
@@ -131,7 +150,7 @@ export function readJournalMarks(s: Server, row: Bytes): Bytes[] {
     "running",
   ];
   const values = readJournalFields(s, row, fields);
-  const pairs: Bytes[] = ["brief", "1"];
+  const pairs: Bytes[] = ["brief", s.text(s.call("HLEN", stepsKey(row)))];
   const stop = fields.length;
   for (let i = 0; i < stop; i += 1) {
     const value = values[i];
@@ -179,11 +198,11 @@ export function deleteFromJournal(s: Server, row: Bytes, field: Bytes): void {
 }
 
 /**
- * Returns the fields and values that outlast a restart: the mailbox's counters, the lowest version and the next epoch.
+ * Returns the fields and values that outlast a restart: the mailbox's counters and names, the lowest version and the next epoch.
  */
 export function readLastingFields(s: Server, row: Bytes): Bytes[] {
   const journal = stepsKey(row);
-  const kept = readPairs(s, journal, ["sent", "buffered", "buffered_bytes", "version", "w:lowest"]);
+  const kept = readPairs(s, journal, ["sent", "buffered", "buffered_bytes", "version", "w:lowest", "w:names"]);
   kept[kept.length] = "epoch";
   kept[kept.length] = s.text(wholeOr(s, s.call("HGET", journal, "epoch"), 0) + 1);
   return kept;

@@ -7,11 +7,38 @@ export class Inbox {
   size = 0;
   /** Oldest first, and never empty. */
   readonly #byName = new Map<string, Message[]>();
+  /** By number, oldest first. */
+  readonly #stubs = new Map<number, Message>();
+  /** It grows with each read of stubs, so that a loop over a backlog needs few calls. */
+  #readAhead = 0;
+
+  get hasStubs(): boolean {
+    return this.#stubs.size > 0;
+  }
 
   add(message: Message): void {
-    if (!this.#byName.has(message.name)) this.#byName.set(message.name, []);
-    this.#byName.get(message.name)?.push(message);
+    const messages = this.#byName.get(message.name) ?? [];
+    messages.splice(messages.findLastIndex(({ number }) => number < message.number) + 1, 0, message);
+    this.#byName.set(message.name, messages);
+    if (message.isStub) this.#stubs.set(message.number, message);
     this.size += 1;
+  }
+
+  /** Returns the numbers of some stubs, and of a few that follow them. */
+  withReadAhead(numbers: readonly number[]): number[] {
+    if (numbers.length === 0) return [];
+    const first = Math.min(...numbers);
+    const later = [...this.#stubs.keys()].filter((number) => number > first);
+    return [...new Set([...numbers, ...later.slice(0, this.#readAhead)])];
+  }
+
+  removeStubs(numbers: readonly number[]): void {
+    if (numbers.length > 0) this.#readAhead += 1;
+    for (const number of numbers) {
+      const stub = this.#stubs.get(number);
+      if (stub !== undefined) this.remove(stub);
+      this.#stubs.delete(number);
+    }
   }
 
   remove(message: Message): void {
@@ -21,7 +48,7 @@ export class Inbox {
     this.size -= 1;
   }
 
-  /** The oldest message with one of these names that was sent by `dueAt`. */
+  /** The oldest message with one of these names that was sent by `dueAt`, or a stub that may be it. */
   find(names: readonly string[], dueAt: number): Message | undefined {
     let oldest: Message | undefined;
     for (const name of names) {

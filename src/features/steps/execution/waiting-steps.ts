@@ -52,8 +52,6 @@ export class WaitingSteps {
   readonly calls: Set<StepCall> = new Set();
   /** The number of the last message that was read. */
   #seen = 0;
-  /** Whether the snapshot has later messages that were not read. */
-  #hasBacklog = false;
   #isOutdated = true;
   /** The journal when the run began. It has the times at which children finished while the job was suspended. */
   #journalFields: Journal["fields"] = new Map();
@@ -79,18 +77,19 @@ export class WaitingSteps {
     return this.#serverAt + this.#clock.now() - this.#clientAt;
   }
 
-  /** Whether the snapshot is out of date and no new one has been requested, or a wait needs more of its messages. */
+  /** Whether the snapshot is out of date and no new one has been requested, or a wait needs a stub's message. */
   get isStale(): boolean {
-    return this.#isOutdated || (this.#hasBacklog && this.#lacksMessage);
+    return this.#isOutdated || this.#wantedStubs.length > 0;
   }
 
   set isStale(value: boolean) {
     this.#isOutdated = value;
   }
 
-  get #lacksMessage(): boolean {
-    for (const call of this.calls) if (call.request.kind === "wait" && !this.#messageFor(call)) return true;
-    return false;
+  get #wantedStubs(): number[] {
+    if (!this.#inbox.hasStubs) return [];
+    const messages = [...this.calls].map((call) => this.#messageFor(call));
+    return messages.flatMap((message) => (message?.isStub ? message.number : []));
   }
 
   get pollRequest(): PollRequest {
@@ -98,7 +97,7 @@ export class WaitingSteps {
     const childIds = calls.flatMap(({ entry }) => entry.child?.id ?? []);
     return {
       seen: this.#seen,
-      inbox: { size: this.#inbox.size, wantsMore: this.#lacksMessage },
+      inbox: { size: this.#inbox.size, stubs: this.#inbox.withReadAhead(this.#wantedStubs) },
       childIds,
       wantsTimes: this.#hasWorked || calls.length > 1 || calls.some(hasDeadline),
       wantsOwnChildren: calls.some(({ entry }) => entry.kind === "children"),
@@ -140,8 +139,7 @@ export class WaitingSteps {
     if (now === undefined) return;
     const { messages } = journal;
     this.update({ now, version: counterOf(journal, "version"), messages, children: new Map(), ownChildren: undefined });
-    this.#hasBacklog = messages.length < counterOf(journal, "buffered");
-    if (!this.#hasBacklog) this.#seen = counterOf(journal, "sent");
+    this.#seen = counterOf(journal, "sent");
     this.#isOutdated = false;
   }
 
@@ -149,7 +147,7 @@ export class WaitingSteps {
     now,
     version,
     messages,
-    backlogAfter,
+    replacedStubs = [],
     children,
     ownChildren,
     stillStopping,
@@ -160,9 +158,9 @@ export class WaitingSteps {
     this.#children = children;
     this.#ownChildren = ownChildren;
     this.#stillStopping = new Set(stillStopping);
+    this.#inbox.removeStubs(replacedStubs);
     for (const message of messages) this.#inbox.add(message);
-    this.#seen = Math.max(this.#seen, backlogAfter ?? messages.at(-1)?.number ?? 0);
-    this.#hasBacklog = backlogAfter !== undefined;
+    this.#seen = Math.max(this.#seen, messages.at(-1)?.number ?? 0);
   }
 
   /** Lets the waits of `context.children` end on this snapshot, although children are pending. */
@@ -179,7 +177,8 @@ export class WaitingSteps {
   /**
    * Removes and returns the waits that have ended, earliest first. It stops after a message, because the handler's
    * reaction decides which wait should get the next. A wait in a race ends alone, once every earlier outcome is
-   * delivered. If the run is late, it also leaves the other branches as much time as they would have had.
+   * delivered. If the run is late, it also leaves the other branches as much time as they would have had. The
+   * snapshot must not be stale.
    */
   takeEnded({ isStoring, hasTasks, cancel }: RunActivity): EndedWait[] {
     const calls = cancel === undefined ? this.#withoutLaterMessages() : [...this.calls];
@@ -208,7 +207,7 @@ export class WaitingSteps {
   /** Whether the snapshot covers the time `at`, and every wait that had ended before then has been taken. */
   isSettledUpTo(at: number): boolean {
     if (this.#serverAt < Math.floor(at)) return this.calls.size === 0;
-    if (this.#hasBacklog && this.#lacksMessage) return false;
+    if (this.#wantedStubs.length > 0) return false;
     return [...this.calls]
       .flatMap((call) => this.#endOf(call, undefined) ?? [])
       .every((wait) => this.#dueInRun(wait) >= at);

@@ -1,15 +1,18 @@
 /**
  * The extra fields that let a large journal be read in parts (docs/protocol/steps.md, "Large journals").
  *
- * Each write logs the fields that it changes under a unique stamp, and a step with a large result gets a copy of its
+ * Each write logs the fields that it changes under a unique stamp, and a step whose result is not tiny gets a copy of its
  * header. Older workers write neither, which leaves a gap in the log, so that readers start over.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { type Change, isEntryField, type Journal } from "./journal.ts";
+import { type Change, entryChange, entryField, isEntryField, type Journal } from "./journal.ts";
 
 /** The field with the stamp of the latest logged write. It marks the journal as large. */
 export const LATEST_STAMP = "w:large";
+
+/** The field with the number of the latest write by a worker that maintains these fields. */
+export const INDEXED_WRITE = "w:index";
 
 /** The prefixes of the log's fields and of header copies. */
 export const LOG_PREFIX = "w:log:";
@@ -21,9 +24,16 @@ const TIMERS_MIN = 16;
 /** How many writes the log holds. */
 export const LOG_WRITES = 1000;
 
-/** A journal is large from this size on, and a result from that one. */
+/** A journal is large from this size on. */
 const JOURNAL_BYTES_MIN = 32_768;
-const RESULT_BYTES_MIN = 1024;
+
+/** A shorter result costs a reader less than a copy of its header would cost the server. */
+const RESULT_BYTES_MIN = 128;
+
+/** Whether the header copies can be trusted, which they cannot after an older worker's write. */
+export function isIndexed(fields: ReadonlyMap<string, Bytes>): boolean {
+  return fields.get(INDEXED_WRITE) === fields.get("writes");
+}
 
 export function logField(write: number): Bytes {
   return `${LOG_PREFIX}${write % LOG_WRITES}`;
@@ -43,10 +53,13 @@ export class JournalIndex {
   #bytes: number;
   readonly #isFirstRun: boolean;
   #isMarked = false;
+  /** The run's journal, until its steps have been checked for header copies. */
+  #unchecked: Journal | undefined;
 
   /** `createStamp` must not repeat itself, even on another worker after a failover. */
   constructor(journal: Journal, createStamp: () => Bytes) {
     const { fields, bytes } = journal;
+    this.#unchecked = journal;
     this.#isFirstRun = bytes === 0;
     this.#createStamp = createStamp;
     this.#headers = new Set([...fields.keys()].filter((field) => field.startsWith(HEADER_PREFIX)));
@@ -60,15 +73,32 @@ export class JournalIndex {
     return [...changes, ...changes.flatMap((change) => this.#headerOf(change))];
   }
 
-  /** Returns the changes of one write, and its log entry. */
+  /** Returns the copies for the steps that were stored while the journal was small, or by an older worker. */
+  takeMissingHeaders(): Change[] {
+    if (this.#unchecked === undefined || this.#bytes < JOURNAL_BYTES_MIN) return [];
+    const { entries, fields } = this.#unchecked;
+    this.#unchecked = undefined;
+    const changes: Change[] = [];
+    for (const [name, entry] of entries) {
+      const needsCopy = (entry.result?.length ?? 0) >= RESULT_BYTES_MIN;
+      if (!isIndexed(fields) || (needsCopy && !this.#headers.has(HEADER_PREFIX + entryField(name))))
+        changes.push(...this.#headerOf(entryChange(name, entry)));
+    }
+    return changes;
+  }
+
+  /** Returns the changes of one write, with its marks and log entry. */
   withLog(write: number, changes: Change[]): Change[] {
-    if (this.#bytes < JOURNAL_BYTES_MIN || this.#isMarked) return changes;
+    return [...changes, [INDEXED_WRITE, String(write)], ...this.#logOf(write, changes)];
+  }
+
+  #logOf(write: number, changes: Change[]): Change[] {
+    if (this.#bytes < JOURNAL_BYTES_MIN || this.#isMarked) return [];
     // No worker has a copy of a journal that was empty, so its first run only marks it as large.
     this.#isMarked = this.#isFirstRun;
-    if (this.#isFirstRun) return [...changes, [LATEST_STAMP, "0"]];
+    if (this.#isFirstRun) return [[LATEST_STAMP, "0"]];
     const stamp = `${write} ${this.#createStamp()}`;
     return [
-      ...changes,
       [LATEST_STAMP, stamp],
       [logField(write), [stamp, ...changes.map(([field]) => field)].join("\0")],
     ];

@@ -1,12 +1,13 @@
 /**
- * Reads a large journal in pages, so that no call holds the server for long: whole, without its large results, or only
+ * Reads a large journal in pages, so that no call holds the server for long: whole, without its results, or only
  * what has changed since an earlier read.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { isEntryField, parseEntry, parseJournal } from "./journal.ts";
-import { HEADER_PREFIX, LATEST_STAMP, LOG_PREFIX, LOG_WRITES, logField, parseLogEntry } from "./journal-index.ts";
-import { type Backlog, messageNumbers } from "./mailbox-reader.ts";
+import { HEADER_PREFIX, INDEXED_WRITE, isIndexed, LATEST_STAMP, LOG_PREFIX, LOG_WRITES, logField, parseLogEntry } from "./journal-index.ts";
+import { MailboxReader, messageNumbers } from "./mailbox-reader.ts";
+import { MESSAGE_NAMES } from "./message-names.ts";
 import { PAGE_BYTES, PAGE_FIELDS } from "./page-size.ts";
 import type { StepCommands, StoredJournal } from "./step-commands.ts";
 
@@ -17,59 +18,68 @@ export type JournalFields = ReadonlyMap<string, Bytes>;
 const OUTLINE_MESSAGES = 100;
 const OUTLINE_MESSAGE_BYTES = 2 ** 17;
 
+/** The most that a journal's steps can have in all. */
+const STEPS_BYTES_MAX = 2 ** 24;
+
 /** Where a copy keeps the numbers of its messages. After a failover, a number can belong to another message. */
 const MESSAGE_NUMBERS = "message numbers";
 
 /**
- * Reads a journal for display. Steps with a large result have `resultBytes` instead of `result`. `headers` is for
+ * Reads a journal for display. Steps with a header copy have `resultBytes` instead of `result`. `headers` is for
  * callers that show no result.
  */
-export async function readOutline(
-  commands: StepCommands,
-  size: "brief" | "headers" = "brief",
-): Promise<StoredJournal | "gone"> {
-  const brief = await commands.read(size);
-  if (brief === "gone" || !brief.journal.fields.delete("brief")) return brief;
-  const pages = new PagedRead(commands, brief.journal.fields);
-  const fields = await pages.listAll();
-  const count = Math.min(OUTLINE_MESSAGES, Math.ceil(OUTLINE_MESSAGE_BYTES / pages.backlog.averageBytes));
-  const large = await pages.loadSmall([...fields, ...pages.firstMessages(count)]);
-  for (const field of large) {
-    const header = pages.fields.get(HEADER_PREFIX + field);
-    if (header !== undefined) pages.fields.set(field, header);
-  }
-  return { ...brief, journal: parseJournal(pages.fields) };
+export function readOutline(commands: StepCommands, size: "brief" | "headers" = "brief"): Promise<StoredJournal | "gone"> {
+  return readInPages(commands, size, async (pages, brief) => {
+    const copied = await pages.loadSmall(await pages.listAll());
+    const count = Math.min(OUTLINE_MESSAGES, Math.ceil(OUTLINE_MESSAGE_BYTES / pages.averageMessageBytes));
+    await pages.load(pages.messages.slice(0, count).map((number) => `m:${number}`));
+    for (const field of copied) {
+      const header = pages.fields.get(HEADER_PREFIX + field);
+      if (header !== undefined) pages.fields.set(field, header);
+    }
+    return { ...brief, journal: parseJournal(pages.fields) };
+  });
 }
 
 /** Reads the steps with their results. If the job is running, they can be from different moments. */
-export async function readEntries(commands: StepCommands): Promise<StoredJournal | "gone"> {
-  const brief = await commands.read("brief");
-  if (brief === "gone" || !brief.journal.fields.delete("brief")) return brief;
-  const pages = new PagedRead(commands, brief.journal.fields);
-  await pages.load(await pages.loadSmall(await pages.listAll()));
-  return { ...brief, journal: parseJournal(pages.fields) };
+export function readEntries(commands: StepCommands): Promise<StoredJournal | "gone"> {
+  return readInPages(commands, "brief", async (pages, brief) => {
+    await pages.load(await pages.loadSmall(await pages.listAll()));
+    return { ...brief, journal: parseJournal(pages.fields) };
+  });
 }
 
 /**
- * Reads one state of a journal, for a replay. A large one comes with only the first message of its `backlog`, and with
- * its `fields`. Pass those as `earlier` next time: they are used only if the log shows every change since.
+ * Reads one state of a journal, for a replay. A large one can have stubs among its messages, and comes with its
+ * `fields`. Pass those as `earlier` next time: they are used only if the log shows every change since.
  */
-export async function readJournal(
+export function readJournal(
   commands: StepCommands,
   earlier?: JournalFields,
-): Promise<(StoredJournal & { readonly fields?: JournalFields; readonly backlog?: Backlog }) | "gone"> {
-  const brief = await commands.read("brief");
-  if (brief === "gone" || !brief.journal.fields.delete("brief")) return brief;
-  const pages = new PagedRead(commands, brief.journal.fields);
-  const changed = earlier && (await pages.listChanged(earlier));
-  const fields = changed ?? (await pages.listAll());
-  await pages.load(await pages.loadSmall([...fields, ...pages.firstMessages(1)]));
-  const journal = parseJournal(pages.fields);
-  const { backlog } = pages;
-  pages.fields.set(MESSAGE_NUMBERS, backlog.numbers.join());
-  const isWhole = !pages.hasChanged && backlog.numbers.length === countOf(pages.fields, "buffered");
-  // A failover or another run has come between the pages.
-  return isWhole ? { ...brief, journal, backlog, fields: pages.fields } : await commands.read();
+  mailbox: MailboxReader = new MailboxReader(commands),
+): Promise<(StoredJournal & { readonly fields?: JournalFields }) | "gone"> {
+  return readInPages(commands, "brief", async (pages, brief) => {
+    const changed = earlier && (await pages.listChanged(earlier));
+    await pages.load(await pages.loadSmall(changed ?? (await pages.listAll())));
+    const { fields, messages: numbers, averageMessageBytes: averageBytes } = pages;
+    const messages = await mailbox.readBacklog({ numbers, averageBytes, note: fields.get(MESSAGE_NAMES) });
+    const journal = { ...parseJournal(fields), messages };
+    fields.set(MESSAGE_NUMBERS, numbers.join());
+    const isWhole = !pages.hasChanged && messages.length === countOf(fields, "buffered");
+    // A failover or another run has come between the pages.
+    return isWhole ? { ...brief, journal, fields } : await commands.read();
+  });
+}
+
+/** Returns a small journal from one call, and leaves a large one to `readRest`. */
+async function readInPages<Read>(
+  commands: StepCommands,
+  size: "brief" | "headers",
+  readRest: (pages: PagedRead, brief: StoredJournal) => Promise<Read>,
+): Promise<Read | StoredJournal | "gone"> {
+  const brief = await commands.read(size);
+  if (brief === "gone" || !brief.journal.fields.has("brief")) return brief;
+  return await readRest(new PagedRead(commands, brief.journal.fields), brief);
 }
 
 /** One read. It starts from the counters and marks, which are one snapshot. */
@@ -77,30 +87,30 @@ class PagedRead {
   readonly fields: Map<string, Bytes>;
   /** Whether a page has come from another state of the journal than those marks. */
   hasChanged = false;
+  /** The numbers of the listed messages. Those after the snapshot are left to the run's next poll. */
+  messages: number[] = [];
   readonly #commands: StepCommands;
   readonly #marks: JournalFields;
-  #messages: number[] = [];
+  /** The expected size of a step without a header copy. */
+  #stepBytes = 0;
 
   constructor(commands: StepCommands, marks: JournalFields) {
     this.#commands = commands;
     this.#marks = marks;
     this.fields = new Map(marks);
+    this.fields.delete("brief");
   }
 
-  /** The listed messages. Those after the snapshot are left to the run's next poll. */
-  get backlog(): Backlog {
-    const averageBytes = countOf(this.#marks, "buffered_bytes") / (countOf(this.#marks, "buffered") || 1);
-    return { numbers: this.#messages, sent: countOf(this.#marks, "sent"), averageBytes };
-  }
-
-  firstMessages(count: number): Bytes[] {
-    return this.#messages.slice(0, count).map((number) => `m:${number}`);
+  get averageMessageBytes(): number {
+    return countOf(this.#marks, "buffered_bytes") / (countOf(this.#marks, "buffered") || 1);
   }
 
   /** Lists the messages, and returns the other fields to read. */
   async listAll(): Promise<Bytes[]> {
-    const fields = await this.#commands.listFields();
-    this.#messages = messageNumbers(fields, countOf(this.#marks, "sent"));
+    const fields = await this.#commands.listFields(countOf(this.#marks, "brief"));
+    this.messages = messageNumbers(fields, countOf(this.#marks, "sent"));
+    // Fields are listed in hash order, which spreads an older worker's large results over the pages.
+    if (!isIndexed(this.#marks)) this.#stepBytes = STEPS_BYTES_MAX / fields.filter(isEntryField).length;
     return fields.filter(isLogged);
   }
 
@@ -116,16 +126,16 @@ class PagedRead {
     if (known?.stamp !== earlier.get(LATEST_STAMP) || later.includes(undefined)) return undefined;
     const changed = new Set(later.flatMap((entry) => entry?.fields ?? []));
     const before = earlier.get(MESSAGE_NUMBERS)?.match(/\d+/g)?.map(Number) ?? [];
-    this.#messages = [...before, ...messages.slice(1)].filter((number) => !changed.has(`m:${number}`));
+    this.messages = [...before, ...messages.slice(1)].filter((number) => !changed.has(`m:${number}`));
     // The log does not show the messages that the server has passed to another job.
-    if (this.#messages.length !== countOf(this.#marks, "buffered")) return undefined;
+    if (this.messages.length !== countOf(this.#marks, "buffered")) return undefined;
     for (const [field, value] of earlier) if (isLogged(field)) this.fields.set(field, value);
     return [...changed].filter(isLogged);
   }
 
   /** Loads the fields, except the steps that have a header copy among them, which it returns. */
   async loadSmall(fields: readonly Bytes[]): Promise<Bytes[]> {
-    const all = new Set(fields);
+    const all = new Set(isIndexed(this.#marks) ? fields : []);
     await this.load(fields.filter((field) => !all.has(HEADER_PREFIX + field)));
     return fields.filter((field) => all.has(HEADER_PREFIX + field));
   }
@@ -151,14 +161,16 @@ class PagedRead {
   }
 
   #sizeOf(field: Bytes): number {
+    if (!isEntryField(field)) return 0;
     const header = this.fields.get(HEADER_PREFIX + field);
-    return header === undefined ? 0 : (parseEntry(field, header).resultBytes ?? 0);
+    return header === undefined ? this.#stepBytes : (parseEntry(field, header).resultBytes ?? 0);
   }
 }
 
 /** Whether it is a step or a worker's note, whose changes the log shows. */
 function isLogged(field: Bytes): boolean {
-  return isEntryField(field) || (field.startsWith("w:") && !field.startsWith(LOG_PREFIX) && field !== LATEST_STAMP);
+  if (field === LATEST_STAMP || field === INDEXED_WRITE) return false;
+  return isEntryField(field) || (field.startsWith("w:") && !field.startsWith(LOG_PREFIX));
 }
 
 function countOf(fields: JournalFields, name: string): number {

@@ -5,10 +5,10 @@
 import type { Change } from "./journal.ts";
 
 /**
- * A write takes no further group once it has this many changes or bytes. Two full groups and the log must fit in one
+ * A write takes no further group once it has this many changes or bytes. Two full groups and the marks must fit in one
  * `SSAVE`.
  */
-const CHANGES_PER_WRITE = 499;
+const CHANGES_PER_WRITE = 498;
 const BYTES_PER_WRITE = 2 ** 20;
 
 interface Group {

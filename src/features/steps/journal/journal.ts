@@ -130,6 +130,8 @@ export interface Message {
   readonly sentAt: number;
   readonly name: string;
   readonly data: Bytes;
+  /** Only its number and name have been read. Its time is 0 and its data is empty. */
+  readonly isStub?: true;
 }
 
 /** A journal field and its new value, which is empty to delete it. */
@@ -138,7 +140,7 @@ export type Change = readonly [field: Bytes, value: Bytes];
 /** A journal's content. */
 export interface Journal {
   readonly entries: Map<string, StepEntry>;
-  /** Oldest first. A paged read has only the first ones, and the field `buffered` counts them all. */
+  /** Oldest first. The outline of a large journal has only the first ones, and the field `buffered` counts them all. */
   readonly messages: readonly Message[];
   /** The other fields, such as counters. */
   readonly fields: Map<string, Bytes>;

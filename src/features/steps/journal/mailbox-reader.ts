@@ -1,23 +1,27 @@
 /**
- * Reads a backlog of messages oldest first, and only as far as a run's waits need it. A workflow that takes one message
- * in each run would otherwise read all the others every time.
+ * Reads a backlog of messages once, and notes their names. Later runs start with stubs, and read only those that a wait
+ * needs. A workflow that takes one message in each run would otherwise read all the others every time.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { type Message, parseJournal } from "./journal.ts";
-import { PAGE_GROWTH, pageLength } from "./page-size.ts";
-import { NO_MESSAGES, type PollRequest, type Signals, type StepCommands } from "./step-commands.ts";
+import { type Change, type Message, parseJournal } from "./journal.ts";
+import { MESSAGE_NAMES, noteNames, parseNames } from "./message-names.ts";
+import { pageLength } from "./page-size.ts";
+import type { PollRequest, Signals, StepCommands } from "./step-commands.ts";
 
 /** A poll reads up to this many new messages at once. More are a backlog. */
 const UNPAGED_MAX = 8;
 
+/** The note is written again once it lacks more than {@link UNPAGED_MAX} messages, or this many bytes of them. */
+const UNNOTED_BYTES_MAX = 8192;
+
 /** The buffered messages at one moment. */
-export interface Backlog {
+interface Backlog {
   /** In ascending order. A number may have no message any more. */
   readonly numbers: readonly number[];
-  /** The latest number that was given out. */
-  readonly sent: number;
   readonly averageBytes: number;
+  /** The stored note of their names. */
+  readonly note: Bytes | undefined;
 }
 
 /** Returns the numbers up to `sent` of the messages among some journal fields, in ascending order. */
@@ -26,51 +30,72 @@ export function messageNumbers(fields: readonly Bytes[], sent: number): number[]
   return numbers.filter((number) => number <= sent).sort((a, b) => a - b);
 }
 
-/** The polls of one run. Its place in the backlog comes from each request, so a failed poll can be repeated. */
+/** The message reads of one run. Its place in the mailbox comes from each request, so a failed poll can be repeated. */
 export class MailboxReader {
-  backlog: Backlog = { numbers: [], sent: 0, averageBytes: 0 };
   /** How many messages were buffered after the run's latest write. */
   unread = 0;
+  /** Whether the job may have a predecessor's messages that the run has not listed. Their numbers can have any gaps. */
+  mayHaveInherited = false;
+  /** The note that the run's next write should store. */
+  readonly changes: Change[] = [];
   readonly #commands: StepCommands;
-  #pageLength = 1;
+  #averageBytes = 0;
 
   constructor(commands: StepCommands) {
     this.#commands = commands;
   }
 
+  /** Returns the messages after number `seen`, oldest first. Those with a noted name are stubs. */
+  async readBacklog({ numbers, averageBytes, note }: Backlog, seen = 0): Promise<Message[]> {
+    this.#averageBytes = averageBytes;
+    const names = parseNames(note);
+    const unseen = numbers.filter((number) => number > seen);
+    const unnoted = unseen.filter((number) => !names.has(number));
+    // Newest first: if the server still has that one when it gets the note, no failover has replaced the others.
+    const read = new Map((await this.#read(unnoted.toReversed())).map((message) => [message.number, message]));
+    const messages = unseen.flatMap((number): Message | [] => {
+      const name = names.get(number);
+      return name === undefined ? (read.get(number) ?? []) : { number, name, sentAt: 0, data: "", isStub: true };
+    });
+    const bytes = messages.reduce((sum, { data }) => sum + data.length, 0);
+    const isOutdated = read.size > UNPAGED_MAX || bytes > UNNOTED_BYTES_MAX;
+    if (isOutdated && seen === 0 && read.has(unseen.at(-1) ?? 0)) this.changes[0] = noteNames(messages);
+    return messages;
+  }
+
   async poll(request: PollRequest): Promise<Signals | "gone"> {
     const { seen, inbox } = request;
     if (inbox === undefined) return await this.#commands.poll(request);
-    const isUsedUp = seen >= (this.backlog.numbers.at(-1) ?? 0);
-    if (isUsedUp && this.unread > inbox.size + UNPAGED_MAX) await this.#list(seen);
-    const { numbers, sent, averageBytes } = this.backlog;
-    const left = numbers.filter((number) => number > seen);
-    const page = inbox.wantsMore ? left.slice(0, pageLength(this.#pageLength, averageBytes)) : [];
-    const messages = page.length === 0 ? [] : await this.#read(page);
-    const isLast = page.length === left.length;
-    const signals = await this.#commands.poll({ ...request, seen: isLast ? Math.max(seen, sent) : NO_MESSAGES });
-    if (signals === "gone" || left.length === 0) return signals;
-    const backlogAfter = isLast ? undefined : (page.at(-1) ?? seen);
-    return { ...signals, messages: [...messages, ...signals.messages], backlogAfter };
+    const backlog = this.mayHaveInherited || this.unread > inbox.size + UNPAGED_MAX ? await this.#list(seen) : [];
+    const wanted = await this.#read(inbox.stubs);
+    const signals = await this.#commands.poll({ ...request, seen: backlog.at(-1)?.number ?? seen });
+    if (signals === "gone") return signals;
+    this.mayHaveInherited = false;
+    this.unread = 0;
+    return { ...signals, messages: [...wanted, ...backlog, ...signals.messages], replacedStubs: inbox.stubs };
   }
 
-  async #list(seen: number): Promise<void> {
-    const counters = await this.#commands.readFields(["sent", "buffered", "buffered_bytes"]);
+  /** Returns the messages after number `seen`, unless they are few enough for a poll. */
+  async #list(seen: number): Promise<Message[]> {
+    const [note, ...counters] = await this.#commands.readFields([MESSAGE_NAMES, "sent", "buffered", "buffered_bytes"]);
     const [sent = 0, count = 0, bytes = 0] = counters.map((value) => Number(value ?? 0));
+    if (sent - seen <= UNPAGED_MAX) return [];
     // Only a successor's first run does not know where its messages begin, and it has few steps to list.
     const numbers =
       sent - seen > count
         ? messageNumbers(await this.#commands.listFields(), sent)
         : Array.from({ length: sent - seen }, (_, at) => seen + at + 1);
-    this.backlog = { numbers, sent, averageBytes: bytes / (count || 1) };
-    this.unread = 0;
+    return await this.readBacklog({ numbers, averageBytes: bytes / (count || 1), note }, seen);
   }
 
   async #read(numbers: readonly number[]): Promise<readonly Message[]> {
-    const fields = numbers.map((number) => `m:${number}`);
-    const values = await this.#commands.readFields(fields);
-    this.#pageLength = numbers.length * PAGE_GROWTH;
-    const pairs = fields.flatMap((field, at) => (values[at] === undefined ? [] : [[field, values[at]] as const]));
-    return parseJournal(new Map(pairs)).messages;
+    const found = new Map<Bytes, Bytes>();
+    const left = numbers.map((number) => `m:${number}`);
+    while (left.length > 0) {
+      const page = left.splice(0, pageLength(left.length, this.#averageBytes));
+      const values = await this.#commands.readFields(page);
+      for (const [at, field] of page.entries()) if (values[at] !== undefined) found.set(field, values[at]);
+    }
+    return parseJournal(found).messages;
   }
 }

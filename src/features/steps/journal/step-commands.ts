@@ -27,6 +27,9 @@ import { PAGE_FIELDS, PAGE_GROWTH, pageLength } from "./page-size.ts";
 /** The children in a poll's first call, before the size of their results is known. */
 const FIRST_CHILDREN = 16;
 
+/** How many fields of a journal one call lists. */
+const LISTED_FIELDS = 5000;
+
 /** The value of `seen` for a poll that reads no message. */
 export const NO_MESSAGES: number = Number.MAX_SAFE_INTEGER;
 
@@ -72,8 +75,8 @@ export interface OwnChildren {
 export interface PollRequest {
   /** The number of the last message that is already known. */
   readonly seen: number;
-  /** How many messages the run holds, and whether a wait has none among them. With it, a backlog comes in pages. */
-  readonly inbox?: { readonly size: number; readonly wantsMore: boolean };
+  /** How many messages the run holds, and the numbers of the stubs to read. With it, a backlog comes in pages. */
+  readonly inbox?: { readonly size: number; readonly stubs: readonly number[] };
   readonly childIds: readonly string[];
   /** Whether the order of the children's outcomes among other events matters. */
   readonly wantsTimes: boolean;
@@ -86,8 +89,8 @@ export interface PollRequest {
 export interface Signals extends Status {
   readonly version: number;
   readonly messages: readonly Message[];
-  /** Set if the messages after this number were left out. */
-  readonly backlogAfter?: number | undefined;
+  /** The numbers of the stubs that were read. Those that `messages` lacks have left the mailbox. */
+  readonly replacedStubs?: readonly number[] | undefined;
   /** The finished children by ID. */
   readonly children: ReadonlyMap<string, ChildOutcome>;
   readonly ownChildren: OwnChildren | undefined;
@@ -280,8 +283,23 @@ export class StepCommands {
     return at === undefined ? undefined : { at, sent };
   }
 
-  async listFields(): Promise<Bytes[]> {
+  /** Lists a journal with about `count` fields. A scan needs Valkey 8 or Redis 7.4, and an ACL rule that allows it. */
+  async listFields(count = 0): Promise<Bytes[]> {
+    const scanned = count > LISTED_FIELDS ? await this.#scanFields().catch(() => undefined) : undefined;
+    if (scanned !== undefined) return scanned;
     return listOf(await this.#engine.command(["HKEYS", stepsKey(this.#row)])).map((field) => bytesReply(field));
+  }
+
+  async #scanFields(): Promise<Bytes[]> {
+    const fields = new Set<Bytes>();
+    let cursor = "0";
+    do {
+      const scan = ["HSCAN", stepsKey(this.#row), cursor, "COUNT", String(LISTED_FIELDS), "NOVALUES"];
+      const [next, page = []] = listOf(await this.#engine.command(scan));
+      for (const field of listOf(page)) fields.add(bytesReply(field));
+      cursor = bytesReply(next);
+    } while (cursor !== "0");
+    return [...fields];
   }
 
   async readFields(fields: readonly Bytes[]): Promise<(Bytes | undefined)[]> {

@@ -167,6 +167,7 @@ export class AttemptSteps implements StepHost {
       ? { journal: this.#journal, now: undefined, cancel: undefined }
       : await this.#readJournal();
     this.#journal = journal;
+    this.#mailbox.mayHaveInherited = isFirstRun && this.#overrides.hasMailbox === true;
     if (journal.fields.has(STARTED_ON)) this.#source.onVersion();
     attempt.isDying = journal.fields.has("dying");
     return {
@@ -213,7 +214,11 @@ export class AttemptSteps implements StepHost {
   save(changes: readonly Change[]): Promise<void> {
     if (changes.some(([field]) => field === STARTED_ON)) this.#source.onVersion();
     this.#openCalls.noteChanges(changes);
-    return this.#writer.save(this.#index.withHeaders(changes));
+    // If the note cannot be stored, neither can the changes behind it.
+    for (const note of this.#mailbox.changes.splice(0)) this.#writer.save([note]).catch(() => {});
+    const saving = this.#writer.save(this.#index.withHeaders(changes));
+    const missing = this.#index.takeMissingHeaders();
+    return missing.length === 0 ? saving : Promise.all([saving, this.#writer.save(missing)]).then(() => {});
   }
 
   saveOnCrash(field: Bytes, value: Bytes | undefined): void {
@@ -488,10 +493,9 @@ export class AttemptSteps implements StepHost {
       journal !== undefined && this.#source.engine.ports.clock.now() - journal.sentAt <= JOURNAL_AGE_MS_MAX;
     if (isRecent) return storedJournalOf(journal.reply);
     const { journals } = this.#source;
-    const read = await readJournal(this.#commands, journals.take(this.#attempt.id));
+    const read = await readJournal(this.#commands, journals.take(this.#attempt.id), this.#mailbox);
     this.#lacksChildTimes = read !== "gone" && read.fields !== undefined;
     if (read !== "gone" && read.fields !== undefined) journals.put(this.#attempt.id, read.fields);
-    if (read !== "gone" && read.backlog !== undefined) this.#mailbox.backlog = read.backlog;
     return read;
   }
 

@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import type { PayloadCodec } from "../../../features/payload/payload-codec.ts";
-import type { StepError } from "../../../features/steps/journal/journal.ts";
+import { entryField, parseEntry, type StepError } from "../../../features/steps/journal/journal.ts";
 import { readOutline } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
 import { MessageSender } from "../../../features/steps/messages/send-message.ts";
@@ -24,7 +24,7 @@ const NAMES_MAX = 20;
 const EXCERPT_BYTES_MAX = 4096;
 const EXCERPT_MAX = 160;
 
-/** The server can only send a journal whole, so the page waits this long between reads for each `POLL_BYTES`. */
+/** Each read takes all the headers, so the page waits this long between reads for each `POLL_BYTES`. */
 const POLL_MS = 2000;
 const POLL_BYTES = 512 * 1024;
 
@@ -57,6 +57,12 @@ export const steps = queueEndpoint(
     const codec = codecOf(services, queueName);
     const sizeOf = ({ result, kind, name }: Step) =>
       result?.length ?? (kind === "undo" ? undefined : journal.entries.get(name)?.resultBytes);
+    const commands = new StepCommands(services.engine, { id, queueName });
+    const withResult = async (step: Step): Promise<Step> => {
+      if (step.result !== undefined || (sizeOf(step) ?? Number.POSITIVE_INFINITY) > EXCERPT_BYTES_MAX) return step;
+      const [stored] = await commands.readFields([entryField(step.name)]);
+      return { ...step, result: stored && parseEntry(step.name, stored).result };
+    };
     const bytes = journal.messages.reduce((sum, { data }) => sum + data.length, journal.bytes);
     return {
       state,
@@ -64,7 +70,7 @@ export const steps = queueEndpoint(
       rows: await Promise.all(
         found
           .slice(start, start + PAGE_STEPS)
-          .map(async (step) => ({ ...(await rowOf(step, codec, services)), resultBytes: sizeOf(step) })),
+          .map(async (step) => ({ ...(await rowOf(await withResult(step), codec, services)), resultBytes: sizeOf(step) })),
       ),
       offset: start,
       total: found.length,

@@ -5,6 +5,8 @@ import type { Engine } from "../../../../src/core/engine/engine.ts";
 import { readJournal } from "../../../../src/features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../../src/features/steps/journal/step-commands.ts";
 import type { Handler } from "../../../../src/index.ts";
+import { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { Draw } from "../../../guarantees/draw.ts";
 import { failing, stepWorld } from "./step-world.ts";
 
 const RESULT_BYTES = 20_000;
@@ -49,6 +51,56 @@ test("two workers read each result once, a list reads none, and a cold read has 
   expect(sum(sizes())).toBeLessThan(5 * RESULT_BYTES);
   expect(await queue.getSteps(job.id)).toHaveLength(81);
   expect(Math.max(...sizes())).toBeLessThan(2 ** 19 + 2 * RESULT_BYTES);
+});
+
+/** A job that has stored `count` results, and waits for two messages. */
+async function withResults(count: number, bytes: number) {
+  const base = stepWorld(async (_job, { step }) => {
+    for (let at = 0; at < count; at++) await step.run(`page-${at}`, () => "x".repeat(bytes));
+    await step.wait("first");
+    await step.wait("second");
+  });
+  const { id } = await base.started();
+  return { ...base, id, engine: base.world.connection, key: `emq:{q}:job:${id}:steps` };
+}
+
+test("a list reads neither the first results of a large journal nor short ones", async () => {
+  const { engine, queue, id } = await withResults(100, 500);
+  const spies = [vi.spyOn(engine, "act"), vi.spyOn(engine, "command")];
+  expect((await queue.explain(id)).text).toContain("completed 100 steps");
+  expect((await queue.searchJobs()).jobs).toMatchObject([{ steps: [{ name: "first" }] }]);
+  expect(JSON.stringify(spies.map(({ mock }) => mock.settledResults)).includes("xxxxx")).toBe(false);
+});
+
+test.each([8, 600])("an older worker's %i results are read in pages, and indexed by the next run", async (count) => {
+  const { engine, queue, world, id, key } = await withResults(count, 2_400_000 / count);
+  const fields = (await engine.command(["HKEYS", key])) as string[];
+  await engine.command(["HDEL", key, ...fields.filter((field) => field.startsWith("w:"))]);
+  const sizes = replySizes(engine);
+  expect((await queue.explain(id)).text).toContain(`completed ${count} steps`);
+  await queue.send(id, "first", 1);
+  await world.drain();
+  expect(Math.max(...sizes())).toBeLessThan(2 ** 19);
+  expect((await queue.searchJobs()).jobs).toMatchObject([{ steps: [{ name: "second" }] }]);
+  expect(sum(sizes())).toBeLessThan(200_000);
+});
+
+test.each([true, false])("many fields are listed in pages if the user may scan: %s", async (mayScan) => {
+  const { engine, queue, id, key } = await withResults(3, RESULT_BYTES);
+  const header = JSON.stringify({ kind: "run", state: "completed", index: 0, after: 0 });
+  await engine.command(["HSET", key, ...Array.from({ length: 6000 }, (_, at) => [`s:${at}`, header]).flat()]);
+  const send = engine.command.bind(engine);
+  const { mock } = vi.spyOn(engine, "command").mockImplementation((parts) =>
+    mayScan || !parts.includes("NOVALUES") ? send(parts) : Promise.reject(new EchoMQError("permission", "NOPERM")));
+  expect((await queue.explain(id)).text).toMatch(/completed 6,?003 steps/);
+  expect(mock.calls.some(([[name]]) => name === "HKEYS")).toBe(!mayScan);
+});
+
+test("a list shows a step as an older worker has rewritten it", async () => {
+  const { engine, queue, id, key } = await withResults(3, RESULT_BYTES);
+  await engine.command(["HSET", key, "s:page-2", JSON.stringify({ kind: "run", state: "waiting", index: 2, after: 2 })]);
+  await engine.command(["HINCRBY", key, "writes", "1"]);
+  expect((await queue.explain(id)).text).toContain("completed 2 steps");
 });
 
 test.each([0, 150_000, 2 ** 26])("a cache of %i bytes follows a retry and a failover", async (bytes) => {
@@ -127,20 +179,59 @@ async function withBacklog(handler: Handler, names: readonly string[]) {
   return sizes();
 }
 
-test.each(["sleep", "restart", "successor"])("a backlog is not read again after each %s", async (pause) => {
+const BACKLOGS = ["alone", "beside a wait for stop", "behind unread messages"].flatMap((place) =>
+  ["sleep", "restart", "successor"].map((pause) => [place, pause]),
+);
+
+test.each(BACKLOGS)("a backlog %s is not read again after each %s", async (place, pause) => {
+  const names = place.includes("stop") ? ["event", "stop"] : ["event"];
+  const notes = Array<string>(place.includes("unread") ? 10 : 0).fill("note");
   const taken: number[] = [];
   const handler: Handler = async (_job, { step }) => {
     await step.version(1);
     for (let turn = 0; ; turn++) {
-      const { data } = await step.wait(`event-${turn}`, { for: "event" });
-      await step.run(`handle-${turn}`, () => taken.push(Number(data)));
+      const { data } = await Promise.race(names.map((name) => step.wait(`${name}-${turn}`, { for: name })));
+      await step.run(`handle-${turn}`, () => taken.push(Number(data) - notes.length));
       if (pause !== "sleep") return pause === "restart" && (await step.restart());
       await step.sleep(`pause-${turn}`, 1);
     }
   };
-  const sizes = await withBacklog(handler, Array<string>(40).fill("event"));
+  const sizes = await withBacklog(handler, [...notes, ...Array<string>(40).fill("event")]);
   expect(taken).toEqual([...Array(40).keys()]);
   expect(sum(sizes)).toBeLessThan(4 * 40 * 5000);
+});
+
+test("waits for several names get the messages of a mixed backlog oldest first", async () => {
+  const draw = new Draw(1, 1);
+  const names = draw.times(60, 60, () => "abc".charAt(draw.int(0, 2)));
+  const wanted = draw.times(30, 30, () => [..."abca".slice(draw.int(0, 3)).slice(0, 2)]);
+  const taken: number[] = [];
+  await withBacklog(async (_job, { step }) => {
+    for (const [at, accepted] of wanted.entries()) {
+      const reply = await step.wait(`wait-${at}`, { for: accepted, timeout: 1 });
+      await step.run(`note-${at}`, () => taken.push(Number(reply?.data ?? -1)));
+      if (at % 5 === 0) await step.sleep(`pause-${at}`, 1);
+    }
+    await step.sleep("rest", "1h");
+  }, names);
+  const expected: number[] = [];
+  for (const accepted of wanted)
+    expected.push(names.findIndex((name, at) => accepted.includes(name) && !expected.includes(at)));
+  expect(taken).toEqual(expected);
+});
+
+test("a successor finds a message that more than 1,000 others have followed", async () => {
+  const taken: unknown[] = [];
+  const { queue, world } = stepWorld(async (_job, { step }) => {
+    taken.push((await step.wait("next", { for: taken.length === 0 ? "event" : "note" })).data);
+  });
+  const add = { name: "flow", data: {} };
+  await queue.send("chat", "note", "old", { add });
+  const { jobs } = await queue.searchJobs();
+  await world.connection.command(["HINCRBY", `emq:{q}:job:${jobs[0]?.id}:steps`, "sent", "1000"]);
+  await queue.send("chat", "event", "new", { add });
+  await world.clock.advance(1000);
+  expect(taken).toEqual(["new", "old"]);
 });
 
 test.each([0, 10])("a wait finds its message at the end of a backlog, after a sleep of %i ms", async (ms) => {
