@@ -11,7 +11,8 @@ import { spanText } from "../../core/support/duration-text.ts";
 import type { MinuteCount } from "../../features/admin/queue-queries.ts";
 import { COUNT_WORDS } from "../../features/command/state-names.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
-import { countWaits, type WaitCounts } from "../../features/search/scheduled-waits.ts";
+import { CONTEXT } from "../../features/queue/queue-context.ts";
+import { countWaits, type WaitCounts } from "../../features/search/wait-counts.ts";
 import { SEARCH_BUDGET_MAX } from "../../features/search/search-jobs.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -63,9 +64,9 @@ export function countsCommand(context: CommandContext): Command {
     .action(async (queue: string, options: CountsOptions) => {
       if (options.overview) return await printOverview(context, queue, options);
       const { host } = context;
-      const report = await withQueue({ context, spec: COUNTS, options, queue }, async (core, engine) => ({
+      const report = await withQueue({ context, spec: COUNTS, options, queue }, async (core) => ({
         ...(await readCounts(core, options)),
-        ...(options.waits && { waits: await countWaits(engine, queue, SEARCH_BUDGET_MAX) }),
+        ...(options.waits && { waits: await countWaits(core[CONTEXT], SEARCH_BUDGET_MAX) }),
       }));
       if (options.json === true) writeJson(host, report);
       else host.out.write(countsText(report, COUNT_WORDS, host.out));

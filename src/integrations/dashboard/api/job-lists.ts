@@ -16,7 +16,7 @@ import { CLEAN_UP_STATES, WAIT_KINDS } from "../../../features/search/job-filter
 import { type JobSummary, readCandidate } from "../../../features/search/job-summary.ts";
 import { backToFront } from "../../../features/search/lane-order.ts";
 import { assertValues } from "../../../features/search/missing-values.ts";
-import { countWaits } from "../../../features/search/scheduled-waits.ts";
+import { countWaits } from "../../../features/search/wait-counts.ts";
 import { countByStep } from "../../../features/search/step-counts.ts";
 import type { RetrySkip, RetrySkipReason } from "../../../features/steps/operator/retry-skips.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
@@ -85,7 +85,7 @@ export const jobs = queueEndpoint(FILTER, (queue, input, services) =>
 );
 
 /** How many scheduled jobs have each kind of wait. */
-export const waitCounts = queueEndpoint({}, ({ name }, _, { engine }) => countWaits(engine, name, WAIT_COUNT_JOBS));
+export const waitCounts = queueEndpoint({}, (queue) => countWaits(queue[CONTEXT], WAIT_COUNT_JOBS));
 
 /** How many unfinished workflows are at each step. */
 export const stepCounts = queueEndpoint({}, async (queue, _, { engine }) => {

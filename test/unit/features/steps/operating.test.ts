@@ -2,7 +2,8 @@
 
 import { expect, it, vi } from "vitest";
 import { activityText } from "../../../../src/features/search/activity-text.ts";
-import { countWaits } from "../../../../src/features/search/scheduled-waits.ts";
+import { CONTEXT } from "../../../../src/features/queue/queue-context.ts";
+import { countWaits } from "../../../../src/features/search/wait-counts.ts";
 import { type Handler, type JobFilter, Limiter, QueueEvents } from "../../../../src/index.ts";
 import { failing, stepWorld } from "./step-world.ts";
 
@@ -75,8 +76,8 @@ it("separates scheduled jobs by what they wait for, and reads no result or messa
   const spies = [vi.spyOn(world.connection, "act"), vi.spyOn(world.connection, "command")];
   for (const { name, waitKind } of (await queue.searchJobs()).jobs) expect(waitKind).toBe(name);
   const counts = { delay: 2, message: 1, permit: 0, job: 1, blocked: 0, isPartial: false };
-  expect(await countWaits(world.connection, "q", 10)).toEqual(counts);
-  expect(await countWaits(world.connection, "q", 2)).toMatchObject({ delay: 2, message: 0, isPartial: true });
+  expect(await countWaits(queue[CONTEXT], 10)).toEqual(counts);
+  expect(await countWaits(queue[CONTEXT], 2)).toMatchObject({ delay: 2, message: 0, isPartial: true });
   expect((await queue.explain(id)).text).toContain('It was sent the message "aprove", which no step has read.');
   expect(JSON.stringify(spies.map(({ mock }) => mock.settledResults))).not.toContain("CONTENT");
   expect(await queue.cancelJobs({ waitKind: "message" })).toBe(1);
