@@ -12,8 +12,8 @@ import type { MinuteCount } from "../../features/admin/queue-queries.ts";
 import { COUNT_WORDS } from "../../features/command/state-names.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
 import { CONTEXT } from "../../features/queue/queue-context.ts";
-import { countWaits, type WaitCounts } from "../../features/search/wait-counts.ts";
 import { SEARCH_BUDGET_MAX } from "../../features/search/search-jobs.ts";
+import { countWaits, type WaitCounts } from "../../features/search/wait-counts.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import type { CommandContext } from "../command-context.ts";
 import {

@@ -27,8 +27,7 @@ export const sreadScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "sread_brief",
-    contract:
-      "With `brief`, a large journal is returned without its steps.",
+    contract: "With `brief`, a large journal is returned without its steps.",
     async run(t) {
       const id = await withStep(t);
       const read = async () =>

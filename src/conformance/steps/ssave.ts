@@ -25,7 +25,7 @@ export const ssaveScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "ssave_message_names",
-    contract: "`w:names` is stored only if it starts with the number and time of a buffered message.",
+    contract: "The note `w:names` is stored only if it starts with the number and time of a buffered message.",
     async run(t) {
       const id = await withStep(t);
       await t.act("SSEND", [id, "go", "", ""]);

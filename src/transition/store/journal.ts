@@ -198,7 +198,8 @@ export function deleteFromJournal(s: Server, row: Bytes, field: Bytes): void {
 }
 
 /**
- * Returns the fields and values that outlast a restart: the mailbox's counters and names, the lowest version and the next epoch.
+ * Returns the fields and values that outlast a restart: the mailbox's counters and names, the lowest version and the
+ * next epoch.
  */
 export function readLastingFields(s: Server, row: Bytes): Bytes[] {
   const journal = stepsKey(row);

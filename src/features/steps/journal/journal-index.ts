@@ -1,8 +1,8 @@
 /**
  * The extra fields that let a large journal be read in parts (docs/protocol/steps.md, "Large journals").
  *
- * Each write logs the fields that it changes under a unique stamp, and a step whose result is not tiny gets a copy of its
- * header. Older workers write neither, which leaves a gap in the log, so that readers start over.
+ * Each write logs the fields that it changes under a unique stamp, and a step whose result is not tiny gets a copy of
+ * its header. Older workers write neither, which leaves a gap in the log, so that readers start over.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";

@@ -5,7 +5,16 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { isEntryField, parseEntry, parseJournal } from "./journal.ts";
-import { HEADER_PREFIX, INDEXED_WRITE, isIndexed, LATEST_STAMP, LOG_PREFIX, LOG_WRITES, logField, parseLogEntry } from "./journal-index.ts";
+import {
+  HEADER_PREFIX,
+  INDEXED_WRITE,
+  isIndexed,
+  LATEST_STAMP,
+  LOG_PREFIX,
+  LOG_WRITES,
+  logField,
+  parseLogEntry,
+} from "./journal-index.ts";
 import { MailboxReader, messageNumbers } from "./mailbox-reader.ts";
 import { MESSAGE_NAMES } from "./message-names.ts";
 import { PAGE_BYTES, PAGE_FIELDS } from "./page-size.ts";
@@ -28,7 +37,10 @@ const MESSAGE_NUMBERS = "message numbers";
  * Reads a journal for display. Steps with a header copy have `resultBytes` instead of `result`. `headers` is for
  * callers that show no result.
  */
-export function readOutline(commands: StepCommands, size: "brief" | "headers" = "brief"): Promise<StoredJournal | "gone"> {
+export function readOutline(
+  commands: StepCommands,
+  size: "brief" | "headers" = "brief",
+): Promise<StoredJournal | "gone"> {
   return readInPages(commands, size, async (pages, brief) => {
     const copied = await pages.loadSmall(await pages.listAll());
     const count = Math.min(OUTLINE_MESSAGES, Math.ceil(OUTLINE_MESSAGE_BYTES / pages.averageMessageBytes));

@@ -28,7 +28,7 @@ import { PAGE_FIELDS, PAGE_GROWTH, pageLength } from "./page-size.ts";
 const FIRST_CHILDREN = 16;
 
 /** How many fields of a journal one call lists. */
-const LISTED_FIELDS = 5000;
+const LISTED_FIELDS = 2000;
 
 /** The value of `seen` for a poll that reads no message. */
 export const NO_MESSAGES: number = Number.MAX_SAFE_INTEGER;

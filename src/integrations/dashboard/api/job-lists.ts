@@ -16,8 +16,8 @@ import { CLEAN_UP_STATES, WAIT_KINDS } from "../../../features/search/job-filter
 import { type JobSummary, readCandidate } from "../../../features/search/job-summary.ts";
 import { backToFront } from "../../../features/search/lane-order.ts";
 import { assertValues } from "../../../features/search/missing-values.ts";
-import { countWaits } from "../../../features/search/wait-counts.ts";
 import { countByStep } from "../../../features/search/step-counts.ts";
+import { countWaits } from "../../../features/search/wait-counts.ts";
 import type { RetrySkip, RetrySkipReason } from "../../../features/steps/operator/retry-skips.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { hasCause } from "../failure-cause.ts";

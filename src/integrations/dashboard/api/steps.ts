@@ -70,7 +70,10 @@ export const steps = queueEndpoint(
       rows: await Promise.all(
         found
           .slice(start, start + PAGE_STEPS)
-          .map(async (step) => ({ ...(await rowOf(await withResult(step), codec, services)), resultBytes: sizeOf(step) })),
+          .map(async (step) => ({
+            ...(await rowOf(await withResult(step), codec, services)),
+            resultBytes: sizeOf(step),
+          })),
       ),
       offset: start,
       total: found.length,

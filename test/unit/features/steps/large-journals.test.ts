@@ -90,15 +90,23 @@ test.each([true, false])("many fields are listed in pages if the user may scan: 
   const header = JSON.stringify({ kind: "run", state: "completed", index: 0, after: 0 });
   await engine.command(["HSET", key, ...Array.from({ length: 6000 }, (_, at) => [`s:${at}`, header]).flat()]);
   const send = engine.command.bind(engine);
-  const { mock } = vi.spyOn(engine, "command").mockImplementation((parts) =>
-    mayScan || !parts.includes("NOVALUES") ? send(parts) : Promise.reject(new EchoMQError("permission", "NOPERM")));
+  const { mock } = vi
+    .spyOn(engine, "command")
+    .mockImplementation((parts) =>
+      mayScan || !parts.includes("NOVALUES") ? send(parts) : Promise.reject(new EchoMQError("permission", "NOPERM")),
+    );
   expect((await queue.explain(id)).text).toMatch(/completed 6,?003 steps/);
   expect(mock.calls.some(([[name]]) => name === "HKEYS")).toBe(!mayScan);
 });
 
 test("a list shows a step as an older worker has rewritten it", async () => {
   const { engine, queue, id, key } = await withResults(3, RESULT_BYTES);
-  await engine.command(["HSET", key, "s:page-2", JSON.stringify({ kind: "run", state: "waiting", index: 2, after: 2 })]);
+  await engine.command([
+    "HSET",
+    key,
+    "s:page-2",
+    JSON.stringify({ kind: "run", state: "waiting", index: 2, after: 2 }),
+  ]);
   await engine.command(["HINCRBY", key, "writes", "1"]);
   expect((await queue.explain(id)).text).toContain("completed 2 steps");
 });
