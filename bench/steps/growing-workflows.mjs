@@ -149,7 +149,10 @@ export function startWorkflows({ queue, startWorker, createLimiter, pause }) {
     current = { run, size, runs: 0, ...signal() };
     await (message === undefined
       ? queue.add("flow", {}, rate && { lane: "limited" })
-      : sendBacklog(queue, times(size, (at) => message(at, size))));
+      : sendBacklog(
+          queue,
+          times(size, (at) => message(at, size)),
+        ));
     const cause = await current.heard;
     if (cause !== undefined) throw new Error("The workflow failed.", { cause });
     return current.runs;

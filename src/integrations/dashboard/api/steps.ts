@@ -68,12 +68,10 @@ export const steps = queueEndpoint(
       state,
       now,
       rows: await Promise.all(
-        found
-          .slice(start, start + PAGE_STEPS)
-          .map(async (step) => ({
-            ...(await rowOf(await withResult(step), codec, services)),
-            resultBytes: sizeOf(step),
-          })),
+        found.slice(start, start + PAGE_STEPS).map(async (step) => ({
+          ...(await rowOf(await withResult(step), codec, services)),
+          resultBytes: sizeOf(step),
+        })),
       ),
       offset: start,
       total: found.length,
