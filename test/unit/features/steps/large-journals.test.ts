@@ -212,7 +212,7 @@ test.each(BACKLOGS)("a backlog %s is not read again after each %s", async (place
 test("waits for several names get the messages of a mixed backlog oldest first", async () => {
   const draw = new Draw(1, 1);
   const names = draw.times(60, 60, () => "abc".charAt(draw.int(0, 2)));
-  const wanted = draw.times(30, 30, () => [..."abca".slice(draw.int(0, 3)).slice(0, 2)]);
+  const wanted = draw.times(30, 30, () => ["a", "b", "c", "a"].slice(draw.int(0, 3)).slice(0, 2));
   const taken: number[] = [];
   await withBacklog(async (_job, { step }) => {
     for (const [at, accepted] of wanted.entries()) {
