@@ -1,12 +1,13 @@
 /** EchoMQ, from the built package. Without a URL it is embedded: in a folder if `fsync` is set, otherwise in memory. */
 
-import { createIdGenerator, FlowProducer, Queue, QueueEvents, Worker } from "../../dist/index.js";
 import { JOB_NAME, PAYLOAD } from "../rows.mjs";
 import { trafficOf } from "./traffic.mjs";
 
 const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
 
-export async function open(url, { native, fsync, folder } = {}) {
+/** `entry` selects another build. */
+export async function open(url, { native, fsync, folder, entry = "../../dist/index.js" } = {}) {
+  const { createIdGenerator, FlowProducer, Queue, QueueEvents, Worker } = await import(entry);
   const embedded = fsync === undefined ? "memory:" : { url: `file:${folder}`, fsync };
   const connection = url === "" ? embedded : { url, native };
   const openedAt = performance.now();
@@ -41,7 +42,7 @@ export async function open(url, { native, fsync, folder } = {}) {
       return () => flows.add({ name: JOB_NAME, queueName: "bench-parents", data: PAYLOAD, children: list });
     },
     noName: "default",
-    protocol: protocolOf(queue.jobs),
+    protocol: protocolOf(queue.jobs, createIdGenerator({ node: 1023, clock: Date.now })),
     queue,
     startWorker,
     openedAt,
@@ -62,8 +63,7 @@ export async function open(url, { native, fsync, folder } = {}) {
 }
 
 /** Calls that send one protocol command each. `turn` completes the given jobs and returns those it claimed. */
-function protocolOf(jobs) {
-  const generateId = createIdGenerator({ node: 1023, clock: Date.now });
+function protocolOf(jobs, generateId) {
   const payload = JSON.stringify(PAYLOAD);
   return {
     newId: () => generateId("JOB"),

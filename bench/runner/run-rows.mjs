@@ -12,15 +12,7 @@ const STAGGER_MS = 1000;
 
 /** Returns the report for the rows of `selectRows`. `onRow` receives each result as soon as it is complete. */
 export async function runRows(rows, { rounds, quick = false }, onRow) {
-  const machine = machineOf({
-    echomq: readPackage("..").version,
-    bullmq: readPackage("node_modules/bullmq").version,
-    beeQueue: readPackage("node_modules/bee-queue").version,
-    valkey: findServer().version,
-    rounds,
-    isQuick: quick,
-    ...loadNow(),
-  });
+  const machine = describeRun({ rounds, quick });
   const report = { machine, lacking: [], rows: [], hasFailed: false };
   for (const row of rows) {
     const skipped = row.columns.filter(skipReason).map((column) => `${column.name} was skipped: ${skipReason(column)}`);
@@ -33,6 +25,19 @@ export async function runRows(rows, { rounds, quick = false }, onRow) {
     await onRow?.({ machine, lacking, ...result });
   }
   return report;
+}
+
+/** Returns the versions, hardware and load of a run that is about to start. */
+export function describeRun({ rounds, quick }) {
+  return machineOf({
+    echomq: readPackage("..").version,
+    bullmq: readPackage("node_modules/bullmq").version,
+    beeQueue: readPackage("node_modules/bee-queue").version,
+    valkey: findServer().version,
+    rounds,
+    isQuick: quick,
+    ...loadNow(),
+  });
 }
 
 async function runRow(row, rounds) {

@@ -16,6 +16,7 @@ import { percentile } from "../meter.mjs";
 import { ROWS } from "../rows.mjs";
 import { selectRows } from "../runner/options.mjs";
 import { runCell } from "../runner/run-cell.mjs";
+import { takeTurns } from "../runner/take-turns.mjs";
 import { featureCost } from "../work/feature-cost.mjs";
 import { roundTrip } from "../work/round-trip.mjs";
 
@@ -43,16 +44,6 @@ function printTable(title, header, rows) {
   console.log(`${title}\n\n${lines.join("\n")}\n`);
 }
 
-/** Returns each contender's results by round. The order alternates between rounds. */
-async function takeTurns(contenders, measure, rounds = ROUNDS) {
-  const results = new Map(contenders.map((contender) => [contender, []]));
-  for (let round = 0; round < rounds; round++) {
-    for (const each of round % 2 === 0 ? contenders : contenders.toReversed())
-      results.get(each).push(await measure(each));
-  }
-  return [...results.values()];
-}
-
 async function compareFeatures(names, server, moduleServer) {
   const { hostname, port } = new URL(server.url);
   const ours = ({ url, pid }, native) => ({ library: echomq, connection: { url, native }, serverPid: pid });
@@ -72,7 +63,8 @@ async function compareFeatures(names, server, moduleServer) {
     for (const mode of ["single", "backlog"]) {
       // An idle server can take 100 ms to end the wait for a retry.
       const jobs = FEATURES[name].failsOnce && mode === "single" ? JOBS.single / 5 : JOBS[mode];
-      const [peer, lua, native] = await takeTurns(contenders, (each) => featureCost(each, FEATURES[name], mode, jobs));
+      const run = (each) => featureCost(each, FEATURES[name], mode, jobs);
+      const [peer, lua, native] = await takeTurns(contenders, run, ROUNDS);
       const withModule = native === undefined ? "" : ratioOf(peer, native, COSTS[1]);
       rows.push([name, mode, ...COSTS.map((cost) => ratioOf(peer, lua, cost)), withModule]);
     }
@@ -91,7 +83,7 @@ async function compareLatency({ url }) {
   for (const earlierJobs of [0, JOBS.earlier]) {
     for (const measure of ["add to start", "addAndWait"]) {
       const run = (library) => roundTrip(library, url, measure, { jobs: JOBS.latency, earlierJobs });
-      const [ours, ...peers] = await takeTurns(["echomq", "bullmq", "bee-queue"], run);
+      const [ours, ...peers] = await takeTurns(["echomq", "bullmq", "bee-queue"], run, ROUNDS);
       const title = earlierJobs === 0 ? measure : `${measure}, after ${earlierJobs.toLocaleString("en")} jobs`;
       rows.push([title, median(ours), ...peers.map((peer) => ratioOf(peer, ours, (us) => us))]);
     }

@@ -21,8 +21,8 @@ const nowUs = () => Number(process.hrtime.bigint() / 1000n);
 
 /** Each opens a queue. With `hasResults`, it enables what the library needs to return results. */
 const LIBRARIES = {
-  echomq: async (connection, name) => {
-    const { Queue, Worker } = await import("../../dist/index.js");
+  echomq: async (connection, name, { entry = "../../dist/index.js" }) => {
+    const { Queue, Worker } = await import(entry);
     const queue = new Queue(name, { connection });
     return {
       add: (data) => queue.add(JOB_NAME, data),
@@ -31,7 +31,7 @@ const LIBRARIES = {
       close: () => queue.close(),
     };
   },
-  bullmq: async (url, name, hasResults) => {
+  bullmq: async (url, name, { hasResults }) => {
     const { Queue, QueueEvents, Worker } = await import("bullmq");
     const connection = addressOf(url);
     const queue = new Queue(name, { connection, defaultJobOptions: { removeOnComplete: hasResults ? 100 : true } });
@@ -47,7 +47,7 @@ const LIBRARIES = {
       close: () => Promise.all([queue.close(), events?.close()]),
     };
   },
-  "bee-queue": async (url, name, hasResults) => {
+  "bee-queue": async (url, name, { hasResults }) => {
     const { default: BeeQueue } = await import("bee-queue");
     const settings = { redis: addressOf(url), sendEvents: hasResults, storeJobs: hasResults, removeOnSuccess: true };
     const queue = await new BeeQueue(name, { ...settings, isWorker: false, getEvents: hasResults }).ready();
@@ -71,11 +71,12 @@ function addressOf(url) {
 
 /**
  * Returns the median in µs of `add to start` or `addAndWait`, after as many jobs of warm-up. `earlierJobs` run before
- * those without pauses, so that Node.js has optimised the code of both processes.
+ * those without pauses, so that Node.js has optimised the code of both processes. `entry` selects another build of
+ * EchoMQ.
  */
-export async function roundTrip(library, url, measure, { jobs, earlierJobs }) {
+export async function roundTrip(library, url, measure, { jobs, earlierJobs, entry }) {
   const hasResults = measure === "addAndWait";
-  const task = [library, url, `trip-${nowUs()}`, hasResults];
+  const task = [library, url, `trip-${nowUs()}`, { hasResults, entry }];
   const worker = fork(PROGRAM, [JSON.stringify(task)]);
   const failed = once(worker, "exit").then(() => Promise.reject(new Error(`The ${library} worker ended early`)));
   failed.catch(() => {});

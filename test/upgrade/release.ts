@@ -8,29 +8,19 @@ import { execFile } from "node:child_process";
 import {
   copyFileSync,
   existsSync,
-  mkdirSync,
-  mkdtempSync,
   readFileSync,
   renameSync,
-  rmSync,
   writeFileSync,
 } from "node:fs";
 import { createRequire } from "node:module";
-import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
+import { buildRelease, COMMITS } from "../../scripts/release/build-release.mjs";
 import type * as Api from "../../src/index.ts";
 import type * as Codec from "../../src/integrations/codec/index.ts";
 import type * as Testing from "../../src/integrations/testing/index.ts";
 import { MODULE_PATH, TARGET_FOLDER } from "../../tools/rust/module-path.mjs";
 import { root } from "../tidy/repository.ts";
-
-const COMMITS = {
-  "0.1.0": "ba0de7836163fb7f0ceac9b7b8adf4bc27d0aaf6",
-  "0.2.0": "775779a4c60ba5389f609ddba0667ef2d71d522f",
-  "0.3.0": "149746c498299f1f8f56a7b942ca5d803a476c1c",
-  "0.4.0": "1fbc6a556d8a3bb95ac56554b1e3cdc2fd4156a8",
-};
 
 export type Release = keyof typeof COMMITS;
 
@@ -63,35 +53,8 @@ export function currentBuild(): Build {
   return buildIn(root);
 }
 
-/** Builds the release with its own locked dependencies, unless it is cached. */
 export async function releasedBuild(release: Release): Promise<Build> {
-  const commit = COMMITS[release];
-  const cache = join(root, `node_modules/.cache/echomq/release-${release}`);
-  if (existsSync(cache)) return buildIn(cache);
-  mkdirSync(dirname(cache), { recursive: true });
-  // Vite ignores tsconfig.json below node_modules, so the build runs elsewhere.
-  const cwd = mkdtempSync(join(tmpdir(), "echomq-release-"));
-  const staged = join(dirname(cache), basename(cwd));
-  try {
-    await run("git", ["archive", "--output", join(cwd, "source.tar"), commit], { cwd: root }).catch(
-      (cause: unknown) => {
-        throw new Error(`Cannot read commit ${commit}. In a shallow clone, run git fetch --unshallow.`, { cause });
-      },
-    );
-    await run("tar", ["-xf", "source.tar"], { cwd });
-    await run("npm", ["ci", "--include=dev", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"], {
-      cwd,
-    });
-    await run("npm", ["run", "build"], { cwd });
-    await run("mv", [cwd, staged]);
-    renameSync(staged, cache);
-  } catch (error) {
-    // Another test file may have finished the same build first.
-    if (!existsSync(cache)) throw error;
-  } finally {
-    for (const folder of [cwd, staged]) rmSync(folder, { recursive: true, force: true });
-  }
-  return buildIn(cache);
+  return buildIn(await buildRelease(release));
 }
 
 /** Builds the release's native module without optimisation, unless it is cached, and returns its path. */

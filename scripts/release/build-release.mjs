@@ -1,0 +1,49 @@
+/** Builds earlier releases from git history, for the upgrade tests and the benchmarks. */
+
+import { execFile } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+
+export const COMMITS = {
+  "0.1.0": "ba0de7836163fb7f0ceac9b7b8adf4bc27d0aaf6",
+  "0.2.0": "775779a4c60ba5389f609ddba0667ef2d71d522f",
+  "0.3.0": "149746c498299f1f8f56a7b942ca5d803a476c1c",
+  "0.4.0": "1fbc6a556d8a3bb95ac56554b1e3cdc2fd4156a8",
+};
+
+const root = fileURLToPath(new URL("../..", import.meta.url));
+const run = promisify(execFile);
+
+/** Builds the release with its own locked dependencies, unless it is cached, and returns its folder. */
+export async function buildRelease(release) {
+  const commit = COMMITS[release];
+  const cache = join(root, `node_modules/.cache/echomq/release-${release}`);
+  if (existsSync(cache)) return cache;
+  mkdirSync(dirname(cache), { recursive: true });
+  // Vite ignores tsconfig.json below node_modules, so the build runs elsewhere.
+  const cwd = mkdtempSync(join(tmpdir(), "echomq-release-"));
+  const staged = join(dirname(cache), basename(cwd));
+  try {
+    await run("git", ["archive", "--output", join(cwd, "source.tar"), commit], { cwd: root }).catch(
+      (cause) => {
+        throw new Error(`Cannot read commit ${commit}. In a shallow clone, run git fetch --unshallow.`, { cause });
+      },
+    );
+    await run("tar", ["-xf", "source.tar"], { cwd });
+    await run("npm", ["ci", "--include=dev", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"], {
+      cwd,
+    });
+    await run("npm", ["run", "build"], { cwd });
+    await run("mv", [cwd, staged]);
+    renameSync(staged, cache);
+  } catch (error) {
+    // Another test file may have finished the same build first.
+    if (!existsSync(cache)) throw error;
+  } finally {
+    for (const folder of [cwd, staged]) rmSync(folder, { recursive: true, force: true });
+  }
+  return cache;
+}
