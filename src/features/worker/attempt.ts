@@ -14,6 +14,7 @@ import type { TurnJob } from "../command/turn-call.ts";
 import type { OutputHost } from "../output/output-host.ts";
 import type { RefusalWait } from "../permits/limiter-host.ts";
 import type { PermitWait } from "../retry/control-error.ts";
+import type { RunningNote } from "../steps/journal/running-note.ts";
 import type { StepRun } from "../steps/replay/step-run.ts";
 import type { WorkerJob } from "./handler/worker-job.ts";
 
@@ -72,6 +73,7 @@ export class Attempt {
   readonly claimed: TurnJob;
   /** Client time of the claim reply. */
   readonly receivedAt: number;
+  readonly hasDeadline: boolean;
   phase: Phase = "buffered";
   /** Claimed without a free slot, and its start has not been reported to the server yet. */
   isPrefetched = false;
@@ -137,6 +139,8 @@ export class Attempt {
   announcedMessages = 0;
   /** How many calls of its steps are waiting for the server. */
   stepCalls = 0;
+  /** Exists once the function of a step has started. */
+  runningNote: RunningNote | undefined;
   /** Exists once the handler has used its output. */
   output: PendingOutput | undefined;
   /** Set while a failover may have lost output. No outcome of the job or of a step may be sent before it resolves. */
@@ -159,6 +163,7 @@ export class Attempt {
   constructor(claimed: TurnJob, receivedAt: number, leaseUntil: number) {
     this.claimed = claimed;
     this.receivedAt = receivedAt;
+    this.hasDeadline = claimed.opts.includes('"deadline"');
     this.leaseUntil = leaseUntil;
   }
 

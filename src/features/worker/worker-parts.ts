@@ -52,7 +52,7 @@ import { mayEndMailbox, settleWithMailbox } from "./handler/mailbox-settlement.t
 import type { HandlerRunnerOptions } from "./handler/runner-options.ts";
 import { warnOfUnread } from "./handler/unread-messages.ts";
 import { WorkflowWarnings } from "./handler/workflow-warnings.ts";
-import { DeadlineKeeper, hasDeadline } from "./lease/deadline-keeper.ts";
+import { DeadlineKeeper } from "./lease/deadline-keeper.ts";
 import { LeaseKeeper } from "./lease/lease-keeper.ts";
 import { diesOfCrashes, type PoisonHook, PoisonReporter } from "./lease/poison-reporter.ts";
 import { StalledJobSweeper } from "./lease/stalled-job-sweeper.ts";
@@ -212,7 +212,7 @@ export class WorkerParts {
     };
     return (attempt) => {
       this.longRuns.noteStart();
-      if (hasDeadline(attempt) || this.deadlines.isChecking) this.deadlines.startInTurn(attempt, start);
+      if (attempt.hasDeadline || this.deadlines.isChecking) this.deadlines.startInTurn(attempt, start);
       else start(attempt, false);
     };
   }

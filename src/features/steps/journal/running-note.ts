@@ -37,12 +37,16 @@ export class RunningNote {
     this.#checkLater();
   }
 
+  /** Leaves the timer running, so that consecutive quick steps share it. */
   end(name: string): void {
     this.#running.delete(name);
-    if (this.#running.size > 0) return this.#checkLater();
+    if (this.#running.size > 0) this.#checkLater();
+    else this.#write("");
+  }
+
+  /** Cancels the next check, because the run has ended. */
+  close(): void {
     this.#timer?.cancel();
-    this.#timer = undefined;
-    this.#write("");
   }
 
   #checkLater(): void {

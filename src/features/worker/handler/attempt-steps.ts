@@ -125,7 +125,6 @@ export class AttemptSteps implements StepHost {
   readonly #attempt: Attempt;
   readonly #overrides: JobOverrides;
   readonly #commands: StepCommands;
-  readonly #running: RunningNote;
   readonly #mailbox: MailboxReader;
   readonly #openCalls: OpenCalls;
   readonly #writer = new JournalWriter(
@@ -149,7 +148,6 @@ export class AttemptSteps implements StepHost {
     this.#attempt = attempt;
     this.#overrides = overrides;
     this.#commands = new StepCommands(source.engine, { id: attempt.id, queueName: source.queue });
-    this.#running = new RunningNote(this.#commands, attempt.claimed.token, source.engine.ports.clock);
     this.#mailbox = new MailboxReader(this.#commands);
     this.#openCalls = new OpenCalls(this.#commands);
     this.resume = resumerOf(this.#commands, attempt.claimed, source.settings.logger);
@@ -445,8 +443,10 @@ export class AttemptSteps implements StepHost {
   }
 
   noteFunction(name: string, { startedAt, remainingMs }: Parameters<StepHost["noteFunction"]>[1]): void {
-    if (startedAt === undefined) this.#running.end(name);
-    else this.#running.start(name, startedAt);
+    const attempt = this.#attempt;
+    attempt.runningNote ??= new RunningNote(this.#commands, attempt.claimed.token, this.#source.engine.ports.clock);
+    if (startedAt === undefined) attempt.runningNote.end(name);
+    else attempt.runningNote.start(name, startedAt);
     this.extendTimeout(remainingMs);
   }
 

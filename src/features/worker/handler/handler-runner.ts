@@ -689,6 +689,7 @@ export class HandlerRunner {
 
   #clear(attempt: Attempt): void {
     this.#cancelTimer(attempt);
+    attempt.runningNote?.close();
     attempt.runMs = this.#options.ports.clock.now() - attempt.startedAt;
     this.#options.prefetchSizer.note(attempt.runMs);
   }

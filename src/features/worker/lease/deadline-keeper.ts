@@ -33,11 +33,6 @@ export interface DeadlineKeeperOptions extends PeriodicOptions {
   readonly onDeaths: () => void;
 }
 
-/** Whether a claimed job has a deadline. */
-export function hasDeadline({ claimed }: Attempt): boolean {
-  return claimed.opts.includes('"deadline"');
-}
-
 /** The service that enforces the deadlines of one queue. */
 export class DeadlineKeeper extends PeriodicService {
   readonly #options: DeadlineKeeperOptions;
@@ -61,7 +56,7 @@ export class DeadlineKeeper extends PeriodicService {
   /** Calls `start` once the job's deadline, if it has one, has been checked. */
   startInTurn(attempt: Attempt, start: (attempt: Attempt, isCancelled: boolean) => void): void {
     // If the check fails, the job starts, and a later round ends it.
-    const check = hasDeadline(attempt) ? this.#call([attempt.id]).catch(this.#options.onError) : undefined;
+    const check = attempt.hasDeadline ? this.#call([attempt.id]).catch(this.#options.onError) : undefined;
     const turn = Promise.all([check, this.#lastStart]).then(([cancelled]) => {
       if (this.#lastStart === turn) this.#lastStart = undefined;
       if (attempt.phase === "running") start(attempt, Array.isArray(cancelled) && cancelled.length > 0);
@@ -71,7 +66,7 @@ export class DeadlineKeeper extends PeriodicService {
 
   /** Drops the job's index entry if it has finished. */
   noteEnd(attempt: Attempt): void {
-    if (!hasDeadline(attempt)) return;
+    if (!attempt.hasDeadline) return;
     this.#ended.push(attempt.id);
     this.kick();
   }

@@ -2,6 +2,7 @@
 
 import { expect, it, vi } from "vitest";
 import { CONTEXT } from "../../../../src/features/queue/queue-context.ts";
+import type { Timer } from "../../../../src/core/engine/ports.ts";
 import { activityText } from "../../../../src/features/search/activity-text.ts";
 import { countWaits } from "../../../../src/features/search/wait-counts.ts";
 import { type Handler, type JobFilter, Limiter, QueueEvents } from "../../../../src/index.ts";
@@ -123,6 +124,19 @@ it("names the slow steps of the current run, and sends nothing for quick ones", 
   await world.connection.command(["HSET", `emq:{q}:job:${id}:steps`, "running", ofOtherRun]);
   expect(await after(1)).toEqual(['at step "upload"', 1]);
   expect(await after(5000)).toEqual(['step "go" waits for message "go"', 3]);
+});
+
+it("checks for slow steps with one timer, which ends with the run", async () => {
+  const cancels: unknown[] = [];
+  const { world, started } = stepWorld(async (_, { step }) => {
+    const after = vi.spyOn(world.connection.ports.clock, "after");
+    for (let at = 0; at < 20; at++) await step.run(`quick-${at}`, () => at);
+    const checks = after.mock.results.filter((_result, at) => after.mock.calls[at]![0] === 1000);
+    cancels.push(...checks.map(({ value }) => vi.spyOn(value as Timer, "cancel")));
+  });
+  await started();
+  expect(cancels).toHaveLength(1);
+  expect(cancels[0]).toHaveBeenCalled();
 });
 
 it("explains the steps of a workflow that a pause or a limiter holds", async () => {
