@@ -23,7 +23,7 @@ const { release, quick } = parseArgs({
 const known = Object.keys(COMMITS);
 if (!known.includes(release)) throw new Error(`--release must be one of ${known.join(", ")}, not ${release}.`);
 
-const ROUNDS = quick ? 1 : 5;
+const ROUNDS = quick ? 1 : 4;
 const LATENCY_JOBS = quick ? 20 : 300;
 
 async function addToStart({ driver, settings }) {

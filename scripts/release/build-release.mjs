@@ -27,11 +27,9 @@ export async function buildRelease(release) {
   const cwd = mkdtempSync(join(tmpdir(), "echomq-release-"));
   const staged = join(dirname(cache), basename(cwd));
   try {
-    await run("git", ["archive", "--output", join(cwd, "source.tar"), commit], { cwd: root }).catch(
-      (cause) => {
-        throw new Error(`Cannot read commit ${commit}. In a shallow clone, run git fetch --unshallow.`, { cause });
-      },
-    );
+    await run("git", ["archive", "--output", join(cwd, "source.tar"), commit], { cwd: root }).catch((cause) => {
+      throw new Error(`Cannot read commit ${commit}. In a shallow clone, run git fetch --unshallow.`, { cause });
+    });
     await run("tar", ["-xf", "source.tar"], { cwd });
     await run("npm", ["ci", "--include=dev", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"], {
       cwd,

@@ -1,8 +1,8 @@
 /** What operators learn about workflows from events, counts, searches, `explain` and warnings. */
 
 import { expect, it, vi } from "vitest";
-import { CONTEXT } from "../../../../src/features/queue/queue-context.ts";
 import type { Timer } from "../../../../src/core/engine/ports.ts";
+import { CONTEXT } from "../../../../src/features/queue/queue-context.ts";
 import { activityText } from "../../../../src/features/search/activity-text.ts";
 import { countWaits } from "../../../../src/features/search/wait-counts.ts";
 import { type Handler, type JobFilter, Limiter, QueueEvents } from "../../../../src/index.ts";
