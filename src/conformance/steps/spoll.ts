@@ -4,7 +4,7 @@ import { listOf } from "../../features/command/command-reply.ts";
 import { same } from "../expectation.ts";
 import { FlowWorld } from "../flow-world.ts";
 import type { ScenarioDraft } from "../scenario.ts";
-import { withStep } from "../step-world.ts";
+import { journalOf, withStep } from "../step-world.ts";
 
 export const spollScenarios: readonly ScenarioDraft[] = [
   {
@@ -31,6 +31,28 @@ export const spollScenarios: readonly ScenarioDraft[] = [
       );
       same(children, [done, "done", "r", dead, "failed", "boom"], "the children");
       same(await t.act("SPOLL", [t.id(), "0"]), -1, "a deleted job");
+    },
+  },
+  {
+    name: "spoll_version_log",
+    contract: "A large journal with many unfinished children logs which of them ended at each version.",
+    async run(t) {
+      const id = await withStep(t);
+      const [done, dead] = t.ids(2);
+      const children = [done, dead, ...Array.from({ length: 33 }, () => t.id())];
+      await t.act("SSAVE", [id, "1", "2", "w:large", "0", "w:calls", "{}"]);
+      await t.act("EXPECT", [id, "1", ...children.flatMap((child) => [child, "", "id", "", ""])]);
+      const world = new FlowWorld(t);
+      for (const child of [done, dead]) await t.act("CHILD", [id, "", "id", "", child, "c"]);
+      await world.complete(done, "r");
+      await t.act("SSEND", [id, "go", "one", ""]);
+      await world.die(dead, "boom");
+      const log = (await journalOf(t, id, "v:1", "v:2", "v:3")) as (string | null)[];
+      same(
+        log.map((entry) => entry?.replace(/ \d+/, " T")),
+        [`1 T ${done}`, "2 T", `3 T ${dead}`],
+        "the log",
+      );
     },
   },
 ];
