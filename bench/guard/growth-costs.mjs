@@ -26,7 +26,7 @@ const slowCall = (step, at) =>
 const slowRow = (size, run) => ({ size, tickMs: 2000, work: workflowRow({ size, run }).work });
 
 /** Makes `size` slow calls, `width` at a time. */
-function slowPool(size, { step }, width = size) {
+function slowPool(size, { step }, width) {
   let next = 0;
   const callInTurn = async () => {
     while (next < size) await slowCall(step, next++);
@@ -37,7 +37,7 @@ function slowPool(size, { step }, width = size) {
 /** Each row passes the part of its work that is measured to `count`. */
 const ROWS = {
   ...Object.fromEntries(Object.entries(WORKFLOWS).map(([name, workflow]) => [name, workflowRow(workflow)])),
-  "slow calls": slowRow(60, slowPool),
+  "slow calls": slowRow(60, (size, context) => slowPool(size, context, size)),
   "slow calls, ten at a time": slowRow(20, (size, context) => slowPool(size, context, 10)),
   "cancelled calls": {
     size: 25,
