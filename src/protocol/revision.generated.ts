@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "24649239c6fed27e";
+export const REVISION: string = "e048687c60f64f96";

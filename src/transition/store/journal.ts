@@ -28,7 +28,7 @@ const LARGE_MAILBOX_BYTES = 8192;
 
 /** A large journal logs its latest versions while the job has more unfinished children than this. */
 export const UNLOGGED_CHILDREN_MAX = 32;
-export const LOGGED_VERSIONS = 1000;
+const LOGGED_VERSIONS = 1000;
 
 /** The field in which a worker notes that the children of its calls are stored. */
 export const CALLS_NOTE = "w:calls";

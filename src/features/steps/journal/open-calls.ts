@@ -6,9 +6,15 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { CALLS_NOTE, LOGGED_VERSIONS, UNLOGGED_CHILDREN_MAX } from "../../../transition/store/journal.ts";
 import type { Change, Journal, StepChild } from "./journal.ts";
 import { NO_MESSAGES, type PollRequest, type Signals, type StepCommands } from "./step-commands.ts";
+
+/** The journal field with the note for the next run. */
+export const CALLS_NOTE = "w:calls";
+
+/** The server logs this many versions, once a job has more unfinished children than the maximum. */
+const LOGGED_VERSIONS = 1000;
+const UNLOGGED_CHILDREN_MAX = 32;
 
 /** How many children a suspension checks, of those that the run has taken on trust. */
 const SAMPLE_SIZE = 4;

@@ -12,7 +12,6 @@ import { within } from "../../../core/support/with-deadline.ts";
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { PARKED_AT } from "../../../protocol/score.ts";
-import { CALLS_NOTE } from "../../../transition/store/journal.ts";
 import { jobPartKey, unsuccessfulKey } from "../../../transition/store/keys.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { DEAD_KEEP_DEFAULT, RetentionPolicy } from "../../command/retention-policy.ts";
@@ -53,7 +52,7 @@ import { JournalIndex } from "../../steps/journal/journal-index.ts";
 import { readJournal } from "../../steps/journal/journal-reader.ts";
 import { JournalWriter } from "../../steps/journal/journal-writer.ts";
 import { MailboxReader } from "../../steps/journal/mailbox-reader.ts";
-import { OpenCalls } from "../../steps/journal/open-calls.ts";
+import { CALLS_NOTE, OpenCalls } from "../../steps/journal/open-calls.ts";
 import { RunningNote } from "../../steps/journal/running-note.ts";
 import {
   type PollRequest,

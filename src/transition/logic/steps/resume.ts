@@ -6,7 +6,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { unlistAwaiting } from "../../store/awaiting.ts";
 import { beginSilentChange, endChange, noteClaimable, noteDue } from "../../store/change.ts";
-import { openChildCount, readChildEntry } from "../../store/flows/children.ts";
+import { countChildren, readChildEntry } from "../../store/flows/children.ts";
 import { readFields } from "../../store/job.ts";
 import { advanceVersion, isSuspended, logVersion, noteChildEnd, UNLOGGED_CHILDREN_MAX } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
@@ -71,7 +71,7 @@ export function signalSteps(s: Server, base: Bytes, id: Bytes, children: Bytes[]
     noteChildEnd(s, row, entry !== false && entry.indexOf("step:") >= 0 ? child : "");
   }
   advanceVersion(s, row);
-  if ((left > 0 ? left : openChildCount(s, row)) > UNLOGGED_CHILDREN_MAX) logVersion(s, row, children);
+  if ((left > 0 ? left : countChildren(s, row)) > UNLOGGED_CHILDREN_MAX) logVersion(s, row, children);
   if (left > PROMPT_CHILDREN_MAX) resumeSoon(s, base, id, Math.min(left * DELAY_MS_PER_CHILD, CHILD_DELAY_MS_MAX));
   else resumeSteps(s, base, id, open);
 }
