@@ -71,9 +71,10 @@ export async function growthCosts() {
   const figures = {};
   for (const [name, row] of Object.entries(ROWS)) {
     for (const size of [row.size, 10 * row.size]) {
-      const { commands, bytes, largest } = await measure(name, size);
+      const { commands, bytes, dataBytes, largest } = await measure(name, size);
       figures[`${name} x${size}: commands a unit`] = commands / size;
       figures[`${name} x${size}: bytes a unit`] = bytes / size;
+      figures[`${name} x${size}: bytes in the server a unit`] = dataBytes / size;
       if (size > row.size) figures[`${name} x${size}: bytes of the largest call`] = largest;
     }
   }
@@ -105,16 +106,19 @@ async function measure(name, size) {
   return state.costs;
 }
 
-/** Counts the data commands, including those inside scripts, and the bytes of the requests and replies. */
+/** Counts the data commands and their bytes, also inside scripts, and the bytes of the requests and replies. */
 async function costsOf(engine, work) {
-  const costs = { commands: 0, bytes: 0, largest: 0 };
+  const costs = { commands: 0, bytes: 0, dataBytes: 0, largest: 0 };
   const countBytes = async (args, reply) => {
     const bytes = sizeOf([args, await reply.catch(String)]);
     costs.bytes += bytes;
     costs.largest = Math.max(costs.largest, bytes);
   };
   const restorers = [
-    observe(CommandTable.prototype, "run", () => costs.commands++),
+    observe(CommandTable.prototype, "run", (args, reply) => {
+costs.commands += 1;
+costs.dataBytes += sizeOf([args, reply]);
+}),
     observe(engine, "act", countBytes),
     observe(engine, "command", countBytes),
   ];
