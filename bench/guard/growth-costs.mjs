@@ -116,9 +116,9 @@ async function costsOf(engine, work) {
   };
   const restorers = [
     observe(CommandTable.prototype, "run", (args, reply) => {
-costs.commands += 1;
-costs.dataBytes += sizeOf([args, reply]);
-}),
+      costs.commands += 1;
+      costs.dataBytes += sizeOf([args, reply]);
+    }),
     observe(engine, "act", countBytes),
     observe(engine, "command", countBytes),
   ];
