@@ -26,6 +26,8 @@ export interface Choices {
   readonly overrides?: boolean;
   /** The store loses recent writes. */
   readonly failovers?: boolean;
+  /** The workflow has so much of this that a run reads only a part. */
+  readonly load?: "backlog" | "open calls";
 }
 
 interface Abilities extends Choices {
@@ -56,6 +58,9 @@ export const FAILED_OVER: Choices = {
   versionings: [{ declares: [1, 2], isGuarded: true }, { declares: [1, 1] }],
   failovers: true,
 };
+
+export const BACKLOGGED: Choices = { load: "backlog" };
+export const WIDE: Choices = { load: "open calls" };
 
 /** Unchanged code without a version that uses `step.rollback` and `undoAttempts`. */
 export const UNDECLARED: Choices = { versionings: [{ declares: [0, 0] }] };
@@ -141,6 +146,7 @@ class Generator {
     this.#failureRate = oneOf(0, 0.15, 0.3);
     this.#undoRate = abilities.hasUndo ? oneOf(0, 0.5, 0.9) : 0;
     this.#changeRate = this.#actions.includes("deploy") ? oneOf(0, 0.25) : 0;
+    if (abilities.load === "backlog") this.#kinds.push(...Array<"wait">(12).fill("wait"));
     this.#versioning = abilities.versionings && oneOf(...abilities.versionings);
     if (this.#versioning === undefined) return;
     this.#changeRate = 0;
@@ -152,7 +158,7 @@ class Generator {
 
   program(): Program {
     const { chance, int, ms, times } = this.#draw;
-    const { unitMs, sandbox, crowd } = this.#abilities;
+    const { unitMs, sandbox, crowd, load } = this.#abilities;
     const code = this.#code();
     if (crowd !== undefined) code.unshift(this.#run({ depth: 0 }, 0), this.#crowd(crowd));
     const hasParent = chance(0.15);
@@ -160,6 +166,9 @@ class Generator {
     const rounds: Round[] = [{ actions: this.#timeline(5) }, ...times(1, 3, () => this.#laterRound(hasParent))];
     if (this.#editRate > 0 && this.#deployCount === 0)
       rounds[0] = { actions: rounds[0]!.actions.toSpliced(int(0, 2), 0, { afterMs: ms(0, 12), ...this.#deploy() }) };
+    if (load === "open calls") code.push(this.#besideOpenCalls(code.splice(0)));
+    if (load === "backlog") rounds[0] = { actions: [this.#backlog(), ...rounds[0]!.actions] };
+    if (load !== undefined) code.unshift({ kind: "run", name: this.#name("run"), returns: "large" });
     const needsTimeout =
       nodesOf(code).some(({ kind }) => kind === "stall") || JSON.stringify(rounds).includes("stalled");
     return {
@@ -227,7 +236,7 @@ class Generator {
   #code(): Node[] {
     for (;;) {
       this.#nodeCount = 0;
-      const code = this.#draw.times(1, 4, () => this.#node({ depth: 0 }));
+      const code = this.#draw.times(1, 4, () => this.#node({ depth: 0, isNested: this.#abilities.load === "open calls" }));
       if (this.#editRate === 0 || racesOnlySteps(code)) return code;
     }
   }
@@ -243,6 +252,23 @@ class Generator {
     if (crowd === "lanes") return { kind: "children", name: this.#name("children"), count, body };
     const call: Node = { kind: "call", name: this.#name("call"), body, ...(this.#undoRate > 0 && { undo: {} }) };
     return { kind: "loop", name: this.#name("loop"), count, isParallel: true, body: [call] };
+  }
+
+  #backlog(): Action {
+    const { oneOf, times } = this.#draw;
+    return { do: "send", messages: times(12, 16, () => ({ name: oneOf("a", "a", "b", "unread") })) };
+  }
+
+  /** More than 32 calls stay open while the code runs and a few others end. */
+  #besideOpenCalls(code: Code): Node {
+    const calls = (count: number, ms: number): Code => {
+      const body: Code = [{ kind: "sleep", name: this.#name("sleep"), ms }];
+      const call: Node = { kind: "call", name: this.#name("call"), body };
+      return [{ kind: "loop", name: this.#name("loop"), count, isParallel: true, body: [call] }];
+    };
+    const { ms, times } = this.#draw;
+    const branches = [calls(33, ms(20, 40)), ...times(2, 3, () => calls(1, ms(1, 20))), code];
+    return { kind: "Promise.all", name: this.#name("all"), branches };
   }
 
   #block(scope: Scope, max = 2): Code {

@@ -5,7 +5,7 @@ import { memoryTarget } from "../guarantees/target.ts";
 import { currentBuild } from "../upgrade/release.ts";
 import { checkAll } from "./checker.ts";
 import { randomPrograms } from "./current-build.ts";
-import { FAILED_OVER, OVERRIDDEN, VERSIONED } from "./generator.ts";
+import { BACKLOGGED, FAILED_OVER, OVERRIDDEN, VERSIONED, WIDE } from "./generator.ts";
 import type { Event } from "./history.ts";
 
 /** Without these, the rules would pass by having nothing to judge. */
@@ -34,6 +34,8 @@ it.for([
   { kind: "versioned", choices: VERSIONED, count: 80, situations: VERSIONED_SITUATIONS },
   { kind: "overridden", choices: OVERRIDDEN, count: 20, situations: ["fromStep"] },
   { kind: "failed-over", choices: FAILED_OVER, count: 32, situations: ["fail over", "retry", "compared"] },
+  { kind: "backlogged", choices: BACKLOGGED, count: 20, situations: ["send", "retry"] },
+  { kind: "wide", choices: WIDE, count: 6, situations: ["completed", "retry"] },
 ])("$kind workflows keep the rules", { timeout: 7_200_000 }, async ({ choices, count, situations }) => {
   const target = memoryTarget(currentBuild());
   const programs = randomPrograms(target, count, choices);
