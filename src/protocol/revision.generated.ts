@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "e048687c60f64f96";
+export const REVISION: string = "63518e0d30d2d26a";

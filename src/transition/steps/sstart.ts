@@ -11,7 +11,7 @@ import { BACKLOG_FULL } from "../logic/enqueue/admission.ts";
 import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
 import { noteSuccessor, recipientOf } from "../logic/steps/alias-holder.ts";
 import { bufferMessage, fitsMailbox, MAILBOX_FULL } from "../logic/steps/mailbox.ts";
-import { isRepeat, passMessageKeys } from "../logic/steps/message-keys.ts";
+import { isKeyHeldElsewhere, isRepeat, passMessageKeys } from "../logic/steps/message-keys.ts";
 import { mailboxMark, noteWantedJob, readLeftByDead } from "../logic/steps/unread-messages.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { clearField, hasField, isJobId, jobExists, NO_JOB_ID, orEmpty, writeField } from "../store/job.ts";
@@ -69,6 +69,7 @@ function addJob(s: Server, base: Bytes, run: Bytes[], alias: Bytes, finished: By
 function deliver(s: Server, base: Bytes, owner: Bytes, args: Bytes[], receipt: Bytes): Bytes {
   const key = args[2];
   const row = jobKey(base, owner);
+  if (key !== "" && isKeyHeldElsewhere(s, base, row, key)) return "duplicate";
   let isNewer = hasField(s, row, "successor");
   if (isNewer && key !== "") isNewer = numberOfKey(s, row, key) === UNKNOWN_KEY && !isRepeat(s, base, owner, key, "");
   const id = isNewer ? recipientOf(s, base, owner) : owner;

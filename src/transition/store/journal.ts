@@ -198,12 +198,12 @@ export function deleteFromJournal(s: Server, row: Bytes, field: Bytes): void {
 }
 
 /**
- * Returns the fields and values that outlast a restart: the mailbox's counters and names, the lowest version and the
+ * Returns the fields and values that outlast a restart: the mailbox's counters and notes, the lowest version and the
  * next epoch.
  */
 export function readLastingFields(s: Server, row: Bytes): Bytes[] {
   const journal = stepsKey(row);
-  const kept = readPairs(s, journal, ["sent", "buffered", "buffered_bytes", "version", "w:lowest", "w:names"]);
+  const kept = readPairs(s, journal, ["sent", "buffered", "buffered_bytes", "version", "w:lowest", "w:names", "keys_in"]);
   kept[kept.length] = "epoch";
   kept[kept.length] = s.text(wholeOr(s, s.call("HGET", journal, "epoch"), 0) + 1);
   return kept;

@@ -97,8 +97,8 @@ export function moveMailbox(s: Server, from: Bytes, to: Bytes, mailbox: Mailbox)
   const journal = stepsKey(to);
   writeField(s, to, "steps", ONLY_MESSAGES);
   createJournal(s, to);
-  const names = readPairs(s, stepsKey(from), ["w:names"]);
-  if (names.length > 0) s.call("HDEL", stepsKey(from), "w:names");
+  const notes = readPairs(s, stepsKey(from), ["w:names", "keys_in"]);
+  if (notes.length > 0) s.call("HDEL", stepsKey(from), "w:names");
   const others = listFields(s, from, mailbox.fromNumber, false);
   if (mailbox.count > others.length && s.rename(stepsKey(from), journal)) {
     if (jobExists(s, from)) {
@@ -108,7 +108,7 @@ export function moveMailbox(s: Server, from: Bytes, to: Bytes, mailbox: Mailbox)
     deleteFields(s, journal, others);
   } else writePairs(s, journal, takeMessages(s, from, mailbox));
   s.call("HSET", journal, "sent", mailbox.sent, "buffered", mailbox.count, "buffered_bytes", mailbox.bytes);
-  writePairs(s, journal, names);
+  writePairs(s, journal, notes);
 }
 
 /**

@@ -13,6 +13,7 @@ import { jobKey } from "../../store/keys.ts";
 import type { Mailbox } from "../../store/mailbox-move.ts";
 import { assignName, nameOwner } from "../../store/names.ts";
 import { isUnfinished } from "../deduplication/successor.ts";
+import { noteKeyHolder } from "./message-keys.ts";
 import { listTaken } from "./reopened-keys.ts";
 import { passMessages, readLeftByDead, readLeftMessages } from "./unread-messages.ts";
 
@@ -104,6 +105,7 @@ export function reclaimAlias(s: Server, base: Bytes, id: Bytes): Bytes {
   if (alias === false) return "";
   const owner = nameOwner(s, base, alias);
   if (owner !== false && owner !== id) {
+    noteKeyHolder(s, base, row, owner);
     if (isUnfinished(s, base, owner)) return owner;
     const left = readLeftByDead(s, jobKey(base, owner));
     if (left !== false && !hasBusySuccessor(s, base, row)) passNewest(s, jobKey(base, owner), row, left);

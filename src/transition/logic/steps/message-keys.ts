@@ -14,6 +14,7 @@ import {
   readJournalFields,
   rememberMessageKey,
   UNKNOWN_KEY,
+  writeJournal,
 } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
 import { copyMessageKeys, moveMessageKeys } from "../../store/mailbox-move.ts";
@@ -40,6 +41,28 @@ export function isRepeat(s: Server, base: Bytes, id: Bytes, key: Bytes, receipt:
     count += 1;
   }
   return receipt !== "" && isNameTaken(s, base, receipt);
+}
+
+/** The journal's field `keys_in` has up to ten job IDs, without a separator. */
+const ID_BYTES = 14;
+const KEY_HOLDERS_BYTES_MAX = 140;
+
+/** A retried job has left most keys to its successors, so it notes the owner of its alias as having them. @cold */
+export function noteKeyHolder(s: Server, base: Bytes, row: Bytes, owner: Bytes): void {
+  const ids = `${owner}${orEmpty(readJournalFields(s, jobKey(base, owner), ["keys_in"])[0])}`;
+  writeJournal(s, row, ["keys_in", s.between(ids, 0, Math.min(ids.length, KEY_HOLDERS_BYTES_MAX))]);
+}
+
+/** Whether a key is new to a job, but not to those that had its alias before a retry. @cold */
+export function isKeyHeldElsewhere(s: Server, base: Bytes, row: Bytes, key: Bytes): boolean {
+  const ids = orEmpty(readJournalFields(s, row, ["keys_in"])[0]);
+  if (ids === "" || numberOfKey(s, row, key) !== UNKNOWN_KEY) return false;
+  const stop = ids.length;
+  for (let at = 0; at < stop; at += ID_BYTES) {
+    const number = numberOfKey(s, jobKey(base, s.between(ids, at, at + ID_BYTES)), key);
+    if (number !== UNKNOWN_KEY) return number !== REOPENED_KEY;
+  }
+  return false;
 }
 
 /** Positions in the journal's fields. */

@@ -61,6 +61,24 @@ it("stores each key at most twice in an outage, and knows them all during a bulk
   expect([seen, await queue.getJobCounts("dead")]).toEqual([numbers, { dead: 0 }]);
 });
 
+it.each([1, 3])("knows every key while %i of the dead jobs are retried, and in their successors", async (count) => {
+  const { queue, world, ids, send } = await backlog({ removeOnComplete: true }, true);
+  const repeatAll = async () => new Set(await Promise.all(numbers.map((n) => send(n))));
+  for (const id of ids.slice(5, 5 + count)) await queue.retry(id);
+  expect(await send(100)).toBe("sent");
+  for (let ended = 0; ended <= count; ended++) {
+    expect(await repeatAll()).toEqual(new Set(["duplicate"]));
+    await world.clock.advance("61s");
+  }
+});
+
+it("accepts a later job's key in a message for the retried job itself", async () => {
+  const { queue, ids, send } = await backlog({}, true);
+  await send(100);
+  await queue.retry(ids[5]!);
+  expect(await queue.send(ids[5]!, "event", 100, { key: "k100" })).toBe("sent");
+});
+
 it("leaves a dead job the keys of the messages that it took before a restart", async () => {
   const { queue, world } = stepWorld(async (_, { step }) => {
     if ((await step.wait("event")).data === 3) throw new UnrecoverableError("poison");
