@@ -236,7 +236,9 @@ class Generator {
   #code(): Node[] {
     for (;;) {
       this.#nodeCount = 0;
-      const code = this.#draw.times(1, 4, () => this.#node({ depth: 0, isNested: this.#abilities.load === "open calls" }));
+      const code = this.#draw.times(1, 4, () =>
+        this.#node({ depth: 0, isNested: this.#abilities.load === "open calls" }),
+      );
       if (this.#editRate === 0 || racesOnlySteps(code)) return code;
     }
   }

@@ -203,7 +203,15 @@ export function deleteFromJournal(s: Server, row: Bytes, field: Bytes): void {
  */
 export function readLastingFields(s: Server, row: Bytes): Bytes[] {
   const journal = stepsKey(row);
-  const kept = readPairs(s, journal, ["sent", "buffered", "buffered_bytes", "version", "w:lowest", "w:names", "keys_in"]);
+  const kept = readPairs(s, journal, [
+    "sent",
+    "buffered",
+    "buffered_bytes",
+    "version",
+    "w:lowest",
+    "w:names",
+    "keys_in",
+  ]);
   kept[kept.length] = "epoch";
   kept[kept.length] = s.text(wholeOr(s, s.call("HGET", journal, "epoch"), 0) + 1);
   return kept;

@@ -34,7 +34,7 @@ export function messageNumbers(fields: readonly Bytes[], sent: number): number[]
 export class MailboxReader {
   /** How many messages were buffered after the run's latest write. */
   unread = 0;
-  /** Whether the job may have a predecessor's messages that the run has not listed. Their numbers can have any gaps. */
+  /** Whether the job may have another job's messages that the run has not listed. Their numbers can have any gaps. */
   mayHaveInherited = false;
   /** The note that the run's next write should store. */
   readonly changes: Change[] = [];
@@ -80,7 +80,7 @@ export class MailboxReader {
     const [note, ...counters] = await this.#commands.readFields([MESSAGE_NAMES, "sent", "buffered", "buffered_bytes"]);
     const [sent = 0, count = 0, bytes = 0] = counters.map((value) => Number(value ?? 0));
     if (sent - seen <= UNPAGED_MAX) return [];
-    // Only a successor's first run does not know where its messages begin, and it has few steps to list.
+    // Only inherited messages have gaps, and a successor has few steps to list.
     const numbers =
       sent - seen > count
         ? messageNumbers(await this.#commands.listFields(), sent)

@@ -252,18 +252,20 @@ export class AttemptSteps implements StepHost {
   }
 
   /**
-   * Leaves the next run a note of the open calls. Returns false instead if a child has gone without an outcome, as
-   * after a failover. That run then checks every child, and adds the missing ones again.
+   * Leaves the next run a note of the open calls. There is none if a child has gone without an outcome, as
+   * after a failover. That run then checks every child, and adds the missing ones again. `areMarked` says that the
+   * children can already pass the holder of an ordered lane.
    */
-  async #noteOpenCalls(): Promise<boolean> {
+  async #noteOpenCalls(): Promise<{ isIntact: boolean; areMarked: boolean }> {
     const { engine, calls } = this.#source;
     const states = await readEach(this.#openCalls.sample(this.#attempt.claimed.token), (child) =>
-      calls.retrying(this.#attempt, () => readFields(engine, placeOf(openChild(child)), "state")),
+      calls.retrying(this.#attempt, () => readFields(engine, placeOf(openChild(child)), "state", "awaited_by")),
     );
     const isIntact = states.every(([state]) => state !== undefined && state !== "completed" && state !== "dead");
     if (!isIntact) await this.save([[CALLS_NOTE, ""]]);
     else if (this.#openCalls.isWide) await this.save([this.#openCalls.note(this.#writeCount + 1)]);
-    return isIntact;
+    const hasNewChildren = this.#awaitsOwnChildren || !this.#openCalls.isAllNoted;
+    return { isIntact, areMarked: !hasNewChildren && states.every(([, mark]) => mark !== undefined) };
   }
 
   async suspend(suspension: Suspension): Promise<boolean> {
@@ -271,15 +273,16 @@ export class AttemptSteps implements StepHost {
     const { id, claimed } = this.#attempt;
     if (suspension.dueAt < PARKED_AT)
       warnOfDistantStep(id, suspension.dueAt - engine.ports.clock.now(), this.#source.settings.logger);
-    const isIntact = !suspension.hasChildren || (await this.#noteOpenCalls());
+    const { isIntact = true, areMarked = true } = suspension.hasChildren ? await this.#noteOpenCalls() : {};
     const waits = isIntact ? suspension : { ...suspension, dueAt: 0, otherDueAt: 0 };
-    const hasNewChildren = suspension.hasChildren && (this.#awaitsOwnChildren || !this.#openCalls.isAllNoted);
     return await this.#release(async () => {
       const reply = await this.#commands.suspend(claimed.token, waits);
+      // The server may have given the job the messages that waited behind it.
+      if (reply === false) this.#mailbox.mayHaveInherited = this.#overrides.hasMailbox === true;
       // Before the run ends, because a worker that is closing does not wait for what follows.
       const { permits, otherDueAt } = waits;
       if (reply === true) for (const permit of permits) this.#source.lines.join(this.#attempt, permit, otherDueAt);
-      if (reply === true && hasNewChildren) await markIfHolding(engine, { id, queueName }).catch(() => {});
+      if (reply === true && !areMarked) await markIfHolding(engine, { id, queueName }).catch(() => {});
       return reply;
     });
   }

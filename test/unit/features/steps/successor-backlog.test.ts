@@ -127,3 +127,22 @@ it.each(["0", "5"])("writes as much for 1,000 unread messages as for 100, with %
   };
   expect(await argumentsFor(1000)).toBe(await argumentsFor(100));
 });
+
+it("gives a retried job the oldest of more than 1,000 messages that waited behind it", async () => {
+  const seen: unknown[] = [];
+  let isDown = true;
+  const { queue, world } = stepWorld(async (_, { step }) => {
+    const { data } = await step.wait("start");
+    if (isDown) throw new UnrecoverableError("outage");
+    if (data !== "first") seen.push((await step.wait("event")).data);
+    await step.sleep("linger", "1m");
+  });
+  for (const job of ["first", "second", "third"])
+    await queue.send("ada", "start", job, { add }).then(() => world.drain());
+  isDown = false;
+  await queue.retryDead();
+  // The third job gets those with `add` at once, and the others when the first job ends.
+  for (let n = 0; n < 1010; n++) await queue.send("ada", "event", n, n < 900 ? { add } : {});
+  await world.clock.advance("90s");
+  expect(seen).toEqual([0]);
+});

@@ -85,3 +85,16 @@ test("children.run registers its children in short calls", async () => {
   await started();
   expect(act.mock.calls.filter(([command]) => command === "EXPECT")).toHaveLength(3);
 });
+
+test("the children pass their parent at once in a lane that becomes ordered", async () => {
+  const child = (at: number) => ({ ...page, queueName: "q", opts: { inheritLane: true, delay: 100 * at } });
+  const { world, queue, started } = stepWorld({
+    flow: (_job, { step }) => Promise.all(Array.from({ length: WIDTH }, (_, at) => step.call(`page-${at}`, child(at)))),
+    page: () => {},
+  });
+  const { id } = await started({ lane: "ada" });
+  await world.clock.advance(1000);
+  await queue.lane("ada").ordered(true);
+  await world.clock.advance(100 * WIDTH);
+  expect(await queue.getState(id)).toBe("completed");
+});
