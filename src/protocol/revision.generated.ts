@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "63518e0d30d2d26a";
+export const REVISION: string = "428aec48aaeee53b";

@@ -18,6 +18,8 @@ export const ssaveScenarios: readonly ScenarioDraft[] = [
       same(await t.rejectionOf("SSAVE", [id, "2", "3", "s:b", "x"]), "EMQSTALE step token mismatch", "a stale token");
       const ofOther = [id, "1", "3", "s:b", "x", "worker", "w2"];
       same(await t.rejectionOf("SSAVE", ofOther), "EMQSTALE step token mismatch", "another worker");
+      const afterGap = [id, "1", "4", "s:b", "x", "w:index", "4"];
+      same(await t.rejectionOf("SSAVE", afterGap), "EMQSTALE step token mismatch", "a write after a lost one");
       same(await t.rejectionOf("SSAVE", [t.id(), "1", "3", "s:b", "x"]), "EMQSTALE job gone", "a deleted job");
       same(await t.rejectionOf("SSAVE", [dead, "1", "3", "s:b", "x"]), "EMQSTATE job is not active", "a dead job");
       same(await t.snapshot(), before, "keys after the calls");

@@ -49,6 +49,14 @@ function describesMailbox(s: Server, row: Bytes, note: Bytes): boolean {
   return message !== "" && s.between(note, 0, start.length) === start;
 }
 
+/** Whether the changes set `w:index`. Other callers may skip write numbers. @cold */
+function isIndexedWrite(args: Bytes[], stop: number): boolean {
+  for (let at = CHANGES_AT; at < stop; at += 2) {
+    if (args[at] === "w:index") return true;
+  }
+  return false;
+}
+
 /** Applies the changes up to position `stop`. Two of them are fields of the job hash, and two also show there. */
 function applyChanges(s: Server, base: Bytes, row: Bytes, args: Bytes[], stop: number): void {
   const pairs: Bytes[] = ["writes", args[2]];
@@ -89,11 +97,15 @@ export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const stop = endOfChanges(args, CHANGES_AT);
   if (stop < args.length && hasOtherOwner(fields[OWNER], args[stop + 1]))
     return s.error("EMQSTALE step token mismatch");
+  const counters: (Bytes | false)[] =
+    fields[STEPS] === false ? [false, false, false] : readJournalFields(s, row, ["writes", "buffered", "retry"]);
+  const ahead = s.num(args[2]) - wholeOr(s, counters[WRITES], 0);
+  // A failover has lost earlier writes, and no replay would get past their gap.
+  if (ahead > 1 && isIndexedWrite(args, stop)) return s.error("EMQSTALE step token mismatch");
   if (fields[STEPS] === false) createJournal(s, row);
-  const counters = readJournalFields(s, row, ["writes", "buffered", "retry"]);
   let buffered = counters[BUFFERED];
   // A write that timed out can arrive after its successors.
-  if (wholeOr(s, counters[WRITES], 0) < s.num(args[2])) {
+  if (ahead > 0) {
     forgiveCrashes(s, row, fields[STALLED]);
     if (!hasStarted(fields[STEPS])) writeFields(s, row, ["steps", STARTED, "suspended", "1"]);
     if (buffered !== false) reopenKeys(s, row, args, CHANGES_AT, stop, counters[RETRY] !== false);

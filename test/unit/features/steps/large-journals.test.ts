@@ -286,3 +286,26 @@ test("cancelling many calls delivers each child's end a few times at most", asyn
   expect(ends.length).toBeGreaterThanOrEqual(60);
   expect(ends.length).toBeLessThan(3 * 60);
 });
+
+test("a run stores nothing behind the steps that a failover has lost", async () => {
+  const work = (): Promise<void> => new Promise<void>((resolve) => world.clock.after(100, resolve));
+  const { world, queue } = stepWorld(async (_job, { step }) => {
+    await step.version(1);
+    await step.run("start", () => {});
+    await step.run("quote", work);
+    const [first] = await Promise.all([step.wait("first", { for: "item" }), step.run("book", work)]);
+    const second = await step.wait("second", { for: "item" });
+    await step.sleep("pause", "1s");
+    return [first.data, second.data];
+  });
+  const { id } = await queue.add("flow", {});
+  const [engine, key] = [world.connection, `emq:{q}:job:${id}:steps`];
+  for (const item of ["tea", "milk"]) await queue.send(id, "item", item);
+  await world.clock.advance(10);
+  const replica = (await engine.command(["HGETALL", key])) as string[];
+  await world.clock.advance(100);
+  await engine.command(["DEL", key]);
+  await engine.command(["HSET", key, ...replica]);
+  await world.clock.advance("2m");
+  expect(await queue.getJob(id)).toMatchObject({ state: "completed", returnValue: ["tea", "milk"] });
+});
