@@ -1317,6 +1317,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "ginherited",
     "glimit",
     "gordered",
+    "gweight",
     "limited",
     "meta",
     "rate",

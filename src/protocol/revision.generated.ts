@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "428aec48aaeee53b";
+export const REVISION: string = "9a70fbac81513a10";

@@ -3479,6 +3479,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "g:<group>:away",
       "g:<group>:pending",
       "gordered",
+      "gweight",
       "job:<id>",
       "limited",
       "limited:<part>",

@@ -10,9 +10,12 @@ import { generateSecondTenant } from "./generator.ts";
 /** Without these, the rules would pass by having nothing to judge. */
 const SITUATIONS = ["permit", "completed", "dead", "refused", "withdrawn", "paused", "deployed"];
 
+/** The seeds of programs that have found a fault. */
+const PAST_FINDINGS = [700_007];
+
 it("jobs get their permits in order and in time", { timeout: 7_200_000 }, async () => {
   const target = memoryTarget(currentBuild());
-  const seeds = [...randomSeeds(40)];
+  const seeds = [...PAST_FINDINGS, ...randomSeeds(40)];
   const seen = new Set<string>();
   for (const seed of seeds) {
     const result = await check(programFor(target, seed), target);

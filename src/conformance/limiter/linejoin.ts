@@ -44,6 +44,21 @@ export const linejoinScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "linejoin_other_line",
+    contract: "A job that was offered a permit and joins another line does not use up its lane's turn.",
+    async run(t) {
+      await limitedJob(t, { lane: "globex" });
+      await limitedJob(t, { lane: "globex" });
+      const [id, next] = [await limitedJob(t, { lane: "acme" }), await limitedJob(t, { lane: "acme", priority: 1 })];
+      await t.act("LINENEXT", [LINE, "2", "2", "1", "1000"]);
+      await t.act("TURN", ["w", String(LEASE_MS), "2"]);
+      await t.act("TURN", ["w", String(LEASE_MS), "0", "d", "1", id, "2", String(LEASE_MS)]);
+      same(await t.act("LINEJOIN", [id, "2", "other:", "other", "0", "1", NEVER]), 1, "the reply");
+      await t.act("LINENEXT", [LINE, "1", "1", "1", "1000"]);
+      same(await t.field(next, "state"), "pending", "the lane's next job");
+    },
+  },
+  {
     name: "linejoin_rescheduled",
     contract: "A job that is given another due time counts as delayed in its lane, and no longer as waiting.",
     async run(t) {

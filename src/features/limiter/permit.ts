@@ -65,7 +65,7 @@ export class Permit {
   /** The server may list this permit as waiting or held. */
   #isListed = false;
   /** When it was granted, on the client's clock and on the server's. */
-  #granted: { readonly at: number; readonly serverAt: number } | undefined;
+  #granted: { readonly at: number; readonly serverAt: number; readonly usesOffer: boolean } | undefined;
   #renewal: Timer | undefined;
   #wake: (() => void) | undefined;
   #ending: Promise<void> | undefined;
@@ -115,7 +115,7 @@ export class Permit {
       this.#isListed = outcome === "wait" || (outcome === "granted" && settings.concurrency > 0);
       if (outcome === "later") return ms;
       if (outcome === "granted") {
-        this.#granted = { at: clock.now(), serverAt: ms };
+        this.#granted = { at: clock.now(), serverAt: ms, usesOffer };
         if (this.#isListed) this.#renewLater();
         return undefined;
       }
@@ -180,7 +180,8 @@ export class Permit {
       });
       if (statusOf(engine, this.#keys[0] ?? "").state === "ready") await within(clock, released, RELEASE_WAIT_MS);
     }
-    await onEnd(this, calls.length > 0);
+    // An unused offer is left to the next poll, by when its job's lane has its turn back.
+    await onEnd(this, calls.length > 0 && (wasUsed || granted?.usesOffer !== true));
   }
 
   /** A call that no limit counts takes nothing from the jobs that wait, so it may pass them. */

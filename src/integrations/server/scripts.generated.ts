@@ -78,7 +78,7 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["5c7739ee4fc532304302400e5d68c9ddcd3e8ee2", "LANESTATUS"],
   ["eab98cc6f52f50794fe423d50c8599d30ea1d50a", "ACQUIRE"],
   ["b78580c68e79255f0860bdcb89aa2a3d23d0743b", "LINEDUE"],
-  ["dff94558f20a0b74861bbe0b3f71ad63f6a60161", "LINEJOIN"],
+  ["08ce748f3c5d42f66ecde69524deb1bf066599cf", "LINEJOIN"],
   ["1130e0bfb835f88883d629b971ee263604be2907", "LINENEXT"],
   ["3d47f525be32f3fad9132d131acc9aebce9028f1", "PADJUST"],
   ["e8c832effd1efcd08241398e203dd0f4d0c89a4f", "PERMIT"],

@@ -8,6 +8,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { checkLinejoin } from "../check/limiter/linejoin.generated.ts";
+import { laneWeight } from "../logic/lane/serve-lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { replaceDeadline, typeCheckDeadlines } from "../store/deadlines.ts";
 import { orEmpty, readFields, replaceField } from "../store/job.ts";
@@ -16,10 +17,12 @@ import { listLimited, typeCheckAway } from "../store/lanes/away-jobs.ts";
 import { keepsLane } from "../store/lanes/lane-hold.ts";
 import {
   enterLine,
-  hadOffer,
   type LimiterWait,
   moveLaneForward,
+  offeringLine,
   planCheck,
+  refundLaneTurn,
+  TURN_STEP,
   typeCheckLine,
   writeLimiterWait,
 } from "../store/limits/lines.ts";
@@ -47,6 +50,18 @@ const LIMITER_WAIT = 6;
 
 /** A job in a line asks again after this long, in case no worker that knows of lines is left. */
 const FALLBACK_MS = 3600000;
+
+/** How many jobs that leave for another line share a turn. If they used none, they could hold up the other lanes. */
+const LEAVERS_PER_TURN = 32;
+
+/** Gives a lane back the turn in which its job got no permit: started work took it, or another limiter refused. */
+function returnTurn(s: Server, base: Bytes, lane: Bytes, offering: Bytes | false, joined: Bytes): void {
+  if (offering === joined) moveLaneForward(s, base, joined, lane);
+  else if (offering !== false) {
+    const turn = Math.ceil(TURN_STEP / (lane === "" ? 1 : laneWeight(s, base, lane)));
+    refundLaneTurn(s, base, offering, lane, turn - Math.ceil(turn / LEAVERS_PER_TURN));
+  }
+}
 
 /** Restores the TTL that the claim with this token ended. */
 function restoreTtl(s: Server, base: Bytes, id: Bytes, token: number, claimed: Bytes | false): void {
@@ -93,9 +108,8 @@ export function linejoin(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const mode = args.length > MODE ? args[MODE] : "";
   if (mode === "aside") return 0;
   enterLine(s, base, id, orEmpty(lane), wait);
-  // A started job took the permit that this one was offered, so its lane has not had its turn.
-  if (wait.waitLevel === 0 && mode !== "served" && hadOffer(s, job[LIMITER_WAIT], wait))
-    moveLaneForward(s, base, wait.line, orEmpty(lane));
+  if (wait.waitLevel === 0 && mode !== "served")
+    returnTurn(s, base, orEmpty(lane), offeringLine(s, job[LIMITER_WAIT], wait), wait.line);
   planCheck(s, base, wait.line, s.now());
   scheduleJob(s, base, id, wait.waitDue);
   if (lane !== false && isInBacklog) listLimited(s, base, id, lane);

@@ -26,6 +26,7 @@ import {
   moveLaneBack,
   planCheck,
   readLimiterWait,
+  TURN_STEP,
   typeCheckLine,
   writeLimiterWait,
 } from "../store/limits/lines.ts";
@@ -51,9 +52,6 @@ const SKIPS_MAX = 50;
 
 /** A lane gets no further offer while a job that got one has been ready for this long. */
 const UNCLAIMED_MS = 100;
-
-/** What one turn adds to a lane of weight 1. */
-const TURN_STEP = 720720;
 
 /** A search through one line. */
 interface LineSearch {

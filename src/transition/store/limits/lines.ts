@@ -28,6 +28,9 @@ export interface LimiterWait {
 /** The turn of a line's first lane. It leaves room for others to go ahead of it. */
 const FIRST_TURN = 1024;
 
+/** What one turn adds to a lane of weight 1. */
+export const TURN_STEP = 720720;
+
 /** Positions in `limiter_wait`. */
 const TOKEN = 0;
 const OFFERED = 1;
@@ -58,11 +61,11 @@ export function readLimiterWait(s: Server, base: Bytes, id: Bytes): LimiterWait 
   };
 }
 
-/** Whether the run of `wait` began with an offer from the same line. `field` is the job's old `limiter_wait`. */
-export function hadOffer(s: Server, field: Bytes | false, wait: LimiterWait): boolean {
+/** Returns the line with whose offer the run of `wait` began. `field` is the job's old `limiter_wait`. */
+export function offeringLine(s: Server, field: Bytes | false, wait: LimiterWait): Bytes | false {
   const words = parseWords(s, field, WIDTH);
   if (words === false) return false;
-  return words.numbers[TOKEN] === wait.waitToken - 1 && words.numbers[OFFERED] === 1 && words.tail === wait.line;
+  return words.numbers[TOKEN] === wait.waitToken - 1 && words.numbers[OFFERED] === 1 ? words.tail : false;
 }
 
 export function writeLimiterWait(s: Server, base: Bytes, id: Bytes, wait: LimiterWait): void {
@@ -163,6 +166,14 @@ export function endLaneTurn(s: Server, base: Bytes, line: Bytes, lane: Bytes, by
   const key = lineLanesKey(base, line);
   const turn = s.call("ZSCORE", key, lane);
   if (turn !== false) s.call("ZADD", key, s.scaled(turn, 1) + by, lane);
+}
+
+/** Brings a lane's next turn forward, if it still has jobs. It gets at most `by` ahead of the next lane. */
+export function refundLaneTurn(s: Server, base: Bytes, line: Bytes, lane: Bytes, by: number): void {
+  const key = lineLanesKey(base, line);
+  const turn = s.call("ZSCORE", key, lane);
+  if (turn !== false && s.call("ZRANGE", key, 0, 0)[0] !== lane)
+    s.call("ZADD", key, Math.max(0, s.scaled(turn, 1) - by), lane);
 }
 
 /** Adds a job to the line that `wait` names, in place of any entry that it has there. */

@@ -174,3 +174,18 @@ it.each([
   await world.advance(5000);
   expect(names().slice(0, 19)).toEqual(Array(19).fill(1));
 });
+
+it("jobs that their second limiter refuses share a turn of their lane, 32 at a time", async () => {
+  const { world, names, call, work, add, limiterOf } = setup({ concurrency: 1 });
+  const [api, quota] = [limiterOf(), limiterOf("quota")];
+  await quota.pauseFor("1h");
+  work("a", ({ data, lane = "" }, context) =>
+    LimiterCore.runAll(context, data === 1 ? [api, quota] : [api], () => call(lane, 100)),
+  );
+  await add("a", 20, 0, { lane: "globex" });
+  await world.advance(10);
+  await add("a", 70, 1, { lane: "acme" });
+  await add("a", 1, 0, { lane: "acme" });
+  await world.advance(2500);
+  expect(names().indexOf("acme")).toBe(4);
+});
