@@ -68,6 +68,13 @@ export const WORKFLOWS = {
     run: (size, context, callProvider) =>
       Promise.all(times(size, (at) => context.step.run(`embed-${at}`, () => callProvider(context)))),
   },
+  "permits after a call": {
+    size: 100,
+    async run(size, context, callProvider) {
+      await callProvider(context);
+      await Promise.all(times(size, (at) => context.step.run(`embed-${at}`, () => callProvider(context))));
+    },
+  },
   "race branches": {
     size: 100,
     run: (size, { step }) =>

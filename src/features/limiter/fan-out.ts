@@ -24,14 +24,16 @@ const RIVAL_CHECK_MS = 100;
 interface Refusal {
   readonly ms: number;
   readonly rank: PermitRequest["rank"];
-  readonly cost: number;
+  readonly permit: Permit;
   /** The limiter gave it no chance to wait in place. */
   readonly isInstant: boolean;
 }
 
 export class FanOut {
   /** The latest refusal, unless a permit has followed. */
-  refusal: (Refusal & { readonly at: number }) | undefined;
+  refusal: Refusal | undefined;
+  /** The time of the first refusal since the latest permit. */
+  #refusedAt: number | undefined;
   readonly #clock: Clock;
   #last: Promise<unknown> | undefined;
   /** The calls that have gone ahead in this turn, when the first did, and how long a full turn took. */
@@ -39,8 +41,8 @@ export class FanOut {
   #startedAt = 0;
   #turnMs = 0;
   #yieldedAt: number | undefined;
-  /** The steps have given way for long enough, and have had no permit since. */
-  #isOwed = false;
+  /** Set during an extra turn: when it began, and how long its first permit took, once it has had one. */
+  #extra: { readonly at: number; waitedMs?: number } | undefined;
   #unrivalledAt = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock) {
@@ -60,31 +62,56 @@ export class FanOut {
 
   /** Whether the next step goes ahead of the line. `isHolding`: its run holds a permit. */
   async goesAhead(permit: Permit, host: LimiterHost, isHolding: boolean): Promise<boolean> {
-    if (this.#yieldedAt !== undefined) {
-      if (this.#msSince(this.#yieldedAt) < this.#turnMs || (await host.isOutranked(permit.line))) return false;
-      [this.#yieldedAt, this.#calls, this.#isOwed] = [undefined, 0, true];
-    }
-    if (this.#isOwed || (isHolding && this.#calls < CALLS_PER_TURN)) return true;
-    const isKeptFromLine = this.refusal !== undefined && this.#msSince(this.refusal.at) >= YIELD_MS_MIN;
+    if (this.#yieldedAt !== undefined)
+      return this.#msSince(this.#yieldedAt) >= this.#turnMs && (await this.#beginExtraTurn(permit, host));
+    const isOwed = this.#extra !== undefined && this.#calls === 0;
+    if (isOwed || (isHolding && this.#calls < CALLS_PER_TURN)) return true;
+    this.#extra = undefined;
+    const isKeptFromLine = this.#refusedAt !== undefined && this.#msSince(this.#refusedAt) >= YIELD_MS_MIN;
     if (!isHolding && !isKeptFromLine) return false;
     if (!(await this.#hasRival(permit, host))) return true;
-    if (this.#calls >= CALLS_PER_TURN) this.#yieldedAt = this.#clock.now();
+    if (this.#calls < CALLS_PER_TURN) return await this.#beginExtraTurn(permit, host);
+    this.#yieldedAt = this.#clock.now();
     return false;
   }
 
-  noteGrant({ wentAhead }: { readonly wentAhead: boolean }): void {
-    [this.refusal, this.#isOwed] = [undefined, false];
-    if (!wentAhead) return;
+  noteGrant(permit: Permit, rank: PermitRequest["rank"]): void {
+    [this.refusal, this.#refusedAt] = [undefined, undefined];
+    if (rank !== "started") return;
     this.#calls += 1;
     if (this.#calls === 1) this.#startedAt = this.#clock.now();
     if (this.#calls === CALLS_PER_TURN) this.#turnMs = Math.max(YIELD_MS_MIN, this.#msSince(this.#startedAt));
+    if (this.#extra === undefined) return;
+    // The waiting jobs get as long as this turn took, and the time that a permit needs to become free.
+    const ms = this.#msSince(this.#extra.at);
+    this.#extra.waitedMs ??= ms;
+    this.#postponeOthers(permit, ms + Math.max(this.#extra.waitedMs, permit.cost * permit.source.settings.unitMs));
   }
 
-  /** Returns the steps' delay. The limiter's own covers its whole line, which would outlast their next turn. */
-  noteRefusal({ ms: limiterMs, ...asked }: Refusal): number {
-    const ms = this.#yieldedAt === undefined ? limiterMs : Math.min(limiterMs, Math.ceil(this.#turnMs));
-    this.refusal = { ...asked, ms, at: this.#clock.now() };
+  /** Returns the steps' delay, which applies while the job is kept from the line. */
+  noteRefusal(refusal: Refusal): number {
+    this.#refusedAt ??= this.#clock.now();
+    const { waitMs } = refusal.permit.source.settings;
+    // A step that goes ahead must be waiting in place when the limit opens. The limiter's delay for any other covers
+    // the whole line, which would outlast its next turn.
+    const wantedMs =
+      refusal.rank === "started" ? refusal.ms - waitMs / 2 : Math.max(this.#turnMs, this.#msSince(this.#refusedAt));
+    const ms = Math.min(refusal.ms, Math.max(YIELD_MS_MIN, Math.ceil(wantedMs)));
+    this.refusal = { ...refusal, ms };
+    if (this.#extra !== undefined) this.#postponeOthers(refusal.permit, refusal.ms + waitMs);
     return ms;
+  }
+
+  async #beginExtraTurn(permit: Permit, host: LimiterHost): Promise<boolean> {
+    const { line, source } = permit;
+    if ((await host.isOutranked(line)) || !source.extraTurns.mayBegin(line, this.#clock.now())) return false;
+    [this.#yieldedAt, this.#calls, this.#extra] = [undefined, 0, { at: this.#clock.now() }];
+    this.#postponeOthers(permit, 2 * source.settings.waitMs);
+    return true;
+  }
+
+  #postponeOthers({ line, source }: Permit, ms: number): void {
+    source.extraTurns.postpone(line, { at: this.#clock.now(), ms: Math.max(YIELD_MS_MIN, ms) });
   }
 
   /** Whether a job waits that the line would not put behind this one for its priority or age. */

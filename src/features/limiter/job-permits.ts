@@ -6,28 +6,22 @@
  * stores its result, so the next step waits like a new job.
  */
 
-import type { SignalLike } from "../../core/support/signal.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { CallerRun, LinePlace } from "../permits/limiter-host.ts";
 import { limiterDelay, type PermitWait } from "../retry/control-error.ts";
 import type { AttemptContext } from "../worker/attempt.ts";
+import { type Answer, acquireFor, type Caller, type Request } from "./acquire-for.ts";
 import { FanOut } from "./fan-out.ts";
 import { onAbort } from "./on-abort.ts";
-import type { Permit, PermitRequest } from "./permit.ts";
+import type { Permit } from "./permit.ts";
 import { RequestOrder, type Turn } from "./request-order.ts";
 import { SharedRefusals } from "./shared-refusals.ts";
 import { type History, nextLevel, REPEATED_LEVEL, waitOf } from "./wait-policy.ts";
 
 /** How long a job that has no slot to wait in is delayed. */
 const ASIDE_MS = 5000;
-
-/** The code that calls a limiter. `run` is `undefined` if it is not a handler. */
-export interface Caller {
-  readonly run: CallerRun | undefined;
-  readonly signal: SignalLike | undefined;
-}
 
 /** A caller, with the permits of the calls that it runs inside. */
 interface NestedCaller extends Caller {
@@ -50,6 +44,7 @@ export interface Grant {
   readonly permits: readonly Permit[];
   readonly history: History;
   readonly turn: Turn;
+  readonly refusalsBefore: NestedCaller["refusalsBefore"];
   /** Set if that inner call threw before its own action began. */
   innerFailure?: { readonly error: unknown };
 }
@@ -62,20 +57,8 @@ interface Refusal {
   readonly level: number;
   /** Whether its caller waits even if it swallows the error. */
   readonly mustWait: boolean;
-  readonly mode: PermitWait["mode"];
-}
-
-type Request = Omit<PermitRequest, "host" | "signal" | "onWait" | "takeSlot"> &
-  Pick<History, "slotNeed"> & {
-    /** Its call holds no other permit while it waits for this one. */
-    readonly isFirst: boolean;
-  };
-
-/** `ms` is the delay of a refusal. */
-interface Answer {
-  readonly ms: number | undefined;
-  readonly lacksSlot: boolean;
-  readonly isInstant: boolean;
+  readonly isNested?: boolean;
+  readonly mode?: PermitWait["mode"];
 }
 
 const byContext = new WeakMap<object, JobPermits>();
@@ -83,6 +66,8 @@ const byContext = new WeakMap<object, JobPermits>();
 export class JobPermits {
   #place: Promise<LinePlace | undefined> | undefined;
   #hasUsedOffer = false;
+  /** A refusal gives the offer back. A parallel step keeps its claim, or the job would be resumed for it forever. */
+  #hasReturnedOffer = false;
   #opening: Grant | undefined;
   readonly #order = new RequestOrder();
   readonly #scopes = new WeakMap<object, Scope>();
@@ -135,8 +120,11 @@ export class JobPermits {
     const scope = this.#scopeOf(run);
     const { ports } = permits[0].source.engine;
     const askedAt = ports.clock.now();
-    const refusalsBefore = outer === undefined ? await this.#awaitTurn(permits, caller, scope) : undefined;
     const lines = permits.map(({ line }) => line);
+    const refusalsBefore =
+      outer === undefined
+        ? await this.#awaitTurn(permits, caller, scope)
+        : outer.refusalsBefore && this.#refusalsOf(lines);
     const refusal = scope.refusals.share(lines, askedAt, ports.clock.now());
     if (refusal === undefined) return await this.#acquire(permits, { ...caller, refusalsBefore }, outer, scope);
     // A caller that retries without a pause must not block the event loop.
@@ -154,9 +142,8 @@ export class JobPermits {
     if (run === undefined) return undefined;
     await scope.order.enter(turn);
     if (scope.order.hasHadPermit) return undefined;
-    const isFanOut = run.kind === "step" && enclosing.length === 0 && !this.#replaysCall;
-    const fanOuts = isFanOut ? permits.map((permit) => this.#fanOutOf(permit)) : undefined;
-    const refusals = fanOuts?.map(({ refusal }) => refusal);
+    const isFanOut = run.kind === "step" && enclosing.length === 0;
+    const refusals = isFanOut ? this.#refusalsOf([...permits.map(({ line }) => line), run.refusedLine]) : undefined;
     const queued = isFanOut
       ? permits.filter(sharesWait).flatMap((permit) => this.#fanOutOf(permit).enter(turn) ?? [])
       : [];
@@ -177,9 +164,21 @@ export class JobPermits {
     return fanOut;
   }
 
-  /** A call outside the steps is made again by every replay. */
-  get #replaysCall(): boolean {
-    return this.#scopes.get(this.#context)?.order.hasHadPermit === true;
+  #refusalsOf(lines: readonly (Bytes | undefined)[]): FanOut["refusal"][] {
+    return lines.map((line) => (line === undefined ? undefined : this.#fanOuts.get(line)?.refusal));
+  }
+
+  /**
+   * Returns the refusal of a step that this one has waited behind, before it takes permits that it could not use. A
+   * nested limiter is known only from the step's previous refusal.
+   */
+  #refusalAhead(permits: readonly Permit[], { run, refusalsBefore }: NestedCaller): FanOut["refusal"] {
+    if (refusalsBefore === undefined) return undefined;
+    const lines = permits.filter(sharesWait).map(({ line }) => line);
+    const nested = lines.length === permits.length ? run?.refusedLine : undefined;
+    return this.#refusalsOf([nested, ...lines]).find(
+      (refusal) => refusal !== undefined && sharesWait(refusal.permit) && !refusalsBefore.includes(refusal),
+    );
   }
 
   /** Outside a handler, each call stands alone. */
@@ -200,7 +199,10 @@ export class JobPermits {
     this.#place ??= run?.host.readPlace().catch(() => undefined);
     const place = await this.#place;
     const level = place?.level ?? 0;
-    const history = outer?.history ?? (await this.#historyOf(permits, caller, scope, place));
+    const shared = outer === undefined ? this.#refusalAhead(permits, caller) : undefined;
+    const history = await (outer === undefined
+      ? this.#historyOf(shared === undefined ? permits : [], caller, scope, place)
+      : this.#nestedHistoryOf(permits, caller, outer.history));
     // This job may wait for long. Without a slot to do that in, it would only repeat its calls once more.
     if (
       level >= REPEATED_LEVEL &&
@@ -209,16 +211,25 @@ export class JobPermits {
     ) {
       throw this.#refuse(run, scope, { permit: permits[0], place, ms: ASIDE_MS, level, mustWait: true, mode: "aside" });
     }
+    if (shared !== undefined)
+      throw this.#refuse(run, scope, {
+        ...shared,
+        place,
+        level: nextLevel(history, level),
+        mustWait: true,
+        isNested: shared.permit.line === run?.refusedLine,
+      });
     for (const permit of permits) {
       const { line, source } = permit;
-      const usesOffer = this.#unusedOffer(place) === line;
-      this.#hasUsedOffer ||= usesOffer;
-      const claim = usesOffer && history.rank === "new" ? "offered" : history.rank;
+      const hasOffer = this.#unusedOffer(place) === line;
+      const usesOffer = hasOffer && !this.#hasReturnedOffer;
+      this.#hasUsedOffer ||= hasOffer;
+      const claim = hasOffer && history.rank === "new" ? "offered" : history.rank;
       const wait = waitOf(permit, claim, history, level);
       // An offer also lets a job pass the lines of its other limiters, but not the more urgent jobs in them.
-      const yields = claim === "offered" && !usesOffer && (await run?.host.isOutranked(line)) === true;
+      const yields = claim === "offered" && !hasOffer && (await run?.host.isOutranked(line)) === true;
       const { ms, lacksSlot } = await this.#ask(caller, scope, permit, {
-        isFirst: permit === permits[0],
+        isFirst: outer === undefined && permit === permits[0],
         ...wait,
         rank: yields ? "new" : claim,
         usesOffer,
@@ -234,35 +245,41 @@ export class JobPermits {
       const mustWait = source.settings.hasMaxWait
         ? lacksSlot || wait.waitMs < source.settings.waitMs
         : !history.repeats;
-      const mode = this.#order.hasHadPermit ? "served" : undefined;
-      throw this.#refuse(run, scope, { permit, place, ms, level: nextLevel(history, level), mustWait, mode });
+      throw this.#refuse(run, scope, {
+        permit,
+        place,
+        ms,
+        level: nextLevel(history, level),
+        mustWait,
+        isNested: outer !== undefined,
+      });
     }
     this.#noteGrant(permits, caller, scope);
-    return { permits, history, turn };
+    return { permits, history, turn, refusalsBefore: caller.refusalsBefore };
   }
 
   async #ask(caller: NestedCaller, scope: Scope, permit: Permit, request: Request): Promise<Answer> {
     const { run, refusalsBefore } = caller;
-    if (refusalsBefore === undefined || request.slotNeed === "required")
-      return await acquireFor(caller, scope, permit, request);
+    if (refusalsBefore === undefined) return await acquireFor(caller, scope, permit, request);
     const fanOut = this.#fanOutOf(permit);
     const { refusal } = fanOut;
     const { rank, usesOffer } = request;
     const shares = sharesWait(permit) && !usesOffer;
     if (refusal !== undefined && !refusalsBefore.includes(refusal)) {
-      const wouldGetSame = refusal.isInstant && refusal.rank === rank && refusal.cost <= permit.cost;
-      if (shares || (wouldGetSame && !usesOffer && !permit.isFree)) return { ...refusal, lacksSlot: false };
+      const wouldGetSame = refusal.isInstant && refusal.rank === rank && refusal.permit.cost <= permit.cost;
+      if (wouldGetSame && !usesOffer && !permit.isFree) return { ...refusal, lacksSlot: false };
     }
     // The running call keeps the job in its slot anyway, and a refusal would only start every waiting step again.
     const keepsWaiting = () =>
       shares && request.isFirst && run?.isHandingOver() === false && this.#holdsPermit(permit.line);
-    const answer = await acquireFor(caller, scope, permit, { ...request, keepsWaiting });
+    const waitMs = shares && run?.isHandingOver() === true ? 0 : request.waitMs;
+    const answer = await acquireFor(caller, scope, permit, { ...request, waitMs, keepsWaiting });
     if (answer.ms !== undefined)
       return {
         ...answer,
-        ms: fanOut.noteRefusal({ ms: answer.ms, isInstant: answer.isInstant, rank, cost: permit.cost }),
+        ms: fanOut.noteRefusal({ ms: answer.ms, isInstant: answer.isInstant, rank, permit }),
       };
-    fanOut.noteGrant({ wentAhead: rank === "started" });
+    fanOut.noteGrant(permit, rank);
     return answer;
   }
 
@@ -274,21 +291,38 @@ export class JobPermits {
   ): Promise<History> {
     const repeats = scope.order.hasHadPermit;
     const isFirst = !this.#order.hasHadPermit;
-    const replaysCall = this.#replaysCall;
+    // A call outside the steps is made again by every replay.
+    const replaysCall = this.#scopes.get(this.#context)?.order.hasHadPermit === true;
     const isUnderWay = run?.kind === "step" ? repeats || replaysCall : run?.kind === "clean-up" || !isFirst;
     // The place in the line is good for one permit.
     const staysStarted = run === undefined || isUnderWay || (isFirst && (place?.level ?? 0) > 0);
     const isBareCleanUp = run?.kind === "clean-up" && run.scope === this.#context;
     const slotNeed = repeats || replaysCall || isBareCleanUp ? "required" : "optional";
-    if (staysStarted || (refusalsBefore === undefined ? this.#holdsPermit() : await this.#goesAhead(permits, run)))
+    const isHolding = this.#holdsPermit();
+    if (staysStarted || (refusalsBefore === undefined ? isHolding : await this.#goesAhead(permits, run, isHolding)))
       return { rank: "started", staysStarted, repeats, slotNeed };
     return { rank: isFirst && place?.isOffered === true ? "offered" : "new", staysStarted, repeats, slotNeed };
   }
 
+  /** A nested call has the claim of the outer one, except that steps take turns at each limiter. */
+  async #nestedHistoryOf(
+    permits: readonly Permit[],
+    { run, refusalsBefore }: NestedCaller,
+    outer: History,
+  ): Promise<History> {
+    if (run === undefined || refusalsBefore === undefined || outer.staysStarted) return outer;
+    const isAhead = outer.rank === "started";
+    if (await this.#goesAhead(permits, run, isAhead)) return { ...outer, rank: "started" };
+    return isAhead ? { ...outer, rank: "new" } : outer;
+  }
+
   /** On a closing worker no step waits in place, so that the running calls can end in time. */
-  async #goesAhead(permits: readonly Permit[], { host, isHandingOver }: CallerRun): Promise<boolean> {
+  async #goesAhead(
+    permits: readonly Permit[],
+    { host, isHandingOver }: CallerRun,
+    isHolding: boolean,
+  ): Promise<boolean> {
     if (isHandingOver()) return false;
-    const isHolding = this.#holdsPermit();
     const answers = permits.map((permit) => this.#fanOutOf(permit).goesAhead(permit, host, isHolding));
     const ahead = await Promise.all(answers);
     return ahead.includes(true) && !permits.some((permit) => this.#fanOutOf(permit).isYielding);
@@ -304,10 +338,11 @@ export class JobPermits {
 
   /** Returns the error that makes the caller wait. */
   #refuse(run: CallerRun | undefined, { refusals }: Scope, refusal: Refusal): Error {
-    const { permit, place, ms, level, mustWait, mode } = refusal;
+    const { permit, place, ms, level, mustWait, mode = this.#order.hasHadPermit ? "served" : undefined } = refusal;
     const { line, cost, source } = permit;
-    const refused = { limiter: source.settings.name, line, cost, level, mode, unusedOffer: this.#unusedOffer(place) };
-    this.#hasUsedOffer = true;
+    const unusedOffer = this.#hasReturnedOffer ? undefined : this.#unusedOffer(place);
+    const refused = { limiter: source.settings.name, line, cost, level, mode, unusedOffer, isNested: refusal.isNested };
+    this.#hasReturnedOffer = true;
     const error = limiterDelay(ms, refused);
     if (!refusals.mustWait) run?.host.noteRefusal(refused.limiter, mustWait ? { ms, permit: refused } : undefined);
     if (mustWait) refusals.add({ line, error, at: source.engine.ports.clock.now() }, this.#canEnforceWait(run));
@@ -337,35 +372,6 @@ export class JobPermits {
 /** Under `maxWait`, each call has its own wait, and a refusal can make its caller skip the call. */
 function sharesWait({ source, isFree }: Permit): boolean {
   return !source.settings.hasMaxWait && !isFree;
-}
-
-/** Asks for one permit. A call that has to wait is given up if its handler or step fails meanwhile. */
-async function acquireFor({ run, signal }: Caller, scope: Scope, permit: Permit, request: Request): Promise<Answer> {
-  let hasWaited = false;
-  const assertWanted = (): void => {
-    scope.hasGivenUp ||= hasWaited && run?.hasFailed() === true;
-    if (scope.hasGivenUp)
-      throw new EchoMQError("cancelled", "The call was not made, because its handler or step failed while it waited");
-  };
-  const onWait = (ms: number): void => {
-    hasWaited = true;
-    assertWanted();
-    run?.excuse(ms);
-  };
-  let hasSlot: boolean | undefined;
-  const takeSlot = async (): Promise<boolean> => {
-    // Asks anew, because a job that cannot leave may have taken the last slot meanwhile.
-    if (hasSlot === true) run?.host.returnWaitingSlot();
-    hasSlot = await run?.host.takeWaitingSlot(request.slotNeed);
-    return hasSlot !== false;
-  };
-  try {
-    const ms = await permit.acquire({ ...request, host: run?.host, signal, onWait, takeSlot });
-    assertWanted();
-    return { ms, lacksSlot: hasSlot === false, isInstant: hasSlot === undefined };
-  } finally {
-    if (hasSlot === true) run?.host.returnWaitingSlot();
-  }
 }
 
 /** Checked only after the wait, because an outer call that does not await the inner one may end in time. */

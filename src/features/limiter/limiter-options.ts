@@ -43,6 +43,8 @@ export interface LimiterRunOptions extends LimiterKeyOptions {
 /** Validated options. */
 export interface LimiterSettings extends LimiterLimits {
   readonly costMax: number;
+  /** How long the slowest rate limit needs for one unit, on average. */
+  readonly unitMs: number;
   readonly waitMs: number;
   /** Whether `maxWait` is set. Only then does a job wait in place for its first permit. */
   readonly hasMaxWait: boolean;
@@ -88,7 +90,8 @@ export function limiterSettings(
   const leaseMs = durationMs(lease, "lease");
   assertWhole(leaseMs, "lease", { min: LEASE_MS_MIN, max: LEASE_MS_MAX });
   const costMax = Math.min(COST_MAX, ...rates.map(([max, , , burst]) => Number(burst) || Number(max)));
-  const limits = { name, concurrency: concurrency ?? 0, rates: rates.flat(), costMax };
+  const unitMs = Math.max(0, ...rates.map(([max, duration]) => Number(duration) / Number(max)));
+  const limits = { name, concurrency: concurrency ?? 0, rates: rates.flat(), costMax, unitMs };
   const hasMaxWait = options?.maxWait !== undefined;
   const repeatWaitMs = hasMaxWait ? waitMs : REPEAT_WAIT_MS_DEFAULT;
   return { ...limits, waitMs, hasMaxWait, repeatWaitMs, leaseMs, logger: checkedLogger(logger, defaultLogger) };

@@ -16,8 +16,9 @@ import { limiterKeys, lineOf } from "../permits/limiter-keys.ts";
 import { type LimiterStatus, permitName, readLimiterStatus } from "../permits/limiter-status.ts";
 import type { BatchContext } from "../worker/batch/batch-gatherer.ts";
 import type { Context } from "../worker/handler/context.ts";
+import type { Caller } from "./acquire-for.ts";
 import { warnOfConflictingLimits } from "./conflicting-limits.ts";
-import type { Caller } from "./job-permits.ts";
+import { ExtraTurns } from "./extra-turns.ts";
 import { callerOf, callWithPermits } from "./limited-call.ts";
 import {
   assertLimiterName,
@@ -72,6 +73,7 @@ export class LimiterCore implements AsyncDisposable {
       engine,
       settings,
       local: { engine, isClosed: () => this.#isClosed, listeners: new Set() },
+      extraTurns: new ExtraTurns(),
       log: new ThrottledLog(ports.clock, settings.logger, `limiter ${quote(name)}`),
       onEnd: (permit, hasFreed) => this.#forget(permit, hasFreed),
     };

@@ -12,6 +12,7 @@ import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import type { LimiterHost, LocalLimiter } from "../permits/limiter-host.ts";
 import { limiterKeys, parseLine, requestKeys } from "../permits/limiter-keys.ts";
 import { readLimiterStatus } from "../permits/limiter-status.ts";
+import type { ExtraTurns } from "./extra-turns.ts";
 import type { LimiterSettings } from "./limiter-options.ts";
 import { onAbort } from "./on-abort.ts";
 
@@ -33,6 +34,7 @@ export interface PermitSource {
   readonly settings: LimiterSettings;
   readonly engine: Engine;
   readonly local: LocalLimiter;
+  readonly extraTurns: ExtraTurns;
   readonly log: ThrottledLog<"release" | "renewal" | "expired" | "repeats" | "conflict">;
   /** Called once when a permit has ended. `hasFreed`: that may let another caller go on. */
   readonly onEnd: (permit: Permit, hasFreed: boolean) => Promise<void>;

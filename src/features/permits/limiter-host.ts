@@ -81,6 +81,8 @@ export interface CallerRun {
   readonly scope: object;
   /** What that code is. `clean-up` is an undo, or any code of a job that is cancelled or dying. */
   readonly kind: "handler" | "step" | "clean-up";
+  /** The line that last refused a step's function, if that call was nested in another limiter's. */
+  readonly refusedLine: Bytes | undefined;
   /** Aborted when that code should stop. Clean-up after a cancellation has none, unless it is a step's function. */
   readonly signal: Signal | undefined;
   /** How long after that abort the code is abandoned. */

@@ -28,6 +28,8 @@ export interface PermitWait {
    * `served`: its run has had a permit.
    */
   readonly mode?: "aside" | "served" | undefined;
+  /** The call was made inside another limiter's. */
+  readonly isNested?: boolean | undefined;
 }
 
 /** The action that a control error requests. */

@@ -7,6 +7,7 @@
 import { createContextSlot } from "../../../core/engine/context-ports.ts";
 import type { Clock, Timer } from "../../../core/engine/ports.ts";
 import type { Signal } from "../../../core/support/signal.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import type { RefusalWait } from "../../permits/limiter-host.ts";
 import { controlOf, limiterDelay } from "../../retry/control-error.ts";
@@ -24,6 +25,7 @@ export interface RunningStepOptions {
   readonly name: string;
   /** Its name in the journal, which tells an undo from its step. */
   readonly journalName: string;
+  readonly refusedLine?: Bytes | undefined;
   readonly key: string;
   readonly attempt: number;
   readonly isLastAttempt: boolean;
@@ -66,6 +68,10 @@ export class RunningStep {
 
   get name(): string {
     return this.#options.name;
+  }
+
+  get refusedLine(): Bytes | undefined {
+    return this.#options.refusedLine;
   }
 
   get journalName(): string {

@@ -48,7 +48,7 @@ export async function judgeAttempt(
   readonly value?: unknown;
   readonly permit?: PermitWait | undefined;
 }> {
-  const entry = { ...before, limiter: undefined };
+  const entry = { ...before, limiter: undefined, line: undefined };
   const failedWith = (error: unknown) => withFailure(entry, { startedAt, finishedAt, error: storedError(error) });
   if ("value" in ending) {
     try {
@@ -66,7 +66,11 @@ export async function judgeAttempt(
   const control = controlOf(error);
   if (control?.kind === "delay") {
     const { ms, permit } = control;
-    return { entry: { ...entry, limiter: permit?.limiter }, deadline: { inMs: ms }, permit };
+    return {
+      entry: { ...entry, limiter: permit?.limiter, line: permit?.isNested === true ? permit.line : undefined },
+      deadline: { inMs: ms },
+      permit,
+    };
   }
   if (control?.kind === "delayUntil") return { entry, deadline: { atMs: control.atMs } };
   if (control !== undefined && control.kind !== "unrecoverable") throw error;

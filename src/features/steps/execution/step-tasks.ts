@@ -145,6 +145,7 @@ export class StepTasks {
       owner: run,
       name,
       journalName: call.name,
+      refusedLine: entry.line,
       key: keyOf(id, call),
       attempt,
       isLastAttempt: attempt >= (request.attempts ?? opened.attempts),

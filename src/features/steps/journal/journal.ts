@@ -76,6 +76,8 @@ export interface StepEntry {
   readonly dueAt?: number | undefined;
   /** The limiter that had no permit for its function's latest call. */
   readonly limiter?: string | undefined;
+  /** That limiter's line, if the call was nested in another limiter's. */
+  readonly line?: Bytes | undefined;
   /** Set if a rate limit has refused its retry. No retry of the job runs before its `dueAt`. */
   readonly throttled?: true | undefined;
   /** Set while a sleep or wait is `waiting`, but has lost a `Promise.race`. */

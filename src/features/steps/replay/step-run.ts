@@ -226,6 +226,7 @@ export class StepRun {
       // Later copies set these. V8 copies an object much faster if no property is added to the copy.
       epoch: undefined,
       limiter: undefined,
+      line: undefined,
       result: undefined,
       order: undefined,
       finishedAt: undefined,

@@ -100,6 +100,7 @@ export class JobContext implements Context, AttemptContext {
     return {
       host: step === undefined ? host : { ...host, noteRefusal: (_, wait) => step.noteRefusal(wait) },
       scope: step ?? this,
+      refusedLine: step?.refusedLine,
       kind: isCleaningUp || isUndoing ? "clean-up" : step === undefined ? "handler" : "step",
       signal: step?.signal ?? (isCleaningUp ? undefined : this.signal),
       // A closing worker has already waited for its handlers.
