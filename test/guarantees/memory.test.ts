@@ -4,6 +4,7 @@ import { expect, it } from "vitest";
 import { currentBuild } from "../upgrade/release.ts";
 import { checkAll, featuresOf, programFor, type Result } from "./checker.ts";
 import { randomPrograms } from "./current-build.ts";
+import { Facts } from "./facts.ts";
 import { memoryTarget } from "./target.ts";
 
 /** Programs aimed at the pairs that random ones missed, and the pairs that each aims at. */
@@ -34,4 +35,19 @@ it("random programs keep the guarantees and exercise every pair of features", { 
   await checkAll(randomPrograms(target, 100), target, note);
   await checkAll(aimed(), target, note);
   expect([...missing]).toEqual([]);
+});
+
+it("a job expires while it waits for its first permit, and never after it", { timeout: 600_000 }, async () => {
+  const target = memoryTarget(currentBuild());
+  const programs = Array.from({ length: 40 }, (_, seed) =>
+    programFor(target, seed, ["expiry", "limiter", "limiterCost"]),
+  );
+  let expired = 0;
+  await checkAll(programs, target, ({ program, history }) => {
+    const facts = new Facts(program, history);
+    expired += facts.final.filter(
+      ({ id, deathReason }) => deathReason === "expired" && facts.runsOf(id).length > 0,
+    ).length;
+  });
+  expect(expired).toBeGreaterThan(0);
 });

@@ -65,10 +65,17 @@ export function* onlyHandlersUseAttempts(facts: Facts): Iterable<string> {
   }
 }
 
+/** Whether a limiter sent the run back to its queue without a permit. Such a job has not started (LM9). */
+function wasRefused(facts: Facts, run: Run): boolean {
+  const needsPermit = facts.program.limiter !== undefined && facts.jobs.get(run.label)?.permit !== undefined;
+  const hadPermit = facts.eventsOf("permit").some((event) => event.run === run.run);
+  return needsPermit && !hadPermit && run.outcome === "postponed";
+}
+
 export function* expiryRunsUntilTheStart(facts: Facts): Iterable<string> {
   for (const { job, id, outcome, call } of facts.adds) {
     const { expireIn, ttl = expireIn, delay = 0 } = (job.opts ?? {}) as Record<string, number | undefined>;
-    const [first] = facts.runsOf(id);
+    const first = facts.runsOf(id).find((run) => !wasRefused(facts, run));
     if (ttl === undefined || first === undefined || outcome !== "added" || first.label !== job.label) continue;
     if (facts.mayHaveRetried(undefined, first.start)) continue;
     const isExpired = facts.final.some(

@@ -1,6 +1,6 @@
 /** Guarantees 4 and 7: pausing, closing and cancelling take effect at once. */
 
-import { type Facts, NEVER, nameOf } from "../facts.ts";
+import { type Facts, NEVER, nameOf, type Run } from "../facts.ts";
 
 /** A job that was sent to a sandbox before the call starts there a moment after it. */
 const SANDBOX_LAG_MS = 1000;
@@ -24,12 +24,20 @@ export function* workersSurviveTrouble(facts: Facts): Iterable<string> {
   for (const { worker, message } of facts.eventsOf("fatal")) yield `${worker} stopped for good: ${message}`;
 }
 
+/** How long a run went on after a cancellation. A replay is aborted once it is back at the step where the job was. */
+function msAfter(cancelledAt: number, facts: Facts, run: Run): number {
+  const earlier = new Set(facts.runsOf(run.id).flatMap((each) => (each.token < run.token ? [each.run] : [])));
+  const isReplay = facts.eventsOf("step ran").some((event) => earlier.has(event.run));
+  if (!isReplay) return run.stop.at - cancelledAt;
+  // A run counts as stopped when it reaches its first step.
+  const replayed = [run.stop, ...facts.eventsOf("step value").filter((event) => event.run === run.run)];
+  return (run.abort ?? run.stop).at - Math.max(cancelledAt, ...replayed.map(({ at }) => at));
+}
+
 export function* cancellationIsImmediate(facts: Facts): Iterable<string> {
   for (const { id = "", result, begin, end } of facts.callsTo("cancel")) {
     for (const run of facts.runsOf(id)) {
-      // A replay first returns its stored results, so that the cancellation is thrown where the job was.
-      const replayed = run.token > 1 ? facts.eventsOf("step value").filter((event) => event.run === run.run) : [];
-      const lateMs = run.stop.at - Math.max(end.at, ...replayed.map(({ at }) => at));
+      const lateMs = msAfter(end.at, facts, run);
       // The cancellation itself resumes a job with steps, which replays up to its pending step.
       const isResumed =
         facts.jobs.get(run.label)?.workflow !== undefined && run.token > 1 && run.start.order > begin.order;
