@@ -293,6 +293,7 @@ export class JobPermits {
     const isFirst = !this.#order.hasHadPermit;
     // A call outside the steps is made again by every replay.
     const replaysCall = this.#scopes.get(this.#context)?.order.hasHadPermit === true;
+    if (replaysCall && run?.kind === "step") warnOfCallOutsideSteps(permits, run);
     const isUnderWay = run?.kind === "step" ? repeats || replaysCall : run?.kind === "clean-up" || !isFirst;
     // The place in the line is good for one permit.
     const staysStarted = run === undefined || isUnderWay || (isFirst && (place?.level ?? 0) > 0);
@@ -372,6 +373,11 @@ export class JobPermits {
 /** Under `maxWait`, each call has its own wait, and a refusal can make its caller skip the call. */
 function sharesWait({ source, isFree }: Permit): boolean {
   return !source.settings.hasMaxWait && !isFree;
+}
+
+function warnOfCallOutsideSteps(permits: readonly Permit[], { host }: CallerRun): void {
+  const problem = `job ${host.jobId} called a limiter outside its steps, so its steps go ahead of all waiting jobs`;
+  for (const { source } of permits) source.log.warn("outside-steps", `${problem}. Put that call in a step.run.`);
 }
 
 /** Checked only after the wait, because an outer call that does not await the inner one may end in time. */

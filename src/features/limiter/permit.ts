@@ -35,7 +35,7 @@ export interface PermitSource {
   readonly engine: Engine;
   readonly local: LocalLimiter;
   readonly extraTurns: ExtraTurns;
-  readonly log: ThrottledLog<"release" | "renewal" | "expired" | "repeats" | "conflict">;
+  readonly log: ThrottledLog<"release" | "renewal" | "expired" | "repeats" | "outside-steps" | "conflict">;
   /** Called once when a permit has ended. `hasFreed`: that may let another caller go on. */
   readonly onEnd: (permit: Permit, hasFreed: boolean) => Promise<void>;
 }

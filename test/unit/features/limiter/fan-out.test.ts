@@ -217,3 +217,17 @@ it("a closing worker also hands over the steps that follow a call outside the st
   await closed;
   expect(count("page")).toBeLessThanOrEqual(4);
 });
+
+it.each([
+  ["outside", 1],
+  ["nested", 0],
+] as const)(
+  "a call outside the steps, which puts them ahead of other tenants, is logged (%s)",
+  async (second, count) => {
+    const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+    const { world, begin } = importer({ concurrency: 2, logger }, (_, pages) => pages(6, 100), second);
+    await begin();
+    await world.advance(1000);
+    expect(logger.warn.mock.calls).toEqual(Array(count).fill([expect.stringContaining("outside its steps"), {}]));
+  },
+);
