@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "9a70fbac81513a10";
+export const REVISION: string = "aeecd4d031c7dd65";

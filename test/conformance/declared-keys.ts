@@ -130,6 +130,8 @@ class Watch {
     if (command === "GET" && fits("de:<dedup>", suffix)) this.#add(values);
     const isRepeat = fits("repeat:<name>", suffix) || fits("cron:<name>", suffix);
     if (command === "HMGET" && isRepeat) this.#add(values.filter((_, at) => REPEAT_FIELDS.has(rest[at] ?? "")));
+    // A list of job IDs without separators.
+    if (command === "HMGET" && isRepeat) this.#add(String(values[rest.indexOf("earlier")]).match(/.{14}/g) ?? []);
     if ((command === "HMGET" || command === "HGET") && fits("job:<id>", suffix)) {
       this.#add(values.filter((_, at) => ROW_FIELDS.has(rest[at] ?? "")));
       // The name under which its alias finds its kept result, and its output.

@@ -174,6 +174,25 @@ export const fireScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "fire_overlap_retried",
+    contract: "With `skip`, an unfinished job still counts after a retried job that waited for it is removed.",
+    async run(t) {
+      const dead = await fire(t, await dueNow(t, 1, "overlap", "skip"));
+      const again = async () => {
+        await t.advance(3);
+        return await fire(t, (await t.score("cron", "s")) ?? 0);
+      };
+      await t.jobs.retry(t.queue, dead.id, (await t.claimed()).attempts, { delayMs: 1, maxAttempts: 1, error: "e" });
+      const { id } = await again();
+      same(await t.act("FEDIT", ["retry", "2", "leaf", dead.id]), [[1]], "the retry");
+      same(await recorded(t, "last", "earlier"), [dead.id, id], "the record");
+      await t.jobs.removeJob(t.queue, dead.id);
+      same((await again()).outcome, "overlapping", "while the earlier job waits");
+      await completeOne(t);
+      same([(await again()).outcome, await recorded(t, "earlier")], ["fired", [null]], "after it has finished");
+    },
+  },
+  {
     name: "fire_overlap_queue",
     contract: "With `queue`, occurrences run sequentially in order; excess occurrences are skipped.",
     async run(t) {

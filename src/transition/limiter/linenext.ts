@@ -12,6 +12,7 @@ import type { Server, TransitionReply } from "../server.ts";
 import { beginSilentChange, endChange, noteClaimable } from "../store/change.ts";
 import { readField, readFields, wholeOr } from "../store/job.ts";
 import { jobKey } from "../store/keys.ts";
+import { keepsLane } from "../store/lanes/lane-hold.ts";
 import { isLanePaused } from "../store/lanes/lane-settings.ts";
 import {
   countLineLanes,
@@ -73,13 +74,15 @@ interface NextJob {
   readonly limiterWait: LimiterWait;
 }
 
-/** Whether a job of this lane would leave its permit unused, because the lane is paused or its workers are busy. */
-function isBlocked(s: Server, base: Bytes, lane: Bytes): boolean {
+/** Whether a job would leave its permit unused, because its lane is paused or its workers are busy. */
+function isBlocked(s: Server, base: Bytes, lane: Bytes, id: Bytes): boolean {
   if (lane !== "" && isLanePaused(s, base, lane)) return true;
   const head = peekReady(s, waitingKey(base, lane === "" ? false : lane), 0);
   if (head.length === 0) return false;
   const wait = readLimiterWait(s, base, head[0]);
   if (wait === false || !wait.isOffered) return false;
+  // That job may be unclaimed only because this one keeps the lane, and then each would wait for the other.
+  if (lane !== "" && keepsLane(s, base, id, lane)) return false;
   return wholeOr(s, readField(s, jobKey(base, head[0]), "ready_at"), 0) + UNCLAIMED_MS < s.now();
 }
 
@@ -105,7 +108,7 @@ function findNext(s: Server, search: LineSearch, isQueueOpen: boolean): NextJob 
     const next = verify(s, search, lane, lane === false ? started[0] : firstOfLane(s, base, line, lane));
     if (next !== false) {
       if (!isQueueOpen) return false;
-      if (lane === false || lane === search.openLane || !isBlocked(s, base, lane)) {
+      if (lane === false || lane === search.openLane || !isBlocked(s, base, lane, next.jobId)) {
         search.openLane = lane;
         return next;
       }

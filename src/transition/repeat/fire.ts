@@ -21,6 +21,8 @@ import type { Server, TransitionReply } from "../server.ts";
 import { findAudience, NO_AUDIENCE } from "../store/events.ts";
 import { isJobId, NO_JOB_ID } from "../store/job.ts";
 import {
+  clearRecordFields,
+  EARLIER_FIELD,
   ENDED_AT,
   EVERY_FIELD,
   FIRED_FIELD,
@@ -98,6 +100,7 @@ export function fire(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const fired = numberOf(s, fields[FIRED_FIELD]) + (outcome === MADE_JOB ? 1 : 0);
   writeNextRun(s, set, name, withinEnd(s, fields, after, fired));
   if (outcome === MADE_JOB) writeRecordFields(s, record, ["fired", fired, "last", args[1], "last_slot", slot]);
+  if (outcome === MADE_JOB && fields[EARLIER_FIELD] !== false) clearRecordFields(s, record, ["earlier"]);
   if (skipped > 0) noteSkipped(s, record, fields[SKIPPED_FIELD], skipped, args[8], args[9]);
   if (outcome !== MADE_JOB) {
     const before = numberOf(s, fields[SKIPPED_FIELD]) + skipped;

@@ -323,3 +323,8 @@ export function unlinkJobs(s: Server, base: Bytes, ids: Bytes[]): void {
 export function allowAtMaxmemory(s: Server, row: Bytes): void {
   s.call("HDEL", row, "maxmemory");
 }
+
+export function isUnfinished(s: Server, base: Bytes, id: Bytes): boolean {
+  const state = s.branded(id) ? readField(s, jobKey(base, id), "state") : false;
+  return state !== false && state !== "dead" && state !== "completed";
+}

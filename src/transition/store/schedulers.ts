@@ -23,6 +23,7 @@ export const FIRED_FIELD = 6;
 export const LAST_FIELD = 7;
 export const LANE_FIELD = 8;
 export const SKIPPED_FIELD = 9;
+export const EARLIER_FIELD = 10;
 
 /** Reads the record fields that operations use. A missing template means the record does not exist. */
 export function readRecord(s: Server, record: Bytes): (Bytes | false)[] {
@@ -39,6 +40,7 @@ export function readRecord(s: Server, record: Bytes): (Bytes | false)[] {
     "last",
     "group",
     "skipped",
+    "earlier",
   );
 }
 

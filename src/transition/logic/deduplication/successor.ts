@@ -7,14 +7,15 @@ import type { Server } from "../../server.ts";
 import { nestedChange } from "../../store/change.ts";
 import { toSchedule } from "../../store/destination.ts";
 import { NO_AUDIENCE } from "../../store/events.ts";
-import { clearField, hasField, readField, writeField } from "../../store/job.ts";
+import { clearField, hasField, isUnfinished, readField, writeField } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { PARKED_AT } from "../../store/name-release.ts";
 import { assignName, nameOwner } from "../../store/names.ts";
 import { fromNoSet } from "../../store/origin.ts";
 import { readDueTime } from "../../store/schedule.ts";
-import { readRecordField, recordOf, schedulerSet, writeRecordFields } from "../../store/schedulers.ts";
+import { readRecordField, recordOf, schedulerSet } from "../../store/schedulers.ts";
 import { changeState } from "../../store/state.ts";
+import { rejoinScheduler } from "../scheduler/unfinished-job.ts";
 
 /** Maximum successors that one retry passes to find its place. */
 const CHAIN_MAX = 1000;
@@ -32,11 +33,6 @@ export function isSuccessor(s: Server, base: Bytes, id: Bytes): boolean {
 export function predecessorOf(s: Server, base: Bytes, id: Bytes): Bytes {
   const follows = readField(s, jobKey(base, id), "follows");
   return follows !== false && isSuccessor(s, base, id) ? follows : "";
-}
-
-export function isUnfinished(s: Server, base: Bytes, id: Bytes): boolean {
-  const state = s.branded(id) ? readField(s, jobKey(base, id), "state") : false;
-  return state !== false && state !== "dead" && state !== "completed";
 }
 
 /** Returns a job's waiting successor, or an empty string. */
@@ -78,14 +74,13 @@ export function reclaimExclusivity(
   opts: Bytes | false,
 ): Bytes {
   const record = exclusiveScheduler(s, base, opts);
-  const last = record === "" ? false : readRecordField(s, record, "last");
   const name = dedup === false ? "" : dedup;
   const owner = name === "" ? false : nameOwner(s, base, name);
   clearField(s, jobKey(base, id), "next");
-  if (record !== "") writeRecordFields(s, record, ["last", id]);
+  const previous = record === "" ? "" : rejoinScheduler(s, base, record, id);
   if (owner !== false && owner !== id && isUnfinished(s, base, owner)) return owner;
   if (name !== "") assignName(s, base, name, id);
-  return last !== false && last !== id && isUnfinished(s, base, last) ? last : "";
+  return previous;
 }
 
 /**

@@ -9,8 +9,6 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { emitEvent } from "../../store/events.ts";
-import { readField } from "../../store/job.ts";
-import { jobKey } from "../../store/keys.ts";
 import { hasRoomForLimit } from "../../store/lanes/inherited-limits.ts";
 import { isOrdered, setLimit } from "../../store/lanes/lane.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
@@ -21,9 +19,17 @@ import {
   SETTINGS_FULL,
 } from "../../store/lanes/lane-settings.ts";
 import { waitingKey } from "../../store/ready.ts";
-import { LANE_FIELD, LAST_FIELD, OVERLAP_FIELD, readRecordFields, TEMPLATE_FIELD } from "../../store/schedulers.ts";
+import {
+  EARLIER_FIELD,
+  LANE_FIELD,
+  LAST_FIELD,
+  OVERLAP_FIELD,
+  readRecordFields,
+  TEMPLATE_FIELD,
+} from "../../store/schedulers.ts";
 import { BACKLOG_FULL } from "../enqueue/admission.ts";
 import { admitRuns, startAdmission } from "../enqueue/admit-jobs.ts";
+import { latestUnfinished } from "./unfinished-job.ts";
 
 /** Maximum occurrences that wait in the lane of a scheduler. */
 const QUEUED_MAX = 100;
@@ -35,17 +41,10 @@ export const LEFT_OUT = 2;
 export const MADE_NONE = 3;
 export const NO_ROOM = 4;
 
-/** Whether the previous occurrence's job is unfinished. */
-function isLastAlive(s: Server, base: Bytes, last: Bytes | false): boolean {
-  if (last === false || !s.branded(last)) return false;
-  const state = readField(s, jobKey(base, last), "state");
-  return state === "pending" || state === "active" || state === "scheduled" || state === "awaiting_children";
-}
-
 /** Whether the overlap policy skips this occurrence. */
 export function isOverlapping(s: Server, base: Bytes, fields: (Bytes | false)[]): boolean {
   const overlap = fields[OVERLAP_FIELD];
-  if (overlap === "skip") return isLastAlive(s, base, fields[LAST_FIELD]);
+  if (overlap === "skip") return latestUnfinished(s, base, fields[LAST_FIELD], fields[EARLIER_FIELD], "") !== "";
   if (overlap !== "queue" || fields[LANE_FIELD] === false) return false;
   return laneDepth(s, base, fields[LANE_FIELD]) >= QUEUED_MAX;
 }

@@ -8,11 +8,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { clearField, hasField, orEmpty, readField, readFields, writeField } from "../../store/job.ts";
+import { clearField, hasField, isUnfinished, orEmpty, readField, readFields, writeField } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import type { Mailbox } from "../../store/mailbox-move.ts";
 import { assignName, nameOwner } from "../../store/names.ts";
-import { isUnfinished } from "../deduplication/successor.ts";
 import { noteKeyHolder } from "./message-keys.ts";
 import { listTaken } from "./reopened-keys.ts";
 import { passMessages, readLeftByDead, readLeftMessages } from "./unread-messages.ts";

@@ -320,6 +320,23 @@ describe("a waiting job", () => {
     expect(names()).toEqual(["a", "b", "free", "c"]);
   });
 
+  it("gets its turn although it keeps its ordered lane from a child that was offered a permit", async () => {
+    const { world, names, call, work, queue, limiterOf } = setup({ rate: { max: 1, duration: "3s" } });
+    const limiter = limiterOf();
+    await queue("a").setLimits({ lanes: { ordered: true } });
+    await queue("a").add("parent", 0, { lane: "acme" });
+    work("a", async ({ name }, context) => {
+      await limiter.run(context, () => call(name));
+      const child = { name: "child", queueName: "a", data: 0, opts: { lane: "acme" } };
+      if (name === "parent")
+        await context.children.run({ child }, { timeout: 500 }).catch((error: Error) => {
+          if (error.name === "ParkedError") throw error;
+        });
+    });
+    await world.advance(12_000);
+    expect(names().sort()).toEqual(["child", "parent", "parent"]);
+  });
+
   it("still ends a parallel sleep in time", async () => {
     const { world, calls, call, work, add, limiterOf } = setup({ rate: { max: 1, duration: "1m" } });
     const limiter = limiterOf();
