@@ -112,7 +112,8 @@ export interface Engine extends ConnectionStatus {
   /**
    * Runs one atomic operation.
    *
-   * @param isLast deprecated and ignored.
+   * @param isLast a hint that the caller sends nothing else in this tick, so the request need not wait to share a
+   *   write.
    * @throws EchoMQError `kind`, `stale`, `locked`, `state`, `rate` or `refused` with the server's error text, or a
    * connection error such as `disconnected`, `timeout` or `closed`. Only `retryable` errors may be retried as is.
    */

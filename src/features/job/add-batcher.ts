@@ -264,10 +264,11 @@ export class AddBatcher {
     const { base, pending, wake } = this.#keys;
     const args = admitArguments(adds);
     const mayClaim = hasLocalWorker(engine, wake) && adds.some(isUndelayed);
+    const mayMark = marks?.isOn === true;
     const worker = mayClaim ? workerForAdd(engine, wake) : undefined;
     const keys = worker === undefined ? [base, pending] : [base, pending, wake];
-    const reply = engine.act("ADMIT", keys, args);
-    marks?.mark(adds);
+    const reply = engine.act("ADMIT", keys, args, !mayClaim && !mayMark);
+    if (mayMark) marks.mark(adds);
     if (worker !== undefined) worker.claimForAdd();
     else if (mayClaim) claimAfterAdd(engine, wake);
     return reply;

@@ -25,6 +25,11 @@ export class ResultMarks {
     this.#queue = queue;
   }
 
+  /** Whether the next add is marked. */
+  get isOn(): boolean {
+    return this.#left > 0;
+  }
+
   /** Records a `result()` call. */
   noteWait(): void {
     this.#left = MARKED_ADDS_MAX;

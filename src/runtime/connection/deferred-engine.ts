@@ -92,8 +92,10 @@ export class DeferredEngine implements Engine {
     await (await this.#loaded()).ready();
   }
 
-  act(command: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
-    return this.#engine?.act(command, keys, args) ?? this.#loaded().then((engine) => engine.act(command, keys, args));
+  act(command: Verb, keys: readonly Bytes[], args: readonly Bytes[], isLast?: boolean): Promise<Reply> {
+    return (
+      this.#engine?.act(command, keys, args, isLast) ?? this.#loaded().then((engine) => engine.act(command, keys, args))
+    );
   }
 
   command(parts: readonly Bytes[]): Promise<Reply> {

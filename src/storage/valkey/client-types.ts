@@ -75,6 +75,7 @@ export interface LibraryStream {
   readonly writableEnded: boolean;
   /** Buffered bytes, including those held by corking. */
   readonly writableLength: number;
+  setDefaultEncoding(encoding: "latin1"): unknown;
   cork(): void;
   uncork(): void;
   on(event: "error", listener: () => void): unknown;

@@ -193,13 +193,13 @@ export class ValkeyEngine implements Engine {
     return this.#board.of(key === undefined ? "every" : keySlot(key));
   }
 
-  act(command: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
+  act(command: Verb, keys: readonly Bytes[], args: readonly Bytes[], isLast?: boolean): Promise<Reply> {
     const reply = new Promise<Reply>((resolve, reject) => {
       if (this.#rejection !== undefined) return reject(this.#rejection);
       if (this.#isReadonly && !SCRIPTS[command].readonly) return reject(onlyReads(command));
       const content = this.#native.contentOf({ command, keys, args });
       const end = { onDone: resolve, onFailed: reject };
-      this.#dispatcher.start(content, this.#durableWrites?.guard(end, { command, key: keys[0] }) ?? end);
+      this.#dispatcher.start(content, this.#durableWrites?.guard(end, { command, key: keys[0] }) ?? end, isLast);
     });
     if (changesSettings(command, args)) this.#dataLoss.noteChange(keys[0] ?? "", reply);
     return reply;

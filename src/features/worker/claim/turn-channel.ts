@@ -149,7 +149,7 @@ export class TurnChannel {
 
   /** Sends a TURN with the waiting settlements and starts. Releases `request` from the budget when it ends. */
   send(request: ClaimRequest): void {
-    const { engine, buffer, budget, prefetchSizer, times, wake } = this.#options;
+    const { engine, leased, buffer, budget, prefetchSizer, times, wake } = this.#options;
     const args: Bytes[] = [this.#workerBytes, this.#leaseText, String(request.want)];
     const hasPresence = this.#appendPresence(args, request);
     const announcements = this.starts.takeAnnouncements(args);
@@ -176,7 +176,9 @@ export class TurnChannel {
     };
     this.#inFlight += 1;
     this.#settlementsInFlight += settlements.length;
-    engine.act("TURN", this.#keys, args).then(
+    // While handlers run, other workers may send in this tick too, and the TURN waits to share their socket write.
+    const isLast = wakeUps.forSignal || leased.running === 0;
+    engine.act("TURN", this.#keys, args, isLast).then(
       (reply) => this.#onReply(turn, reply),
       (error) => this.#onFailure(turn, error),
     );

@@ -93,6 +93,7 @@ export class BlockingSocket<Wait extends object> {
   send(wait: Wait, call: Call): void {
     this.wait = wait;
     this.#isInterrupted = false;
+    call.isAlone = true;
     if (this.session?.send(call) !== true) this.fail();
   }
 

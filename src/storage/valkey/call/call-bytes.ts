@@ -1,6 +1,6 @@
 /**
- * Encodes a call into an exactly sized buffer. Per added job this takes 0.15 µs with no garbage, against 0.24 µs and
- * 380 bytes for string concatenation.
+ * Encodes a call. A large one goes into an exactly sized buffer: per added job this takes 0.15 µs with no garbage,
+ * against 0.24 µs and 380 bytes for string concatenation. A small one becomes a string, which runs far less code.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -20,6 +20,10 @@ interface Target extends Uint8Array {
 /** Strings up to this length are copied in JavaScript, which is cheaper than a native call. */
 const COPIED_LENGTH_MAX = 24;
 
+/** The limits of a small call. */
+const SMALL_ARGS_MAX = 32;
+const SMALL_ARG_BYTES_MAX = 8192;
+
 const ARRAY_MARK = 42;
 const STRING_MARK = 36;
 const DIGIT_ZERO = 48;
@@ -30,8 +34,23 @@ const LINE_BYTES = 3;
 const END_BYTES = 2;
 
 /** Encodes a call as a RESP array of bulk strings. */
-export function callBytes({ head, keys, args }: CallParts): Uint8Array {
+export function callBytes(call: CallParts): Bytes | Uint8Array {
+  const { head, keys, args } = call;
   const count = head.parts + args.length + (head.isScript ? 1 + keys.length : 0);
+  if (args.length > SMALL_ARGS_MAX) return callBuffer(call, count);
+  let text = `*${count}\r\n${head.bytes}`;
+  if (head.isScript) {
+    text += `$${digits(keys.length)}\r\n${keys.length}\r\n`;
+    for (const key of keys) text += `$${key.length}\r\n${key}\r\n`;
+  }
+  for (const arg of args) {
+    if (arg.length > SMALL_ARG_BYTES_MAX) return callBuffer(call, count);
+    text += `$${arg.length}\r\n${arg}\r\n`;
+  }
+  return text;
+}
+
+function callBuffer({ head, keys, args }: CallParts, count: number): Uint8Array {
   const keyCount = String(keys.length);
   let size = LINE_BYTES + digits(count) + head.bytes.length + sizeOf(args);
   if (head.isScript) size += partSize(keyCount) + sizeOf(keys);

@@ -83,6 +83,8 @@ export class Call {
   readonly owner: CallOwner;
   /** Whether the call was written to a socket. */
   isWritten = false;
+  /** Whether no other call is expected in this tick, so that waiting to share a write would only delay it. */
+  isAlone = false;
   /** Whether the call has ended. No callback runs afterwards. */
   isSettled = false;
 

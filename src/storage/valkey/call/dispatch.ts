@@ -125,8 +125,8 @@ export class Dispatcher implements CallOwner {
     return this.#pending.count;
   }
 
-  /** Sends or queues a call. `end` is called once, possibly synchronously. */
-  start(content: PendingContent, end: CallEnd): void {
+  /** Sends or queues a call. `end` is called once, possibly synchronously. For `isLast`, see `Engine.act`. */
+  start(content: PendingContent, end: CallEnd, isLast = false): void {
     const { ports, timeoutMs, pendingMax, offline } = this.#options;
     if (this.#rejection !== undefined) return end.onFailed(this.#rejection);
     if (this.#pending.count + (this.#options.unconfirmedCount?.() ?? 0) >= pendingMax) {
@@ -141,6 +141,8 @@ export class Dispatcher implements CallOwner {
     const session = this.#sessionFor(call);
     if (session === undefined && offline === "fail") return end.onFailed(this.#unreachableError(call, undefined));
     call.deadlineAt = ports.clock.now() + timeoutMs;
+    // On a busy connection, other queues and workers are likely to call in this tick too.
+    call.isAlone = isLast && this.#pending.count === 0;
     this.#pending.append(call);
     this.#startTimer();
     if (session !== undefined) this.#send(call, session);

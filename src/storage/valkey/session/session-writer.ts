@@ -2,7 +2,8 @@
  * Batches the small calls of one tick into one system call by corking the socket.
  *
  * At 200 calls in flight, this cuts client CPU per call from 2.8 to 1.7 µs. Large calls are flushed immediately.
- * Otherwise their replies would arrive together, and client and server would alternate instead of overlapping.
+ * Otherwise their replies would arrive together, and client and server would alternate instead of overlapping. A call
+ * that is known to be alone is written without corking.
  */
 
 import type { Call } from "../call/call.ts";
@@ -30,6 +31,8 @@ export class SessionWriter {
   constructor(client: LibraryClient, soon: (action: () => void) => void) {
     this.#client = client;
     this.#soon = soon;
+    // Calls are byte strings. By now the library has written its login in UTF-8.
+    client.on("connect", () => client.stream?.setDefaultEncoding("latin1"));
   }
 
   /** Writes a call. Returns false if nothing could be sent; the call cannot be reused. */
@@ -39,7 +42,7 @@ export class SessionWriter {
       call.abandon();
       return false;
     }
-    if (this.#corked === undefined) {
+    if (this.#corked === undefined && !call.isAlone) {
       this.#corked = stream;
       stream.cork();
       this.#soon(this.#release);

@@ -323,8 +323,8 @@ describe("AddBatcher", () => {
   });
 });
 
-describe("an add's result mark", () => {
-  it("is sent behind the add once a result was awaited", async () => {
+describe("an add's hint that no call follows it", () => {
+  it("is withheld while adds are marked, because a worker could finish the job before a later write", async () => {
     const engine = new ScriptedEngine();
     const act = vi.spyOn(engine as Engine, "act");
     const jobs = new Jobs(engine);
@@ -337,6 +337,10 @@ describe("an add's result mark", () => {
     await add("JOB00000000001");
     marks.noteWait();
     await add("JOB00000000002");
-    expect(act.mock.calls.map(([command]) => command)).toEqual(["ADMIT", "ADMIT", "RESULT"]);
+    expect(act.mock.calls.map(([command, , , isLast]) => [command, isLast])).toEqual([
+      ["ADMIT", true],
+      ["ADMIT", false],
+      ["RESULT", undefined],
+    ]);
   });
 });

@@ -47,9 +47,14 @@ describe("a call", () => {
     expect(text(call.toWritable()) === `*${args.length + 1}\r\n${wanted}`).toBe(true);
   });
 
-  it("encodes many keys and long arguments outside ASCII", () => {
+  it.each([
+    { count: 32, length: 1 },
+    { count: 33, length: 1 },
+    { count: 2, length: 8192 },
+    { count: 2, length: 8193 },
+  ])("encodes $count arguments of $length bytes alike on both sides of the limits of a small call", (size) => {
     const keys = Array.from({ length: 12 }, (_, at) => `k\u00e9${at}`);
-    const args = Array.from({ length: 33 }, () => "\u00fe".repeat(8193));
+    const args = Array.from({ length: size.count }, () => "\u00fe".repeat(size.length));
     const parts = ["EVALSHA", "abc", "12", ...keys, ...args];
     const { call } = setup({ head: scriptHead("abc", false), keys, args });
     expect(text(call.toWritable())).toBe(

@@ -30,13 +30,14 @@ function setup(options: Partial<DispatcherOptions> = {}) {
     },
     ...options,
   });
-  const act = (name: string, script = SCRIPT) =>
+  const act = (name: string, isLast?: boolean, script = SCRIPT) =>
     dispatcher.start(
       { head: scriptHead(script.sha, false), keys: [name], args: [], script },
       {
         onDone: (reply) => void told.push(`${name}: ${String(reply)}`),
         onFailed: (error) => void told.push(`${name}: ${error.code}`),
       },
+      isLast,
     );
   const session = new FakeSession();
   /** Connects, and runs the script once, so that later calls are pipelined. */
@@ -50,6 +51,18 @@ function setup(options: Partial<DispatcherOptions> = {}) {
 }
 
 describe("the dispatcher", () => {
+  it("lets a call skip the shared write only if it is its caller's last and no other is pending", () => {
+    const { act, session, warmUp } = setup();
+    warmUp();
+    act("a", true);
+    act("b", true);
+    expect(session.sent.map(({ isAlone }) => isAlone)).toEqual([true, false]);
+    session.reply(1);
+    session.reply(2);
+    act("c");
+    expect(session.sent.map(({ isAlone }) => isAlone)).toEqual([false]);
+  });
+
   it("buffers calls until there is a session and sends them in order", () => {
     const { dispatcher, act, session, told } = setup();
     act("a");
@@ -250,7 +263,7 @@ describe("the dispatcher", () => {
           flushes += 1;
           cache.clear();
         };
-        const callOf = (script: typeof SCRIPT) => () => act(String(count++), script);
+        const callOf = (script: typeof SCRIPT) => () => act(String(count++), false, script);
         const actions = { serve, reload, flush, call: callOf(SCRIPT), "call other": callOf(OTHER_SCRIPT) };
         for (const next of events) actions[next]();
         while (session.sent.length > 0) serve();

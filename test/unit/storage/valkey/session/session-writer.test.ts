@@ -21,6 +21,7 @@ function setup() {
   const client = {
     status: "ready",
     stream,
+    on() {},
     sendCommand(call: { bytes: number; isWritten: boolean }) {
       steps.push(`write ${call.bytes}`);
       stream.writableLength += call.bytes;
@@ -28,9 +29,10 @@ function setup() {
     },
   };
   const writer = new SessionWriter(client as unknown as LibraryClient, (action) => atEnd.push(action));
-  const write = (bytes: number, command = "TURN") =>
+  const write = (bytes: number, command = "TURN", isAlone = false) =>
     writer.write({
       bytes,
+      isAlone,
       operation: { command },
       isWritten: false,
       isSettled: false,
@@ -50,6 +52,15 @@ describe("the writer of a session", () => {
     expect(steps).toEqual(["cork", "write 100", "write 100"]);
     endStep();
     expect(steps.at(-1)).toBe("uncork");
+  });
+
+  it("writes a call that is alone without corking, but behind calls that are corked", () => {
+    const { steps, write, endStep } = setup();
+    write(100, "TURN", true);
+    write(200);
+    write(50, "TURN", true);
+    endStep();
+    expect(steps).toEqual(["write 100", "cork", "write 200", "write 50", "uncork"]);
   });
 
   it("sends a large command at once, so that the server works while the client builds the next", () => {
