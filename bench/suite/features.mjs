@@ -18,7 +18,7 @@ import { selectRows } from "../runner/options.mjs";
 import { runCell } from "../runner/run-cell.mjs";
 import { takeTurns } from "../runner/take-turns.mjs";
 import { featureCost } from "../work/feature-cost.mjs";
-import { roundTrip } from "../work/round-trip.mjs";
+import { roundTrips } from "../work/round-trip.mjs";
 
 const { values } = parseArgs({ options: { quick: { type: "boolean" }, row: { type: "string", multiple: true } } });
 const ROUNDS = values.quick ? 1 : 3;
@@ -79,11 +79,12 @@ async function compareFeatures(names, server, moduleServer) {
 }
 
 async function compareLatency({ url }) {
+  const contenders = ["echomq", "bullmq", "bee-queue"].map((library) => ({ library }));
   const rows = [];
   for (const earlierJobs of [0, JOBS.earlier]) {
     for (const measure of ["add to start", "addAndWait"]) {
-      const run = (library) => roundTrip(library, url, measure, { jobs: JOBS.latency, earlierJobs });
-      const [ours, ...peers] = await takeTurns(["echomq", "bullmq", "bee-queue"], run, ROUNDS);
+      const counts = { jobs: JOBS.latency, earlierJobs, rounds: ROUNDS };
+      const [ours, ...peers] = await roundTrips(contenders, url, measure, counts);
       const title = earlierJobs === 0 ? measure : `${measure}, after ${earlierJobs.toLocaleString("en")} jobs`;
       rows.push([title, median(ours), ...peers.map((peer) => ratioOf(peer, ours, (us) => us))]);
     }

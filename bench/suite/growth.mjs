@@ -97,6 +97,7 @@ try {
   console.log(table(HEADINGS, rows));
   console.log("\nA turn stores 20 kB and sleeps. A child takes 200 to 600 ms and returns 1 kB, and 50 run at once.");
   console.log("Messages have 1 kB and a key, and all arrive before the job starts.");
+  console.log("The longest call is from SLOWLOG, which includes any time that the server waited for a core.");
   if (values.row === undefined) {
     const [small, large] = [await replayedStepUs(1000 * scale, 100), await replayedStepUs(500 * scale, 20_000)];
     console.log(`\nWorker CPU per replayed step: ${small} µs with a result of 100 bytes, and ${large} µs with 20 kB.`);

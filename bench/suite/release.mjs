@@ -15,7 +15,7 @@ import { runCell } from "../runner/run-cell.mjs";
 import { describeRun } from "../runner/run-rows.mjs";
 import { takeTurns } from "../runner/take-turns.mjs";
 import { table } from "../steps/table.mjs";
-import { roundTrip } from "../work/round-trip.mjs";
+import { roundTrips } from "../work/round-trip.mjs";
 
 const { release, quick } = parseArgs({
   options: { release: { type: "string", default: "0.3.0" }, quick: { type: "boolean" } },
@@ -23,14 +23,16 @@ const { release, quick } = parseArgs({
 const known = Object.keys(COMMITS);
 if (!known.includes(release)) throw new Error(`--release must be one of ${known.join(", ")}, not ${release}.`);
 
-const ROUNDS = quick ? 1 : 4;
+const ROUNDS = quick ? 1 : 7;
 const LATENCY_JOBS = quick ? 20 : 300;
 
-async function addToStart({ driver, settings }) {
+async function addToStart(columns) {
   const server = await startBenchServer();
   try {
-    const options = { jobs: LATENCY_JOBS, earlierJobs: 0, entry: settings?.entry };
-    return { startUs: await roundTrip(driver, server.url, "add to start", options) };
+    const contenders = columns.map(({ driver, settings }) => ({ library: driver, entry: settings?.entry }));
+    const counts = { jobs: LATENCY_JOBS, earlierJobs: 0, rounds: ROUNDS };
+    const medians = await roundTrips(contenders, server.url, "add to start", counts);
+    return medians.map((rounds) => rounds.map((startUs) => ({ startUs })));
   } finally {
     await server.stop();
   }
@@ -55,7 +57,7 @@ const released = { ...current, settings: { ...current.settings, entry } };
 
 // This build runs in the middle, so that each ratio is from two consecutive runs.
 const costs = await takeTurns([released, current, bullmq], (column) => runCell(row, column), ROUNDS);
-const latencies = await takeTurns([released, current, beeQueue], addToStart, ROUNDS);
+const latencies = await addToStart([released, current, beeQueue]);
 const rows = [
   ["Client CPU", ...cellsOf(costs, "clientUs"), bullmq.title],
   ["Server CPU", ...cellsOf(costs, "serverUs"), bullmq.title],
@@ -64,5 +66,6 @@ const rows = [
 console.log(`${headOf(machine).join("\n")}
 CPU times are for the row \`${row.name}\` with Lua. A ratio is the other's cost over this build's in the same round,
 so above 1 means that this build is ahead. Ranges run from the lowest round to the highest.
+For latency, the three alternate every 20 jobs from one producer process, and each round has new workers.
 
 ${table(["Per job", "This build, µs", `${release}, ratio`, "Peer, ratio", "Peer"], rows)}`);

@@ -9,12 +9,16 @@ import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { percentile } from "../meter.mjs";
 import { JOB_NAME, PAYLOAD } from "../rows.mjs";
+import { takeTurns } from "../runner/take-turns.mjs";
 
 const PROGRAM = fileURLToPath(import.meta.url);
 const CONCURRENCY = 10;
 
 /** Long enough for the worker to be waiting again. */
 const GAP_MS = 2;
+
+/** The machine's speed drifts within a second, so contenders alternate after this many jobs. */
+const JOBS_PER_TURN = 20;
 
 /** Microseconds on a clock that all processes share. */
 const nowUs = () => Number(process.hrtime.bigint() / 1000n);
@@ -70,35 +74,57 @@ function addressOf(url) {
 }
 
 /**
- * Returns the median in µs of `add to start` or `addAndWait`, after as many jobs of warm-up. `earlierJobs` run before
- * those without pauses, so that Node.js has optimised the code of both processes. `entry` selects another build of
- * EchoMQ.
+ * Returns each contender's medians by round, in µs, of `add to start` or `addAndWait`, after as many jobs of warm-up.
+ * A contender has a `library`, and an `entry` for another build of EchoMQ. `earlierJobs` run first and without pauses,
+ * so that Node.js has optimised the code of both processes.
  */
-export async function roundTrip(library, url, measure, { jobs, earlierJobs, entry }) {
+export async function roundTrips(contenders, url, measure, { rounds, ...counts }) {
+  const medians = [];
+  for (let round = 0; round < rounds; round++) medians.push(await measureRound(contenders, url, measure, counts));
+  return contenders.map((_, at) => medians.map((round) => round[at]));
+}
+
+async function measureRound(contenders, url, measure, { jobs, earlierJobs }) {
   const hasResults = measure === "addAndWait";
-  const task = [library, url, `trip-${nowUs()}`, { hasResults, entry }];
-  const worker = fork(PROGRAM, [JSON.stringify(task)]);
-  const failed = once(worker, "exit").then(() => Promise.reject(new Error(`The ${library} worker ended early`)));
-  failed.catch(() => {});
+  const workers = [];
+  const trips = [];
   try {
-    await Promise.race([once(worker, "message"), failed]);
-    const queue = await LIBRARIES[library](...task.slice(1));
-    const send = hasResults ? queue.addAndWait : queue.add;
-    for (let at = 0; at < earlierJobs; at++) await send({ ...PAYLOAD, sentAt: nowUs() });
-    const times = [];
-    for (let at = 0; at < 2 * jobs; at++) {
-      const sentAt = nowUs();
-      await send({ ...PAYLOAD, sentAt });
-      times.push(nowUs() - sentAt);
-      await pause(GAP_MS);
+    for (const { library, entry } of contenders) {
+      const task = [library, url, `trip-${nowUs()}`, { hasResults, entry }];
+      workers.push(fork(PROGRAM, [JSON.stringify(task)]));
+      trips.push(await openTrip(workers.at(-1), task, earlierJobs));
     }
-    worker.send("report");
-    const [waits] = await Promise.race([once(worker, "message"), failed]);
-    await queue.close();
-    return percentile((hasResults ? times : waits).slice(-jobs), 0.5);
+    await takeTurns(trips, (trip) => trip.run(JOBS_PER_TURN), Math.ceil((2 * jobs) / JOBS_PER_TURN));
+    return await Promise.all(trips.map(async (trip) => percentile((await trip.end()).slice(-jobs), 0.5)));
   } finally {
-    worker.kill("SIGKILL");
+    for (const worker of workers) worker.kill("SIGKILL");
   }
+}
+
+/** Opens the producer for a worker process. `end` closes it, and returns the time of every job. */
+async function openTrip(worker, [library, url, name, options], earlierJobs) {
+  const failed = once(worker, "exit").then(() => Promise.reject(new Error(`The ${library} worker ended early`)));
+  await Promise.race([once(worker, "message"), failed]);
+  const queue = await LIBRARIES[library](url, name, options);
+  const send = options.hasResults ? queue.addAndWait : queue.add;
+  for (let at = 0; at < earlierJobs; at++) await send({ ...PAYLOAD, sentAt: nowUs() });
+  const times = [];
+  return {
+    async run(jobs) {
+      for (let at = 0; at < jobs; at++) {
+        const sentAt = nowUs();
+        await send({ ...PAYLOAD, sentAt });
+        times.push(nowUs() - sentAt);
+        await pause(GAP_MS);
+      }
+    },
+    async end() {
+      worker.send("report");
+      const [waits] = await Promise.race([once(worker, "message"), failed]);
+      await queue.close();
+      return options.hasResults ? times : waits;
+    },
+  };
 }
 
 async function work([library, ...task]) {
