@@ -74,7 +74,7 @@ export function closeOnSignal(
   let allowStreams: (() => void) | undefined;
   let isClosing = false;
   const stopListening = onShutdownSignal(signals, (signal) => {
-    if (isClosing) process.exit(EXIT_CODES[signal] ?? 1);
+    if (isClosing) return process.exit(EXIT_CODES[signal] ?? 1);
     isClosing = true;
     allowStreams = endStreams();
     void closeAll(all, timeoutMs).then((faults) => {

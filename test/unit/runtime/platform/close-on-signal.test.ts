@@ -5,6 +5,7 @@ import { createServer, get, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { closeOnSignal } from "../../../../src/runtime/platform/close-on-signal.ts";
+import { endAtShutdown } from "../../../../src/runtime/platform/open-streams.ts";
 
 const SIGNAL = "SIGUSR2";
 
@@ -13,6 +14,8 @@ describe("closeOnSignal", () => {
   afterEach(() => {
     vi.runAllTimers();
     vi.useRealTimers();
+    // A shutdown that is left running would end the event streams of later tests in this thread.
+    endAtShutdown(() => expect.fail("A shutdown is still running"))();
   });
 
   it("closes workers before queues even if one throws, and reports the failures", async () => {
@@ -77,14 +80,15 @@ describe("closeOnSignal", () => {
     const exit = vi.spyOn(process, "exit").mockImplementation(() => undefined as never);
     onTestFinished(() => exit.mockRestore());
     const close = vi.fn(() => new Promise<void>(() => {}));
-    onTestFinished(closeOnSignal({ close, isRunning: () => true }, { signals: [SIGNAL] }));
+    const stop = closeOnSignal({ close, isRunning: () => true }, { signals: [SIGNAL] });
     process.emit(SIGNAL);
     vi.advanceTimersByTime(999);
     process.emit(SIGNAL);
     expect([close.mock.calls.length, exit.mock.calls.length]).toEqual([1, 0]);
     vi.advanceTimersByTime(1);
     process.emit(SIGNAL);
-    expect(exit).toHaveBeenCalledOnce();
+    stop();
+    expect([close.mock.calls.length, exit.mock.calls.length]).toEqual([1, 1]);
   });
 
   it.each([
