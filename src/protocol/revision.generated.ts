@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "aeecd4d031c7dd65";
+export const REVISION: string = "75c8ad6c966869b2";

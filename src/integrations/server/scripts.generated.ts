@@ -79,7 +79,7 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["eab98cc6f52f50794fe423d50c8599d30ea1d50a", "ACQUIRE"],
   ["b78580c68e79255f0860bdcb89aa2a3d23d0743b", "LINEDUE"],
   ["08ce748f3c5d42f66ecde69524deb1bf066599cf", "LINEJOIN"],
-  ["56c01ba82bc569b0f7aa8bf898a7d64930a2366d", "LINENEXT"],
+  ["c01b9bfcc130c4a66cf42d2aebeda52dbed7cfff", "LINENEXT"],
   ["3d47f525be32f3fad9132d131acc9aebce9028f1", "PADJUST"],
   ["e8c832effd1efcd08241398e203dd0f4d0c89a4f", "PERMIT"],
   ["cd34188d85f9477c4b3178082b4e359e790693dc", "POFFER"],

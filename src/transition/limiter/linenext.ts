@@ -62,6 +62,7 @@ interface LineSearch {
   onlyLane: Bytes | false;
   /** The lane that was last found not to be blocked. */
   openLane: Bytes | false;
+  /** The entries that left the line without using an offer. */
   dropped: number;
   /** The blocked lanes that were moved back. */
   blocked: number;
@@ -121,8 +122,11 @@ function findNext(s: Server, search: LineSearch, isQueueOpen: boolean): NextJob 
   return false;
 }
 
-/** Returns a job to the place from which it was claimed, ahead of the jobs that have not asked yet. */
-function offerTo(s: Server, search: LineSearch, next: NextJob): void {
+/**
+ * Returns a job to the place from which it was claimed, ahead of the jobs that have not asked yet. Returns false if
+ * another started job takes its ordered lane first, so that a permit kept for it would go unused.
+ */
+function offerTo(s: Server, search: LineSearch, next: NextJob): boolean {
   const base = search.base;
   const id = next.jobId;
   const wait = next.limiterWait;
@@ -141,6 +145,9 @@ function offerTo(s: Server, search: LineSearch, next: NextJob): void {
     line: search.line,
   };
   writeLimiterWait(s, base, id, offered);
+  if (fields[HELD] === false) return true;
+  const head = peekReady(s, waitingKey(base, fields[LANE]), 0);
+  return head.length === 0 || head[0] === id;
 }
 
 /**
@@ -162,14 +169,17 @@ export function linenext(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const onlyLane = args.length > ONLY_LANE ? args[ONLY_LANE] : false;
   const search: LineSearch = { base, line, onlyLane, openLane: false, dropped: 0, blocked: 0 };
   const released: Bytes[] = [];
+  const change = beginSilentChange(base, true);
   let units = s.num(args[UNITS]);
   let inTurn = 0;
   let next = findNext(s, search, isQueueOpen);
   while (next !== false && released.length < count && (released.length === 0 || next.limiterWait.waitCost <= units)) {
     const lane = next.turnLane;
-    offerTo(s, search, next);
-    released[released.length] = next.jobId;
-    units -= next.limiterWait.waitCost;
+    if (offerTo(s, search, next)) {
+      released[released.length] = next.jobId;
+      units -= next.limiterWait.waitCost;
+    } else search.dropped += 1;
+    noteClaimable(change);
     inTurn += 1;
     if (lane !== false && (inTurn >= batch || released.length === count)) {
       endLaneTurn(s, base, line, lane, Math.ceil(TURN_STEP / (lane === "" ? 1 : laneWeight(s, base, lane))));
@@ -182,8 +192,6 @@ export function linenext(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
     next = findNext(s, search, isQueueOpen);
   }
   if (released.length > 1) restoreOrder(s, base, released);
-  const change = beginSilentChange(base, true);
-  if (released.length > 0) noteClaimable(change);
   endChange(s, change);
   if (next !== false) return [released.length, Math.max(1, lineLength(s, base, line)), next.limiterWait.waitCost, 0];
   const isCutShort = search.dropped > 0 && search.dropped + search.blocked >= SKIPS_MAX;

@@ -337,6 +337,24 @@ describe("a waiting job", () => {
     expect(names().sort()).toEqual(["child", "parent", "parent"]);
   });
 
+  it("leaves no permit unused when its resumed parent takes their ordered lane first", async () => {
+    const { world, seen, calls, call, work, queue, limiterOf } = setup({ rate: { max: 1, duration: 200 } });
+    const limiter = limiterOf();
+    await queue("a").setLimits({ lanes: { ordered: true } });
+    for (let tenant = 0; tenant < 12; tenant++) await queue("a").add("parent", 0, { lane: `t${tenant}` });
+    work("a", async ({ name }, context) => {
+      await limiter.run(context, () => call(name));
+      const child = { name: "child", queueName: "a", data: 0, opts: { inheritLane: true } };
+      if (name === "parent")
+        await context.children.run({ child }, { timeout: 300 }).catch((error: Error) => {
+          if (error.name === "ParkedError") throw error;
+        });
+    });
+    await world.advance(30_000);
+    expect([seen.completed, calls.length]).toEqual([24, 36]);
+    expect(calls.at(-1)?.at).toBeLessThan(40 * 200);
+  });
+
   it("still ends a parallel sleep in time", async () => {
     const { world, calls, call, work, add, limiterOf } = setup({ rate: { max: 1, duration: "1m" } });
     const limiter = limiterOf();
