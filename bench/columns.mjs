@@ -1,6 +1,6 @@
 /** The columns of the benchmark: EchoMQ on each of its engines and stores, and other queues. */
 
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { MODULE_PATH } from "../tools/rust/module-path.mjs";
 import { hasSqlite } from "./runner/peers.mjs";
 
@@ -42,9 +42,20 @@ export const COLUMNS = [
   { name: "liteque-full", title: "liteque, synchronous FULL", ...sqlite("liteque", "FULL"), isSlow: true },
 ];
 
-/** Returns why a column cannot run on this machine, or `undefined` if it can. */
-export function skipReason(column) {
-  if (column.server === "module" && !existsSync(MODULE_PATH)) return "run npm run build:native first";
+/** A client falls back to Lua if the module has other transitions, so the module's column would measure Lua. */
+function assertCurrent(modulePath) {
+  const source = readFileSync(new URL("../src/protocol/revision.generated.ts", import.meta.url), "utf8");
+  const [, revision] = /REVISION: string = "(\w+)"/.exec(source);
+  if (readFileSync(modulePath).includes(revision)) return;
+  throw new Error("The native module is out of date: run npm run build:native");
+}
+
+/** Returns why a column cannot run on this machine, or `undefined` if it can. Throws for an outdated module. */
+export function skipReason(column, modulePath = MODULE_PATH) {
+  if (column.server === "module") {
+    if (!existsSync(modulePath)) return "run npm run build:native first";
+    assertCurrent(modulePath);
+  }
   if (column.needsSqlite && !hasSqlite()) return "better-sqlite3 could not be built";
   return undefined;
 }

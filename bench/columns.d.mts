@@ -1,0 +1,3 @@
+/** Types of `columns.mjs`, for its tests. */
+
+export function skipReason(column: { readonly server?: string }, modulePath?: string): string | undefined;
