@@ -15,7 +15,9 @@ export async function runRows(rows, { rounds, quick = false }, onRow) {
   const machine = describeRun({ rounds, quick });
   const report = { machine, lacking: [], rows: [], hasFailed: false };
   for (const row of rows) {
-    const skipped = row.columns.filter((column) => skipReason(column)).map((column) => `${column.name} was skipped: ${skipReason(column)}`);
+    const skipped = row.columns
+      .filter((column) => skipReason(column))
+      .map((column) => `${column.name} was skipped: ${skipReason(column)}`);
     const { result, failures } = await runRow(row, row.rounds ?? rounds);
     const lacking = [...skipped, ...failures];
     report.lacking = [...new Set([...report.lacking, ...lacking])];
