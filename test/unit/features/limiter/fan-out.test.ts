@@ -228,6 +228,7 @@ it.each([
     const { world, begin } = importer({ concurrency: 2, logger }, (_, pages) => pages(6, 100), second);
     await begin();
     await world.advance(1000);
-    expect(logger.warn.mock.calls.filter(([line]) => String(line).includes("outside its steps"))).toHaveLength(count);
+    const warning: unknown = expect.stringContaining("outside its steps");
+    expect(logger.warn.mock.calls).toEqual(Array.from({ length: count }, () => [warning, {}]));
   },
 );
