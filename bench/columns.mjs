@@ -1,6 +1,7 @@
 /** The columns of the benchmark: EchoMQ on each of its engines and stores, and other queues. */
 
 import { existsSync, readFileSync } from "node:fs";
+import { REVISION } from "../dist/protocol/revision.generated.js";
 import { MODULE_PATH } from "../tools/rust/module-path.mjs";
 import { hasSqlite } from "./runner/peers.mjs";
 
@@ -44,9 +45,7 @@ export const COLUMNS = [
 
 /** A client falls back to Lua if the module has other transitions, so the module's column would measure Lua. */
 function assertCurrent(modulePath) {
-  const source = readFileSync(new URL("../src/protocol/revision.generated.ts", import.meta.url), "utf8");
-  const [, revision] = /REVISION: string = "(\w+)"/.exec(source);
-  if (readFileSync(modulePath).includes(revision)) return;
+  if (readFileSync(modulePath).includes(REVISION)) return;
   throw new Error("The native module is out of date: run npm run build:native");
 }
 

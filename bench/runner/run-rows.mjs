@@ -15,10 +15,7 @@ export async function runRows(rows, { rounds, quick = false }, onRow) {
   const machine = describeRun({ rounds, quick });
   const report = { machine, lacking: [], rows: [], hasFailed: false };
   for (const row of rows) {
-    const skipped = row.columns
-      .filter((column) => skipReason(column))
-      .map((column) => `${column.name} was skipped: ${skipReason(column)}`);
-    const { result, failures } = await runRow(row, row.rounds ?? rounds);
+    const { result, skipped, failures } = await runRow(row, row.rounds ?? rounds);
     const lacking = [...skipped, ...failures];
     report.lacking = [...new Set([...report.lacking, ...lacking])];
     report.hasFailed ||= failures.size > 0;
@@ -43,7 +40,13 @@ export function describeRun({ rounds, quick }) {
 }
 
 async function runRow(row, rounds) {
-  const columns = row.columns.filter((column) => !skipReason(column));
+  const columns = [];
+  const skipped = [];
+  for (const column of row.columns) {
+    const reason = skipReason(column);
+    if (reason === undefined) columns.push(column);
+    else skipped.push(`${column.name} was skipped: ${reason}`);
+  }
   const runs = Object.fromEntries(columns.map(({ name }) => [name, []]));
   const failures = new Set();
   const run = async (column) => {
@@ -67,5 +70,5 @@ async function runRow(row, rounds) {
     const seconds = Math.round((performance.now() - startedAt) / 1000);
     console.error(`${row.name.padEnd(22)} round ${round + 1} of ${rounds}, ${seconds} s  ${summary}`);
   }
-  return { result: rowResult(row, runs, row.counts), failures };
+  return { result: rowResult(row, runs, row.counts), skipped, failures };
 }
