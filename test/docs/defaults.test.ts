@@ -132,12 +132,12 @@ const DOCSTRINGS: Readonly<Record<string, readonly (readonly [member: string, wo
     ["keepLogs?", `Default ${count(KEEP_LOGS_DEFAULT)}.`],
   ],
   "src/features/queue/queue-options.ts": [["maxPending?", `Default ${maxPending}.`]],
-  "src/features/queue/query-methods.ts": [["getJobs(", `at most ${count(PAGE_JOBS_MAX)}`]],
-  "src/features/queue/job-methods.ts": [
+  "src/features/queue/queue.ts": [
+    ["getJobs(", `at most ${count(PAGE_JOBS_MAX)}`],
     ["log(", `(1 to ${count(KEEP_LOGS_MAX)})`],
     ["log(", `else ${count(KEEP_LOGS_DEFAULT)}.`],
+    ["close(", `default ${seconds(CLOSE_TIMEOUT_MS_DEFAULT)}`],
   ],
-  "src/features/queue/queue.ts": [["close(", `default ${seconds(CLOSE_TIMEOUT_MS_DEFAULT)}`]],
   "src/features/command/job-commands.ts": [
     ["reap(", `default ${count(SWEEP_LIMIT_DEFAULT)})`],
     ["sweep(", `default ${count(SWEEP_LIMIT_DEFAULT)})`],

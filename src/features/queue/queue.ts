@@ -2,30 +2,112 @@
 /**
  * The producer API: adds, reads and manages jobs. `Queue` adds a connection to this class.
  *
- * This file has the constructor, events and `close`. The other methods are grouped by task in the `*-methods.ts` files:
- * adding, job, query, admin, settings and scheduler. Each of those classes extends the previous one, only so that users
- * get one object with ordinary, overridable methods. They have no state of their own; it is all in `QueueContext`.
+ * The class is a facade. Its state and collaborators are in `QueueContext`, and each method checks that the queue is open
+ * and delegates to a feature. Keep it that way: logic for a new method belongs in the folder of its feature.
  *
  * Input is validated before any write. Expected outcomes (duplicate, gone, locked) are returned, not thrown.
  */
 
 import { queueStatus } from "../../core/engine/node-status.ts";
-import { CLOSE_TIMEOUT_MS_DEFAULT } from "../../core/support/defaults.ts";
-import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { warnIfShared } from "../../core/engine/shared-mode-warnings.ts";
+import {
+  CLOSE_TIMEOUT_MS_DEFAULT,
+  KEEP_LOGS_DEFAULT,
+  KEEP_LOGS_MAX,
+  PRIORITY_MAX,
+} from "../../core/support/defaults.ts";
+import { checkedDelayMs, type Duration, durationMs } from "../../core/support/duration.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
-import { assertKnownOptions } from "../../core/support/option-check.ts";
+import { assertBoolean, assertKnownOptions, assertLane, assertWhole } from "../../core/support/option-check.ts";
+import { withAliases } from "../../core/support/renamed.ts";
+import { arrayOf, bytesFrom, textOf } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
 import { assertQueueName } from "../../protocol/key.ts";
+import type { StateAnswer } from "../../protocol/registry.generated.ts";
+import { assertReason, assertWorkerId } from "../admin/control-arguments.ts";
+import { type DoctorOptions, inspectOptions } from "../admin/doctor-options.ts";
+import { type Explanation, explainJob } from "../admin/explain.ts";
+import type { MinuteCount, PageOptions } from "../admin/queue-queries.ts";
+import { readWorkers, type WorkerInfo } from "../admin/worker-registry.ts";
+import type { IdPage } from "../command/id-page.ts";
 import type { Jobs } from "../command/job-commands.ts";
-import { checkedEventsOption, setEventKeeping } from "../event/event-storage.ts";
-import type { JobActions } from "../job/job.ts";
+import type { QueueNamesOptions } from "../command/queue-names.ts";
+import { type PriorityOptions, type QueueOrder, readQueueOrder, setQueueOrder } from "../command/queue-order.ts";
+import { ALL_COUNT_WORDS, type CountName, type ListedState } from "../command/state-names.ts";
+import { dedupName } from "../deduplication/dedup-name.ts";
+import { type DoctorReport, inspectQueue } from "../doctor/doctor.ts";
+import { checkedEventsOption, type EventKeeping, readEventKeeping, setEventKeeping } from "../event/event-storage.ts";
+import { removeJob } from "../flow/flow-removal.ts";
+import { type FlowRetry, retryFlow } from "../flow/flow-retry.ts";
+import { type CancelOutcome, delayJob, promoteJob } from "../flow/job-actions.ts";
+import { type AddedJob, type JobActions, storedJob } from "../job/job.ts";
+import type { UncheckedItem } from "../job/job-adder.ts";
+import {
+  type CancelOptions,
+  checkedRetry,
+  isForced,
+  type RemoveOptions,
+  type RetryFlowOptions,
+  type RetryOptions,
+  type RetryOutcome,
+  type RetryState,
+  removesChildren,
+  skipsFailedChildren,
+} from "../job/job-arguments.ts";
+import type { JobOptions } from "../job/job-options.ts";
+import { readJobPage, readJobs } from "../job/job-page.ts";
+import type { AddAndWaitOptions } from "../job/job-results.ts";
+import { type LogEntry, readLogEntries } from "../job/log-entries.ts";
+import type { AnyResultOf, NameWithResult, ResultOf } from "../job/result-types.ts";
+import type { ResultOptions } from "../job/result-value.ts";
+import { readOverrides } from "../job/stored-options.ts";
+import { Lane } from "../lane/lane.ts";
+import { type LanePage, type LanePageOptions, readLanePage } from "../lane/lane-page.ts";
+import type { LaneStatus } from "../lane/lane-status.ts";
+import { countRunnable } from "../lane/runnable-count.ts";
+import { readTopLanes, type TopLanesOptions } from "../lane/top-lanes.ts";
+import type { WatchEvent, WatchOptions } from "../output/watch-event.ts";
+import { encodePayload } from "../payload/json-codec.ts";
+import { type QueueLimiter, readQueueLimiters } from "../permits/queue-limiters.ts";
+import { type LimitsChange, type QueueLimits, readQueueLimits, setQueueLimits } from "../rate-limit/limits.ts";
+import { warnOfBareAge } from "../retention/bare-age-warning.ts";
+import {
+  type QueueRetention,
+  type RetentionChange,
+  readQueueRetention,
+  setQueueRetention,
+} from "../retention/queue-retention.ts";
+import type { JobScheduler, RunNowResult } from "../scheduler/job-scheduler.ts";
+import type { RepeatOptions, SchedulerTemplate } from "../scheduler/scheduler-options.ts";
+import type { SchedulerPage, SchedulerPageOptions } from "../scheduler/scheduler-registry.ts";
+import {
+  applyToJobs,
+  type BulkOptions,
+  type RetryDeadOptions,
+  type RetryJobsOptions,
+  retryDead,
+} from "../search/bulk-actions.ts";
+import { type CancelJobsOptions, cancelJobs } from "../search/cancel-jobs.ts";
+import { type CleanOptions, cleanJobs } from "../search/clean-jobs.ts";
+import { type DrainOptions, drainLane, drainQueue } from "../search/drain-jobs.ts";
+import type { JobFilter } from "../search/job-filter.ts";
+import { type SearchOptions, type SearchPage, searchJobs } from "../search/search-jobs.ts";
+import { type QueueOverview, readOverview } from "../stats/queue-overview.ts";
+import { type QueueStats, readStats, type StatsOptions } from "../stats/queue-stats.ts";
+import type { SendOutcome } from "../steps/journal/step-commands.ts";
+import type { MessageFor } from "../steps/messages/send-message.ts";
+import { countBlockedJobs } from "../steps/operator/blocked-jobs.ts";
+import { cancelWorkflow } from "../steps/operator/cancel-workflow.ts";
+import { readSteps, type StepInfo } from "../steps/operator/read-steps.ts";
+import { retrySingle } from "../steps/operator/single-retry.ts";
+import type { ObliterateOptions } from "./operator.ts";
 import { CONTEXT, QueueContext } from "./queue-context.ts";
 import { checkQueueOptions, type PayloadMap, type QueueOptions } from "./queue-options.ts";
 import type { LocalQueueEvents } from "./queue-reporter.ts";
-import { SchedulerMethods } from "./scheduler-methods.ts";
+import type { AddedJobOf, BulkItem, NameWithOptionalData, StoredJobOf } from "./queue-types.ts";
 
 /** The producer API of a queue. */
 export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, unknown>>
-  extends SchedulerMethods<Payloads>
   implements JobActions, AsyncDisposable
 {
   readonly name: string;
@@ -38,7 +120,6 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    * @throws EchoMQError `invalid_queue`, `unknown_option`, `invalid_option`.
    */
   constructor(name: string, lease: EngineLease, options: QueueOptions<Payloads> = {}) {
-    super();
     assertQueueName(name);
     checkQueueOptions(options);
     const context = new QueueContext({ engine: lease.engine, queue: name, actions: this, options });
@@ -57,6 +138,802 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   get jobs(): Jobs {
     return this.#context.jobs;
   }
+
+  // Adding jobs and waiting for their results.
+
+  /**
+   * Adds a job and resolves once it is stored. If its ID exists, `outcome` is `duplicate`.
+   *
+   * Always await it: server errors are also emitted as `error`, but an unhandled validation error ends the process.
+   *
+   * @throws EchoMQError `invalid_name`, `invalid_payload`, `payload_too_large`, `invalid_option`, `unknown_option`,
+   *   `invalid_id`, `kind`, `overloaded`, `closed`. Server and connection errors carry `details.id`. Retrying with that
+   *   ID adds no duplicate while the job exists, but reruns a job that has completed meanwhile.
+   */
+  add<Name extends NameWithOptionalData<Payloads>>(
+    name: Name,
+    data?: Payloads[Name],
+    options?: JobOptions,
+  ): Promise<AddedJob<Payloads[Name], Name>>;
+  /** Adds a job whose type requires data. Resolves once it is stored. */
+  add<Name extends keyof Payloads & string>(
+    name: Name,
+    data: Payloads[Name],
+    options?: JobOptions,
+  ): Promise<AddedJob<Payloads[Name], Name>>;
+  add<Name extends keyof Payloads & string>(
+    name: Name,
+    data: Payloads[Name],
+    options?: JobOptions,
+  ): Promise<AddedJob<Payloads[Name], Name>> {
+    const context = this.#context;
+    if (context.isClosed) return Promise.reject(context.closedError());
+    return context.adder.add(name, data, options) as Promise<AddedJob<Payloads[Name], Name>>;
+  }
+
+  /**
+   * Adds jobs in order. If an item is invalid, stores nothing and throws `invalid_bulk` with `details.index` and
+   * `cause`.
+   *
+   * Jobs are sent in batches, each atomic. After a connection error, `details.ids` lists all IDs and `details.failed`
+   * the indexes of unconfirmed items. Retry only those, with their IDs: the others may have completed and would run
+   * again.
+   */
+  async addBulk(items: readonly BulkItem<Payloads>[]): Promise<AddedJobOf<Payloads>[]> {
+    const context = this.#context.requireOpen();
+    if (!Array.isArray(items))
+      throw new EchoMQError("invalid_option", "addBulk takes an array of { name, data, opts }");
+    const jobs = await context.adder.addAll(items as readonly UncheckedItem[]);
+    return jobs as AddedJobOf<Payloads>[];
+  }
+
+  /**
+   * Adds a job and returns its result, which is kept for `opts.keepResult` (default one minute). For a duplicate, waits
+   * for the existing job. A timeout does not cancel the job.
+   *
+   * @param options.timeout how long to wait, default one minute; {@link JobOptions} go in `opts`.
+   * @throws EchoMQError what `add` and {@link result} throw; `details.id` names the job.
+   */
+  addAndWait<Name extends NameWithResult<Payloads>>(
+    name: Name,
+    data: Payloads[Name],
+    options?: AddAndWaitOptions,
+  ): Promise<ResultOf<Payloads[Name]>>;
+  /** Adds a job that declares no result type, and returns its result. */
+  addAndWait<Result = unknown, Name extends keyof Payloads & string = keyof Payloads & string>(
+    name: Name,
+    data: Payloads[Name],
+    options?: AddAndWaitOptions,
+  ): Promise<Result>;
+  async addAndWait<Name extends keyof Payloads & string>(
+    name: Name,
+    data: Payloads[Name],
+    options: AddAndWaitOptions = {},
+  ): Promise<unknown> {
+    const context = this.#context.requireOpen();
+    return await context.results.addAndWait((opts) => this.add(name, data, opts), options);
+  }
+
+  /**
+   * Waits for a job to finish and returns its handler's result. See {@link Job.result}.
+   *
+   * @throws EchoMQError `invalid_id`, `invalid_option`, `job_failed`, `job_removed`, `result_timeout`,
+   *   `result_too_large`, `overloaded`, `closed`.
+   */
+  async result<Result = AnyResultOf<Payloads>>(id: string, options?: ResultOptions): Promise<Result> {
+    const context = this.#context.requireOpen();
+    return (await context.results.result(id, options)) as Result;
+  }
+
+  /**
+   * Returns the ID of the existing job that holds a deduplication ID, or `undefined`.
+   *
+   * @throws EchoMQError `invalid_deduplication` for an invalid deduplication ID.
+   */
+  async getDeduplicationJobId(deduplicationId: string): Promise<string | undefined> {
+    const context = this.#context.requireOpen();
+    const id = await context.jobs.getNamed(context.queue, dedupName(deduplicationId));
+    if (id === undefined || (await context.jobs.getState(context.queue, id)) === "absent") return undefined;
+    return id;
+  }
+
+  /**
+   * Releases a deduplication ID without changing its job. Returns whether it was held.
+   *
+   * @throws EchoMQError `invalid_deduplication` for an invalid deduplication ID.
+   */
+  async removeDeduplicationKey(deduplicationId: string): Promise<boolean> {
+    const context = this.#context.requireOpen();
+    return await context.jobs.freeName(context.queue, dedupName(deduplicationId));
+  }
+
+  // Reading and changing one job.
+
+  /** Returns a job, or `undefined` if it does not exist, for example because it was deleted on completion. */
+  async getJob(id: string): Promise<StoredJobOf<Payloads> | undefined> {
+    const context = this.#context.requireOpen();
+    const own = await context.idOf(id);
+    const row = await context.jobs.getRow(context.queue, own);
+    if (row === undefined) return undefined;
+    return (await storedJob(context, own, row)) as unknown as StoredJobOf<Payloads>;
+  }
+
+  /** Returns the job's current state, or `absent` if it no longer exists. */
+  async getState(id: string): Promise<StateAnswer> {
+    const context = this.#context.requireOpen();
+    return await context.jobs.getState(context.queue, await context.idOf(id));
+  }
+
+  /**
+   * Explains why a job is or is not running, as structured `reasons` and readable `text`. Read-only.
+   *
+   * @throws EchoMQError `invalid_id` for a malformed id.
+   */
+  async explain(id: string): Promise<Explanation> {
+    const context = this.#context.requireOpen();
+    const own = await context.idOf(id);
+    return await explainJob({ engine: context.engine, keys: context.keys }, own);
+  }
+
+  /** Returns a job's stored steps in the order in which they started: what it has done, and what it waits for. */
+  async getSteps(id: string): Promise<StepInfo[] | "gone"> {
+    const context = this.#context.requireOpen();
+    const decode = (bytes: string) => context.codec.decodeResult(bytes, context.payloadBytesMax);
+    return await readSteps(context.engine, await context.placeOf(id), decode);
+  }
+
+  /**
+   * Follows a job live. Yields its present state, steps and progress, its output so far, and then every change. The
+   * last event is `completed`, `dead` or `gone`. It waits through outages.
+   *
+   * @throws EchoMQError `invalid_option`, `invalid_job_id`; while iterating, `closed` and what decoding throws.
+   * @example
+   * for await (const event of queue.watch(id)) if (event.type === "output") console.log(event.data);
+   */
+  watch<Chunk = unknown, Result = AnyResultOf<Payloads>>(
+    id: string,
+    options: WatchOptions = {},
+  ): AsyncGenerator<WatchEvent<Chunk, Result>, void, undefined> {
+    return this.#context.requireOpen().watches.watch(id, options) as AsyncGenerator<
+      WatchEvent<Chunk, Result>,
+      void,
+      undefined
+    >;
+  }
+
+  /**
+   * Sends a message to a job's `step.wait`. It is kept until a wait takes it. With the option `add`, it also adds
+   * the job if there is none, and can throw what `add` throws.
+   *
+   * @throws EchoMQError `invalid_name`, `invalid_payload`, `payload_too_large`, or `full` if the job has buffered 1000
+   *   messages or 16 MiB.
+   * @example
+   * await queue.send("order-4711", "approve", { by: "ada" }, { key: "click-1" });
+   */
+  async send<Messages = Record<string, unknown>>(
+    id: string,
+    ...message: MessageFor<Payloads, NoInfer<Messages>>
+  ): Promise<SendOutcome> {
+    const context = this.#context.requireOpen();
+    const encode = (data: unknown) => context.codec.encodeResult(data, context.payloadBytesMax);
+    const { engine, queue, adder } = context;
+    const locate = () => context.placeOf(id);
+    return await context.messages.send(
+      { engine, id, locate, encode, addTarget: { engine, queue, adder, jobId: id } },
+      message,
+    );
+  }
+
+  /**
+   * Cancels a job from any process. Returns `removed` for a waiting or scheduled job, `marked` for an active one, and
+   * `gone` for a missing or finished one.
+   *
+   * An active job's signal is aborted immediately, or without pub/sub at the next renewal (a third of the lease). If
+   * the handler throws or exceeds `stopGrace`, the job is dead with `reason` as its error. If it returns, the job
+   * completes. A job that has started a step is always `marked`: its pending step throws, and it dies after its
+   * clean-up.
+   *
+   * @param reason passed to the handler and stored; at most 4096 bytes.
+   * @throws EchoMQError `invalid_option`, `invalid_id`.
+   */
+  cancel(id: string, reason?: string): Promise<"marked" | "removed" | "gone">;
+  /** With `force`, a job that would be `marked` is `dead` at once. Its steps stay stored, and none of its code runs. */
+  cancel(id: string, reason: string | undefined, options: CancelOptions | undefined): Promise<CancelOutcome>;
+  async cancel(id: string, reason = "", options?: CancelOptions): Promise<CancelOutcome> {
+    const context = this.#context.requireOpen();
+    assertReason(reason);
+    const force = isForced(options);
+    const outcome = await cancelWorkflow(context.engine, await context.placeOf(id), reason, force);
+    if (outcome === "marked") warnIfShared(context.engine, context.logger, "cancel() of an active job");
+    return outcome;
+  }
+
+  /**
+   * Removes a job in any state, unless it is locked. If it is running, its handler's signal is aborted.
+   *
+   * @throws EchoMQError `unknown_option` or `invalid_option`, before anything is removed.
+   */
+  remove(id: string, options: RemoveOptions | undefined): Promise<"ok" | "gone" | "locked">;
+  /** Removes a job in any state, unless it is locked, and leaves its children. A running handler is aborted. */
+  remove(id: string): Promise<"ok" | "gone" | "locked">;
+  async remove(id: string, options?: RemoveOptions): Promise<"ok" | "gone" | "locked"> {
+    const context = this.#context.requireOpen();
+    const removeChildren = removesChildren(options);
+    // A job that was deleted on completion may have left output, which goes too.
+    const place = { id: await context.watches.idOf(id), queueName: context.queue };
+    return await removeJob(context.engine, place, removeChildren);
+  }
+
+  /**
+   * Requeues a job and resets its retry count, if it is in `state`. Pass `completed` to rerun a retained job, which
+   * discards its return value.
+   *
+   * @throws EchoMQError `invalid_option` for an invalid state.
+   */
+  retry(id: string, state: RetryState | RetryOptions | undefined): Promise<RetryOutcome>;
+  /** Requeues a dead job and resets its retry count. A parent first waits for its dead required descendants. */
+  retry(id: string): Promise<"ok" | "gone" | "not_dead" | "child_missing">;
+  async retry(id: string, state?: RetryState | RetryOptions): Promise<RetryOutcome> {
+    const context = this.#context.requireOpen();
+    const request = checkedRetry(state);
+    return await retrySingle(context, await context.idOf(id), request);
+  }
+
+  /** Retries the flow that contains a job: its dead ancestors, and all their dead required descendants. */
+  async retryFlow(id: string, options: RetryFlowOptions = {}): Promise<FlowRetry> {
+    const context = this.#context.requireOpen();
+    const skips = skipsFailedChildren(options);
+    return await retryFlow(context.engine, await context.placeOf(id), skips);
+  }
+
+  /** Makes a scheduled job ready to run now. For a job with steps, ends its sleeps and backoffs, but not its waits. */
+  async promote(id: string): Promise<"ok" | "gone" | "not_scheduled"> {
+    const context = this.#context.requireOpen();
+    return await promoteJob(context.engine, await context.placeOf(id));
+  }
+
+  /**
+   * Reschedules a scheduled job to `delay` from now.
+   *
+   * @throws EchoMQError `invalid_option` for an invalid duration.
+   */
+  async changeDelay(id: string, delay: Duration): Promise<"ok" | "gone" | "not_scheduled"> {
+    const context = this.#context.requireOpen();
+    return await delayJob(context.engine, await context.placeOf(id), checkedDelayMs(delay, "delay"));
+  }
+
+  /**
+   * Changes the priority of a waiting or scheduled job: 0 (highest) to 2097152.
+   *
+   * @throws EchoMQError `invalid_option` for an invalid priority.
+   */
+  async changePriority(
+    id: string,
+    priority: number,
+    options?: PriorityOptions,
+  ): Promise<"ok" | "gone" | "not_waiting"> {
+    const context = this.#context.requireOpen();
+    assertWhole(priority, "priority", { min: 0, max: PRIORITY_MAX });
+    return await context.jobs.changePriority(context.queue, await context.idOf(id), priority, options);
+  }
+
+  /**
+   * Replaces a job's data in any state, if it matches its schema. A running handler keeps the old data.
+   *
+   * @throws EchoMQError `invalid_payload` or `payload_too_large`, and nothing is changed.
+   */
+  async updateData(id: string, data: unknown): Promise<"ok" | "gone"> {
+    const context = this.#context.requireOpen();
+    const payload = arrayOf(await context.codec.encode(data, context.payloadBytesMax));
+    const own = await context.idOf(id);
+    await context.adder.assertValidUpdate(own, data);
+    return unfenced(await context.jobs.updateData(context.queue, own, payload));
+  }
+
+  /**
+   * Stores and publishes the job's progress, which can be any JSON value.
+   *
+   * @throws EchoMQError `invalid_payload` or `payload_too_large`, and nothing is changed.
+   */
+  async updateProgress(id: string, progress: unknown): Promise<"ok" | "gone"> {
+    const context = this.#context.requireOpen();
+    const bytes = arrayOf(encodePayload(progress, context.payloadBytesMax));
+    return unfenced(await context.jobs.updateProgress(context.queue, await context.idOf(id), bytes));
+  }
+
+  /**
+   * Appends a log line, keeps the newest `keep` lines (1 to 1,000,000) and returns how many are kept. `keep` defaults
+   * to the job's `keepLogs`, else 1000.
+   *
+   * @throws EchoMQError `invalid_option` for an invalid `keep`.
+   */
+  async log(id: string, line: string, keep?: number): Promise<number | "gone"> {
+    const context = this.#context.requireOpen();
+    if (keep !== undefined) assertWhole(keep, "keep", { min: 1, max: KEEP_LOGS_MAX });
+    const own = await context.idOf(id);
+    const kept = await context.jobs.addLog(context.queue, own, line, keep ?? (await keepLogsOf(context, own)));
+    return typeof kept === "number" ? kept : unfenced(kept);
+  }
+
+  /** Returns the job's log lines, oldest first. */
+  async getLogs(id: string): Promise<string[] | "gone"> {
+    const context = this.#context.requireOpen();
+    const lines = await context.jobs.getLogs(context.queue, await context.idOf(id));
+    return lines === "gone" ? lines : lines.map((line) => textOf(bytesFrom(line)));
+  }
+
+  /** Returns a job's log lines with their times and attempt numbers, oldest first. */
+  async getLogEntries(id: string): Promise<LogEntry[] | "gone"> {
+    const context = this.#context.requireOpen();
+    return await readLogEntries(context.engine, context.queue, await context.idOf(id));
+  }
+
+  // Listing and counting jobs, lanes and workers.
+
+  /** Lists matching jobs from all lanes, without their data. Continue until the cursor is `undefined`. */
+  async searchJobs(filter: JobFilter = {}, options: SearchOptions = {}): Promise<SearchPage> {
+    const context = this.#context.requireOpen();
+    return await searchJobs(context, filter, options);
+  }
+
+  /** Like {@link listIds}, but returns jobs. Omits jobs deleted during the read. */
+  async listJobs(
+    state: ListedState,
+    options: PageOptions = {},
+  ): Promise<{ readonly jobs: StoredJobOf<Payloads>[]; readonly cursor: string | undefined }> {
+    const { ids, cursor } = await this.listIds(state, options);
+    const jobs = await readJobs(this.#context, ids);
+    return { jobs: jobs as unknown as StoredJobOf<Payloads>[], cursor };
+  }
+
+  /**
+   * Returns a page of IDs and the next cursor. A job that does not move is listed exactly once. Active jobs move on
+   * lease renewal and may appear twice.
+   *
+   * @throws EchoMQError `unknown_state`, `invalid_option` (limit, cursor, from), `invalid_lane`.
+   */
+  async listIds(state: ListedState, options: PageOptions = {}): Promise<IdPage> {
+    const context = this.#context.requireOpen();
+    return await context.queries.listIds(state, options);
+  }
+
+  /**
+   * Returns jobs in the given states: `pending active scheduled awaiting_children dead completed`.
+   *
+   * The states are concatenated in order. `start` and `end` are inclusive indexes that span at most 1000 jobs. Each
+   * state is listed newest first, or in run order with `ascending`.
+   */
+  async getJobs(
+    states: ListedState | readonly ListedState[],
+    start = 0,
+    end?: number,
+    ascending = false,
+  ): Promise<StoredJobOf<Payloads>[]> {
+    const context = this.#context.requireOpen();
+    assertBoolean(ascending, "ascending");
+    const list = Array.isArray(states) ? (states as readonly ListedState[]) : [states as ListedState];
+    const page = await readJobPage(context, { states: list, start, end, ascending });
+    return page as unknown as StoredJobOf<Payloads>[];
+  }
+
+  /** Returns job counts by state at a bounded cost, however many lanes there are. Use it for polling. */
+  async getOverview(): Promise<QueueOverview> {
+    const context = this.#context.requireOpen();
+    return await readOverview(context.engine, context.jobs, context.queue);
+  }
+
+  /**
+   * Returns the named counts, by default all of `pending lanes active scheduled awaiting_children dead completed
+   * failed`. `pending` excludes jobs in `lanes`. `cancelled` and `failed_clean_ups` are subsets of `failed`, so the
+   * default result has them as properties that are not enumerable.
+   *
+   * @throws EchoMQError `unknown_state` with a suggested name.
+   */
+  async getJobCounts<Word extends CountName = CountName>(...words: readonly Word[]): Promise<Record<Word, number>> {
+    const context = this.#context.requireOpen();
+    if (words.length > 0) return await context.jobs.getCounts(context.queue, words);
+    const { cancelled, failed_clean_ups, ...counts } = await context.jobs.getCounts(context.queue, ALL_COUNT_WORDS);
+    const spellings = { scheduled: counts.schedule, awaiting_children: counts.awaiting };
+    return withAliases(counts, { ...spellings, cancelled, failed_clean_ups });
+  }
+
+  /** Returns how many workflows wait for code that matches their stored steps. Above 1,000, it is an estimate. */
+  async getBlockedCount(): Promise<number> {
+    const context = this.#context.requireOpen();
+    return await countBlockedJobs(context.engine, context.queue);
+  }
+
+  /** Returns the number of pending and scheduled jobs, including those in lanes. */
+  async count(): Promise<number> {
+    const { pending, lanes, schedule } = await this.getJobCounts("pending", "lanes", "schedule");
+    return pending + lanes + schedule;
+  }
+
+  /**
+   * Returns how many jobs workers could start now, for autoscaling. Jobs that a pause, limit or back-off holds back are
+   * not counted. Lanes beyond the next 500 are estimated from those, at up to one job each.
+   */
+  async getRunnableCount(): Promise<number> {
+    const context = this.#context.requireOpen();
+    return await countRunnable(context.engine, context.queue);
+  }
+
+  /**
+   * Returns how long the longest-waiting job has been ready, in ms by server time, or `undefined` if none is waiting.
+   * Delays, backoff and waiting for children do not count. Samples the first 64 priorities of the queue or lane.
+   */
+  async oldestPendingAge(options: { readonly lane?: string } = {}): Promise<number | undefined> {
+    const context = this.#context.requireOpen();
+    return await context.queries.oldestPendingAge(options);
+  }
+
+  /** Returns throughput, failures, and wait and run times for up to 8 days, in total and by job name. */
+  async getStats(options: StatsOptions = {}): Promise<QueueStats> {
+    const context = this.#context.requireOpen();
+    return await readStats(context.engine, context.queue, options);
+  }
+
+  /**
+   * Returns completed and dead counts for each of the last `minutes` (1 to 240, default 60), ending with the current
+   * minute.
+   */
+  async throughput(options: { readonly minutes?: number } = {}): Promise<MinuteCount[]> {
+    const context = this.#context.requireOpen();
+    return await context.queries.throughput(options);
+  }
+
+  /**
+   * Returns a page of lanes with jobs or settings, runnable lanes first in serving order. Pages may be short or empty:
+   * continue until there is no cursor.
+   *
+   * @throws EchoMQError `invalid_option` for a limit out of range or an invalid cursor.
+   */
+  async lanes(options: LanePageOptions = {}): Promise<LanePage> {
+    const context = this.#context.requireOpen();
+    return await readLanePage(context, options);
+  }
+
+  /**
+   * Returns the lanes with the most waiting jobs, the oldest next job or the most active jobs, and what holds each
+   * back. Above 1000 lanes, the first call builds an index, and later ones have a fixed cost.
+   *
+   * @throws EchoMQError `invalid_option`, `unknown_option`.
+   */
+  async topLanes(options: TopLanesOptions = {}): Promise<LaneStatus[]> {
+    const context = this.#context.requireOpen();
+    return await readTopLanes(context.engine, context.queue, options);
+  }
+
+  /**
+   * Returns up to 100 limiters that the queue's jobs wait for, one entry per key, the longest line first. The first ten
+   * also say who holds their permits.
+   */
+  async limiters(): Promise<QueueLimiter[]> {
+    const context = this.#context.requireOpen();
+    return await readQueueLimiters(context.engine, context.queue);
+  }
+
+  /** Returns up to 1000 workers, most recently seen first. A killed worker stays listed for ten heartbeats. */
+  async workers(): Promise<WorkerInfo[]> {
+    const context = this.#context.requireOpen();
+    return await readWorkers({ engine: context.engine, keys: context.keys });
+  }
+
+  /**
+   * Returns all registered queue names in byte order. With `scan`, or if the registry is empty, also scans the keyspace
+   * for queues created by other clients.
+   */
+  async queues(options: QueueNamesOptions = {}): Promise<string[]> {
+    const context = this.#context.requireOpen();
+    return await context.queries.queues(options);
+  }
+
+  // Pausing, bulk changes and repair.
+
+  /**
+   * Pauses the queue on all workers until you resume it. Running jobs finish. After this resolves, each worker starts
+   * at most `concurrency` jobs that it had already claimed.
+   */
+  async pause(): Promise<void> {
+    const context = this.#context.requireOpen();
+    await context.operator.pause();
+  }
+
+  /** Resumes the queue. */
+  async resume(): Promise<void> {
+    const context = this.#context.requireOpen();
+    await context.jobs.resume(context.queue);
+  }
+
+  /** Returns whether any client has paused the queue. */
+  async isPaused(): Promise<boolean> {
+    const context = this.#context.requireOpen();
+    return await context.jobs.isPaused(context.queue);
+  }
+
+  /**
+   * Pauses a worker by its `id` from {@link workers}. It requeues prefetched jobs and finishes running ones.
+   * Takes effect immediately, or without pub/sub within two heartbeats (five if fully busy). The pause survives outages
+   * of up to an hour and ends with the worker. Returns `unchanged` if already paused, `gone` if not listed.
+   */
+  async pauseWorker(id: string): Promise<"ok" | "unchanged" | "gone"> {
+    const context = this.#context.requireOpen();
+    assertWorkerId(id);
+    return await context.jobs.pauseWorker(context.queue, id, true);
+  }
+
+  /** Resumes a worker paused by {@link pauseWorker}. */
+  async resumeWorker(id: string): Promise<"ok" | "unchanged" | "gone"> {
+    const context = this.#context.requireOpen();
+    assertWorkerId(id);
+    return await context.jobs.pauseWorker(context.queue, id, false);
+  }
+
+  /**
+   * Requeues the dead jobs that match a filter and returns the count. It skips cancelled workflows, failed clean-ups
+   * and workflows that may have rolled back by hand, as well as their parents and children. It also skips jobs whose
+   * messages could be handled out of order; see `onSkip`.
+   */
+  async retryJobs(filter: JobFilter, options: RetryJobsOptions = {}): Promise<number> {
+    const context = this.#context.requireOpen();
+    return await applyToJobs(context, "retryJobs", { filter, options });
+  }
+
+  /**
+   * Requeues dead jobs in batches of 100, resets their retry counts and returns the number requeued. Stops at the
+   * number that were dead when it started. Skips the same jobs as {@link retryJobs}.
+   */
+  async retryDead(options: RetryDeadOptions = {}): Promise<number> {
+    const context = this.#context.requireOpen();
+    return await retryDead(context, options);
+  }
+
+  /** Makes the scheduled jobs that match a filter ready and returns the count. */
+  async promoteJobs(filter: JobFilter, options: BulkOptions = {}): Promise<number> {
+    const context = this.#context.requireOpen();
+    return await applyToJobs(context, "promoteJobs", { filter, options });
+  }
+
+  /**
+   * Cancels the unfinished jobs that match a filter, each as `cancel` does, and returns the count. A job that changes
+   * state meanwhile is neither missed nor counted twice. It does not wait for clean-ups, and skips the jobs that are
+   * already cancelled or cleaning up.
+   *
+   * @throws EchoMQError `invalid_option` for a filter without a condition, or with one that is `undefined` or empty.
+   * @example
+   * await queue.cancelJobs({ lane: "tenant-7" }, { reason: "account closed" });
+   */
+  async cancelJobs(filter: JobFilter, options: CancelJobsOptions = {}): Promise<number> {
+    const context = this.#context.requireOpen();
+    return await cancelJobs(context, filter, options);
+  }
+
+  /**
+   * Removes the jobs that match a filter and returns the count. `state` is required and cannot be `active`.
+   *
+   * @throws EchoMQError `invalid_option` for a lane, ID, name or search text that is present, but `undefined` or empty.
+   */
+  async removeJobs(filter: JobFilter, options: BulkOptions = {}): Promise<number> {
+    const context = this.#context.requireOpen();
+    return await applyToJobs(context, "removeJobs", { filter, options });
+  }
+
+  /**
+   * Removes up to `limit` unlocked jobs that have been in a state longer than `olderThan`. Returns the count.
+   *
+   * @throws EchoMQError `unknown_state`, `invalid_option`, `invalid_lane`, before anything is removed.
+   */
+  async clean(options: CleanOptions): Promise<number> {
+    const context = this.#context.requireOpen();
+    return await cleanJobs(context, options);
+  }
+
+  /**
+   * Removes pending jobs and returns the count. Set `lanes` or `schedule` to include those jobs. Other jobs, pauses and
+   * limits are unaffected.
+   */
+  async drain(options: DrainOptions = {}): Promise<number> {
+    const context = this.#context.requireOpen();
+    return await drainQueue(context, options);
+  }
+
+  /**
+   * Deletes the queue and all its keys. Stop producers first, or new jobs may survive.
+   *
+   * The queue must be paused with no active jobs. `force` pauses it and deletes active jobs, whose handlers lose their
+   * leases. After a connection error the queue stays paused: call this again.
+   *
+   * @throws EchoMQError `not_paused` or `jobs_active`; nothing is changed then.
+   */
+  async obliterate(options: ObliterateOptions = {}): Promise<void> {
+    const context = this.#context.requireOpen();
+    await context.operator.obliterate(options);
+    context.adder.forgetName();
+  }
+
+  /**
+   * Reports inconsistencies in the queue's keys, and fixes them with `repair`. Safe while workers run: each repair
+   * rechecks atomically. Reads at most 1000 members at a time.
+   *
+   * @throws EchoMQError `unknown_option` or `invalid_option`, before anything is read.
+   * @example
+   * const { isClean, findings } = await queue.doctor();
+   * for (const { code, key, detail, repair } of findings) console.log(code, key, detail, repair);
+   */
+  async doctor(options: DoctorOptions = {}): Promise<DoctorReport> {
+    const context = this.#context.requireOpen();
+    return await inspectQueue(context.engine, context.queue, inspectOptions(options));
+  }
+
+  // Settings that the server stores: limits, retention, events and order.
+
+  /**
+   * Sets global `concurrency`, the `rate` limit and rate limits per job name (`names`), and for tenants the defaults of
+   * all `lanes`, a backlog cap (`maxWaiting`) and `fairness`. They apply from the next claim or add. Omitted limits are
+   * unchanged; `null` removes one. A limited job keeps its position and uses no attempt.
+   *
+   * @throws EchoMQError `invalid_limit`, `invalid_rate`, `invalid_lane`, `unknown_option`, `invalid_option`, `full`.
+   * @example
+   * await queue.setLimits({ concurrency: 10, rate: { max: 100, duration: "1s" } });
+   */
+  async setLimits(change: LimitsChange): Promise<void> {
+    await setQueueLimits(this.#context.requireOpen(), change);
+  }
+
+  /** Returns the queue's current limits. Use `lane(name)` for lane limits. */
+  async limits(): Promise<QueueLimits> {
+    const context = this.#context.requireOpen();
+    return await readQueueLimits(context);
+  }
+
+  /**
+   * Returns a handle to configure and inspect a lane, without contacting the server.
+   *
+   * @throws EchoMQError `invalid_lane` for an invalid name.
+   */
+  lane(name: string): Lane {
+    assertLane(name);
+    const context = this.#context;
+    const { engine, logger, lanes, queue } = context;
+    const drain = (options: DrainOptions) => drainLane(context, name, options);
+    return new Lane(name, { engine, logger, lanes, queue, drain, assertOpen: () => void context.requireOpen() });
+  }
+
+  /**
+   * Sets the retention of completed jobs, used when the job, `defaultJobOptions` and the worker set none. `null` clears
+   * it, so none are kept. Excess jobs are deleted ten per completion, or by `clean`. `age` applies only to future
+   * completions.
+   *
+   * @throws EchoMQError `invalid_option`, `unknown_option`, `shared_mode`.
+   * @example
+   * await queue.setRetention({ removeOnComplete: { count: 1000, age: "1d" } });
+   */
+  async setRetention(change: RetentionChange): Promise<void> {
+    const context = this.#context.requireOpen();
+    await setQueueRetention(context, change);
+    warnOfBareAge(change, context.logger);
+  }
+
+  /** Returns the queue's retention setting; see {@link setRetention}. */
+  async retention(): Promise<QueueRetention> {
+    const context = this.#context.requireOpen();
+    return await readQueueRetention(context);
+  }
+
+  /**
+   * Stores events in the bounded `events` stream, which you can read with `EventStream` or `StreamConsumer`. `null`
+   * stops storing; existing events stay until trimmed.
+   *
+   * @throws EchoMQError `invalid_option`, `unknown_option`, `shared_mode`.
+   * @example
+   * await queue.keepEvents({ maxBytes: 10_000_000, maxAge: "7d" });
+   */
+  async keepEvents(keeping: EventKeeping | null): Promise<void> {
+    const context = this.#context.requireOpen();
+    await setEventKeeping(context, keeping);
+  }
+
+  /** Returns the event retention limits, or `undefined` if events are not stored. */
+  async keptEvents(): Promise<EventKeeping | undefined> {
+    const context = this.#context.requireOpen();
+    return await readEventKeeping(context);
+  }
+
+  /**
+   * Sets the order within each priority for all producers and workers: `id` (the default), `fifo` (arrival at the
+   * server) or `lifo` (newest first). With the last two, retried and reprioritised jobs go to the back. Jobs that
+   * already wait keep their order.
+   *
+   * @throws EchoMQError `invalid_option`, `shared_mode`, `unsupported`.
+   */
+  async setOrder(order: QueueOrder): Promise<void> {
+    const context = this.#context.requireOpen();
+    await setQueueOrder(context, order);
+  }
+
+  /** Returns the order within each priority; see {@link setOrder}. */
+  async order(): Promise<QueueOrder> {
+    const context = this.#context.requireOpen();
+    return await readQueueOrder(context);
+  }
+
+  // Job schedulers.
+
+  /**
+   * Creates or updates a scheduler. A worker creates one job per occurrence, by server time. Repeating the same call
+   * changes nothing, so it is safe at startup. Changes apply from the next occurrence.
+   *
+   * @param id 1 to 256 bytes; the name of the scheduler, not of its jobs.
+   * @param repeat the schedule: `every` or `pattern`, with `tz`, `startDate`, `endDate`, `limit` and others.
+   * @param template the job template: `name` (default: the id), `data`, `opts` as in `add`.
+   * @throws EchoMQError `invalid_name`, `invalid_schedule`, `invalid_pattern`, `invalid_time_zone`, `end_before_start`,
+   *   `never_occurs`, `invalid_option`, `unknown_option`, `invalid_payload`, `payload_too_large`, `shared_mode`,
+   *   `full`, `closed`; nothing is written.
+   * @example
+   * await queue.upsertJobScheduler("report", { pattern: "0 6 * * 1-5", tz: "Europe/Berlin" }, { name: "report" });
+   */
+  async upsertJobScheduler<Name extends keyof Payloads & string>(
+    id: string,
+    repeat: RepeatOptions,
+    template?: SchedulerTemplate<Name, Payloads[Name]>,
+  ): Promise<JobScheduler> {
+    const context = this.#context.requireOpen();
+    return await context.schedulers.upsert(id, repeat, template);
+  }
+
+  /** Returns a scheduler, or `undefined` if it does not exist. */
+  async getJobScheduler(id: string): Promise<JobScheduler | undefined> {
+    const context = this.#context.requireOpen();
+    return await context.schedulers.get(id);
+  }
+
+  /**
+   * Returns a page of schedulers by next occurrence, ended ones last. One that fires while you page may appear twice.
+   *
+   * @throws EchoMQError `invalid_option` for a limit out of range or an invalid cursor.
+   */
+  async getJobSchedulers(options: SchedulerPageOptions = {}): Promise<SchedulerPage> {
+    const context = this.#context.requireOpen();
+    return await context.schedulers.list(options);
+  }
+
+  /** Removes a scheduler, but not its jobs. Returns whether it existed. */
+  async removeJobScheduler(id: string): Promise<boolean> {
+    const context = this.#context.requireOpen();
+    return await context.schedulers.removeJobScheduler(id);
+  }
+
+  /** Creates a scheduler's job now. Respects `overlap`; does not affect `limit` or the next occurrence. */
+  async runJobScheduler(id: string): Promise<RunNowResult> {
+    const context = this.#context.requireOpen();
+    return await context.schedulers.runJobScheduler(id);
+  }
+
+  /** Returns up to `count` (1 to 1000, default 10) upcoming occurrences; none for an ended or missing scheduler. */
+  async previewJobScheduler(id: string, count?: number): Promise<Date[]> {
+    const context = this.#context.requireOpen();
+    return await context.schedulers.previewJobScheduler(id, count);
+  }
+
+  /** Skips the next occurrence and returns its time, or `undefined` if there is none. */
+  async skipJobScheduler(id: string): Promise<Date | undefined> {
+    const context = this.#context.requireOpen();
+    return await context.schedulers.skipJobScheduler(id);
+  }
+
+  /** Stops a scheduler from adding jobs until you resume it, even if it is upserted. Returns whether it exists. */
+  async pauseJobScheduler(id: string): Promise<boolean> {
+    const context = this.#context.requireOpen();
+    return await context.schedulers.pauseJobScheduler(id);
+  }
+
+  /** Resumes a scheduler, without the occurrences that passed during the pause. Returns whether it exists. */
+  async resumeJobScheduler(id: string): Promise<boolean> {
+    const context = this.#context.requireOpen();
+    return await context.schedulers.resumeJobScheduler(id);
+  }
+
+  // Connection, events and closing.
 
   /** Resolves when the connection is ready. Rejects if it fails permanently. */
   waitUntilReady(): Promise<void> {
@@ -112,4 +989,16 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
       this.#context.reporter.events.emit("closed");
     }
   }
+}
+
+/** Returns how many log lines the job keeps. */
+async function keepLogsOf({ engine, keys }: QueueContext, id: string): Promise<number> {
+  const opts = await engine.command(["HGET", keys.row(id), "opts"]);
+  return readOverrides(typeof opts === "string" ? textOf(opts) : "").keepLogs ?? KEEP_LOGS_DEFAULT;
+}
+
+/** Narrows the reply of a command sent without a fencing token, which cannot be stale. */
+function unfenced<CommandReply extends string>(reply: CommandReply): Exclude<CommandReply, "stale"> {
+  if (reply !== "stale") return reply as Exclude<CommandReply, "stale">;
+  throw new EchoMQError("internal", "The server reported a stale token, but no token was sent");
 }
