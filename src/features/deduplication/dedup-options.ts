@@ -75,17 +75,6 @@ export interface UniqueOptions {
   readonly concurrencyKey?: string;
 }
 
-/** The names of {@link UniqueOptions}. */
-export const UNIQUENESS_OPTIONS = [
-  "deduplication",
-  "debounce",
-  "jobId",
-  "replaceFinished",
-  "idempotencyKey",
-  "idempotencyKeyTTL",
-  "concurrencyKey",
-] as const satisfies readonly (keyof UniqueOptions)[];
-
 /** Deduplication options encoded for `ADMIT`. */
 export interface UniquenessPlan {
   /** Shape letters and their values in order, excluding lane and delay. */

@@ -27,11 +27,11 @@ import { quote } from "../../protocol/quote.ts";
 import { WIRE_VERSION } from "../../protocol/wire-version.ts";
 import { checkedLifo } from "../command/queue-order.ts";
 import { assertKeptByAll, checkedRetention, type Retention, storedRetention } from "../command/retention-policy.ts";
-import { UNIQUENESS_OPTIONS, type UniqueOptions, uniquenessPlan } from "../deduplication/dedup-options.ts";
+import { type UniqueOptions, uniquenessPlan } from "../deduplication/dedup-options.ts";
 import { warnOfBareAge } from "../retention/bare-age-warning.ts";
 import { checkedBackoff, type JobBackoff, storedBackoff } from "../retry/backoff.ts";
 import { deadlineMs } from "./job-deadline.ts";
-import { keepResultMs } from "./stored-options.ts";
+import { checkedCount, keepResultMs } from "./stored-options.ts";
 import { warnOfTimestamp } from "./timestamp-warning.ts";
 
 /** Job options that can also be queue defaults. */
@@ -110,37 +110,61 @@ export interface JobPlan {
   readonly retryMs: number;
 }
 
-/** The names of {@link SharedJobOptions}. */
-export const SHARED_OPTIONS = [
-  "priority",
-  "lifo",
-  "delay",
-  "attempts",
-  "backoff",
-  "timeout",
-  "expireIn",
-  "ttl",
-  "deadline",
-  "cost",
-  "lane",
-  "sizeLimit",
-  "keepLogs",
-  "removeOnComplete",
-  "removeOnFail",
-  "keepResult",
-] as const satisfies readonly (keyof SharedJobOptions)[];
+/** One option's row in {@link JOB_OPTIONS}. */
+interface OptionRow<Name extends keyof JobOptions> {
+  /** Whether the option can also be a queue default, which is so if {@link SharedJobOptions} declares it. */
+  readonly canBeDefault: Name extends keyof SharedJobOptions ? true : false;
+  /**
+   * For an option that is stored under its own name in the job's `opts` field: a function that validates a value and
+   * returns the JSON value to store. Otherwise `"planOf"`, the function below that must encode it.
+   */
+  readonly encode: ((value: NonNullable<JobOptions[Name]>) => unknown) | "planOf";
+}
 
-/** The options stored for the worker. */
-const OVERRIDES = [
-  "attempts",
-  "backoff",
-  "timeout",
-  "deadline",
-  "keepLogs",
-  "removeOnComplete",
-  "removeOnFail",
-  "keepResult",
-] as const satisfies readonly (keyof SharedJobOptions)[];
+/**
+ * Every job option. The type requires a row for each member of {@link JobOptions}, and the lists of accepted and stored
+ * options are derived from it. Places that cannot derive theirs are compared with it by test/tidy/job-options.test.ts.
+ *
+ * The order of the rows is the order of the members of `opts`, so add new rows at the end.
+ */
+export const JOB_OPTIONS: { readonly [Name in keyof Required<JobOptions>]: OptionRow<Name> } = {
+  id: { canBeDefault: false, encode: "planOf" },
+  retryOnDisconnect: { canBeDefault: false, encode: "planOf" },
+  deduplication: { canBeDefault: false, encode: "planOf" },
+  debounce: { canBeDefault: false, encode: "planOf" },
+  jobId: { canBeDefault: false, encode: "planOf" },
+  replaceFinished: { canBeDefault: false, encode: "planOf" },
+  idempotencyKey: { canBeDefault: false, encode: "planOf" },
+  idempotencyKeyTTL: { canBeDefault: false, encode: "planOf" },
+  concurrencyKey: { canBeDefault: false, encode: "planOf" },
+  priority: { canBeDefault: true, encode: "planOf" },
+  lifo: { canBeDefault: true, encode: "planOf" },
+  delay: { canBeDefault: true, encode: "planOf" },
+  attempts: { canBeDefault: true, encode: (value) => checkedCount(value, "attempts", ATTEMPTS_MAX) },
+  backoff: { canBeDefault: true, encode: (value) => storedBackoff(checkedBackoff(value)) },
+  timeout: { canBeDefault: true, encode: (value) => durationMs(value, "timeout") },
+  expireIn: { canBeDefault: true, encode: "planOf" },
+  ttl: { canBeDefault: true, encode: "planOf" },
+  deadline: { canBeDefault: true, encode: deadlineMs },
+  cost: { canBeDefault: true, encode: "planOf" },
+  lane: { canBeDefault: true, encode: "planOf" },
+  sizeLimit: { canBeDefault: true, encode: "planOf" },
+  keepLogs: { canBeDefault: true, encode: (value) => checkedCount(value, "keepLogs", KEEP_LOGS_MAX) },
+  removeOnComplete: { canBeDefault: true, encode: (value) => encodeRetention(value, "removeOnComplete") },
+  removeOnFail: { canBeDefault: true, encode: (value) => encodeRetention(value, "removeOnFail") },
+  keepResult: { canBeDefault: true, encode: keepResultMs },
+};
+
+const OPTION_NAMES = Object.keys(JOB_OPTIONS) as (keyof JobOptions)[];
+
+/** The names of {@link SharedJobOptions}. */
+export const SHARED_OPTIONS: readonly string[] = OPTION_NAMES.filter((name) => JOB_OPTIONS[name].canBeDefault);
+
+/** The options that are stored in `opts`, with their encoders. */
+const STORED_OPTIONS = OPTION_NAMES.flatMap((name) => {
+  const { encode } = JOB_OPTIONS[name];
+  return encode === "planOf" ? [] : [{ name, encode: encode as (value: unknown) => unknown }];
+});
 
 const CHILD_ONLY = "it applies only to children in a flow, see FlowProducer";
 const FOREIGN: Readonly<Record<string, string>> = {
@@ -178,18 +202,18 @@ const FOREIGN: Readonly<Record<string, string>> = {
   retentionSeconds: "use expireIn to limit waiting time",
 };
 
-const JOB_TABLE = {
-  owner: "add",
-  known: ["id", "retryOnDisconnect", ...UNIQUENESS_OPTIONS, ...SHARED_OPTIONS],
-  foreign: FOREIGN,
-};
+const JOB_TABLE = { owner: "add", known: OPTION_NAMES, foreign: FOREIGN };
 const DEFAULTS_TABLE = {
   owner: "defaultJobOptions",
   known: SHARED_OPTIONS,
   foreign: {
     ...FOREIGN,
-    id: "it belongs to one job: pass it to add",
-    ...Object.fromEntries(UNIQUENESS_OPTIONS.map((name) => [name, "it belongs to one job: pass it to add"])),
+    ...Object.fromEntries(
+      OPTION_NAMES.filter((name) => !JOB_OPTIONS[name].canBeDefault).map((name) => [
+        name,
+        "it belongs to one job: pass it to add",
+      ]),
+    ),
     retryOnDisconnect: "set it on the Queue, or pass it to add",
   },
 };
@@ -353,28 +377,22 @@ function assertJobId(id: unknown): asserts id is string {
   }
 }
 
-/** Encodes worker overrides and the delay as JSON; empty if there are none. */
+/** Returns the job's `opts` field as JSON, or an empty string if there is nothing to store. */
 function storedOverrides(options: JobOptions, dueInMs: number, isExclusive: boolean): string {
-  const { attempts, backoff, timeout, keepLogs, removeOnComplete, removeOnFail, keepResult, jobId } = options;
-  if (dueInMs === 0 && jobId === undefined && !isExclusive && OVERRIDES.every((name) => options[name] === undefined))
-    return "";
-  if (attempts !== undefined) assertWhole(attempts, "attempts", { min: 1, max: ATTEMPTS_MAX });
-  if (keepLogs !== undefined) assertWhole(keepLogs, "keepLogs", { min: 1, max: KEEP_LOGS_MAX });
-  const completed = checkedRetention(removeOnComplete, "removeOnComplete");
-  const dead = checkedRetention(removeOnFail, "removeOnFail");
-  return JSON.stringify({
-    attempts,
-    backoff: backoff === undefined ? undefined : storedBackoff(checkedBackoff(backoff)),
-    timeout: timeout === undefined ? undefined : durationMs(timeout, "timeout"),
-    deadline: deadlineMs(options.deadline),
-    keepLogs,
-    removeOnComplete: completed === undefined ? undefined : storedRetention(completed),
-    removeOnFail: dead === undefined ? undefined : storedRetention(dead),
-    keepResult: keepResult === undefined ? undefined : keepResultMs(keepResult),
-    delay: dueInMs === 0 ? undefined : dueInMs,
-    // A claim returns `opts` but not `alias`, so this is how the handler learns it.
-    jobId: jobId === undefined ? undefined : String(jobId),
-    // Transitions look for this text.
-    exclusive: isExclusive ? 1 : undefined,
-  });
+  const stored: Record<string, unknown> = {};
+  for (const { name, encode } of STORED_OPTIONS) {
+    if (options[name] !== undefined) stored[name] = encode(options[name]);
+  }
+  if (dueInMs !== 0) stored.delay = dueInMs;
+  // A claim returns `opts` but not `alias`, so this is how the handler learns it.
+  if (options.jobId !== undefined) stored.jobId = String(options.jobId);
+  // Transitions look for this text.
+  if (isExclusive) stored.exclusive = 1;
+  const json = JSON.stringify(stored);
+  return json === "{}" ? "" : json;
+}
+
+function encodeRetention(value: Retention, option: string): unknown {
+  const keep = checkedRetention(value, option);
+  return keep === undefined ? undefined : storedRetention(keep);
 }

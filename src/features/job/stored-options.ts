@@ -86,10 +86,10 @@ export function readOverrides(opts: string, onInvalid: (error: unknown) => void 
     stored as StoredOptions & Readonly<Record<"trace" | "repeat" | "slot" | "runsIf" | "mailbox", unknown>>;
   const { trace, repeat, slot, runsIf, mailbox } = own;
   return {
-    ...readable("attempts", () => whole(attempts, "attempts", ATTEMPTS_MAX)),
+    ...readable("attempts", () => checkedCount(attempts, "attempts", ATTEMPTS_MAX)),
     ...readable("backoff", () => (backoff === undefined ? undefined : checkedBackoff(backoff))),
     ...readable("timeoutMs", () => (timeout === undefined ? undefined : durationMs(timeout, "timeout"))),
-    ...readable("keepLogs", () => whole(keepLogs, "keepLogs", KEEP_LOGS_MAX)),
+    ...readable("keepLogs", () => checkedCount(keepLogs, "keepLogs", KEEP_LOGS_MAX)),
     ...readable("keepCompleted", () => checkedRetention(removeOnComplete, "removeOnComplete")),
     ...readable("keepDead", () => checkedRetention(removeOnFail, "removeOnFail")),
     ...readable("keepResultMs", () => (keepResult === undefined ? undefined : keepResultMs(keepResult))),
@@ -111,7 +111,8 @@ function occurrenceOf(repeat: unknown, slot: unknown): Occurrence | undefined {
   return { schedulerId: repeat, slotMs: slot };
 }
 
-function whole(value: number | undefined, name: string, max: number): number | undefined {
+/** Returns a count from 1 to `max`, or `undefined` if there is none. Throws `invalid_option`. */
+export function checkedCount(value: number | undefined, name: string, max: number): number | undefined {
   if (value !== undefined) assertWhole(value, name, { min: 1, max });
   return value;
 }

@@ -2,8 +2,8 @@
 /**
  * The producer API: adds, reads and manages jobs. `Queue` adds a connection to this class.
  *
- * The class is a facade. Its state and collaborators are in `QueueContext`, and each method checks that the queue is open
- * and delegates to a feature. Keep it that way: logic for a new method belongs in the folder of its feature.
+ * The class is a facade. Its state and collaborators are in `QueueContext`, and each method checks that the queue is
+ * open and delegates to a feature. Keep it that way: logic for a new method belongs in the folder of its feature.
  *
  * Input is validated before any write. Expected outcomes (duplicate, gone, locked) are returned, not thrown.
  */
