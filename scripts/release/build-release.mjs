@@ -12,6 +12,7 @@ export const COMMITS = {
   "0.2.0": "775779a4c60ba5389f609ddba0667ef2d71d522f",
   "0.3.0": "149746c498299f1f8f56a7b942ca5d803a476c1c",
   "0.4.0": "1fbc6a556d8a3bb95ac56554b1e3cdc2fd4156a8",
+  "0.5.0": "a1b5df072317c4461ae9176ebf5807797919ecce",
 };
 
 const root = fileURLToPath(new URL("../..", import.meta.url));

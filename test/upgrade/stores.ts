@@ -10,6 +10,7 @@ import { expectReadable, expectRunnable, listKeys, writeSample } from "./sample-
 import { expectOrdersFinish, writeOrders } from "./sample-orders.ts";
 import { expectRecordsUsable, writeRecords } from "./sample-records.ts";
 import { expectTenantsRun, writeTenants } from "./sample-tenants.ts";
+import { expectVersionsFinish, writeVersions } from "./sample-versions.ts";
 import { expectWorkflowsFinish, writeWorkflows } from "./sample-workflows.ts";
 
 /** The data that later releases added to the sample. */
@@ -18,6 +19,7 @@ const ADDITIONS = [
   { since: "0.3.0", write: writeWorkflows, expectUsable: expectWorkflowsFinish },
   { since: "0.3.0", write: writeTenants, expectUsable: expectTenantsRun },
   { since: "0.4.0", write: writeOrders, expectUsable: expectOrdersFinish },
+  { since: "0.5.0", write: writeVersions, expectUsable: expectVersionsFinish },
 ] as const;
 
 function additionsOf(release: Release) {
