@@ -159,14 +159,14 @@ describe(`beside release ${LATEST_RELEASE}`, () => {
     const { url } = await SERVERS[server]();
     await writeWorkflows(first, url);
     await expectWorkflowsFinish(second, url);
-    await writeOrders(first, url, by === "old");
-    await expectOrdersFinish(second, url, by === "old");
+    await writeOrders(first, url);
+    await expectOrdersFinish(second, url);
     await writeTenants(first, url);
     await expectTenantsRun(second, url);
   });
 
   it("new clients refuse the serve of an earlier release", async () => {
-    const { url } = await startServe(await releasedBuild("0.3.0"));
+    const { url } = await startServe(await releasedBuild("0.4.0"));
     const queue = closing(new current.api.Queue("mail", { connection: url }));
     await expect(queue.add("welcome", 1)).rejects.toMatchObject({ code: "unsuitable_server" });
   });

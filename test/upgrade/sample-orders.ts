@@ -85,8 +85,7 @@ async function afterCharge(name: string, { step, output }: Context): Promise<unk
   }
 }
 
-/** Without `hasAddedStep`, the two cancelled jobs get no dry run, which only 0.4.0 has. */
-export function writeOrders(build: Build, connection: string, hasAddedStep = true): Promise<void> {
+export function writeOrders(build: Build, connection: string): Promise<void> {
   return withoutStackTraces(async () => {
     const queue = new build.api.Queue("orders", { connection });
     for (const name of NAMES.filter((one) => one !== "cart")) {
@@ -103,7 +102,7 @@ export function writeOrders(build: Build, connection: string, hasAddedStep = tru
     await untilIdle(queue, ran, 13);
     await worker.close();
     for (const name of REDEPLOYED) expect(await queue.cancel(name, "changed my mind")).toBe("marked");
-    if (hasAddedStep) await interruptDryRuns(build, connection, queue);
+    await interruptDryRuns(build, connection, queue);
     await prolongOutput(build, connection);
     expect(await statesOf(queue, NAMES)).toEqual(LEFT);
     await queue.close();
@@ -133,7 +132,7 @@ async function prolongOutput({ api, testing }: Build, connection: string): Promi
 }
 
 /** Checks that each workflow continues where it was, and that every job that dies is refunded once. */
-export async function expectOrdersFinish(build: Build, connection: string, hasAddedStep = true): Promise<void> {
+export async function expectOrdersFinish(build: Build, connection: string): Promise<void> {
   const queue = closing(new build.api.Queue("orders", { connection }));
   expect(await statesOf(queue, NAMES)).toEqual(LEFT);
   expect(await queue.getJob("unclean")).toMatchObject({ cleanUp: "failed" });
@@ -145,7 +144,7 @@ export async function expectOrdersFinish(build: Build, connection: string, hasAd
   const completing = ["racing", "raced", "streaming", "deadline", "cart"];
   for (const name of [...completing, "cart"]) expect(await queue.send(name, "go", 2)).toBe("sent");
   await queue.resume();
-  const { worker, ran } = startWorker(build, connection, { hasAddedStep });
+  const { worker, ran } = startWorker(build, connection, { hasAddedStep: true });
   const finished = Object.fromEntries(NAMES.map((name) => [name, completing.includes(name) ? "completed" : "dead"]));
   await expect.poll(() => statesOf(queue, NAMES), PATIENCE).toEqual(finished);
   await worker.close();

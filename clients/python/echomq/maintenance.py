@@ -36,15 +36,9 @@ def maintain(connection: Connection) -> bool:
 def _sweep(connection: Connection) -> bool:
     """Returns whether flow signals await delivery."""
     for _ in range(SWEEPS_MAX):
-        try:
-            reply = connection.call(
-                "job/sweep", CRASH_LIMIT, JOBS_PER_SWEEP, DEAD_KEPT, 0, 0, 0, "upkeep", "deadlines", "deaths"
-            )
-        except ResponseError as error:
-            # The module and the server of release 0.4 do not report deaths.
-            if "wrong number of arguments" not in str(error):
-                raise
-            return bool(connection.call("job/maintain"))
+        reply = connection.call(
+            "job/sweep", CRASH_LIMIT, JOBS_PER_SWEEP, DEAD_KEPT, 0, 0, 0, "upkeep", "deadlines", "deaths"
+        )
         recovered, crashed, aged, dropped, _, _, timed, has_signals, *_, deaths = reply
         for job_id, reason, message, *_ in deaths:
             headline = message.decode(errors="replace").partition("\n")[0]

@@ -16,10 +16,7 @@ export interface Position {
 
 const CURSOR = /^([0-9a-z]{0,16})-(\d{1,15})(-end)?$/;
 
-/**
- * A cursor's number is the checksum times this, plus the length. Release 0.4.0 takes that for a place beyond the end,
- * and starts again with a reset.
- */
+/** A cursor's number is the checksum times this, plus the length. */
 const CHECKSUM_UNIT = 10_000_000;
 /** An entry starts with the size of all chunks so far, so its first bytes are enough to tell it from another. */
 const CHECKED_BYTES_MAX = 128;

@@ -113,11 +113,7 @@ export class LineKeeper extends PeriodicService {
       hasRival: async (line) =>
         (await hasOtherTurns(engine, line, { base: keys.base, lane: bytesOf(attempt.job?.lane ?? "") })) ||
         (await isOutranked(line)),
-      // An outdated server cannot set a job aside.
-      takeWaitingSlot: (need) =>
-        Promise.resolve(
-          engine.outdatedServer !== undefined || this.#slots.take(attempt, Math.ceil(concurrency() / batchSize), need),
-        ),
+      takeWaitingSlot: (need) => Promise.resolve(this.#slots.take(attempt, Math.ceil(concurrency() / batchSize), need)),
       returnWaitingSlot: () => this.#slots.release(attempt),
       excuse: (ms) => {
         attempt.excusedMs += ms;

@@ -207,15 +207,12 @@ export class StepCommands {
     return await this.#release("SRESET", payload === undefined ? [String(token)] : [String(token), payload]);
   }
 
-  /** Returns 0, the ms to wait, or -1 if the lease is lost. An outdated server charges nothing. */
+  /** Returns 0, the ms to wait, or -1 if the lease is lost. */
   async chargeRetry(token: number): Promise<number> {
-    if (this.#engine.outdatedServer !== undefined) return 0;
     return Number(await this.#engine.act("SCHARGE", [this.#row, this.#base], [this.#id, String(token)]));
   }
 
-  /** An outdated server records nothing. */
   async noteRunning(token: number, note: Bytes): Promise<void> {
-    if (this.#engine.outdatedServer !== undefined) return;
     await this.#engine.act("SNOTE", [this.#row, this.#base], [this.#id, String(token), note]);
   }
 

@@ -13,12 +13,12 @@ import type { Operation } from "./pending-call.ts";
 
 /** The latest release, and its reply to `EMQ.REVISION`. */
 export const RELEASED: { readonly version: OutdatedRelease; readonly revision: string } = {
-  version: "0.4.0",
-  revision: "a19acc4e81b264aa",
+  version: "0.5.0",
+  revision: "75c8ad6c966869b2",
 };
 
 /** The revisions of the releases before it, whose servers are refused. Release 0.1.0 does not know `EMQ.REVISION`. */
-export const UNSUPPORTED_REVISIONS: readonly unknown[] = ["9ea59f2bf9b0d632", "062a20470df3ae48"];
+export const UNSUPPORTED_REVISIONS: readonly unknown[] = ["9ea59f2bf9b0d632", "062a20470df3ae48", "a19acc4e81b264aa"];
 
 /**
  * Returns the arguments in their released form, or the parts of the operation to replace, or `undefined` if the call
@@ -29,12 +29,6 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 /** How to turn each changed command into its released form. */
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
-  LINEJOIN: (args) => args.slice(0, 7),
-  SREAD: (args) => args.slice(0, 1),
-  SREWIND: (args) => (args[1] === "blocked" ? undefined : args),
-  SSEND: (args) => (args.length > 5 ? undefined : args),
-  SSTART: (args) => (args[3]?.includes("dt") ? undefined : args),
-  SWEEP: (args) => args.slice(0, 8),
 };
 
 /** Returns the operation as the latest release accepts it, or `undefined` if it has no such form. */
