@@ -5,6 +5,7 @@
 import { EchoMQError } from "../../protocol/errors.ts";
 import { RunningStep } from "../steps/execution/running-step.ts";
 import { counterOf, type Journal } from "../steps/journal/journal.ts";
+import { FIELD } from "../steps/journal/journal-fields.ts";
 import { hasStale, isStale } from "../steps/journal/stale-steps.ts";
 import type { StepRun } from "../steps/replay/step-run.ts";
 import { handlerPart, stepPart } from "./output-entry.ts";
@@ -107,7 +108,7 @@ export class HandlerOutput {
 function finishedWork(journal: Journal | undefined): FinishedWork {
   const parts: string[] = [];
   const orders = new Set([0]);
-  const isDying = journal?.fields.has("dying") === true;
+  const isDying = journal?.fields.has(FIELD.dying) === true;
   let [lastOrder, isPast] = [0, isDying];
   for (const [name, { kind, order, lost }] of journal?.entries ?? []) {
     if (order !== undefined) parts.push(stepPart(name));
@@ -119,5 +120,5 @@ function finishedWork(journal: Journal | undefined): FinishedWork {
     // The code after an outcome that a manual retry has removed is not replayed.
     if (isDying || orders.has(order)) parts.push(handlerPart(order));
   }
-  return { parts, isStartingOver: journal?.entries.size === 0 && counterOf(journal, "epoch") > 0 };
+  return { parts, isStartingOver: journal?.entries.size === 0 && counterOf(journal, FIELD.epoch) > 0 };
 }

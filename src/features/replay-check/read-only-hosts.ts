@@ -5,6 +5,7 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { type Child, childResult, readResults } from "../flow/flow-children.ts";
 import type { Mismatch } from "../job/blocked-state.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
+import { FIELD } from "../steps/journal/journal-fields.ts";
 import { readOwnChildren, type StoredJournal } from "../steps/journal/step-commands.ts";
 import type { StepHost } from "../steps/step-host.ts";
 import { type ChildAccess, type ChildResult, nameOf } from "../worker/handler/children.ts";
@@ -72,7 +73,7 @@ export function readOnlyStepHost(
 ): StepHost {
   const { attempts, stopGraceMs, resultBytesMax } = source.settings;
   // This mark would make a mismatch wait a minute for the handler.
-  stored.journal.fields.delete("busy");
+  stored.journal.fields.delete(FIELD.busy);
   return {
     open: async () => ({ ...stored, attempts, stopGraceMs, timeoutMs: 0, isLastAttempt: true, hasCrashed: false }),
     decode: async (bytes, queue) => await codecOf(source, queue).decodeResult(bytes, resultBytesMax),

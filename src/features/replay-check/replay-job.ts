@@ -9,13 +9,13 @@ import type { Mismatch } from "../job/blocked-state.ts";
 import { readOverrides } from "../job/stored-options.ts";
 import { validated } from "../payload/schema.ts";
 import { counterOf } from "../steps/journal/journal.ts";
+import { FIELD } from "../steps/journal/journal-fields.ts";
 import { readJournal } from "../steps/journal/journal-reader.ts";
 import { StepCommands, type StoredJournal } from "../steps/journal/step-commands.ts";
 import { applyOperatorChanges } from "../steps/operator/operator-changes.ts";
 import { hasStartedStep } from "../steps/operator/suspended-jobs.ts";
 import { StepRun } from "../steps/replay/step-run.ts";
 import { errorMismatch } from "../steps/versions/mismatch.ts";
-import { STARTED_ON } from "../steps/versions/workflow-version.ts";
 import { Attempt } from "../worker/attempt.ts";
 import { JobContext } from "../worker/handler/context.ts";
 import { withinTimeout } from "../worker/handler/within-timeout.ts";
@@ -60,7 +60,7 @@ export async function replayJob(
   }
   if (stored === "gone") return { version: 0 };
   applyOperatorChanges(stored.journal);
-  const version = counterOf(stored.journal, STARTED_ON);
+  const version = counterOf(stored.journal, FIELD.startedOn);
   const replaying = runInCleanContext(() => replay(source, claimed, stored));
   const mismatch = await withinTimeout(engine.ports.clock, replaying, settings.timeoutMs, "The replay").catch(
     errorMismatch,
@@ -84,7 +84,7 @@ async function replay(source: ReplaySource, claimed: TurnJob, stored: StoredJour
           id: claimed.id,
           ports: engine.ports,
           host: readOnlyStepHost(source, stored, resolve),
-          isCheck: true,
+          purpose: "check",
           beginStep: undefined,
           onExit: (ending) => resolve("error" in ending ? errorMismatch(ending.error) : undefined),
         }),

@@ -5,6 +5,7 @@
 import { errorBytes } from "../../../core/support/error-text.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import type { Change } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
 import type { RunParts } from "../replay/run-parts.ts";
 import { finalStepError, stepFailed } from "../step-errors.ts";
 
@@ -21,8 +22,11 @@ export function problemMarks(run: RunParts, error: unknown, isCancel: boolean): 
   if (!isCancel && state.guesses?.hasAhead(isPending ? undefined : "cleanUp") === true)
     failure ??= `The handler failed before it reached the ${goal}: ${causeText(error)}`;
   if (failure === undefined && !isMissed)
-    return ledger.journal.fields.has("w:unclean") ? [ledger.mark("w:unclean", "")] : [];
-  return [ledger.mark("w:unclean", errorBytes(failure ?? MISSED_PLACE)), ledger.mark("w:missed", isMissed ? "1" : "")];
+    return ledger.journal.fields.has(FIELD.cleanUpProblem) ? [ledger.mark(FIELD.cleanUpProblem, "")] : [];
+  return [
+    ledger.mark(FIELD.cleanUpProblem, errorBytes(failure ?? MISSED_PLACE)),
+    ledger.mark(FIELD.missedPlace, isMissed ? "1" : ""),
+  ];
 }
 
 function failureInCleanUp({ state, ledger, causes }: RunParts, error: unknown): string | undefined {

@@ -13,8 +13,9 @@ import { quote } from "../../../protocol/quote.ts";
 import { controlOf } from "../../retry/control-error.ts";
 import type { Ending } from "../execution/running-step.ts";
 import { type Change, counterOf, hasUndos, publicName } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
 import { hasStale } from "../journal/stale-steps.ts";
-import { mayReopenCaught, NEXT_RETRY, REJECTED, reopenCaught } from "../operator/retry-changes.ts";
+import { mayReopenCaught, NEXT_RETRY, reopenCaught } from "../operator/retry-changes.ts";
 import type { RunParts } from "../replay/run-parts.ts";
 import { finalStepError, findError, isInterruption } from "../step-errors.ts";
 import { block, unblock } from "../versions/blocking.ts";
@@ -35,7 +36,7 @@ export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
   const notes = state.guesses?.reviewEnding(ending);
   if (notes !== undefined) return await runAgain(run, [notes]);
   ledger.noteHandlerEnded();
-  const mayBeBehind = isBehind(state) || (state.version.isStrict && state.position.outcomesLeft > 0);
+  const mayBeBehind = isBehind(state) || (state.version.mode !== "unversioned" && state.position.outcomesLeft > 0);
   // Not even a handler that has returned interrupts a shield, or the undos of a race's losers.
   if ("error" in ending || cancel.reason !== undefined || state.root.shields > 0 || mayBeBehind)
     await enterPhase(run, "ending");
@@ -48,7 +49,7 @@ export async function endJob(run: RunParts, ending: Ending): Promise<Ending> {
   if (stuckAt !== undefined) {
     const reopening = reopenCaught(ledger.journal, stuckAt);
     if (reopening !== undefined) return await runAgain(run, reopening);
-    await tasks.save([ledger.mark("w:reopen", NEXT_RETRY)]);
+    await tasks.save([ledger.mark(FIELD.reopen, NEXT_RETRY)]);
   }
   if (escaped !== undefined) await tasks.save(escapeMarks(run, escaped));
   const isCancel = cancel.reason !== undefined && findError(error, ["cancelled"]) !== undefined;
@@ -74,10 +75,13 @@ export async function endBehind(run: RunParts, ending: Ending | undefined): Prom
   const isRejected = isUnrecoverable(failure?.error);
   if (failure !== undefined && !isFinal(failure.error) && !opened.isLastAttempt) return failure;
   if (cancel.reason === undefined) return await (isRejected ? dieOf(run, failure?.error) : block(run, ending));
-  // A job of version 0 may refund in a `catch` block, so its undos need not be its clean-up.
-  if (!isRejected && !(version.isMet && version.isNumbered && !position.lacksUndo)) return await block(run, ending);
+  // The job is cancelled and does not match. If the replay has declared all its undos, they run now (rule V7). A job of
+  // version 0 is blocked instead: it may refund in a `catch` block that this code does not reach, and would die without
+  // that refund.
+  if (!isRejected && !(version.isMet && version.mode === "versioned" && !position.lacksUndo))
+    return await block(run, ending);
   // Nothing tells whether a shield would have run, so that part is reported, and left for a retry of the clean-up.
-  await tasks.save([ledger.mark("w:unclean", errorBytes(MISSED_PLACE))]);
+  await tasks.save([ledger.mark(FIELD.cleanUpProblem, errorBytes(MISSED_PLACE))]);
   return await dieCancelled(run, [mismatchOf(run, ending).message]);
 }
 
@@ -85,7 +89,7 @@ export async function endBehind(run: RunParts, ending: Ending | undefined): Prom
 export async function resumeCleanUp(run: RunParts, handlerEnding: () => Ending | undefined): Promise<Ending> {
   const { state, ledger, opened } = run;
   const { position, cancel } = state;
-  const text = ledger.journal.fields.get("dying") ?? "";
+  const text = ledger.journal.fields.get(FIELD.dying) ?? "";
   const isInTime = await collectUndos(run, handlerEnding);
   const ending = handlerEnding() ?? (isInTime ? { value: undefined } : { error: tooSlow(replayLimitMs(opened)) });
   const notes = state.guesses?.reviewEnding(handlerEnding());
@@ -111,10 +115,13 @@ export async function resumeCleanUp(run: RunParts, handlerEnding: () => Ending |
 async function collectUndos(run: RunParts, handlerEnding: () => Ending | undefined): Promise<boolean> {
   const { ledger, opened, conditions, host } = run;
   const { position } = run.state;
-  // The code after the last outcome may be what crashes the process, so a second try stops short of it.
-  const hasSandboxCrashed = ledger.journal.fields.has("w:crashed");
-  const spare = Number(hasSandboxCrashed || (ledger.journal.fields.get("dying") === "stalled" && opened.hasCrashed));
-  if (!hasSandboxCrashed) host.saveOnCrash("w:crashed", "1");
+  // The code after the last stored outcome may be what has crashed the job, and would crash every replay before an undo
+  // runs. After a crash, the replay therefore leaves that outcome out. Its step has declared its undo by then (rule C3).
+  const hasSandboxCrashed = ledger.journal.fields.has(FIELD.collectingCrashed);
+  const spare = Number(
+    hasSandboxCrashed || (ledger.journal.fields.get(FIELD.dying) === "stalled" && opened.hasCrashed),
+  );
+  if (!hasSandboxCrashed) host.saveOnCrash(FIELD.collectingCrashed, "1");
   const isComplete = () => !position.lacksUndo && position.outcomesLeft <= spare;
   const isOver = () => isComplete() || (handlerEnding() !== undefined && isQuiet(run));
   const limitMs = replayLimitMs(opened);
@@ -125,7 +132,7 @@ async function collectUndos(run: RunParts, handlerEnding: () => Ending | undefin
     host.extendTimeout(limitMs);
     await conditions.until(() => !position.lacksUndo, limitMs);
   }
-  host.saveOnCrash("w:crashed", undefined);
+  host.saveOnCrash(FIELD.collectingCrashed, undefined);
   return isInTime;
 }
 
@@ -136,11 +143,11 @@ async function collectUndos(run: RunParts, handlerEnding: () => Ending | undefin
 function failureToReopen({ ledger: { journal }, state }: RunParts, escaped: string | undefined): number | undefined {
   if (escaped === undefined) {
     // A parallel failure can end the handler before a reopened step has run at all.
-    const isStuck = mayReopenCaught(journal) || (hasStale(journal) && journal.fields.has("w:caught"));
+    const isStuck = mayReopenCaught(journal) || (hasStale(journal) && journal.fields.has(FIELD.caught));
     return isStuck && state.guesses?.hasAhead("outcome") !== true ? Math.max(...state.endCauses) : undefined;
   }
   const order = journal.entries.get(escaped)?.order;
-  return order !== undefined && order <= counterOf(journal, "w:caught") ? order : undefined;
+  return order !== undefined && order <= counterOf(journal, FIELD.caught) ? order : undefined;
 }
 
 /**
@@ -156,7 +163,7 @@ function wasCancelledBetweenAttempts(run: RunParts): boolean {
 function escapeMarks({ ledger, state }: RunParts, escaped: string): Change[] {
   const order = ledger.journal.entries.get(escaped)?.order;
   const isFirst = [...state.endCauses].every((cause) => cause === 0 || cause === order);
-  return [ledger.mark("escaped", bytesOf(escaped)), ledger.mark("w:first", isFirst ? "1" : "")];
+  return [ledger.mark(FIELD.escaped, bytesOf(escaped)), ledger.mark(FIELD.escapedFirst, isFirst ? "1" : "")];
 }
 
 async function dieOf(run: RunParts, error: unknown): Promise<Ending> {
@@ -171,8 +178,9 @@ function dieCancelled(run: RunParts, notes: readonly string[]): Promise<Ending> 
 
 async function beginCleanUp(run: RunParts, error: unknown, text: Bytes): Promise<Ending> {
   if (hasUndos(run.ledger.journal)) {
-    const marks: Change[] = [run.ledger.mark("dying", text), ["clean_up", "running"]];
-    if (run.state.version.isStrict && isUnrecoverable(error)) marks.push(run.ledger.mark(REJECTED, "1"));
+    const marks: Change[] = [run.ledger.mark(FIELD.dying, text), [FIELD.cleanUp, "running"]];
+    if (run.state.version.mode !== "unversioned" && isUnrecoverable(error))
+      marks.push(run.ledger.mark(FIELD.rejected, "1"));
     if (run.state.position.lacksUndo) return await runAgain(run, [marks]);
     await run.tasks.save(marks);
   }
@@ -188,19 +196,19 @@ async function finishCleanUp(run: RunParts, error: unknown, text: Bytes, replayE
   await run.stopOwnChildren();
   const errors = await run.undos.runAll(replayError);
   const problems = [
-    ...(fields.has("w:unclean") ? [textOf(fields.get("w:unclean") ?? "")] : []),
+    ...(fields.has(FIELD.cleanUpProblem) ? [textOf(fields.get(FIELD.cleanUpProblem) ?? "")] : []),
     ...errors.map(causeText),
   ];
   for (const [name, entry] of entries) {
     if (entry.abandoned === true) problems.push(`A child of step ${quote(publicName(name))} did not stop in time`);
   }
   if (problems.length === 0) {
-    await host.die({ text, cleanUp: hasUndos(run.ledger.journal) || fields.has("dying") ? "done" : undefined });
+    await host.die({ text, cleanUp: hasUndos(run.ledger.journal) || fields.has(FIELD.dying) ? "done" : undefined });
     return { error };
   }
   const more = problems.length > FAILURES_LISTED ? `; and ${problems.length - FAILURES_LISTED} more` : "";
   const message = `Clean-up failed: ${problems.slice(0, FAILURES_LISTED).join("; ")}${more}`;
-  await tasks.save([ledger.mark("w:failed", "1")]);
+  await tasks.save([ledger.mark(FIELD.cleanUpFailed, "1")]);
   await host.die({ text: errorBytes(`${message}\nThe job ended because of: ${textOf(text)}`), cleanUp: "failed" });
   const details = { id: run.id, failures: problems.length };
   return { error: new EchoMQError("clean_up_failed", message, { cause: errors[0] ?? error, details }) };

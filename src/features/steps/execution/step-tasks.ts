@@ -10,6 +10,7 @@ import { within } from "../../../core/support/with-deadline.ts";
 import { type EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { isCodecError, withCodecRetries } from "../../payload/codec-retries.ts";
 import { type Change, entryChange, entryField, publicName, type StepEntry } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
 import type { Conditions } from "../replay/conditions.ts";
 import type { StepCall } from "../replay/step-call.ts";
 import type { StepLedger } from "../replay/step-ledger.ts";
@@ -199,7 +200,7 @@ export class StepTasks {
       // A cancellation must find the shield in the journal, to spare these children.
       if (call.scope.isShielded && !call.isStored) await this.record(call, { ...call.entry, shielded: true });
       // Without an entry, a deploy that removes the cancelled step would make this clean-up look like new work.
-      const isCleanUp = request.add !== undefined && this.#owner.ledger.journal.fields.has("cancelled");
+      const isCleanUp = request.add !== undefined && this.#owner.ledger.journal.fields.has(FIELD.cancelled);
       if (isCleanUp && !call.isStored) await this.record(call, call.entry);
       await request.add?.();
       this.watchChildren(call, undefined);
@@ -258,8 +259,8 @@ export class StepTasks {
   declareUndo(call: StepCall): Promise<void> {
     call.entry = { ...call.entry, undo: true };
     const { ledger } = this.#owner;
-    const isDying = ledger.journal.fields.has("dying");
-    return this.save([ledger.rewrite(call), ["clean_up", isDying ? "running" : "declared"]]);
+    const isDying = ledger.journal.fields.has(FIELD.dying);
+    return this.save([ledger.rewrite(call), [FIELD.cleanUp, isDying ? "running" : "declared"]]);
   }
 
   /** Restarts the job's timeout, extended by the time that the running functions have left, or by `leastMs`. */

@@ -9,6 +9,7 @@ import type { Clock } from "../../../core/engine/ports.ts";
 import { PARKED_AT } from "../../../protocol/score.ts";
 import type { PermitWait } from "../../retry/control-error.ts";
 import { counterOf, type Journal, type Message, type StepEntry } from "../journal/journal.ts";
+import { FIELD, PREFIX } from "../journal/journal-fields.ts";
 import type { CancelPlace, PollRequest, Signals, Suspension } from "../journal/step-commands.ts";
 import { hasChildren, outlastsCancel, type StepCall } from "../replay/step-call.ts";
 import { endedCall } from "./child-outcome.ts";
@@ -138,8 +139,14 @@ export class WaitingSteps {
     this.#journalFields = journal.fields;
     if (now === undefined) return;
     const { messages } = journal;
-    this.update({ now, version: counterOf(journal, "version"), messages, children: new Map(), ownChildren: undefined });
-    this.#seen = counterOf(journal, "sent");
+    this.update({
+      now,
+      version: counterOf(journal, FIELD.signalVersion),
+      messages,
+      children: new Map(),
+      ownChildren: undefined,
+    });
+    this.#seen = counterOf(journal, FIELD.sent);
     this.#isOutdated = false;
   }
 
@@ -240,7 +247,7 @@ export class WaitingSteps {
   }
 
   #storedTime({ child }: StepEntry): number | undefined {
-    const at = child && this.#journalFields.get(`c:${child.id}`);
+    const at = child && this.#journalFields.get(`${PREFIX.childTime}${child.id}`);
     return at === undefined ? undefined : Number(at);
   }
 

@@ -7,16 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { type Change, entryChange, entryField, isEntryField, type Journal } from "./journal.ts";
-
-/** The field with the stamp of the latest logged write. It marks the journal as large. */
-export const LATEST_STAMP = "w:large";
-
-/** The field with the number of the latest write by a worker that maintains these fields. */
-export const INDEXED_WRITE = "w:index";
-
-/** The prefixes of the log's fields and of header copies. */
-export const LOG_PREFIX = "w:log:";
-export const HEADER_PREFIX = "w:h:";
+import { FIELD, type JournalField, PREFIX } from "./journal-fields.ts";
 
 /** A journal with this many pending timers counts as large, because each can resume the job. */
 const TIMERS_MIN = 16;
@@ -32,11 +23,11 @@ const RESULT_BYTES_MIN = 128;
 
 /** Whether the header copies can be trusted, which they cannot after an older worker's write. */
 export function isIndexed(fields: ReadonlyMap<string, Bytes>): boolean {
-  return fields.get(INDEXED_WRITE) === fields.get("writes");
+  return fields.get(FIELD.indexedWrite) === fields.get(FIELD.writes);
 }
 
-export function logField(write: number): Bytes {
-  return `${LOG_PREFIX}${write % LOG_WRITES}`;
+export function logField(write: number): JournalField {
+  return `${PREFIX.log}${write % LOG_WRITES}`;
 }
 
 /** Returns the stamp and the changed fields of a log entry, or `undefined` if it is not that of this write. */
@@ -62,8 +53,8 @@ export class JournalIndex {
     this.#unchecked = journal;
     this.#isFirstRun = bytes === 0;
     this.#createStamp = createStamp;
-    this.#headers = new Set([...fields.keys()].filter((field) => field.startsWith(HEADER_PREFIX)));
-    this.#bytes = fields.has(LATEST_STAMP) || resumesOften(journal) ? JOURNAL_BYTES_MIN : bytes;
+    this.#headers = new Set([...fields.keys()].filter((field) => field.startsWith(PREFIX.header)));
+    this.#bytes = fields.has(FIELD.latestStamp) || resumesOften(journal) ? JOURNAL_BYTES_MIN : bytes;
   }
 
   /** Returns the changes, and those to the header copies of their steps. */
@@ -81,7 +72,7 @@ export class JournalIndex {
     const changes: Change[] = [];
     for (const [name, entry] of entries) {
       const needsCopy = (entry.result?.length ?? 0) >= RESULT_BYTES_MIN;
-      if (!isIndexed(fields) || (needsCopy && !this.#headers.has(HEADER_PREFIX + entryField(name))))
+      if (!isIndexed(fields) || (needsCopy && !this.#headers.has(PREFIX.header + entryField(name))))
         changes.push(...this.#headerOf(entryChange(name, entry)));
     }
     return changes;
@@ -89,24 +80,24 @@ export class JournalIndex {
 
   /** Returns the changes of one write, with its marks and log entry. */
   withLog(write: number, changes: Change[]): Change[] {
-    return [...changes, [INDEXED_WRITE, String(write)], ...this.#logOf(write, changes)];
+    return [...changes, [FIELD.indexedWrite, String(write)], ...this.#logOf(write, changes)];
   }
 
   #logOf(write: number, changes: Change[]): Change[] {
     if (this.#bytes < JOURNAL_BYTES_MIN || this.#isMarked) return [];
     // No worker has a copy of a journal that was empty, so its first run only marks it as large.
     this.#isMarked = this.#isFirstRun;
-    if (this.#isFirstRun) return [[LATEST_STAMP, "0"]];
+    if (this.#isFirstRun) return [[FIELD.latestStamp, "0"]];
     const stamp = `${write} ${this.#createStamp()}`;
     return [
-      [LATEST_STAMP, stamp],
+      [FIELD.latestStamp, stamp],
       [logField(write), [stamp, ...changes.map(([field]) => field)].join("\0")],
     ];
   }
 
   #headerOf([field, value]: Change): Change[] {
     if (!isEntryField(field)) return [];
-    const copy = HEADER_PREFIX + field;
+    const copy = PREFIX.header + field;
     const end = value.indexOf("\n");
     const resultBytes = end < 0 ? 0 : value.length - end - 1;
     if (resultBytes < RESULT_BYTES_MIN) return this.#headers.delete(copy) ? [[copy, ""]] : [];

@@ -5,18 +5,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { isEntryField, parseEntry, parseJournal } from "./journal.ts";
-import {
-  HEADER_PREFIX,
-  INDEXED_WRITE,
-  isIndexed,
-  LATEST_STAMP,
-  LOG_PREFIX,
-  LOG_WRITES,
-  logField,
-  parseLogEntry,
-} from "./journal-index.ts";
+import { FIELD, isWorkerField, PREFIX } from "./journal-fields.ts";
+import { isIndexed, LOG_WRITES, logField, parseLogEntry } from "./journal-index.ts";
 import { MailboxReader, messageNumbers } from "./mailbox-reader.ts";
-import { MESSAGE_NAMES } from "./message-names.ts";
 import { PAGE_BYTES, PAGE_FIELDS } from "./page-size.ts";
 import type { StepCommands, StoredJournal } from "./step-commands.ts";
 
@@ -44,9 +35,9 @@ export function readOutline(
   return readInPages(commands, size, async (pages, brief) => {
     const copied = await pages.loadSmall(await pages.listAll());
     const count = Math.min(OUTLINE_MESSAGES, Math.ceil(OUTLINE_MESSAGE_BYTES / pages.averageMessageBytes));
-    await pages.load(pages.messages.slice(0, count).map((number) => `m:${number}`));
+    await pages.load(pages.messages.slice(0, count).map((number) => `${PREFIX.message}${number}`));
     for (const field of copied) {
-      const header = pages.fields.get(HEADER_PREFIX + field);
+      const header = pages.fields.get(PREFIX.header + field);
       if (header !== undefined) pages.fields.set(field, header);
     }
     return { ...brief, journal: parseJournal(pages.fields) };
@@ -74,10 +65,10 @@ export function readJournal(
     const changed = earlier && (await pages.listChanged(earlier));
     await pages.load(await pages.loadSmall(changed ?? (await pages.listAll())));
     const { fields, messages: numbers, averageMessageBytes: averageBytes } = pages;
-    const messages = await mailbox.readBacklog({ numbers, averageBytes, note: fields.get(MESSAGE_NAMES) });
+    const messages = await mailbox.readBacklog({ numbers, averageBytes, note: fields.get(FIELD.messageNames) });
     const journal = { ...parseJournal(fields), messages };
     fields.set(MESSAGE_NUMBERS, numbers.join());
-    const isWhole = !pages.hasChanged && messages.length === countOf(fields, "buffered");
+    const isWhole = !pages.hasChanged && messages.length === countOf(fields, FIELD.buffered);
     // A failover or another run has come between the pages.
     return isWhole ? { ...brief, journal, fields } : await commands.read();
   });
@@ -90,7 +81,7 @@ async function readInPages<Read>(
   readRest: (pages: PagedRead, brief: StoredJournal) => Promise<Read>,
 ): Promise<Read | StoredJournal | "gone"> {
   const brief = await commands.read(size);
-  if (brief === "gone" || !brief.journal.fields.has("brief")) return brief;
+  if (brief === "gone" || !brief.journal.fields.has(FIELD.brief)) return brief;
   return await readRest(new PagedRead(commands, brief.journal.fields), brief);
 }
 
@@ -110,17 +101,17 @@ class PagedRead {
     this.#commands = commands;
     this.#marks = marks;
     this.fields = new Map(marks);
-    this.fields.delete("brief");
+    this.fields.delete(FIELD.brief);
   }
 
   get averageMessageBytes(): number {
-    return countOf(this.#marks, "buffered_bytes") / (countOf(this.#marks, "buffered") || 1);
+    return countOf(this.#marks, FIELD.bufferedBytes) / (countOf(this.#marks, FIELD.buffered) || 1);
   }
 
   /** Lists the messages, and returns the other fields to read. */
   async listAll(): Promise<Bytes[]> {
-    const fields = await this.#commands.listFields(countOf(this.#marks, "brief"));
-    this.messages = messageNumbers(fields, countOf(this.#marks, "sent"));
+    const fields = await this.#commands.listFields(countOf(this.#marks, FIELD.brief));
+    this.messages = messageNumbers(fields, countOf(this.#marks, FIELD.sent));
     // Fields are listed in hash order, which spreads an older worker's large results over the pages.
     if (!isIndexed(this.#marks)) this.#stepBytes = STEPS_BYTES_MAX / fields.filter(isEntryField).length;
     return fields.filter(isLogged);
@@ -130,17 +121,17 @@ class PagedRead {
    * Adopts the fields of an earlier read and lists those to read again, or returns `undefined` if the log has a gap.
    */
   async listChanged(earlier: JournalFields): Promise<Bytes[] | undefined> {
-    const writes = range(countOf(earlier, "writes"), countOf(this.#marks, "writes"));
-    const messages = range(countOf(earlier, "sent"), countOf(this.#marks, "sent"));
-    if (!earlier.has(LATEST_STAMP) || writes === undefined || messages === undefined) return undefined;
+    const writes = range(countOf(earlier, FIELD.writes), countOf(this.#marks, FIELD.writes));
+    const messages = range(countOf(earlier, FIELD.sent), countOf(this.#marks, FIELD.sent));
+    if (!earlier.has(FIELD.latestStamp) || writes === undefined || messages === undefined) return undefined;
     const values = await this.#readPage(writes.map(logField));
     const [known, ...later] = writes.map((write, at) => parseLogEntry(write, values[at]));
-    if (known?.stamp !== earlier.get(LATEST_STAMP) || later.includes(undefined)) return undefined;
+    if (known?.stamp !== earlier.get(FIELD.latestStamp) || later.includes(undefined)) return undefined;
     const changed = new Set(later.flatMap((entry) => entry?.fields ?? []));
     const before = earlier.get(MESSAGE_NUMBERS)?.match(/\d+/g)?.map(Number) ?? [];
-    this.messages = [...before, ...messages.slice(1)].filter((number) => !changed.has(`m:${number}`));
+    this.messages = [...before, ...messages.slice(1)].filter((number) => !changed.has(`${PREFIX.message}${number}`));
     // The log does not show the messages that the server has passed to another job.
-    if (this.messages.length !== countOf(this.#marks, "buffered")) return undefined;
+    if (this.messages.length !== countOf(this.#marks, FIELD.buffered)) return undefined;
     for (const [field, value] of earlier) if (isLogged(field)) this.fields.set(field, value);
     return [...changed].filter(isLogged);
   }
@@ -148,8 +139,8 @@ class PagedRead {
   /** Loads the fields, except the steps that have a header copy among them, which it returns. */
   async loadSmall(fields: readonly Bytes[]): Promise<Bytes[]> {
     const all = new Set(isIndexed(this.#marks) ? fields : []);
-    await this.load(fields.filter((field) => !all.has(HEADER_PREFIX + field)));
-    return fields.filter((field) => all.has(HEADER_PREFIX + field));
+    await this.load(fields.filter((field) => !all.has(PREFIX.header + field)));
+    return fields.filter((field) => all.has(PREFIX.header + field));
   }
 
   async load(fields: readonly Bytes[]): Promise<void> {
@@ -167,22 +158,22 @@ class PagedRead {
   }
 
   async #readPage(fields: readonly Bytes[]): Promise<(Bytes | undefined)[]> {
-    const [writes, stamp, ...values] = await this.#commands.readFields(["writes", LATEST_STAMP, ...fields]);
-    this.hasChanged ||= writes !== this.#marks.get("writes") || stamp !== this.#marks.get(LATEST_STAMP);
+    const [writes, stamp, ...values] = await this.#commands.readFields([FIELD.writes, FIELD.latestStamp, ...fields]);
+    this.hasChanged ||= writes !== this.#marks.get(FIELD.writes) || stamp !== this.#marks.get(FIELD.latestStamp);
     return values;
   }
 
   #sizeOf(field: Bytes): number {
     if (!isEntryField(field)) return 0;
-    const header = this.fields.get(HEADER_PREFIX + field);
+    const header = this.fields.get(PREFIX.header + field);
     return header === undefined ? this.#stepBytes : (parseEntry(field, header).resultBytes ?? 0);
   }
 }
 
 /** Whether it is a step or a worker's note, whose changes the log shows. */
 function isLogged(field: Bytes): boolean {
-  if (field === LATEST_STAMP || field === INDEXED_WRITE) return false;
-  return isEntryField(field) || (field.startsWith("w:") && !field.startsWith(LOG_PREFIX));
+  if (field === FIELD.latestStamp || field === FIELD.indexedWrite) return false;
+  return isEntryField(field) || (isWorkerField(field) && !field.startsWith(PREFIX.log));
 }
 
 function countOf(fields: JournalFields, name: string): number {

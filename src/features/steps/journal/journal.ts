@@ -8,18 +8,13 @@
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
+import { FIELD, type JournalField, PREFIX } from "./journal-fields.ts";
 
 /** The method that created a step. `children` is a wait of `context.children`. */
 export type StepKind = "run" | "sleep" | "wait" | "call" | "race" | "rollback" | "undo" | "children" | "restart";
 
 /** The value of the journal field `from` that asks a retry to repeat only the failed clean-up. */
 export const FROM_CLEAN_UP = "{}";
-
-/** The journal field that says why a job is blocked. The server copies it to the job hash, and lists the job. */
-export const BLOCKED = "w:blocked";
-
-/** The field with the latest `order` when a closing worker handed the job over. The code after it has already run. */
-export const HANDED_OVER = "w:handed";
 
 /** `waiting` includes a step that waits for its next attempt. */
 export type StepState = "waiting" | "completed" | "timed_out" | "failed" | "cancelled";
@@ -145,7 +140,7 @@ export interface Journal {
   /** Oldest first. The outline of a large journal has only the first ones, and the field `buffered` counts them all. */
   readonly messages: readonly Message[];
   /** The other fields, such as counters. */
-  readonly fields: Map<string, Bytes>;
+  readonly fields: Map<JournalField, Bytes>;
   /** The stored size of the steps. */
   readonly bytes: number;
 }
@@ -164,12 +159,12 @@ export function publicName(name: string): string {
 }
 
 /** The journal field that holds a step. */
-export function entryField(name: string): Bytes {
-  return `${name.startsWith("{") ? "i" : "s"}:${bytesOf(name)}`;
+export function entryField(name: string): JournalField {
+  return `${name.startsWith("{") ? PREFIX.internalStep : PREFIX.step}${bytesOf(name)}`;
 }
 
 export function isEntryField(field: Bytes): boolean {
-  return field.startsWith("s:") || field.startsWith("i:");
+  return field.startsWith(PREFIX.step) || field.startsWith(PREFIX.internalStep);
 }
 
 /** Whether the job's cancellation ended this step. */
@@ -179,7 +174,7 @@ export function endedByCancel({ state, lostTo }: StepEntry): boolean {
 
 /** Whether a job has stored a step. A restart deletes the steps, and leaves only a higher epoch. */
 export function hasUsedSteps({ fields }: Journal): boolean {
-  return fields.has("writes") || fields.has("epoch");
+  return fields.has(FIELD.writes) || fields.has(FIELD.epoch);
 }
 
 /** Whether a step with an undo has started. */
@@ -198,7 +193,7 @@ export function lastOrderOf({ entries }: Journal): number {
 /** The `order` at which the handler received the job's cancellation; `Infinity` if it has not. */
 export function cancelOrderOf({ entries, fields }: Pick<Journal, "entries" | "fields">): number {
   let first = Number.POSITIVE_INFINITY;
-  if (!fields.has("cancelled")) return first;
+  if (!fields.has(FIELD.cancelled)) return first;
   for (const entry of entries.values()) if (endedByCancel(entry)) first = Math.min(first, entry.order ?? first);
   return first;
 }
@@ -231,21 +226,21 @@ export function entryChange(name: string, entry: StepEntry | undefined): Change 
 export function parseJournal(stored: ReadonlyMap<string, Bytes>): Journal {
   const entries = new Map<string, StepEntry>();
   const messages: Message[] = [];
-  const fields = new Map<string, Bytes>();
+  const fields = new Map<JournalField, Bytes>();
   let bytes = 0;
   for (const [field, value] of stored) {
     if (isEntryField(field)) {
       const name = textOf(field.slice(2));
       entries.set(name, parseEntry(name, value));
       bytes += field.length + value.length;
-    } else if (field.startsWith("m:")) messages.push(parseMessage(field, value));
-    else fields.set(field, value);
+    } else if (field.startsWith(PREFIX.message)) messages.push(parseMessage(field, value));
+    else fields.set(field as JournalField, value);
   }
   return { entries, messages: messages.sort((a, b) => a.number - b.number), fields, bytes };
 }
 
 /** Reads one of a journal's counters; 0 if it is absent. */
-export function counterOf({ fields }: Journal, name: string): number {
+export function counterOf({ fields }: Journal, name: JournalField): number {
   return Number(fields.get(name) ?? 0);
 }
 

@@ -5,7 +5,8 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { type Change, type Message, parseJournal } from "./journal.ts";
-import { MESSAGE_NAMES, noteNames, parseNames } from "./message-names.ts";
+import { FIELD, PREFIX } from "./journal-fields.ts";
+import { noteNames, parseNames } from "./message-names.ts";
 import { pageLength } from "./page-size.ts";
 import type { PollRequest, Signals, StepCommands } from "./step-commands.ts";
 
@@ -26,7 +27,7 @@ interface Backlog {
 
 /** Returns the numbers up to `sent` of the messages among some journal fields, in ascending order. */
 export function messageNumbers(fields: readonly Bytes[], sent: number): number[] {
-  const numbers = fields.filter((field) => field.startsWith("m:")).map((field) => Number(field.slice(2)));
+  const numbers = fields.filter((field) => field.startsWith(PREFIX.message)).map((field) => Number(field.slice(2)));
   return numbers.filter((number) => number <= sent).sort((a, b) => a - b);
 }
 
@@ -51,7 +52,9 @@ export class MailboxReader {
     const names = parseNames(note);
     const unseen = numbers.filter((number) => number > seen);
     const unnoted = unseen.filter((number) => !names.has(number));
-    // Newest first: if the server still has that one when it gets the note, no failover has replaced the others.
+    // A failover between two pages can lose messages and give their numbers to new ones, which would put wrong names
+    // into the note. It always loses the newest first. So that one is read first, and the server stores the note only
+    // if it still has that same message.
     const read = new Map((await this.#read(unnoted.toReversed())).map((message) => [message.number, message]));
     const messages = unseen.flatMap((number): Message | [] => {
       const name = names.get(number);
@@ -77,7 +80,12 @@ export class MailboxReader {
 
   /** Returns the messages after number `seen`, unless they are few enough for a poll. */
   async #list(seen: number): Promise<Message[]> {
-    const [note, ...counters] = await this.#commands.readFields([MESSAGE_NAMES, "sent", "buffered", "buffered_bytes"]);
+    const [note, ...counters] = await this.#commands.readFields([
+      FIELD.messageNames,
+      FIELD.sent,
+      FIELD.buffered,
+      FIELD.bufferedBytes,
+    ]);
     const [sent = 0, count = 0, bytes = 0] = counters.map((value) => Number(value ?? 0));
     if (sent - seen <= UNPAGED_MAX) return [];
     // Only inherited messages have gaps, and a successor has few steps to list.
@@ -90,7 +98,7 @@ export class MailboxReader {
 
   async #read(numbers: readonly number[]): Promise<readonly Message[]> {
     const found = new Map<Bytes, Bytes>();
-    const left = numbers.map((number) => `m:${number}`);
+    const left = numbers.map((number) => `${PREFIX.message}${number}`);
     while (left.length > 0) {
       const page = left.splice(0, pageLength(left.length, this.#averageBytes));
       const values = await this.#commands.readFields(page);

@@ -6,8 +6,7 @@
 
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import type { Change, Message } from "./journal.ts";
-
-export const MESSAGE_NAMES = "w:names";
+import { FIELD } from "./journal-fields.ts";
 
 /** Returns the change that notes these messages, which are oldest first. The last one must have been read. */
 export function noteNames(messages: readonly Message[]): Change {
@@ -21,7 +20,7 @@ export function noteNames(messages: readonly Message[]): Change {
   }
   const parts = [...ranges].flatMap(([name, own]) => [bytesOf(name), own.map((range) => range.join("-")).join()]);
   const last = messages.at(-1);
-  return [MESSAGE_NAMES, [last?.number, last?.sentAt, ...parts].join("\0")];
+  return [FIELD.messageNames, [last?.number, last?.sentAt, ...parts].join("\0")];
 }
 
 /** Returns the noted names by message number. */

@@ -7,10 +7,8 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Change, Journal, StepChild } from "./journal.ts";
+import { FIELD, PREFIX } from "./journal-fields.ts";
 import { NO_MESSAGES, type PollRequest, type Signals, type StepCommands } from "./step-commands.ts";
-
-/** The journal field with the note for the next run. */
-export const CALLS_NOTE = "w:calls";
 
 /** The server logs this many versions, once a job has more unfinished children than the maximum. */
 const LOGGED_VERSIONS = 1000;
@@ -59,7 +57,7 @@ export class OpenCalls {
     for (const { state, child } of entries.values()) if (state === "waiting" && child) this.set(child, "unsure");
     if (!this.isWide) return;
     // The server can delete the note, which a cached journal would not show.
-    const [text] = await this.#commands.readFields([CALLS_NOTE]);
+    const [text] = await this.#commands.readFields([FIELD.openCalls]);
     const note = text === undefined ? undefined : (JSON.parse(text) as Note);
     if (note?.write !== writes) return;
     this.#place = note.place;
@@ -83,7 +81,7 @@ export class OpenCalls {
 
   /** Forgets the calls that these changes end. The write of an outcome deletes its child's time. */
   noteChanges(changes: readonly Change[]): void {
-    for (const [field] of changes) if (field.startsWith("c:")) this.#calls.delete(field.slice(2));
+    for (const [field] of changes) if (field.startsWith(PREFIX.childTime)) this.#calls.delete(field.slice(2));
   }
 
   /** Adds the outcomes of the requested children to a snapshot that was read without them. */
@@ -111,7 +109,7 @@ export class OpenCalls {
   note(write: number): Change {
     const unsure = [...this.#calls].filter(([id, { state }]) => state === "unsure" || !this.#unfinished.has(id));
     const note: Note = { write, place: this.#place, unsure: unsure.map(([id]) => id) };
-    return [CALLS_NOTE, JSON.stringify(note)];
+    return [FIELD.openCalls, JSON.stringify(note)];
   }
 
   /** Drops from the unfinished children those that have ended by `version`, or all if the log has a gap. */
@@ -132,3 +130,5 @@ function parseLogEntry(version: number, value: Bytes | undefined): { time: strin
   const [number, time = "", ...children] = value?.split(" ") ?? [];
   return number === String(version) ? { time, children } : undefined;
 }
+
+export const CALLS_NOTE: "w:calls" = FIELD.openCalls;

@@ -7,16 +7,17 @@
  */
 
 import { type Change, type Journal, lastOrderOf, type StepEntry } from "./journal.ts";
+import { FIELD } from "./journal-fields.ts";
 
 /** The mark for the steps that were called after outcome `order`. */
 export function staleMark(journal: Journal, order: number): Change {
   const [first = order] = rangeOf(journal);
-  return ["w:stale", `${Math.min(first, order)} ${lastOrderOf(journal)}`];
+  return [FIELD.stale, `${Math.min(first, order)} ${lastOrderOf(journal)}`];
 }
 
 /** Whether a retry has left stale steps, and no step has had an outcome since. */
 export function hasStale({ fields }: Journal): boolean {
-  return fields.has("w:stale");
+  return fields.has(FIELD.stale);
 }
 
 /** Whether this new state of a step discards the stale ones. */
@@ -36,5 +37,5 @@ export function isStale(journal: Journal, entry: StepEntry): boolean {
 }
 
 function rangeOf({ fields }: Journal): number[] {
-  return fields.get("w:stale")?.split(" ").map(Number) ?? [];
+  return fields.get(FIELD.stale)?.split(" ").map(Number) ?? [];
 }

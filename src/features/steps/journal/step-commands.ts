@@ -22,6 +22,7 @@ import {
   parseJournal,
   type StepChild,
 } from "./journal.ts";
+import { FIELD, PREFIX } from "./journal-fields.ts";
 import { PAGE_FIELDS, PAGE_GROWTH, pageLength } from "./page-size.ts";
 
 /** The children in a poll's first call, before the size of their results is known. */
@@ -243,7 +244,7 @@ export class StepCommands {
 
   /** The number of buffered messages. */
   async countUnread(): Promise<number> {
-    const [count] = await this.readFields(["buffered"]);
+    const [count] = await this.readFields([FIELD.buffered]);
     return Number(count ?? 0);
   }
 
@@ -251,7 +252,7 @@ export class StepCommands {
     const all = [...children];
     for (let from = 0; from < all.length; from += PAGE_FIELDS) {
       const page = all.slice(from, from + PAGE_FIELDS);
-      const times = await this.readFields(page.map(([id]) => `c:${id}`));
+      const times = await this.readFields(page.map(([id]) => `${PREFIX.childTime}${id}`));
       for (const [at, [id, outcome]] of page.entries()) {
         if (times[at] !== undefined) children.set(id, { ...outcome, at: Number(times[at]) });
       }
@@ -265,7 +266,7 @@ export class StepCommands {
       "open",
       "failed",
     );
-    const [at = "0"] = await this.readFields(["c:"]);
+    const [at = "0"] = await this.readFields([PREFIX.childTime]);
     const openCount = children.filter(({ state }) => state === "open").length;
     return {
       state: openCount < children.length ? "failed" : openCount > 0 ? "open" : "done",
@@ -275,7 +276,7 @@ export class StepCommands {
   }
 
   async #readCancelPlace(): Promise<CancelPlace | undefined> {
-    const [place] = await this.readFields(["cancel_at"]);
+    const [place] = await this.readFields([FIELD.cancelAt]);
     const [at, sent = 0] = place?.split(" ").map(Number) ?? [];
     return at === undefined ? undefined : { at, sent };
   }

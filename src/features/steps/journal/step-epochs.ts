@@ -5,29 +5,27 @@
  * have started before a crash, and its second run must be recognised as a repeat.
  */
 
-import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
+import { bytesOf } from "../../../protocol/bytes.ts";
 import { type Change, counterOf, type Journal } from "./journal.ts";
-
-/** The epoch of the steps that no retry has discarded. It is absent while that is the journal's own. */
-export const BASE_EPOCH = "w:base";
+import { FIELD, type JournalField, PREFIX } from "./journal-fields.ts";
 
 /** The epoch for a step that is not stored. */
 export function epochFor(journal: Journal, name: string): number {
-  const base = counterOf(journal, journal.fields.has(BASE_EPOCH) ? BASE_EPOCH : "epoch");
+  const base = counterOf(journal, journal.fields.has(FIELD.baseEpoch) ? FIELD.baseEpoch : FIELD.epoch);
   return Math.max(base, counterOf(journal, fieldOf(name)));
 }
 
 /** Whether the latest retry has discarded a step. */
 export function wasJustDiscarded(journal: Journal, name: string): boolean {
-  return journal.fields.has(fieldOf(name)) && counterOf(journal, fieldOf(name)) === counterOf(journal, "epoch");
+  return journal.fields.has(fieldOf(name)) && counterOf(journal, fieldOf(name)) === counterOf(journal, FIELD.epoch);
 }
 
 /** The changes that raise the journal's epoch, and leave the keys of its unknown steps alone. */
 export function raisedEpoch(journal: Journal): Change[] {
-  const epoch = counterOf(journal, "epoch");
+  const epoch = counterOf(journal, FIELD.epoch);
   return [
-    [BASE_EPOCH, journal.fields.get(BASE_EPOCH) ?? String(epoch)],
-    ["epoch", String(epoch + 1)],
+    [FIELD.baseEpoch, journal.fields.get(FIELD.baseEpoch) ?? String(epoch)],
+    [FIELD.epoch, String(epoch + 1)],
   ];
 }
 
@@ -36,6 +34,8 @@ export function newKey(name: string, epoch: number): Change {
   return [fieldOf(name), String(epoch)];
 }
 
-function fieldOf(name: string): Bytes {
-  return `w:e:${bytesOf(name)}`;
+function fieldOf(name: string): JournalField {
+  return `${PREFIX.stepEpoch}${bytesOf(name)}`;
 }
+
+export const BASE_EPOCH: "w:base" = FIELD.baseEpoch;

@@ -13,6 +13,7 @@ import { readEach, readFields } from "../../flow/job-place.ts";
 import { hasMailbox } from "../../job/stored-options.ts";
 import { readIntactJournal } from "../journal/intact-journal.ts";
 import { counterOf, type Journal } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
 
 /** The most retried jobs of a key that the server keeps in order. */
 const LINE_JOBS_MAX = 1000;
@@ -137,10 +138,10 @@ function before({ last, distance, laterSteps, steps, hasHandled }: Link): Omit<L
 function progressOf(journal: Journal): Progress {
   const completed = [...journal.entries.values()].filter(({ state }) => state === "completed");
   // A restart has deleted the earlier steps.
-  let [hasTaken, hasHandled, steps] = [false, counterOf(journal, "epoch") > 0, 0];
+  let [hasTaken, hasHandled, steps] = [false, counterOf(journal, FIELD.epoch) > 0, 0];
   for (const { kind } of completed.sort((a, b) => (a.order ?? 0) - (b.order ?? 0))) {
     if (kind === "wait") [hasTaken, hasHandled, steps] = [true, hasHandled || steps > 0, 0];
     else if (hasTaken && (kind === "run" || kind === "call")) steps += 1;
   }
-  return { hasMessages: hasTaken || hasHandled || counterOf(journal, "buffered") > 0, steps, hasHandled };
+  return { hasMessages: hasTaken || hasHandled || counterOf(journal, FIELD.buffered) > 0, steps, hasHandled };
 }

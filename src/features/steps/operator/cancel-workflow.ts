@@ -14,6 +14,7 @@ import { type CancelOutcome, cancelJob } from "../../flow/job-actions.ts";
 import { isUnfinished, type JobPlace, keyOf, readEach, readFields } from "../../flow/job-place.ts";
 import { isOwnChild } from "../../flow/own-child.ts";
 import { isStepChild } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
 import { readEntries } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
 
@@ -117,7 +118,7 @@ export async function cancelChildren(engine: Engine, job: JobPlace, reason: stri
   if (read === "gone") return;
   const { entries, fields } = read.journal;
   // Once the job is cleaning up, its children must finish. So must those in a shield.
-  if (!force && fields.has("cancelled")) return;
+  if (!force && fields.has(FIELD.cancelled)) return;
   const shielded = [...entries.values()].filter((entry) => entry.shielded === true && entry.state === "waiting");
   const isSpared = (child: Child): boolean =>
     shielded.some((entry) => (isStepChild(child) ? entry.child?.id === child.id : entry.kind === "children"));

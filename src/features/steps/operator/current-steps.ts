@@ -11,6 +11,7 @@ import {
   type StepKind,
   type StepState,
 } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
 import { readOutline } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
 import { applyOperatorChanges } from "./operator-changes.ts";
@@ -52,7 +53,7 @@ export async function readCurrentSteps(
     // The server has read what it left out, so that counts against a budget too.
     const bytes = journal.messages.reduce(
       (sum, { data }) => sum + data.length,
-      journal.bytes + counterOf(journal, "omitted"),
+      journal.bytes + counterOf(journal, FIELD.omitted),
     );
     const stored = currentSteps(journal, state === "dead");
     return { steps: runningFirst(stored, await readRunning(engine, job, read)), bytes };

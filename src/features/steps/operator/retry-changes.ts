@@ -8,23 +8,21 @@
 import { textOf } from "../../../protocol/bytes.ts";
 import { blockedOf } from "../../job/blocked-state.ts";
 import {
-  BLOCKED,
   type Change,
   cancelOrderOf,
   counterOf,
   endedByCancel,
   entryChange,
   FROM_CLEAN_UP,
-  HANDED_OVER,
   hasUndos,
   internalName,
   type Journal,
   owesUndo,
   type StepEntry,
 } from "../journal/journal.ts";
+import { FIELD, type JournalField } from "../journal/journal-fields.ts";
 import { staleMark } from "../journal/stale-steps.ts";
-import { BASE_EPOCH, newKey, raisedEpoch } from "../journal/step-epochs.ts";
-import { LOWEST_VERSION } from "../versions/workflow-version.ts";
+import { newKey, raisedEpoch } from "../journal/step-epochs.ts";
 import {
   discarded,
   discardRolledBack,
@@ -39,33 +37,30 @@ import {
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** The journal field that marks a versioned job whose handler threw `UnrecoverableError`. Bulk retries skip it. */
-export const REJECTED = "w:rejected";
-
 /** The fields that describe how the job died, or ask for its retry. */
 const MARKS = [
-  "retry",
-  "from",
-  "escaped",
-  "busy",
-  "due",
-  "dying",
-  "was_cancelled",
-  "w:failed",
-  "w:unclean",
-  "w:missed",
-  "w:tries",
-  "w:returned",
-  "w:crashed",
-  "w:first",
-  "w:caught",
-  "w:reopen",
-  BLOCKED,
-  HANDED_OVER,
+  FIELD.retry,
+  FIELD.from,
+  FIELD.escaped,
+  FIELD.busy,
+  FIELD.due,
+  FIELD.dying,
+  FIELD.wasCancelled,
+  FIELD.cleanUpFailed,
+  FIELD.cleanUpProblem,
+  FIELD.missedPlace,
+  FIELD.placeholderTries,
+  FIELD.dryRunReturned,
+  FIELD.collectingCrashed,
+  FIELD.escapedFirst,
+  FIELD.caught,
+  FIELD.reopen,
+  FIELD.blocked,
+  FIELD.handedOver,
 ];
 
 /** Those that a retry of the clean-up keeps. */
-const CAUSE_MARKS = ["cancelled", "w:found", REJECTED];
+const CAUSE_MARKS = [FIELD.cancelled, FIELD.findings, FIELD.rejected];
 
 /**
  * A single retry notes in `w:caught` the latest failure that it leaves in place, and may yet reopen. After an error of
@@ -76,19 +71,19 @@ export const NEXT_RETRY = "next";
 
 /** Whether the current retry reopens a caught failure if the handler throws its own error again. */
 export function mayReopenCaught({ fields }: Journal): boolean {
-  return fields.get("w:reopen") === "1";
+  return fields.get(FIELD.reopen) === "1";
 }
 
 /** Applies the retry that the server has marked. Returns the changes to store in groups that must each be atomic. */
 export function applyRetry(journal: Journal): Change[][] {
   const { entries, fields } = journal;
-  const from = fields.get("from");
+  const from = fields.get(FIELD.from);
   const target = from === undefined ? undefined : entries.get(textOf(from));
-  if (from === undefined && fields.get("retry") === "completed") {
+  if (from === undefined && fields.get(FIELD.retry) === "completed") {
     return apply(
       journal,
       new Map([...entries.keys()].map((name) => [name, undefined])),
-      cleared(CAUSE_MARKS, ["w:stale", BASE_EPOCH]),
+      cleared(CAUSE_MARKS, [FIELD.stale, FIELD.baseEpoch]),
     );
   }
   // No retry goes on over a failed clean-up unless it names a step.
@@ -103,12 +98,12 @@ export function applyRetry(journal: Journal): Change[][] {
 /** Applies `fromStep` to a blocked job. If it was blocked for its version, any code may run it from now on. */
 export function applyOverride(journal: Journal): Change[][] {
   const { fields } = journal;
-  const from = textOf(fields.get("from") ?? "");
+  const from = textOf(fields.get(FIELD.from) ?? "");
   const updates = discarded(journal, (_, name) => name === from);
   discardRolledBack(journal, updates, NEVER);
   reopenLosers(journal, updates);
-  const isForVersion = blockedOf("active", fields.get(BLOCKED))?.reason === "version";
-  return apply(journal, updates, isForVersion ? [...cleared(), [LOWEST_VERSION, "0"]] : cleared());
+  const isForVersion = blockedOf("active", fields.get(FIELD.blocked))?.reason === "version";
+  return apply(journal, updates, isForVersion ? [...cleared(), [FIELD.lowestVersion, "0"]] : cleared());
 }
 
 /**
@@ -123,12 +118,12 @@ export function reopenCaught(journal: Journal, cause: number): Change[][] | unde
   if (caught.length === 0 || [...journal.entries].some(isOwed)) return undefined;
   const updates: Updates = new Map(caught.map(([name, entry]) => [name, reopened(journal, name, entry)]));
   discardRolledBack(journal, updates, first);
-  return apply(journal, updates, [["w:reopen", ""]], first);
+  return apply(journal, updates, [[FIELD.reopen, ""]], first);
 }
 
 /** A failure and those beside it, with their lowest `order`. Only failures from before the retry count. */
 function caughtFailures(journal: Journal, cause: number): { caught: Named[]; first: number } {
-  const last = counterOf(journal, "w:caught");
+  const last = counterOf(journal, FIELD.caught);
   const failures = [...journal.entries].filter(([, entry]) => isFailure(entry) && (entry.order ?? 0) <= last);
   const latest = failures.reduce((after, [, entry]) => Math.max(after, entry.after), 0);
   const calledAfter = failures.find(([, { order }]) => order === cause)?.[1].after ?? latest;
@@ -145,8 +140,8 @@ function lastCaughtOrder({ entries }: Journal, updates: Updates): string {
 /** Whether a clean-up has begun and not succeeded. */
 export function hasFailedCleanUp(journal: Journal): boolean {
   const { entries, fields } = journal;
-  if (fields.has("w:failed") || (escapedOf(journal)?.after ?? -1) >= cancelOrderOf(journal)) return true;
-  return fields.has("dying") && [...entries.keys()].some((name) => owesUndo(journal, name));
+  if (fields.has(FIELD.cleanUpFailed) || (escapedOf(journal)?.after ?? -1) >= cancelOrderOf(journal)) return true;
+  return fields.has(FIELD.dying) && [...entries.keys()].some((name) => owesUndo(journal, name));
 }
 
 /** Whether the handler ran further steps between a failure and its end. They may have rolled back earlier work. */
@@ -163,7 +158,7 @@ function retryForward(journal: Journal, target: StepEntry | undefined): Change[]
   const updates = discarded(journal, (entry, name) => entry === target || wasUndoneAtDeath(journal, name));
   const fatalFrom = firstFatalOrder(journal, target === undefined ? updates : new Map());
   // A forced cancellation cancels the children of calls, but stores nothing in their steps.
-  const mayBeCancelled = ({ stopBy }: StepEntry) => stopBy !== undefined || journal.fields.has("was_cancelled");
+  const mayBeCancelled = ({ stopBy }: StepEntry) => stopBy !== undefined || journal.fields.has(FIELD.wasCancelled);
   let first = NEVER;
   for (const [name, entry] of entries) {
     const { order = 0 } = entry;
@@ -192,12 +187,12 @@ function retryForward(journal: Journal, target: StepEntry | undefined): Change[]
  */
 function caughtMarks(journal: Journal, updates: Updates): Change[] {
   const isOwnError = diedOfOwnError(journal);
-  const isFirstFailure = journal.fields.has("w:first") && !journal.fields.has("was_cancelled");
+  const isFirstFailure = journal.fields.has(FIELD.escapedFirst) && !journal.fields.has(FIELD.wasCancelled);
   const caught = lastCaughtOrder(journal, updates);
   if (caught === "" || !mayHaveRolledBack(journal) || !(isOwnError || isFirstFailure)) return [];
   return [
-    ["w:caught", caught],
-    ["w:reopen", isOwnError ? "1" : ""],
+    [FIELD.caught, caught],
+    [FIELD.reopen, isOwnError ? "1" : ""],
   ];
 }
 
@@ -221,19 +216,19 @@ function retryCleanUp(journal: Journal): Change[][] {
     }
   }
   // Steps of the handler's own need an ordinary run. Undos need only a replay that collects them.
-  const needsHandler = first < NEVER || journal.fields.has("w:unclean");
+  const needsHandler = first < NEVER || journal.fields.has(FIELD.cleanUpProblem);
   for (const name of needsHandler ? journal.entries.keys() : [])
     if (wouldReuseKey(journal, name)) updates.set(name, undefined);
   // The handler's failure stands until it has run to its end, which a crash or `force` can prevent.
-  const kept = needsHandler ? "w:unclean" : "dying";
+  const kept = needsHandler ? FIELD.cleanUpProblem : FIELD.dying;
   const marks: Change[] = [[kept, journal.fields.get(kept) ?? ""], ...keptCancel(journal)];
-  const hasMissed = journal.fields.has("w:missed");
+  const hasMissed = journal.fields.has(FIELD.missedPlace);
   for (const [name, { epoch = 0 }] of hasMissed ? stepsInTheWay(journal) : []) {
     updates.set(name, undefined);
     // It may have had its effect, so it keeps its key.
     marks.push(newKey(name, epoch));
   }
-  return apply(journal, updates, [...cleared(hasMissed ? ["w:found"] : []), ...marks], first);
+  return apply(journal, updates, [...cleared(hasMissed ? [FIELD.findings] : []), ...marks], first);
 }
 
 /**
@@ -263,7 +258,7 @@ function firstFatalOrder(journal: Journal, undone: Updates): number {
     if (isOwnWork(entry) && !(isOwnError && undone.has(name))) latestSeen = Math.max(latestSeen, entry.after);
   }
   const stuckAt =
-    isOwnError && journal.fields.get("w:reopen") === NEXT_RETRY ? caughtFailures(journal, 0).first : NEVER;
+    isOwnError && journal.fields.get(FIELD.reopen) === NEXT_RETRY ? caughtFailures(journal, 0).first : NEVER;
   return Math.min(latestSeen + 1, escaped?.order ?? NEVER, stuckAt);
 }
 
@@ -290,18 +285,18 @@ function apply(journal: Journal, updates: Updates, marks: readonly Change[], sta
     else entries.set(name, entry);
   }
   const hasStale = [...entries.values()].some(({ after }) => after >= staleAfter);
-  const epoch = counterOf(journal, "epoch") + 1;
+  const epoch = counterOf(journal, FIELD.epoch) + 1;
   const needsEpoch =
-    hasStale || fields.has("dying") || fields.has("was_cancelled") || [...updates.values()].includes(undefined);
+    hasStale || fields.has(FIELD.dying) || fields.has(FIELD.wasCancelled) || [...updates.values()].includes(undefined);
   const last = new Map([...(needsEpoch ? raisedEpoch(journal) : []), ...marks]);
   if (hasStale) last.set(...staleMark(journal, staleAfter));
-  const changes = [...last].filter(([field, value]) => value !== "" || fields.has(field));
+  const changes = [...last].filter(([field, value]) => value !== "" || fields.has(field as JournalField));
   const keys = groups.map((group) =>
     group.flatMap(([name, entry]) => (entry === undefined ? [newKey(name, epoch)] : [])),
   );
   for (const [field, value] of [...keys.flat(), ...changes]) {
-    if (value === "") fields.delete(field);
-    else fields.set(field, value);
+    if (value === "") fields.delete(field as JournalField);
+    else fields.set(field as JournalField, value);
   }
   const writes = groups.map((group, at) => [
     ...group.map(([name, entry]) => entryChange(name, entry)),
@@ -312,18 +307,18 @@ function apply(journal: Journal, updates: Updates, marks: readonly Change[], sta
 
 /** The job's `clean_up` field after a retry. */
 function cleanUpState(journal: Journal): Change[] {
-  if (journal.fields.has("dying")) return [["clean_up", "running"]];
-  return hasUndos(journal) ? [["clean_up", "declared"]] : [];
+  if (journal.fields.has(FIELD.dying)) return [[FIELD.cleanUp, "running"]];
+  return hasUndos(journal) ? [[FIELD.cleanUp, "declared"]] : [];
 }
 
-function cleared(...others: readonly string[][]): Change[] {
+function cleared(...others: readonly JournalField[][]): Change[] {
   return [...MARKS, ...others.flat()].map((field) => [field, ""]);
 }
 
 /** Cancels the job again, because the server has forgotten its cancellation. */
 function keptCancel({ fields }: Journal): Change[] {
-  const reason = fields.get("was_cancelled") ?? fields.get("cancelled");
-  return reason === undefined ? [] : [["cancel", reason]];
+  const reason = fields.get(FIELD.wasCancelled) ?? fields.get(FIELD.cancelled);
+  return reason === undefined ? [] : [[FIELD.cancel, reason]];
 }
 
 /** The `order` of the latest outcome that led to one of these steps. */
@@ -332,11 +327,11 @@ function latestSeenBy(steps: readonly StepEntry[]): number {
 }
 
 function diedOfOwnError(journal: Journal): boolean {
-  return escapedOf(journal) === undefined && !journal.fields.has("was_cancelled");
+  return escapedOf(journal) === undefined && !journal.fields.has(FIELD.wasCancelled);
 }
 
 function escapedOf({ entries, fields }: Journal): StepEntry | undefined {
-  const entry = entries.get(textOf(fields.get("escaped") ?? ""));
+  const entry = entries.get(textOf(fields.get(FIELD.escaped) ?? ""));
   return entry?.state === "failed" ? entry : undefined;
 }
 

@@ -10,6 +10,7 @@ import { type JobPlace, readFields } from "../../flow/job-place.ts";
 import { blockedOf } from "../../job/blocked-state.ts";
 import type { RetryOutcome, RetryRequest } from "../../job/job-arguments.ts";
 import { FROM_CLEAN_UP, mayNeedUndo, owesUndo } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
 import { readEntries } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
 import { invalidStep } from "../step-errors.ts";
@@ -66,7 +67,7 @@ async function assertNoUndoInDoubt(commands: StepCommands, id: string, fromStep:
   discardRolledBack(journal, redone, Number.POSITIVE_INFINITY);
   for (const [name, { after }] of journal.entries) {
     const undo = undoOf(journal, name);
-    if (!journal.fields.has("dying") && (undo === undefined || !isForRollback(journal, undo))) continue;
+    if (!journal.fields.has(FIELD.dying) && (undo === undefined || !isForRollback(journal, undo))) continue;
     const isInDoubt = undo?.state === "waiting" || (redone.has(name) && owesUndo(journal, name));
     if (name === fromStep || after >= discardedFrom || !isInDoubt) continue;
     const message = `The undo of step ${quote(name)} of job ${id} has not succeeded, so its effect is in doubt. Retry with { cleanUp: true } first, or from that step.`;
@@ -86,7 +87,8 @@ async function repeatsCleanUp(engine: Engine, job: JobPlace, wantsCleanUp: boole
   const read = await readEntries(new StepCommands(engine, job));
   if (read === "gone") return false;
   // Without undos, the step that failed is the clean-up step, and a plain retry repeats that.
-  if (read.journal.fields.has("w:unclean") && ![...read.journal.entries.values()].some(mayNeedUndo)) return true;
+  if (read.journal.fields.has(FIELD.cleanUpProblem) && ![...read.journal.entries.values()].some(mayNeedUndo))
+    return true;
   const message = `The clean-up of job ${job.id} failed. Retry with { cleanUp: true } to repeat it, or with fromStep to run the job again.`;
   throw new EchoMQError("clean_up_failed", message, { details: { id: job.id } });
 }

@@ -13,7 +13,8 @@ import { isRequired } from "../../flow/retry-plan.ts";
 import { type CleanUpState, cleanUpOf } from "../../job/clean-up-state.ts";
 import { readIntactJournal } from "../journal/intact-journal.ts";
 import type { Journal, StepState } from "../journal/journal.ts";
-import { applyRetry, hasFailedCleanUp, mayHaveRolledBack, REJECTED } from "./retry-changes.ts";
+import { FIELD } from "../journal/journal-fields.ts";
+import { applyRetry, hasFailedCleanUp, mayHaveRolledBack } from "./retry-changes.ts";
 
 /**
  * Why a bulk retry skips a job.
@@ -119,10 +120,10 @@ async function readFacts(engine: Engine, job: JobPlace): Promise<Facts> {
   const journal = await readIntactJournal(engine, job);
   if (journal === undefined) return { state, parent };
   if (hasFailedCleanUp(journal)) return { state, reason: "clean_up_failed" };
-  if (journal.fields.has(REJECTED)) return { state, reason: "rejected" };
+  if (journal.fields.has(FIELD.rejected)) return { state, reason: "rejected" };
   if (mayHaveRolledBack(journal)) return { state, reason: "rolled_back" };
   // Tries the retry on this copy of the journal.
-  journal.fields.set("retry", "dead");
+  journal.fields.set(FIELD.retry, "dead");
   applyRetry(journal);
   return { state, cleanUp, parent, calls: childrenIn(journal, "waiting"), caught: childrenIn(journal, "failed") };
 }

@@ -3,6 +3,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { type JobPlace, readFields } from "../../flow/job-place.ts";
 import { publicName } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
 import { parseRunningNote } from "../journal/running-note.ts";
 import type { StoredJournal } from "../journal/step-commands.ts";
 import type { StepInfo } from "./read-steps.ts";
@@ -37,7 +38,7 @@ export async function readRunning(
   job: JobPlace,
   { state, journal }: StoredJournal,
 ): Promise<RunningFunction[]> {
-  const note = journal.fields.get("running");
+  const note = journal.fields.get(FIELD.running);
   if (state !== "active" || note === undefined) return [];
   const [token] = await readFields(engine, job, "attempts");
   return parseRunningNote(note, Number(token))

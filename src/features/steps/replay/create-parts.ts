@@ -58,7 +58,7 @@ export function createParts(opened: OpenedJournal, owner: PartsOwner): RunParts 
     conditions,
     stopped: owner.stopped,
     run,
-    chargesRetries: () => state.version.isStrict && state.cancel.reason === undefined && !run.isDying,
+    chargesRetries: () => state.version.mode !== "unversioned" && state.cancel.reason === undefined && !run.isDying,
     mayStart: (call) => !handler.isStopped() && open.fateOf(call) === "go",
     onIdle: (call) => open.add(call),
     onWaiting: (call, deadline) => open.addWaiting(call, deadline),
@@ -74,7 +74,7 @@ export function createParts(opened: OpenedJournal, owner: PartsOwner): RunParts 
     waiting,
     onPass: handler.resolve,
     // The error that has ended a handler is not stored until its undos begin.
-    isHandingOver: () => source.isHandingOver() && state.version.isStrict && state.phase !== "ending",
+    isHandingOver: () => source.isHandingOver() && state.version.mode !== "unversioned" && state.phase !== "ending",
   });
   const call = (name: string, request: StepRequest, lostTo: string | undefined) =>
     run.shield(state.root, (scope) => run.call(name, request, scope, lostTo));

@@ -9,6 +9,7 @@ import type { EchoMQError } from "../../../protocol/errors.ts";
 import type { StepTasks } from "../execution/step-tasks.ts";
 import type { EndedWait, WaitingSteps } from "../execution/waiting-steps.ts";
 import type { Change, StepEntry } from "../journal/journal.ts";
+import { FIELD, PREFIX } from "../journal/journal-fields.ts";
 import { deadlineMissed, lostRace, withFailure } from "../step-errors.ts";
 import type { Deadline } from "../step-request.ts";
 import type { Fate } from "./step-call.ts";
@@ -155,7 +156,7 @@ export class OpenSteps {
       else if (entry.state === "waiting") this.#goOn(call);
       else if (entry.kind === "children") this.endChildren(call, entry);
       else if (message === undefined) tasks.spawn(tasks.record(call, await tasks.readable(wait), ...childTime(entry)));
-      else await tasks.record(call, await tasks.readable(wait), [`m:${message.number}`, ""]);
+      else await tasks.record(call, await tasks.readable(wait), [`${PREFIX.message}${message.number}`, ""]);
     }
   }
 
@@ -163,7 +164,7 @@ export class OpenSteps {
   endChildren(call: StepCall, entry: StepEntry): void {
     const { tasks, onPass, state } = this.#source;
     const isNamed = call.request.kind === "children" && call.request.add !== undefined;
-    if ((isNamed && !state.position.isBeforeStoredSteps) || call.isStored || state.version.isNumbered)
+    if ((isNamed && !state.position.isBeforeStoredSteps) || call.isStored || state.version.mode === "versioned")
       tasks.spawn(tasks.record(call, entry));
     else onPass(call, undefined);
   }
@@ -203,7 +204,8 @@ export class OpenSteps {
   #start(call: StepCall): void {
     const { tasks, waiting, state } = this.#source;
     const { request, entry } = call;
-    // Once the handler has ended, only clean-up in a parallel branch gets here without its child.
+    // A cancelled job adds no children, except to clean up. Once the handler has ended, a call without a child gets here
+    // only as the reaction of a parallel branch to a failure, such as a refund, so it counts as clean-up.
     const isCleanUp = state.phase === "ending" && request.kind === "call" && entry.child === undefined;
     const mayAdd = !state.cancel.isPending || isCleanUp || call.scope.isShielded;
     call.hasStarted = true;
@@ -221,7 +223,8 @@ export class OpenSteps {
         call.isTimedFromRun = !call.isStored;
         if (mayAdd && entry.stopBy === undefined) tasks.spawn(tasks.addChildren(call, request));
         else if (request.kind === "call" && entry.failures === undefined) tasks.watchChildren(call, undefined);
-        // The children may never have been added or retried, so that none is running says nothing.
+        // The job is cancelled, and an earlier run may have crashed before it added or retried these children. A wait
+        // would find none of them running and report success. Stopping them makes the step throw instead (rule C6).
         else tasks.spawn(tasks.stopChildren(call, state.cancel.reason ?? ""));
         return;
       case "race":
@@ -257,7 +260,7 @@ export class OpenSteps {
     }
     const isByCancel = lostTo === undefined && state.cancel.reason !== undefined;
     const marks =
-      isByCancel && !ledger.journal.fields.has("cancelled") ? [ledger.mark("cancelled", bytesOf(reason))] : [];
+      isByCancel && !ledger.journal.fields.has(FIELD.cancelled) ? [ledger.mark(FIELD.cancelled, bytesOf(reason))] : [];
     tasks.spawn(tasks.record(call, { ...call.entry, state: "cancelled", lost: undefined, lostTo }, ...marks));
   }
 
@@ -308,5 +311,5 @@ export class OpenSteps {
 
 /** Deletes the time at which a call's child finished, once its outcome has a place in the order. */
 function childTime({ child }: StepEntry): Change[] {
-  return child === undefined ? [] : [[`c:${child.id}`, ""]];
+  return child === undefined ? [] : [[`${PREFIX.childTime}${child.id}`, ""]];
 }

@@ -8,13 +8,13 @@
 import {
   CLEAN_UP_WAIT,
   cancelOrderOf,
-  HANDED_OVER,
   internalName,
   type Journal,
   mayNeedUndo,
   owesUndo,
   type StepEntry,
 } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
 import { isStale } from "../journal/stale-steps.ts";
 
 /** The position of one run. */
@@ -60,7 +60,8 @@ export class ReplayPosition {
     for (const [name, entry] of journal.entries) {
       const { kind, order } = entry;
       if (entry.staggered === true) this.#staggered.add(entry.after);
-      // A race stays decided when a retry reopens its winner, but the replay gets there only once that has ended again.
+      // A race stays decided when a retry reopens a step of its winner. The replay calls the race and its undos only once
+      // that step has run again. If they were expected before, the step could never start, and the job would be blocked.
       const mayFollowRetry = entry.after >= reopenedAt && (kind === "race" || entry.lostTo !== undefined);
       if (!mayFollowRetry && isAlwaysReplayed(journal, name, entry)) this.#noteSuccessor(name, entry);
       this.#noteUnfinished(name, entry);
@@ -70,7 +71,7 @@ export class ReplayPosition {
       else if (kind === "undo") this.#undosLeft += 1;
       else this.outcomesLeft += 1;
     }
-    this.#wasWaiting ||= journal.fields.get(HANDED_OVER) === String(this.#storedOrders);
+    this.#wasWaiting ||= journal.fields.get(FIELD.handedOver) === String(this.#storedOrders);
     this.isReplaying = journal.entries.size > 0 || this.#wasWaiting;
   }
 

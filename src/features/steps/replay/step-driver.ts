@@ -2,7 +2,8 @@
  * Drives a run's open steps while it has no outcome to deliver: starts them, ends their waits, moves a cancellation on,
  * and releases the job when nothing is left to do but wait.
  *
- * Each call does one thing and returns to the run's loop, because the handler may have gone on meanwhile.
+ * Each call does one thing and returns to the run's loop, because the handler may have gone on meanwhile. Comments cite
+ * the rules in docs/reference: S for steps, V for versions, C for clean-up and X for unversioned workflows.
  */
 
 import type { Clock } from "../../../core/engine/ports.ts";
@@ -11,11 +12,11 @@ import { ParkedError } from "../../retry/control-error.ts";
 import type { Cancellation } from "../clean-up/cancellation.ts";
 import { CLEAN_UP_MS_DEFAULT } from "../clean-up/run-phases.ts";
 import type { WaitingSteps } from "../execution/waiting-steps.ts";
-import { counterOf, HANDED_OVER } from "../journal/journal.ts";
+import { counterOf } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
 import type { Suspension } from "../journal/step-commands.ts";
 import { unblock } from "../versions/blocking.ts";
 import { isBehind, mayCatchUp } from "../versions/mismatch.ts";
-import { LOWEST_VERSION } from "../versions/workflow-version.ts";
 import type { RunParts } from "./run-parts.ts";
 import { isFirstWait, type StepCall } from "./step-call.ts";
 
@@ -63,10 +64,12 @@ export class StepDriver {
     this.#owner = owner;
     this.#waiting = parts.waiting;
     this.#cancel = parts.state.cancel;
-    // A branch that these replays leave behind would lose its clean-up, so it gets longer.
+    // Two replays cannot be repeated: the one that first delivers a cancellation, and the one that collects the undos
+    // of a dying job. If either gave up on a slow branch, that branch's clean-up would never run. They therefore wait
+    // 30 seconds for it instead of five (rule C11). Half of the job's timeout is left for the handler itself.
     const { fields } = parts.ledger.journal;
-    const isNewCancel = this.#cancel.isPending && !fields.has("cancelled") && !fields.has("w:found");
-    const maxMs = isNewCancel || fields.has("dying") ? CLEAN_UP_MS_DEFAULT / 2 : CATCH_UP_MS_MAX;
+    const isNewCancel = this.#cancel.isPending && !fields.has(FIELD.cancelled) && !fields.has(FIELD.findings);
+    const maxMs = isNewCancel || fields.has(FIELD.dying) ? CLEAN_UP_MS_DEFAULT / 2 : CATCH_UP_MS_MAX;
     this.#catchUpLeftMs = Math.min(maxMs, (parts.opened.timeoutMs || NEVER) / 2);
   }
 
@@ -74,19 +77,47 @@ export class StepDriver {
   async advance(hasLosers: boolean): Promise<void> {
     const { state, open, tasks, sideCalls } = this.#parts;
     const isCancelDue = this.#cancel.isPending && state.phase === "forward";
+
+    // 1. The handler has not called a stored step that is due. Suppose that a deploy has renamed "charge" to "collect":
+    // starting "collect" would charge the customer again. So nothing below may happen until the replay matches (rule
+    // V3). Undos that have begun are the exception, because a cancelled job runs those it knows anyway (rule V7).
     if (isBehind(state) && state.phase !== "undoing") return await this.#awaitExpected();
+
+    // 2. The replay matches and has arrived at a step, so a job that was blocked is free again (rule V5). The mark is
+    // deleted before any step starts. Otherwise the job would be listed as blocked while it works or waits.
     const unblocking = state.phase === "forward" && state.root.steps > 0 ? unblock(this.#parts) : undefined;
     if (unblocking !== undefined) return await unblocking;
-    // Before the review, which would start the functions again that a restart has aborted.
+
+    // 3. The handler has called `step.restart`, or waits for a required child that has failed. A restart first aborts
+    // the running functions, which makes their steps idle. Step 4 would start them again, so this comes first.
     if (open.releasing !== undefined) return await this.#release(open.releasing);
+
+    // 4. Start or cancel the idle steps. After a race is decided, the job is cancelled or the handler has ended, steps
+    // that are already in progress may have to stop too (rules S15 and C6), so those are then reviewed as well.
     if (open.review(hasLosers || this.#cancel.reason !== undefined || state.phase !== "forward")) return;
+
+    // 5. A sleep, timeout or backoff has just begun. Its end is stored in server time, so that workers with different
+    // clocks agree on it. That takes a new snapshot, and must happen before the job is suspended.
     if (open.deadlines.size > 0) return await this.#poll();
+
+    // 6. The worker is closing, and step 4 has left a function to another worker (rule V9). The job is released only
+    // when no task is left, because a function whose result is not stored yet would run twice.
     if (tasks.count === 0 && open.hasHandedOver) return await this.#handOver();
+
+    // 7. Without a version, a step that a deploy has added may stand between the replay and its clean-up (rules X7 and
+    // X9). The engine guesses only when nothing is in progress, because any task may still lead the handler there.
     const guessing = tasks.count === 0 && !sideCalls.isBusy ? state.guesses?.getPast(this) : undefined;
     if (guessing !== undefined) return await guessing;
+
+    // 8. End the waits that are over. A wait that has lost a `Promise.race` is set aside first, or it would take a
+    // message that is meant for a later wait (rule S17). While children are being added, a snapshot could show none
+    // that is unfinished and end their wait too early.
     open.setLosersAside();
     const work = this.#waiting.calls.size > 0 && tasks.adding === 0 && this.#endWaits(isCancelDue);
     if (work !== false) return await work;
+
+    // 9. Every wait that ended before the cancellation has been delivered by now, so the cancellation is next (rule
+    // C6). If there is none, or it must wait, the run waits too, and suspends the job if nothing is running (rule S10).
     if (!(isCancelDue && this.#throwCancel())) await this.#rest();
   }
 
@@ -109,13 +140,19 @@ export class StepDriver {
   async #awaitExpected(): Promise<void> {
     const { state, open, tasks, sideCalls } = this.#parts;
     const { phase, version, root } = state;
-    // A job of version 0 did not store every wait for children. The stored steps that follow one show that it ended.
-    const ended = version.isNumbered || phase === "stopped" ? undefined : open.unstored.find(mayBeUnrecorded);
+    // Without a version, a wait for children is not always stored. When versioned code replays such a job, it stops at
+    // that wait while later steps are expected. Those steps prove that the wait has ended, so it returns at once.
+    // Otherwise adding `step.version` to unchanged code would block the job.
+    const ended = version.startedOn > 0 || phase === "stopped" ? undefined : open.unstored.find(mayBeUnrecorded);
     if (ended !== undefined) return open.pass(ended, undefined);
+    // A handler that waits for no step is still working, for example on a database query, and may call the expected
+    // step next. The same goes for one whose write or `job.log` is in flight. Only the job's timeout limits that.
     const isAtStep = phase === "ending" || (phase === "forward" && root.steps > 0);
     if (!isAtStep || tasks.count > 0 || sideCalls.isBusy) return await this.#owner.idle(NEVER);
     if (!(await this.staysStill())) return;
+    // One branch waits at a step, but another may be in an await of its own, which the engine cannot see.
     if (this.mayHold && mayCatchUp(this.#parts)) return await this.letCatchUp();
+    // An earlier run gave up at this point, and the handler then went on after all. Giving up again would loop.
     if (phase === "forward" && this.#mustLinger()) return await this.#owner.idle(LINGER_MS_MAX);
     this.#owner.onMismatch();
   }
@@ -125,9 +162,10 @@ export class StepDriver {
    * entry, so that new code may still change it.
    */
   async #handOver(): Promise<void> {
+    // The server declines a suspension that is based on an outdated snapshot.
     if (this.#waiting.isStale) return await this.#poll();
     const { tasks, ledger, state } = this.#parts;
-    await tasks.save([ledger.mark(HANDED_OVER, String(state.position.lastOrder))]);
+    await tasks.save([ledger.mark(FIELD.handedOver, String(state.position.lastOrder))]);
     await this.#suspend({ ...this.#waiting.suspension, dueAt: Math.floor(this.#waiting.now), permits: [] }, undefined);
   }
 
@@ -141,12 +179,17 @@ export class StepDriver {
     this.#waiting.update(signals);
     if (signals.ownChildren?.state === "open" && (await this.#wouldDeadlock())) this.#waiting.endOwnChildren();
     if (signals.cancel !== undefined) this.#cancel.note(signals.cancel, state.position.isReplaying);
-    // A cancellation without a stored time precedes everything.
+    // The time of the cancellation decides which messages and timers still count (rule C6). If none is stored, as after
+    // a retry of the clean-up, the cancellation precedes them all.
     if (wasCancelled || signals.cancel !== undefined) this.#cancel.place ??= signals.cancelPlace ?? { at: 0, sent: 0 };
     open.startDeadlines(deadlines, signals.now);
   }
 
-  /** A retry or a crash can leave the children of a later `children.run` pending until the handler gets there. */
+  /**
+   * Whether a wait for children could never end. After a retry or a crash, the children of a later `children.run` can
+   * be registered but unable to run until the handler gets there, while the replay of an earlier one waits for them
+   * too.
+   */
   async #wouldDeadlock(): Promise<boolean> {
     if (this.#parts.tasks.adding > 0) return false;
     for (const { request, isStopping } of this.#waiting.calls) {
@@ -162,12 +205,17 @@ export class StepDriver {
     const hasTasks = tasks.count > 0 || this.#parts.sideCalls.isBusy;
     const calls = [...waiting.calls];
     const [first] = calls;
+    // A wait that ended now could win a race against a slow branch that won it in the first run (rule S16).
     if (calls.some((call) => this.deliveryOf(call) === "hold")) return this.letCatchUp();
-    // The server would also wait for the child of a call that the replay has yet to reach.
+    // If the handler waits only for `context.children`, the job can wait in the state `awaiting_children`. That state
+    // ends when all its children have, including the child of a `step.call` that the replay has yet to reach. The two
+    // kinds must not wait for each other (rule S20), so such a job is suspended in the ordinary way.
     const mayPark = !hasTasks && !isCancelDue && calls.every(waitsOnlyForChildren) && !state.position.hasCallAhead;
-    // The server's own timeout would leave no outcome, which a versioned replay needs to get past the wait.
+    // In that state, the server applies the wait's timeout and stores no outcome. The next replay would stop at the
+    // wait again with later steps expected, and block the job. A versioned job therefore keeps the timer itself.
     const needsOutcome =
-      state.version.isNumbered && calls.some(({ request }) => "deadline" in request && request.deadline !== undefined);
+      state.version.mode === "versioned" &&
+      calls.some(({ request }) => "deadline" in request && request.deadline !== undefined);
     if (first !== undefined && mayPark && !needsOutcome) {
       waiting.calls.delete(first);
       return this.#release(first);
@@ -189,15 +237,21 @@ export class StepDriver {
   #throwCancel(): boolean {
     const { tasks, open, ledger, state, sideCalls } = this.#parts;
     if (tasks.count === 0 && open.stopWaits()) return true;
-    if (this.#parts.state.root.shields > 0) return false;
+    // Steps that belong together finish first (rule C9).
+    if (state.root.shields > 0) return false;
     const isStill = tasks.count + this.#waiting.calls.size === 0;
     if (isStill && open.hasHeld) {
-      // A replay skips the report, so its branch would get further than it did now.
+      // Another branch is in a call such as `job.log` or `job.updateProgress`. A replay skips those calls (rule S3), so
+      // there the branch would reach its next step before the cancellation. It must get just as far now, or the two
+      // runs would disagree on which steps were cancelled.
       if (sideCalls.holdsOutcome()) return false;
+      // From now on, the fate of the held steps is `cancel`, and the next review stores that outcome.
       this.#cancel.order = ledger.nextOrder;
       return true;
     }
-    // A handler that is busy outside its steps, or a function that uses the handler's signal, can only be aborted.
+    // No step can throw the cancellation yet. If the handler is busy outside its steps, or a function listens to the
+    // handler's signal instead of its own, only that signal can stop it. A replay that has yet to reach the job's place
+    // must not be aborted, because it would then skip the clean-up that lies ahead.
     const isOnTheWay = state.position.isReplaying || (state.guesses?.hasFindings === true && state.guesses.hasAhead());
     const isOutside = isStill && !isOnTheWay && !sideCalls.holdsOutcome();
     if (tasks.isAborting || isOutside) this.#owner.onCancel(this.#cancel.error);
@@ -218,16 +272,22 @@ export class StepDriver {
     const accepted = this.#acceptCancel();
     if (accepted !== undefined) return await accepted;
     if (await this.#parts.host.suspend(suspension)) return this.#owner.onReleased(calls);
+    // The server has declined, because a message, a child's outcome or a cancellation has arrived since the snapshot.
+    // It can keep declining for a cancellation, so the pause prevents a busy loop.
     if (this.#cancel.isPending) await this.#owner.idle(DECLINED_MS);
     this.#waiting.isStale = true;
   }
 
-  /** Lets the server release a job whose cancellation has to wait. Returns the write, if one is needed. */
+  /**
+   * The server does not suspend a cancelled job whose worker may have missed the cancellation. One that is known but
+   * has to wait, say for a sleep in a shield, is therefore acknowledged first. Returns the write, if one is needed.
+   */
   #acceptCancel(): Promise<void> | undefined {
     const { ledger, tasks } = this.#parts;
     const { fields } = ledger.journal;
-    if (this.#cancel.reason === undefined || fields.has("cancelled") || fields.has("cancel_seen")) return undefined;
-    return tasks.save([ledger.mark("cancel_seen", "1")]);
+    if (this.#cancel.reason === undefined || fields.has(FIELD.cancelled) || fields.has(FIELD.cancelSeen))
+      return undefined;
+    return tasks.save([ledger.mark(FIELD.cancelSeen, "1")]);
   }
 
   /** Restarts the job, or lets it wait for its children on the server. */
@@ -237,19 +297,23 @@ export class StepDriver {
     if (request.kind === "restart") tasks.abortRunning(() => new EchoMQError("cancelled", "The job is restarting"));
     if (tasks.count > 0) return await this.#owner.idle(NEVER);
     open.releasing = undefined;
+    // A cancellation may have arrived while the tasks ended, and a restart would erase it.
     if (open.fateOf(call) !== "go") return open.add(call);
     if (request.kind === "restart") {
       const { declared = 0 } = state.version;
-      // Older code must not start over on this code's data. The field outlasts the restart.
-      if (declared > 0) await tasks.save([ledger.mark(LOWEST_VERSION, String(declared))]);
+      // A restart empties the journal, so the job would look new to an old worker, which would then run it on data that
+      // this version has written. This field outlasts the restart and keeps older code away (rule V2).
+      if (declared > 0) await tasks.save([ledger.mark(FIELD.lowestVersion, String(declared))]);
       if (await host.restart(request.data)) return this.#owner.onReleased(undefined);
+      // The server has declined, because the job was cancelled. The snapshot brings the reason.
       await this.#poll();
       return open.add(call);
     }
     await this.#acceptCancel();
-    // The entry tells a replay that the code before this wait has run.
+    // The entry tells a replay that the code before this wait has run, so that it repeats no log line (rule S3). An
+    // unversioned job without steps gets none, because that would turn a plain parent job into a workflow.
     const followsStep = ledger.journal.entries.size > 0 && !state.position.isBeforeStoredSteps;
-    if (!call.isStored && (followsStep || state.version.isNumbered)) await tasks.record(call, call.entry);
+    if (!call.isStored && (followsStep || state.version.mode === "versioned")) await tasks.record(call, call.entry);
     try {
       if (request.kind === "children") await request.park();
       open.endChildren(call, { ...call.entry, state: "completed" });
@@ -259,10 +323,14 @@ export class StepDriver {
     }
   }
 
-  /** Whether an earlier run found that the handler goes on by itself from here. */
+  /**
+   * Whether an earlier run found that the handler goes on by itself from here. A handler may start a wait, query a
+   * database and only then call its next step. The first run takes it for idle, suspends the job, and has to resume it.
+   * Without this check, every later run would do the same, and the job would never get past that query.
+   */
   #mustLinger(): boolean {
     const { ledger, state } = this.#parts;
-    if (state.phase === "undoing" || this.#owner.countCalls() > counterOf(ledger.journal, "busy")) return false;
+    if (state.phase === "undoing" || this.#owner.countCalls() > counterOf(ledger.journal, FIELD.busy)) return false;
     const now = this.#owner.clock.now();
     this.#lingerUntil ??= now + LINGER_MS_MAX;
     return now < this.#lingerUntil;
@@ -276,14 +344,18 @@ export class StepDriver {
     const { state } = this.#parts;
     const { position, phase, version } = state;
     const mayBlock = (phase === "forward" || phase === "stopped") && isBehind(state);
+    // A replay that is behind still gets later outcomes, so that it can declare their undos (rule V7). But this one may
+    // have lost a race against the step that the handler has skipped, and would now send it down the wrong branch.
     if (mayBlock && position.wouldMislead(entry)) return "block";
-    // After a retry or a swap of two steps, the next step can need an outcome that is older than the latest one.
-    if (version.isStrict && (entry.order ?? NEVER) < position.lastOrder) return "deliver";
+    // A deploy has swapped two finished steps, or a retry has reopened one. The handler has then received a later
+    // outcome before this one, and reaches the expected step only with this one. Holding it back would gain nothing.
+    if (version.mode !== "unversioned" && (entry.order ?? NEVER) < position.lastOrder) return "deliver";
     if (!position.wouldOvertake(entry)) return "deliver";
     if (this.mayHold) return "hold";
     return mayBlock ? "block" : "deliver";
   }
 
+  /** Waits for a branch that awaits something other than a step, until the handler goes on or the time is used up. */
   async letCatchUp(): Promise<void> {
     const { clock } = this.#owner;
     const startedAt = clock.now();

@@ -45,7 +45,8 @@ export function fateOf(call: StepCall, now: RunState): Fate {
   if (entry.kind === "restart") return fateOfRestart(call, now);
   if (entry.kind === "rollback") return fateOfRollback(call, now);
   if (outlastsCancel(call)) return "go";
-  if (cancel.order !== undefined) return entry.after >= cancel.order && !now.version.isNumbered ? "go" : "cancel";
+  if (cancel.order !== undefined)
+    return entry.after >= cancel.order && now.version.mode !== "versioned" ? "go" : "cancel";
   if (phase === "ending")
     return entry.kind === "race" || (isWork(call) && !now.endCauses.has(call.cause)) ? "go" : "hold";
   return cancel.isPending ? fateBeforeCancel(call) : "go";
@@ -53,7 +54,9 @@ export function fateOf(call: StepCall, now: RunState): Fate {
 
 /** Whether a step throws the cancellation without being stored, because a versioned job has already received it. */
 export function isRefused(scope: Scope, after: number, { cancel, version }: RunState): boolean {
-  return version.isNumbered && cancel.order !== undefined && after >= cancel.order && !scope.isShielded;
+  // A check must see the handler take the same path as a worker would.
+  const staysCancelled = version.mode === "versioned" || (version.mode === "check" && version.startedOn > 0);
+  return staysCancelled && cancel.order !== undefined && after >= cancel.order && !scope.isShielded;
 }
 
 /**

@@ -16,6 +16,7 @@ import {
   type StepEntry,
   type StepState,
 } from "../journal/journal.ts";
+import { FIELD, type JournalField } from "../journal/journal-fields.ts";
 import { dropsStale, isStale } from "../journal/stale-steps.ts";
 import { epochFor, newKey, wasJustDiscarded } from "../journal/step-epochs.ts";
 import { mayReopenCaught } from "../operator/retry-changes.ts";
@@ -43,7 +44,7 @@ export class StepLedger {
 
   constructor(journal: Journal, state: RunState) {
     this.journal = journal;
-    this.hasStarted = journal.fields.has("writes");
+    this.hasStarted = journal.fields.has(FIELD.writes);
     this.#state = state;
     this.#mayReopen = mayReopenCaught(journal)
       ? new Map([...journal.entries].map(([name, { state }]) => [name, state]))
@@ -80,8 +81,9 @@ export class StepLedger {
   admit(call: StepCall, now: number): void {
     const { name, entry } = call;
     const { position, version } = this.#state;
-    // The stored step stays expected, which blocks the job. The handler could catch an error.
-    if (version.isStrict && (position.uncalled.get(name) ?? entry).kind !== entry.kind) {
+    // A deploy has changed the step's kind, say from a sleep to a wait. The handler could catch an error and go on, so
+    // none is thrown. The call stays unanswered and the stored step expected, which blocks the job (rule V4).
+    if (version.mode !== "unversioned" && (position.uncalled.get(name) ?? entry).kind !== entry.kind) {
       position.expect(name);
       return;
     }
@@ -112,7 +114,7 @@ export class StepLedger {
     const isFurther = this.#isFurther(call.name, entry);
     call.entry = entry.state === "waiting" ? entry : { ...entry, order: ++this.#lastOrder, finishedAt: now };
     const changes = [this.rewrite(call), ...this.#dropStale(call.entry)];
-    if (isFurther) changes.push(this.mark("w:reopen", ""));
+    if (isFurther) changes.push(this.mark(FIELD.reopen, ""));
     return changes;
   }
 
@@ -130,9 +132,9 @@ export class StepLedger {
   }
 
   /** Sets a field, or deletes it if the value is empty. Returns the change to store. */
-  mark(field: string, value: Bytes): Change {
-    if (value === "") this.journal.fields.delete(field);
-    else this.journal.fields.set(field, value);
+  mark(field: Bytes, value: Bytes): Change {
+    if (value === "") this.journal.fields.delete(field as JournalField);
+    else this.journal.fields.set(field as JournalField, value);
     return [field, value];
   }
 
@@ -143,8 +145,8 @@ export class StepLedger {
   /** A new step, or the success of a reopened one, shows that a retry has got further than the run that died. */
   #isFurther(name: string, { kind, state }: StepEntry): boolean {
     if (this.#mayReopen === undefined || kind === "undo" || wasJustDiscarded(this.journal, name)) return false;
-    // A deploy may have added the step before the failure.
-    const caught = counterOf(this.journal, "w:caught");
+    // A step that a deploy has added in front of the caught failure is new, but is no progress past that failure.
+    const caught = counterOf(this.journal, FIELD.caught);
     if ([...this.#state.position.uncalled.values()].some(({ order }) => order === caught)) return false;
     return !this.#mayReopen.has(name) || (state === "completed" && this.#mayReopen.get(name) === "waiting");
   }
@@ -179,9 +181,9 @@ export class StepLedger {
       this.journal.entries.delete(name);
       this.#count -= 1;
       this.#bytes -= sizeOf(entryChange(name, entry));
-      changes.push(entryChange(name, undefined), this.mark(...newKey(name, counterOf(this.journal, "epoch"))));
+      changes.push(entryChange(name, undefined), this.mark(...newKey(name, counterOf(this.journal, FIELD.epoch))));
     }
-    return [this.mark("w:stale", ""), ...changes];
+    return [this.mark(FIELD.stale, ""), ...changes];
   }
 }
 

@@ -76,7 +76,7 @@ export async function runRace(run: StepRun, { name, scope, branches }: Race): Pr
   const startedAfter = stored === undefined ? Math.min(lastOrder, state.position.startOfRace(name)) : lastOrder;
   const key = stored ?? (await Promise.race(runners.map(({ ended }) => ended))).key;
   const winner = runners.find((runner) => runner.key === key);
-  if (winner === undefined && state.version.isStrict) {
+  if (winner === undefined && state.version.mode !== "unversioned") {
     // The stored race stays expected, which blocks the job.
     state.position.expect(name);
     scope.count("steps", 1);

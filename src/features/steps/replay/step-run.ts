@@ -21,6 +21,7 @@ import { needsUndoMark } from "../execution/step-tasks.ts";
 import type { BeginStep } from "../execution/step-trace.ts";
 import { WaitingSteps } from "../execution/waiting-steps.ts";
 import { hasUsedSteps, internalName, publicName, type StepEntry } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
 import { invalidStep, isInterruption } from "../step-errors.ts";
 import type { OpenedJournal, StepHost } from "../step-host.ts";
 import type { StepRequest } from "../step-request.ts";
@@ -51,8 +52,8 @@ export interface StepRunSource {
   readonly host: StepHost;
   readonly ports: Ports;
   readonly beginStep: BeginStep | undefined;
-  /** Only compares the handler with the journal. A mismatch is passed to the host's `block`. */
-  readonly isCheck?: boolean;
+  /** A check only compares the handler with the journal, and passes a mismatch to the host's `block`. */
+  readonly purpose?: "work" | "check";
   /** Whether the worker is closing, and another one can take the job. */
   readonly isHandingOver: () => boolean;
   /** The handler has reached its job's cancellation, so its signal must be aborted. */
@@ -75,7 +76,7 @@ export class StepRun {
   readonly opening: Promise<unknown>;
   readonly #work = new Set<StepCall>();
   readonly #source: StepRunSource;
-  readonly #version = new WorkflowVersion();
+  readonly #version: WorkflowVersion;
   /** Set while the handler waits for the result of `step.version`. */
   #onVersion: ((version: number) => void) | undefined;
   /** Rejects the steps that were called after the cancellation, in the loop's next turn. */
@@ -116,7 +117,7 @@ export class StepRun {
 
   constructor(source: StepRunSource) {
     this.#source = source;
-    this.#version.isCheck = source.isCheck === true;
+    this.#version = new WorkflowVersion(source.purpose);
     this.#waiting = new WaitingSteps(source.ports.clock);
     const opening = source.host.open().then((opened) => this.#open(opened));
     this.opening = opening.catch(() => {});
@@ -147,7 +148,11 @@ export class StepRun {
     return this.#parts?.state.position.lastOrder ?? 0;
   }
 
-  /** A step that is called before the replay has received its cancellation must not look like clean-up. */
+  /**
+   * The `after` of a step that is called now. Steps from the cancellation's `order` on count as clean-up, and may run.
+   * A parallel branch can deliver a later outcome before the replay has received the cancellation, so the value is
+   * capped.
+   */
   get #orderBeforeCall(): number {
     const cancelOrder = this.#cancel.isPending ? this.#parts?.state.position.cancelOrder : undefined;
     return Math.min(this.lastOrder, (cancelOrder ?? NEVER) - 1);
@@ -165,7 +170,7 @@ export class StepRun {
   }
 
   get isDying(): boolean {
-    return this.#parts?.ledger.journal.fields.has("dying") === true;
+    return this.#parts?.ledger.journal.fields.has(FIELD.dying) === true;
   }
 
   /** Whether the job is in a shield, or has called a step in this run or an earlier one. */
@@ -173,7 +178,7 @@ export class StepRun {
     const ledger = this.#parts?.ledger;
     return (
       this.#names.size + this.root.shields > 0 ||
-      this.#version.isStrict ||
+      this.#version.mode !== "unversioned" ||
       (ledger !== undefined && (ledger.hasStarted || hasUsedSteps(ledger.journal)))
     );
   }
@@ -325,7 +330,7 @@ export class StepRun {
     this.#noteActivity();
     void this.parts.then(async (parts) => {
       if (parts.state.phase !== "forward" || this.#stop !== undefined) return;
-      if (this.#version.isCheck) {
+      if (this.#version.mode === "check") {
         parts.state.phase = "ending";
         return;
       }
@@ -360,7 +365,8 @@ export class StepRun {
     const parts = this.#parts;
     if (parts?.state.phase !== "forward" || !parts.opened.isLastAttempt || !("error" in stop)) return stop;
     const hasFailed = isEchoMQError(stop.error, "job_timeout") ? isBehind(parts.state) : this.#hasUnreadableResult;
-    return hasFailed && this.#version.isStrict ? await block(parts, stop).catch((error: unknown) => ({ error })) : stop;
+    if (!hasFailed || this.#version.mode === "unversioned") return stop;
+    return await block(parts, stop).catch((error: unknown) => ({ error }));
   }
 
   #open(opened: OpenedJournal): RunParts {
@@ -380,7 +386,7 @@ export class StepRun {
     this.#cancel.load(journal);
     this.#version.load(journal);
     this.#parts = parts;
-    if (!this.#version.isStrict) {
+    if (this.#version.mode === "unversioned") {
       parts.state.guesses = new UnversionedGuesses(parts, {
         isOnPlaceholders: () => this.isOnPlaceholders,
         handlerEnding: () => this.#handlerEnding,
@@ -388,7 +394,7 @@ export class StepRun {
       });
     }
     this.#waiting.load(journal, now);
-    if (journal.fields.has("dying") && !this.#version.isCheck) {
+    if (journal.fields.has(FIELD.dying) && this.#version.mode !== "check") {
       parts.state.phase = "collecting";
       this.#isCollecting = true;
       this.#finishWith(resumeCleanUp(parts, () => this.#handlerEnding));
@@ -430,7 +436,7 @@ export class StepRun {
     }
     if (parts.conditions.check()) return this.#noteChange();
     const next = this.#outcomes.first;
-    if (this.#version.isCheck && !isBehind(parts.state)) {
+    if (this.#version.mode === "check" && !isBehind(parts.state)) {
       // The last outcomes are not delivered, because the code after them may never have run.
       if (next === undefined || parts.state.position.uncalled.size === 0) return this.#finish({ value: undefined });
     }
@@ -458,7 +464,9 @@ export class StepRun {
       if ("error" in ending && ending.error instanceof ParkedError) this.#suspendedAt = calls;
       return ending;
     };
-    this.#finishWith((this.#version.isCheck ? block : endBehind)(parts, this.#handlerEnding).then(noteBlocked));
+    this.#finishWith(
+      (this.#version.mode === "check" ? block : endBehind)(parts, this.#handlerEnding).then(noteBlocked),
+    );
   }
 
   /** Throws the cancellation at a step that follows it. A handler that never stops calling such steps is ended. */

@@ -9,6 +9,7 @@
 import { replayLimitMs, runAgain } from "../clean-up/run-phases.ts";
 import type { Ending } from "../execution/running-step.ts";
 import { counterOf } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
 import type { Role } from "../replay/guesses.ts";
 import type { RunParts } from "../replay/run-parts.ts";
 import type { StepCall } from "../replay/step-call.ts";
@@ -46,11 +47,12 @@ export async function dryRun(
   const inSequence = position.hasSlowBranch
     ? []
     : unknown.filter(({ entry }) => skipped.ahead.mayPrecedeOutcome(entry));
-  const tries = counterOf(ledger.journal, "w:tries");
+  const tries = counterOf(ledger.journal, FIELD.placeholderTries);
   state.phase = "stopped";
   const { end, chain, skips, wasSlow } = await skipAhead(run, { skipped, unknown, placeholder: tries }, handlerEnding);
-  // A `finally` block is also reached by going past a removed place.
-  const hasReturned = end === "returned" || end === "cleanUp" || ledger.journal.fields.has("w:returned");
+  // Reaching a stored clean-up step does not show that the cancelled step is still in the code. If a deploy has removed
+  // that step, the handler runs on to its `finally` block and calls the clean-up there. So it counts as a return.
+  const hasReturned = end === "returned" || end === "cleanUp" || ledger.journal.fields.has(FIELD.dryRunReturned);
   let findings: [StepCall, Finding][] = [];
   if (end === "outcome" || end === "place") {
     const isCertain = !wasSlow || (skips === chain.length && inSequence.some((call) => call === chain[0]));
@@ -66,9 +68,9 @@ export async function dryRun(
   }
   const isOver = findings.length > 0;
   const marks = [
-    ledger.mark("w:found", withFindings(skipped.findings, findings)),
-    ledger.mark("w:tries", isOver ? "" : String(tries + 1)),
-    ledger.mark("w:returned", hasReturned && !isOver ? "1" : ""),
+    ledger.mark(FIELD.findings, withFindings(skipped.findings, findings)),
+    ledger.mark(FIELD.placeholderTries, isOver ? "" : String(tries + 1)),
+    ledger.mark(FIELD.dryRunReturned, hasReturned && !isOver ? "1" : ""),
   ];
   return await runAgain(run, [marks]);
 }

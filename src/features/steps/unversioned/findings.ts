@@ -2,6 +2,7 @@
 
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import type { Journal } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
 import type { StepCall } from "../replay/step-call.ts";
 
 /** How many unknown steps a replay skips in search of a stored one. A loop could otherwise go on forever. */
@@ -26,7 +27,7 @@ export interface Passage {
 export type Findings = ReadonlyMap<string, Finding>;
 
 export function readFindings({ fields }: Journal): Findings {
-  return new Map(JSON.parse(textOf(fields.get("w:found") ?? "[]")) as [string, Finding][]);
+  return new Map(JSON.parse(textOf(fields.get(FIELD.findings) ?? "[]")) as [string, Finding][]);
 }
 
 /** The field's value with further findings. */

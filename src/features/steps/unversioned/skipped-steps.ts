@@ -1,6 +1,7 @@
 /** Decides which steps an unversioned replay skips on its way to a clean-up, and gives them their placeholders. */
 
 import { counterOf } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
 import type { RunParts } from "../replay/run-parts.ts";
 import type { Fate } from "../replay/step-call.ts";
 import { hasChildren, isFirstWait, outlastsCancel, type StepCall } from "../replay/step-call.ts";
@@ -93,7 +94,7 @@ export class SkippedSteps {
   }
 
   #placeholderFor(call: StepCall): number {
-    return this.#passageOf(call)?.placeholder ?? counterOf(this.#run.ledger.journal, "w:tries");
+    return this.#passageOf(call)?.placeholder ?? counterOf(this.#run.ledger.journal, FIELD.placeholderTries);
   }
 
   /** Whether a deploy may have put this step before the place of a pending cancellation. */

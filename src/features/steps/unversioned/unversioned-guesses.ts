@@ -8,6 +8,7 @@
 import { quote } from "../../../protocol/quote.ts";
 import type { Ending } from "../execution/running-step.ts";
 import { type Change, cancelOrderOf, counterOf, hasUndos, publicName } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
 import type { Guesses, Role, SlowBranchHold } from "../replay/guesses.ts";
 import type { RunParts } from "../replay/run-parts.ts";
 import type { Fate } from "../replay/step-call.ts";
@@ -90,10 +91,10 @@ export class UnversionedGuesses implements Guesses {
     const { state, ledger } = this.#run;
     const { count, ahead, firstWaits, findings } = this.#skips;
     if (state.phase === "collecting") {
-      const tries = counterOf(ledger.journal, "w:tries") + 1;
+      const tries = counterOf(ledger.journal, FIELD.placeholderTries) + 1;
       const wasRejected = count >= (ending === undefined ? SKIPS_MAX : 1);
       return ahead.seeksUndo && wasRejected && tries < PLACEHOLDERS
-        ? [ledger.mark("w:tries", String(tries))]
+        ? [ledger.mark(FIELD.placeholderTries, String(tries))]
         : undefined;
     }
     const [expected] = state.position.nextExpected ?? [];
@@ -106,7 +107,7 @@ export class UnversionedGuesses implements Guesses {
     // No stored step has followed these waits, so they were not from before the job's first step after all.
     return [
       ledger.mark(
-        "w:found",
+        FIELD.findings,
         withFindings(
           findings,
           firstWaits.map((call) => [call, "behind"]),

@@ -4,12 +4,10 @@ import { bytesOf } from "../../../protocol/bytes.ts";
 import { blockedOf, type Mismatch } from "../../job/blocked-state.ts";
 import { ParkedError, RequeueError } from "../../retry/control-error.ts";
 import type { Ending } from "../execution/running-step.ts";
-import { BLOCKED, type Change, counterOf, type Journal } from "../journal/journal.ts";
+import { type Change, counterOf, type Journal } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
 import type { RunParts } from "../replay/run-parts.ts";
 import { mismatchOf } from "./mismatch.ts";
-
-/** The journal field with the latest interval between two tries. */
-const INTERVAL = "w:interval";
 
 /**
  * In a rolling deploy, another worker already has the version. Any worker can win a try, so it takes dozens to reach
@@ -28,8 +26,8 @@ export async function block(run: RunParts, handlerEnding: Ending | undefined): P
 
 /** Records that a blocked job goes on. Returns the write, if one is needed. */
 export function unblock({ ledger, tasks }: RunParts): Promise<void> | undefined {
-  if (!ledger.journal.fields.has(BLOCKED)) return undefined;
-  return tasks.save([ledger.mark(BLOCKED, ""), ledger.mark(INTERVAL, "")]);
+  if (!ledger.journal.fields.has(FIELD.blocked)) return undefined;
+  return tasks.save([ledger.mark(FIELD.blocked, ""), ledger.mark(FIELD.blockedInterval, "")]);
 }
 
 /**
@@ -41,16 +39,16 @@ export function blockedMarks(
   mismatch: Mismatch,
   now: number,
 ): { changes: Change[]; retryAt: number } {
-  const before = blockedOf("active", journal.fields.get(BLOCKED));
+  const before = blockedOf("active", journal.fields.get(FIELD.blocked));
   const { firstMs, after } = mismatch.reason === "version" ? VERSION_TRIES : OTHER_TRIES;
-  const grownMs = before !== undefined && now >= before.retryAt ? after(counterOf(journal, INTERVAL)) : 0;
+  const grownMs = before !== undefined && now >= before.retryAt ? after(counterOf(journal, FIELD.blockedInterval)) : 0;
   const intervalMs = Math.ceil(Math.min(Math.max(grownMs, firstMs), INTERVAL_MS_MAX));
   const retryAt = now + intervalMs;
   const record = bytesOf(JSON.stringify({ ...mismatch, since: before?.since ?? now, retryAt }));
   return {
     changes: [
-      [BLOCKED, record],
-      [INTERVAL, String(intervalMs)],
+      [FIELD.blocked, record],
+      [FIELD.blockedInterval, String(intervalMs)],
     ],
     retryAt,
   };

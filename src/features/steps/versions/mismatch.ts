@@ -22,7 +22,7 @@ export const RETURNED_WITHOUT_VERSION: Mismatch = {
 
 /** Whether a versioned run has yet to reach what its journal holds. No step starts meanwhile. */
 export function isBehind({ version, position }: RunState): boolean {
-  return version.isStrict && (!version.isMet || position.expected.size > 0);
+  return version.mode !== "unversioned" && (!version.isMet || position.expected.size > 0);
 }
 
 /**

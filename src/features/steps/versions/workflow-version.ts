@@ -1,17 +1,24 @@
 /** The version that a handler declares with `step.version`, and the one on which its job started. */
 
 import { type Change, counterOf, type Journal } from "../journal/journal.ts";
-
-/** The journal field with the version on which the job started. It is absent for version 0. */
-export const STARTED_ON = "w:version";
-
-/** The field with the lowest version that may run the job, if a restart or an operator has set one. */
-export const LOWEST_VERSION = "w:lowest";
+import { FIELD } from "../journal/journal-fields.ts";
 
 /** Whether a job has ever stored a version. The server notes that in its options, so that every claim shows it. */
 export function isVersioned(opts: string): boolean {
   return opts.includes('"versioned":1');
 }
+
+/**
+ * How a run treats its journal (docs/internals/step-engine.md, "The modes of a run").
+ *
+ * - `unversioned`: neither the handler nor the job has a version. The engine guesses what changed code means.
+ * - `version-0`: the handler declares a version, but the job started without one. The handler must match the stored
+ *   steps, while the job keeps the clean-up rules with which it started.
+ * - `versioned`: the job started on a declared version. Its cancellation stays in force, and all its waits are stored.
+ * - `check`: the run belongs to `checkReplay`. It ends once the handler has called the stored steps, and starts
+ *   nothing.
+ */
+export type RunMode = "unversioned" | "version-0" | "versioned" | "check";
 
 /** The versions of one run. */
 export class WorkflowVersion {
@@ -20,12 +27,17 @@ export class WorkflowVersion {
   startedOn = 0;
   /** The lowest version that may run the job. */
   lowest = 0;
-  /** The run belongs to `checkReplay`. It ends once the handler has called the stored steps, and starts nothing. */
-  isCheck = false;
+  readonly #purpose: "work" | "check";
 
-  /** Whether the handler must match the stored steps. Otherwise the engine guesses what changed code means. */
-  get isStrict(): boolean {
-    return this.declared !== undefined || this.lowest > 0 || this.isCheck;
+  constructor(purpose: "work" | "check" = "work") {
+    this.#purpose = purpose;
+  }
+
+  /** It can change until the handler has received the result of `step.version`. */
+  get mode(): RunMode {
+    if (this.#purpose === "check") return "check";
+    if (this.declared === undefined && this.lowest === 0) return "unversioned";
+    return this.startedOn > 0 ? "versioned" : "version-0";
   }
 
   /** Whether the handler may run the job. */
@@ -33,23 +45,20 @@ export class WorkflowVersion {
     return (this.declared ?? 0) >= this.lowest;
   }
 
-  /** Whether the job started on a declared version. Its cancellation then lasts, and all its waits are stored. */
-  get isNumbered(): boolean {
-    return this.startedOn > 0 && this.isStrict;
-  }
-
   load(journal: Journal): void {
-    this.startedOn = counterOf(journal, STARTED_ON);
-    this.lowest = journal.fields.has(LOWEST_VERSION) ? counterOf(journal, LOWEST_VERSION) : this.startedOn;
+    this.startedOn = counterOf(journal, FIELD.startedOn);
+    this.lowest = journal.fields.has(FIELD.lowestVersion) ? counterOf(journal, FIELD.lowestVersion) : this.startedOn;
   }
 
   /** Gives a job that has not started the declared version, and returns the changes to store. */
   start({ fields, entries }: Journal): Change[] {
     // After a restart, the only write so far can be that of a worker which found its version too low.
-    const hasStarted = entries.size > 0 || (fields.has("writes") && !fields.has(LOWEST_VERSION));
+    const hasStarted = entries.size > 0 || (fields.has(FIELD.writes) && !fields.has(FIELD.lowestVersion));
     if (this.startedOn > 0 || hasStarted) return [];
     this.startedOn = this.declared ?? 0;
-    const started: Change = [STARTED_ON, String(this.startedOn)];
-    return fields.has(LOWEST_VERSION) ? [started, [LOWEST_VERSION, ""]] : [started];
+    const started: Change = [FIELD.startedOn, String(this.startedOn)];
+    return fields.has(FIELD.lowestVersion) ? [started, [FIELD.lowestVersion, ""]] : [started];
   }
 }
+
+export const STARTED_ON: "w:version" = FIELD.startedOn;

@@ -3,6 +3,7 @@
 import * as v from "valibot";
 import type { PayloadCodec } from "../../../features/payload/payload-codec.ts";
 import { entryField, parseEntry, type StepError } from "../../../features/steps/journal/journal.ts";
+import { FIELD } from "../../../features/steps/journal/journal-fields.ts";
 import { readOutline } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
 import { MessageSender } from "../../../features/steps/messages/send-message.ts";
@@ -84,7 +85,7 @@ export const steps = queueEndpoint(
       },
       /** Messages that no wait has taken yet, oldest first. */
       messages: journal.messages.slice(0, NAMES_MAX).map(({ number, name, sentAt }) => ({ number, name, sentAt })),
-      messageCount: Number(journal.fields.get("buffered") ?? 0),
+      messageCount: Number(journal.fields.get(FIELD.buffered) ?? 0),
       pollMs: POLL_MS * Math.max(1, Math.ceil(bytes / POLL_BYTES)),
     };
   },

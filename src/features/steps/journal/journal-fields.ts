@@ -1,0 +1,154 @@
+/**
+ * The fields of a job's journal, the hash `job:<id>:steps` (docs/protocol/steps.md).
+ *
+ * Journals outlive releases, so a stored name and its format never change. The server reads or writes the names without
+ * a prefix. Those that start with `w:` belong to workers, and the server passes most of them through unread. An empty
+ * value deletes a field, so a flag is either `1` or absent.
+ */
+
+/** The fields with a fixed name. */
+export const FIELD = {
+  // Counters.
+
+  /** The number of the latest write. It is absent until the job has started a step. */
+  writes: "writes",
+  /** Increases when a retry or a restart discards results. A step's idempotency key contains its epoch. */
+  epoch: "epoch",
+  /** The epoch of the steps that no retry has discarded. It is absent while that equals `epoch`. */
+  baseEpoch: "w:base",
+
+  // Messages and waits.
+
+  /** The number of the latest message. */
+  sent: "sent",
+  /** How many messages are buffered. */
+  buffered: "buffered",
+  /** The size of the buffered messages. */
+  bufferedBytes: "buffered_bytes",
+  /** The names of the buffered messages, so that a later run can skip those that no wait needs. */
+  messageNames: "w:names",
+  /** Increases whenever a wait may have ended. It has nothing to do with `step.version`. */
+  signalVersion: "version",
+  /** The handler went on after a suspension. Do not suspend it again until it has called more steps than this. */
+  busy: "busy",
+  /** The calls that were waiting at the last suspension, if there were many. See `open-calls.ts`. */
+  openCalls: "w:calls",
+  /** The functions that are running, for display. */
+  running: "running",
+
+  // Versions.
+
+  /** The version on which the job started. It is absent for version 0. */
+  startedOn: "w:version",
+  /** The lowest version that may run the job, if a restart or an operator has set one. It outlasts a restart. */
+  lowestVersion: "w:lowest",
+  /** Why the job is blocked, as JSON. The server copies it to the job hash, and lists the job. */
+  blocked: "w:blocked",
+  /** The latest interval between two tries of a blocked job, in ms. */
+  blockedInterval: "w:interval",
+  /** The latest `order` when a closing worker handed the job over. The code after that outcome has already run. */
+  handedOver: "w:handed",
+
+  // Cancellation.
+
+  /** The time of the first request to cancel, a space, and the latest message number then. */
+  cancelAt: "cancel_at",
+  /** Flag: a worker knows of the cancellation, so the server may suspend the job before a step has thrown it. */
+  cancelSeen: "cancel_seen",
+  /** The reason for the cancellation, once a step has thrown it. */
+  cancelled: "cancelled",
+
+  // How the job ended.
+
+  /** The error of a job that must die once its undos have run. */
+  dying: "dying",
+  /** The name of the step whose failure ended the job. */
+  escaped: "escaped",
+  /** Flag: no earlier failure led to the `escaped` step, so it was not part of a `catch` block. */
+  escapedFirst: "w:first",
+  /** Flag: a versioned handler threw `UnrecoverableError`, so bulk retries skip the job. */
+  rejected: "w:rejected",
+  /** Why the handler's own clean-up, in its shields and `catch` blocks, counts as failed. */
+  cleanUpProblem: "w:unclean",
+  /** Flag: the job died with a failed clean-up. */
+  cleanUpFailed: "w:failed",
+  /** Flag: a sandbox crashed in the replay that collects undos, so the next one stops before the last outcome. */
+  collectingCrashed: "w:crashed",
+
+  // What an operator has asked for. The next run applies and deletes these.
+
+  /** The state from which the job was retried. */
+  retry: "retry",
+  /** The step to run again, or `{}` to repeat only the failed clean-up. */
+  from: "from",
+  /** The new end of the pending sleeps and backoffs. */
+  due: "due",
+  /** The reason for a cancellation that the retry has deleted from the job hash. */
+  wasCancelled: "was_cancelled",
+
+  // A retry in progress.
+
+  /** The first and last `order` of the steps that followed a reopened failure. See `stale-steps.ts`. */
+  stale: "w:stale",
+  /** The `order` of the latest failure that the handler caught, and that the retry has left in place. */
+  caught: "w:caught",
+  /** When to reopen that failure: `1` if this retry gets no further, or `next` as soon as the job is retried again. */
+  reopen: "w:reopen",
+
+  // The guesses of an unversioned handler.
+
+  /** What dry runs have found out about steps that the journal lacks. See `findings.ts`. */
+  findings: "w:found",
+  /** How many placeholders the handler has rejected so far. */
+  placeholderTries: "w:tries",
+  /** Flag: in an earlier dry run, the handler returned without reaching a stored step. */
+  dryRunReturned: "w:returned",
+  /** Flag: the cancelled handler seems to have ended before the step at which the job was. */
+  missedPlace: "w:missed",
+
+  // Large journals. See `journal-index.ts`.
+
+  /** The stamp of the latest logged write. It marks the journal as large. */
+  latestStamp: "w:large",
+  /** The number of the latest write by a worker that maintains the log and the header copies. */
+  indexedWrite: "w:index",
+
+  // These travel with the journal's fields, but are not stored in it.
+
+  /** In a write: the job hash's `clean_up`, which is `declared`, `running`, `done` or `failed`. */
+  cleanUp: "clean_up",
+  /** In a write: cancels the job again, with this reason. */
+  cancel: "cancel",
+  /** In a reply that has only the counters and marks: how many fields the whole journal has. */
+  brief: "brief",
+  /** In a reply without results: how many bytes the server has left out. */
+  omitted: "omitted",
+} as const;
+
+/** The prefixes of the fields that exist once for each step, message, child or write. */
+export const PREFIX = {
+  /** A step of the handler, by name. */
+  step: "s:",
+  /** A step that the engine runs by itself, such as an undo. */
+  internalStep: "i:",
+  /** A buffered message, by number. */
+  message: "m:",
+  /** When a call's child finished, by its ID. Without an ID, when any other child last did. */
+  childTime: "c:",
+  /** The epoch for a step that a retry has discarded, by name. */
+  stepEpoch: "w:e:",
+  /** The children of a cancelled descendant that has no steps, by its ID. */
+  below: "w:below:",
+  /** The fields that a write to a large journal changed, by its number. */
+  log: "w:log:",
+  /** A copy of a step's header without its result, by the step's field. */
+  header: "w:h:",
+} as const;
+
+/** The name of a journal field. */
+export type JournalField = (typeof FIELD)[keyof typeof FIELD] | `${(typeof PREFIX)[keyof typeof PREFIX]}${string}`;
+
+/** Whether only workers write a field. */
+export function isWorkerField(field: string): boolean {
+  return field.startsWith("w:");
+}
