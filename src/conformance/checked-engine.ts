@@ -124,7 +124,7 @@ export class CheckedEngine implements Engine {
 
 /** Whether a message matches the specified text, where `<id>` matches any branded ID. */
 function matchesText(text: string, message: string): boolean {
-  if (text.endsWith("<lane>")) return message.startsWith(text.slice(0, -"<lane>".length));
+  if (/<(?:lane|time)>$/.test(text)) return message.startsWith(text.slice(0, text.lastIndexOf("<")));
   const [head = "", tail] = text.split("<id>");
   if (tail === undefined) return message === text;
   return message.startsWith(head) && isValidId(message.slice(head.length)) && tail === "";

@@ -130,6 +130,7 @@ import { rejectionScenarios } from "./rule/rejections.ts";
 import { retentionScenarios } from "./rule/retention.ts";
 import { sideKeyScenarios } from "./rule/side-keys.ts";
 import { streamScenarios } from "./rule/streams.ts";
+import { timeLimitScenarios } from "./rule/time-limits.ts";
 import { tokenScenarios } from "./rule/tokens.ts";
 import { ttlScenarios } from "./rule/ttl.ts";
 import { wakeScenarios } from "./rule/wake.ts";
@@ -296,6 +297,7 @@ const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[
     numberScenarios,
     sideKeyScenarios,
     tokenScenarios,
+    timeLimitScenarios,
     fieldExpiryScenarios,
     retentionScenarios,
     ttlScenarios,

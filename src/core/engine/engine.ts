@@ -137,6 +137,9 @@ export interface Engine extends ConnectionStatus {
    */
   confirmDurable?(key: Bytes): Promise<void>;
 
+  /** How long a call waits for its reply, if the connection sets that. */
+  readonly commandTimeoutMs?: number | undefined;
+
   /** With `durability.claims`, how long the reply to a claim may wait for confirmation, in ms. */
   readonly claimTimeoutMs?: number | undefined;
 

@@ -196,6 +196,9 @@ export const RECORD_FIELDS_MAX = 1000;
 /** Maximum total size of a record's field names and values. */
 export const RECORD_BYTES_MAX = 2 ** 24;
 
+/** How long a call waits for the server's reply by default. */
+export const COMMAND_TIMEOUT_MS_DEFAULT = 5000;
+
 /** Maximum queues per `FlowRelay`. */
 export const FLOW_RELAY_QUEUES_MAX = 1000;
 

@@ -285,10 +285,15 @@ export class Flows {
   }
 
   /** Sends a `CHILD` or `HOLD` call. @internal */
-  protected sendAdd({ command, queue, id, args }: FlowAdd): Promise<Reply> {
-    const keys = new QueueKeys(queue);
-    return this.#engine.act(command, [keys.row(id), keys.pending, keys.base], args);
+  protected sendAdd(add: FlowAdd): Promise<Reply> {
+    return sendAddAlone(this.#engine, add);
   }
+}
+
+/** Sends a `CHILD` or `HOLD` as a call of its own. */
+export function sendAddAlone(engine: Engine, { command, queue, id, args }: FlowAdd): Promise<Reply> {
+  const keys = new QueueKeys(queue);
+  return engine.act(command, [keys.row(id), keys.pending, keys.base], args);
 }
 
 /** Delivery outcomes. */

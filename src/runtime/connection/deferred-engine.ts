@@ -30,6 +30,7 @@ export class DeferredEngine implements Engine {
   readonly wireVersion: string;
   readonly ports: Ports;
   readonly server: Engine["server"];
+  readonly commandTimeoutMs: number | undefined;
   readonly claimTimeoutMs: number | undefined;
   readonly #load: () => Promise<Engine>;
   /** The latest attempt to load. */
@@ -49,13 +50,14 @@ export class DeferredEngine implements Engine {
 
   /** @param load opens the engine. If it rejects, calls reject with its error. */
   constructor(
-    place: Pick<Engine, "kind" | "ports" | "wireVersion" | "server" | "claimTimeoutMs">,
+    place: Pick<Engine, "kind" | "ports" | "wireVersion" | "server" | "commandTimeoutMs" | "claimTimeoutMs">,
     load: () => Promise<Engine>,
   ) {
     this.kind = place.kind;
     this.ports = place.ports;
     this.wireVersion = place.wireVersion;
     this.server = place.server;
+    this.commandTimeoutMs = place.commandTimeoutMs;
     this.claimTimeoutMs = place.claimTimeoutMs;
     this.#load = load;
     this.#loading = this.#attempt();

@@ -158,6 +158,7 @@ export class SharedEngines {
       kind: "valkey",
       ports: { ...ports, logger: log.forUsers },
       wireVersion: options.wireVersion ?? WIRE_VERSION,
+      commandTimeoutMs: options.commandTimeoutMs,
       claimTimeoutMs: options.durability?.claims ? options.durability.timeoutMs : undefined,
     } as const;
     const engine = new DeferredEngine({ ...place, server: serverOf(options.connection) }, () =>

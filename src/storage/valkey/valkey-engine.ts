@@ -16,6 +16,7 @@ import type {
   WakeListener,
 } from "../../core/engine/engine.ts";
 import type { Ports } from "../../core/engine/ports.ts";
+import { COMMAND_TIMEOUT_MS_DEFAULT } from "../../core/support/defaults.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
@@ -80,7 +81,6 @@ export interface ValkeyEngineOptions {
   readonly durability?: Durability | undefined;
 }
 
-const COMMAND_TIMEOUT_MS_DEFAULT = 5000;
 const PENDING_MAX_DEFAULT = 100_000;
 const HEARTBEAT_MS_DEFAULT = 1000;
 
@@ -98,6 +98,7 @@ export class ValkeyEngine implements Engine {
   readonly kind = "valkey";
   readonly ports: Ports;
   readonly wireVersion: string;
+  readonly commandTimeoutMs: number;
   readonly claimTimeoutMs: number | undefined;
   readonly #isReadonly: boolean;
   readonly #dispatcher: Dispatcher;
@@ -134,6 +135,7 @@ export class ValkeyEngine implements Engine {
       isCluster: this.isCluster,
     });
     this.#durableWrites = durability === undefined ? undefined : new DurableWrites(durability, ports);
+    this.commandTimeoutMs = timeoutMs;
     this.claimTimeoutMs = durability?.claims ? durability.timeoutMs : undefined;
     this.#dispatcher = new Dispatcher({
       ports,

@@ -11,6 +11,7 @@ import { knownAs } from "../logic/flow/flow-args.ts";
 import { emitAdded, readJobPlace, stateOf, valueOf, widthOfJob, writeJob } from "../logic/flow/flow-job.ts";
 import { rejection } from "../logic/flow/flow-steps.ts";
 import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/link.ts";
+import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, endChange, hasListeners, noteClaimable } from "../store/change.ts";
 import { isJobId, jobExists, NO_JOB_ID, readField } from "../store/job.ts";
@@ -73,8 +74,9 @@ function awaitSubstitute(
 }
 
 /** Keys: row, pending, base. Arguments: link, job, clauses. Returns 1, 0, -1, or the deduplication result. */
-export function child(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const rejection = checkChild(s, keys, args);
+export function child(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply {
+  const args = withoutTimeLimit(s, given);
+  const rejection = rejectIfLate(s, given, checkChild(s, keys, args));
   if (rejection !== "") return s.error(rejection);
   return addChild(s, keys[2], args, false);
 }

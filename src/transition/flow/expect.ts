@@ -8,6 +8,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExpect } from "../check/flow/expect.generated.ts";
 import { childEntry } from "../logic/flow/flow-job.ts";
 import { CONTINUE, FORGET } from "../logic/flow/parent-links.ts";
+import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   CHILD_OPEN,
@@ -83,8 +84,9 @@ const STATE = 1;
 const OWNER = 2;
 
 /** Keys: row, base. Arguments: id, token or empty, children, optional worker. Returns the open children, 0 or -1. */
-export function expect(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const rejection = checkExpect(s, keys, args);
+export function expect(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply {
+  const args = withoutTimeLimit(s, given);
+  const rejection = rejectIfLate(s, given, checkExpect(s, keys, args));
   if (rejection !== "") return s.error(rejection);
   const row = keys[0];
   const base = keys[1];

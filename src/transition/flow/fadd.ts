@@ -8,6 +8,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFadd } from "../check/flow/fadd.generated.ts";
 import { stepValues } from "../logic/flow/flow-steps.ts";
 import { addSiblings, countSiblings } from "../logic/flow/siblings.ts";
+import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { allowAtMaxmemory } from "../store/job.ts";
 import { jobKey } from "../store/keys.ts";
@@ -24,8 +25,9 @@ function runStep(s: Server, base: Bytes, args: Bytes[], at: number): TransitionR
 }
 
 /** Keys: pending, base. Arguments: steps. Returns the reply of each step, or its error as a string. */
-export function fadd(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const rejection = checkFadd(s, keys, args);
+export function fadd(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply {
+  const args = withoutTimeLimit(s, given);
+  const rejection = rejectIfLate(s, given, checkFadd(s, keys, args));
   if (rejection !== "") return s.error(rejection);
   const base = keys[1];
   const replies: TransitionReply[] = [];

@@ -10,9 +10,11 @@ import { isLinked, linkExisting, storeLinks } from "../logic/flow/link.ts";
 import { childFailed, childrenDone, readParent } from "../logic/flow/parent.ts";
 import { IGNORE, startNotified } from "../logic/flow/parent-links.ts";
 import { retryFinished } from "../logic/retry/retry-finished.ts";
+import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, type Change, endChange, noteClaimable, noteDue } from "../store/change.ts";
-import { openChildCount } from "../store/flows/children.ts";
+import { clearIgnoredError, isChildIgnored, openChildCount, unregisterChild } from "../store/flows/children.ts";
+import { isCurrent } from "../store/holder.ts";
 import { readField, readFields, replaceField } from "../store/job.ts";
 import { CALLS_NOTE, markJournal, resumesSteps } from "../store/journal.ts";
 import { jobKey } from "../store/keys.ts";
@@ -142,6 +144,20 @@ function resumeJob(s: Server, change: Change, id: Bytes): number {
   return 1;
 }
 
+/**
+ * Values: a running parent, a child and the parent's fencing token. Erases a child whose failure was ignored, so that
+ * `EXPECT` counts it as open again. Returns 1, or 0 if the token is stale or the child has no such failure.
+ *
+ * @cold
+ */
+function forgetFailedChild(s: Server, base: Bytes, values: Bytes[]): number {
+  const row = jobKey(base, values[0]);
+  if (!isCurrent(readField(s, row, "attempts"), values[2]) || !isChildIgnored(s, row, values[1])) return 0;
+  unregisterChild(s, row, values[1]);
+  clearIgnoredError(s, row, values[1]);
+  return 1;
+}
+
 function applyStep(s: Server, change: Change, name: Bytes, values: Bytes[]): TransitionReply {
   const base = change.base;
   if (name === "done") return deliverResults(s, base, values, change.isQueueOpen);
@@ -149,6 +165,7 @@ function applyStep(s: Server, change: Change, name: Bytes, values: Bytes[]): Tra
   if (name === "skip") return skipChildren(s, base, values);
   if (name === "retry") return retryAll(s, change, values);
   if (name === "link") return linkJob(s, base, values);
+  if (name === "forget") return forgetFailedChild(s, base, values);
   if (name === "resume") return resumeJob(s, change, values[0]);
   if (name === "unused") return dropUnusedLanes(s, base, s.num(values[0]));
   if (name === "await") return markAwaited(s, change, values);
@@ -156,8 +173,9 @@ function applyStep(s: Server, change: Change, name: Bytes, values: Bytes[]): Tra
 }
 
 /** Keys: pending, base. Arguments: steps. Returns the reply of each step. */
-export function fedit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const rejection = checkFedit(s, keys, args);
+export function fedit(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply {
+  const args = withoutTimeLimit(s, given);
+  const rejection = rejectIfLate(s, given, checkFedit(s, keys, args));
   if (rejection !== "") return s.error(rejection);
   const replies: TransitionReply[] = [];
   let at = 0;

@@ -8,6 +8,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFfail } from "../check/flow/ffail.generated.ts";
 import { childFailed, readParent } from "../logic/flow/parent.ts";
 import { IGNORE, REMOVED_ERROR, startNotified } from "../logic/flow/parent-links.ts";
+import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isOpen } from "../store/settings.ts";
 
@@ -15,8 +16,9 @@ import { isOpen } from "../store/settings.ts";
  * Keys: dependencies, failed, unsuccessful, row, base. Arguments: child_id, error, policy, parent_id. Returns 1, 2 if
  * it also wrote to this queue's signal list, or 0 for a no-op.
  */
-export function ffail(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const rejection = checkFfail(s, keys, args);
+export function ffail(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply {
+  const args = withoutTimeLimit(s, given);
+  const rejection = rejectIfLate(s, given, checkFfail(s, keys, args));
   if (rejection !== "") return s.error(rejection);
   return deliverFailure(s, keys[4], args[3], args[0], args[2], args[1]);
 }

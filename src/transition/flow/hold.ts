@@ -11,6 +11,7 @@ import { knownAs } from "../logic/flow/flow-args.ts";
 import { childEntry, emitAdded, widthOfJob, writeParent } from "../logic/flow/flow-job.ts";
 import { rejection } from "../logic/flow/flow-steps.ts";
 import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/link.ts";
+import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { typeCheckAwaiting } from "../store/awaiting.ts";
 import { typeCheckDeadlines } from "../store/deadlines.ts";
@@ -43,8 +44,9 @@ function childrenOf(base: Bytes, args: Bytes[], from: number): Bytes[] {
 }
 
 /** Keys: row, pending, base. Arguments: n, job, link, clauses. Returns 1, 0 if the job exists, or -1. */
-export function hold(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const rejection = checkHold(s, keys, args);
+export function hold(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply {
+  const args = withoutTimeLimit(s, given);
+  const rejection = rejectIfLate(s, given, checkHold(s, keys, args));
   if (rejection !== "") return s.error(rejection);
   return addParentJob(s, keys[2], args, false);
 }

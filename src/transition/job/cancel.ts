@@ -14,6 +14,7 @@ import { DISCARDED_PREFIX } from "../logic/flow/parent.ts";
 import { discard } from "../logic/remove/erase.ts";
 import { kill } from "../logic/retry/requeue.ts";
 import { beginCleanUp, CLEANING_UP, hasUndos } from "../logic/steps/clean-up.ts";
+import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, beginSilentChange, endChange, noteClaimable } from "../store/change.ts";
 import { leaveToSweep } from "../store/deadlines.ts";
@@ -50,8 +51,9 @@ function killAtOnce(s: Server, base: Bytes, id: Bytes, reason: Bytes): void {
  * Keys: row, active, base. Arguments: id, reason, optionally `fail` and `force`. Returns 1 marked, 2 removed, 3 dead,
  * or -1.
  */
-export function cancel(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const rejection = checkCancel(s, keys, args);
+export function cancel(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply {
+  const args = withoutTimeLimit(s, given);
+  const rejection = rejectIfLate(s, given, checkCancel(s, keys, args));
   if (rejection !== "") return s.error(rejection);
   const row = keys[0];
   const base = keys[2];

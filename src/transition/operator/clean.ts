@@ -9,6 +9,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkClean } from "../check/operator/clean.generated.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { discard } from "../logic/remove/erase.ts";
+import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, endChange, hasListeners, noteClaimable } from "../store/change.ts";
 import { emitRemoved } from "../store/events.ts";
@@ -25,8 +26,9 @@ const LOCK = 3;
 const STEPS = 4;
 
 /** Keys: pending, schedule, dead, base. Arguments: state, ids, optionally `fail` or `spare`. Returns the count. */
-export function clean(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const rejection = checkClean(s, keys, args);
+export function clean(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply {
+  const args = withoutTimeLimit(s, given);
+  const rejection = rejectIfLate(s, given, checkClean(s, keys, args));
   if (rejection !== "") return s.error(rejection);
   const base = keys[3];
   const state = args[0];

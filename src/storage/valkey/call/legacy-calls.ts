@@ -29,7 +29,19 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 /** How to turn each changed command into its released form. */
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
+  CANCEL: withoutTimeLimit,
+  CHILD: withoutTimeLimit,
+  CLEAN: withoutTimeLimit,
+  EXPECT: withoutTimeLimit,
+  FADD: withoutTimeLimit,
+  FEDIT: withoutTimeLimit,
+  FFAIL: withoutTimeLimit,
+  HOLD: withoutTimeLimit,
 };
+
+function withoutTimeLimit(args: readonly Bytes[]): readonly Bytes[] {
+  return args[0] === "until" ? args.slice(2) : args;
+}
 
 /** Returns the operation as the latest release accepts it, or `undefined` if it has no such form. */
 export function downgrade(operation: Operation): Operation | undefined {

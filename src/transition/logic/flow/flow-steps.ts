@@ -76,6 +76,7 @@ function isEditStep(s: Server, name: Bytes, values: Bytes[]): boolean {
     );
   }
   if (count < 3 || !s.branded(first) || !s.branded(values[1])) return false;
+  if (name === "forget") return count === 3;
   if (name === "link") return count === 5 && badLink(s, values, 2) === "" && values[2] !== first;
   if (name === "fail") return count === 4 && (values[2] === "fp" || values[2] === "id");
   const isPaired = Math.floor(count / 2) * 2 + 1 === count;

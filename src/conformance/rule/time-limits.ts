@@ -1,0 +1,54 @@
+/** Scenarios for the time limit of the commands with which a running job changes other jobs. */
+
+import { stepArguments } from "../../features/flow/flow-steps.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import type { Verb } from "../../protocol/verbs.generated.ts";
+import { callKeys } from "../call-keys.ts";
+import { holds, same } from "../expectation.ts";
+import { FlowWorld } from "../flow-world.ts";
+import type { ScenarioDraft } from "../scenario.ts";
+
+const NEVER = String(Number.MAX_SAFE_INTEGER);
+
+export const timeLimitScenarios: readonly ScenarioDraft[] = [
+  {
+    name: "time_limit",
+    contract: "A call that arrives after its time limit changes nothing. One that arrives in time runs as usual.",
+    async run(t) {
+      const [parent, first, second] = t.ids(3);
+      const calls: [Verb, Bytes[], unknown][] = [
+        ["HOLD", ["1", "", parent, "work", "", "", "", "c", second, "", "id", ""], 1],
+        ["EXPECT", [parent, "", first, "", "id", "", ""], [first]],
+        ["CHILD", [parent, "", "id", "", first, "work"], 1],
+        ["FADD", stepArguments(["child", parent, "", "id", "", second, "work"]), [1]],
+        ["FEDIT", stepArguments(["resume", parent]), [1]],
+        ["FFAIL", [first, "boom", "id", parent], 1],
+        ["CANCEL", [first, "stop"], 2],
+        ["CLEAN", ["pending", second], 1],
+      ];
+      for (const [command, args, reply] of calls) {
+        const keys = callKeys(command, args, { base: t.base });
+        const before = await t.snapshot();
+        const error = await t.rejection(command, keys, ["until", "1", ...args]);
+        holds(error.startsWith("EMQSTALE the call arrived too late"), `a late ${command} failed with ${error}`);
+        same(await t.snapshot(), before, `the keys after a late ${command}`);
+        same(await t.engine.act(command, keys, ["until", NEVER, ...args]), reply, `the reply of ${command} in time`);
+      }
+    },
+  },
+  {
+    name: "fedit_forget",
+    contract: "Only the parent's current run can erase the ignored failure of a child.",
+    async run(t) {
+      const world = new FlowWorld(t);
+      const { id, attempts } = await t.active();
+      const child = t.id();
+      const forget = (token: number) => world.edit(["forget", id, child, String(token)]);
+      await world.flows.expect(t.queue, id, [{ id: child, queue: "", policy: "id", key: "" }], attempts);
+      same(await forget(attempts), [0], "the reply for an open child");
+      await world.edit(["fail", id, child, "id", "boom"]);
+      same([await forget(attempts + 1), await forget(attempts)], [[0], [1]], "the replies for each token");
+      same([await world.childHash(id, "children"), await world.childHash(id, "unsuccessful")], [{}, {}], "the parent");
+    },
+  },
+];
