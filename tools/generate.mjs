@@ -1,6 +1,6 @@
 /**
- * Generates types, tables, checks and reference pages from `spec/`, and the claim path from its list of features. Then
- * runs the Lua generator.
+ * Generates types, tables, checks, decoders and reference pages from `spec/`, and the claim path from its list of
+ * features. Then runs the Lua generator.
  *
  * `--check` writes nothing and exits with 1 if a file is stale.
  */
@@ -14,6 +14,8 @@ import { loadList } from "./claim/read-list.mjs";
 import { checkFile } from "./spec/check.mjs";
 import { formatted } from "./spec/format.mjs";
 import { commandsPage, errorsPage, keysPage, recordPage } from "./spec/pages.mjs";
+import { decoderFile } from "./spec/reply-decoders.mjs";
+import { namesModule } from "./spec/reply-names.mjs";
 import {
   commandTable,
   derivedKeysTable,
@@ -73,8 +75,12 @@ export async function generated(spec = readSpec()) {
   files.set("src/transition/transitions.generated.ts", transitionTable(spec.commands));
   files.set("src/transition/store/job-field.generated.ts", jobFieldModule(spec.record));
   files.set("src/conformance/replies.generated.ts", replyTable(spec.commands));
+  files.set("src/transition/spec-names.generated.ts", namesModule(spec.commands));
   for (const command of spec.commands) {
-    files.set(`src/transition/check/${command.plane}/${command.verb.toLowerCase()}.generated.ts`, checkFile(command));
+    const file = `${command.plane}/${command.verb.toLowerCase()}.generated.ts`;
+    files.set(`src/transition/check/${file}`, checkFile(command));
+    const decoders = decoderFile(command);
+    if (decoders !== undefined) files.set(`src/features/command/reply/${file}`, decoders);
   }
   for (const [path, text] of claimModules(await loadList(), spec)) files.set(path, text);
   files.set("docs/reference/verbs.md", commandsPage(spec.commands));

@@ -1,6 +1,6 @@
 /**
- * Validates replies against the schemas in `spec/`. Only the JSON Schema keywords in use are supported; any other is a
- * compile error in the generated table. Unlike the standard, `prefixItems` forbids additional items.
+ * Validates replies against the schemas in `spec/`. docs/internals/replies.md describes the keywords. Any other is a
+ * compile error in the generated table.
  */
 
 import type { Reply } from "../core/engine/engine.ts";
@@ -16,8 +16,14 @@ export interface ReplySchema {
   readonly anyOf?: readonly ReplySchema[];
   /** The schema of every item of a list. */
   readonly items?: ReplySchema;
-  /** Per-position schemas for a list of exactly this length. */
+  /** Per-position schemas for a list of exactly this length, unless `lengths` or `rest` is set. */
   readonly prefixItems?: readonly ReplySchema[];
+  /** The numbers of `prefixItems` that may be present. */
+  readonly lengths?: readonly number[];
+  /** The schema of the items that follow `prefixItems`, as a list. */
+  readonly rest?: ReplySchema;
+  /** The schema of each record in a list that holds its records one after another. */
+  readonly flatItems?: ReplySchema;
   readonly minimum?: number;
   readonly maxItems?: number;
 }
@@ -42,15 +48,25 @@ export function replyFault(schema: ReplySchema, reply: Reply, place = "reply"): 
 }
 
 function listFault(schema: ReplySchema, list: readonly Reply[], place: string): string | undefined {
-  const { items, prefixItems, maxItems } = schema;
+  const { items, prefixItems, lengths, rest, flatItems, maxItems } = schema;
   if (maxItems !== undefined && list.length > maxItems)
     return `${place} has ${list.length} items, more than ${maxItems}`;
-  if (prefixItems !== undefined && list.length !== prefixItems.length) {
-    return `${place} has ${list.length} items, not ${prefixItems.length}`;
-  }
-  for (const [at, item] of list.entries()) {
+  if (flatItems !== undefined) return flatListFault(flatItems, list, place);
+  const head = rest === undefined ? list : list.slice(0, prefixItems?.length);
+  const allowed = lengths ?? (prefixItems === undefined ? undefined : [prefixItems.length]);
+  if (allowed?.includes(head.length) === false) return `${place} has ${list.length} items, not ${allowed.join(" or ")}`;
+  for (const [at, item] of head.entries()) {
     const schemaOfItem = prefixItems?.[at] ?? items;
     const fault = schemaOfItem === undefined ? undefined : replyFault(schemaOfItem, item, `${place}[${at}]`);
+    if (fault !== undefined) return fault;
+  }
+  return rest === undefined ? undefined : replyFault(rest, list.slice(head.length), `${place}[${head.length}…]`);
+}
+
+function flatListFault(record: ReplySchema, list: readonly Reply[], place: string): string | undefined {
+  const width = record.prefixItems?.length ?? 1;
+  for (let at = 0; at < list.length; at += width) {
+    const fault = replyFault(record, list.slice(at, at + width), `${place}[${at}…]`);
     if (fault !== undefined) return fault;
   }
   return undefined;

@@ -24,6 +24,20 @@ interface CommandSpec {
   readonly wakes: boolean;
 }
 
+interface ReplySpec {
+  readonly title?: string;
+  readonly const?: unknown;
+  readonly enum?: readonly unknown[];
+  readonly prefixItems?: readonly ReplySpec[];
+  readonly rest?: ReplySpec;
+}
+
+/** Every object in a reply's schema, at any depth. */
+function schemasIn(schema: unknown): ReplySpec[] {
+  if (typeof schema !== "object" || schema === null) return [];
+  return [schema, ...Object.values(schema).flatMap(schemasIn)];
+}
+
 const specFiles = trackedFiles().filter((path) => /^spec\/.*\.json$/.test(path) && path !== "spec/_schema.json");
 const commandFiles = specFiles.filter((path) => path.split("/").length === 3);
 const keyTypes = (readJson("spec/keys.json") as { types: { type: string }[] }).types.map((entry) => entry.type);
@@ -79,9 +93,26 @@ describe("every command", () => {
     expect(words.filter((word) => word !== "ERR" && !wireWords.includes(word))).toEqual([]);
   });
 
+  const ajv = new Ajv2020({ strict: false });
   rule("has a reply that is a schema", commandFiles, (path) => {
     const { reply } = readJson(path) as CommandSpec;
-    expect(() => new Ajv2020({ strict: false }).compile(reply)).not.toThrow();
+    expect(() => ajv.compile(reply)).not.toThrow();
+  });
+
+  rule("names each item of a tuple in its reply, as docs/internals/replies.md describes", commandFiles, (path) => {
+    for (const { prefixItems = [], rest } of schemasIn((readJson(path) as CommandSpec).reply)) {
+      const titles = [...prefixItems, ...(rest === undefined ? [] : [rest])].map(({ title = "" }) => title);
+      expect(titles.filter((title) => !/^[a-z]\w*$/.test(title))).toEqual([]);
+      expect(new Set(titles).size).toBe(titles.length);
+    }
+  });
+
+  rule("names the numeric codes of its reply, as docs/internals/replies.md describes", commandFiles, (path) => {
+    const { reply } = readJson(path) as CommandSpec;
+    // A reply that is always the same number says nothing.
+    const schemas = schemasIn(reply).filter((schema) => schema !== reply || schema.enum?.length !== 1);
+    const values = schemas.flatMap((schema) => schema.enum ?? [schema.const]);
+    expect(values.filter((value) => typeof value === "number")).toEqual([]);
   });
 
   rule("neither grows nor wakes when it only reads", commandFiles, (path) => {

@@ -1,5 +1,7 @@
 /** Writes the reference pages from `spec/`. */
 
+import { replyRows, valuesOf } from "./reply-names.mjs";
+
 const NOTE =
   "<!-- Generated from spec/ by `npm run generate`. Do not edit: a test fails when this page is stale. -->\n";
 
@@ -25,6 +27,9 @@ The call form is \`EMQ.<COMMAND> <numkeys> <key>… <arg>…\`; on a plain serve
 Keys are listed by their [type](keys.md), which follows the prefix \`emq:{q}:\`. \`base\` is that prefix alone.
 See [the protocol](../protocol/README.md) for the order of validation.
 
+The names of reply items, codes and letters are not sent. Positions count from 0. \`jobs[].id\` is the item \`id\` of each
+record in the list \`jobs\`, and a flat list holds its records one after another, without a list for each.
+
 ${sections.join("\n\n")}
 `;
 }
@@ -44,16 +49,10 @@ function commandSection(command) {
   ];
   if (rows.length > 0) parts.push(table(["Argument", "Values", "Meaning"], rows));
   if (command.letters) {
-    const letters = Object.entries(command.letters).map(([letter, meaning]) => [code(letter), meaning]);
-    parts.push(table(["Letter", "Meaning"], letters));
+    const letters = Object.entries(command.letters).map(([letter, { name, doc }]) => [code(letter), code(name), doc]);
+    parts.push(table(["Letter", "Name", "Meaning"], letters));
   }
-  if (command.outcomes)
-    parts.push(
-      table(
-        ["Reply", "Meaning"],
-        Object.entries(command.outcomes).map(([k, v]) => [code(k), v]),
-      ),
-    );
+  parts.push(...replyParts(command));
   if (command.refusals.length > 0) parts.push(`Errors, in order: ${command.refusals.map(code).join(", ")}.`);
   const facts = [
     command.access === "read" ? "reads" : "writes",
@@ -65,6 +64,16 @@ function commandSection(command) {
   ];
   parts.push(`*${facts.filter(Boolean).join(" · ")}*`);
   return parts.join("\n\n");
+}
+
+function replyParts({ reply, outcomes = {} }) {
+  const meanings = Object.entries(outcomes).map(([value, meaning]) => [code(value), meaning]);
+  const items = replyRows(reply);
+  return [
+    `Reply: ${valuesOf(reply)}.`,
+    ...(items.length > 0 ? [table(["Item", "Position", "Values", "Meaning"], items)] : []),
+    ...(meanings.length > 0 ? [table(["Reply", "Meaning"], meanings)] : []),
+  ];
 }
 
 function domain(arg) {

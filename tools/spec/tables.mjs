@@ -1,5 +1,6 @@
 /** Writes the tables of the protocol as TypeScript modules. */
 
+import { withoutNames } from "./reply-schema.mjs";
 import { HEADER, source } from "./text.mjs";
 
 /** `src/protocol/verbs.generated.ts` */
@@ -220,7 +221,7 @@ ${rows.join("\n")}
 
 /** `src/conformance/replies.generated.ts` */
 export function replyTable(commands) {
-  const replies = commands.map((command) => `  ${command.verb}: ${source(command.reply)},`);
+  const replies = commands.map((command) => `  ${command.verb}: ${source(withoutNames(command.reply, commands))},`);
   const refusals = commands.map((command) => `  ${command.verb}: ${source(command.refusals)},`);
   return `${HEADER}
 import type { Verb } from "../protocol/verbs.generated.ts";

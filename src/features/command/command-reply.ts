@@ -1,4 +1,8 @@
-/** Parses command replies. A reply of an unexpected shape throws `internal`. */
+/**
+ * Reads the values in replies. A reply of an unexpected shape throws `internal`.
+ *
+ * The decoders in `reply/` are built from these functions. Use those for EchoMQ's own commands.
+ */
 
 import type { Reply } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -6,13 +10,13 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 
 /** Narrows a reply to a list. */
-export function listOf(reply: Reply): readonly Reply[] {
+export function listOf(reply: Reply | undefined): readonly Reply[] {
   if (typeof reply === "object" && reply !== null) return reply;
   throw unexpected(reply);
 }
 
 /** A hash as a map, from a flat list of fields and values. */
-export function pairsOf(reply: Reply): Map<string, Bytes> {
+export function pairsOf(reply: Reply | undefined): Map<string, Bytes> {
   const parts = listOf(reply);
   const fields = new Map<string, Bytes>();
   for (let at = 0; at + 1 < parts.length; at += 2) fields.set(bytesReply(parts[at]), bytesReply(parts[at + 1]));
@@ -31,6 +35,25 @@ export function numberReply(reply: Reply | undefined): number {
   if (typeof reply === "number") return reply;
   if (typeof reply === "string" && reply !== "" && Number.isFinite(Number(reply))) return Number(reply);
   throw unexpected(reply);
+}
+
+/** Returns the name of a code. */
+export function codeReply<Name extends string>(reply: Reply | undefined, names: Readonly<Record<string, Name>>): Name {
+  const name = typeof reply === "number" || typeof reply === "string" ? names[reply] : undefined;
+  if (typeof name === "string") return name;
+  throw unexpected(reply);
+}
+
+/** Reads a list that holds records of `width` items one after another. */
+export function flatReply<Item>(
+  reply: Reply | undefined,
+  width: number,
+  read: (items: readonly Reply[], at: number) => Item,
+): Item[] {
+  const items = listOf(reply);
+  const records: Item[] = [];
+  for (let at = 0; at < items.length; at += width) records.push(read(items, at));
+  return records;
 }
 
 /** The error for a reply that violates the protocol. */

@@ -1,0 +1,36 @@
+/**
+ * Generated from `spec/` by `npm run generate`. Do not edit: a test fails when this file is stale.
+ */
+
+import type { Reply } from "../../../../core/engine/engine.ts";
+import type { Bytes } from "../../../../protocol/bytes.ts";
+import { bytesReply, listOf, numberReply } from "../../command-reply.ts";
+
+/** The part `job` of the reply of `GWCLAIM`. */
+export interface GwclaimJob {
+  /** The job's ID. */
+  readonly id: Bytes;
+  /** The job's data. */
+  readonly payload: Bytes;
+  /** The fencing token, which is the job's `attempts`. */
+  readonly token: number;
+  /** The job's lane. */
+  readonly lane: Bytes;
+}
+
+export function decodeGwclaimJob(reply: Reply | undefined): GwclaimJob {
+  const items = listOf(reply);
+  return {
+    id: bytesReply(items[0]),
+    payload: bytesReply(items[1]),
+    token: numberReply(items[2]),
+    lane: bytesReply(items[3]),
+  };
+}
+
+/** The reply of `GWCLAIM`. */
+export type GwclaimReply = GwclaimJob[];
+
+export function decodeGwclaimReply(reply: Reply | undefined): GwclaimReply {
+  return listOf(reply).map(decodeGwclaimJob);
+}

@@ -1,0 +1,15 @@
+/**
+ * Generated from `spec/` by `npm run generate`. Do not edit: a test fails when this file is stale.
+ */
+
+import type { Reply } from "../../../../core/engine/engine.ts";
+import { codeReply } from "../../command-reply.ts";
+
+const REPLY_NAMES = { "1": "ok", "-1": "gone" } as const;
+
+/** The reply of `RESCHEDULE`. */
+export type RescheduleReply = "ok" | "gone";
+
+export function decodeRescheduleReply(reply: Reply | undefined): RescheduleReply {
+  return codeReply(reply, REPLY_NAMES);
+}
