@@ -4,7 +4,7 @@ import type { SignalLike } from "../../core/support/signal.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import type { CallerRun } from "../permits/limiter-host.ts";
 import type { Permit, PermitRequest } from "./permit.ts";
-import type { History } from "./wait-policy.ts";
+import type { Standing } from "./wait-policy.ts";
 
 /** The code that calls a limiter. `run` is `undefined` if it is not a handler. */
 export interface Caller {
@@ -13,25 +13,27 @@ export interface Caller {
 }
 
 export type Request = Omit<PermitRequest, "host" | "signal" | "onWait" | "takeSlot"> &
-  Pick<History, "slotNeed"> & {
+  Pick<Standing, "slotNeed"> & {
     /** Its call holds no other permit while it waits for this one. */
     readonly isFirst: boolean;
   };
 
-/** `ms` is the delay of a refusal. */
-export interface Answer {
+export interface AcquireResult {
+  /** The delay of a refusal; `undefined` if the permit was granted. */
   readonly ms: number | undefined;
+  /** It could have waited in place, but its worker had no slot to spare. */
   readonly lacksSlot: boolean;
+  /** The limiter decided at once, without letting it wait in place. */
   readonly isInstant: boolean;
 }
 
-/** A call that has to wait is given up if its handler or step fails meanwhile. */
+/** A call that has to wait is given up if its handler or step fails meanwhile (LM13). */
 export async function acquireFor(
   { run, signal }: Caller,
   scope: { hasGivenUp?: boolean },
   permit: Permit,
   request: Request,
-): Promise<Answer> {
+): Promise<AcquireResult> {
   let hasWaited = false;
   const assertWanted = (): void => {
     scope.hasGivenUp ||= hasWaited && run?.hasFailed() === true;
@@ -45,7 +47,8 @@ export async function acquireFor(
   };
   let hasSlot: boolean | undefined;
   const takeSlot = async (): Promise<boolean> => {
-    // Asks anew, because a job that cannot leave may have taken the last slot meanwhile.
+    // A job that cannot leave may have taken the worker's last slot meanwhile. Asking again before each sleep makes this
+    // one leave instead (LM12).
     if (hasSlot === true) run?.host.returnWaitingSlot();
     hasSlot = await run?.host.takeWaitingSlot(request.slotNeed);
     return hasSlot !== false;

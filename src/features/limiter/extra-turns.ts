@@ -1,6 +1,8 @@
 /**
- * Spaces the turns that a process gives to runs which a long function keeps out of a limiter's lines. Such runs go
- * ahead of the waiting jobs, so together they could otherwise take every permit.
+ * Spaces the extra turns of fan-outs in one process (fan-out.ts).
+ *
+ * A run that a long function keeps out of a limiter's line gets extra turns, ahead of the waiting jobs. Ten such runs
+ * could take turns with each other and leave the line nothing. So only one has a turn at a time, and a gap follows each.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";

@@ -2,14 +2,15 @@
  * The steps of one run that want their first permit of one line. Only the first of them asks, and the others share its
  * refusal, so a thousand steps cost the server no more than one while they wait.
  *
- * A job can join the line only when none of its functions runs. Until then, this class decides when its steps go ahead
- * of the line and when they give way.
+ * A job can join the line only when none of its functions runs. Until then, its steps could only lose to the line or
+ * pass it. Always losing would run a fan-out one call at a time, and always passing would let it take every permit. So
+ * they go ahead for a turn of several calls, and then yield if a rival waits (LM24, docs/internals/limiter.md).
  */
 
 import type { Clock } from "../../core/engine/ports.ts";
 import type { LimiterHost } from "../permits/limiter-host.ts";
 import type { Permit, PermitRequest } from "./permit.ts";
-import type { Turn } from "./request-order.ts";
+import type { Ticket } from "./request-order.ts";
 
 /** How many calls go ahead before the steps give way. Fewer would be fairer, but each turn costs a replay. */
 const CALLS_PER_TURN = 32;
@@ -21,7 +22,7 @@ const YIELD_MS_MIN = 1000;
 const RIVAL_CHECK_MS = 100;
 
 /** A step's refusal, and what it had asked for. */
-interface Refusal {
+export interface StepRefusal {
   readonly ms: number;
   readonly rank: PermitRequest["rank"];
   readonly permit: Permit;
@@ -31,7 +32,7 @@ interface Refusal {
 
 export class FanOut {
   /** The latest refusal, unless a permit has followed. */
-  refusal: Refusal | undefined;
+  refusal: StepRefusal | undefined;
   /** The time of the first refusal since the latest permit. */
   #refusedAt: number | undefined;
   readonly #clock: Clock;
@@ -54,21 +55,26 @@ export class FanOut {
   }
 
   /** Returns what a request must wait for. */
-  enter(turn: Turn): Promise<unknown> | undefined {
+  enter(ticket: Ticket): Promise<unknown> | undefined {
     const previous = this.#last;
-    this.#last = turn.ended.then(() => previous);
+    this.#last = ticket.ended.then(() => previous);
     return previous;
   }
 
   /** Whether the next step goes ahead of the line. `isHolding`: its run holds a permit. */
   async goesAhead(permit: Permit, host: LimiterHost, isHolding: boolean): Promise<boolean> {
+    // The steps have yielded, but a long function still keeps the job from joining the line. Once the others have had as
+    // long as its turn took, it gets an extra turn. Otherwise its steps would starve until that function ends.
     if (this.#yieldedAt !== undefined)
       return this.#msSince(this.#yieldedAt) >= this.#turnMs && (await this.#beginExtraTurn(permit, host));
+    // An extra turn lasts until its first permit. After that, any turn goes on while its calls overlap.
     const isOwed = this.#extra !== undefined && this.#calls === 0;
     if (isOwed || (isHolding && this.#calls < CALLS_PER_TURN)) return true;
     this.#extra = undefined;
+    // A refused job normally leaves the worker at once. If it is still asking here, another function is keeping it.
     const isKeptFromLine = this.#refusedAt !== undefined && this.#msSince(this.#refusedAt) >= YIELD_MS_MIN;
     if (!isHolding && !isKeptFromLine) return false;
+    // Without a rival, the line would pick this job next anyway, and yielding would only cost a replay.
     if (!(await this.#hasRival(permit, host))) return true;
     if (this.#calls < CALLS_PER_TURN) return await this.#beginExtraTurn(permit, host);
     this.#yieldedAt = this.#clock.now();
@@ -82,18 +88,21 @@ export class FanOut {
     if (this.#calls === 1) this.#startedAt = this.#clock.now();
     if (this.#calls === CALLS_PER_TURN) this.#turnMs = Math.max(YIELD_MS_MIN, this.#msSince(this.#startedAt));
     if (this.#extra === undefined) return;
-    // The waiting jobs get as long as this turn took, and the time that a permit needs to become free.
+    // Before this process begins another extra turn, the waiting jobs get as long as this one has taken, plus the time
+    // that a permit needs to become free. Without the latter, a slow limit might have no permit for them in that gap.
     const ms = this.#msSince(this.#extra.at);
     this.#extra.waitedMs ??= ms;
     this.#postponeOthers(permit, ms + Math.max(this.#extra.waitedMs, permit.cost * permit.source.settings.unitMs));
   }
 
-  /** Returns the steps' delay, which applies while the job is kept from the line. */
-  noteRefusal(refusal: Refusal): number {
+  /** Returns when the steps ask again, in ms. That matters only while a running function keeps the job from the line. */
+  noteRefusal(refusal: StepRefusal): number {
     this.#refusedAt ??= this.#clock.now();
     const { waitMs } = refusal.permit.source.settings;
-    // A step that goes ahead must be waiting in place when the limit opens. The limiter's delay for any other covers
-    // the whole line, which would outlast its next turn.
+    // A step that goes ahead was refused because the limit opens later than it may wait in place. It comes back shortly
+    // before that, or a job from the line would get the permit.
+    // For any other step, the limiter estimates how long the whole line needs, which can be far longer than the time
+    // until this run's next turn. It asks again after one turn's length, and then at doubling intervals.
     const wantedMs =
       refusal.rank === "started" ? refusal.ms - waitMs / 2 : Math.max(this.#turnMs, this.#msSince(this.#refusedAt));
     const ms = Math.min(refusal.ms, Math.max(YIELD_MS_MIN, Math.ceil(wantedMs)));
@@ -114,7 +123,7 @@ export class FanOut {
     source.extraTurns.postpone(line, { at: this.#clock.now(), ms: Math.max(YIELD_MS_MIN, ms) });
   }
 
-  /** Whether a job waits that the line would not put behind this one for its priority or age. */
+  /** Whether another queue, another lane, a higher priority or started work waits in the line. */
   async #hasRival(permit: Permit, host: LimiterHost): Promise<boolean> {
     if (this.#msSince(this.#unrivalledAt) < RIVAL_CHECK_MS) return false;
     const queues = await permit.readWaitingQueues();

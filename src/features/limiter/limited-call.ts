@@ -7,10 +7,10 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { CALLER_RUN, type CallerRun } from "../permits/limiter-host.ts";
 import { RequeueError } from "../retry/control-error.ts";
 import type { Caller } from "./acquire-for.ts";
-import { type Grant, JobPermits } from "./job-permits.ts";
+import { type Grant, isBatchContext, JobPermits } from "./job-permits.ts";
 import { onAbort } from "./on-abort.ts";
 import type { Permit } from "./permit.ts";
-import { createTurn } from "./request-order.ts";
+import { createTicket } from "./request-order.ts";
 
 /** The permits under a concurrency limit whose functions the current code runs in. */
 const enclosingPermits = createContextSlot<readonly Permit[]>();
@@ -20,7 +20,7 @@ export function callerOf(context: unknown, action: unknown): Caller {
   if (typeof context === "object" && context !== null && typeof action === "function") {
     const { [CALLER_RUN]: run } = context as { [CALLER_RUN]?: CallerRun };
     if (run !== undefined) return { run, signal: run.signal };
-    if ("signal" in context || "of" in context) return { run, signal: (context as Partial<Caller>).signal };
+    if ("signal" in context || isBatchContext(context)) return { run, signal: (context as Partial<Caller>).signal };
   }
   const example = "(job, context) => limiter.run(context, () => send(job.data))";
   throw new EchoMQError("invalid_option", `A limiter needs a handler's context and a function: write ${example}`);
@@ -37,13 +37,14 @@ export async function callWithPermits<Result>(
   if (run?.host.isCheck === true) return await action();
   const job = JobPermits.of(context);
   const outer = job.takeOuter(permits);
-  const turn = outer?.turn ?? createTurn();
+  const ticket = outer?.ticket ?? createTicket();
   const enclosing = enclosingPermits.getStore()?.filter(({ hasEnded }) => !hasEnded) ?? [];
   let grant: Grant | undefined;
   let wasCalled = false;
   let isSuspended = false;
   const end = () => Promise.all(permits.map((permit) => permit.end(wasCalled)));
-  // A suspended job runs no `finally` block.
+  // A suspended job's code never continues, so the `finally` block below would not run, and the permit would be renewed
+  // for as long as the process lives. This is also why a limiter around steps is no lock (LM4).
   const forget = run?.onSuspend(() => {
     isSuspended = true;
     return wasCalled ? end() : undefined;
@@ -52,11 +53,13 @@ export async function callWithPermits<Result>(
   let stopWatching: (() => void) | undefined;
   let failure: unknown;
   try {
-    const granted = job.acquire(permits, { ...caller, enclosing, turn }, outer);
+    const granted = job.acquire(permits, { ...caller, enclosing, ticket }, outer);
     grant = await (run?.during(granted) ?? granted);
     signal?.throwIfAborted();
+    // The job left the worker while this call was waiting. Its next run makes the call.
     if (isSuspended) throw new RequeueError();
     wasCalled = true;
+    // An aborted function that ignores its signal is abandoned after a grace period, and must not keep its permit (LM4).
     stopWatching = onAbort(run?.signal, () => {
       const ms = run?.graceMs() ?? 0;
       if (ms === 0) void end();
@@ -67,16 +70,17 @@ export async function callWithPermits<Result>(
     return await job.open(grant, held.length === 0 ? action : nested);
   } catch (error) {
     failure = error;
+    // If a directly nested limiter refused, nothing was sent, so this call counts as not made and is refunded (LM15).
     if (grant?.innerFailure !== undefined && grant.innerFailure.error === error) wasCalled = false;
     if (outer !== undefined && !wasCalled) outer.innerFailure = { error };
     throw error;
   } finally {
-    turn.end();
+    ticket.end();
     forget?.();
     stopWatching?.();
     grace?.cancel();
     await end();
-    // Code that has failed may never await its other calls.
+    // Code that has failed may never await its other calls, whose rejections would then end the process.
     if (!wasCalled && run?.hasFailed() === true) tolerateRejection(failure, permits[0].source.engine.ports);
   }
 }

@@ -40,12 +40,16 @@ export interface PermitSource {
   readonly onEnd: (permit: Permit, hasFreed: boolean) => Promise<void>;
 }
 
-/** Who asks for a permit, and with what claim. The fields follow the arguments of `PTAKE`. */
+/** Who asks for a permit, and with what rank. The fields follow the arguments of `PTAKE`. */
 export interface PermitRequest {
   readonly host: LimiterHost | undefined;
+  /** `new` goes behind the waiting jobs, `offered` was released from a line, and `started` goes first. */
   readonly rank: "new" | "offered" | "started";
+  /** Whether it takes the permit that the limiter has reserved for its job. */
   readonly usesOffer: boolean;
+  /** How long it may wait in place. */
   readonly waitMs: number;
+  /** Whether it waits out a rate limit or pause that lasts longer than that. */
   readonly isPatient: boolean;
   /** While this returns true, `waitMs` does not run out. */
   readonly keepsWaiting?: () => boolean;
@@ -109,6 +113,7 @@ export class Permit {
     let endsAt = startedAt + request.waitMs;
     for (let [waitMs, usesOffer] = [request.waitMs, request.usesOffer]; ; usesOffer = false) {
       signal?.throwIfAborted();
+      // If the reply is lost, the server may have granted the permit, so `end` must release it.
       this.#isListed = true;
       const wait = [String(waitMs), request.isPatient ? "patient" : "bounded"];
       const args = [...caller, rank, usesOffer ? "1" : "0", ...limits, ...wait, ...this.#rates];
@@ -121,7 +126,8 @@ export class Permit {
         if (this.#isListed) this.#renewLater();
         return undefined;
       }
-      // Callers that wait in place go first, so a new job may join them only while no job waits in a queue.
+      // Callers that wait in place go first. If new jobs could always join them, those in the queues would starve
+      // (LM10). A caller that may not wait asks once more without a wait, which takes it off the list of waiters.
       if ((isNew && (await this.readWaitingQueues()).length > 0) || !(await request.takeSlot())) {
         waitMs = 0;
         continue;
@@ -182,7 +188,9 @@ export class Permit {
       });
       if (statusOf(engine, this.#keys[0] ?? "").state === "ready") await within(clock, released, RELEASE_WAIT_MS);
     }
-    // An unused offer is left to the next poll, by when its job's lane has its turn back.
+    // A freed permit normally makes the worker check the line at once. Not if this job was released for it and another
+    // limiter then refused the job: its lane gets its turn back only when it joins that other line, so a check now would
+    // give the permit to the wrong lane. The worker's next regular check finds it (LM14).
     await onEnd(this, calls.length > 0 && (wasUsed || granted?.usesOffer !== true));
   }
 

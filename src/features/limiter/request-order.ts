@@ -1,16 +1,19 @@
 /**
- * Orders the parallel requests of code that has had no permit, so that each knows whether a call was made before it.
- * If they all asked at once, a job could keep refusing itself, or restart for one call and repeat the others.
+ * Makes the parallel requests of code that has had no permit ask one after the other (LM13).
+ *
+ * Take `Promise.all` of three calls. If they asked at once, each would ask as a new job. One could get a permit while
+ * another is refused, so the job would restart and repeat the first, possibly forever. In order, either the first is
+ * refused and no call has been made, or it is granted and the others wait in place as started work.
  */
 
-/** One request, which includes the limiters that are nested directly in it. */
-export interface Turn {
+/** A request's place in that order. Limiters that are nested directly in each other share one ticket. */
+export interface Ticket {
   /** Resolves when the innermost function has been called, or the request has failed. */
   readonly ended: Promise<void>;
   readonly end: () => void;
 }
 
-export function createTurn(): Turn {
+export function createTicket(): Ticket {
   let end = (): void => {};
   const ended = new Promise<void>((resolve) => {
     end = resolve;
@@ -20,23 +23,24 @@ export function createTurn(): Turn {
 
 export class RequestOrder {
   #last: Promise<void> | undefined;
-  #firstGranted: Turn | undefined;
+  #firstGranted: Ticket | undefined;
 
   get hasHadPermit(): boolean {
     return this.#firstGranted !== undefined;
   }
 
   /** Returns what a request must wait for. */
-  enter(turn: Turn): Promise<void> | undefined {
-    // This request may come from inside a call whose permit the earlier ones wait for.
+  enter(ticket: Ticket): Promise<void> | undefined {
+    // After the first grant, the order no longer matters. Keeping it could deadlock: this request may come from inside
+    // the granted call, whose permit the earlier requests are waiting for.
     if (this.#firstGranted !== undefined) return this.#firstGranted.ended;
     const previous = this.#last;
-    // An aborted request ends before its turn.
-    this.#last = turn.ended.then(() => previous);
+    // An aborted request ends early, and the next one must still wait for those before it.
+    this.#last = ticket.ended.then(() => previous);
     return previous;
   }
 
-  noteGrant(turn: Turn): void {
-    this.#firstGranted ??= turn;
+  noteGrant(ticket: Ticket): void {
+    this.#firstGranted ??= ticket;
   }
 }

@@ -1,4 +1,9 @@
-/** The refusals that the other calls of a handler or step share, because its next run would repeat those calls. */
+/**
+ * The refusals that the other calls of a handler or step share (LM16, LM17).
+ *
+ * Take a loop that catches each call's error. Its first call is refused, so the job will wait and start again. If the
+ * second call got a permit meanwhile, the restart would make it twice, so it throws the same error instead.
+ */
 
 import type { Bytes } from "../../protocol/bytes.ts";
 
@@ -13,6 +18,7 @@ interface Refusal {
 
 export class SharedRefusals {
   readonly #byLine = new Map<Bytes, Refusal>();
+  /** The refusal for which the worker will make the caller wait. */
   #binding: Refusal | undefined;
 
   /** Whether the caller will run again, even if it has swallowed the refusal. */
@@ -30,6 +36,7 @@ export class SharedRefusals {
   share(lines: readonly Bytes[], askedAt: number, now: number): Error | undefined {
     let error: Error | undefined;
     for (const line of lines) {
+      // Each line's sharing period starts when the caller first asks for that line.
       const refusal = this.#byLine.get(line) ?? (this.#binding && { ...this.#binding, line, at: now });
       // The clock may have been set back.
       if (refusal === undefined || now < refusal.at - SHARE_MS) continue;

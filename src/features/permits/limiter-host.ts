@@ -1,4 +1,9 @@
-/** The port through which a limiter reaches the worker whose handler calls it, also from a sandbox. */
+/**
+ * The port through which a limiter reaches the worker whose handler calls it, also from a sandbox.
+ *
+ * A *line* is the list of a queue's jobs that wait for one limiter and key. A worker releases a job from it with an
+ * *offer*, which reserves one permit. docs/internals/limiter.md explains the other terms.
+ */
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Signal } from "../../core/support/signal.ts";
@@ -25,13 +30,14 @@ export interface LocalLimiter {
   readonly listeners: Set<(line: Bytes) => void>;
 }
 
-/** How a job left a line. */
+/** The place that a job had in a line before its current run. */
 export interface LinePlace {
   readonly line: Bytes;
   /**
    * 0: it waited by lane and priority. 1: it was started work. Each further level is a restart that repeated a call.
    */
   readonly level: number;
+  /** Whether the line released it for a permit. Otherwise it came back for another reason, such as a timer. */
   readonly isOffered: boolean;
 }
 
@@ -53,7 +59,7 @@ export interface LimiterHost {
   readonly lane: string | undefined;
   /** How long a handler may ignore its signal. */
   readonly stopGraceMs: number;
-  /** Lets the worker check this limiter's lines without starting a handler. */
+  /** Gives the worker a limiter's limits, which it needs in order to ask for offers for the jobs in its lines. */
   introduce(limits: LimiterLimits, local?: LocalLimiter): void;
   /** Returns the place that the job had in a line before this run, if any. */
   readPlace(): Promise<LinePlace | undefined>;
@@ -65,11 +71,11 @@ export interface LimiterHost {
   takeWaitingSlot(need: SlotNeed): Promise<boolean>;
   /** Reverses one successful {@link LimiterHost.takeWaitingSlot}. */
   returnWaitingSlot(): void;
-  /** Extends the job's timeout. */
+  /** Extends the job's timeout by time that it spends waiting for a permit. */
   excuse(ms: number): void;
   /**
-   * Reports a refusal, in case the caller swallows it. With `wait`, the caller then waits anyway, unless a later report
-   * has none. Otherwise the worker warns.
+   * Reports a refusal, in case the caller swallows its error. With `wait`, the worker makes the job wait anyway (LM16).
+   * Without it, the worker only warns, and an earlier `wait` no longer applies.
    */
   noteRefusal(limiter: string, wait?: RefusalWait): void;
 }
