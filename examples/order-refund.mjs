@@ -10,15 +10,25 @@
 import { setTimeout } from "node:timers/promises";
 import { Queue, Worker } from "echomq";
 
+const reservations = new Set();
 const charges = new Map();
 let isBankUp = false;
+
+function reserve(key, item) {
+  reservations.add(key);
+  console.log(`reserved a ${item}`);
+}
+
+// An undo also runs for a step that failed or was interrupted, so each one checks that there is something to undo.
+function release(reservationKey, item) {
+  if (reservations.delete(reservationKey)) console.log(`released the ${item}`);
+}
 
 function charge(key, cents) {
   charges.set(key, cents);
   console.log(`charged ${cents} cents`);
 }
 
-// An undo also runs for a step that was interrupted, so the charge may not exist.
 function refund(chargeKey) {
   if (!isBankUp) throw new Error("the bank is down");
   if (!charges.has(chargeKey)) return;
@@ -28,8 +38,8 @@ function refund(chargeKey) {
 
 async function fulfil({ data }, { step }) {
   await step.version(1);
-  await step.run("reserve", () => console.log(`reserved a ${data.item}`), {
-    undo: () => console.log(`released the ${data.item}`),
+  await step.run("reserve", ({ key }) => reserve(key, data.item), {
+    undo: ({ stepKey }) => release(stepKey, data.item),
   });
   await step.run("charge", ({ key }) => charge(key, data.cents), {
     undo: ({ stepKey }) => refund(stepKey),

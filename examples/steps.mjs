@@ -10,15 +10,23 @@
 import { setTimeout } from "node:timers/promises";
 import { Queue, Worker } from "echomq";
 
-function charge({ attempt }) {
+const charges = new Set(); // Stands in for a payment provider.
+
+function charge({ attempt, key }) {
   console.log(`charging the card, attempt ${attempt}`);
   if (attempt === 1) throw new Error("the bank is busy");
+  charges.add(key);
   return { payment: "pay-1" };
+}
+
+// An undo also runs for a step that failed, so the charge may not exist.
+function refund({ stepKey }) {
+  if (charges.delete(stepKey)) console.log("refunding the card");
 }
 
 async function fulfil(job, { step }) {
   await step.version(1);
-  await step.run("charge", charge, { attempts: 3, backoff: "10ms", undo: () => console.log("refunding the card") });
+  await step.run("charge", charge, { attempts: 3, backoff: "10ms", undo: refund });
   await step.sleep("cool-off", "50ms");
   const reply = await step.wait("review", { for: ["approve", "reject"], timeout: "3d" });
   if (reply?.name !== "approve") {

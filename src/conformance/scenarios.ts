@@ -308,7 +308,7 @@ const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[
   ],
 };
 
-/** Contract rows come first, then corrections such as `c07_…` by number. */
+/** Contract rows come first, then the groups `c01_…` to `c27_…` by number (docs/protocol/README.md). */
 function placeOf({ row, name }: Scenario): number {
   if (row !== undefined) return row;
   const correction = /^c(\d\d)_/.exec(name)?.[1];

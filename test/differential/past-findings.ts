@@ -10,13 +10,13 @@ const UNEVEN: Call = ["ZADD", "uneven", "0", "a", "1", "", "1", "b", "0", "-7"];
 
 /** Plain calls, by what was wrong. */
 export const PLAIN_FINDINGS: Readonly<Record<string, readonly Call[]>> = {
-  "a range by bytes that is empty stays so behind what a limit passes over": [
+  "an empty lexical range returns nothing, whatever the offset of its LIMIT": [
     UNEVEN,
     ["ZRANGEBYLEX", "uneven", "[a", "[10", "LIMIT", "1", "100"],
     ["ZREVRANGEBYLEX", "uneven", "[10", "[a", "LIMIT", "1", "100"],
     ["ZRANGE", "uneven", "[a", "[10", "BYLEX", "LIMIT", "2", "100"],
   ],
-  "a range by bytes is empty when the first member in it from one side is beyond the other": [
+  "with mixed scores, a lexical range is empty if its first match lies beyond its other bound": [
     ["ZADD", "uneven", "0", "c", "0", "d", "1", "a", "1", "b", "2", "e"],
     ["ZRANGEBYLEX", "uneven", "(c", "[c", "LIMIT", "1", "2"],
     ["ZRANGEBYLEX", "uneven", "[b", "[b", "LIMIT", "3", "2"],
@@ -25,7 +25,7 @@ export const PLAIN_FINDINGS: Readonly<Record<string, readonly Call[]>> = {
     ["ZLEXCOUNT", "uneven", "[b", "[b"],
     ["ZREMRANGEBYLEX", "uneven", "[b", "[b"],
   ],
-  "a word where a time should stand is no option": [
+  "an option name in place of an expiry time is not read as an option": [
     ["SET", "string1", "", "EXAT", "get", "EXAT", "4102444800"],
     ["SET", "string1", "", "PX", "GET", "PX", "100000000"],
     ["SET", "string1", "1", "EX", "GET"],

@@ -2,7 +2,8 @@
  * Spaces the extra turns of fan-outs in one process (fan-out.ts).
  *
  * A run that a long function keeps out of a limiter's line gets extra turns, ahead of the waiting jobs. Ten such runs
- * could take turns with each other and leave the line nothing. So only one has a turn at a time, and a gap follows each.
+ * could take turns with each other and leave the line nothing. So only one has a turn at a time, and a gap follows
+ * each.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";

@@ -95,7 +95,9 @@ export class FanOut {
     this.#postponeOthers(permit, ms + Math.max(this.#extra.waitedMs, permit.cost * permit.source.settings.unitMs));
   }
 
-  /** Returns when the steps ask again, in ms. That matters only while a running function keeps the job from the line. */
+  /**
+   * Returns when the steps ask again, in ms. That matters only while a running function keeps the job from the line.
+   */
   noteRefusal(refusal: StepRefusal): number {
     this.#refusedAt ??= this.#clock.now();
     const { waitMs } = refusal.permit.source.settings;

@@ -6,8 +6,8 @@
  * A refused call throws. Its handler or step leaves the worker, and later starts again from the top. So the decisions
  * follow from what a restart would cost:
  *
- * - Code that has made no call loses nothing. Unless `maxWait` is set, it leaves at once, because waiting in place would
- *   hold a worker slot and escape its queue's order (LM9).
+ * - Code that has made no call loses nothing. Unless `maxWait` is set, it leaves at once, because waiting in place
+ *   would hold a worker slot and escape its queue's order (LM9).
  * - Code that has made a call would repeat it. It waits in place, ahead of the waiting jobs (LM11).
  * - A finished step is stored and never repeated, so the next step waits like a new job (LM6).
  */
@@ -111,9 +111,9 @@ export class JobPermits {
   }
 
   /**
-   * Returns the outer grant if a call is nested directly in another, as in `a.run(context, () => b.run(context, send))`.
-   * Both then count as one request. Otherwise `a`'s permit would make `b`'s call started work, and every job could pass
-   * `b`'s line although it has sent nothing yet (LM15).
+   * Returns the outer grant if a call is nested directly in another, as in `a.run(context, () => b.run(context,
+   * send))`. Both then count as one request. Otherwise `a`'s permit would make `b`'s call started work, and every job
+   * could pass `b`'s line although it has sent nothing yet (LM15).
    */
   takeOuter(permits: readonly Permit[]): Grant | undefined {
     const outer = this.#opening;

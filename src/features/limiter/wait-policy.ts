@@ -32,9 +32,9 @@ export function nextLevel({ wouldRepeatCalls, isStartedWork }: Standing, level: 
 /**
  * How long a call waits in place (LM10, LM11).
  *
- * Take a job with two calls under a limit of one a minute. Its second call is refused after 10 s, and the restart spends
- * the next permit on the first call again. It would never finish, so a restarted job is patient: it waits for as long
- * as a rate limit requires, and longer for a concurrency limit after each restart.
+ * Take a job with two calls under a limit of one a minute. Its second call is refused after 10 s, and the restart
+ * spends the next permit on the first call again. It would never finish, so a restarted job is patient: it waits for as
+ * long as a rate limit requires, and longer for a concurrency limit after each restart.
  */
 export function waitOf(
   { source }: Permit,

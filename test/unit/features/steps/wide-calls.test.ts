@@ -58,7 +58,7 @@ test("a child whose end an older script did not log is found", async () => {
   expect(stored).toEqual([5, 4, 3]);
 });
 
-test("the doctor, and a write after the note, make the next run add a lost child again", async () => {
+test("the next run adds a lost child again after a doctor's repair, or if its list of open calls is out of date", async () => {
   const { engine, key, queue, pages, ids, finish, lose, resume } = await setup();
   await lose([ids[10]!]);
   await queue.doctor({ repair: true }).then(resume);
