@@ -57,7 +57,7 @@ async function askModel(messages, { output, signal }) {
     maxRetries: 0,
     maxOutputTokens: OUTPUT_TOKENS_MAX,
   });
-  await writeAnswer(output, toUIMessageStream({ stream: result.stream }));
+  await writeAnswer(output, result.stream, toUIMessageStream);
   const calls = (await result.toolCalls).map(({ toolCallId, toolName, input, invalid }) => ({
     toolCallId,
     toolName,

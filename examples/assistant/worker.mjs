@@ -6,7 +6,11 @@ import { assistant, quota } from "./assistant.mjs";
 // Completed turns stand in for your database of chats.
 const kept = { removeOnComplete: { age: "1d" }, keepOutput: "1d" };
 
-closeOnSignal([
-  new Worker("assistant", assistant, { ...kept, concurrency: 100, lease: "5s", heartbeatInterval: "1s" }),
-  quota,
-]);
+const worker = new Worker("assistant", assistant, { ...kept, concurrency: 100, lease: "5s", heartbeatInterval: "1s" });
+
+// The stop button cancels a turn, which is no failure.
+worker.on("dead", (job, { reason, error }) => {
+  if (reason !== "cancelled") console.error(`Turn ${job.id} failed:`, error);
+});
+
+closeOnSignal([worker, quota]);

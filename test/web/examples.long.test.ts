@@ -102,7 +102,8 @@ It is a lamp for 49 euros. A refund needs a colleague's approval.
     await ask("word ".repeat(600));
     await see(/Question 2 was: word/);
     await press("Stop");
-    await see(/Stopped/);
+    await page.getByRole("button", { name: "Stop", disabled: true }).waitFor();
+    expect(await page.getByRole("alert").textContent()).toBe("");
     await ask("Also broken");
     await press("Reject");
     await see("I have not refunded it.");

@@ -1,93 +1,98 @@
-/**
- * Translates a job's events into the SDK's message chunks.
- *
- * The SDK's `reset-step` takes back everything since the last `start-step`, and nothing before it. So only the first
- * `start-step` of each durable step is passed on, and the chunks that a reset spares are sent again.
- *
- * A model call that has no `finish-step` when the next one starts has failed, and its fallback replaces it.
- */
+/** Translates a job's events into the chunks of one message of the SDK, from its `start` to its `finish`. */
 
-import type { WatchEvent } from "../../features/output/watch-event.ts";
-
-export interface AnswerChunk {
-  readonly type: string;
-  readonly errorText?: string;
-}
-
-/** One model call, and the part of the output that it writes. */
-interface ModelCall {
-  readonly part: string;
-}
-
-const failure = (errorText: string): AnswerChunk[] => [{ type: "error", errorText }];
+import type { SentEvent } from "../../api/watch-response.ts";
+import { parseCursor } from "../../features/output/watch-cursor.ts";
+import { AnswerSteps, isToolOutcome } from "./answer-steps.ts";
+import { type AnswerChunk, errorChunk, PieceJoiner } from "./stored-chunk.ts";
 
 export class AnswerChunks {
-  /** The chunks since the last `start-step`. The limit on a job's output bounds them. */
-  #recent: { readonly part: string; readonly data: AnswerChunk; readonly call: ModelCall | undefined }[] = [];
-  /** The parts with chunks before it. */
-  readonly #sealed = new Set<string>();
-  #hasStarted = false;
-  /** The parts that lack a chunk. Their rest is held back, because a retry may still replace them. */
-  readonly #broken = new Set<string>();
-  #unfinished: ModelCall | undefined;
-  /** The parts whose call was replaced by that of another part. */
-  readonly #replaced = new Set<string>();
+  readonly #steps = new AnswerSteps();
+  readonly #pieces = new PieceJoiner();
+  /** The metadata that waits for `start`, which is sent with the first content. `undefined` from then on. */
+  #early: AnswerChunk[] | undefined = [];
+  #messageId: string | undefined;
+  #finishReason: string | undefined;
+  #hasOutput = false;
+  /** The step of each part that has one, and the steps that have completed. */
+  readonly #stepOfPart = new Map<string, string | undefined>();
+  readonly #completed = new Set<string | undefined>();
 
-  of(event: WatchEvent<AnswerChunk>): AnswerChunk[] {
-    if (event.type === "output") return this.#broken.has(event.part) ? [] : this.#add(event.part, event.data);
-    if (event.type === "reset") return this.#reset(event.part);
-    if (event.type === "dead") return failure(event.error);
-    if (event.type === "gone") return failure("The answer was cancelled or has expired");
-    if (event.type === "omitted" && event.what === "output") this.#broken.add(event.part);
-    if (event.type !== "completed") return [];
-    if (this.#broken.size > 0) return failure("A part of the answer could not be stored");
-    const isEmpty = this.#recent.length === 0 && this.#sealed.size === 0;
-    return isEmpty ? failure("The answer has expired, or its job wrote no output") : [{ type: "finish" }];
-  }
-
-  #add(part: string, data: AnswerChunk): AnswerChunk[] {
-    if (this.#replaced.has(part)) return failure("Two model calls wrote the answer at once. Stream one at a time");
-    if (data.type === "start-step") return [...this.#replaceUnfinished(part), ...this.#start(part, data)];
-    // The SDK keeps metadata through a reset.
-    if (data.type === "message-metadata") return [data];
-    const call = this.#unfinished?.part === part ? this.#unfinished : undefined;
-    if (call !== undefined && data.type === "finish-step") this.#unfinished = undefined;
-    this.#recent.push({ part, data, call });
-    return [data];
-  }
-
-  #replaceUnfinished(part: string): AnswerChunk[] {
-    const failed = this.#unfinished;
-    if (failed === undefined) return [];
-    if (failed.part !== part) this.#replaced.add(failed.part);
-    this.#broken.delete(failed.part);
-    this.#recent = this.#recent.filter(({ call }) => call !== failed);
-    return this.#resend();
-  }
-
-  #start(part: string, data: AnswerChunk): AnswerChunk[] {
-    this.#unfinished = { part };
-    const isRetry = this.#hasStarted && this.#recent.length === 0;
-    if (isRetry || this.#recent.some((chunk) => chunk.part === part)) return [];
-    for (const chunk of this.#recent.splice(0)) this.#sealed.add(chunk.part);
-    this.#hasStarted = true;
-    return [data];
-  }
-
-  #reset(part: string | undefined): AnswerChunk[] {
-    if (part === undefined ? this.#sealed.size > 0 : this.#sealed.has(part)) {
-      return failure("An earlier step of the answer ran again, and its text cannot be taken back");
+  of(event: SentEvent<AnswerChunk>): AnswerChunk[] {
+    switch (event.type) {
+      case "output":
+        return this.#output(event);
+      case "reset":
+        if (event.part === undefined) this.#hasOutput = false;
+        return this.#steps.reset(event.part);
+      case "omitted":
+        if (event.what === "output") this.#steps.markBroken(event.part);
+        return [];
+      case "step":
+        if (event.state === "completed") this.#completed.add(event.name);
+        else this.#completed.delete(event.name);
+        return [];
+      case "completed":
+        return [...this.commit(), ...this.#finish()];
+      case "dead":
+        return [...this.commit(), event.cancelled === true ? { type: "abort" } : errorChunk(event.error)];
+      case "gone":
+        return [...this.commit(), errorChunk("The answer was cancelled or has expired")];
+      case "state":
+      case "progress":
+        break;
     }
-    for (const parts of [this.#broken, this.#replaced]) {
-      if (part === undefined) parts.clear();
-      else parts.delete(part);
-    }
-    if (part === undefined || part === this.#unfinished?.part) this.#unfinished = undefined;
-    this.#recent = this.#recent.filter((chunk) => part !== undefined && chunk.part !== part);
-    return this.#resend();
+    return [];
   }
 
-  #resend(): AnswerChunk[] {
-    return [{ type: "reset-step" }, ...this.#recent.map(({ data }) => data)];
+  /** Whether chunks are held back for steps that have completed. The output of those steps may still be on its way. */
+  get canCommit(): boolean {
+    const parts = this.#steps.uncommitted;
+    return parts.length > 0 && parts.every((part) => this.#completed.has(this.#stepOfPart.get(part)));
+  }
+
+  /** Returns the chunks that were held back in case of a retry. */
+  commit(): AnswerChunk[] {
+    return this.#steps.commit();
+  }
+
+  #output({ part, step, cursor, data: stored }: SentEvent<AnswerChunk> & { type: "output" }): AnswerChunk[] {
+    const data = this.#steps.accepts(part) ? this.#pieces.add(stored) : undefined;
+    if (data === undefined) return [];
+    this.#hasOutput = true;
+    this.#stepOfPart.set(part, step);
+    if (data.type === "message-metadata") return this.#metadata(data, cursor);
+    // It is no part of the message, so a reset neither removes nor repeats it.
+    if (data.transient === true) return [data];
+    return [...this.#start(data), ...(data.type === "start" ? [data] : this.#steps.add(part, data))];
+  }
+
+  /** The SDK keeps metadata through a reset. A message keeps its first ID, because a new one would duplicate it. */
+  #metadata({ type, messageMetadata, messageId, needsId, finishReason }: AnswerChunk, cursor: string): AnswerChunk[] {
+    // The generation is random, and identifies this job's output to every reader.
+    this.#messageId ??= messageId ?? (needsId === true ? `answer-${parseCursor(cursor).generation}` : undefined);
+    this.#finishReason = finishReason ?? this.#finishReason;
+    const chunks = messageMetadata === undefined || messageMetadata === null ? [] : [{ type, messageMetadata }];
+    if (this.#early === undefined) return chunks;
+    this.#early.push(...chunks);
+    return [];
+  }
+
+  /**
+   * Returns the chunks that go before the first content. An answer that begins with a tool's outcome continues the
+   * message in which the user approved that tool. It gets no `start`, which would rename or empty that message.
+   */
+  #start(first?: AnswerChunk): AnswerChunk[] {
+    const early = this.#early;
+    this.#early = undefined;
+    if (early === undefined) return [];
+    if (first !== undefined && (first.type === "start" || isToolOutcome(first))) return early;
+    return [{ type: "start", ...(this.#messageId === undefined ? {} : { messageId: this.#messageId }) }, ...early];
+  }
+
+  #finish(): AnswerChunk[] {
+    if (this.#steps.isBroken) return [errorChunk("A part of the answer could not be stored")];
+    if (!this.#hasOutput) return [errorChunk("The answer has expired, or its job wrote no output")];
+    const finishReason = this.#finishReason;
+    return [...this.#start(), { type: "finish", ...(finishReason === undefined ? {} : { finishReason }) }];
   }
 }

@@ -1,7 +1,9 @@
 /** Reads the events of `watchResponse`. Unlike `EventSource`, it sends headers and continues after a 502. */
 
-import type { WatchEvent } from "../../features/output/watch-event.ts";
-import type { BrowserPorts } from "./browser-ports.ts";
+import type { SentEvent } from "../../api/watch-response.ts";
+import { parseCursor } from "../../features/output/watch-cursor.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import type { BrowserPorts, RequestOptions } from "./browser-ports.ts";
 
 /** The delay before a reconnect doubles from the first value to the second. */
 const RETRY_MS_MIN = 500;
@@ -10,53 +12,108 @@ const RETRY_MS_MAX = 5000;
 /** A connection has broken if it misses three of the server's keep-alive comments. */
 const SILENCE_MS_MAX = 45_000;
 
-interface Source extends BrowserPorts {
+/**
+ * A browser reports a response that CORS forbids like a network error. So a page on another origin gives up after this
+ * many failures in a row: about 7 seconds if it has never had a response, and otherwise about a minute.
+ */
+const FIRST_FAILURES_MAX = 5;
+const LATER_FAILURES_MAX = 15;
+
+interface Source extends BrowserPorts, RequestOptions {
   readonly url: string;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly signal: AbortSignal;
 }
 
 /** Ends after the job's last event, or on `signal`. Throws for a response that a retry cannot change. */
-export async function* remoteWatch<Chunk>(source: Source): AsyncGenerator<WatchEvent<Chunk>, void, undefined> {
-  const headers = { ...source.headers };
-  for (let retryMs = RETRY_MS_MIN; !source.signal.aborted; retryMs = Math.min(retryMs * 2, RETRY_MS_MAX)) {
-    for await (const line of linesOf({ ...source, headers })) {
-      if (!line.startsWith("data: ")) continue;
-      const event = JSON.parse(line.slice("data: ".length)) as WatchEvent<Chunk>;
-      headers["last-event-id"] = event.cursor;
+export async function* remoteWatch<Chunk>(source: Source): AsyncGenerator<SentEvent<Chunk>, void, undefined> {
+  const { url, headers, signal, clock, mayBeBlocked } = source;
+  let cursor: string | undefined;
+  let failuresLeft = FIRST_FAILURES_MAX;
+  for (let retryMs = RETRY_MS_MIN; !signal.aborted; retryMs = Math.min(retryMs * 2, RETRY_MS_MAX)) {
+    const resuming = cursor === undefined ? headers : { ...headers, "last-event-id": cursor };
+    let events = await connect<Chunk>({ ...source, headers: resuming });
+    // The server's CORS rule may not allow `Last-Event-ID`. Without it, the server starts again from the beginning.
+    if (events === undefined && cursor !== undefined && mayBeBlocked(url) && !signal.aborted) {
+      const all = await connect<Chunk>(source);
+      events = all && eventsAfter(cursor, all);
+    }
+    if (events !== undefined) failuresLeft = LATER_FAILURES_MAX;
+    else if (!signal.aborted && mayBeBlocked(url) && --failuresLeft === 0) {
+      const message = `Cannot read ${url}. The server is unreachable, or its CORS headers do not allow this page's origin, headers or cookies`;
+      throw new EchoMQError("disconnected", message);
+    }
+    for await (const event of events ?? []) {
+      cursor = event.cursor;
       retryMs = RETRY_MS_MIN;
       yield event;
-      if (event.type === "completed" || event.type === "dead" || event.type === "gone") return;
+      if (isLast(event)) return;
     }
-    if (!source.signal.aborted) await new Promise<void>((resolve) => source.clock.after(retryMs, resolve));
+    if (!signal.aborted) await new Promise<void>((resolve) => clock.after(retryMs, resolve));
   }
 }
 
-/** The complete lines of one connection. A network error only ends them. */
-async function* linesOf({ url, headers, signal, clock, request }: Source): AsyncGenerator<string, void, undefined> {
+function isLast({ type }: SentEvent): boolean {
+  return type === "completed" || type === "dead" || type === "gone";
+}
+
+/** Skips the events up to `cursor` in a watch that has started from the beginning. */
+async function* eventsAfter<Chunk>(
+  cursor: string,
+  events: AsyncIterable<SentEvent<Chunk>>,
+): AsyncGenerator<SentEvent<Chunk>, void, undefined> {
+  const known = parseCursor(cursor);
+  let isSkipping = known.length > 0;
+  for await (const event of events) {
+    if (!isSkipping) {
+      yield event;
+      continue;
+    }
+    const { generation, length, checksum } = parseCursor(event.cursor);
+    const isSameOutput = generation === known.generation;
+    if (event.type === "step") yield { ...event, cursor };
+    else if (isSameOutput && length === known.length && checksum === known.checksum && !isLast(event))
+      isSkipping = false;
+    else if (isLast(event) || (length > 0 && (!isSameOutput || length >= known.length))) {
+      // The output that the page has was replaced or has expired. The next connection reads it all again.
+      yield { type: "reset", step: undefined, part: undefined, cursor: "-0" };
+      return;
+    }
+  }
+}
+
+/** Returns the events of one connection, which a network error only ends, or `undefined` if there is no response. */
+async function connect<Chunk>(source: Source): Promise<AsyncIterable<SentEvent<Chunk>> | undefined> {
+  const { url, headers, credentials, signal, clock, request } = source;
   const connection = new AbortController();
-  const cut = (): void => connection.abort();
+  const cut = (): void => {
+    signal.removeEventListener("abort", cut);
+    connection.abort();
+  };
   const unlessBroken = <Value>(reading: Promise<Value>): Promise<Value | undefined> => {
     const timer = clock.after(SILENCE_MS_MAX, cut);
     return reading.catch(() => undefined).finally(() => timer.cancel());
   };
-  signal.addEventListener("abort", cut);
-  try {
-    const response = await unlessBroken(request(url, { headers, signal: connection.signal }));
-    if (response === undefined || response.status >= 500 || response.status === 429) return;
-    if (response.body === null || response.headers.get("content-type")?.startsWith("text/event-stream") !== true) {
-      throw new Error(`${url} answered with status ${response.status} and no event stream`);
+  async function* eventsOf({ status, body, headers: received }: Response) {
+    try {
+      if (status >= 500 || status === 429) return;
+      if (body === null || received.get("content-type")?.startsWith("text/event-stream") !== true) {
+        throw new Error(`${url} answered with status ${status} and no event stream`);
+      }
+      const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+      for (let rest = ""; ; ) {
+        const text = (await unlessBroken(reader.read()))?.value;
+        if (text === undefined) return;
+        const lines = (rest + text).split("\n");
+        rest = lines.pop() ?? "";
+        for (const line of lines) {
+          if (line.startsWith("data: ")) yield JSON.parse(line.slice("data: ".length)) as SentEvent<Chunk>;
+        }
+      }
+    } finally {
+      cut();
     }
-    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-    for (let rest = ""; ; ) {
-      const text = (await unlessBroken(reader.read()))?.value;
-      if (text === undefined) return;
-      const lines = (rest + text).split("\n");
-      rest = lines.pop() ?? "";
-      yield* lines;
-    }
-  } finally {
-    signal.removeEventListener("abort", cut);
-    cut();
   }
+  signal.addEventListener("abort", cut);
+  const response = await unlessBroken(request(url, { headers, credentials, signal: connection.signal }));
+  if (response === undefined) cut();
+  return response && eventsOf(response);
 }

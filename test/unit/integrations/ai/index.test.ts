@@ -1,9 +1,12 @@
-/** The AI SDK glue on its own. test/web/examples.long.test.ts runs it with the SDK. */
+/** The AI SDK glue on its own. test/ai/ runs it with the SDK. */
 
 import { expect, it } from "vitest";
-import { type AnswerChunk, AnswerChunks } from "../../../../src/integrations/ai/answer-chunks.ts";
+import { type SentEvent, watchResponse } from "../../../../src/api/watch-response.ts";
+import { RateLimitError } from "../../../../src/index.ts";
+import { AnswerChunks } from "../../../../src/integrations/ai/answer-chunks.ts";
 import { writeAnswer } from "../../../../src/integrations/ai/index.ts";
 import { remoteWatch } from "../../../../src/integrations/ai/remote-watch.ts";
+import type { AnswerChunk } from "../../../../src/integrations/ai/stored-chunk.ts";
 import { collect } from "../../features/output/watcher.ts";
 import { stepWorld } from "../../features/steps/step-world.ts";
 
@@ -15,10 +18,10 @@ const streamOf = (types: string, fields = {}) =>
     },
   });
 
-it.each(["error", "abort", "tool-output-error", "too large"])(
+it.each(["error", "abort"])(
   "retries a step after %s, and takes back only its text",
   async (fault) => {
-    const failing = `start-step b finish-step start-step c ${fault === "too large" ? "x".repeat(300_000) : fault} d`;
+    const failing = `start-step b finish-step start-step c ${fault} d`;
     const calls = ["start start-step a finish-step finish", failing, "start-step e"];
     const { queue, started, finished } = stepWorld(async (_, { step, output }) => {
       for (const name of ["first", "second"]) await step.run(name, () => writeAnswer(output, streamOf(calls.shift()!)));
@@ -28,7 +31,7 @@ it.each(["error", "abort", "tool-output-error", "too large"])(
     const sent: AnswerChunk[] = [];
     for await (const event of queue.watch<AnswerChunk>(id)) sent.push(...answer.of(event));
     expect(sent.map(({ type }) => type).join(" ")).toBe(
-      "start-step a finish-step start-step b finish-step c reset-step e finish",
+      "start start-step a finish-step start-step b finish-step c reset-step e finish",
     );
   },
 );
@@ -46,13 +49,13 @@ it("sends again what a reset spares, and fails if it cannot take text back", () 
 });
 
 it.each([
-  ["a fallback step", "a:start-step a:half b:start-step b:whole", "start-step half reset-step whole finish"],
+  ["a fallback step", "a:start-step a:half b:start-step b:whole", "start start-step half reset-step whole finish"],
   [
     "a fallback within a step",
     "a:start-step a:one a:finish-step a:start-step a:half a:start-step a:two",
-    "start-step one finish-step half reset-step one finish-step two finish",
+    "start start-step one finish-step half reset-step one finish-step two reset-step one finish-step start-step two finish",
   ],
-  ["two calls at once", "a:start-step b:start-step b:one a:two", "start-step reset-step one error finish"],
+  ["two calls at once", "a:start-step b:start-step b:one a:two", "start start-step reset-step one error finish"],
   ["expired output", "", "error"],
 ])("does not show a wrong answer after %s", (_, written, expected) => {
   const answer = new AnswerChunks();
@@ -83,6 +86,7 @@ it("continues after a cut line, a 502 and silence, and gives up on a 401", async
       headers: {},
       signal: new AbortController().signal,
       clock: world.connection.ports.clock,
+      mayBeBlocked: () => false,
       async request(_, { headers, signal }) {
         cursors.push(headers["last-event-id"]);
         return (
@@ -98,4 +102,124 @@ it("continues after a cut line, a 502 and silence, and gives up on a 401", async
     1,
     [undefined, "g-1", "g-1", "g-1"],
   ]);
+});
+
+/** Runs `write` as the only step of a job, and returns the job with the chunks that a page gets. */
+async function answered(write: (output: (chunk: unknown) => Promise<void>) => Promise<void>, state = "completed") {
+  const { queue, started, finished } = stepWorld((_, { step, output }) => step.run("model", () => write(output)));
+  const job = await finished(await started(), state as "completed" | "dead");
+  const text = await watchResponse(queue, job.id, new Request("http://localhost/")).text();
+  const events = [...text.matchAll(/^data: (.*)$/gm)].map(([, json]) => JSON.parse(json!) as SentEvent<AnswerChunk>);
+  const answer = new AnswerChunks();
+  return { job, text, events, sent: events.flatMap((event) => answer.of(event)) };
+}
+
+const streamFrom = <Part>(...parts: Part[]) =>
+  new ReadableStream<Part>({
+    start(stream) {
+      for (const part of parts) stream.enqueue(part);
+      stream.close();
+    },
+  });
+
+/** Masks errors, as the SDK's `toUIMessageStream` does. */
+const toChunks = ({ stream }: { stream: ReadableStream<AnswerChunk> }) =>
+  stream.pipeThrough(
+    new TransformStream<AnswerChunk, AnswerChunk>({
+      transform: (part, next) => next.enqueue(part.type === "error" ? { type: "error", errorText: "Masked" } : part),
+    }),
+  );
+
+it.each([
+  ["an error that may pass", { isRetryable: true }, 3],
+  ["a permanent error", { isRetryable: false }, 1],
+  ["a permanent error after the SDK's own retry", { lastError: { isRetryable: false } }, 1],
+])("gives the text of %s to the job but not to the page", async (_, fields, expectedCalls) => {
+  let calls = 0;
+  const error = Object.assign(new Error("Wrong key sk-1"), fields);
+  const { job, text, sent } = await answered((output) => {
+    calls++;
+    return writeAnswer(output, streamFrom({ type: "start-step" }, { type: "error", error }), toChunks);
+  }, "dead");
+  expect([calls, job.lastError, sent.at(-1)?.errorText]).toEqual([
+    expectedCalls,
+    expect.stringContaining("Wrong key sk-1"),
+    expect.stringMatching(/The answer failed: Masked$/),
+  ]);
+  expect(text).not.toContain("sk-1");
+});
+
+it.each(["error", "tool-error"])("lets a control error in a part of type %s reach the worker", async (type) => {
+  const error = new RateLimitError("1s");
+  await expect(writeAnswer(async () => {}, streamFrom({ type, error }), toChunks)).rejects.toBe(error);
+});
+
+it.each(["interrupted", "error"])("lets a fallback replace a call whose finish reason is %s", async (finishReason) => {
+  const { sent } = await answered((output) =>
+    writeAnswer(output, streamOf("start-step half finish-step finish", { finishReason })).catch(() =>
+      writeAnswer(output, streamOf("start-step whole")),
+    ),
+  );
+  expect(sent.map(({ type }) => type).join(" ")).toBe("start start-step half reset-step whole finish");
+});
+
+it("splits a large chunk between characters, into pieces that an older page shows as an error", async () => {
+  const chunk = { type: "data-note", data: `"${"😀".repeat(50_000)}x${"😀".repeat(50_000)}` };
+  const { events, sent } = await answered((output) => writeAnswer(output, streamFrom(chunk)));
+  const stored = events.flatMap((event) => (event.type === "output" ? [event.data] : []));
+  expect(sent).toEqual([{ type: "start" }, chunk, { type: "finish" }]);
+  expect(stored.map(({ type, piece }) => [type, /\p{Surrogate}/u.test(piece!.text)])).toEqual(
+    Array.from({ length: 4 }, () => ["error", false]),
+  );
+});
+
+it("does not pay again for an answer that exceeds the job's output", async () => {
+  let calls = 0;
+  const { job } = await answered((output) => {
+    calls++;
+    return writeAnswer(output, streamFrom({ type: "file", url: "A".repeat(17 * 2 ** 20) }));
+  }, "dead");
+  expect([calls, job.lastError]).toEqual([1, expect.stringContaining("output is limited")]);
+});
+
+it("sends a value that JSON lacks as the SDK does", async () => {
+  const { sent } = await answered((output) => writeAnswer(output, streamFrom({ type: "data-mean", data: Number.NaN })));
+  expect(sent[1]).toEqual({ type: "data-mean", data: null });
+});
+
+it("gives a message one ID for all readers, and invents none for the form with two arguments", async () => {
+  const parts = "start start-step a finish-step finish";
+  const { events, sent } = await answered((output) => writeAnswer(output, streamOf(parts), toChunks));
+  const reloaded = new AnswerChunks();
+  expect(sent[0]).toEqual({ type: "start", messageId: expect.stringMatching(/^answer-\w+$/) });
+  expect(events.flatMap((event) => reloaded.of(event))).toEqual(sent);
+  expect((await answered((output) => writeAnswer(output, streamOf(parts)))).sent[0]).toEqual({ type: "start" });
+});
+
+it.each([
+  ["continues without Last-Event-ID", "g-20000002", ["a", "b", "c", "completed"]],
+  ["starts again if the output has changed", "h-20000002", ["a", "b", "reset", "a", "b", "c", "completed"]],
+])("%s when CORS forbids that header", async (_, second, expected) => {
+  const { world } = stepWorld(() => {});
+  const output = (data: string, cursor: string) => ({ type: "output", data, cursor });
+  const first = output("a", "g-10000001");
+  const whole = [first, output("b", "g-20000002"), output("c", "g-30000003"), { type: "completed", cursor: "g-3-end" }];
+  const bodies = [[first, output("b", second)]];
+  const { events, done } = collect(
+    remoteWatch({
+      url: "/answer",
+      headers: {},
+      signal: new AbortController().signal,
+      clock: world.connection.ports.clock,
+      mayBeBlocked: () => true,
+      async request(_url, { headers }) {
+        if ("last-event-id" in headers) throw new TypeError("Failed to fetch");
+        const lines = (bodies.shift() ?? whole).map((event) => `data: ${JSON.stringify(event)}\n\n`);
+        return new Response(lines.join(""), { headers: { "content-type": "text/event-stream" } });
+      },
+    }),
+  );
+  while (events.at(-1)?.type !== "completed") await world.clock.advance("1s");
+  await done;
+  expect(events.map((event) => (event.type === "output" ? event.data : event.type))).toEqual(expected);
 });

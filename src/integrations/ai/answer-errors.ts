@@ -1,0 +1,40 @@
+/** Decides what `writeAnswer` throws, and so what a job stores, what a browser sees and whether a retry follows. */
+
+import { controlOf, restoreControl } from "../../features/retry/control-error.ts";
+import { causeText } from "../../protocol/cause-text.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
+
+interface ModelError {
+  readonly isRetryable?: unknown;
+  /** The SDK wraps an error that follows its own retries. */
+  readonly lastError?: ModelError;
+  readonly message?: unknown;
+}
+
+/** Whether an error is addressed to the worker, such as a limiter's refusal or a nested step, and not to a model. */
+export function isForWorker(error: unknown): boolean {
+  return controlOf(error) !== undefined || isEchoMQError(error, "invalid_step");
+}
+
+/**
+ * Returns the error for a failed model call. Browsers get only the first line of a job's error, so that line has the
+ * SDK's masked text. The real text is the second line, because a step stores an error's message but not its cause.
+ */
+export function modelFailure(cause: unknown, maskedText = "An error occurred."): unknown {
+  if (isForWorker(cause)) return cause;
+  const { isRetryable, lastError, message } = (cause ?? {}) as ModelError;
+  const realText = typeof message === "string" ? message : causeText(cause);
+  const error = new Error(`The answer failed: ${maskedText}\n${realText}`, { cause });
+  return (isRetryable ?? lastError?.isRetryable) === false ? withoutRetry(error) : error;
+}
+
+/** Returns the error for a chunk that was not stored. An answer that does not fit would not fit the next time. */
+export function outputFailure(error: unknown): unknown {
+  return isEchoMQError(error, "full") || isEchoMQError(error, "payload_too_large") ? withoutRetry(error) : error;
+}
+
+/** Gives an error the effect of an `UnrecoverableError`, and keeps its class, code and cause. */
+function withoutRetry(error: Error): Error {
+  if (controlOf(error) === undefined) restoreControl(error, { kind: "unrecoverable" });
+  return error;
+}
