@@ -28,7 +28,8 @@ describe.skipIf(whyNoChromium())(withReason("a page on another origin", whyNoChr
     const site = await serve(({ url = "" }, response) => {
       if (url.startsWith("/dist/")) {
         response.writeHead(200, { "content-type": "text/javascript" }).end(readFileSync(join(root, url)));
-      } else response.writeHead(200, { "content-type": "text/html", "set-cookie": "user=ada" }).end("<title>Chat</title>");
+      } else
+        response.writeHead(200, { "content-type": "text/html", "set-cookie": "user=ada" }).end("<title>Chat</title>");
     });
     let open: ServerResponse | undefined;
     const api = await serve((request, response) => {

@@ -124,7 +124,8 @@ async function compare(name, scenario) {
 
   const forms = {
     "three arguments": (context) => write(scenario, context),
-    "two arguments": async ({ output, signal }) => writeAnswer(output, chunksOf(scenario, await callModel(scenario, signal))),
+    "two arguments": async ({ output, signal }) =>
+      writeAnswer(output, chunksOf(scenario, await callModel(scenario, signal))),
   };
   for (const [form, attempt] of Object.entries(forms)) {
     const { page, plan } = await answer(scenario, attempt);
@@ -136,7 +137,9 @@ async function compare(name, scenario) {
   for (const [call, events] of whole.entries()) {
     for (let length = 0; length < events.length; length++) {
       const responses = whole.with(call, events.slice(0, length));
-      const { page } = await answer(scenario, (context) => write(scenario, context, context.number === 1 ? { responses } : {}));
+      const { page } = await answer(scenario, (context) =>
+        write(scenario, context, context.number === 1 ? { responses } : {}),
+      );
       same(page.shown, expected, `${name}, response ${call} cut after ${length} events`);
     }
   }
@@ -209,17 +212,17 @@ async function checkMixedReleases(root) {
 }
 
 async function checkProvider() {
-for (const [name, scenario] of Object.entries(SCENARIOS)) {
-  const blocks = scenario.replies.flatMap((reply) => reply.blocks);
-  if (!provider.lacks?.some((kind) => blocks.some((block) => kind in block))) await compare(name, scenario);
-}
-await checkFailure("a wrong request", [{ status: 400, message: "A secret" }], { attempts: 1, text: "A secret" });
-await checkFailure("an overload", [{ status: 503, message: "A secret" }], { attempts: 3, text: "A secret" });
-if (provider.reasons.error !== undefined) {
-  const responses = responsesOf({ replies: [{ blocks: [{ text: "Sunny" }], finish: "error" }] });
-  await checkFailure("the finish reason error", responses, { attempts: 3, text: 'finish reason is "error"' });
-}
-await checkWaitingJob();
+  for (const [name, scenario] of Object.entries(SCENARIOS)) {
+    const blocks = scenario.replies.flatMap((reply) => reply.blocks);
+    if (!provider.lacks?.some((kind) => blocks.some((block) => kind in block))) await compare(name, scenario);
+  }
+  await checkFailure("a wrong request", [{ status: 400, message: "A secret" }], { attempts: 1, text: "A secret" });
+  await checkFailure("an overload", [{ status: 503, message: "A secret" }], { attempts: 3, text: "A secret" });
+  if (provider.reasons.error !== undefined) {
+    const responses = responsesOf({ replies: [{ blocks: [{ text: "Sunny" }], finish: "error" }] });
+    await checkFailure("the finish reason error", responses, { attempts: 3, text: 'finish reason is "error"' });
+  }
+  await checkWaitingJob();
 }
 
 await (process.argv[3] === undefined ? checkProvider() : checkMixedReleases(process.argv[3]));

@@ -14,7 +14,11 @@ import { createOpenAI } from "@ai-sdk/openai";
 const halves = (text) => [text.slice(0, 3), text.slice(3)];
 
 function chatEvents({ blocks, finish }) {
-  const event = (delta, finish_reason = null) => ({ id: "c", created: 1, choices: [{ index: 0, delta, finish_reason }] });
+  const event = (delta, finish_reason = null) => ({
+    id: "c",
+    created: 1,
+    choices: [{ index: 0, delta, finish_reason }],
+  });
   const deltas = blocks.flatMap(({ text, tool, input }, index) => {
     if (tool === undefined) return halves(text).map((content) => ({ content }));
     const [head, tail] = halves(JSON.stringify(input));
@@ -37,12 +41,19 @@ function responsesEvents({ blocks, finish }) {
     ];
     if (file !== undefined) return item({ type: "image_generation_call" }, [], { result: file });
     if (text !== undefined) {
-      return item({ type: "message" }, halves(text).map((delta) => event("output_text.delta", { delta })));
+      return item(
+        { type: "message" },
+        halves(text).map((delta) => event("output_text.delta", { delta })),
+      );
     }
     if (reasoning !== undefined) {
       const summary = (type, fields) => event(`reasoning_summary_${type}`, { summary_index: 0, ...fields });
       const deltas = halves(reasoning).map((delta) => summary("text.delta", { delta }));
-      return item({ type: "reasoning", encrypted_content: "sealed" }, [summary("part.added"), ...deltas, summary("part.done")]);
+      return item({ type: "reasoning", encrypted_content: "sealed" }, [
+        summary("part.added"),
+        ...deltas,
+        summary("part.done"),
+      ]);
     }
     const json = JSON.stringify(input);
     const deltas = halves(json).map((delta) => event("function_call_arguments.delta", { delta }));
@@ -59,15 +70,22 @@ function responsesEvents({ blocks, finish }) {
 
 function anthropicEvents({ blocks, finish }) {
   const contents = blocks.flatMap(({ text, reasoning, file, tool, input }) => {
-    const jsonDeltas = (value) => halves(JSON.stringify(value)).map((partial_json) => ({ type: "input_json_delta", partial_json }));
-    if (text !== undefined) return [[{ type: "text", text: "" }, halves(text).map((half) => ({ type: "text_delta", text: half }))]];
+    const jsonDeltas = (value) =>
+      halves(JSON.stringify(value)).map((partial_json) => ({ type: "input_json_delta", partial_json }));
+    if (text !== undefined)
+      return [[{ type: "text", text: "" }, halves(text).map((half) => ({ type: "text_delta", text: half }))]];
     if (reasoning !== undefined) {
       const deltas = halves(reasoning).map((thinking) => ({ type: "thinking_delta", thinking }));
       return [[{ type: "thinking", thinking: "" }, [...deltas, { type: "signature_delta", signature: "signed" }]]];
     }
-    if (tool !== undefined) return [[{ type: "tool_use", id: `call_${tool}`, name: tool, input: {} }, jsonDeltas(input)]];
+    if (tool !== undefined)
+      return [[{ type: "tool_use", id: `call_${tool}`, name: tool, input: {} }, jsonDeltas(input)]];
     const url = "https://example.com/a.pdf";
-    const document = { type: "document", title: "A", source: { type: "base64", media_type: "application/pdf", data: file } };
+    const document = {
+      type: "document",
+      title: "A",
+      source: { type: "base64", media_type: "application/pdf", data: file },
+    };
     const content = { type: "web_fetch_result", url, retrieved_at: "2026-01-01", content: document };
     return [
       [{ type: "server_tool_use", id: "fetch", name: "web_fetch", input: {} }, jsonDeltas({ url })],
@@ -102,20 +120,38 @@ export const PROVIDERS = {
   "openai-chat": {
     model: (settings) => createOpenAI(settings).chat("gpt-4o"),
     events: chatEvents,
-    reasons: { stop: "stop", "tool-calls": "tool_calls", length: "length", "content-filter": "content_filter", other: "new" },
+    reasons: {
+      stop: "stop",
+      "tool-calls": "tool_calls",
+      length: "length",
+      "content-filter": "content_filter",
+      other: "new",
+    },
     lacks: ["reasoning", "file"],
   },
   "openai-responses": {
     model: (settings) => createOpenAI(settings).responses("gpt-5"),
     tools: (settings) => ({ image_generation: createOpenAI(settings).tools.imageGeneration() }),
     events: responsesEvents,
-    reasons: { stop: null, "tool-calls": null, length: "max_output_tokens", "content-filter": "content_filter", other: "new" },
+    reasons: {
+      stop: null,
+      "tool-calls": null,
+      length: "max_output_tokens",
+      "content-filter": "content_filter",
+      other: "new",
+    },
   },
   anthropic: {
     model: (settings) => createAnthropic(settings)("claude-sonnet-4-5"),
     tools: (settings) => ({ web_fetch: createAnthropic(settings).tools.webFetch_20250910() }),
     events: anthropicEvents,
-    reasons: { stop: "end_turn", "tool-calls": "tool_use", length: "max_tokens", "content-filter": "refusal", other: "new" },
+    reasons: {
+      stop: "end_turn",
+      "tool-calls": "tool_use",
+      length: "max_tokens",
+      "content-filter": "refusal",
+      other: "new",
+    },
   },
   google: {
     model: (settings) => createGoogleGenerativeAI(settings)("gemini-2.5-flash"),
@@ -143,8 +179,15 @@ const origin = await listen((request, response) => {
   request.resume();
   const next = scripts[Number(request.url.split("/")[1])].shift() ?? [];
   if (!Array.isArray(next)) {
-    const error = { type: "invalid_request_error", code: next.status, status: "INVALID_ARGUMENT", message: next.message };
-    response.writeHead(next.status, { "content-type": "application/json" }).end(JSON.stringify({ type: "error", error }));
+    const error = {
+      type: "invalid_request_error",
+      code: next.status,
+      status: "INVALID_ARGUMENT",
+      message: next.message,
+    };
+    response
+      .writeHead(next.status, { "content-type": "application/json" })
+      .end(JSON.stringify({ type: "error", error }));
     return;
   }
   response.writeHead(200, { "content-type": "text/event-stream" });

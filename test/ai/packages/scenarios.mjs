@@ -31,7 +31,8 @@ const continuing = (part) => [
     ],
   },
 ];
-const decided = (approved) => continuing({ type: "tool-book", state: "approval-responded", approval: { id: "a", approved } });
+const decided = (approved) =>
+  continuing({ type: "tool-book", state: "approval-responded", approval: { id: "a", approved } });
 
 export const SCENARIOS = {
   "text with metadata": {

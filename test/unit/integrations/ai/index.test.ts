@@ -18,23 +18,20 @@ const streamOf = (types: string, fields = {}) =>
     },
   });
 
-it.each(["error", "abort"])(
-  "retries a step after %s, and takes back only its text",
-  async (fault) => {
-    const failing = `start-step b finish-step start-step c ${fault} d`;
-    const calls = ["start start-step a finish-step finish", failing, "start-step e"];
-    const { queue, started, finished } = stepWorld(async (_, { step, output }) => {
-      for (const name of ["first", "second"]) await step.run(name, () => writeAnswer(output, streamOf(calls.shift()!)));
-    });
-    const { id } = await finished(await started());
-    const answer = new AnswerChunks();
-    const sent: AnswerChunk[] = [];
-    for await (const event of queue.watch<AnswerChunk>(id)) sent.push(...answer.of(event));
-    expect(sent.map(({ type }) => type).join(" ")).toBe(
-      "start start-step a finish-step start-step b finish-step c reset-step e finish",
-    );
-  },
-);
+it.each(["error", "abort"])("retries a step after %s, and takes back only its text", async (fault) => {
+  const failing = `start-step b finish-step start-step c ${fault} d`;
+  const calls = ["start start-step a finish-step finish", failing, "start-step e"];
+  const { queue, started, finished } = stepWorld(async (_, { step, output }) => {
+    for (const name of ["first", "second"]) await step.run(name, () => writeAnswer(output, streamOf(calls.shift()!)));
+  });
+  const { id } = await finished(await started());
+  const answer = new AnswerChunks();
+  const sent: AnswerChunk[] = [];
+  for await (const event of queue.watch<AnswerChunk>(id)) sent.push(...answer.of(event));
+  expect(sent.map(({ type }) => type).join(" ")).toBe(
+    "start start-step a finish-step start-step b finish-step c reset-step e finish",
+  );
+});
 
 it("sends again what a reset spares, and fails if it cannot take text back", () => {
   const answer = new AnswerChunks();
