@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "79bb6e9926c36695";
+export const REVISION: string = "0767233216469539";

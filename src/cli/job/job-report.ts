@@ -189,7 +189,11 @@ function fieldRows({ fields = {}, isWorkflow, waitKind }: JobReport): [label: st
 
 /** The stack and the causes take many lines, so only full output has them. */
 function errorRows(error: string | undefined, isFull: boolean): [label: string, line: string][] {
-  return (error?.split("\n", isFull ? undefined : 1) ?? []).map((line, at) => [at === 0 ? "error" : "", line]);
+  const [headline, ...rest] = error?.split("\n") ?? [];
+  if (headline === undefined) return [];
+  // The short form keeps the innermost cause, because a headline such as "fetch failed" does not say what went wrong.
+  const shown = isFull ? rest : rest.filter((line) => line.startsWith("caused by ")).slice(-1);
+  return [["error", headline], ...shown.map((line): [string, string] => ["", line])];
 }
 
 function historyReport({ history }: StoredJob): Pick<JobReport, "history"> {

@@ -1,6 +1,7 @@
 /** Formats steps as JSON or as lines. The CLI has no codecs, so results are shown like payloads in job-report.ts. */
 
 import { spanText } from "../../core/support/duration-text.ts";
+import type { StepError } from "../../features/steps/journal/journal.ts";
 import type { LiveStep } from "../../features/steps/operator/running-steps.ts";
 import { arrayOf, type Bytes } from "../../protocol/bytes.ts";
 import { quote } from "../../protocol/quote.ts";
@@ -35,11 +36,21 @@ export function stepLines(
     const state = step.runningSince === undefined ? step.state : "running";
     const time = elapsedText(step, now).padStart(timeWidth);
     const head = [printable(step.name).padEnd(width), step.kind.padEnd(kindWidth), state.padEnd(9), time];
-    const failures = (isFull ? step.failures : []).map(
-      ({ finishedAt, error }) => `  failed at ${timeText(finishedAt)}  ${error.name}: ${error.message}`,
-    );
+    const failures = (isFull ? step.failures : []).flatMap(({ finishedAt, error }) => [
+      `  failed at ${timeText(finishedAt)}  ${error.name}: ${error.message}`,
+      ...causeLines(error),
+    ]);
     return [[...head, ...detailsOf(step)].join("  ").trimEnd(), ...failures].map(printable);
   });
+}
+
+/** One line for each aggregated error and cause, at any depth. */
+function causeLines({ cause, errors = [] }: StepError): string[] {
+  const lines = (label: string, inner: StepError): string[] => [
+    `    ${label} ${inner.name}: ${inner.message}${inner.code === undefined ? "" : ` (${inner.code})`}`,
+    ...causeLines(inner),
+  ];
+  return [...errors.flatMap((member) => lines("includes", member)), ...(cause ? lines("caused by", cause) : [])];
 }
 
 /** How long a step took, or has taken so far. */

@@ -28,6 +28,34 @@ export const historyScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "history_repeated_error",
+    contract: "A long error is stored only in last_error, and moves to its newest entry when that field changes.",
+    async run(t) {
+      const id = await t.enqueued();
+      const [first, second] = ["a".repeat(200), "b".repeat(200)];
+      const fail = async (token: number, op: string, ...values: string[]) => {
+        await t.act("TURN", ["w1", String(LEASE_MS), "1", "p", "1", "0", "0"]);
+        await t.act("TURN", ["w1", String(LEASE_MS), "0", op, "1", id, String(token), ...values]);
+      };
+      const stored = async () => {
+        const fields = await t.fields(id);
+        return [0, 1, 2].map((at) => {
+          const { error, bytes } = JSON.parse(fields[`history:${at}`] ?? "{}") as { error?: string; bytes?: number };
+          return `${error} ${bytes ?? "whole"}`;
+        });
+      };
+      for (const token of [1, 2]) {
+        await fail(token, "f", "60000", "9", first);
+        await t.act("RELEASE", [id]);
+      }
+      await fail(3, "k", second);
+      const earlier = [`${first.slice(0, 32)} 200`, `${first} whole`];
+      same(await stored(), [...earlier, `${second.slice(0, 32)} 200`], "the entries of the dead job");
+      await t.jobs.reprocessJob(t.queue, id);
+      same(await stored(), [...earlier, `${second} whole`], "the entries after a retry");
+    },
+  },
+  {
     name: "history_log_stamps",
     contract: "A log line is stored unchanged, with its time and attempt in a ring of 1000 fields.",
     async run(t) {

@@ -13,8 +13,14 @@ export const ERROR_BYTES_MAX = 4096;
 /** Maximum message length, which leaves room for the stack. */
 const MESSAGE_CHARACTERS_MAX = 3000;
 
-/** Frames per stack, tried in turn. `Error.stackTraceLimit` decides how many an error has. */
-const FRAME_LIMITS = [50, 20, 10, 5, 2, 0];
+/**
+ * Frames per stack and characters per message, tried in turn. `Error.stackTraceLimit` decides how many frames an error
+ * has. Messages are cut last, because wrappers often repeat them and would leave no room for the innermost cause.
+ */
+const SIZES = [
+  ...[50, 20, 10, 5, 2, 0].map((frames) => ({ frames, characters: MESSAGE_CHARACTERS_MAX })),
+  ...[1000, 300].map((characters) => ({ frames: 0, characters })),
+];
 const OWN_FRAMES_MIN = 5;
 const STACK_LINE_CHARACTERS_MAX = 200;
 
@@ -22,6 +28,9 @@ const STACK_LINE_CHARACTERS_MAX = 200;
 const DEPTH_MAX = 5;
 const MEMBERS_MAX = 10;
 const ERRORS_MAX = 20;
+
+/** How far the search for the innermost cause goes, which also ends a cycle. */
+const CAUSES_SEARCHED = 100;
 
 /** The prefix of each part. `indent` continues an aggregated error. */
 export const ERROR_MARKS = {
@@ -36,11 +45,21 @@ export function errorBytes(thrown: unknown): Bytes {
   return cutBytes(bytesOf(errorText(thrown)), ERROR_BYTES_MAX);
 }
 
+/**
+ * Encodes a text that includes stored errors in at most {@link ERROR_BYTES_MAX} bytes. Stack frames are dropped first.
+ */
+export function combinedErrorBytes(text: string): Bytes {
+  const whole = bytesOf(text);
+  return whole.length <= ERROR_BYTES_MAX ? whole : cutBytes(whole.replaceAll(/\n[ |]+at .*/g, ""), ERROR_BYTES_MAX);
+}
+
 /** The text of a thrown value. Stacks are shortened first, so that codes, causes and members still fit. */
 export function errorText(thrown: unknown): string {
   let text = "";
-  for (const frames of FRAME_LIMITS) {
-    text = describe(thrown, { frames, seen: new Set() }, 0);
+  for (const size of SIZES) {
+    // An error that wraps no other keeps as much of its message as fits.
+    if (size.characters < MESSAGE_CHARACTERS_MAX && !hasInnerErrors(thrown)) break;
+    text = describe(thrown, { ...size, seen: new Set() }, 0);
     if (bytesOf(text).length <= ERROR_BYTES_MAX) break;
   }
   return text;
@@ -48,20 +67,39 @@ export function errorText(thrown: unknown): string {
 
 function describe(
   thrown: unknown,
-  walk: { readonly frames: number; readonly seen: Set<unknown> },
+  walk: { readonly frames: number; readonly characters: number; readonly seen: Set<unknown> },
   depth: number,
 ): string {
-  const { frames, seen } = walk;
+  const { frames, characters, seen } = walk;
   seen.add(typeof thrown === "object" ? thrown : Symbol());
-  const fits = (inner: unknown) => depth < DEPTH_MAX && seen.size < ERRORS_MAX && !seen.has(inner);
+  const fits = (inner: unknown) => seen.size < ERRORS_MAX && !seen.has(inner);
   const stack = stackLines(thrown, depth === 0 ? Math.max(frames, OWN_FRAMES_MIN) : frames);
-  let text = `${headline(thrown)}${stack === "" ? "" : "\n"}${stack}${codeLine(thrown)}`;
-  for (const member of aggregated(thrown)) {
+  let text = `${cut(headline(thrown), characters)}${stack === "" ? "" : "\n"}${stack}${codeLine(thrown)}`;
+  // The last level keeps its members, because an `AggregateError` often has no message of its own.
+  for (const member of depth <= DEPTH_MAX ? aggregated(thrown) : []) {
     if (fits(member))
       text += ERROR_MARKS.member + describe(member, walk, depth + 1).replaceAll("\n", ERROR_MARKS.indent);
   }
-  const cause = memberOf(thrown, "cause") ?? undefined;
-  return cause !== undefined && fits(cause) ? text + ERROR_MARKS.cause + describe(cause, walk, depth + 1) : text;
+  // The last level goes to the innermost cause, which says the most.
+  const cause = depth + 1 === DEPTH_MAX ? innermostCause(thrown) : causeOf(thrown);
+  return cause !== undefined && depth < DEPTH_MAX && fits(cause)
+    ? text + ERROR_MARKS.cause + describe(cause, walk, depth + 1)
+    : text;
+}
+
+function causeOf(thrown: unknown): unknown {
+  return memberOf(thrown, "cause") ?? undefined;
+}
+
+/** Follows `cause` to its end. Returns `undefined` if there is none. */
+export function innermostCause(thrown: unknown): unknown {
+  let cause = causeOf(thrown);
+  for (let level = 0; level < CAUSES_SEARCHED && causeOf(cause) !== undefined; level++) cause = causeOf(cause);
+  return cause;
+}
+
+function hasInnerErrors(thrown: unknown): boolean {
+  return causeOf(thrown) !== undefined || aggregated(thrown).length > 0;
 }
 
 function codeLine(thrown: unknown): string {
@@ -83,15 +121,15 @@ function aggregated(thrown: unknown): unknown[] {
 
 /** Name and message, or the closest thing to them. */
 function headline(thrown: unknown): string {
-  if (typeof thrown === "string") return cut(thrown === "" ? "(an empty text was thrown)" : thrown);
-  if (typeof thrown !== "object" || thrown === null) return cut(plainText(thrown));
+  if (typeof thrown === "string") return thrown === "" ? "(an empty text was thrown)" : thrown;
+  if (typeof thrown !== "object" || thrown === null) return plainText(thrown);
   const message = memberOf(thrown, "message");
   const name = memberOf(thrown, "name");
   if (typeof message === "string") {
     const title = typeof name === "string" && name !== "" ? name : "Error";
-    return cut(message === "" ? title : `${title}: ${message}`);
+    return message === "" ? title : `${title}: ${message}`;
   }
-  return cut(objectText(thrown));
+  return objectText(thrown);
 }
 
 function plainText(value: unknown): string {
@@ -135,9 +173,9 @@ function memberOf(value: unknown, name: string): unknown {
   }
 }
 
-function cut(text: string): string {
-  if (text.length <= MESSAGE_CHARACTERS_MAX) return text;
-  return `${text.slice(0, MESSAGE_CHARACTERS_MAX)}… (${text.length} characters)`;
+function cut(text: string, characters: number): string {
+  if (text.length <= characters) return text;
+  return `${text.slice(0, characters)}… (${text.length} characters)`;
 }
 
 /** Truncates UTF-8 at a character boundary. */

@@ -1,5 +1,6 @@
 /** Describes in English why a job is not running. The compiler requires a text for every kind of reason. */
 
+import { ERROR_MARKS } from "../../core/support/error-text.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { ParentName } from "../flow/flow-parents.ts";
 import { limitsText } from "../permits/reported-limits.ts";
@@ -102,10 +103,16 @@ function deathWords({ cause, error, failedChild, cleanUp }: Extract<Reason, { ki
     failed: error === "" ? "no error was recorded" : firstLine(error),
     crashed: "it stalled too many times, so it may be crashing its workers",
     cancelled: "it was cancelled while it ran",
-    deadline: "it did not finish by its deadline",
+    deadline: `it did not finish by its deadline${lastFailure(error)}`,
     expired: "its time to live expired before it started",
   }[cause];
   return `It is dead: ${why}. ${cleanUp === "done" ? "Its work was undone. " : ""}Retry it manually to run it again.`;
+}
+
+/** The error of a job that has missed its deadline has the job's last failure as its cause. */
+function lastFailure(error: string): string {
+  const [, cause] = error.split(ERROR_MARKS.cause, 2);
+  return cause === undefined ? "" : `, and its last error was ${firstLine(cause)}`;
 }
 
 function activeWords({ worker, token, leaseLeftMs, isCancelled }: Extract<Reason, { kind: "active" }>): string {

@@ -1,6 +1,6 @@
 /** Reads the timings and attempts that a job hash records. */
 
-import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { type JobError, parseJobError } from "./job-error.ts";
 
 /** One run of a job. Times are server milliseconds. */
@@ -34,10 +34,11 @@ export function readHistory(row: Row): JobAttempt[] {
   const oldest = Number(row.get("history_next"));
   const fields = Array.from({ length: HISTORY_MAX }, (_, at) => `history:${(oldest + at) % HISTORY_MAX}`);
   const traces = readTraces(row);
+  const newerErrors = [textOf(row.get("last_error") ?? "")];
   // Newest first, because the oldest traces may have been dropped.
   const attempts = fields
     .toReversed()
-    .flatMap((field) => parseAttempt(textOf(row.get(field) ?? ""), traces))
+    .flatMap((field) => parseAttempt(textOf(row.get(field) ?? ""), traces, newerErrors))
     .toReversed();
   const outcome = row.get("state");
   if (outcome === "active" || outcome === "completed") {
@@ -72,16 +73,31 @@ function parseTracedError(text: string, traces: unknown[]): JobError {
   return traced;
 }
 
-function parseAttempt(line: string, traces: unknown[]): JobAttempt[] {
+/** `newerErrors` has the texts of the later attempts, the nearest last. This attempt's text is added to it. */
+function parseAttempt(line: string, traces: unknown[], newerErrors: string[]): JobAttempt[] {
   if (line === "") return [];
   try {
-    const { attempt, worker, startedAt, finishedAt, error: text } = JSON.parse(line) as Record<string, unknown>;
+    const { attempt, worker, startedAt, finishedAt, ...entry } = JSON.parse(line) as Record<string, unknown>;
     if (typeof attempt !== "number") return [];
-    const error = typeof text === "string" ? parseTracedError(text, traces) : undefined;
+    const text =
+      typeof entry["error"] === "string" ? wholeError(entry["error"], entry["bytes"], newerErrors) : undefined;
+    if (text !== undefined) newerErrors.push(text);
+    const error = text === undefined ? undefined : parseTracedError(text, traces);
     return [{ attempt, outcome: error ? "failed" : "stalled", ...runOf(worker, startedAt, finishedAt), error }];
   } catch {
     return [];
   }
+}
+
+/**
+ * An entry with a length has only the beginning of a repeated error, whose text is that of a later attempt or
+ * `last_error` (transition/store/history.ts). It is missing if an earlier release has replaced `last_error` since.
+ */
+function wholeError(stored: string, bytes: unknown, newerErrors: readonly string[]): string {
+  if (bytes === undefined) return stored;
+  // The server may have cut a character in two.
+  const start = stored.replace(/\uFFFD$/, "");
+  return newerErrors.findLast((text) => text.startsWith(start) && bytesOf(text).length === bytes) ?? `${start}…`;
 }
 
 function runOf(worker: unknown, start: unknown, finish: unknown): Run {

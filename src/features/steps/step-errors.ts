@@ -2,12 +2,22 @@
  * The errors of steps. A failure is thrown as it was stored, so that the first run and a replay take the same branch.
  */
 
-import { ERROR_MARKS, errorText } from "../../core/support/error-text.ts";
+import { errorBytes, innermostCause } from "../../core/support/error-text.ts";
 import { isServerTrouble } from "../../core/support/server-trouble.ts";
+import { textOf } from "../../protocol/bytes.ts";
+import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import { type JobError, parseJobError } from "../job/job-error.ts";
 import { controlOf } from "../retry/control-error.ts";
-import { publicName, type StepEntry, type StepError, type StepFailure } from "./journal/journal.ts";
+import {
+  endedByCancel,
+  type Journal,
+  publicName,
+  type StepEntry,
+  type StepError,
+  type StepFailure,
+} from "./journal/journal.ts";
 
 /** How many of a step's latest failures are kept. */
 const FAILURES_KEPT = 5;
@@ -23,19 +33,41 @@ const LIMIT_ERROR_NAME = "JournalLimit";
 /** How many levels of `cause` are searched, which also ends a cycle. */
 const CAUSE_DEPTH_MAX = 5;
 
-/** Copies a thrown value's name, message, code and stack. Never throws. */
+/** Copies as much of a thrown value as a job's own error would keep, including its causes. Never throws. */
 export function storedError(thrown: unknown): StepError {
-  const text = errorText(thrown);
-  const frames = text.search(/\n\s+at /);
-  const stack = frames < 0 ? undefined : text.slice(frames + 1).split(ERROR_MARKS.code)[0];
+  const text = textOf(errorBytes(thrown));
   const { name, message, code } = membersOf(thrown);
+  return stepErrorOf({
+    ...parseJobError(text),
+    name: typeof name === "string" ? name : undefined,
+    message: typeof message === "string" ? message : text,
+    code: typeof code === "string" ? code : Number.isFinite(code) ? Number(code) : undefined,
+  });
+}
+
+/** Converts a job's error to the bounded form that a step stores. */
+export function stepErrorOf({ name = "Error", message, code, stack, cause, errors }: JobError): StepError {
+  const frames = stack.map((frame) => `    ${frame}`).join("\n");
   return {
-    name: typeof name === "string" ? name.slice(0, NAME_CHARACTERS_MAX) : "Error",
-    message: (typeof message === "string" ? message : text).slice(0, MESSAGE_CHARACTERS_MAX),
-    code:
-      typeof code === "string" ? code.slice(0, NAME_CHARACTERS_MAX) : Number.isFinite(code) ? Number(code) : undefined,
-    stack: stack?.slice(0, STACK_CHARACTERS_MAX),
+    name: name.slice(0, NAME_CHARACTERS_MAX),
+    message: message.slice(0, MESSAGE_CHARACTERS_MAX),
+    code: typeof code === "string" ? code.slice(0, NAME_CHARACTERS_MAX) : code,
+    stack: frames === "" ? undefined : frames.slice(0, STACK_CHARACTERS_MAX),
+    ...(cause !== undefined && { cause: stepErrorOf(cause) }),
+    ...(errors.length > 0 && { errors: errors.map(stepErrorOf) }),
   };
+}
+
+/** Rebuilds a stored error, with its causes. Its class is not kept. */
+function restoredError({ name, message, code, stack, cause, errors }: StepError): Error {
+  const error = new Error(message, cause && { cause: restoredError(cause) });
+  error.stack = stack === undefined ? `${name}: ${message}` : `${name}: ${message}\n${stack}`;
+  return Object.assign(
+    error,
+    { name },
+    code !== undefined && { code },
+    errors && { errors: errors.map(restoredError) },
+  );
 }
 
 function membersOf(thrown: unknown): { name?: unknown; message?: unknown; code?: unknown } {
@@ -56,9 +88,8 @@ export function withFailure(entry: StepEntry, failure: StepFailure): StepEntry {
 /** The error that a failed step throws. */
 export function stepFailed(stepName: string, { kind, failures = [], failed = 1, child }: StepEntry): EchoMQError {
   const step = publicName(stepName);
-  const { name, message, code, stack } = failures.at(-1)?.error ?? { name: "Error", message: "unknown error" };
-  const cause = Object.assign(new Error(message), code === undefined ? { name } : { name, code });
-  cause.stack = stack === undefined ? `${name}: ${message}` : `${name}: ${message}\n${stack}`;
+  const cause = restoredError(failures.at(-1)?.error ?? { name: "Error", message: "unknown error" });
+  const { name, message } = cause;
   const times = failed > 1 ? ` after ${failed} attempts` : "";
   const details = {
     step,
@@ -76,9 +107,32 @@ export function resultTooLarge(step: string, bytesMax: number): StepError {
   return { name: LIMIT_ERROR_NAME, message, code: "step_limit" };
 }
 
-/** The failure to store for a call whose child did not finish in time. */
-export function deadlineMissed(): StepError {
-  return storedError(new EchoMQError("step_deadline", "The child job did not finish by its deadline"));
+/** The failure to store for a call whose child did not finish in time. `cause` is the child's last error. */
+export function deadlineMissed(cause: StepError | undefined): StepError {
+  const error = storedError(new EchoMQError("step_deadline", "The child job did not finish by its deadline"));
+  return cause === undefined ? error : { ...error, cause };
+}
+
+/** The latest error of the steps that a cancellation has ended, if one of them was waiting for a retry. */
+export function interruptedFailure({ entries }: Journal): Error | undefined {
+  let latest: { readonly at: number; readonly error: Error } | undefined;
+  for (const [name, entry] of entries) {
+    const failure = entry.kind === "run" ? entry.failures?.at(-1) : undefined;
+    const at = failure?.finishedAt ?? entry.finishedAt ?? 0;
+    if (!endedByCancel(entry) || at < (latest?.at ?? 0)) continue;
+    if (entry.childError !== undefined) latest = { at, error: restoredError(entry.childError) };
+    else if (failure !== undefined) latest = { at, error: stepFailed(name, entry) };
+  }
+  return latest?.error;
+}
+
+/** The message of an error, and that of its innermost cause if it lacks it. Never throws. */
+export function failureText(thrown: unknown): string {
+  const text = causeText(thrown);
+  const cause = innermostCause(thrown);
+  const { message, code } = storedError(cause);
+  if (cause === undefined || text.includes(message || String(code))) return text;
+  return `${text} (${code === undefined || message.includes(String(code)) ? message : `${code} ${message}`.trim()})`;
 }
 
 /** The error for a step in a branch that lost a race. */

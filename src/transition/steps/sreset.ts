@@ -10,6 +10,7 @@ import type { Server, TransitionReply } from "../server.ts";
 import { nestedChange } from "../store/change.ts";
 import { NO_AUDIENCE } from "../store/events.ts";
 import { forgetChildren } from "../store/flows/children.ts";
+import { preserveLastError } from "../store/history.ts";
 import { JOB_CANCEL, judge, readHolder } from "../store/holder.ts";
 import { clearFields, hasField, writeField, writeFields } from "../store/job.ts";
 import { createJournal, readLastingFields, resetJournal } from "../store/journal.ts";
@@ -31,6 +32,7 @@ export function sreset(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   defer(s, nestedChange(base, NO_AUDIENCE), args[0], holder, s.now());
   forgetChildren(s, row);
   resetJournal(s, row, kept);
+  preserveLastError(s, row, "");
   clearFields(s, row, ["stalled", "last_error", "clean_up"]);
   writeFields(s, row, ["steps", args[1], "suspended", "1", "deferred", args[1]]);
   if (args.length > 2) writeField(s, row, "payload", args[2]);

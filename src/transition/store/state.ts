@@ -26,6 +26,7 @@ import {
 } from "./destination.ts";
 import { aliasOfRow, emitCompleted, emitDead, emitJobEvent } from "./events.ts";
 import { expireAfter, listFinished } from "./finished.ts";
+import { preserveLastError } from "./history.ts";
 import { JOB_DEDUP, JOB_TOKEN, JOB_WAIT } from "./holder.ts";
 import { deleteEnded, orEmpty, readField, scoreOf, writeField } from "./job.ts";
 import { jobKey, queueKey } from "./keys.ts";
@@ -117,6 +118,7 @@ function enterFinished(s: Server, base: Bytes, id: Bytes, to: Destination, field
   const isDead = to.targetKind === DEAD;
   if (isDead) tallyDeathCauses(s, base, row);
   if (to.keepMs >= 0) {
+    if (isDead) preserveLastError(s, row, orEmpty(to.outcome));
     if (isDead)
       s.call("HSET", row, "state", "dead", "last_error", orEmpty(to.outcome), "finished_at", s.now(), ...fields);
     else s.call("HSET", row, "state", "completed", "finished_at", s.now(), ...fields);

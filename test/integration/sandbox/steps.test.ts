@@ -111,3 +111,14 @@ it("a step in a sandbox is one span under the worker's span for that run", async
     ["rest", runs.at(-1)],
   ]);
 });
+
+it.each(MODES)("an error keeps its cause on its way out of a %s, with and without a step", async (sandbox) => {
+  const file = writeModule(`
+    const cause = Object.assign(new Error("connect"), { code: "ECONNREFUSED" });
+    const refused = () => Promise.reject(new TypeError("fetch failed", { cause }));
+    export default { plain: refused, stepping: (job, { step }) => step.run("charge", refused) };`);
+  const { queue, fail } = sandboxed(file, { sandbox });
+  await fail("plain");
+  await fail("stepping");
+  expect((await queue.searchJobs({ state: "dead", error: "ECONNREFUSED" })).jobs).toHaveLength(2);
+});

@@ -30,6 +30,13 @@ export interface Difference extends Operation {
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
+  "A job that misses its deadline keeps its last error as the cause": ({ stored }) =>
+    stored.some(({ current }) => String(current["last_error"]).startsWith("deadline exceeded\ncaused by ")),
+  "A job's history abbreviates a long error that `last_error` holds": ({ outcomes, stored }) =>
+    outcomes.length === 0 &&
+    stored.every(({ changed, current }) =>
+      changed.every((field) => field.startsWith("history:") && /,"bytes":\d+}$/.test(String(current[field]))),
+    ),
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */

@@ -7,7 +7,7 @@ import { causeText } from "../../../protocol/cause-text.ts";
 import type { Change } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import type { RunParts } from "../replay/run-parts.ts";
-import { finalStepError, stepFailed } from "../step-errors.ts";
+import { failureText, finalStepError, stepFailed } from "../step-errors.ts";
 
 export const MISSED_PLACE =
   "The handler did not reach the step at which the job was cancelled, and may have skipped its clean-up";
@@ -33,9 +33,9 @@ function failureInCleanUp({ state, ledger, causes }: RunParts, error: unknown): 
   const { order = Number.POSITIVE_INFINITY } = state.cancel;
   for (const [name, entry] of ledger.journal.entries) {
     const isUnhandled = entry.state === "failed" && !causes.isHandled(entry.order ?? 0);
-    if (entry.after >= order && isUnhandled) return stepFailed(name, entry).message;
+    if (entry.after >= order && isUnhandled) return failureText(stepFailed(name, entry));
   }
   const final = finalStepError(error);
   const failed = ledger.journal.entries.get(String(final?.details["step"]));
-  return final !== undefined && (failed?.after ?? order) >= order ? final.message : undefined;
+  return final !== undefined && (failed?.after ?? order) >= order ? failureText(final) : undefined;
 }

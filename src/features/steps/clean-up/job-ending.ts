@@ -5,11 +5,11 @@
  * job must die, a later run replays the handler to collect them.
  */
 
-import { errorBytes, errorText } from "../../../core/support/error-text.ts";
+import { combinedErrorBytes, ERROR_MARKS, errorBytes, errorText } from "../../../core/support/error-text.ts";
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
-import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
+import { isDeadlineReason } from "../../../transition/logic/retry/deadline-error.ts";
 import { controlOf } from "../../retry/control-error.ts";
 import type { Ending } from "../execution/running-step.ts";
 import { type Change, counterOf, hasUndos, publicName } from "../journal/journal.ts";
@@ -17,7 +17,7 @@ import { FIELD } from "../journal/journal-fields.ts";
 import { hasStale } from "../journal/stale-steps.ts";
 import { mayReopenCaught, NEXT_RETRY, reopenCaught } from "../operator/retry-changes.ts";
 import type { RunParts } from "../replay/run-parts.ts";
-import { finalStepError, findError, isInterruption } from "../step-errors.ts";
+import { failureText, finalStepError, findError, interruptedFailure, isInterruption } from "../step-errors.ts";
 import { block, unblock } from "../versions/blocking.ts";
 import { isBehind, mismatchOf } from "../versions/mismatch.ts";
 import { MISSED_PLACE, problemMarks } from "./clean-up-problems.ts";
@@ -170,10 +170,13 @@ async function dieOf(run: RunParts, error: unknown): Promise<Ending> {
   return hasUndos(run.ledger.journal) ? await beginCleanUp(run, error, errorBytes(error)) : { error };
 }
 
-/** `notes` are further lines of `lastError`. */
+/** `notes` are further lines of `lastError`. After a deadline, it also has the error of a step that was retrying. */
 function dieCancelled(run: RunParts, notes: readonly string[]): Promise<Ending> {
   const { error } = run.state.cancel;
-  return beginCleanUp(run, error, errorBytes([error.details["reason"], ...notes].join("\n")));
+  const reason = String(error.details["reason"]);
+  const failure = isDeadlineReason(reason) ? interruptedFailure(run.ledger.journal) : undefined;
+  const cause = failure === undefined ? "" : ERROR_MARKS.cause + errorText(failure);
+  return beginCleanUp(run, error, combinedErrorBytes([reason, ...notes].join("\n") + cause));
 }
 
 async function beginCleanUp(run: RunParts, error: unknown, text: Bytes): Promise<Ending> {
@@ -197,7 +200,7 @@ async function finishCleanUp(run: RunParts, error: unknown, text: Bytes, replayE
   const errors = await run.undos.runAll(replayError);
   const problems = [
     ...(fields.has(FIELD.cleanUpProblem) ? [textOf(fields.get(FIELD.cleanUpProblem) ?? "")] : []),
-    ...errors.map(causeText),
+    ...errors.map(failureText),
   ];
   for (const [name, entry] of entries) {
     if (entry.abandoned === true) problems.push(`A child of step ${quote(publicName(name))} did not stop in time`);
@@ -209,7 +212,10 @@ async function finishCleanUp(run: RunParts, error: unknown, text: Bytes, replayE
   const more = problems.length > FAILURES_LISTED ? `; and ${problems.length - FAILURES_LISTED} more` : "";
   const message = `Clean-up failed: ${problems.slice(0, FAILURES_LISTED).join("; ")}${more}`;
   await tasks.save([ledger.mark(FIELD.cleanUpFailed, "1")]);
-  await host.die({ text: errorBytes(`${message}\nThe job ended because of: ${textOf(text)}`), cleanUp: "failed" });
+  await host.die({
+    text: combinedErrorBytes(`${message}\nThe job ended because of: ${textOf(text)}`),
+    cleanUp: "failed",
+  });
   const details = { id: run.id, failures: problems.length };
   return { error: new EchoMQError("clean_up_failed", message, { cause: errors[0] ?? error, details }) };
 }

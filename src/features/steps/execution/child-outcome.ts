@@ -2,17 +2,13 @@
  * Turns what a child job reported to its parent into the outcome of a call.
  */
 
-import { ERROR_MARKS } from "../../../core/support/error-text.ts";
 import { textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
+import { parseJobError } from "../../job/job-error.ts";
 import { DROPPED_RESULT, meansNothing } from "../../payload/payload-codec.ts";
 import type { StepEntry, StepError } from "../journal/journal.ts";
 import type { ChildOutcome } from "../journal/step-commands.ts";
-import { storedError, withFailure } from "../step-errors.ts";
-
-/** Where an error's causes and members begin in its text, and where its stack does. */
-const INNER_ERRORS = new RegExp(`${ERROR_MARKS.member}|${ERROR_MARKS.cause}`);
-const FRAMES = /(?:\n[ \t]+at .*)+$/;
+import { stepErrorOf, storedError, withFailure } from "../step-errors.ts";
 
 /** Returns the entry of a call whose child has finished. */
 export function endedCall(entry: StepEntry, { isDone, value }: ChildOutcome, now: number): StepEntry {
@@ -30,24 +26,22 @@ export function endedCall(entry: StepEntry, { isDone, value }: ChildOutcome, now
   return { ...failed({ ...storedError(error), stack: undefined }), childCompleted: true };
 }
 
-/** Reads back the text that `errorText` wrote: the name and message, then the stack, then the code. */
-function parseError(text: string): StepError {
-  const [own = ""] = text.split(INNER_ERRORS, 1);
-  const codeAt = own.lastIndexOf(ERROR_MARKS.code);
-  const code = codeAt < 0 ? undefined : parseCode(own.slice(codeAt + ERROR_MARKS.code.length));
-  const body = code === undefined ? own : own.slice(0, codeAt);
-  const frames = FRAMES.exec(body)?.[0] ?? "";
-  const headline = body.slice(0, body.length - frames.length);
-  // Without a stack or a code, it may be a thrown string or a cancellation's reason, and those have no name.
-  const named = frames === "" && code === undefined ? /^(\w*Error): (.*)$/s : /^([^:\n]+)(?:: (.*))?$/s;
-  const [, name = "Error", message = ""] = named.exec(headline) ?? [undefined, undefined, headline];
-  return storedError({ name, message, code, stack: frames });
+/**
+ * Returns the entry of a call whose child was cancelled. The child may be deleted, so the entry keeps its last error.
+ */
+export function stoppedCall(entry: StepEntry, outcome: ChildOutcome | undefined): StepEntry {
+  const childError = outcome && parseError(textOf(outcome.value)).cause;
+  return childError === undefined ? entry : { ...entry, childError };
 }
 
-function parseCode(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
+/** Reads back the text that `errorText` wrote. */
+function parseError(text: string): StepError {
+  const parsed = parseJobError(text);
+  const headline =
+    parsed.name === undefined ? parsed.message : `${parsed.name}${parsed.message && `: ${parsed.message}`}`;
+  // Without a stack or a code, it may be a thrown string or a cancellation's reason, and those have no name.
+  const isPlain = parsed.stack.length === 0 && parsed.code === undefined;
+  const named = isPlain ? /^(\w*Error): (.*)$/s : /^([^:\n]+)(?:: (.*))?$/s;
+  const [, name, message = ""] = named.exec(headline) ?? [undefined, undefined, headline];
+  return stepErrorOf({ ...parsed, name, message });
 }

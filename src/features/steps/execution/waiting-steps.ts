@@ -12,7 +12,7 @@ import { counterOf, type Journal, type Message, type StepEntry } from "../journa
 import { FIELD, PREFIX } from "../journal/journal-fields.ts";
 import type { CancelPlace, PollRequest, Signals, Suspension } from "../journal/step-commands.ts";
 import { hasChildren, outlastsCancel, type StepCall } from "../replay/step-call.ts";
-import { endedCall } from "./child-outcome.ts";
+import { endedCall, stoppedCall } from "./child-outcome.ts";
 import { Inbox } from "./inbox.ts";
 
 /** How often a job that stays active looks for messages and child outcomes. Messages are also announced. */
@@ -299,7 +299,7 @@ export class WaitingSteps {
     const isAnyLeft = this.#stillStopping.has(call.name);
     if (outcome?.isDone === true) return { call, at, entry: endedCall(entry, outcome, at) };
     const hasEnded = entry.kind === "children" ? this.#ownChildren?.openCount === 0 : outcome !== undefined;
-    if ((hasEnded && !isAnyLeft) || entry.stopBy === undefined) return { call, at, entry };
+    if ((hasEnded && !isAnyLeft) || entry.stopBy === undefined) return { call, at, entry: stoppedCall(entry, outcome) };
     return entry.stopBy <= at ? { call, at, entry: { ...entry, abandoned: true } } : undefined;
   }
 }

@@ -9,6 +9,7 @@ import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { FIELD, type JournalField, PREFIX } from "./journal-fields.ts";
+import { packFailures, unpackFailures } from "./repeated-failures.ts";
 
 /** The method that created a step. `children` is a wait of `context.children`. */
 export type StepKind = "run" | "sleep" | "wait" | "call" | "race" | "rollback" | "undo" | "children" | "restart";
@@ -25,6 +26,9 @@ export interface StepError {
   readonly message: string;
   readonly code?: string | number | undefined;
   readonly stack?: string | undefined;
+  readonly cause?: StepError | undefined;
+  /** The members of an `AggregateError`. */
+  readonly errors?: readonly StepError[] | undefined;
 }
 
 /** A failed attempt of a step. Times are server ms. */
@@ -107,6 +111,8 @@ export interface StepEntry {
   readonly abandoned?: true | undefined;
   /** A call failed although its child completed: too late, or with a result that cannot be read. */
   readonly childCompleted?: true | undefined;
+  /** The last error of a call's child that a deadline has cancelled. */
+  readonly childError?: StepError | undefined;
   /** How many attempts have failed since the last manual retry, and the latest failures. */
   readonly failed?: number | undefined;
   readonly failures?: readonly StepFailure[] | undefined;
@@ -218,7 +224,7 @@ export function owesUndo({ entries }: Journal, name: string): boolean {
 export function entryChange(name: string, entry: StepEntry | undefined): Change {
   const field = entryField(name);
   if (entry === undefined) return [field, ""];
-  const header = bytesOf(JSON.stringify({ ...entry, result: undefined }));
+  const header = bytesOf(JSON.stringify({ ...entry, failures: packFailures(entry.failures), result: undefined }));
   return [field, entry.result === undefined ? header : `${header}\n${entry.result}`];
 }
 
@@ -248,8 +254,9 @@ export function counterOf({ fields }: Journal, name: JournalField): number {
 export function parseEntry(name: string, value: Bytes): StepEntry {
   const end = value.indexOf("\n");
   try {
-    const header = JSON.parse(textOf(end < 0 ? value : value.slice(0, end))) as StepEntry;
+    let header = JSON.parse(textOf(end < 0 ? value : value.slice(0, end))) as StepEntry;
     if (typeof header.kind !== "string" || typeof header.state !== "string") throw new TypeError("Not a step header");
+    if (header.failures !== undefined) header = { ...header, failures: unpackFailures(header.failures) };
     return end < 0 ? header : { ...header, result: value.slice(end + 1) };
   } catch (cause) {
     throw new EchoMQError("invalid_step", `The stored step ${quote(name)} is damaged`, {

@@ -102,6 +102,7 @@ export function reopened(journal: Journal, name: string, entry: StepEntry): Step
     lostTo: undefined,
     stopBy: undefined,
     abandoned: undefined,
+    childError: undefined,
   };
   const open = { ...entry, ...ending, state: "waiting", result: undefined, childCompleted: undefined } as const;
   if (entry.kind === "run" || entry.kind === "undo")

@@ -6,6 +6,7 @@
 import { MS_MAX } from "../../../core/support/defaults.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
+import { CALL_DEADLINE_REASON } from "../../../transition/logic/retry/deadline-error.ts";
 import type { StepTasks } from "../execution/step-tasks.ts";
 import type { EndedWait, WaitingSteps } from "../execution/waiting-steps.ts";
 import type { Change, StepEntry } from "../journal/journal.ts";
@@ -275,7 +276,7 @@ export class OpenSteps {
     if (call.entry.kind === "children") this.releasing = call;
     else if (call.entry.kind === "call") {
       call.isLate = true;
-      tasks.spawn(tasks.stopChildren(call, "its deadline has passed"));
+      tasks.spawn(tasks.stopChildren(call, CALL_DEADLINE_REASON));
     } else {
       call.entry = { ...call.entry, dueAt: tasks.charges.heldUntil(call.entry), throttled: undefined };
       this.add(call);
@@ -287,12 +288,13 @@ export class OpenSteps {
     const { tasks } = this.#source;
     const { call, entry, at } = wait;
     if (call.isLate === true) {
-      const failure = { startedAt: entry.startedAt, finishedAt: at, error: deadlineMissed() };
+      const failure = { startedAt: entry.startedAt, finishedAt: at, error: deadlineMissed(entry.childError) };
       const childCompleted = entry.state === "completed" || entry.childCompleted;
       const failed = {
         ...withFailure({ ...entry, failed: call.entry.failed, failures: call.entry.failures }, failure),
         state: "failed",
         childCompleted,
+        childError: undefined,
       } as const;
       tasks.spawn(tasks.record(call, failed, ...childTime(entry)));
     } else if (entry.state === "completed") {

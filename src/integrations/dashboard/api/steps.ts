@@ -140,13 +140,13 @@ async function rowOf({ result, decodeError: _, ...step }: Step, codec: PayloadCo
   };
 }
 
-function jobErrorOf({ name, message, code, stack }: StepError): JobError {
+function jobErrorOf({ name, message, code, stack, cause, errors = [] }: StepError): JobError {
   return {
     name,
     message,
     code,
     stack: stack?.split("\n").map((line) => line.trim()) ?? [],
-    cause: undefined,
-    errors: [],
+    cause: cause && jobErrorOf(cause),
+    errors: errors.map(jobErrorOf),
   };
 }

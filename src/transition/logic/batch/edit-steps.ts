@@ -72,14 +72,14 @@ function swapSeries(s: Server, base: Bytes, args: Bytes[], at: number): Bytes {
 function emitChange(s: Server, batch: Batch, id: Bytes, event: Bytes, value: Bytes): void {
   allowWrites(s, batch.base);
   logChange(batch, event, id === "" ? "" : refOf(s, batch.base, id), "", value);
-  if (id !== "" && event === "stalled") recordAttempt(s, jobKey(batch.base, id), "", false);
+  if (id !== "" && event === "stalled") recordAttempt(s, jobKey(batch.base, id), "", false, false);
   if (id !== "" && (event === "progress" || event === "stalled")) publishChange(s, batch, event, id, [event, value]);
 }
 
 function noteFailure(s: Server, batch: Batch, id: Bytes, error: Bytes): void {
   const row = jobKey(batch.base, id);
   writeField(s, row, "last_error", error);
-  recordAttempt(s, row, "", error);
+  recordAttempt(s, row, "", error, false);
   publishChange(s, batch, "failed", id, ["attempts", orEmpty(readField(s, row, "attempts")), "error", error]);
 }
 

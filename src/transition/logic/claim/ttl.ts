@@ -10,6 +10,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { DEADLINE_REASON } from "../../store/counters.ts";
 import { limitTime } from "../../store/deadlines.ts";
 import { emitDead, emitJobEvent, findAudience } from "../../store/events.ts";
 import { clearFields, readField, readFields, writeField } from "../../store/job.ts";
@@ -22,6 +23,7 @@ import type { RetentionPolicy } from "../finish/retention.ts";
 import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { claimAnnouncement, type Notified } from "../flow/parent-links.ts";
 import { deadKeepMs, deadLetter } from "../retry/dead-letter.ts";
+import { withLastError } from "../retry/deadline-error.ts";
 
 /** The error for a job whose TTL expired. */
 export const EXPIRED_ERROR = "expired";
@@ -62,8 +64,9 @@ export interface Overdue {
 }
 
 /** A `doomed` value with a NUL is the entry of a failed child. */
-function errorOf(doomed: Bytes | false): Bytes {
+function errorOf(s: Server, row: Bytes, doomed: Bytes | false): Bytes {
   if (doomed === false) return EXPIRED_ERROR;
+  if (doomed === DEADLINE_REASON) return withLastError(s, row, DEADLINE_REASON);
   return doomed.indexOf("\0") >= 0 ? CHILD_ERROR : doomed;
 }
 
@@ -108,7 +111,7 @@ export function readOverdue(
 ): Overdue {
   const names = readNames(s, base, id, fields[DEDUP], policy.deadCount === 0);
   const until = waitedUntil(s, fields[WAIT], policy.resultMs);
-  const error = errorOf(fields[DOOMED]);
+  const error = errorOf(s, jobKey(base, id), fields[DOOMED]);
   const notice = noteEnd(s, base, id, fields[PARENT], "failed", error, true, notified);
   if (until > 0) notifyWaiters(s, base, id);
   if (findAudience(s, base) > 0 && claimAnnouncement(notified, id)) {

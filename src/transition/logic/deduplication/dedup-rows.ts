@@ -17,6 +17,7 @@ import { limitTime, typeCheckDeadlines, unlimitTime } from "../../store/deadline
 import { toUnlisted } from "../../store/destination.ts";
 import { NO_AUDIENCE } from "../../store/events.ts";
 import { typeCheckExpiry } from "../../store/finished.ts";
+import { preserveLastError } from "../../store/history.ts";
 import { clearFields, createJob, hasField, readFields, writeField } from "../../store/job.ts";
 import { startJobDeadline } from "../../store/job-deadlines.ts";
 import { jobKey } from "../../store/keys.ts";
@@ -588,6 +589,7 @@ function linkPredecessor(s: Server, base: Bytes, entry: Entry): void {
 
 /** Deletes what a replaced job's earlier data and attempts have left in its hash. */
 function resetReplaced(s: Server, base: Bytes, entry: Entry): void {
+  preserveLastError(s, entry.row, "");
   // `owner` must go, or the worker of an expired lease could acknowledge the new data with its old fencing token.
   clearFields(s, entry.row, ["owner", "last_error", "progress", "stalled", "deferred", "cancel", "held", "due"]);
   clearFields(s, entry.row, [

@@ -10,7 +10,7 @@ import type { Argument, Server } from "../../server.ts";
 import { type Change, hasListeners } from "../../store/change.ts";
 import { toDead, toReadyAgain, toSchedule } from "../../store/destination.ts";
 import { emitFailed } from "../../store/events.ts";
-import { recordAttempt } from "../../store/history.ts";
+import { preserveLastError, recordAttempt } from "../../store/history.ts";
 import {
   JOB_CANCEL,
   JOB_DEDUP,
@@ -37,6 +37,7 @@ import { noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { attemptsWith, beginCleanUp, DECLARED, deathError } from "../steps/clean-up.ts";
 import { deadKeepMs } from "./dead-letter.ts";
 import { markKept, readDeaths, trimDead } from "./dead-trim.ts";
+import { isDeadlineReason, withLastError } from "./deadline-error.ts";
 
 /** Schedules an acknowledged job, which goes on blocking an ordered lane, and sets one field. @inline */
 function scheduleAgain(
@@ -70,8 +71,9 @@ export function requeue(s: Server, change: Change, id: Bytes, holder: (Bytes | f
 function requeueToCleanUp(s: Server, change: Change, id: Bytes, holder: (Bytes | false)[], error: Bytes): void {
   const row = jobKey(change.base, id);
   const isLaneOrdered = keepsLane(s, change.base, id, holder[JOB_LANE]);
+  preserveLastError(s, row, error);
   changeState(s, change, fromLease(id, holder, false), toReadyAgain(isLaneOrdered), ["last_error", error]);
-  recordAttempt(s, row, holder[JOB_OWNER], error);
+  recordAttempt(s, row, holder[JOB_OWNER], error, true);
   beginCleanUp(s, row, error);
 }
 
@@ -81,10 +83,11 @@ export function kill(
   change: Change,
   id: Bytes,
   holder: (Bytes | false)[],
-  cause: Bytes,
+  given: Bytes,
   policy: RetentionPolicy,
 ): Bytes {
   const base = change.base;
+  const cause = isDeadlineReason(given) ? withLastError(s, jobKey(base, id), given) : given;
   const cleanUp = readField(s, jobKey(base, id), "clean_up");
   if (cleanUp === DECLARED) {
     requeueToCleanUp(s, change, id, holder, cause);
@@ -100,7 +103,7 @@ export function kill(
   if (until > 0) notifyWaiters(s, base, id);
   if (hasListeners(s, change)) emitFailed(s, base, id, holder[JOB_DEDUP], orEmpty(holder[JOB_TOKEN]), error);
   changeState(s, change, fromLease(id, holder, false), toDead(error, keepMs), []);
-  if (keepMs >= 0) recordAttempt(s, jobKey(base, id), holder[JOB_OWNER], error);
+  if (keepMs >= 0) recordAttempt(s, jobKey(base, id), holder[JOB_OWNER], error, true);
   if (until > 0) leaveOutcome(s, base, id, `k${error}`, until);
   notifyDead(s, base, notice, error);
   markKept(s, base, id, policy);
@@ -138,7 +141,8 @@ export function fail(
     return kill(s, change, id, holder, error, policy);
   }
   if (hasListeners(s, change)) emitFailed(s, change.base, id, holder[JOB_DEDUP], orEmpty(holder[JOB_TOKEN]), error);
+  preserveLastError(s, row, error);
   scheduleAgain(s, change, id, holder, dueIn(s, delay), "last_error", error);
-  recordAttempt(s, row, holder[JOB_OWNER], error);
+  recordAttempt(s, row, holder[JOB_OWNER], error, true);
   return "scheduled";
 }

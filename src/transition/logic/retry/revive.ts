@@ -29,6 +29,7 @@ import {
   readOpenCount,
   writeOpenCount,
 } from "../../store/flows/children.ts";
+import { preserveLastError } from "../../store/history.ts";
 import { clearField, clearFields, readFields, writeField, writeFields } from "../../store/job.ts";
 import { countJobDeadlines, startJobDeadline } from "../../store/job-deadlines.ts";
 import { hasStarted, noteRetry } from "../../store/journal.ts";
@@ -169,6 +170,7 @@ export function resetFinished(s: Server, base: Bytes, id: Bytes, fields: (Bytes 
   clearField(s, row, "suspended");
   if (hasStarted(fields[FINISHED_STEPS]))
     noteRetry(s, row, fields[FINISHED_STATE] === "completed" ? "completed" : "dead");
+  preserveLastError(s, row, "");
   clearFields(s, row, ["last_error", "stalled", "cancel", "owner", "finished_at", "kept"]);
   if (attempts !== false) writeFields(s, row, ["deferred", attempts, "ready_at", s.now()]);
   if (attempts !== false && clearField(s, row, "started_at")) writeField(s, row, "retried_after", attempts);

@@ -51,7 +51,7 @@ function killStalled(
   until: number,
 ): void {
   const row = jobKey(base, id);
-  recordAttempt(s, row, readField(s, row, "owner"), false);
+  recordAttempt(s, row, readField(s, row, "owner"), false, false);
   clearFields(s, row, ["owner", "held"]);
   writeField(s, row, "stalled", stalled);
   // Default retention spares a job with an age limit, so that limit must apply.
@@ -106,7 +106,7 @@ function recover(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[], s
     counter = "deferred";
     count = countOf(s, fields[DEFERRED]) + 1;
     writeField(s, row, "reserved", `-${token}`);
-  } else recordAttempt(s, row, readField(s, row, "owner"), false);
+  } else recordAttempt(s, row, readField(s, row, "owner"), false, false);
   const from = fromNoSet(id, fields[GROUP], fields[PRIORITY]);
   changeState(s, nestedChange(base, NO_AUDIENCE), from, toReadyAgain(fields[KEEPS_LANE] !== false), [
     counter,

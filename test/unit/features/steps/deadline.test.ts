@@ -53,7 +53,10 @@ it("aborts a running handler, and frees the ordered lane of a job that waits for
   const dead = await finished(busy, "dead");
   expect(dead).toMatchObject(MISSED);
   expect(Number(dead.finishedAt) - Number(dead.startedAt)).toBe(50);
-  expect([await queue.getJob(flaky.id), await next.getState()]).toMatchObject([MISSED, "completed"]);
+  expect([await queue.getJob(flaky.id), await next.getState()]).toMatchObject([
+    { deathReason: "deadline", error: { message: "deadline exceeded", cause: { message: "no" } } },
+    "completed",
+  ]);
 });
 
 it("undoes a suspended workflow and its child, and starts again on a manual retry", async () => {

@@ -1,0 +1,25 @@
+/**
+ * Keeps the last error of a job that runs out of time. That error is usually why the job was late, so it becomes the
+ * cause, in the format of docs/protocol/history.md.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { DEADLINE_REASON } from "../../store/counters.ts";
+import { orEmpty, readField } from "../../store/job.ts";
+
+/** The reason with which a call step that has missed its deadline cancels its child. */
+export const CALL_DEADLINE_REASON = "its deadline has passed";
+
+/** Whether a cancellation has this reason because time ran out. */
+export function isDeadlineReason(reason: Bytes): boolean {
+  return reason === DEADLINE_REASON || reason === CALL_DEADLINE_REASON;
+}
+
+/** Returns `headline` with the job's last error as its cause. A job that is cleaning up has that text already. @cold */
+export function withLastError(s: Server, row: Bytes, headline: Bytes): Bytes {
+  const error = orEmpty(readField(s, row, "last_error"));
+  if (error === "") return headline;
+  const firstLine = `${headline}\n`;
+  return `${error}\n`.indexOf(firstLine) === 0 ? error : `${firstLine}caused by ${error}`;
+}
