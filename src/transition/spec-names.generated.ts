@@ -19,7 +19,7 @@ export const FDELIVER_IDLE = 0;
 
 export const FEDIT_RETRY_GONE = -1;
 export const FEDIT_RETRY_WRONG_STATE = 0;
-export const FEDIT_RETRY_RETRIED = 1;
+export const FEDIT_RETRY_OK = 1;
 export const FEDIT_RETRY_HAS_CHILDREN = 2;
 
 export const FFAIL_COUNTED = 1;

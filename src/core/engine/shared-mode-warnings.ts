@@ -1,6 +1,15 @@
 /** Warnings for features that work in shared mode only while no protocol 3 client handles the job. */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import {
+  ADMIT_LETTER_DEADLINE,
+  ADMIT_LETTER_DEDUP,
+  ADMIT_LETTER_DEDUP_TTL,
+  ADMIT_LETTER_EXPIRE_IN,
+  ADMIT_LETTER_LIFO,
+  ADMIT_LETTER_OPTS,
+  ADMIT_LETTER_PRIORITY,
+} from "../../transition/spec-names.generated.ts";
 import type { Engine } from "./engine.ts";
 import type { Logger } from "./ports.ts";
 import { isSharedMode } from "./shared-mode.ts";
@@ -31,7 +40,12 @@ const CONSEQUENCES = {
 type Feature = keyof typeof CONSEQUENCES;
 
 /** The features behind the shape letters of `ADMIT`. */
-const FEATURE_OF_LETTER: Readonly<Record<string, Feature>> = { p: "priority", x: "expireIn", e: "deadline", f: "lifo" };
+const FEATURE_OF_LETTER: Readonly<Record<string, Feature>> = {
+  [ADMIT_LETTER_PRIORITY]: "priority",
+  [ADMIT_LETTER_EXPIRE_IN]: "expireIn",
+  [ADMIT_LETTER_DEADLINE]: "deadline",
+  [ADMIT_LETTER_LIFO]: "lifo",
+};
 
 const warned = new WeakMap<Logger, Set<Feature>>();
 
@@ -55,12 +69,13 @@ export function warnOfIgnoredOptions(
   { shape, values }: { readonly shape: Bytes; readonly values: readonly Bytes[] },
 ): void {
   if (!isSharedMode(engine)) return;
-  const stored = JSON.parse(values[shape.indexOf("o")] ?? "{}") as Record<string, unknown>;
+  const stored = JSON.parse(values[shape.indexOf(ADMIT_LETTER_OPTS)] ?? "{}") as Record<string, unknown>;
   // These two values are what protocol 3 does anyway.
   if (stored.removeOnComplete === true) delete stored.removeOnComplete;
   if (stored.removeOnFail === false) delete stored.removeOnFail;
   const options = Object.keys(stored).filter((name): name is Feature => Object.hasOwn(CONSEQUENCES, name));
   const fields = [...shape].flatMap((letter) => FEATURE_OF_LETTER[letter] ?? []);
-  if (shape.includes("d") && !shape.includes("t")) fields.push("deduplication without a ttl");
+  if (shape.includes(ADMIT_LETTER_DEDUP) && !shape.includes(ADMIT_LETTER_DEDUP_TTL))
+    fields.push("deduplication without a ttl");
   for (const feature of [...options, ...fields]) warnIfShared(engine, logger, feature);
 }

@@ -1,6 +1,6 @@
 /** Reads the state that determines whether a job can run: its hash, lane, limits and children. Never writes. */
 
-import type { Engine, Reply } from "../../core/engine/engine.ts";
+import type { Engine } from "../../core/engine/engine.ts";
 import { NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { isName } from "../../core/support/option-check.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
@@ -9,6 +9,7 @@ import { restKey, ringKey } from "../../transition/store/keys.ts";
 import { bytesReply, numberReply } from "../command/command-reply.ts";
 import { Lanes } from "../command/lane-commands.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
+import type { ExplainReply } from "../command/reply/read/explain.generated.ts";
 import { readFirstChildren } from "../flow/child-pages.ts";
 import { openChildren, placeOf } from "../flow/flow-children.ts";
 import type { ParentName } from "../flow/flow-parents.ts";
@@ -154,29 +155,30 @@ async function readLane(
 }
 
 /** Parses the reply of `EXPLAIN`. */
-export function infoOf(parts: readonly Reply[]): ExplainState {
-  const [now, state, score, rank, paused, active, attempts, name, group, owner, error, stalled, deferred, cancel] =
-    parts;
+export function infoOf(reply: ExplainReply): ExplainState {
   return {
-    now: numberReply(now),
-    state: bytesReply(state) as StateAnswer,
-    score: score === "" ? 0 : numberReply(score),
-    rank: numberReply(rank),
-    isPaused: numberReply(paused) === 1,
-    active: numberReply(active),
-    attempts: attempts === "" ? 0 : numberReply(attempts),
-    name: textReply(name) ?? NAME_DEFAULT,
-    lane: textReply(group),
-    owner: textReply(owner),
-    lastError: textReply(error),
-    isCancelled: cancel !== "",
-    crashes: stalled === "" ? 0 : numberReply(stalled),
-    deferred: deferred === "" ? 0 : numberReply(deferred),
+    now: reply.now,
+    state: reply.state as StateAnswer,
+    score: numberOrZero(reply.score),
+    rank: reply.rank,
+    isPaused: reply.isPaused,
+    active: reply.active,
+    attempts: numberOrZero(reply.attempts),
+    name: optionalText(reply.name) ?? NAME_DEFAULT,
+    lane: optionalText(reply.lane),
+    owner: optionalText(reply.owner),
+    lastError: optionalText(reply.lastError),
+    isCancelled: reply.cancel !== "",
+    crashes: numberOrZero(reply.stalled),
+    deferred: numberOrZero(reply.deferred),
   };
 }
 
+function numberOrZero(field: Bytes): number {
+  return field === "" ? 0 : numberReply(field);
+}
+
 /** Decodes a field. The script returns a missing field as empty, which maps to `undefined`. */
-function textReply(reply: Reply | undefined): string | undefined {
-  const bytes: Bytes = bytesReply(reply);
-  return bytes === "" ? undefined : textOf(bytes);
+function optionalText(field: Bytes): string | undefined {
+  return field === "" ? undefined : textOf(field);
 }

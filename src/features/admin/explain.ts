@@ -10,7 +10,8 @@ import { withAliases } from "../../core/support/renamed.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { PARKED_AT } from "../../protocol/score.ts";
-import { bytesReply, listOf } from "../command/command-reply.ts";
+import { bytesReply } from "../command/command-reply.ts";
+import { decodeExplainReply } from "../command/reply/read/explain.generated.ts";
 import { type ParentName, readParents } from "../flow/flow-parents.ts";
 import { readHolders } from "../flow/held-lanes.ts";
 import { type JobPlace, readFields } from "../flow/job-place.ts";
@@ -50,7 +51,7 @@ export interface Explanation {
 export async function explainJob({ engine, keys }: ExplainSource, id: string): Promise<Explanation> {
   const places = [keys.pending, keys.active, keys.schedule, keys.dead, keys.row(id), keys.base];
   const [reply, workers] = await Promise.all([engine.act("EXPLAIN", places, [id]), readWorkers({ engine, keys })]);
-  const info = await withCancellation(engine, keys.row(id), infoOf(listOf(reply)));
+  const info = await withCancellation(engine, keys.row(id), infoOf(decodeExplainReply(reply)));
   const leader = info.score >= PARKED_AT ? await engine.command(["HGET", keys.row(id), "follows"]) : null;
   const isParked = info.state === "scheduled" && leader !== null;
   const [holds, parents] = await Promise.all([

@@ -7,14 +7,16 @@
 import type { Reply } from "../../core/engine/engine.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import type { EchoMQError } from "../../protocol/errors.ts";
+import { ADMIT_LETTER_LANE } from "../../transition/spec-names.generated.ts";
 import { backlogFull } from "./backlog-full.ts";
-import { bytesReply, listOf, numberReply, unexpected } from "./command-reply.ts";
+import { unexpected } from "./command-reply.ts";
+import { type AdmitVerdict, decodeAdmitReply } from "./reply/job/admit.generated.ts";
 
 /** One `ADMIT` job, encoded as byte strings. */
 export interface AdmitBytesRow {
   readonly id: Bytes;
   readonly payload: Bytes;
-  /** The letters of the values, in the order `n p g o a i d m t w j k l x c f e r q u`. */
+  /** The letters of the values, in the order in which spec/job/admit.json lists them. */
   readonly shape: Bytes;
   /** One value per shape letter. */
   readonly values: readonly Bytes[];
@@ -56,23 +58,17 @@ function pushRow(args: Bytes[], row: AdmitBytesRow | undefined): void {
   for (const value of row.values) args.push(value);
 }
 
-/** The first item of the verdict for a job that a backlog cap rejects. */
-const BACKLOG_FULL = 5;
-
 /** Returns the errors of the jobs that a backlog cap rejected, by position; `undefined` if there are none. */
 export function admitRejections(
   reply: Reply,
   queue: string,
   rows: readonly AdmitBytesRow[],
 ): Map<number, EchoMQError> | undefined {
-  const exceptions = listOf(reply);
   let rejections: Map<number, EchoMQError> | undefined;
-  for (let at = 0; at < exceptions.length; at += 2) {
-    const [code, scope] = listOf(exceptions[at + 1] ?? null);
-    if (code !== BACKLOG_FULL) continue;
-    const position = numberReply(exceptions[at]);
+  for (const { position, verdict } of decodeAdmitReply(reply)) {
+    if (verdict.outcome !== "backlog_full") continue;
     const row = rows[position];
-    const lane = scope === "lane" ? row?.values[row.shape.indexOf("g")] : undefined;
+    const lane = verdict.scope === "lane" ? row?.values[row.shape.indexOf(ADMIT_LETTER_LANE)] : undefined;
     rejections ??= new Map();
     rejections.set(position, backlogFull(queue, lane === undefined ? undefined : textOf(lane)));
   }
@@ -82,39 +78,29 @@ export function admitRejections(
 /** Parses the outcomes of `count` jobs. It skips those of {@link admitRejections}. */
 export function admitOutcomes(reply: Reply, count: number): AdmitOutcome[] {
   const outcomes = new Array<AdmitOutcome>(count).fill(ADDED);
-  const exceptions = listOf(reply);
-  for (let at = 0; at < exceptions.length; at += 2) {
-    const position = numberReply(exceptions[at]);
-    const verdict = listOf(exceptions[at + 1] ?? null);
-    if (verdict[0] === BACKLOG_FULL) continue;
-    const outcome = outcomeOf(verdict);
-    if (position >= count || outcome === undefined) throw unexpected(reply);
-    outcomes[position] = outcome;
+  for (const { position, verdict } of decodeAdmitReply(reply)) {
+    if (verdict.outcome === "backlog_full") continue;
+    if (position >= count) throw unexpected(reply);
+    outcomes[position] = outcomeOf(verdict);
   }
   return outcomes;
 }
 
-/** Parses one outcome; `undefined` if it is unknown. */
-function outcomeOf(verdict: readonly Reply[]): AdmitOutcome | undefined {
-  const first = bytesReply(verdict[1]);
-  switch (numberReply(verdict[0])) {
-    case 0:
-      return { outcome: "duplicate", state: first };
-    case 1:
-      return { outcome: "duplicate", id: first, state: bytesReply(verdict[2]) };
-    case 2:
-      return { outcome: "deduplicated", id: first };
-    case 3:
-      return { outcome: "replaced", id: first };
-    case 4:
-      return { outcome: "replaced", id: first, state: bytesReply(verdict[2]) };
-    default:
-      return undefined;
+function outcomeOf(verdict: Exclude<AdmitVerdict, { outcome: "backlog_full" }>): AdmitOutcome {
+  switch (verdict.outcome) {
+    case "duplicate":
+    case "deduplicated":
+      return verdict;
+    case "alias_held":
+      return { ...verdict, outcome: "duplicate" };
+    case "replaced_waiting":
+    case "replaced_finished":
+      return { ...verdict, outcome: "replaced" };
   }
 }
 
 /** Adds a job's lane, if any, to `lanes`, and returns their number. */
 export function countLane(lanes: Set<string>, row: Pick<AdmitBytesRow, "shape" | "values"> | undefined): number {
-  const at = row?.shape.indexOf("g") ?? -1;
+  const at = row?.shape.indexOf(ADMIT_LETTER_LANE) ?? -1;
   return at < 0 ? lanes.size : lanes.add(row?.values[at] ?? "").size;
 }

@@ -5,6 +5,12 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import {
+  ADMIT_LETTER_ALIAS,
+  ADMIT_LETTER_DEDUP,
+  ADMIT_LETTER_LANE,
+  ADMIT_LETTER_LANE_LIMIT,
+} from "../../transition/spec-names.generated.ts";
 import { deduplicationKey, jobKey, laneAwayKey } from "../../transition/store/keys.ts";
 import type { AdmitBytesRow } from "./admit-rows.ts";
 import { bytesReply, listOf } from "./command-reply.ts";
@@ -85,12 +91,14 @@ async function countDelayed(engine: Engine, { base, schedule }: QueueKeys, lane:
 
 /** The lane whose cap applies to a job; empty for none. A job with a lane limit is in a deduplication lane. */
 export function cappedLaneOf({ shape, values }: Letters): Bytes {
-  return shape.includes("l") ? "" : (values[shape.indexOf("g")] ?? "");
+  return shape.includes(ADMIT_LETTER_LANE_LIMIT) ? "" : (values[shape.indexOf(ADMIT_LETTER_LANE)] ?? "");
 }
 
 /** Whether a stored job has this job's deduplication ID or alias, or the given ID. Such a job needs no room. */
 export async function isDuplicate(engine: Engine, { base }: QueueKeys, job: Letters, id?: string): Promise<boolean> {
-  const names = ["d", "j"].flatMap((letter) => job.values[job.shape.indexOf(letter)] ?? []);
+  const names = [ADMIT_LETTER_DEDUP, ADMIT_LETTER_ALIAS].flatMap(
+    (letter) => job.values[job.shape.indexOf(letter)] ?? [],
+  );
   const keys = [...names.map((name) => deduplicationKey(base, name)), ...(id === undefined ? [] : [jobKey(base, id)])];
   return keys.length > 0 && (await engine.command(["EXISTS", ...keys])) !== 0;
 }

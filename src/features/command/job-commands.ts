@@ -9,14 +9,48 @@ import { CRASH_LIMIT_DEFAULT, SWEEP_LIMIT_DEFAULT } from "../../core/support/def
 import { arrayOf, type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { assertValidId } from "../../protocol/id.ts";
+import {
+  ADMIT_LETTER_ALIAS,
+  ADMIT_LETTER_COST,
+  ADMIT_LETTER_DEDUP,
+  ADMIT_LETTER_DEDUP_MODE,
+  ADMIT_LETTER_DEDUP_TTL,
+  ADMIT_LETTER_DELAY,
+  ADMIT_LETTER_DUE_AT,
+  ADMIT_LETTER_EXPIRE_IN,
+  ADMIT_LETTER_LANE,
+  ADMIT_LETTER_LANE_LIMIT,
+  ADMIT_LETTER_LIFO,
+  ADMIT_LETTER_MAX_WAIT,
+  ADMIT_LETTER_NAME,
+  ADMIT_LETTER_OPTS,
+  ADMIT_LETTER_PRIORITY,
+  ADMIT_LETTER_REPLACING_ALIAS,
+} from "../../transition/spec-names.generated.ts";
 import { logsKey } from "../../transition/store/keys.ts";
 import { type AdmitBytesRow, type AdmitOutcome, admitArguments, admitOutcomes, admitRejections } from "./admit-rows.ts";
 import { throwRejections } from "./backlog-full.ts";
 import { type Data, dataBytes, decimal } from "./command-arguments.ts";
 import { actOrRejection } from "./command-call.ts";
-import { bytesReply, listOf, numberReply, unexpected } from "./command-reply.ts";
+import { numberReply, unexpected } from "./command-reply.ts";
 import { OperatorCommands } from "./operator-commands.ts";
 import { checkedLifo } from "./queue-order.ts";
+import { type BclaimJob, decodeBclaimReply } from "./reply/job/bclaim.generated.ts";
+import { decodeCancelReply } from "./reply/job/cancel.generated.ts";
+import { decodeClaimReply } from "./reply/job/claim.generated.ts";
+import { decodeCompleteReply } from "./reply/job/complete.generated.ts";
+import { decodeEnqueueReply } from "./reply/job/enqueue.generated.ts";
+import { decodeExtendReply } from "./reply/job/extend.generated.ts";
+import { decodeExtendmReply } from "./reply/job/extendm.generated.ts";
+import { decodeLogReply } from "./reply/job/log.generated.ts";
+import { decodeProgressReply } from "./reply/job/progress.generated.ts";
+import { decodeReleaseReply } from "./reply/job/release.generated.ts";
+import { decodeRemoveReply } from "./reply/job/remove.generated.ts";
+import { decodeReprocessReply } from "./reply/job/reprocess.generated.ts";
+import { decodeResultReply } from "./reply/job/result.generated.ts";
+import { decodeScheduleReply } from "./reply/job/schedule.generated.ts";
+import { decodeSweepReply } from "./reply/job/sweep.generated.ts";
+import { decodeUpdateReply } from "./reply/job/update.generated.ts";
 import { type Outcome, outcomeOf } from "./result-outcome.ts";
 import { type Keep, RetentionPolicy, type TermsSource } from "./retention-policy.ts";
 import {
@@ -122,7 +156,7 @@ export class Jobs extends OperatorCommands {
     const keys = this.keysOf(queue);
     const call = { command: "ENQUEUE", keys: [keys.row(id), keys.pending], args: [id, dataBytes(payload)] } as const;
     const reply = await actOrRejection(this.engine, call, ["kind"]);
-    return reply === "kind" ? reply : wordOf(reply, { 1: "enqueued", 0: "duplicate" });
+    return reply === "kind" ? reply : decodeEnqueueReply(reply);
   }
 
   /** Schedules a job for server time `runAtMs`. A past time is due immediately. */
@@ -185,15 +219,17 @@ export class Jobs extends OperatorCommands {
    */
   async claim(queue: string, leaseMs: number): Promise<ClaimedJob | undefined> {
     const { pending, active, base } = this.keysOf(queue);
-    const reply = listOf(await this.engine.act("CLAIM", [pending, active, base], [decimal(leaseMs, "leaseMs")]));
-    return reply.length === 0 ? undefined : claimedJob(reply);
+    const job = decodeClaimReply(
+      await this.engine.act("CLAIM", [pending, active, base], [decimal(leaseMs, "leaseMs")]),
+    );
+    return job === undefined ? undefined : claimedJob(job);
   }
 
   /** Leases up to `size` (0 to 1000) jobs without a lane, with one deadline. */
   async claimBatch(queue: string, size: number, leaseMs: number): Promise<ClaimedJob[]> {
     const { pending, active, base } = this.keysOf(queue);
     const args = [decimal(leaseMs, "leaseMs"), decimal(size, "size")];
-    return listOf(await this.engine.act("BCLAIM", [pending, active, base], args)).map((job) => claimedJob(listOf(job)));
+    return decodeBclaimReply(await this.engine.act("BCLAIM", [pending, active, base], args)).map(claimedJob);
   }
 
   /** Atomically acknowledges, promotes and claims jobs. `settlements` and `want` may total 1000. */
@@ -234,7 +270,7 @@ export class Jobs extends OperatorCommands {
     if (keep !== undefined) args.push(...keepRequestArguments(keep));
     const call = { command: "COMPLETE", keys: [keys.active, keys.row(id), keys.base], args } as const;
     const reply = await actOrRejection(this.engine, call, ["stale", "state"]);
-    return reply === "stale" || reply === "state" ? reply : wordOf(reply, { 1: "ok", 0: "gone" });
+    return reply === "stale" || reply === "state" ? reply : decodeCompleteReply(reply);
   }
 
   /** Fails an attempt. The job is retried after `delayMs`, or is dead after `maxAttempts` failures. */
@@ -304,7 +340,7 @@ export class Jobs extends OperatorCommands {
     const { schedule, pending, base, row } = this.#rowKeys(queue, id);
     const call = { command: "RELEASE", keys: [row, schedule, pending, base], args: [id] } as const;
     const reply = await actOrRejection(this.engine, call, ["state"]);
-    return reply === "state" ? "not_scheduled" : wordOf(reply, { 1: "ok", [-1]: "gone" });
+    return reply === "state" ? "not_scheduled" : decodeReleaseReply(reply);
   }
 
   /** Recovers up to `limit` expired leases (0 to 1000, default 100) and returns the count. Never marks jobs dead. */
@@ -328,9 +364,9 @@ export class Jobs extends OperatorCommands {
     const { maxStalled = CRASH_LIMIT_DEFAULT, limit = SWEEP_LIMIT_DEFAULT, keep } = bounds;
     const args = [decimal(maxStalled, "maxStalled"), decimal(limit, "limit")];
     if (keep !== undefined) args.push(...keepRequestArguments(keep));
-    const reply = listOf(await this.engine.act("SWEEP", [active, pending, dead, base], args));
-    const swept = { recovered: idsOf(reply[0]), dead: idsOf(reply[1]) };
-    return keep === undefined ? swept : { ...swept, expired: numberReply(reply[2]), overdue: idsOf(reply[5]) };
+    const reply = decodeSweepReply(await this.engine.act("SWEEP", [active, pending, dead, base], args));
+    const swept = { recovered: reply.recovered, dead: reply.dead };
+    return keep === undefined ? swept : { ...swept, expired: reply.retainedChecked ?? 0, overdue: reply.expired ?? [] };
   }
 
   /**
@@ -346,7 +382,7 @@ export class Jobs extends OperatorCommands {
     const { base, row } = this.#rowKeys(queue, id);
     const args = [id, decimal(waitMs, "waitMs")];
     if (options?.join === true) args.push("join");
-    return outcomeOf(await this.engine.act("RESULT", [row, base], args));
+    return outcomeOf(decodeResultReply(await this.engine.act("RESULT", [row, base], args)));
   }
 
   /** Renews a lease. `cancel`: renewed, but the job was asked to stop. */
@@ -362,7 +398,7 @@ export class Jobs extends OperatorCommands {
       "gone",
       "stale",
     ]);
-    return reply === "gone" || reply === "stale" ? reply : wordOf(reply, { 1: "ok", 2: "cancel", [-1]: "gone" });
+    return reply === "gone" || reply === "stale" ? reply : decodeExtendReply(reply);
   }
 
   /** Renews up to 1000 leases with one deadline. Returns the failed and the cancelled IDs. */
@@ -374,15 +410,17 @@ export class Jobs extends OperatorCommands {
     const { active, base } = this.keysOf(queue);
     const args = [decimal(leaseMs, "leaseMs")];
     for (const { id, token } of held) args.push(assertValidId(id), decimal(token, "token"));
-    const reply = listOf(await this.engine.act("EXTENDM", [active, base], args));
-    return { failed: idsOf(reply[0]), cancelled: idsOf(reply[1]) };
+    return decodeExtendmReply(await this.engine.act("EXTENDM", [active, base], args));
   }
 
   /** Removes a waiting job, or marks an active one so that its worker stops it. */
   async cancel(queue: string, id: string, reason: string): Promise<"marked" | "removed" | "gone"> {
     const { active, base, row } = this.#rowKeys(queue, id);
     const reply = await this.engine.act("CANCEL", [row, active, base], [id, bytesOf(reason)]);
-    return wordOf(reply, { 1: "marked", 2: "removed", [-1]: "gone" });
+    const outcome = decodeCancelReply(reply);
+    // Only a call with `force` has this outcome.
+    if (outcome === "dead") throw unexpected(reply);
+    return outcome;
   }
 
   /**
@@ -415,9 +453,7 @@ export class Jobs extends OperatorCommands {
       "gone",
       "stale",
     ]);
-    if (reply === "gone" || reply === "stale") return reply;
-    const lines = numberReply(reply);
-    return lines < 0 ? "gone" : lines;
+    return reply === "gone" || reply === "stale" ? reply : decodeLogReply(reply);
   }
 
   /** Removes a job in any state and releases its deduplication key. Locked jobs are removed only if forced. */
@@ -432,7 +468,7 @@ export class Jobs extends OperatorCommands {
     if (options.force === true) args.push("force");
     const call = { command: "REMOVE", keys: [row, pending, active, schedule, dead, base], args } as const;
     const reply = await actOrRejection(this.engine, call, ["locked"]);
-    return reply === "locked" ? reply : wordOf(reply, { 1: "ok", [-1]: "gone" });
+    return reply === "locked" ? reply : decodeRemoveReply(reply);
   }
 
   /** Requeues a dead job and resets its retry count. */
@@ -440,7 +476,7 @@ export class Jobs extends OperatorCommands {
     const { dead, pending, base, row } = this.#rowKeys(queue, id);
     const call = { command: "REPROCESS", keys: [row, dead, pending, base], args: [id] } as const;
     const reply = await actOrRejection(this.engine, call, ["state"]);
-    return reply === "state" ? "not_dead" : wordOf(reply, { 1: "ok", [-1]: "gone" });
+    return reply === "state" ? "not_dead" : decodeReprocessReply(reply);
   }
 
   /** Requeues a retained completed job, discards its result and resets its retry count. */
@@ -448,19 +484,20 @@ export class Jobs extends OperatorCommands {
     const { dead, pending, base, row } = this.#rowKeys(queue, id);
     const call = { command: "REPROCESS", keys: [row, dead, pending, base], args: [id, "completed"] } as const;
     const reply = await actOrRejection(this.engine, call, ["state"]);
-    return reply === "state" ? "not_completed" : wordOf(reply, { 1: "ok", [-1]: "gone" });
+    return reply === "state" ? "not_completed" : decodeReprocessReply(reply);
   }
 
   async #schedule(queue: string, id: string, tail: Bytes[]): Promise<"scheduled" | "duplicate" | "kind"> {
     const { schedule, row } = this.#rowKeys(queue, id);
     const call = { command: "SCHEDULE", keys: [row, schedule], args: [id, ...tail] } as const;
     const reply = await actOrRejection(this.engine, call, ["kind"]);
-    return reply === "kind" ? reply : wordOf(reply, { 1: "scheduled", 0: "duplicate" });
+    return reply === "kind" ? reply : decodeScheduleReply(reply);
   }
 
   async #change(command: "UPDATE" | "PROGRESS", keys: Bytes[], args: Bytes[]): Promise<"ok" | "gone" | "stale"> {
     const reply = await actOrRejection(this.engine, { command, keys, args }, ["gone", "stale"]);
-    return reply === "gone" || reply === "stale" ? reply : wordOf(reply, { 1: "ok", [-1]: "gone" });
+    if (reply === "gone" || reply === "stale") return reply;
+    return command === "UPDATE" ? decodeUpdateReply(reply) : decodeProgressReply(reply);
   }
 
   #rowKeys(queue: string, id: string) {
@@ -470,25 +507,15 @@ export class Jobs extends OperatorCommands {
   }
 }
 
-/** Maps an integer reply to its outcome. */
-function wordOf<const W extends string>(reply: unknown, words: Readonly<Record<number, W>>): W {
-  const word = typeof reply === "number" ? words[reply] : undefined;
-  if (word === undefined) throw unexpected(reply);
-  return word;
-}
-
 /** Maps 1 to `ok` and passes rejections through. */
 function okOr<R extends string>(reply: unknown): "ok" | R {
-  return typeof reply === "string" ? (reply as R) : wordOf(reply, { 1: "ok" });
+  if (typeof reply === "string") return reply as R;
+  if (reply !== 1) throw unexpected(reply);
+  return "ok";
 }
 
-function claimedJob(parts: readonly unknown[]): ClaimedJob {
-  const [id, payload, attempts] = parts as Parameters<typeof bytesReply>[0][];
-  return { id: bytesReply(id), payload: arrayOf(bytesReply(payload)), attempts: numberReply(attempts) };
-}
-
-function idsOf(reply: Parameters<typeof listOf>[0] | undefined): string[] {
-  return listOf(reply ?? null).map((id) => bytesReply(id));
+function claimedJob({ id, payload, token }: BclaimJob): ClaimedJob {
+  return { id, payload: arrayOf(payload), attempts: token };
 }
 
 function keepRequestArguments({ count, ms, resultMs = 0 }: KeepRequest): Bytes[] {
@@ -507,20 +534,20 @@ function bytesRow(row: AdmitRow): AdmitBytesRow {
     shape += letter;
     values.push(value);
   };
-  if (row.name !== undefined && row.name !== "" && row.name !== "default") add("n", bytesOf(row.name));
-  if (row.priority !== undefined && row.priority !== 0) add("p", decimal(row.priority, "priority"));
-  if (row.lane !== undefined) add("g", bytesOf(row.lane));
-  if (row.opts !== undefined && row.opts !== "") add("o", bytesOf(row.opts));
+  if (row.name !== undefined && row.name !== "" && row.name !== "default") add(ADMIT_LETTER_NAME, bytesOf(row.name));
+  if (row.priority !== undefined && row.priority !== 0) add(ADMIT_LETTER_PRIORITY, decimal(row.priority, "priority"));
+  if (row.lane !== undefined) add(ADMIT_LETTER_LANE, bytesOf(row.lane));
+  if (row.opts !== undefined && row.opts !== "") add(ADMIT_LETTER_OPTS, bytesOf(row.opts));
   if (row.dueAtMs !== undefined && row.dueInMs !== undefined) {
     throw new EchoMQError("invalid_option", "dueAtMs and dueInMs cannot be combined: pass only one");
   }
-  if (row.dueAtMs !== undefined) add("a", decimal(row.dueAtMs, "dueAtMs"));
-  if (row.dueInMs !== undefined) add("i", decimal(row.dueInMs, "dueInMs"));
+  if (row.dueAtMs !== undefined) add(ADMIT_LETTER_DUE_AT, decimal(row.dueAtMs, "dueAtMs"));
+  if (row.dueInMs !== undefined) add(ADMIT_LETTER_DELAY, decimal(row.dueInMs, "dueInMs"));
   addNames(row, add);
   const { expireInMs, cost } = row;
-  if (expireInMs !== undefined) add("x", decimal(expireInMs, "expireInMs"));
-  if (cost !== undefined && cost !== 1) add("c", decimal(cost, "cost"));
-  if (checkedLifo(row.lifo)) add("f", "1");
+  if (expireInMs !== undefined) add(ADMIT_LETTER_EXPIRE_IN, decimal(expireInMs, "expireInMs"));
+  if (cost !== undefined && cost !== 1) add(ADMIT_LETTER_COST, decimal(cost, "cost"));
+  if (checkedLifo(row.lifo)) add(ADMIT_LETTER_LIFO, "1");
   return { id: assertValidId(row.id), payload: dataBytes(row.payload), shape, values };
 }
 
@@ -528,11 +555,12 @@ type AddLetter = (letter: string, value: Bytes) => void;
 
 function addNames({ dedup, alias, laneLimit, replaceFinished }: AdmitRow, add: AddLetter): void {
   if (dedup !== undefined) {
-    add("d", bytesOf(dedup.name));
-    if (dedup.mode !== undefined && dedup.mode !== "keep") add("m", dedup.mode);
-    if (dedup.ms !== undefined) add("t", decimal(dedup.ms, "dedup.ms"));
-    if (dedup.maxWaitMs !== undefined) add("w", decimal(dedup.maxWaitMs, "dedup.maxWaitMs"));
+    add(ADMIT_LETTER_DEDUP, bytesOf(dedup.name));
+    if (dedup.mode !== undefined && dedup.mode !== "keep") add(ADMIT_LETTER_DEDUP_MODE, dedup.mode);
+    if (dedup.ms !== undefined) add(ADMIT_LETTER_DEDUP_TTL, decimal(dedup.ms, "dedup.ms"));
+    if (dedup.maxWaitMs !== undefined) add(ADMIT_LETTER_MAX_WAIT, decimal(dedup.maxWaitMs, "dedup.maxWaitMs"));
   }
-  if (alias !== undefined) add(replaceFinished === true ? "k" : "j", bytesOf(alias));
-  if (laneLimit !== undefined) add("l", decimal(laneLimit, "laneLimit"));
+  if (alias !== undefined)
+    add(replaceFinished === true ? ADMIT_LETTER_REPLACING_ALIAS : ADMIT_LETTER_ALIAS, bytesOf(alias));
+  if (laneLimit !== undefined) add(ADMIT_LETTER_LANE_LIMIT, decimal(laneLimit, "laneLimit"));
 }

@@ -5,7 +5,7 @@
  * lanes per queue; more throws `full`.
  */
 
-import type { Engine, Reply } from "../../core/engine/engine.ts";
+import type { Engine } from "../../core/engine/engine.ts";
 import { LANE_LIMIT_MAX, LANE_WEIGHT_MAX, SWEEP_LIMIT_DEFAULT } from "../../core/support/defaults.ts";
 import { assertLane } from "../../core/support/option-check.ts";
 import { type Rate, rateArguments } from "../../core/support/rate.ts";
@@ -30,9 +30,16 @@ import {
 import { rethrowForQueue } from "./backlog-full.ts";
 import { type Data, dataBytes, decimal } from "./command-arguments.ts";
 import { actOrRejection } from "./command-call.ts";
-import { bytesReply, listOf, numberReply, unexpected } from "./command-reply.ts";
+import { numberReply, unexpected } from "./command-reply.ts";
 import type { ClaimedJob } from "./job-commands.ts";
 import { QueueKeys } from "./queue-keys.ts";
+import { decodeGbclaimReply, type GbclaimJob } from "./reply/lane/gbclaim.generated.ts";
+import { decodeGclaimReply } from "./reply/lane/gclaim.generated.ts";
+import { decodeGenqueueReply } from "./reply/lane/genqueue.generated.ts";
+import { decodeGreassignReply } from "./reply/lane/greassign.generated.ts";
+import { decodeGwclaimReply } from "./reply/lane/gwclaim.generated.ts";
+import { decodeLanecountsReply, type LanecountsLane } from "./reply/lane/lanecounts.generated.ts";
+import { decodeLanesReply } from "./reply/lane/lanes.generated.ts";
 
 /** A job that was claimed from a lane. */
 export interface LaneClaimedJob extends ClaimedJob {
@@ -66,9 +73,6 @@ export interface RingPart {
   readonly lanes: string[];
 }
 
-/** Values per lane in a `LANECOUNTS` reply. */
-const COUNTS = 7;
-
 /** The low-level lane commands. Owns no connection and needs no closing. */
 export class Lanes {
   readonly #engine: Engine;
@@ -96,28 +100,31 @@ export class Lanes {
     const declared = [row, waitingKey(keys, group), keys.ring, keys.paused, keys.glimit, keys.gactive, keys.wake];
     const call = { command: "GENQUEUE", keys: declared, args: [job.id, dataBytes(job.payload), group] } as const;
     const reply = await actOrRejection(this.#engine, call, ["kind"]);
-    if (reply === "kind") return reply;
-    return numberReply(reply) === 1 ? "enqueued" : "duplicate";
+    return reply === "kind" ? reply : decodeGenqueueReply(reply);
   }
 
   /** Leases one job from the next lane. Returns `undefined` if no lane is runnable or the queue is paused. */
   async claim(queue: string, leaseMs: number): Promise<LaneClaimedJob | undefined> {
     const { ring, active, base } = this.#keysOf(queue);
-    const reply = listOf(await this.#engine.act("GCLAIM", [ring, active, base], [decimal(leaseMs, "leaseMs")]));
-    return reply.length === 0 ? undefined : claimedJob(reply);
+    const job = decodeGclaimReply(
+      await this.#engine.act("GCLAIM", [ring, active, base], [decimal(leaseMs, "leaseMs")]),
+    );
+    return job === undefined ? undefined : claimedJob(job);
   }
 
   /** Leases jobs from the next lane, up to its weight. */
   async claimWeighted(queue: string, leaseMs: number): Promise<LaneClaimedJob[]> {
     const { ring, active, base } = this.#keysOf(queue);
-    return claimedJobs(await this.#engine.act("GWCLAIM", [ring, active, base], [decimal(leaseMs, "leaseMs")]));
+    const reply = await this.#engine.act("GWCLAIM", [ring, active, base], [decimal(leaseMs, "leaseMs")]);
+    return decodeGwclaimReply(reply).map(claimedJob);
   }
 
   /** Leases up to `size` jobs (1 to 1000; 0 means 1000), all from the next lane. */
   async claimBatch(queue: string, size: number, leaseMs: number): Promise<LaneClaimedJob[]> {
     const { ring, active, base } = this.#keysOf(queue);
     const args = [decimal(leaseMs, "leaseMs"), decimal(size, "size")];
-    return claimedJobs(await this.#engine.act("GBCLAIM", [ring, active, base], args));
+    const reply = await this.#engine.act("GBCLAIM", [ring, active, base], args);
+    return decodeGbclaimReply(reply).map(claimedJob);
   }
 
   /**
@@ -214,10 +221,7 @@ export class Lanes {
     const places = [keys.row(assertValidId(id)), waitingKey(keys, group), keys.ring, keys.paused];
     const counters = [keys.glimit, keys.gactive, keys.wake, keys.base];
     const call = this.#engine.act("GREASSIGN", [...places, ...counters], [id, group]);
-    const reply = numberReply(await call.catch((error: unknown) => rethrowForQueue(queue, error)));
-    if (reply === 1) return "reassigned";
-    if (reply === 0) return "noop";
-    return reply === -1 ? "not_found" : "not_pending";
+    return decodeGreassignReply(await call.catch((error: unknown) => rethrowForQueue(queue, error)));
   }
 
   /** Deletes up to `budget` (1 to 1000) waiting jobs and returns the count. If it equals `budget`, more may remain. */
@@ -242,9 +246,9 @@ export class Lanes {
   /** Atomically reads the pending jobs (as `depth`) and settings of up to 1000 lanes, in input order. */
   async counts(queue: string, lanes: readonly string[]): Promise<LaneCounts[]> {
     const { ring, base } = this.#keysOf(queue);
-    const reply = listOf(await this.#engine.act("LANECOUNTS", [ring, base], lanes.map(laneBytes)));
-    if (reply.length !== lanes.length * COUNTS) throw unexpected(reply);
-    return lanes.map((lane, at) => countsAt(lane, reply, at * COUNTS));
+    const reply = decodeLanecountsReply(await this.#engine.act("LANECOUNTS", [ring, base], lanes.map(laneBytes)));
+    if (reply.length !== lanes.length) throw unexpected(reply);
+    return reply.map((counts, at) => laneCountsOf(lanes[at] ?? "", counts));
   }
 
   /**
@@ -254,9 +258,8 @@ export class Lanes {
   async ring(queue: string, n: number, after?: string): Promise<RingPart | "gone"> {
     const { ring, base } = this.#keysOf(queue);
     const args = [after === undefined ? "" : laneBytes(after), decimal(n, "n")];
-    const reply = listOf(await this.#engine.act("LANES", [ring, base], args));
-    if (reply.length === 0) return "gone";
-    return { size: numberReply(reply[0]), lanes: reply.slice(1).map((lane) => textOf(bytesReply(lane))) };
+    const reply = decodeLanesReply(await this.#engine.act("LANES", [ring, base], args));
+    return reply === undefined ? "gone" : { size: reply.size, lanes: reply.lanes.map((lane) => textOf(lane)) };
   }
 
   /** @deprecated Use {@link Lanes.ringPosition}. */
@@ -318,32 +321,15 @@ function exemption(value: unknown): Bytes[] {
   return value === false ? ["exempt"] : [];
 }
 
-function claimedJobs(reply: Reply): LaneClaimedJob[] {
-  return listOf(reply).map((job) => claimedJob(listOf(job)));
+function claimedJob({ id, payload, token, lane }: GbclaimJob): LaneClaimedJob {
+  return { id, payload: arrayOf(payload), attempts: token, lane: textOf(lane) };
 }
 
-function claimedJob(parts: readonly Reply[]): LaneClaimedJob {
-  return {
-    id: bytesReply(parts[0]),
-    payload: arrayOf(bytesReply(parts[1])),
-    attempts: numberReply(parts[2]),
-    lane: textOf(bytesReply(parts[3])),
-  };
-}
-
-/** Parses the values of one lane in a `LANECOUNTS` reply. */
-export function countsAt(lane: string, reply: readonly Reply[], at: number): LaneCounts {
-  const limit = numberReply(reply[at + 2]);
-  return withRateLimitedMs({
-    lane,
-    depth: numberReply(reply[at]),
-    active: numberReply(reply[at + 1]),
-    limit: limit === 0 ? undefined : limit,
-    weight: numberReply(reply[at + 3]),
-    isPaused: numberReply(reply[at + 4]) === 1,
-    isOrdered: numberReply(reply[at + 5]) === 1,
-    restMs: numberReply(reply[at + 6]),
-  });
+/** Converts a lane's part of the reply of `LANECOUNTS` or `LANESTATUS`. */
+export function laneCountsOf(lane: string, counts: LanecountsLane): LaneCounts {
+  const { depth, active, weight, isPaused, isOrdered, restMs } = counts;
+  const limit = counts.limit === 0 ? undefined : counts.limit;
+  return withRateLimitedMs({ lane, depth, active, limit, weight, isPaused, isOrdered, restMs });
 }
 
 /** Adds the alias `rateLimitedMs`, which a copy of a lane's counts loses. */

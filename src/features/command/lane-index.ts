@@ -16,6 +16,7 @@ import {
 } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "./command-reply.ts";
 import type { QueueKeys } from "./queue-keys.ts";
+import { decodeGindexReply } from "./reply/lane/gindex.generated.ts";
 
 /** Calls before giving up on an index that keeps being deleted. They cover about three million lanes. */
 const CALLS_MAX = 60_000;
@@ -44,11 +45,11 @@ export async function refreshLaneIndex(engine: Engine, keys: QueueKeys, part?: "
   let passesBefore: number | undefined;
   try {
     for (let calls = 0; calls < CALLS_MAX; calls++) {
-      const reply = listOf(await engine.act("GINDEX", [ringKey(base), base], part === undefined ? [] : [part]));
-      const [total, ready, passes = 0] = reply.map((value) => numberReply(value));
+      const reply = await engine.act("GINDEX", [ringKey(base), base], part === undefined ? [] : [part]);
+      const { total, isReady, passes } = decodeGindexReply(reply);
       passesBefore ??= passes;
       // Another reader may have finished the pass and already started the next one.
-      if (ready === 1 || passes > passesBefore) return total;
+      if (isReady || passes > passesBefore) return total;
     }
   } catch (error) {
     // A read-only connection, a full server and an old `echomq serve` reject the write but can still be read.

@@ -14,9 +14,13 @@ import { quote } from "../../protocol/quote.ts";
 import { deduplicationKey, rateWindowKey } from "../../transition/store/keys.ts";
 import { decimal } from "./command-arguments.ts";
 import { actOrRejection } from "./command-call.ts";
-import { numberReply, unexpected } from "./command-reply.ts";
+import { numberReply } from "./command-reply.ts";
 import { checkedLifo, type PriorityOptions } from "./queue-order.ts";
 import { ReadCommands } from "./read-commands.ts";
+import { decodeObliterateReply } from "./reply/operator/obliterate.generated.ts";
+import { decodePriorityReply } from "./reply/operator/priority.generated.ts";
+import { decodeRescheduleReply } from "./reply/operator/reschedule.generated.ts";
+import { decodeWpauseReply } from "./reply/operator/wpause.generated.ts";
 import { LISTED_STATES } from "./state-names.ts";
 
 /** Default jobs per command: at most 3 ms on a slow server. */
@@ -53,10 +57,7 @@ export class OperatorCommands extends ReadCommands {
   async pauseWorker(queue: string, worker: string, isPaused: boolean): Promise<"ok" | "unchanged" | "gone"> {
     const { workers, base } = this.keysOf(queue);
     const reply = await this.engine.act("WPAUSE", [workers, base], [bytesOf(worker), isPaused ? "on" : "off"]);
-    if (reply === 1) return "ok";
-    if (reply === 0) return "unchanged";
-    if (reply === -1) return "gone";
-    throw unexpected(reply);
+    return decodeWpauseReply(reply);
   }
 
   /**
@@ -102,13 +103,11 @@ export class OperatorCommands extends ReadCommands {
     const { meta, base } = this.keysOf(queue);
     const args = [options.force === true ? "force" : "", decimal(options.budget ?? OPERATOR_BUDGET_DEFAULT, "budget")];
     try {
-      const reply = await this.engine.act("OBLITERATE", [meta, base], args);
-      if (reply === 0) return "ok";
-      if (reply === 1) return "more";
-      throw unexpected(reply);
+      return decodeObliterateReply(await this.engine.act("OBLITERATE", [meta, base], args));
     } catch (error) {
-      if (!isEchoMQError(error) || error.code !== "state") throw error;
-      return error.message.startsWith("EMQSTATE active") ? "active" : "not_paused";
+      const obstacle = obliterateObstacleOf(error);
+      if (obstacle === undefined) throw error;
+      return obstacle;
     }
   }
 
@@ -148,7 +147,8 @@ export class OperatorCommands extends ReadCommands {
     const keys = this.keysOf(queue);
     const args = [id, mode, decimal(ms, "ms")];
     const call = { command: "RESCHEDULE", keys: [keys.row(id), keys.schedule, keys.base], args } as const;
-    return changed(await actOrRejection(this.engine, call, ["state"]), "not_scheduled");
+    const reply = await actOrRejection(this.engine, call, ["state"]);
+    return reply === "state" ? "not_scheduled" : decodeRescheduleReply(reply);
   }
 
   /** Changes the priority of a waiting or scheduled job: 0 (highest) to 2097152. */
@@ -163,7 +163,8 @@ export class OperatorCommands extends ReadCommands {
     assertKnownOptions(options, { owner: "changePriority", known: ["lifo"] });
     if (checkedLifo(options.lifo)) args.push("lifo");
     const call = { command: "PRIORITY", keys: [keys.row(id), keys.pending, keys.schedule, keys.base], args } as const;
-    return changed(await actOrRejection(this.engine, call, ["state"]), "not_waiting");
+    const reply = await actOrRejection(this.engine, call, ["state"]);
+    return reply === "state" ? "not_waiting" : decodePriorityReply(reply);
   }
 }
 
@@ -175,10 +176,8 @@ function ceilingText(concurrency: number | null): Bytes {
   throw new EchoMQError("invalid_limit", `${rule}, not ${quote(concurrency)}`, { details: { value: concurrency } });
 }
 
-/** Parses the outcome of a job update. Returns the value of `rejected` for a job in the wrong state. */
-function changed<Word extends string>(reply: unknown, rejected: Word): "ok" | "gone" | Word {
-  if (reply === "state") return rejected;
-  if (reply === 1) return "ok";
-  if (reply === -1) return "gone";
-  throw unexpected(reply);
+/** Returns why the server rejected an `OBLITERATE`, or `undefined` for any other error. */
+export function obliterateObstacleOf(error: unknown): "active" | "not_paused" | undefined {
+  if (!isEchoMQError(error, "state")) return undefined;
+  return error.message.startsWith("EMQSTATE active") ? "active" : "not_paused";
 }

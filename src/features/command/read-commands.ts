@@ -121,8 +121,8 @@ export class ReadCommands {
     const more = states.filter((state) => state !== "pending");
     const sets = more.map((state) => this.listKey(queue, state));
     const reply = listOf(await this.engine.act("COUNTS", [base, pending, ...sets], []));
-    const sizes: Partial<Record<ListedState, number>> = { pending: numberReply(reply[0]) };
-    for (const [at, state] of more.entries()) sizes[state] = numberReply(reply[at + 1]);
+    const sizes: Partial<Record<ListedState, number>> = {};
+    for (const [at, state] of (["pending", ...more] as const).entries()) sizes[state] = numberReply(reply[at]);
     return sizes as Record<S, number>;
   }
 

@@ -2,9 +2,9 @@
  * Parses the `RESULT` reply (spec/job/result.json) and the messages of the `results` channel.
  */
 
-import type { Reply } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-import { bytesReply, listOf, unexpected } from "./command-reply.ts";
+import { unexpected } from "./command-reply.ts";
+import type { ResultReply } from "./reply/job/result.generated.ts";
 
 /**
  * A job's outcome. `too-large`: completed, but its result exceeded 1 MiB and was not kept. `absent`: neither the job
@@ -16,10 +16,9 @@ export type Outcome =
   | { readonly kind: "dead"; readonly error: Bytes }
   | { readonly kind: "absent" };
 
-/** Parses a `RESULT` reply. Returns `undefined` for an unfinished job. */
-export function outcomeOf(reply: Reply): Outcome | undefined {
-  const [state, outcome] = listOf(reply);
-  return decodeOutcome(bytesReply(outcome)) ?? (bytesReply(state) === "absent" ? { kind: "absent" } : undefined);
+/** Returns the outcome in a reply of `RESULT` or `OWATCH`, or `undefined` for an unfinished job. */
+export function outcomeOf({ state, outcome }: ResultReply): Outcome | undefined {
+  return decodeOutcome(outcome) ?? (state === "absent" ? { kind: "absent" } : undefined);
 }
 
 /** A message of the `results` channel. Only a completion of a job with counted waiters has more than the ID. */

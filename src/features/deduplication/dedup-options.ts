@@ -11,6 +11,15 @@ import { assertBoolean, assertKnownOptions, assertLane, nearestName } from "../.
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import {
+  ADMIT_LETTER_ALIAS,
+  ADMIT_LETTER_DEDUP,
+  ADMIT_LETTER_DEDUP_MODE,
+  ADMIT_LETTER_DEDUP_TTL,
+  ADMIT_LETTER_LANE_LIMIT,
+  ADMIT_LETTER_MAX_WAIT,
+  ADMIT_LETTER_REPLACING_ALIAS,
+} from "../../transition/spec-names.generated.ts";
 import { aliasName, dedupName } from "./dedup-name.ts";
 
 /** A pg-boss policy: how many jobs with one deduplication ID may wait or run. */
@@ -133,8 +142,8 @@ export function uniquenessPlan(
   const lane = concurrencyLane(options);
   const plan = dedupPlan(options);
   const alias = aliasLetters(options);
-  const limit = plan.letters.filter(([letter]) => letter === "l");
-  const first = plan.letters.filter(([letter]) => letter !== "l");
+  const limit = plan.letters.filter(([letter]) => letter === ADMIT_LETTER_LANE_LIMIT);
+  const first = plan.letters.filter(([letter]) => letter !== ADMIT_LETTER_LANE_LIMIT);
   return { ...plan, ...(lane === undefined ? {} : { lane }), letters: [...first, ...alias, ...limit] };
 }
 
@@ -163,7 +172,7 @@ function aliasLetters({ jobId, replaceFinished }: UniqueOptions): (readonly [str
     if (replaceFinished !== undefined) throw bad("replaceFinished", "requires jobId");
     return [];
   }
-  return [[replaceFinished === true ? "k" : "j", aliasName(jobId)]];
+  return [[replaceFinished === true ? ADMIT_LETTER_REPLACING_ALIAS : ADMIT_LETTER_ALIAS, aliasName(jobId)]];
 }
 
 function debouncePlan(options: DebounceOptions, delay: Duration | undefined): UniquenessPlan {
@@ -225,9 +234,9 @@ function policyPlan({ id, ttlMs, extend, policy, lane }: PolicyRequest): Uniquen
   assertLane(id);
   if (policy === "singleton") {
     if (ttlMs > 0) throw bad("deduplication.ttl", "cannot be used with the policy singleton, which drops no jobs");
-    return { letters: [["l", "1"]], lane: id };
+    return { letters: [[ADMIT_LETTER_LANE_LIMIT, "1"]], lane: id };
   }
-  return { letters: [...dedupLetters(id, "short", ttlMs, undefined), ["l", "1"]], lane: id };
+  return { letters: [...dedupLetters(id, "short", ttlMs, undefined), [ADMIT_LETTER_LANE_LIMIT, "1"]], lane: id };
 }
 
 /** Encodes deduplication settings as shape letters, omitting durations of 0. */
@@ -237,10 +246,10 @@ function dedupLetters(
   ttlMs: number,
   maxWaitMs: number | undefined,
 ): (readonly [string, Bytes])[] {
-  const letters: (readonly [string, Bytes])[] = [["d", dedupName(id)]];
-  if (mode !== "keep") letters.push(["m", mode]);
-  if (ttlMs > 0) letters.push(["t", String(ttlMs)]);
-  if (maxWaitMs !== undefined) letters.push(["w", String(maxWaitMs)]);
+  const letters: (readonly [string, Bytes])[] = [[ADMIT_LETTER_DEDUP, dedupName(id)]];
+  if (mode !== "keep") letters.push([ADMIT_LETTER_DEDUP_MODE, mode]);
+  if (ttlMs > 0) letters.push([ADMIT_LETTER_DEDUP_TTL, String(ttlMs)]);
+  if (maxWaitMs !== undefined) letters.push([ADMIT_LETTER_MAX_WAIT, String(maxWaitMs)]);
   return letters;
 }
 

@@ -2,6 +2,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { storedInteger } from "../../protocol/stored-integer.ts";
+import type { ShowScheduler } from "../command/reply/repeat/show.generated.ts";
 import type { DedupEvidence } from "./evidence.ts";
 import type { Fault } from "./finding.ts";
 
@@ -105,10 +106,9 @@ export function judgeSetting(field: Bytes, text: Bytes | undefined): Fault[] {
 }
 
 /** Checks a `SHOW` entry: the repeat's score (empty if missing), then its fields and values. */
-export function judgeRepeat(set: Bytes, name: Bytes, shown: readonly Bytes[]): Fault[] {
-  const [score = "", ...record] = shown;
-  if (score === "" && record.length === 0) return [];
-  const hasRecord = record.some((field, at) => at % 2 === 0 && field === "template");
+export function judgeRepeat(set: Bytes, name: Bytes, { score, record }: ShowScheduler): Fault[] {
+  if (score === "" && record.size === 0) return [];
+  const hasRecord = record.has("template");
   if (hasRecord && isWhole(score)) return [];
   const subject = { kind: "repeat", name, lane: set } as const;
   const place = score === "" ? "has no next occurrence" : `has an invalid next occurrence: ${score}`;

@@ -2,33 +2,14 @@
 
 import type { Reply } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-
-/** Job hash fields, in reply order. */
-export const EXAMINED_FIELDS = [
-  "state",
-  "attempts",
-  "group",
-  "priority",
-  "owner",
-  "stalled",
-  "deferred",
-  "finished_at",
-  "wait",
-  "held",
-  "due",
-  "expires",
-  "cost",
-] as const;
-
-/** Sets whose scores come first in the reply. The job's lane and the requested lane follow. */
-const EXAMINED_SETS = ["pending", "active", "schedule", "dead", "completed"] as const;
+import { decodeExamineReply, type ExamineJob, type ExamineLane } from "../command/reply/read/examine.generated.ts";
 
 /** A snapshot of one job. */
 export interface JobEvidence {
   readonly id: Bytes;
   /** The additional lane that was searched, or empty. */
   readonly lane: Bytes;
-  /** The {@link EXAMINED_FIELDS} present in the hash. */
+  /** Those of the fields that `EXAMINE` reads which the hash has. */
   readonly fields: ReadonlyMap<Bytes, Bytes>;
   /** All field names; empty if the hash is missing. */
   readonly names: readonly Bytes[];
@@ -111,12 +92,12 @@ export interface Question {
 
 /** Parses an `EXAMINE` reply. */
 export function evidenceOf(question: Question, reply: Reply): Evidence {
-  const [now, lane, dedup, jobs] = listOf(reply);
-  const seen = listOf(jobs).map((job, at) => jobOf(question.ids[at] ?? "", question.lane, listOf(job)));
+  const { now, lane, dedup, jobs } = decodeExamineReply(reply);
+  const seen = jobs.map((job, at) => jobOf(question.ids[at] ?? "", question.lane, job));
   return {
-    nowMs: Number(now),
-    lane: question.lane === "" ? undefined : laneOf(question.lane, listOf(lane), seen),
-    dedup: dedupOf(question.dedup, listOf(dedup)),
+    nowMs: now,
+    lane: lane === undefined ? undefined : laneOf(question.lane, lane, seen),
+    dedup: dedup === undefined ? undefined : { dedup: question.dedup, ...dedup },
     jobs: seen,
   };
 }
@@ -136,71 +117,43 @@ export function textIn(reply: Reply | undefined): Bytes | undefined {
   return reply === null || reply === undefined ? undefined : String(reply);
 }
 
-function jobOf(id: Bytes, lane: Bytes, reply: readonly Reply[]): JobEvidence {
-  const [values, names, scores, side, leader, family] = reply;
-  const fields = new Map<Bytes, Bytes>();
-  for (const [at, value] of listOf(values).entries()) {
-    const text = textIn(value);
-    const field = EXAMINED_FIELDS[at];
-    if (text !== undefined && field !== undefined) fields.set(field, text);
-  }
-  const group = fields.get("group");
-  const suffixes = [...EXAMINED_SETS, laneSuffix(group ?? ""), laneSuffix(lane), "expiry", "awaiting", "ttl"];
-  const places = new Map<Bytes, number>();
-  for (const [at, score] of listOf(scores).entries()) {
-    const suffix = suffixes[at];
-    if (score !== null && suffix !== undefined) places.set(suffix, Number(score));
-  }
-  const isToGo = places.delete("expiry");
-  const timedAt = places.get("ttl");
-  places.delete("ttl");
-  const left = listOf(side).map(String);
+function jobOf(id: Bytes, lane: Bytes, job: ExamineJob): JobEvidence {
+  const { names, sideKeys, leader, family } = job;
+  const fields = new Map(presentEntries(Object.entries(job.fields ?? {})));
+  const { pending, active, schedule, dead, completed, ownLane, givenLane, expiry, awaiting, ttl } = job.scores;
+  const scores = presentEntries([
+    ...Object.entries({ pending, active, schedule, dead, completed }),
+    [laneSuffix(fields.get("group") ?? ""), ownLane],
+    [laneSuffix(lane), givenLane],
+    ["awaiting", awaiting],
+  ]);
   return {
     id,
     lane,
     fields,
-    names: listOf(names).map(String),
-    places,
-    isToGo,
-    timedAt,
-    side: left,
-    leader: leaderOf(leader),
-    family: familyOf(family),
+    names,
+    places: new Map(scores.map(([suffix, score]) => [suffix, Number(score)])),
+    isToGo: expiry !== undefined,
+    timedAt: ttl === undefined ? undefined : Number(ttl),
+    side: sideKeys,
+    leader,
+    family: family === undefined ? undefined : { ...family, open: family.open < 0 ? undefined : family.open },
   };
 }
 
-function leaderOf(reply: Reply | undefined): LeaderEvidence | undefined {
-  const parts = listOf(reply);
-  return parts.length === 0 ? undefined : { state: textIn(parts[0]), next: textIn(parts[1]) };
+function presentEntries(entries: readonly [Bytes, Bytes | undefined][]): [Bytes, Bytes][] {
+  return entries.filter((entry): entry is [Bytes, Bytes] => entry[1] !== undefined);
 }
 
-function familyOf(reply: Reply | undefined): FamilyEvidence | undefined {
-  const [count, open, children] = listOf(reply);
-  if (count === undefined) return undefined;
-  return { count: String(count), open: Number(open) < 0 ? undefined : Number(open), children: Number(children) };
-}
-
-function laneOf(lane: Bytes, parts: readonly Reply[], jobs: readonly JobEvidence[]): LaneEvidence {
-  const leased = Number(parts[7]);
+function laneOf(lane: Bytes, { leased, throttle, ...rest }: ExamineLane, jobs: readonly JobEvidence[]): LaneEvidence {
   return {
     lane,
-    depth: Number(parts[0]),
-    isPaused: parts[1] === 1,
-    limit: textIn(parts[2]),
-    active: textIn(parts[3]),
-    weight: textIn(parts[4]),
-    isOrdered: parts[5] === 1,
-    places: Number(parts[6]),
+    ...rest,
     leased: leased < 0 ? undefined : leased,
     holders: jobs.filter((job) => holdsLane(job) && job.fields.get("group") === lane).map((job) => job.id),
-    isThrottled: parts[8] === 1,
-    isThrottledWithoutLimit: parts[8] === 2,
+    isThrottled: throttle === "throttled",
+    isThrottledWithoutLimit: throttle === "throttled_without_limit",
   };
-}
-
-function dedupOf(dedup: Bytes, [holder, alive, ends]: readonly Reply[]): DedupEvidence | undefined {
-  const text = textIn(holder);
-  return text === undefined ? undefined : { dedup, holder: text, isAlive: alive === 1, isExpiring: ends === 1 };
 }
 
 /** The suffix of a lane's set. */

@@ -160,9 +160,8 @@ export class Examination {
     for (let at = 0; at < names.length; at += SHOWN_AT_ONCE) {
       const some = names.slice(at, at + SHOWN_AT_ONCE);
       const shown = await this.inspector.showRepeats(set, some);
-      for (const [index, name] of some.entries()) {
-        await this.#takeAll(judgeRepeat(set, name, listOf(shown[index] ?? null).map(String)));
-      }
+      for (const [index, scheduler] of shown.entries())
+        await this.#takeAll(judgeRepeat(set, some[index] ?? "", scheduler));
     }
   }
 

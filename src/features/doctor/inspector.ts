@@ -3,11 +3,13 @@
  * isolate it. Anything that cannot be read is reported as unchecked.
  */
 
-import type { Engine, Reply } from "../../core/engine/engine.ts";
+import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { activeKey, pendingKey } from "../../transition/store/keys.ts";
-import { type Evidence, evidenceOf, type JobEvidence, type LaneEvidence, listOf } from "./evidence.ts";
+import { decodeRepairReply } from "../command/reply/operator/repair.generated.ts";
+import { decodeShowReply, type ShowReply } from "../command/reply/repeat/show.generated.ts";
+import { type Evidence, evidenceOf, type JobEvidence, type LaneEvidence } from "./evidence.ts";
 import type { Fault, FindingOutcome } from "./finding.ts";
 
 /** Jobs per read: about 1 ms of server time. */
@@ -87,9 +89,9 @@ export class Inspector {
   }
 
   /** Reads repeats from one set, omitting unreadable ones. */
-  async showRepeats(set: Bytes, names: readonly Bytes[]): Promise<readonly Reply[]> {
+  async showRepeats(set: Bytes, names: readonly Bytes[]): Promise<ShowReply> {
     try {
-      return listOf(await this.engine.act("SHOW", [`${this.base}${set}`, this.base], names));
+      return decodeShowReply(await this.engine.act("SHOW", [`${this.base}${set}`, this.base], names));
     } catch (error) {
       this.#skip(error, `${set}: some repeats`);
       return [];
@@ -124,7 +126,7 @@ export class Inspector {
     if (kind === "key") keys.push(this.base + (more[0] ?? ""));
     const rest = kind === "key" ? [] : more;
     const reply = await this.engine.act("REPAIR", keys, [kind, name, lane, this.#mode, ...rest]);
-    return reply === 1 ? "mended" : reply === 0 ? "gone" : "left";
+    return decodeRepairReply(reply);
   }
 
   async #reap(): Promise<FindingOutcome> {

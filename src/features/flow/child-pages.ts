@@ -9,8 +9,9 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { childrenKey, jobPartKey } from "../../transition/store/keys.ts";
-import { bytesReply, listOf, numberReply, pairsOf } from "../command/command-reply.ts";
+import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
+import { decodeFpageReply } from "../command/reply/flow/fpage.generated.ts";
 import { type Child, childOf, readChildStates } from "./flow-children.ts";
 import type { JobPlace } from "./job-place.ts";
 
@@ -40,18 +41,17 @@ export async function readIndexed(
   let count = Number.POSITIVE_INFINITY;
   for (let at = offset; at < Math.min(count, offset + limit); at += PAGE_MAX) {
     const args = [id, state, String(at), String(Math.min(PAGE_MAX, offset + limit - at))];
-    const reply = await engine.act("FPAGE", [keys.row(id), keys.base], args).catch(ifUnavailable);
-    if (reply === -1) return undefined;
-    const [size = 0, page = []] = listOf(reply);
-    count = numberReply(size);
-    for (const [child, entry] of pairsOf(page)) entries.set(child, entry);
+    const page = await engine.act("FPAGE", [keys.row(id), keys.base], args).then(decodeFpageReply, ifUnavailable);
+    if (page === "no_index") return undefined;
+    count = page.count;
+    for (const [child, entry] of page.entries) entries.set(child, entry);
   }
   return { count, entries };
 }
 
 /** An ACL may allow only the reads of the whole list. */
-function ifUnavailable(error: unknown): -1 {
-  if (isEchoMQError(error, "permission")) return -1;
+function ifUnavailable(error: unknown): "no_index" {
+  if (isEchoMQError(error, "permission")) return "no_index";
   throw error;
 }
 

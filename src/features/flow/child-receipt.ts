@@ -5,6 +5,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { ADMIT_LETTER_ALIAS, ADMIT_LETTER_DEDUP } from "../../transition/spec-names.generated.ts";
 import { deduplicationKey } from "../../transition/store/keys.ts";
 import { bytesReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -13,7 +14,7 @@ import type { JobPlace } from "./job-place.ts";
 
 /** Whether a child of this shape can join a job with another ID. */
 export function canJoin(shape: string): boolean {
-  return shape.includes("j") || shape.includes("d");
+  return shape.includes(ADMIT_LETTER_ALIAS) || shape.includes(ADMIT_LETTER_DEDUP);
 }
 
 /** Returns the outcome that a child's receipt records; `undefined` if it has none. */

@@ -18,8 +18,14 @@ import {
 import type { AdmitBytesRow } from "../command/admit-rows.ts";
 import { decimal } from "../command/command-arguments.ts";
 import { actOrRejection, type Rejection } from "../command/command-call.ts";
-import { bytesReply, listOf, numberReply, unexpected } from "../command/command-reply.ts";
+import { numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
+import { decodeChildReply } from "../command/reply/flow/child.generated.ts";
+import { decodeExpectReply } from "../command/reply/flow/expect.generated.ts";
+import { decodeFdeliverReply } from "../command/reply/flow/fdeliver.generated.ts";
+import { decodeFfailReply } from "../command/reply/flow/ffail.generated.ts";
+import { decodeHoldReply } from "../command/reply/flow/hold.generated.ts";
+import { decodeParkReply } from "../command/reply/flow/park.generated.ts";
 import type { RetentionPolicy } from "../command/retention-policy.ts";
 import type { ChildPolicy } from "./flow-literal.ts";
 
@@ -84,7 +90,7 @@ export type Expected = readonly string[] | "over" | "gone" | "stale" | "state";
 export type Parked = "parked" | "open" | "dead" | "gone" | "stale" | "state";
 
 /** The outcome of {@link Flows.deliver} or {@link Flows.fail}. */
-export type Delivered = (typeof DELIVERIES)[number];
+export type Delivered = "idle" | "counted" | "further";
 
 /** A call that stores one flow job. */
 export interface FlowAdd {
@@ -137,8 +143,8 @@ export class Flows {
     for (const { id, queue: of, policy } of further) args.push("p", id, of, policy, "");
     for (const { id, queue: of, policy, key } of heldLinks.children) args.push("c", id, of, policy, key);
     if (knownAs !== undefined) args.push("new", knownAs, "", "", "");
-    const reply = await this.sendAdd({ command: "HOLD", queue, id: row.id, args });
-    return reply === -1 ? "taken" : numberReply(reply) === 1;
+    const outcome = decodeHoldReply(await this.sendAdd({ command: "HOLD", queue, id: row.id, args }));
+    return outcome === "taken" ? outcome : outcome === "added";
   }
 
   /**
@@ -178,13 +184,9 @@ export class Flows {
     if (knownAs !== undefined) {
       args.push("new", knownAs, ...(receiptMs > 0 ? [String(receiptMs), ...receiptNames(row.id)] : ["", "", ""]));
     }
-    const reply = await this.sendAdd({ command: "CHILD", queue, id: row.id, args });
-    if (reply === -1) return "taken";
-    if (reply === 1) return { outcome: "added" };
-    if (reply === 0) return { outcome: "duplicate" };
-    const [kind, id, state] = listOf(reply);
-    if (numberReply(kind) === 2) return { outcome: "deduplicated", id: bytesReply(id) };
-    return { outcome: "duplicate", id: bytesReply(id), state: bytesReply(state) };
+    const reply = decodeChildReply(await this.sendAdd({ command: "CHILD", queue, id: row.id, args }));
+    if (typeof reply === "string") return reply === "taken" ? reply : { outcome: reply };
+    return reply.outcome === "alias_held" ? { ...reply, outcome: "duplicate" } : reply;
   }
 
   /**
@@ -207,9 +209,7 @@ export class Flows {
     const call = { command: "EXPECT", keys: [keys.row(id), keys.base], args } as const;
     const reply = await actOrRejection(this.#engine, call, ["gone", "stale", "state"]);
     if (reply === "gone" || reply === "stale" || reply === "state") return reply;
-    if (reply === 0) return "over";
-    if (reply === -1) return "gone";
-    return listOf(reply).map((each) => bytesReply(each));
+    return decodeExpectReply(reply);
   }
 
   /**
@@ -245,10 +245,7 @@ export class Flows {
     if (hasHandlerEnded) args.push("rerun");
     const call = { command: "PARK", keys: [keys.active, keys.row(id), keys.base], args } as const;
     const reply = await actOrRejection(this.#engine, call, PARK_REJECTIONS);
-    if (reply === 1) return "parked";
-    if (reply === 0) return "open";
-    if (reply === "dead" || reply === "gone" || reply === "stale" || reply === "state") return reply;
-    throw unexpected(reply);
+    return reply === "gone" || reply === "stale" || reply === "state" ? reply : decodeParkReply(reply);
   }
 
   /** Reports a completed child. Returns `counted`, or `idle` for a duplicate or a missing parent. */
@@ -260,7 +257,7 @@ export class Flows {
     const keys = new QueueKeys(queue);
     const row = keys.row(parent);
     const places = [dependenciesKey(row), processedKey(row), row, keys.base];
-    return deliveryOf(await this.#engine.act("FDELIVER", places, [child, result, parent]));
+    return decodeFdeliverReply(await this.#engine.act("FDELIVER", places, [child, result, parent]));
   }
 
   /**
@@ -275,7 +272,7 @@ export class Flows {
     const keys = new QueueKeys(queue);
     const row = keys.row(parent);
     const places = [dependenciesKey(row), failedKey(row), unsuccessfulKey(row), row, keys.base];
-    return deliveryOf(await this.#engine.act("FFAIL", places, [child, error, policy, parent]));
+    return decodeFfailReply(await this.#engine.act("FFAIL", places, [child, error, policy, parent]));
   }
 
   /** Removes 1 to 1000 signals by value and returns the count. Bad entries are kept in a separate list. */
@@ -296,18 +293,9 @@ export function sendAddAlone(engine: Engine, { command, queue, id, args }: FlowA
   return engine.act(command, [keys.row(id), keys.pending, keys.base], args);
 }
 
-/** Delivery outcomes. */
-const DELIVERIES = ["idle", "counted", "further"] as const;
-
 const PARK_REJECTIONS: readonly Rejection[] = ["gone", "stale", "state"];
 
 /** Encodes a job as flow command arguments: shape, ID, payload, values. */
 function jobArguments({ shape, id, payload, values }: AdmitBytesRow): Bytes[] {
   return [shape, id, payload, ...values];
-}
-
-function deliveryOf(reply: Reply): Delivered {
-  const word = DELIVERIES[numberReply(reply)];
-  if (word === undefined) throw unexpected(reply);
-  return word;
 }

@@ -17,6 +17,7 @@ import { quote } from "../../protocol/quote.ts";
 import { signalListKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
+import { decodeFfailReply } from "../command/reply/flow/ffail.generated.ts";
 import { Flows } from "./flow-commands.ts";
 import { type FlowStep, groupsOfSteps, sendSteps } from "./flow-steps.ts";
 import { type OutboxEntry, outboxEntry } from "./outbox-entry.ts";
@@ -119,9 +120,6 @@ export async function flushSignals(engine: Engine, queue: string): Promise<void>
 /** Enough for a failure to climb the deepest flow. */
 const FLUSH_PASSES_MAX = 1000;
 
-/** The reply for a failure that killed a parent with parents of its own. */
-const PARENT_SIGNALLED = 2;
-
 /** A pass over an empty signal list. */
 const NOTHING: DeliveryPass = Object.freeze({
   delivered: 0,
@@ -188,7 +186,7 @@ class Pass {
       const steps = mergedSteps(signals);
       try {
         const replies = await sendSteps(this.#engine, { command: "FEDIT", queue: textOf(queue) }, steps);
-        if (replies.some((reply, at) => reply === PARENT_SIGNALLED && steps[at]?.[0] === "fail"))
+        if (steps.some(([name], at) => name === "fail" && decodeFfailReply(replies[at]) === "further"))
           this.further.add(queue);
         this.delivered += signals.length;
         return signals.map(({ entry }) => ({ entry, outcome: "done" }));

@@ -11,6 +11,25 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { assertQueueName } from "../../protocol/key.ts";
 import { quote } from "../../protocol/quote.ts";
+import {
+  ADMIT_LETTER_ALIAS,
+  ADMIT_LETTER_COST,
+  ADMIT_LETTER_DEADLINE,
+  ADMIT_LETTER_DEDUP,
+  ADMIT_LETTER_DEDUP_MODE,
+  ADMIT_LETTER_DEDUP_TTL,
+  ADMIT_LETTER_DELAY,
+  ADMIT_LETTER_DUE_AT,
+  ADMIT_LETTER_EXPIRE_IN,
+  ADMIT_LETTER_LANE,
+  ADMIT_LETTER_LANE_LIMIT,
+  ADMIT_LETTER_LIFO,
+  ADMIT_LETTER_MAX_WAIT,
+  ADMIT_LETTER_NAME,
+  ADMIT_LETTER_OPTS,
+  ADMIT_LETTER_PRIORITY,
+  ADMIT_LETTER_REPLACING_ALIAS,
+} from "../../transition/spec-names.generated.ts";
 import type { Draft, Drafter } from "../job/job-draft.ts";
 import type { BatchEnd } from "../job/stored-options.ts";
 import { withStoredOptions } from "../job/with-stored-options.ts";
@@ -113,19 +132,35 @@ const CALLBACK_RULES: Readonly<Record<BatchCallback, { readonly policy: ChildPol
 };
 
 /** Shape letters allowed on parents and on children (docs/protocol/flows.md). */
-const PARENT_LETTERS = "npgoixcfe";
-const CHILD_LETTERS = "npgoaidtjxcfe";
+const PARENT_LETTERS = [
+  ADMIT_LETTER_NAME,
+  ADMIT_LETTER_PRIORITY,
+  ADMIT_LETTER_LANE,
+  ADMIT_LETTER_OPTS,
+  ADMIT_LETTER_DELAY,
+  ADMIT_LETTER_EXPIRE_IN,
+  ADMIT_LETTER_COST,
+  ADMIT_LETTER_LIFO,
+  ADMIT_LETTER_DEADLINE,
+];
+const CHILD_LETTERS = [
+  ...PARENT_LETTERS,
+  ADMIT_LETTER_DUE_AT,
+  ADMIT_LETTER_DEDUP,
+  ADMIT_LETTER_DEDUP_TTL,
+  ADMIT_LETTER_ALIAS,
+];
 
 /** Option names by shape letter, for error messages. */
 const OPTION_OF_LETTER: Readonly<Record<string, string>> = {
-  i: "delay",
-  d: "deduplication",
-  m: "deduplication",
-  w: "deduplication",
-  t: "deduplication",
-  j: "jobId",
-  k: "replaceFinished",
-  l: "deduplication.policy",
+  [ADMIT_LETTER_DELAY]: "delay",
+  [ADMIT_LETTER_DEDUP]: "deduplication",
+  [ADMIT_LETTER_DEDUP_MODE]: "deduplication",
+  [ADMIT_LETTER_MAX_WAIT]: "deduplication",
+  [ADMIT_LETTER_DEDUP_TTL]: "deduplication",
+  [ADMIT_LETTER_ALIAS]: "jobId",
+  [ADMIT_LETTER_REPLACING_ALIAS]: "replaceFinished",
+  [ADMIT_LETTER_LANE_LIMIT]: "deduplication.policy",
 };
 
 const FOREIGN = {
@@ -467,7 +502,8 @@ function namesOf({ queue, draft }: OpenItem): string[] {
   const names = id === undefined ? [] : [id];
   for (const [at, value] of values.entries()) {
     const letter = shape[at];
-    if (letter === "d" || letter === "j" || letter === "k") names.push(`${queue}\0${value}`);
+    if (letter === ADMIT_LETTER_DEDUP || letter === ADMIT_LETTER_ALIAS || letter === ADMIT_LETTER_REPLACING_ALIAS)
+      names.push(`${queue}\0${value}`);
   }
   return names;
 }

@@ -9,7 +9,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { assertValidId } from "../../protocol/id.ts";
-import { listOf } from "../command/command-reply.ts";
+import { decodeFeditRetry, type FeditRetry } from "../command/reply/flow/fedit.generated.ts";
 import type { RetryOutcome, RetryRequest } from "../job/job-arguments.ts";
 import { readChildrenIn } from "./child-pages.ts";
 import { placeOf } from "./flow-children.ts";
@@ -34,9 +34,7 @@ export interface FlowRetry {
 /** The modes of the `retry` step. */
 type RetryMode = "leaf" | "bulk" | "wait" | "run" | "completed";
 
-/** The outcomes of the `retry` step, from -1 on. */
-const STEP_OUTCOMES = ["gone", "wrong_state", "ok", "has_children"] as const;
-type StepOutcome = (typeof STEP_OUTCOMES)[number];
+type StepOutcome = FeditRetry[number];
 
 /** Retries one job, after its dead required descendants. */
 export async function retryJob(engine: Engine, job: JobPlace, request: RetryRequest): Promise<RetryOutcome> {
@@ -145,5 +143,5 @@ async function sendRetries(
   { mode, ids }: { readonly mode: RetryMode; readonly ids: readonly string[] },
 ): Promise<(StepOutcome | undefined)[]> {
   const reply = await editFlow(engine, queue, ["retry", mode, ...ids.map((id) => assertValidId(id))]);
-  return listOf(reply).map((code) => STEP_OUTCOMES[Number(code) + 1]);
+  return decodeFeditRetry(reply);
 }

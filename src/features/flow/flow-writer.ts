@@ -11,6 +11,17 @@ import { FLOW_CALL_BYTES_MAX, FLOW_CALL_CHILDREN_MAX, FLOW_CALLS_AT_ONCE } from 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import {
+  ADMIT_LETTER_COST,
+  ADMIT_LETTER_DELAY,
+  ADMIT_LETTER_DUE_AT,
+  ADMIT_LETTER_EXPIRE_IN,
+  ADMIT_LETTER_LANE,
+  ADMIT_LETTER_LIFO,
+  ADMIT_LETTER_NAME,
+  ADMIT_LETTER_OPTS,
+  ADMIT_LETTER_PRIORITY,
+} from "../../transition/spec-names.generated.ts";
 import type { AdmitBytesRow, AdmitOutcome } from "../command/admit-rows.ts";
 import { rethrowForQueue } from "../command/backlog-full.ts";
 import type { Jobs } from "../command/job-commands.ts";
@@ -88,7 +99,17 @@ const RETRY_MS_MAX = 1000;
 const ADDED: WriteOutcome = Object.freeze({ outcome: "added", existing: undefined });
 
 /** Shape letters of jobs that can be stored atomically with their parent (docs/protocol/flows.md). */
-const ATOMIC_LETTERS = /^[npgoaixcf]*$/;
+const ATOMIC_LETTERS = [
+  ADMIT_LETTER_NAME,
+  ADMIT_LETTER_PRIORITY,
+  ADMIT_LETTER_LANE,
+  ADMIT_LETTER_OPTS,
+  ADMIT_LETTER_DUE_AT,
+  ADMIT_LETTER_DELAY,
+  ADMIT_LETTER_EXPIRE_IN,
+  ADMIT_LETTER_COST,
+  ADMIT_LETTER_LIFO,
+];
 
 /** Writes one flow. */
 export class FlowWriter {
@@ -563,7 +584,8 @@ function policyOf(child: FlowItem, parent: FlowItem): Bytes {
 function fitsOneCall({ items, root }: FlowPlan): boolean {
   if (root.children.length === 0 || root.children.length > FLOW_CALL_CHILDREN_MAX) return false;
   if (items.length !== root.children.length + 1) return false;
-  const isPlain = ({ queue, draft }: FlowItem) => queue === root.queue && ATOMIC_LETTERS.test(draft.plan.shape);
+  const isPlain = ({ queue, draft }: FlowItem) =>
+    queue === root.queue && [...draft.plan.shape].every((letter) => ATOMIC_LETTERS.includes(letter));
   if (!items.every(isPlain) || root.children.some(({ key }) => key !== "")) return false;
   return items.reduce((bytes, { payload }) => bytes + payload.length, 0) <= FLOW_CALL_BYTES_MAX;
 }

@@ -10,6 +10,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { heldLanesKey, laneKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
+import { decodeFeditLane } from "../command/reply/flow/fedit.generated.ts";
 import { holdKey, markAwaited } from "./awaited-jobs.ts";
 import { type FlowStep, sendSteps } from "./flow-steps.ts";
 import { readEach } from "./job-place.ts";
@@ -35,7 +36,7 @@ export async function repairHolds(engine: Engine, queueName: string, lanes: read
   const replies = await sendSteps(engine, { command: "FEDIT", queue: queueName }, steps);
   const { base } = new QueueKeys(queueName);
   const counts = await readEach(
-    lanes.filter((_, at) => replies[at] === 1),
+    lanes.filter((_, at) => decodeFeditLane(replies[at])),
     async (lane) => {
       // Every lane in a deadlock has a waiting job.
       if (numberReply(await engine.command(["ZCARD", laneKey(base, lane)])) === 0) return 0;

@@ -4,6 +4,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
+import { ADMIT_LETTER_DEDUP, ADMIT_LETTER_NAME } from "../../transition/spec-names.generated.ts";
 import type { AdmitBytesRow } from "../command/admit-rows.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 
@@ -29,8 +30,8 @@ export async function isOtherJob(engine: Engine, queue: string, row: AdmitBytesR
     ["name", "payload", "dedup", "attempts"].map((field) => engine.command(["HGET", key, field])),
   );
   if (attempts === null) return false;
-  const dedupAt = row.shape.indexOf("d");
+  const dedupAt = row.shape.indexOf(ADMIT_LETTER_DEDUP);
   if (dedupAt >= 0 && dedup === row.values[dedupAt]) return false;
-  if (name !== (row.shape.startsWith("n") ? row.values[0] : null)) return true;
+  if (name !== (row.values[row.shape.indexOf(ADMIT_LETTER_NAME)] ?? null)) return true;
   return attempts === "0" && payload !== row.payload;
 }

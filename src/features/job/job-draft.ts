@@ -5,6 +5,7 @@
 import { NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { assertName } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { ADMIT_LETTER_RESULT_WAIT } from "../../transition/spec-names.generated.ts";
 import type { AdmitBytesRow, AdmitOutcome } from "../command/admit-rows.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import type { WaitingAdd } from "./add-batcher.ts";
@@ -62,7 +63,12 @@ export class Drafter {
   #awaitedPlan(plain: JobPlan, waitMs: number): JobPlan {
     if (this.#awaited?.plain === plain && this.#awaited.waitMs === waitMs) return this.#awaited.plan;
     const values = [...plain.values, String(waitMs)];
-    const plan = { ...plain, shape: `${plain.shape}r`, namedShape: `${plain.namedShape}r`, values };
+    const plan = {
+      ...plain,
+      shape: plain.shape + ADMIT_LETTER_RESULT_WAIT,
+      namedShape: plain.namedShape + ADMIT_LETTER_RESULT_WAIT,
+      values,
+    };
     this.#awaited = { plain, waitMs, plan };
     return plan;
   }

@@ -25,6 +25,18 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { parseId } from "../../protocol/id.ts";
 import { quote } from "../../protocol/quote.ts";
 import { WIRE_VERSION } from "../../protocol/wire-version.ts";
+import {
+  ADMIT_LETTER_COST,
+  ADMIT_LETTER_DEADLINE,
+  ADMIT_LETTER_DELAY,
+  ADMIT_LETTER_EXPIRE_IN,
+  ADMIT_LETTER_LANE,
+  ADMIT_LETTER_LANE_LIMIT,
+  ADMIT_LETTER_LIFO,
+  ADMIT_LETTER_NAME,
+  ADMIT_LETTER_OPTS,
+  ADMIT_LETTER_PRIORITY,
+} from "../../transition/spec-names.generated.ts";
 import { checkedLifo } from "../command/queue-order.ts";
 import { assertKeptByAll, checkedRetention, type Retention, storedRetention } from "../command/retention-policy.ts";
 import { type UniqueOptions, uniquenessPlan } from "../deduplication/dedup-options.ts";
@@ -325,20 +337,20 @@ function planOf(options: JobOptions): JobPlan {
   const overrides = storedOverrides(
     options,
     dueInMs,
-    same.letters.some(([letter]) => letter === "l"),
+    same.letters.some(([letter]) => letter === ADMIT_LETTER_LANE_LIMIT),
   );
-  if (priority !== 0) add("p", String(priority));
-  if (itsLane !== undefined) add("g", bytesOf(itsLane));
-  if (overrides !== "") add("o", bytesOf(overrides));
-  if (dueInMs !== 0) add("i", String(dueInMs));
+  if (priority !== 0) add(ADMIT_LETTER_PRIORITY, String(priority));
+  if (itsLane !== undefined) add(ADMIT_LETTER_LANE, bytesOf(itsLane));
+  if (overrides !== "") add(ADMIT_LETTER_OPTS, bytesOf(overrides));
+  if (dueInMs !== 0) add(ADMIT_LETTER_DELAY, String(dueInMs));
   for (const [letter, value] of same.letters) add(letter, value);
   const expireMs = expireInMs(options);
-  if (expireMs > 0) add("x", String(expireMs));
-  if (cost !== 1) add("c", String(cost));
-  if (checkedLifo(options.lifo)) add("f", "1");
-  if (options.deadline !== undefined) add("e", String(deadlineMs(options.deadline)));
+  if (expireMs > 0) add(ADMIT_LETTER_EXPIRE_IN, String(expireMs));
+  if (cost !== 1) add(ADMIT_LETTER_COST, String(cost));
+  if (checkedLifo(options.lifo)) add(ADMIT_LETTER_LIFO, "1");
+  if (options.deadline !== undefined) add(ADMIT_LETTER_DEADLINE, String(deadlineMs(options.deadline)));
   const retryMs = retryMsOf(options.retryOnDisconnect);
-  return { id, shape, namedShape: `n${shape}`, values, payloadBytesMax: sizeLimit, retryMs };
+  return { id, shape, namedShape: ADMIT_LETTER_NAME + shape, values, payloadBytesMax: sizeLimit, retryMs };
 }
 
 /** Returns the maximum wait before a job starts, in ms; 0 for no limit. */

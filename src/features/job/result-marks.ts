@@ -6,6 +6,7 @@
  * send their marks directly behind the jobs, without waiting for the reply.
  */
 
+import { ADMIT_LETTER_RESULT_WAIT } from "../../transition/spec-names.generated.ts";
 import type { Jobs } from "../command/job-commands.ts";
 
 /** How many adds are marked after the last `result()` call. */
@@ -39,7 +40,7 @@ export class ResultMarks {
   mark(adds: readonly { readonly id: string; readonly shape: string }[]): void {
     for (const { id, shape } of adds) {
       if (this.#left === 0) return;
-      if (shape.includes("r")) continue;
+      if (shape.includes(ADMIT_LETTER_RESULT_WAIT)) continue;
       this.#left--;
       // `result()` sends the same command and reports its errors.
       this.#jobs.outcome(this.#queue, id, MARK_MS).catch(() => undefined);

@@ -6,6 +6,11 @@
  */
 
 import type { Ports } from "../../core/engine/ports.ts";
+import {
+  ADMIT_LETTER_DEDUP_MODE,
+  ADMIT_LETTER_RECEIPT,
+  ADMIT_LETTER_RECEIPT_TTL,
+} from "../../transition/spec-names.generated.ts";
 import type { Draft } from "./job-draft.ts";
 
 const REPLACING_MODES: ReadonlySet<string | undefined> = new Set(["replace", "debounce", "follow", "latest"]);
@@ -21,9 +26,10 @@ export function receiptLifetimeMs(retryMs: number): number {
 /** Returns the draft with a receipt if it is retried for `retryMs` and can replace a job; otherwise the same draft. */
 export function withReceipt<Given extends Draft>(draft: Given, id: string, retryMs: number, ports: Ports): Given {
   const { plan } = draft;
-  if (retryMs === 0 || !REPLACING_MODES.has(plan.values[plan.shape.indexOf("m")])) return draft;
+  if (retryMs === 0 || !REPLACING_MODES.has(plan.values[plan.shape.indexOf(ADMIT_LETTER_DEDUP_MODE)])) return draft;
   // The random part tells adds apart whose IDs collide, or whose caller reuses an ID.
   const name = `%rq:${id}${Math.floor(ports.random() * 2 ** 32).toString(36)}`;
   const values = [...plan.values, name, String(receiptLifetimeMs(retryMs))];
-  return { ...draft, plan: { ...plan, shape: `${plan.shape}qu`, namedShape: `${plan.namedShape}qu`, values } };
+  const letters = ADMIT_LETTER_RECEIPT + ADMIT_LETTER_RECEIPT_TTL;
+  return { ...draft, plan: { ...plan, shape: plan.shape + letters, namedShape: plan.namedShape + letters, values } };
 }

@@ -3,15 +3,16 @@
  */
 
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
+import { ADMIT_LETTER_NAME, ADMIT_LETTER_OPTS } from "../../transition/spec-names.generated.ts";
 import type { Draft } from "./job-draft.ts";
 
 /** Returns a copy of the draft with `fields` added to its stored options. */
 export function withStoredOptions(draft: Draft, fields: Readonly<Record<string, unknown>>): Draft {
   const { plan } = draft;
-  const at = plan.shape.indexOf("o");
+  const at = plan.shape.indexOf(ADMIT_LETTER_OPTS);
   const options: unknown = at < 0 ? {} : JSON.parse(textOf(plan.values[at] ?? "{}"));
   const opts = bytesOf(JSON.stringify(Object.assign({}, options, fields)));
   if (at >= 0) return { ...draft, plan: { ...plan, values: plan.values.with(at, opts) } };
-  const shape = `${plan.shape}o`;
-  return { ...draft, plan: { ...plan, shape, namedShape: `n${shape}`, values: [...plan.values, opts] } };
+  const shape = plan.shape + ADMIT_LETTER_OPTS;
+  return { ...draft, plan: { ...plan, shape, namedShape: ADMIT_LETTER_NAME + shape, values: [...plan.values, opts] } };
 }

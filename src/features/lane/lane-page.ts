@@ -127,8 +127,8 @@ async function stepParked(source: LaneSource, place: Place & { ring: false }, li
   const key = `${baseKey(bytesOf(source.queue))}${suffix}`;
   if (suffix === "limited") return await stepLimited(source, place, limit);
   if (command === "ZRANGE") return await stepRanked(source, key, place, limit);
-  const reply = listOf(await source.engine.command([command, key, place.scan, "COUNT", String(limit)]));
-  const parts = listOf(reply[1] ?? null);
+  const [cursor, page] = listOf(await source.engine.command([command, key, place.scan, "COUNT", String(limit)]));
+  const parts = listOf(page);
   const width = command === "HSCAN" ? 2 : 1;
   const names: string[] = [];
   for (let at = 0; at < parts.length; at += width) {
@@ -137,7 +137,7 @@ async function stepParked(source: LaneSource, place: Place & { ring: false }, li
     // Each rate has several fields. Match the one that is always present.
     else if (name.startsWith("m") && name.length > 1) names.push(textOf(name.slice(1)));
   }
-  const scan = bytesReply(reply[0]);
+  const scan = bytesReply(cursor);
   if (scan !== "0") return { names, next: { ...place, scan } };
   return { names, next: partAfter(place.part) };
 }

@@ -1,15 +1,16 @@
 /** Reads the state of lanes: their backlog, the settings that apply to them, and what holds them back. */
 
-import type { Engine, Reply } from "../../core/engine/engine.ts";
+import type { Engine } from "../../core/engine/engine.ts";
 import { type Rate, rateOf } from "../../core/support/rate.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { idTime, isValidId } from "../../protocol/id.ts";
 import { laneKey, ringKey } from "../../transition/store/keys.ts";
-import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
-import { countsAt, type LaneCounts, Lanes, withRateLimitedMs } from "../command/lane-commands.ts";
+import { listOf, unexpected } from "../command/command-reply.ts";
+import { type LaneCounts, Lanes, laneCountsOf, withRateLimitedMs } from "../command/lane-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readOldestReadyTime } from "../command/ready-time.ts";
+import { decodeLanestatusReply, type LanestatusLane } from "../command/reply/lane/lanestatus.generated.ts";
 import { readLaneRate } from "../rate-limit/limits.ts";
 
 /**
@@ -52,22 +53,6 @@ export interface LaneStatus extends LaneCounts {
 /** Lanes per call, which keeps each call near a millisecond. */
 const LANES_AT_ONCE = 50;
 
-/** Positions in a lane's reply, after the values of `LANECOUNTS`. */
-const OBSTACLE = 7;
-const RUNNABLE = 8;
-const NEXT_JOB = 9;
-const CAP = 10;
-const RATE_MAX = 11;
-const RATE_DURATION = 12;
-const RATE_BURST = 13;
-const OWN_FLAGS = 14;
-const EXEMPT_FLAGS = 15;
-const READY_AT = 16;
-const BACKLOG = 17;
-const LIMITED = 18;
-const OLDEST_LIMITED = 19;
-const LIMITED_READY_AT = 20;
-
 /** The flag of each setting, in both sets of flags. */
 const FLAGS = { limit: 1, rate: 2, ordered: 4, maxWaiting: 8 } as const;
 
@@ -84,9 +69,10 @@ async function readPage(engine: Engine, queue: string, lanes: readonly string[])
   const keys = new QueueKeys(queue);
   const { base } = keys;
   try {
-    const [now, ...rows] = listOf(await engine.act("LANESTATUS", [ringKey(base), base], lanes.map(bytesOf)));
+    const reply = decodeLanestatusReply(await engine.act("LANESTATUS", [ringKey(base), base], lanes.map(bytesOf)));
+    if (reply.lanes.length !== lanes.length) throw unexpected(reply);
     return await Promise.all(
-      lanes.map((lane, at) => withBacklogAge({ engine, keys, lane }, listOf(rows[at] ?? null), numberReply(now))),
+      reply.lanes.map((row, at) => withBacklogAge({ engine, keys, lane: lanes[at] ?? "" }, row, reply.now)),
     );
   } catch (error) {
     // The module's ACL rules of earlier releases do not allow the command.
@@ -99,35 +85,35 @@ async function readPage(engine: Engine, queue: string, lanes: readonly string[])
 /** A job that has just returned to the front of its lane says nothing about the backlog behind it. */
 async function withBacklogAge(
   { engine, keys, lane }: { readonly engine: Engine; readonly keys: QueueKeys; readonly lane: string },
-  row: readonly Reply[],
+  row: LanestatusLane,
   now: number,
 ): Promise<LaneStatus> {
   const status = statusOf(lane, row, now);
-  const readyAt = numberReply(row[READY_AT]);
-  if (numberReply(row[0]) < 2 || readyAt === 0 || readyAt > now) return status;
+  const { depth, readyAt } = row;
+  if (depth < 2 || readyAt === 0 || readyAt > now) return status;
   const oldest = await readOldestReadyTime(engine, keys, laneKey(keys.base, bytesOf(lane)));
   return withRateLimitedMs({ ...status, ageMs: Math.max(status.ageMs ?? 0, now - (oldest ?? now)) });
 }
 
-function statusOf(lane: string, row: readonly Reply[], now: number): LaneStatus {
-  const counts = countsAt(lane, row, 0);
-  const burst = numberReply(row[RATE_BURST]);
-  const rate = rateOf(String(row[RATE_MAX]), String(row[RATE_DURATION]), burst < 0 ? null : String(burst));
-  const maxWaiting = numberReply(row[CAP]) || undefined;
+function statusOf(lane: string, row: LanestatusLane, now: number): LaneStatus {
+  const counts = laneCountsOf(lane, row);
+  const burst = row.rateBurst;
+  const rate = rateOf(String(row.rateMax), String(row.rateDurationMs), burst < 0 ? null : String(burst));
+  const maxWaiting = row.cap || undefined;
   const values = { limit: counts.limit, rate, ordered: true, maxWaiting };
   const own: Record<string, unknown> = {};
   for (const [setting, flag] of Object.entries(FLAGS)) {
-    if (numberReply(row[OWN_FLAGS]) & flag) own[setting] = values[setting as keyof typeof FLAGS];
-    else if (numberReply(row[EXEMPT_FLAGS]) & flag) own[setting] = false;
+    if (row.ownFlags & flag) own[setting] = values[setting as keyof typeof FLAGS];
+    else if (row.exemptFlags & flag) own[setting] = false;
   }
-  const heldBy = (bytesReply(row[OBSTACLE]) || undefined) as LaneObstacle | undefined;
-  const ageMs = ageOf(bytesReply(row[NEXT_JOB]), now, numberReply(row[READY_AT]));
-  const backlog = maxWaiting === undefined ? undefined : numberReply(row[BACKLOG]);
-  const runnable = numberReply(row[RUNNABLE]);
+  const heldBy = row.obstacle || undefined;
+  const ageMs = ageOf(row.nextJob, now, row.readyAt);
+  const backlog = maxWaiting === undefined ? undefined : row.backlog;
+  const runnable = row.runnable;
   const status = { ...counts, ageMs, runnable, rate, maxWaiting, backlog, heldBy, own };
-  if (row.length <= LIMITED) return withRateLimitedMs(status);
-  const limited = numberReply(row[LIMITED]);
-  const limitedMs = ageOf(bytesReply(row[OLDEST_LIMITED]), now, numberReply(row[LIMITED_READY_AT])) ?? 0;
+  const { limited, oldestLimited = "", limitedReadyAt = 0 } = row;
+  if (limited === undefined) return withRateLimitedMs(status);
+  const limitedMs = ageOf(oldestLimited, now, limitedReadyAt) ?? 0;
   return withRateLimitedMs({
     ...status,
     limited,

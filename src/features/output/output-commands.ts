@@ -5,8 +5,9 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { actOrRejection } from "../command/command-call.ts";
-import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import { listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
+import { decodeOopenReply } from "../command/reply/job/oopen.generated.ts";
 import { parseOutputEntry } from "./output-entry.ts";
 
 /** A call is sent early once it has this many entries, or bytes. */
@@ -62,14 +63,11 @@ export class OutputCommands {
     const call = { command: "OOPEN", keys: [this.#keys.row(id), this.#keys.base], args: [id, String(token)] } as const;
     const reply = await actOrRejection(this.#options.engine, call, ["stale", "state"]);
     if (typeof reply === "string") return "lost";
-    if (reply === 0) return undefined;
-    const [generation, length, last, parts = []] = listOf(reply);
-    return {
-      generation: bytesReply(generation),
-      length: numberReply(length),
-      totalBytes: parseOutputEntry(bytesReply(last)).totalBytes,
-      parts: listOf(parts).map((part) => textOf(bytesReply(part))),
-    };
+    const output = decodeOopenReply(reply);
+    if (output === "no_output") return undefined;
+    const { generation, length, lastEntry, parts } = output;
+    const { totalBytes } = parseOutputEntry(lastEntry);
+    return { generation, length, totalBytes, parts: parts.map((part) => textOf(part)) };
   }
 
   /**

@@ -4,7 +4,8 @@
 
 import type { Reply } from "../../core/engine/engine.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
-import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import { bytesReply } from "../command/command-reply.ts";
+import { decodeOwatchReply } from "../command/reply/job/owatch.generated.ts";
 import { type Outcome, outcomeOf } from "../command/result-outcome.ts";
 import { decodePayload } from "../payload/json-codec.ts";
 import { parseEntry, publicName } from "../steps/journal/journal.ts";
@@ -42,15 +43,15 @@ export class WatchedJob {
 
   /** Applies the reply of `OWATCH`. The first reports the job's state before its output, and later ones after it. */
   applyRead(reply: Reply): WatchEvent[] {
-    const [state, , notices, progress, steps = [], generation, from, length, page = []] = listOf(reply);
-    const outcome = outcomeOf(reply);
-    const entries = listOf(page);
+    const read = decodeOwatchReply(reply);
+    const { state, notices, progress, steps, generation, from, length, page: entries } = read;
+    const outcome = outcomeOf(read);
     const isFirst = this.#notices < 0;
     const applyState = (): void => {
-      this.#setSteps(listOf(steps).flatMap((step) => bytesReply(step).split("\0")));
-      if (typeof progress === "string") this.#setProgress(progress);
+      this.#setSteps(steps.flatMap((step) => step.split("\0")));
+      if (progress !== undefined) this.#setProgress(progress);
       if (outcome === undefined) this.#setState(state as WatchedState);
-      this.#notices = numberReply(notices);
+      this.#notices = notices;
     };
     if (isFirst) {
       if (outcome?.kind !== "absent")
@@ -60,15 +61,15 @@ export class WatchedJob {
     const known = this.#position;
     const overlaps =
       known.checksum !== undefined && generation === known.generation && from === known.length - 1 && length !== 0;
-    if (overlaps && known.checksum !== checksumOf(bytesReply(entries[0] ?? ""))) {
+    if (overlaps && known.checksum !== checksumOf(entries[0] ?? "")) {
       this.#moveTo({ generation: "", length: 0 });
       this.isBehind = true;
       return this.#events.splice(0);
     }
-    if (!overlaps && (entries.length > 0 || (numberReply(length) === 0 && !this.#keepsChunks(outcome))))
-      this.#moveTo({ generation: bytesReply(generation), length: numberReply(from) });
-    for (const entry of overlaps ? entries.slice(1) : entries) this.#addEntry(bytesReply(entry));
-    this.isBehind = numberReply(from) + entries.length < numberReply(length);
+    if (!overlaps && (entries.length > 0 || (length === 0 && !this.#keepsChunks(outcome))))
+      this.#moveTo({ generation: generation, length: from });
+    for (const entry of overlaps ? entries.slice(1) : entries) this.#addEntry(entry);
+    this.isBehind = from + entries.length < length;
     if (!this.isBehind && !isFirst) applyState();
     if (!this.isBehind && outcome !== undefined) this.#end(outcome);
     return this.#events.splice(0);

@@ -2,7 +2,8 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
-import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import { bytesReply, listOf } from "../command/command-reply.ts";
+import { decodePstatusReply } from "../command/reply/limiter/pstatus.generated.ts";
 import { limiterKeys, lineOf } from "../permits/limiter-keys.ts";
 import type { LimiterHost } from "./limiter-host.ts";
 
@@ -43,14 +44,11 @@ export async function readLimiterStatus(
   rates: readonly Bytes[] = [],
 ): Promise<LimiterStatus> {
   const keys = limiterKeys(lineOf(name, key));
-  const reply = listOf(await engine.act("PSTATUS", keys, rates));
-  const [held = 0, inPlace = 0, pausedMs = 0] = reply.slice(0, 3).map(numberReply);
-  const pairs = listOf(reply[4] ?? null);
-  const queues = pairs
-    .flatMap((queue, at) =>
-      at % 2 === 0 ? { name: textOf(bytesReply(queue)), waiting: numberReply(pairs[at + 1]) } : [],
-    )
-    .filter(({ waiting }) => waiting > 0);
+  const reply = decodePstatusReply(await engine.act("PSTATUS", keys, rates));
+  const { held, inPlace, pausedMs, remaining } = reply;
+  const queues = reply.queues.flatMap(({ name: queue, waiting }) =>
+    waiting > 0 ? { name: textOf(queue), waiting } : [],
+  );
   // Expired permits sort first.
   const last = ["ZRANGE", keys[0] ?? "", String(-Math.min(held, HOLDERS_MAX)), "-1"];
   const holders = (held === 0 ? [] : listOf(await engine.command(last))).flatMap((permit) => {
@@ -58,5 +56,5 @@ export async function readLimiterStatus(
     return jobId === undefined ? [] : { queue: queue.join(" "), jobId };
   });
   const waiting = queues.reduce((sum, queue) => sum + queue.waiting, inPlace);
-  return { held, holders, waiting, queues, pausedMs, remaining: listOf(reply[3] ?? null).map(numberReply) };
+  return { held, holders, waiting, queues, pausedMs, remaining };
 }

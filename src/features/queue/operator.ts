@@ -15,9 +15,11 @@ import { workersKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { keyPages } from "../command/key-pages.ts";
-import { OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
+import { OPERATOR_BUDGET_DEFAULT, obliterateObstacleOf } from "../command/operator-commands.ts";
 import { recallPrefetched } from "../command/prefetch-recall.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
+import { decodeObliterateReply } from "../command/reply/operator/obliterate.generated.ts";
+import { isForeignType } from "../doctor/inspector.ts";
 import { deliverSignals, flushSignals } from "../flow/flow-delivery.ts";
 import { FAIL_PARENTS } from "../flow/job-actions.ts";
 import { checkOptions } from "../search/missing-values.ts";
@@ -150,11 +152,12 @@ export class Operator {
   async #obliterateSlice(force: boolean): Promise<"ok" | "more" | "not_paused" | "active"> {
     try {
       const args = [force ? "force" : "", String(OPERATOR_BUDGET_DEFAULT), FAIL_PARENTS];
-      return (await this.#engine.act("OBLITERATE", [this.#keys.meta, this.#keys.base], args)) === 0 ? "ok" : "more";
+      return decodeObliterateReply(await this.#engine.act("OBLITERATE", [this.#keys.meta, this.#keys.base], args));
     } catch (error) {
-      if (isEchoMQError(error, "state")) return error.message.startsWith("EMQSTATE active") ? "active" : "not_paused";
+      const obstacle = obliterateObstacleOf(error);
+      if (obstacle !== undefined) return obstacle;
       // Keys of the wrong type are handled by unlinking, which ignores types.
-      if (force && isEchoMQError(error) && error.message.startsWith("WRONGTYPE ")) return "ok";
+      if (force && isForeignType(error)) return "ok";
       throw error;
     }
   }

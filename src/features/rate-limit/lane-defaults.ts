@@ -11,6 +11,7 @@ import { ringKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { refreshLaneIndex } from "../command/lane-index.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
+import { decodeGdefaultsReply } from "../command/reply/lane/gdefaults.generated.ts";
 
 /** The limits of every lane that has none of its own. */
 export interface LaneDefaults {
@@ -92,9 +93,11 @@ function countArgument(value: number | null | undefined, option: string): Bytes 
 
 /** Stores a change from {@link tenantArguments}, and releases the lanes that the earlier defaults held back. */
 export async function setTenantLimits(engine: Engine, keys: QueueKeys, args: readonly Bytes[]): Promise<void> {
-  const [full, cooling] = listOf(await engine.act("GDEFAULTS", [keys.meta, keys.base], args));
-  await review(engine, keys, "limits", numberReply(full));
-  await review(engine, keys, "rates", numberReply(cooling));
+  const { limitedLanes, rateLimitedLanes } = decodeGdefaultsReply(
+    await engine.act("GDEFAULTS", [keys.meta, keys.base], args),
+  );
+  await review(engine, keys, "limits", limitedLanes);
+  await review(engine, keys, "rates", rateLimitedLanes);
   // The queue's cap counts the jobs in lanes through the index.
   if (Number(args[MAX_WAITING]) > 0) await refreshLaneIndex(engine, keys);
 }

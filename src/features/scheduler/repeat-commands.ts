@@ -5,7 +5,7 @@
  * schedulers, which have job options and whose next occurrence the client computes.
  */
 
-import type { Engine } from "../../core/engine/engine.ts";
+import type { Engine, Reply } from "../../core/engine/engine.ts";
 import { assertName } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { storedInteger } from "../../protocol/stored-integer.ts";
@@ -14,8 +14,17 @@ import { cronKey, jobKey, repeatsKey, schedulerKey } from "../../transition/stor
 import { rethrowForQueue } from "../command/backlog-full.ts";
 import { type Data, dataBytes, decimal } from "../command/command-arguments.ts";
 import { actOrRejection } from "../command/command-call.ts";
-import { bytesReply, listOf, numberReply, unexpected } from "../command/command-reply.ts";
+import { numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
+import { decodeAdvanceReply } from "../command/reply/repeat/advance.generated.ts";
+import { type DueEntry, decodeDueReply } from "../command/reply/repeat/due.generated.ts";
+import { decodeFireReply } from "../command/reply/repeat/fire.generated.ts";
+import { decodeFirenowReply } from "../command/reply/repeat/firenow.generated.ts";
+import { decodeRepeatReply } from "../command/reply/repeat/repeat.generated.ts";
+import { decodeRpauseReply } from "../command/reply/repeat/rpause.generated.ts";
+import { decodeShowReply, type ShowScheduler } from "../command/reply/repeat/show.generated.ts";
+import { decodeSkipReply } from "../command/reply/repeat/skip.generated.ts";
+import { decodeUnrepeatReply } from "../command/reply/repeat/unrepeat.generated.ts";
 import { readServerNow } from "../command/server-clock.ts";
 
 /** The sorted set that stores a repeat. */
@@ -23,9 +32,6 @@ export type RepeatSet = "repeat" | "cron";
 
 /** The score of an ended schedule: a timestamp that is never reached. */
 export const ENDED_AT = Number.MAX_SAFE_INTEGER;
-
-/** Fields per entry in a `DUE` reply. */
-const ENTRY_PARTS = 10;
 
 /** Why occurrences were skipped. */
 export type SkipReason = "missed" | "dst" | "hand";
@@ -135,10 +141,8 @@ export class Repeats {
     const firstAt = (await readServerNow(this.#engine)) + (options.firstInMs ?? 0);
     const [every, template] = [decimal(options.everyMs, "everyMs"), dataBytes(options.template)];
     const args = ["create", every, template, decimal(firstAt, "firstInMs")];
-    return wordOf(await this.#act("REPEAT", this.#place(queue, name, "repeat"), args), {
-      1: "registered",
-      0: "exists",
-    });
+    const reply = await this.#act("REPEAT", this.#place(queue, name, "repeat"), args);
+    return decodeRepeatReply(reply) === "unchanged" ? "exists" : "registered";
   }
 
   /** Creates or updates a `cron` entry. */
@@ -152,13 +156,13 @@ export class Repeats {
       ...pairs,
     ];
     const reply = await this.#act("REPEAT", this.#place(queue, name, "cron"), args);
-    return wordOf(reply, { 1: "added", 2: "replaced", 0: "unchanged" });
+    return decodeRepeatReply(reply);
   }
 
   /** Removes a repeat but not its jobs. */
   async cancel(queue: string, name: string, set: RepeatSet = "repeat"): Promise<"cancelled" | "absent"> {
     const reply = await this.#act("UNREPEAT", this.#place(queue, name, set), []);
-    return wordOf(reply, { 1: "cancelled", 0: "absent" });
+    return decodeUnrepeatReply(reply);
   }
 
   /** Unconditionally sets a repeat's next occurrence to the server timestamp `nextAtMs`. */
@@ -171,7 +175,7 @@ export class Repeats {
     const { keys, name: bytes } = this.#place(queue, name, set);
     const args = [bytes, decimal(nextAtMs, "nextAtMs")];
     const reply = await this.#engine.act("ADVANCE", keys.slice(0, 2), args);
-    return wordOf(reply, { 1: "advanced", 0: "absent" });
+    return decodeAdvanceReply(reply);
   }
 
   /** Stores the suffix of a repeat's job IDs. Returns the one that it now has; `undefined` if the repeat is gone. */
@@ -221,7 +225,7 @@ export class Repeats {
     const { dueAtMs, rev, nextAtMs, skipped } = options;
     const args = [dueAtMs, rev, nextAtMs].map((number) => decimal(number, "nextAtMs"));
     const reply = await this.#act("SKIP", this.#place(queue, name, set), [...args, ...skippedArguments(skipped)]);
-    return wordOf(reply, { 1: "skipped", 0: "changed", "-1": "gone" });
+    return decodeSkipReply(reply);
   }
 
   /** Pauses a repeat, or with `resume` gives it its next occurrence back, or that one if its own has passed. */
@@ -233,7 +237,7 @@ export class Repeats {
   ): Promise<"done" | "changed" | "gone"> {
     const args = resume === undefined ? ["on", "0", "0"] : ["off", String(resume.rev), String(resume.nextAtMs)];
     const reply = await this.#act("RPAUSE", this.#place(queue, name, set), args);
-    return wordOf(reply, { 1: "done", 0: "changed", "-1": "gone" });
+    return decodeRpauseReply(reply);
   }
 
   /**
@@ -248,21 +252,15 @@ export class Repeats {
     const { base } = new QueueKeys(queue);
     const { limit = 100, offsets = { repeat: 0, cron: 0 } } = options;
     const args = [String(offsets.cron), String(offsets.repeat), decimal(limit, "limit")];
-    const reply = listOf(await this.#engine.act("DUE", [repeatsKey(base), cronKey(base), base], args));
-    const next = numberReply(reply[1]);
-    const parts = listOf(reply[2] ?? null).map(bytesReply);
-    const entries: DueRepeat[] = [];
-    for (let at = 0; at + ENTRY_PARTS <= parts.length; at += ENTRY_PARTS) {
-      entries.push(dueRepeat(parts.slice(at, at + ENTRY_PARTS)));
-    }
-    return { nowMs: numberReply(reply[0]), nextAtMs: next < 0 ? undefined : next, entries };
+    const reply = await this.#engine.act("DUE", [repeatsKey(base), cronKey(base), base], args);
+    const { now, nextAt, entries } = decodeDueReply(reply);
+    return { nowMs: now, nextAtMs: nextAt < 0 ? undefined : nextAt, entries: entries.map(dueRepeat) };
   }
 
   /** Reads up to 100 repeats atomically. Incomplete entries are `undefined`. */
   async show(queue: string, names: readonly Bytes[], set: RepeatSet = "cron"): Promise<(ShownRepeat | undefined)[]> {
     const { base } = new QueueKeys(queue);
-    const reply = listOf(await this.#engine.act("SHOW", [`${base}${set}`, base], names));
-    return reply.map((shown) => shownRepeat(listOf(shown).map(bytesReply)));
+    return decodeShowReply(await this.#engine.act("SHOW", [`${base}${set}`, base], names)).map(shownRepeat);
   }
 
   /** Counts the repeats in a set. */
@@ -280,10 +278,10 @@ export class Repeats {
     const call = { command, keys: [set, record, jobKey(base, args[0] ?? ""), base], args: [name, ...args] };
     const reply = await actOrRejection(this.#engine, call, ["kind"]);
     if (reply === "kind") return reply;
-    return wordOf(reply, { 1: "fired", 2: "overlapping", 3: "held", 0: "not_due", "-1": "gone" });
+    return command === "FIRE" ? decodeFireReply(reply) : decodeFirenowReply(reply);
   }
 
-  async #act(command: Verb, place: RepeatPlace, args: readonly Bytes[]): Promise<unknown> {
+  async #act(command: Verb, place: RepeatPlace, args: readonly Bytes[]): Promise<Reply> {
     return await this.#engine.act(command, place.keys, [place.name, ...args]);
   }
 
@@ -308,13 +306,12 @@ function skippedArguments({ count, slotAtMs, why }: Skipped): Bytes[] {
 }
 
 /** Parses a due entry, treating malformed numbers as absent. */
-function dueRepeat(parts: readonly Bytes[]): DueRepeat {
-  const [set, name = "", dueAt, every, rev, rule = "", policy = "", limit, until, fired] = parts;
+function dueRepeat({ set, name, dueAt, everyMs, rev, rule, policy, limit, until, fired }: DueEntry): DueRepeat {
   return {
     set: set === "repeat" ? "repeat" : "cron",
     name,
     dueAtMs: wholeOf(dueAt) ?? 0,
-    everyMs: wholeOf(every),
+    everyMs: wholeOf(everyMs),
     rev: wholeOf(rev) ?? 0,
     rule,
     policy,
@@ -324,22 +321,11 @@ function dueRepeat(parts: readonly Bytes[]): DueRepeat {
   };
 }
 
-function shownRepeat([score = "", ...parts]: readonly Bytes[]): ShownRepeat | undefined {
-  const record = new Map<string, Bytes>();
-  for (let at = 0; at + 1 < parts.length; at += 2) record.set(parts[at] ?? "", parts[at + 1] ?? "");
+function shownRepeat({ score, record }: ShowScheduler): ShownRepeat | undefined {
   return score === "" || !record.has("template") ? undefined : { nextAtMs: wholeOf(score) ?? 0, record };
 }
 
 /** Parses an integer; `undefined` if invalid. */
 export function wholeOf(text: Bytes | undefined): number | undefined {
   return text === undefined ? undefined : storedInteger(text);
-}
-
-function wordOf<const Words extends Readonly<Record<string, string>>>(
-  reply: unknown,
-  words: Words,
-): Words[keyof Words] {
-  const word = typeof reply === "number" ? words[String(reply) as keyof Words] : undefined;
-  if (word === undefined) throw unexpected(reply);
-  return word;
 }

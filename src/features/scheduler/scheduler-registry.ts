@@ -12,6 +12,21 @@ import { assertKnownOptions, assertName, assertWhole } from "../../core/support/
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import {
+  ADMIT_LETTER_COST,
+  ADMIT_LETTER_DEADLINE,
+  ADMIT_LETTER_DEDUP,
+  ADMIT_LETTER_DEDUP_MODE,
+  ADMIT_LETTER_DEDUP_TTL,
+  ADMIT_LETTER_DELAY,
+  ADMIT_LETTER_EXPIRE_IN,
+  ADMIT_LETTER_LANE,
+  ADMIT_LETTER_LANE_LIMIT,
+  ADMIT_LETTER_LIFO,
+  ADMIT_LETTER_MAX_WAIT,
+  ADMIT_LETTER_OPTS,
+  ADMIT_LETTER_PRIORITY,
+} from "../../transition/spec-names.generated.ts";
 import { readServerNow } from "../command/server-clock.ts";
 import { COLLISIONS_MAX, idCollision } from "../id/id-collision.ts";
 import type { JobAdder } from "../job/job-adder.ts";
@@ -92,19 +107,19 @@ const SINGLE: Readonly<Record<string, string>> = {
 
 /** Maps a plan's shape letters to `REPEAT` keywords. */
 const WORD_OF: Readonly<Record<string, string>> = {
-  p: "priority",
-  g: "group",
-  o: "opts",
-  i: "due_in",
-  d: "dedup",
-  m: "mode",
-  t: "dedup_ms",
-  w: "max_wait_ms",
-  l: "lane_limit",
-  x: "expire_ms",
-  c: "cost",
-  f: "lifo",
-  e: "deadline_ms",
+  [ADMIT_LETTER_PRIORITY]: "priority",
+  [ADMIT_LETTER_LANE]: "group",
+  [ADMIT_LETTER_OPTS]: "opts",
+  [ADMIT_LETTER_DELAY]: "due_in",
+  [ADMIT_LETTER_DEDUP]: "dedup",
+  [ADMIT_LETTER_DEDUP_MODE]: "mode",
+  [ADMIT_LETTER_DEDUP_TTL]: "dedup_ms",
+  [ADMIT_LETTER_MAX_WAIT]: "max_wait_ms",
+  [ADMIT_LETTER_LANE_LIMIT]: "lane_limit",
+  [ADMIT_LETTER_EXPIRE_IN]: "expire_ms",
+  [ADMIT_LETTER_COST]: "cost",
+  [ADMIT_LETTER_LIFO]: "lifo",
+  [ADMIT_LETTER_DEADLINE]: "deadline_ms",
 };
 
 /** The schedulers of one queue. */
@@ -290,7 +305,7 @@ function jobOptions(opts: SchedulerTemplate["opts"]): JobOptions | undefined {
 
 /** The lane for a scheduler's jobs, if any. `overlap: "queue"` uses a dedicated lane. */
 function laneOf(id: string, overlap: OverlapPolicy, { plan }: Draft): Bytes | undefined {
-  const at = plan.shape.indexOf("g");
+  const at = plan.shape.indexOf(ADMIT_LETTER_LANE);
   const lane = at < 0 ? undefined : plan.values[at];
   if (overlap !== "queue") return lane;
   if (lane !== undefined) {
@@ -306,8 +321,8 @@ function jobPairs({ nameBytes, plan }: Draft, lane: Bytes | undefined): Bytes[] 
   const letters = [...plan.shape];
   for (const [letter, word] of Object.entries(WORD_OF)) {
     const at = letters.indexOf(letter);
-    const value = letter === "g" ? lane : plan.values[at];
-    if (value !== undefined && (at >= 0 || letter === "g")) pairs.push(word, value);
+    const value = letter === ADMIT_LETTER_LANE ? lane : plan.values[at];
+    if (value !== undefined && (at >= 0 || letter === ADMIT_LETTER_LANE)) pairs.push(word, value);
   }
   return pairs;
 }

@@ -11,6 +11,7 @@ import { addStep, dedupStep, policyOf } from "./job-record.ts";
 import { fullIdOf, isShortened, rememberLongId, shortJobId } from "./long-ids.ts";
 import { jobIdOf, qualifiedNameOf, queueNameOf, refOf } from "./names.ts";
 import type { Outcome, QueueStore, Steps } from "./queue-store.ts";
+import { verdictOf } from "./queue-store.ts";
 
 export interface Addition {
   /** The EchoMQ queue. */
@@ -120,19 +121,21 @@ async function removeObstacle({ store, outcome: [verdict, , id = ""], add }: Ent
 /** Returns whether anything was added again. */
 async function retryBlocked(entries: readonly Entry[]): Promise<boolean> {
   for (let round = 0; round < RETRIES_MAX; round++) {
-    const blocked = entries.filter(({ outcome }) => outcome[0] === "collision" || outcome[0] === "other_parent");
+    const blocked = entries.filter(
+      ({ outcome }) => verdictOf(outcome) === "collision" || verdictOf(outcome) === "other_parent",
+    );
     if (blocked.length === 0) return round > 0;
     const cleared = await Promise.all(blocked.map(removeObstacle));
     if (!cleared.includes(true)) return round > 0;
     await write(
-      entries.filter((entry) => cleared[blocked.indexOf(entry)] || entry.outcome[0] === "no_parent"),
+      entries.filter((entry) => cleared[blocked.indexOf(entry)] || verdictOf(entry.outcome) === "no_parent"),
       false,
     );
   }
   throw noFreeId();
 }
 
-const hasFailed = ({ outcome }: Entry) => outcome[0] === "no_parent" || outcome[0] === "other_parent";
+const hasFailed = ({ outcome }: Entry) => verdictOf(outcome) === "no_parent" || verdictOf(outcome) === "other_parent";
 
 async function link(entries: readonly Entry[]): Promise<void> {
   const expects = entries.map(async (entry) => {
@@ -166,7 +169,7 @@ async function writeWaves(entries: readonly Entry[]): Promise<AddResult[]> {
   for (const entry of entries) {
     const { store, outcome, job, jobId } = entry;
     const result = hasFailed(entry)
-      ? jobError(outcome[0], { command: "addJob", parentKey: job.parentKey })
+      ? jobError(verdictOf(outcome), { command: "addJob", parentKey: job.parentKey })
       : addedId(store, outcome, jobId);
     results.push(result instanceof Promise ? await result : result);
   }
@@ -203,7 +206,7 @@ export function addAlone(store: QueueStore, job: JobJson, jobId: string | undefi
     rememberLongIds(store, job, jobId);
     for (let round = 0; round < RETRIES_MAX; round++) {
       const outcome = await store.session.withIds(1, put);
-      if (outcome[0] !== "collision") return await addedId(store, outcome, jobId);
+      if (verdictOf(outcome) !== "collision") return await addedId(store, outcome, jobId);
     }
     throw noFreeId();
   });

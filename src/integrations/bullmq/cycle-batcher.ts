@@ -4,6 +4,7 @@
  */
 
 import type { JobJson, WorkerOptions } from "bullmq";
+import { type CycleJob, decodeCycleReply } from "../../features/command/reply/job/cycle.generated.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import type { HeldJobs } from "./held-jobs.ts";
 import { jobJsonOf } from "./job-record.ts";
@@ -33,14 +34,10 @@ interface Waiter {
   readonly reject: (error: unknown) => void;
 }
 
-type ClaimedJob = [id: Bytes, ref: Bytes, payload: Bytes, name: Bytes, opts: Bytes, more: Bytes[] | ""];
-type CycleReply = [signalled: number, verdicts: string[], jobs: (Bytes | Bytes[])[], limitedMs: number, nextAt: number];
-
 /** Positions in a `done` or `fail` step. */
 export const FINISH_REF = 1;
 export const FINISH_TOKEN = 2;
 
-const CLAIMED_JOB_WIDTH = 6;
 const REQUESTS_MAX = 128;
 const REQUESTS_MIN = 8;
 const CALLS_IN_FLIGHT = 3;
@@ -139,7 +136,7 @@ export class CycleBatcher {
     const { session, keys } = this.#store;
     let now = 0;
     let isResent = false;
-    const [signalled, verdicts, jobs, limitedMs, nextAt] = (await session.call(async (mayHaveRun) => {
+    const reply = await session.call(async (mayHaveRun) => {
       if (mayHaveRun) {
         isResent = true;
         const tokens = new Set(waiters.map(({ request }) => request.token));
@@ -148,21 +145,23 @@ export class CycleBatcher {
       }
       now = session.now();
       return await session.engine.act("CYCLE", keys, this.#argsOf(waiters, now));
-    })) as CycleReply;
+    });
+    const { hasSignalled, verdicts, jobs, limitedMs, nextAt } = decodeCycleReply(reply);
     const finishedEarlier = isResent ? await this.#finishedEarlier(waiters, verdicts) : undefined;
     if (waiters.length >= REQUESTS_MIN || this.#turn !== undefined) await this.#takeTurn();
-    if (signalled === 1 || isResent) await this.#store.deliverSignals();
+    if (hasSignalled || isResent) await this.#store.deliverSignals();
     const startedAt = session.now();
     let [finished, at] = [0, 0];
     for (const { request, resolve } of waiters) {
       const verdict = request.finish === undefined ? "ok" : (verdicts[finished++] ?? "");
+      const claimed = jobs[at];
       if (finishedEarlier?.has(request)) resolve({ verdict: "ok", next: undefined, now });
       else if (verdict !== "ok" || request.token === undefined) resolve({ verdict, next: undefined, now });
-      else if (at === jobs.length) resolve({ verdict, next: [null, 0, limitedMs, limitedMs > 0 ? 0 : nextAt], now });
+      else if (claimed === undefined) resolve({ verdict, next: [null, 0, limitedMs, limitedMs > 0 ? 0 : nextAt], now });
       else {
-        const job = this.#jobOf(jobs.slice(at, at + CLAIMED_JOB_WIDTH) as ClaimedJob, now);
-        this.#held.hold(jobs[at] as Bytes, job, request.token, startedAt);
-        at += CLAIMED_JOB_WIDTH;
+        const job = this.#jobOf(claimed, now);
+        this.#held.hold(claimed.id, job, request.token, startedAt);
+        at += 1;
         resolve({ verdict, next: [job, job.id, 0, 0], now });
       }
     }
@@ -178,10 +177,10 @@ export class CycleBatcher {
     return new Set(requests.filter((_, at) => results[at]));
   }
 
-  #jobOf([id, alias, payload, name, opts, more]: ClaimedJob, now: number): JobJson {
+  #jobOf({ id, alias, payload, name, opts, more }: CycleJob, now: number): JobJson {
     this.#store.session.knownIds.note(alias, id);
     const claimed = { id, alias, payload, name, opts, state: "active", attempts: "1" };
-    const job = jobJsonOf(more === "" ? claimed : { ...claimed, ...recordOf(more) }, this.#store.name);
+    const job = jobJsonOf(typeof more === "string" ? claimed : { ...claimed, ...recordOf(more) }, this.#store.name);
     job.processedOn = now;
     if (this.#opts.name) job.processedBy = this.#opts.name;
     return job;

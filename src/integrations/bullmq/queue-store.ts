@@ -1,6 +1,8 @@
 /** Sends the commands of one queue. Groups of steps from the same tick share one `PUT` or `EDIT`. */
 
 import type { Reply } from "../../core/engine/engine.ts";
+import { decodeEditReply } from "../../features/command/reply/job/edit.generated.ts";
+import { decodePutReply } from "../../features/command/reply/job/put.generated.ts";
 import { outboxEntry } from "../../features/flow/outbox-entry.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { assertQueueName, baseKey } from "../../protocol/key.ts";
@@ -12,6 +14,11 @@ export type Steps = readonly Bytes[];
 
 /** `ok` or the failed condition, then the values that the steps returned. */
 export type Outcome = readonly [verdict: string, ...values: Bytes[]];
+
+/** Returns `ok`, or the condition that failed. */
+export function verdictOf([verdict]: Outcome): string {
+  return verdict;
+}
 
 /** A job's EchoMQ ID and the fields of its hash. */
 export type StoredJob = { readonly id: string } & {
@@ -216,11 +223,9 @@ export class QueueStore {
 
   async #send(command: Call["command"], args: readonly Bytes[]): Promise<Replies> {
     const { session, keys } = this;
-    const [signalled, outcomes] = (await session.call(() => session.engine.act(command, keys, args))) as [
-      number,
-      Replies,
-    ];
-    if (signalled === 1) await this.deliverSignals();
-    return outcomes;
+    const reply = await session.call(() => session.engine.act(command, keys, args));
+    const { hasSignalled, groups } = command === "PUT" ? decodePutReply(reply) : decodeEditReply(reply);
+    if (hasSignalled) await this.deliverSignals();
+    return groups as unknown as Replies;
   }
 }

@@ -211,7 +211,8 @@ export class QueueReader {
         this.#engine.command(["TIME"]),
         this.#send("XPENDING", suffix, group, start, "+", String(VALUES_OF_SLICE)),
       ]);
-      const nowMs = Math.floor(numberReply(listOf(time)[0]) * 1000 + numberReply(listOf(time)[1]) / 1000);
+      const [seconds, microseconds] = listOf(time);
+      const nowMs = Math.floor(numberReply(seconds) * 1000 + numberReply(microseconds) / 1000);
       const given = listOf(reply).map((entry) => {
         const [id = "", consumer = "", idleMs = "0", count = "1"] = flatBytes(entry);
         return [group, consumer, id, String(nowMs - Number(idleMs)), count];

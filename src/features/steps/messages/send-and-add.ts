@@ -7,6 +7,12 @@ import { assertKnownOptions, assertName } from "../../../core/support/option-che
 import { bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
+import {
+  ADMIT_LETTER_ALIAS,
+  ADMIT_LETTER_DEDUP,
+  ADMIT_LETTER_DEDUP_TTL,
+  ADMIT_LETTER_LANE,
+} from "../../../transition/spec-names.generated.ts";
 import { type AdmitBytesRow, admitArguments } from "../../command/admit-rows.ts";
 import { backlogFull } from "../../command/backlog-full.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
@@ -66,7 +72,7 @@ export async function sendAndAdd(target: AddTarget, job: AdmitBytesRow, message:
   for (let collisions = 1; ; collisions++) {
     const reply = await engine.act("SSTART", [base, pending], [...head, ...admitArguments([row])]);
     if (reply === "queue_full") throw backlogFull(queue, undefined);
-    if (reply === "lane_full") throw backlogFull(queue, textOf(row.values[row.shape.indexOf("g")] ?? ""));
+    if (reply === "lane_full") throw backlogFull(queue, textOf(row.values[row.shape.indexOf(ADMIT_LETTER_LANE)] ?? ""));
     if (reply !== "id_taken") return reply === "duplicate" ? reply : "sent";
     if (collisions > COLLISIONS_MAX) throw idCollision(row.id);
     row = { ...row, id: await adder.generateId(collisions) };
@@ -76,6 +82,7 @@ export async function sendAndAdd(target: AddTarget, job: AdmitBytesRow, message:
 /** `SSTART` takes the receipt as the job's deduplication ID and its duration, which precede the alias. */
 function withReceipt(job: AdmitBytesRow, { receipt }: SentMessage): AdmitBytesRow {
   if (receipt === undefined) return job;
-  const values = job.values.toSpliced(job.shape.indexOf("j"), 0, ...receipt);
-  return { ...job, shape: job.shape.replace("j", "dtj"), values };
+  const values = job.values.toSpliced(job.shape.indexOf(ADMIT_LETTER_ALIAS), 0, ...receipt);
+  const letters = ADMIT_LETTER_DEDUP + ADMIT_LETTER_DEDUP_TTL + ADMIT_LETTER_ALIAS;
+  return { ...job, shape: job.shape.replace(ADMIT_LETTER_ALIAS, letters), values };
 }

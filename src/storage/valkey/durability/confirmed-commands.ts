@@ -3,6 +3,7 @@
 import type { Reply } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
+import { RESULT_ITEM_OUTCOME } from "../../../transition/spec-names.generated.ts";
 import type { Durability } from "./requirement.ts";
 
 /** Commands that store new work for a caller. */
@@ -55,8 +56,8 @@ export type ReplyTest = (reply: Reply) => boolean;
 
 const EVERY_REPLY: ReplyTest = () => true;
 
-/** `RESULT` replies with a state, an outcome letter and a value. The letter is empty for an unfinished job. */
-const hasOutcome: ReplyTest = (reply) => Array.isArray(reply) && reply[1] !== "";
+/** The outcome in the reply of `RESULT` is empty for an unfinished job. */
+const hasOutcome: ReplyTest = (reply) => Array.isArray(reply) && reply[RESULT_ITEM_OUTCOME] !== "";
 
 /** Returns which replies to a command must wait; `undefined` if none. `key` is its first key. */
 export function confirmedReplies({ claims }: Durability, command: string, key: Bytes): ReplyTest | undefined {

@@ -73,8 +73,9 @@ class SessionReader implements ReplyListener {
   }
 
   onReply(reply: Reply): void {
-    if (this.#isSubscriber && Array.isArray(reply) && reply[0] === "message") {
-      return this.#onMessage(reply[1] as Bytes, reply[2] as Bytes);
+    if (this.#isSubscriber && Array.isArray(reply)) {
+      const [kind, channel, message] = reply as readonly Reply[];
+      if (kind === "message") return this.#onMessage(channel as Bytes, message as Bytes);
     }
     const command = this.#client.commandQueue.shift()?.command;
     if (command === undefined) throw new Error("the server sent a reply without a request");
