@@ -11,9 +11,11 @@ import type { Mismatch } from "../job/blocked-state.ts";
 import type { QueueCore } from "../queue/queue.ts";
 import { CONTEXT, type QueueContext } from "../queue/queue-context.ts";
 import type { PayloadMap } from "../queue/queue-options.ts";
+import type { RunSlot } from "../steps/step-host.ts";
 import { HandlerTable } from "../worker/handler/handler-table.ts";
 import type { Handler, Handlers } from "../worker/worker-events.ts";
 import { type WorkerOptions, workerSettings } from "../worker/worker-options.ts";
+import { ParallelReplays } from "./parallel-replays.ts";
 import { readUnfinishedWorkflow, replayJob } from "./replay-job.ts";
 
 /** How many mismatches a report lists, and how many jobs are replayed at once. */
@@ -24,7 +26,7 @@ const TIMEOUT_MS_DEFAULT = 30_000;
 
 /** Options of {@link checkReplay}. Pass the worker's `schemas` and `queues` if it has any. The codec is the queue's. */
 export interface CheckReplayOptions extends Pick<WorkerOptions, "schemas" | "queues"> {
-  /** How long one job's replay may take. Default: 30 seconds. */
+  /** How long a replay may take from one step to the next. Default: 30 seconds. */
   readonly timeout?: Duration | undefined;
 }
 
@@ -75,19 +77,21 @@ export async function checkReplay<Payloads extends PayloadMap<Payloads>>(
   const blocked: ReplayMismatch[] = [];
   const counts = new Map<string, ReplayReport["versions"][number]>();
   const unhandledNames = new Set<string>();
+  const replays = new ParallelReplays();
   let [checked, blockedCount] = [0, 0];
-  const check = async (id: string): Promise<void> => {
+  const check = async (id: string, slot: RunSlot): Promise<void> => {
     const job = await readUnfinishedWorkflow(source, id);
     if (job === undefined) return;
     const name = job.name || NAME_DEFAULT;
     if (!source.handlers.has(name)) return void unhandledNames.add(name);
-    const { version, mismatch } = await replayJob(source, job);
+    const { version, mismatch } = await replayJob(source, job, slot);
     const key = `${version} ${name}`;
     checked += 1;
     counts.set(key, { name, version, count: (counts.get(key)?.count ?? 0) + 1 });
     if (mismatch !== undefined && ++blockedCount <= LISTED_MAX) blocked.push({ id, name, version, ...mismatch });
   };
-  for await (const ids of jobIds(context)) await Promise.all(ids.map(check));
+  for await (const ids of jobIds(context)) await Promise.all(ids.map((id) => replays.start((slot) => check(id, slot))));
+  await replays.finish();
   const versions = [...counts.values()].sort((a, b) => a.name.localeCompare(b.name) || a.version - b.version);
   return { checked, blockedCount, blocked, versions, unhandledNames: [...unhandledNames].sort() };
 }

@@ -69,7 +69,7 @@ export function readOnlyContextParts(
 export function readOnlyStepHost(
   source: ReplaySource,
   stored: StoredJournal,
-  onBlock: (mismatch: Mismatch) => void,
+  { onBlock, onProgress }: { readonly onBlock: (mismatch: Mismatch) => void; readonly onProgress: () => void },
 ): StepHost {
   const { attempts, stopGraceMs, resultBytesMax } = source.settings;
   // This mark would make a mismatch wait a minute for the handler.
@@ -89,7 +89,7 @@ export function readOnlyStepHost(
     saveOnCrash: ignore,
     noteUse: ignore,
     noteEmptied: ignore,
-    extendTimeout: ignore,
+    extendTimeout: onProgress,
     noteFunction: ignore,
     poll: unreachable,
     chargeRetry: unreachable,

@@ -1,8 +1,9 @@
 /** Replays one stored workflow with the real step engine, on hosts that write nothing. */
 
 import { runInCleanContext } from "../../core/engine/context-ports.ts";
+import type { Timer } from "../../core/engine/ports.ts";
 import { NAME_DEFAULT } from "../../core/support/defaults.ts";
-import { isEchoMQError } from "../../protocol/errors.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { TurnJob } from "../command/turn-call.ts";
 import { isUnfinished, readFields } from "../flow/job-place.ts";
 import type { Mismatch } from "../job/blocked-state.ts";
@@ -15,12 +16,21 @@ import { StepCommands, type StoredJournal } from "../steps/journal/step-commands
 import { applyOperatorChanges } from "../steps/operator/operator-changes.ts";
 import { hasStartedStep } from "../steps/operator/suspended-jobs.ts";
 import { StepRun } from "../steps/replay/step-run.ts";
+import type { RunSlot } from "../steps/step-host.ts";
 import { errorMismatch } from "../steps/versions/mismatch.ts";
 import { Attempt } from "../worker/attempt.ts";
 import { JobContext } from "../worker/handler/context.ts";
-import { withinTimeout } from "../worker/handler/within-timeout.ts";
 import { WorkerJob } from "../worker/handler/worker-job.ts";
 import { type ReplaySource, readOnlyContextParts, readOnlyJobAccess, readOnlyStepHost } from "./read-only-hosts.ts";
+
+/** One job's replay. */
+interface Replay {
+  readonly claimed: TurnJob;
+  readonly stored: StoredJournal;
+  readonly slot: RunSlot;
+  /** Restarts the check's timeout, which limits each pause between two steps. */
+  readonly onProgress: () => void;
+}
 
 /** Returns a job as its next claim would, or `undefined` unless it is an unfinished workflow. */
 export async function readUnfinishedWorkflow(
@@ -49,6 +59,7 @@ export async function readUnfinishedWorkflow(
 export async function replayJob(
   source: ReplaySource,
   claimed: TurnJob,
+  slot: RunSlot,
 ): Promise<{ version: number; mismatch?: Mismatch | undefined }> {
   const { engine, queue: queueName, settings } = source;
   let stored: StoredJournal | "gone";
@@ -61,14 +72,29 @@ export async function replayJob(
   if (stored === "gone") return { version: 0 };
   applyOperatorChanges(stored.journal);
   const version = counterOf(stored.journal, FIELD.startedOn);
-  const replaying = runInCleanContext(() => replay(source, claimed, stored));
-  const mismatch = await withinTimeout(engine.ports.clock, replaying, settings.timeoutMs, "The replay").catch(
-    errorMismatch,
-  );
+  const { clock } = engine.ports;
+  let timer: Timer | undefined;
+  let hasEnded = false;
+  const mismatch = await new Promise<Mismatch | undefined>((resolve, reject) => {
+    const { timeoutMs } = settings;
+    const timeOut = () =>
+      reject(new EchoMQError("job_timeout", `The replay took longer than ${timeoutMs} ms for one step`));
+    const onProgress = (): void => {
+      timer?.cancel();
+      timer = timeoutMs > 0 && !hasEnded ? clock.after(timeoutMs, timeOut) : undefined;
+    };
+    onProgress();
+    runInCleanContext(() => replay(source, { claimed, stored, slot, onProgress })).then(resolve, reject);
+  }).catch(errorMismatch);
+  hasEnded = true;
+  timer?.cancel();
   return { version, mismatch };
 }
 
-async function replay(source: ReplaySource, claimed: TurnJob, stored: StoredJournal): Promise<Mismatch | undefined> {
+async function replay(
+  source: ReplaySource,
+  { claimed, stored, slot, onProgress }: Replay,
+): Promise<Mismatch | undefined> {
   const { engine, settings, handlers } = source;
   const decoded = await settings.codec.decode(claimed.bytes, settings.resultBytesMax);
   const schema = settings.schemas?.[claimed.name || NAME_DEFAULT];
@@ -83,7 +109,8 @@ async function replay(source: ReplaySource, claimed: TurnJob, stored: StoredJour
           ...hooks,
           id: claimed.id,
           ports: engine.ports,
-          host: readOnlyStepHost(source, stored, resolve),
+          host: readOnlyStepHost(source, stored, { onBlock: resolve, onProgress }),
+          slot,
           purpose: "check",
           beginStep: undefined,
           onExit: (ending) => resolve("error" in ending ? errorMismatch(ending.error) : undefined),

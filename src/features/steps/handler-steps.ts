@@ -41,6 +41,10 @@ export function handlerSteps(access: StepAccess, bound?: Scope): Step {
     });
   return {
     version: (current) => guarded((run) => run.declareVersion(current)),
+    has(name) {
+      assertName(name, "step name", { mayBeEmpty: false });
+      return access.run().has(name);
+    },
     run: (name, work, options) =>
       named(name, (run, scope) => run.call(name, runRequest(work, options as never), scope)),
     sleep: (name, until) => named(name, (run, scope) => run.call(name, sleepRequest(until), scope)),

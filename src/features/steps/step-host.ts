@@ -33,6 +33,14 @@ export interface Death {
   readonly cleanUp: "done" | "failed" | undefined;
 }
 
+/** A run's share of its worker's `concurrency`. The job stays active, and keeps its lease, with or without it. */
+export interface RunSlot {
+  /** Lets another job have the slot. Returns false, and keeps it, if too many runs are already without one. */
+  leave(journalBytes: number): boolean;
+  /** Resolves when the run has a slot again. It comes before the jobs that have not started. */
+  retake(): Promise<void>;
+}
+
 /** One attempt's access to its job. */
 export interface StepHost {
   open(): Promise<OpenedJournal>;

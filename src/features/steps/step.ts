@@ -95,6 +95,16 @@ export interface Step {
    */
   version(current: number): Promise<number>;
   /**
+   * Whether the job has stored this step, in any state. Use it to repair a release that added, removed or renamed a
+   * step without a check of the version. The answer can differ between runs, so it may guard only that step, or the one
+   * that it replaced.
+   *
+   * @throws EchoMQError `invalid_step` unless `step.version` has returned.
+   * @example
+   * if (version >= 2 || step.has("fraud")) await step.run("fraud", check);
+   */
+  has(name: string): boolean;
+  /**
    * Runs a function until it succeeds, stores its result and returns it as the codec decodes it.
    *
    * @throws EchoMQError `step_failed` once the step has used its attempts. `cause` is a copy of the last error.

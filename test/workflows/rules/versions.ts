@@ -6,6 +6,7 @@
  */
 
 import {
+  type Execution,
   errorIn,
   type Facts,
   isLeaf,
@@ -141,12 +142,45 @@ export const unmatchedCleanUpsAreJustified: Rule = function* (facts) {
 export const closingWorkersStartNothing: Rule = function* (facts) {
   if (!facts.history.hasExactTiming) return;
   for (const { worker, at } of facts.inRound("closing")) {
-    for (const { run, ...begun } of facts.steps.flatMap(({ executions }) => executions)) {
-      const isLate = run.worker === worker && begun.at > at + facts.slackMs && begun.n <= (run.end ?? begun).n;
-      if (isLate && run.declared > 0) yield `${worker} began ${begun.execution} while it was closing`;
+    for (const step of facts.steps) {
+      for (const begun of step.executions.filter(({ run }) => run.worker === worker && run.declared > 0)) {
+        const isLate = begun.at > at + facts.slackMs && begun.n <= (begun.run.end ?? begun).n;
+        if (isLate && !isInOpenRace(facts, step, begun)) yield `${worker} began ${begun.execution} while it was closing`;
+      }
     }
   }
 };
+
+/** V9 and S15. A branch that had to wait for another's function could lose only because its worker was closing. */
+export const closingWorkersLetRacesGoOn: Rule = function* (facts) {
+  if (!facts.isSteady) return;
+  for (const step of facts.steps.filter(({ node, place }) => node.kind === "run" && place.races.length > 0)) {
+    const [ask] = step.asks;
+    if (ask === undefined || ask.n < facts.round.n || mayBeCancelled(facts, step.job)) continue;
+    const { run, at } = ask;
+    const dueAt = at + facts.slackMs;
+    const isClosing = facts.inRound("closing").some(({ worker, n }) => worker === run.worker && n < ask.n);
+    const isBusy = step.job.allSteps
+      .flatMap(({ executions }) => executions)
+      .some((other) => other.run === run && other.at <= at && (other.finish?.at ?? 0) > dueAt && !other.finish?.abort);
+    const hasGoneOn = [...step.executions, ...step.gots, ...(run.end ? [run.end] : [])].some((each) => each.at <= dueAt);
+    if (isClosing && isBusy && !hasGoneOn) yield `${run.worker} held ${nameOf(step)} back in a race`;
+  }
+};
+
+/** V9: whether a function began beside another of its run, while a race that it may be a part of had no winner. */
+function isInOpenRace(facts: Facts, { job, generation, place }: Step, begun: Execution): boolean {
+  const since = begun.at - facts.slackMs;
+  const isRunning = (other: Execution) =>
+    other !== begun && other.run === begun.run && other.n < begun.n && (other.finish?.at ?? since) >= since;
+  const isUndecided = ({ name }: { name: string }) =>
+    !job.find(name, generation)!.gots.some((got) => got.run === begun.run && got.at < since);
+  return job.allSteps.some(
+    (other) =>
+      [...other.executions, ...other.undos].some(isRunning) &&
+      (place.races.some(isUndecided) || place.isInPromiseRace || other.place.isInPromiseRace),
+  );
+}
 
 /** V4: whether an injected fault has failed the replay. In real time, a busy machine can also make it time out. */
 function isFaultOnLastAttempt(facts: Facts, { reason, text, ends, n }: Seen<"blocked">): boolean {

@@ -19,12 +19,9 @@ import { mayReopenCaught, NEXT_RETRY, reopenCaught } from "../operator/retry-cha
 import type { RunParts } from "../replay/run-parts.ts";
 import { failureText, finalStepError, findError, interruptedFailure, isInterruption } from "../step-errors.ts";
 import { block, unblock } from "../versions/blocking.ts";
-import { isBehind, mismatchOf } from "../versions/mismatch.ts";
+import { isBehind, mayCatchUp, mismatchOf } from "../versions/mismatch.ts";
 import { MISSED_PLACE, problemMarks } from "./clean-up-problems.ts";
-import { enterPhase, isQuiet, replayLimitMs, runAgain } from "./run-phases.ts";
-
-/** How much longer a replay that collects undos gets once it waits at a step, for its parallel branches. */
-const BRANCHES_MS = 1000;
+import { BRANCHES_MS, enterPhase, isQuiet, replayLimitMs, restartTimeout, runAgain } from "./run-phases.ts";
 
 /** How many failures `lastError` names. */
 const FAILURES_LISTED = 3;
@@ -125,12 +122,15 @@ async function collectUndos(run: RunParts, handlerEnding: () => Ending | undefin
   const isComplete = () => !position.lacksUndo && position.outcomesLeft <= spare;
   const isOver = () => isComplete() || (handlerEnding() !== undefined && isQuiet(run));
   const limitMs = replayLimitMs(opened);
-  host.extendTimeout(limitMs + BRANCHES_MS);
-  const isInTime = await conditions.until(() => isOver() || (isQuiet(run) && run.open.hasHeld), limitMs);
-  if (isInTime) await conditions.until(isOver, BRANCHES_MS);
-  if (isInTime && position.lacksUndo && position.hasSlowBranch) {
-    host.extendTimeout(limitMs);
-    await conditions.until(() => !position.lacksUndo, limitMs);
+  restartTimeout(run);
+  const isInTime = await conditions.untilReplayed(() => isOver() || (isQuiet(run) && run.open.hasHeld), limitMs);
+  if (isInTime) await conditions.untilReplayed(isOver, BRANCHES_MS);
+  // One branch is held at a step, and an undo is still missing. If the journal shows that another branch may be in an
+  // await of its own, that branch gets the full time, because the undo would otherwise count as failed.
+  const maySucceed = position.hasSlowBranch || position.hasPauseAhead || (isBehind(run.state) && mayCatchUp(run));
+  if (isInTime && position.lacksUndo && maySucceed) {
+    restartTimeout(run);
+    await conditions.untilReplayed(() => !position.lacksUndo, limitMs);
   }
   host.saveOnCrash(FIELD.collectingCrashed, undefined);
   return isInTime;

@@ -12,6 +12,9 @@ import { isBehind } from "../versions/mismatch.ts";
 /** How long a replay may take to declare the undos, and clean-up code may take between steps, without a job timeout. */
 export const CLEAN_UP_MS_DEFAULT = 60_000;
 
+/** How much longer a replay that collects undos gets once it waits at a step, for its parallel branches. */
+export const BRANCHES_MS = 1000;
+
 /** How long a handler that has failed waits for a parallel branch's call other than a step. */
 const SIDE_CALL_MS_MAX = 5000;
 
@@ -43,9 +46,15 @@ export async function enterPhase(run: RunParts, phase: "ending" | "undoing"): Pr
   }
 }
 
-/** How long a dry run, or a replay that collects undos, waits for the handler. */
+/** How long a dry run, or a replay that collects undos, waits for the handler in one pause. */
 export function replayLimitMs({ timeoutMs }: OpenedJournal): number {
   return timeoutMs || CLEAN_UP_MS_DEFAULT;
+}
+
+/** Gives the handler the full time for its next pause. A dry run, whose phase is `stopped`, sets its own limits. */
+export function restartTimeout({ state, host, tasks, opened }: RunParts): void {
+  if (state.phase === "collecting") host.extendTimeout(replayLimitMs(opened) + BRANCHES_MS);
+  else if (state.phase !== "stopped") tasks.extendTimeout();
 }
 
 /** Stores groups of changes, and requeues the job without using an attempt. */

@@ -22,7 +22,8 @@ export async function runRollback(run: StepRun, name: string, scope: Scope): Pro
     const covered = [...journal.entries].flatMap(([step, { order = end }]) => (order < end ? [step] : []));
     const isUncalled = (step: string) => state.position.uncalled.has(step) && owesUndo(journal, step);
     // A parallel branch that awaits something other than a step may have yet to declare its undo.
-    if (covered.some(isUncalled)) await conditions.until(() => !covered.some(isUncalled), CLEAN_UP_MS_DEFAULT / 2);
+    if (covered.some(isUncalled))
+      await conditions.untilReplayed(() => !covered.some(isUncalled), CLEAN_UP_MS_DEFAULT / 2);
     const failures = await undos.run(undos.named(covered), name);
     // Parallel rollbacks end with the same undo, but the code after each reacts to its own failure.
     await conditions.ownTurn();

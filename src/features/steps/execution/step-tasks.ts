@@ -67,6 +67,8 @@ export class StepTasks {
   storing = 0;
   /** Steps whose children are being added. Until then, it is unknown whether those have finished. */
   adding = 0;
+  /** The steps whose function is being started or run, or whose result is being stored. */
+  readonly attempting: Set<StepCall> = new Set();
   readonly #owner: TaskOwner;
   readonly #running = new Map<StepCall, RunningStep>();
   /** The abandoned attempts of the steps with an undo. */
@@ -131,7 +133,12 @@ export class StepTasks {
 
   /** Runs a function once. */
   async attempt(call: StepCall, request: RunRequest): Promise<void> {
-    if (!this.charges.appliesTo(call.entry) || (await this.charges.charge(call))) await this.#attempt(call, request);
+    this.attempting.add(call);
+    try {
+      if (!this.charges.appliesTo(call.entry) || (await this.charges.charge(call))) await this.#attempt(call, request);
+    } finally {
+      this.attempting.delete(call);
+    }
   }
 
   async #attempt(call: StepCall, request: RunRequest): Promise<void> {

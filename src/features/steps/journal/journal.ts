@@ -97,7 +97,7 @@ export interface StepEntry {
   readonly staggered?: true | undefined;
   /** The handler awaited something other than a step before it called this one. */
   readonly delayed?: true | undefined;
-  /** A retry has kept it only for its undo, so a replay need not come to it. */
+  /** A replay need not come to it, because a retry may have changed the path that led to it. */
   readonly optional?: true | undefined;
   /** How often an undo's worker has crashed. */
   readonly crashes?: number | undefined;

@@ -27,6 +27,7 @@ import {
   discarded,
   discardRolledBack,
   type Named,
+  releaseFollowersOfUndos,
   reopened,
   reopenLosers,
   type Updates,
@@ -268,6 +269,7 @@ function firstFatalOrder(journal: Journal, undone: Updates): number {
  */
 function apply(journal: Journal, updates: Updates, marks: readonly Change[], staleAfter = NEVER): Change[][] {
   const { entries, fields } = journal;
+  releaseFollowersOfUndos(journal, updates);
   const orderOf = (name: string): number => entries.get(name)?.order ?? Number.MAX_SAFE_INTEGER;
   const groups = [...updates]
     .sort(([a], [b]) => orderOf(b) - orderOf(a))

@@ -48,6 +48,24 @@ export function discardRolledBack(journal: Journal, updates: Updates, reopenedAt
   discardRolledBack(journal, updates, reopenedAt);
 }
 
+/**
+ * Stops expecting the steps that followed the failed undo of a rollback, a race or a late call, if the retry repeats
+ * that undo. The handler may have caught its error and run steps such as a page to the operator. If the undo succeeds
+ * now, the replay never comes to them, and expecting them would block unchanged code. They keep their results, because
+ * the replay does come to the others (rule C15).
+ */
+export function releaseFollowersOfUndos({ entries }: Journal, updates: Updates): void {
+  let first = NEVER;
+  for (const name of updates.keys()) {
+    const { kind, state, lostTo, order = NEVER } = entries.get(name) ?? {};
+    if (kind === "undo" && state === "failed" && lostTo !== undefined) first = Math.min(first, order);
+  }
+  for (const [name, stored] of entries) {
+    const entry = updates.has(name) ? updates.get(name) : stored;
+    if (entry !== undefined && entry.after >= first) updates.set(name, { ...entry, optional: true });
+  }
+}
+
 /** Whether an undo ran for a rollback. */
 export function isForRollback({ entries }: Journal, { lostTo = "" }: StepEntry): boolean {
   return entries.get(lostTo)?.kind === "rollback";

@@ -2,12 +2,13 @@
  * Lets the engine's own async code wait for a state of its run. The run's loop checks the conditions between decisions.
  */
 
-import type { Clock } from "../../../core/engine/ports.ts";
+import type { Clock, Timer } from "../../../core/engine/ports.ts";
 
 /** The conditions that are being waited for in one run. */
 export class Conditions {
   readonly #clock: Clock;
   readonly #onChange: () => void;
+  #progressAt = Number.NEGATIVE_INFINITY;
   readonly #turns: (() => void)[] = [];
   readonly #waiters = new Set<{ readonly test: () => boolean; readonly end: (isMet: boolean) => void }>();
 
@@ -19,17 +20,17 @@ export class Conditions {
 
   /** Resolves to true once `test` holds, or to false after `ms`. */
   until(test: () => boolean, ms?: number): Promise<boolean> {
-    return new Promise((resolve) => {
-      const end = (isMet: boolean): void => {
-        timer?.cancel();
-        this.#waiters.delete(waiter);
-        resolve(isMet);
-      };
-      const waiter = { test, end };
-      const timer = ms === undefined ? undefined : this.#clock.after(ms, () => end(false), { background: true });
-      this.#waiters.add(waiter);
-      this.#onChange();
-    });
+    return this.#wait(test, ms, () => 0);
+  }
+
+  /** Like `until`, for a condition that the replay has to reach. It gives up only if one pause lasts `pauseMs`. */
+  untilReplayed(test: () => boolean, pauseMs: number): Promise<boolean> {
+    return this.#wait(test, pauseMs, () => this.#progressAt + pauseMs - this.#clock.now());
+  }
+
+  /** Notes that the replay has passed a stored step. */
+  noteProgress(now: number): void {
+    this.#progressAt = now;
   }
 
   /** Resolves in a pass of the loop in which no other code goes on, before any condition is checked. */
@@ -57,5 +58,24 @@ export class Conditions {
       return true;
     }
     return false;
+  }
+
+  /** When its time is up, `moreMs` may extend it. */
+  #wait(test: () => boolean, ms: number | undefined, moreMs: () => number): Promise<boolean> {
+    return new Promise((resolve) => {
+      let timer: Timer | undefined;
+      const end = (isMet: boolean): void => {
+        timer?.cancel();
+        this.#waiters.delete(waiter);
+        resolve(isMet);
+      };
+      const limit = (leftMs: number): void => {
+        timer = this.#clock.after(leftMs, () => (moreMs() > 0 ? limit(moreMs()) : end(false)), { background: true });
+      };
+      const waiter = { test, end };
+      if (ms !== undefined) limit(ms);
+      this.#waiters.add(waiter);
+      this.#onChange();
+    });
   }
 }

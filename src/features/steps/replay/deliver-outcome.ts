@@ -17,6 +17,8 @@ export interface OutcomeReceiver {
   readonly onCancel: (reason: EchoMQError) => void;
   /** Lets other code run before the loop decides again. */
   readonly onChange: () => void;
+  /** The outcome is one that an earlier run has stored. */
+  readonly onReplayed: () => void;
   /** A stored result cannot be decoded. Its error ends the run. */
   readonly onUnreadable: () => void;
 }
@@ -40,6 +42,7 @@ export async function deliverOutcome(run: RunParts, call: StepCall, handler: Out
   }
   if (handler.isStopped()) return;
   call.decoded = undefined;
+  if (call.hasStarted !== true) handler.onReplayed();
   state.position.noteDelivered(entry);
   run.causes.noteDelivered(call);
   if (endedByCancel(entry)) ledger.allowCleanUp();

@@ -17,10 +17,9 @@ export type Role = "outcome" | "place" | "cleanUp";
 
 /** How a run waits for a branch that awaits something other than a step. Its driver implements this. */
 export interface SlowBranchHold {
-  readonly mayHold: boolean;
+  readonly catchUp: { readonly mayHold: boolean; hold(): Promise<void> };
   staysStill(): Promise<boolean>;
   deliveryOf(call: StepCall): "deliver" | "hold" | "block";
-  letCatchUp(): Promise<void>;
 }
 
 /** The guesses of one run. */

@@ -181,8 +181,23 @@ export class OpenSteps {
     );
   }
 
-  #isHandedOver({ entry }: StepCall): boolean {
-    return (entry.kind === "run" || entry.kind === "undo") && this.#source.isHandingOver();
+  #isHandedOver(call: StepCall): boolean {
+    const { kind } = call.entry;
+    return (kind === "run" || kind === "undo") && this.#source.isHandingOver() && !this.#wouldLoseRace(call);
+  }
+
+  /**
+   * Whether holding a function back could decide a race (rule V9). Suppose that one branch renders a video while the
+   * other waits for Stop and then runs a step. The job cannot be handed over until the render ends. If the step waited
+   * for that, the render would win although the user had stopped it.
+   */
+  #wouldLoseRace(call: StepCall): boolean {
+    const running = [...this.#source.tasks.attempting];
+    if (call.scope.isInUndecidedRace || isInPromiseRace(call)) return running.length > 0;
+    // An undo belongs to no branch, but a branch may be waiting for it, as after a rollback or an inner race. Of a
+    // `Promise.race`, only the steps that are passed to it directly are known, so any step may be in its other branch.
+    const isUndo = call.entry.kind === "undo";
+    return running.some((other) => isInPromiseRace(other) || (isUndo && other.scope.isInUndecidedRace));
   }
 
   /** Takes back the steps that are in progress but may not go on. */
@@ -309,6 +324,11 @@ export class OpenSteps {
     call.isStopped = true;
     this.add(call);
   }
+}
+
+/** Whether it was passed to a `Promise.race` that has no winner yet. */
+function isInPromiseRace({ outcome }: StepCall): boolean {
+  return outcome.hasRival && !outcome.isAbandoned;
 }
 
 /** Deletes the time at which a call's child finished, once its outcome has a place in the order. */

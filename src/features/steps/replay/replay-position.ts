@@ -23,6 +23,8 @@ export class ReplayPosition {
   readonly uncalled: Map<string, StepEntry>;
   /** Those that it should have called by now. */
   readonly expected: Map<string, StepEntry> = new Map();
+  /** The races that have a stored step in a branch. A race itself is stored only once it is decided. */
+  readonly begunRaces: Set<string> = new Set();
   /** Whether the code that runs now has run before. */
   isReplaying: boolean;
   /** The highest `order` that the handler has received. */
@@ -64,7 +66,7 @@ export class ReplayPosition {
       // that step has run again. If they were expected before, the step could never start, and the job would be blocked.
       const mayFollowRetry = entry.after >= reopenedAt && (kind === "race" || entry.lostTo !== undefined);
       if (!mayFollowRetry && isAlwaysReplayed(journal, name, entry)) this.#noteSuccessor(name, entry);
-      this.#noteUnfinished(name, entry);
+      this.#noteBranch(name, entry);
       this.#storedOrders = Math.max(this.#storedOrders, order ?? 0);
       if (isCalledByHandler(journal, entry)) this.#follow(entry, 1);
       if (order === undefined) this.#wasWaiting ||= entry.lost !== true;
@@ -96,6 +98,11 @@ export class ReplayPosition {
   /** Whether a parallel branch that awaits something other than a step has yet to call a step that is due. */
   get hasSlowBranch(): boolean {
     return [...this.#staggered].some((order) => order <= this.lastOrder && this.#hasFollowers(order));
+  }
+
+  /** Whether an earlier run saw the handler await something other than a step before a step that is expected now. */
+  get hasPauseAhead(): boolean {
+    return [...this.expected.values()].some(({ delayed, staggered }) => delayed === true || staggered === true);
   }
 
   /** Whether a step that may need its undo is still uncalled. */
@@ -187,11 +194,13 @@ export class ReplayPosition {
     else this.#successors.set(after, [name]);
   }
 
-  #noteUnfinished(name: string, entry: StepEntry): void {
+  #noteBranch(name: string, entry: StepEntry): void {
     const { branch, state, child } = entry;
-    if (branch === undefined || isStale(this.#journal, entry)) return;
-    if (!owesUndo(this.#journal, name) && (state !== "waiting" || child === undefined)) return;
+    if (branch === undefined) return;
     const race = branch.slice(1, branch.indexOf("}"));
+    this.begunRaces.add(race);
+    if (isStale(this.#journal, entry)) return;
+    if (!owesUndo(this.#journal, name) && (state !== "waiting" || child === undefined)) return;
     if (!this.#unfinished.has(race)) this.#unfinished.set(race, []);
     this.#unfinished.get(race)?.push(name);
   }

@@ -6,25 +6,21 @@
  * the rules in docs/reference: S for steps, V for versions, C for clean-up and X for unversioned workflows.
  */
 
-import type { Clock } from "../../../core/engine/ports.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { ParkedError } from "../../retry/control-error.ts";
 import type { Cancellation } from "../clean-up/cancellation.ts";
-import { CLEAN_UP_MS_DEFAULT } from "../clean-up/run-phases.ts";
 import type { WaitingSteps } from "../execution/waiting-steps.ts";
 import { counterOf } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import type { Suspension } from "../journal/step-commands.ts";
 import { unblock } from "../versions/blocking.ts";
 import { isBehind, mayCatchUp } from "../versions/mismatch.ts";
+import { CatchUp, type CatchUpOwner } from "./catch-up.ts";
 import type { RunParts } from "./run-parts.ts";
 import { isFirstWait, type StepCall } from "./step-call.ts";
 
 /** How long a run waits for a handler that an earlier run found busy outside its steps, before it suspends anyway. */
 const LINGER_MS_MAX = 60_000;
-
-/** How long, in all, a replay holds outcomes back for a handler that is busy outside its steps. */
-const CATCH_UP_MS_MAX = 5000;
 
 /** How long a cancelled job stays active after the server has declined to suspend it. */
 const DECLINED_MS = 100;
@@ -32,12 +28,7 @@ const DECLINED_MS = 100;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** What a {@link StepDriver} needs from its run. */
-export interface DriverOwner {
-  readonly clock: Clock;
-  /** How many steps the handler has called. */
-  readonly countCalls: () => number;
-  /** Waits until something happens, for at most `ms`. */
-  readonly idle: (ms: number) => Promise<void>;
+export interface DriverOwner extends CatchUpOwner {
   /** Waits for the next turn of the event loop, and returns whether nothing has happened meanwhile. */
   readonly staysStill: () => Promise<boolean>;
   /** Aborts the handler's signal. */
@@ -52,25 +43,19 @@ export interface DriverOwner {
 
 /** The driver of one run. */
 export class StepDriver {
+  readonly catchUp: CatchUp;
   readonly #parts: RunParts;
   readonly #owner: DriverOwner;
   readonly #waiting: WaitingSteps;
   readonly #cancel: Cancellation;
   #lingerUntil: number | undefined;
-  #catchUpLeftMs: number;
 
   constructor(parts: RunParts, owner: DriverOwner) {
     this.#parts = parts;
     this.#owner = owner;
     this.#waiting = parts.waiting;
     this.#cancel = parts.state.cancel;
-    // Two replays cannot be repeated: the one that first delivers a cancellation, and the one that collects the undos
-    // of a dying job. If either gave up on a slow branch, that branch's clean-up would never run. They therefore wait
-    // 30 seconds for it instead of five (rule C11). Half of the job's timeout is left for the handler itself.
-    const { fields } = parts.ledger.journal;
-    const isNewCancel = this.#cancel.isPending && !fields.has(FIELD.cancelled) && !fields.has(FIELD.findings);
-    const maxMs = isNewCancel || fields.has(FIELD.dying) ? CLEAN_UP_MS_DEFAULT / 2 : CATCH_UP_MS_MAX;
-    this.#catchUpLeftMs = Math.min(maxMs, (parts.opened.timeoutMs || NEVER) / 2);
+    this.catchUp = new CatchUp(parts, owner);
   }
 
   /** Does the most urgent thing, or waits until there is one. `hasLosers`: a race has been decided. */
@@ -126,11 +111,6 @@ export class StepDriver {
     this.#lingerUntil = undefined;
   }
 
-  /** Whether the run still has time to wait for a branch that awaits something other than a step. */
-  get mayHold(): boolean {
-    return this.#catchUpLeftMs > 0;
-  }
-
   /** Whether a turn of the event loop passes in which neither the handler nor a task goes on. */
   async staysStill(): Promise<boolean> {
     return (await this.#owner.staysStill()) && this.#parts.tasks.count === 0;
@@ -147,13 +127,16 @@ export class StepDriver {
     if (ended !== undefined) return open.pass(ended, undefined);
     // A handler that waits for no step is still working, for example on a database query, and may call the expected
     // step next. The same goes for one whose write or `job.log` is in flight. Only the job's timeout limits that.
-    const isAtStep = phase === "ending" || (phase === "forward" && root.steps > 0);
+    const isAtStep = phase === "ending" || (phase !== "stopped" && root.steps > 0);
     if (!isAtStep || tasks.count > 0 || sideCalls.isBusy) return await this.#owner.idle(NEVER);
+    // A replay that collects undos has its own time limit, and `resumeCleanUp` reports its mismatch.
+    if (phase === "collecting") return await this.catchUp.idle(NEVER);
     if (!(await this.staysStill())) return;
     // One branch waits at a step, but another may be in an await of its own, which the engine cannot see.
-    if (this.mayHold && mayCatchUp(this.#parts)) return await this.letCatchUp();
+    if (this.catchUp.mayHold && mayCatchUp(this.#parts)) return await this.catchUp.hold();
     // An earlier run gave up at this point, and the handler then went on after all. Giving up again would loop.
-    if (phase === "forward" && this.#mustLinger()) return await this.#owner.idle(LINGER_MS_MAX);
+    const lingerMs = phase === "forward" ? this.#lingerMs() : 0;
+    if (lingerMs > 0) return await this.catchUp.idle(lingerMs);
     this.#owner.onMismatch();
   }
 
@@ -206,7 +189,7 @@ export class StepDriver {
     const calls = [...waiting.calls];
     const [first] = calls;
     // A wait that ended now could win a race against a slow branch that won it in the first run (rule S16).
-    if (calls.some((call) => this.deliveryOf(call) === "hold")) return this.letCatchUp();
+    if (calls.some((call) => this.deliveryOf(call) === "hold")) return this.catchUp.hold();
     // If the handler waits only for `context.children`, the job can wait in the state `awaiting_children`. That state
     // ends when all its children have, including the child of a `step.call` that the replay has yet to reach. The two
     // kinds must not wait for each other (rule S20), so such a job is suspended in the ordinary way.
@@ -263,7 +246,7 @@ export class StepDriver {
     if (this.#waiting.calls.size === 0 || this.#parts.tasks.adding > 0) return await this.#owner.idle(NEVER);
     const { pollInMs } = this.#waiting;
     if (pollInMs === 0 || this.#waiting.isStale) return await this.#poll();
-    if (this.#parts.tasks.count > 0 || this.#parts.sideCalls.isBusy || this.#mustLinger())
+    if (this.#parts.tasks.count > 0 || this.#parts.sideCalls.isBusy || this.#lingerMs() > 0)
       return await this.#owner.idle(pollInMs);
     await this.#suspend(this.#waiting.suspension, this.#owner.countCalls());
   }
@@ -324,16 +307,16 @@ export class StepDriver {
   }
 
   /**
-   * Whether an earlier run found that the handler goes on by itself from here. A handler may start a wait, query a
+   * How much longer to wait, if an earlier run found that the handler goes on by itself from here. A handler may start a wait, query a
    * database and only then call its next step. The first run takes it for idle, suspends the job, and has to resume it.
    * Without this check, every later run would do the same, and the job would never get past that query.
    */
-  #mustLinger(): boolean {
+  #lingerMs(): number {
     const { ledger, state } = this.#parts;
-    if (state.phase === "undoing" || this.#owner.countCalls() > counterOf(ledger.journal, FIELD.busy)) return false;
+    if (state.phase === "undoing" || this.#owner.countCalls() > counterOf(ledger.journal, FIELD.busy)) return 0;
     const now = this.#owner.clock.now();
     this.#lingerUntil ??= now + LINGER_MS_MAX;
-    return now < this.#lingerUntil;
+    return this.#lingerUntil - now;
   }
 
   /**
@@ -351,16 +334,8 @@ export class StepDriver {
     // outcome before this one, and reaches the expected step only with this one. Holding it back would gain nothing.
     if (version.mode !== "unversioned" && (entry.order ?? NEVER) < position.lastOrder) return "deliver";
     if (!position.wouldOvertake(entry)) return "deliver";
-    if (this.mayHold) return "hold";
+    if (this.catchUp.mayHold) return "hold";
     return mayBlock ? "block" : "deliver";
-  }
-
-  /** Waits for a branch that awaits something other than a step, until the handler goes on or the time is used up. */
-  async letCatchUp(): Promise<void> {
-    const { clock } = this.#owner;
-    const startedAt = clock.now();
-    await this.#owner.idle(this.#catchUpLeftMs);
-    this.#catchUpLeftMs -= Math.max(1, clock.now() - startedAt);
   }
 }
 

@@ -44,7 +44,7 @@ async function letLosersReplay({ conditions }: RunParts, left: () => string[], e
     haveEnded = true;
     conditions.noteChange();
   });
-  await conditions.until(() => haveEnded || left().length === 0, CLEAN_UP_MS_DEFAULT);
+  await conditions.untilReplayed(() => haveEnded || left().length === 0, CLEAN_UP_MS_DEFAULT);
 }
 
 /** Cancels the children of steps that the losers no longer call. Returns an error for each undo that cannot run. */
@@ -66,6 +66,7 @@ export async function runRace(run: StepRun, { name, scope, branches }: Race): Pr
   const { lastOrder, placeholders } = run;
   const runners = [...branches].map(([key, work]) => {
     const own = new Scope(scope, `{${name}}${key}`);
+    own.isContending = true;
     const result = own.run(() => work(own));
     const noteEnd = () => ({ key, cause: run.causes.current });
     return { key, scope: own, result, ended: result.then(noteEnd, noteEnd) };
@@ -75,6 +76,7 @@ export async function runRace(run: StepRun, { name, scope, branches }: Race): Pr
   const stored = ledger.journal.entries.get(name)?.winner;
   const startedAfter = stored === undefined ? Math.min(lastOrder, state.position.startOfRace(name)) : lastOrder;
   const key = stored ?? (await Promise.race(runners.map(({ ended }) => ended))).key;
+  for (const runner of runners) runner.scope.isContending = false;
   const winner = runners.find((runner) => runner.key === key);
   if (winner === undefined && state.version.mode !== "unversioned") {
     // The stored race stays expected, which blocks the job.

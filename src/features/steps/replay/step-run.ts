@@ -15,7 +15,7 @@ import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { ParkedError } from "../../retry/control-error.ts";
 import { Cancellation } from "../clean-up/cancellation.ts";
 import { endBehind, endJob, resumeCleanUp } from "../clean-up/job-ending.ts";
-import { replayLimitMs } from "../clean-up/run-phases.ts";
+import { replayLimitMs, restartTimeout } from "../clean-up/run-phases.ts";
 import { type Ending, RunningStep } from "../execution/running-step.ts";
 import { needsUndoMark } from "../execution/step-tasks.ts";
 import type { BeginStep } from "../execution/step-trace.ts";
@@ -23,7 +23,7 @@ import { WaitingSteps } from "../execution/waiting-steps.ts";
 import { hasUsedSteps, internalName, publicName, type StepEntry } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import { invalidStep, isInterruption } from "../step-errors.ts";
-import type { OpenedJournal, StepHost } from "../step-host.ts";
+import type { OpenedJournal, RunSlot, StepHost } from "../step-host.ts";
 import type { StepRequest } from "../step-request.ts";
 import { ALL_CHILDREN } from "../step-request.ts";
 import { UnversionedGuesses } from "../unversioned/unversioned-guesses.ts";
@@ -37,7 +37,7 @@ import type { RunParts } from "./run-parts.ts";
 import { SideCalls } from "./side-calls.ts";
 import { OutcomeQueue, type StepCall } from "./step-call.ts";
 import { StepDriver } from "./step-driver.ts";
-import { isRefused, isWork } from "./step-fate.ts";
+import { isRefused, isWork, type RunState } from "./step-fate.ts";
 import { StepPromise } from "./step-promise.ts";
 import { Scope } from "./step-scope.ts";
 
@@ -54,6 +54,8 @@ export interface StepRunSource {
   readonly beginStep: BeginStep | undefined;
   /** A check only compares the handler with the journal, and passes a mismatch to the host's `block`. */
   readonly purpose?: "work" | "check";
+  /** Lets the run wait for a slow branch without a worker slot. */
+  readonly slot?: RunSlot | undefined;
   /** Whether the worker is closing, and another one can take the job. */
   readonly isHandingOver: () => boolean;
   /** The handler has reached its job's cancellation, so its signal must be aborted. */
@@ -104,12 +106,15 @@ export class StepRun {
   /** How many steps the handler had called when the job was suspended. */
   #suspendedAt: number | undefined;
   #wake: (() => void) | undefined;
+  /** When the replay last passed a stored step. */
+  #replayedAt = 0;
   readonly #handler: OutcomeReceiver = {
     resolve: (call, value) => this.#resolve(call, value),
     reject: (call, error) => this.#reject(call, error),
     isStopped: () => this.#stop !== undefined,
     onCancel: (reason) => this.#source.onCancel(reason),
     onChange: () => this.#noteChange(),
+    onReplayed: () => this.#noteReplayed(),
     onUnreadable: () => {
       this.#hasUnreadableResult = true;
     },
@@ -207,6 +212,15 @@ export class StepRun {
     return new Promise((resolve) => {
       this.#onVersion = resolve;
     });
+  }
+
+  /** Implements `step.has`. Throws `invalid_step`. */
+  has(name: string): boolean {
+    // Only then has the journal been read, and does a wrong answer block the job instead of misleading it.
+    if (this.#parts === undefined || this.#version.declared === undefined || this.#onVersion !== undefined)
+      throw new EchoMQError("invalid_step", "Call step.has after await step.version");
+    const { ledger, state } = this.#parts;
+    return ledger.journal.entries.has(name) || state.position.begunRaces.has(name);
   }
 
   /** Registers a step and returns its outcome. Throws `invalid_step`. */
@@ -405,7 +419,9 @@ export class StepRun {
   #createDriver(parts: RunParts): StepDriver {
     return new StepDriver(parts, {
       clock: this.#source.ports.clock,
+      slot: this.#source.slot,
       countCalls: () => this.#names.size,
+      wake: () => this.#wake?.(),
       idle: (ms) => this.#idle(ms),
       staysStill: () => this.#nextTurn().then(() => !this.#mustYield),
       onCancel: this.#source.onCancel,
@@ -440,10 +456,11 @@ export class StepRun {
       // The last outcomes are not delivered, because the code after them may never have run.
       if (next === undefined || parts.state.position.uncalled.size === 0) return this.#finish({ value: undefined });
     }
+    if (driver.catchUp.lacksSlot && needsSlot(parts.state, next)) return await driver.catchUp.retakeSlot();
     const delivery = next && driver.deliveryOf(next);
     if (next === undefined || delivery === "block") return await driver.advance(this.#hasLosers);
     if (this.#sideCalls.holdsOutcome()) return await this.#idle(NEVER);
-    await (delivery === "hold" ? driver.letCatchUp() : deliverOutcome(parts, next, this.#handler));
+    await (delivery === "hold" ? driver.catchUp.hold() : deliverOutcome(parts, next, this.#handler));
   }
 
   /** A new job's version is stored before its first step starts, which could otherwise run again under other code. */
@@ -497,6 +514,10 @@ export class StepRun {
         this.#reject(call, error);
         continue;
       }
+      if (call.isStored) {
+        this.#driver?.catchUp.noteProgress();
+        this.#noteReplayed();
+      }
       const { state, failed, child } = call.entry;
       guesses?.noteCalled(call);
       undos.declare(call);
@@ -509,6 +530,19 @@ export class StepRun {
     }
     this.#hasAdmitted = this.root.steps > 0;
     if (hasHitLimit) ledger.allowCleanUp();
+  }
+
+  /**
+   * The replay has passed a stored step. In the first run, that step restarted the job's timeout, so it must do so now.
+   * Otherwise short pauses between many steps would add up, and unchanged code would time out in every replay (rule
+   * S30). Once per millisecond is enough, and saves a sandbox thousands of messages.
+   */
+  #noteReplayed(): void {
+    const now = this.#source.ports.clock.now();
+    if (this.#parts === undefined || Math.abs(now - this.#replayedAt) < 1) return;
+    this.#replayedAt = now;
+    this.#parts.conditions.noteProgress(now);
+    restartTimeout(this.#parts);
   }
 
   #resolve(call: StepCall, value: unknown): void {
@@ -578,4 +612,14 @@ export class StepRun {
       };
     });
   }
+}
+
+/**
+ * Whether a run that has given up its slot is about to do something new: start a step or an undo, or deliver the last
+ * stored outcome, after which the handler's code runs for the first time. The rest of a replay needs no slot, so a job
+ * with many pauses queues for one only once.
+ */
+function needsSlot(state: RunState, next: StepCall | undefined): boolean {
+  if (state.phase !== "forward" && state.phase !== "ending") return state.phase === "undoing";
+  return !isBehind(state) && (next === undefined || state.position.uncalled.size === 0);
 }

@@ -12,6 +12,8 @@ const ambient = createContextSlot<Scope>();
 export class Scope {
   /** It is a shield whose function has not ended. */
   isShield = false;
+  /** It is a branch of a race that has no winner yet. */
+  isContending = false;
   /** The race that this branch has lost. */
   lostRace: string | undefined;
   /** How many of its steps have thrown because of that. */
@@ -30,6 +32,10 @@ export class Scope {
 
   get isShielded(): boolean {
     return this.isShield || this.parent?.isShielded === true;
+  }
+
+  get isInUndecidedRace(): boolean {
+    return this.isContending || this.parent?.isInUndecidedRace === true;
   }
 
   /** The lost branch that it is in, unless a shield inside that branch protects it. */

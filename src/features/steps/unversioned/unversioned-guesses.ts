@@ -147,8 +147,8 @@ export class UnversionedGuesses implements Guesses {
     const call = (await driver.staysStill()) ? this.#obstacle() : undefined;
     if (call === undefined) return;
     if (this.#skips.judge(call) === "skip") this.#skips.skip(call);
-    else if (driver.deliveryOf(call) === "hold" || (driver.mayHold && this.#run.state.position.hasSlowBranch))
-      await driver.letCatchUp();
+    else if (driver.deliveryOf(call) === "hold" || (driver.catchUp.mayHold && this.#run.state.position.hasSlowBranch))
+      await driver.catchUp.hold();
     else this.#owner.finishWith(dryRun(this.#run, this.#skips, this.#owner.handlerEnding));
   }
 

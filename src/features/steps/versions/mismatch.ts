@@ -12,7 +12,10 @@ import type { RunState } from "../replay/step-fate.ts";
 const ERROR_CHARACTERS_MAX = 500;
 
 const ADVICE =
-  "Put changed steps behind a check of step.version. If the code is unchanged, it depends on something that it reads outside a step, such as a feature flag, the time or job.attempt.";
+  "Put changed steps behind a check of step.version. If a release without that check has already run, use step.has " +
+  "(node_modules/echomq/docs/guide/workflow-versions.md#repairing-a-forgotten-guard). If the code is unchanged, it " +
+  "reads something outside a step that differs between runs, such as a feature flag, the time, job.attempt, or data " +
+  "that job.updateData has changed.";
 
 /** A handler without steps shows that it has no version only by running to its end. */
 export const RETURNED_WITHOUT_VERSION: Mismatch = {
@@ -39,8 +42,8 @@ export function mayCatchUp({ state: { position, version }, ledger: { journal } }
 
 /** Describes a run that stays behind. `ending` is how its handler has ended, if it has. */
 export function mismatchOf({ state: { version, position }, open }: RunParts, ending: Ending | undefined): Mismatch {
+  const has = version.declared === undefined ? "no version" : `version ${version.declared}`;
   if (!version.isMet && (ending === undefined || (version.declared ?? 0) > 0)) {
-    const has = version.declared === undefined ? "no version" : `version ${version.declared}`;
     return {
       reason: "version",
       message: `It needs version ${version.lowest} or later, but the handler declares ${has}.`,
@@ -50,9 +53,19 @@ export function mismatchOf({ state: { version, position }, open }: RunParts, end
   const [name, entry] = position.nextExpected ?? [];
   const expected = name && publicName(name);
   const goal = version.isMet ? entry && label(entry.kind, expected ?? "") : "step.version";
-  if (ending !== undefined && "error" in ending) return { ...errorMismatch(ending.error, goal), expected };
+  const versions = `The job started on version ${version.startedOn}, and the handler declares ${has}.`;
+  if (ending !== undefined && "error" in ending) {
+    const { message } = errorMismatch(ending.error, goal);
+    // A handler that throws before `step.version` has not shown which version it has.
+    const sentence = message.endsWith(".") ? message : `${message}.`;
+    return { reason: "error", expected, message: version.isMet ? `${sentence} ${versions}` : message };
+  }
   if (ending !== undefined)
-    return { reason: "step", expected, message: `The handler returned before it called ${goal}. ${ADVICE}` };
+    return {
+      reason: "step",
+      expected,
+      message: `The handler returned before it called ${goal}. ${versions} ${ADVICE}`,
+    };
   const [call] = [...open.unstored, ...open.idle];
   const called = call && publicName(call.name);
   const winner = entry?.winner === undefined ? "" : ` with the branch ${quote(entry.winner)}`;
@@ -61,7 +74,7 @@ export function mismatchOf({ state: { version, position }, open }: RunParts, end
     reason: "step",
     expected,
     called,
-    message: `Expected ${goal}${winner}, but the handler ${actual}. ${ADVICE}`,
+    message: `Expected ${goal}${winner}, but the handler ${actual}. ${versions} ${ADVICE}`,
   };
 }
 

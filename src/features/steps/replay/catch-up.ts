@@ -1,0 +1,147 @@
+/**
+ * How a replay waits for a parallel branch that awaits something other than a step, such as a database query.
+ *
+ * The engine cannot see such an await. A branch that is slow looks exactly like one whose step a deploy has removed, so
+ * the replay has to give it time. Every try of a blocked job waits in vain like that, which is why the wait holds no
+ * worker slot: a few dozen blocked jobs would otherwise keep a worker from all its other jobs (rule V11).
+ */
+
+import type { Clock } from "../../../core/engine/ports.ts";
+import { CLEAN_UP_MS_DEFAULT } from "../clean-up/run-phases.ts";
+import { counterOf } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
+import type { RunSlot } from "../step-host.ts";
+import { isBehind } from "../versions/mismatch.ts";
+import type { RunParts } from "./run-parts.ts";
+
+/** How long a replay holds outcomes back for one pause of a branch. */
+const PAUSE_MS_MAX = 5000;
+
+/** How long a run keeps its slot in a pause that the journal predicts. Most end sooner than another job would. */
+const SLOT_KEPT_MS = 50;
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** What {@link CatchUp} needs from its run. */
+export interface CatchUpOwner {
+  readonly clock: Clock;
+  /** `undefined` in a sandbox, which runs one job at a time and so has no slot to offer. */
+  readonly slot: RunSlot | undefined;
+  /** How many steps the handler has called. */
+  readonly countCalls: () => number;
+  /** Waits until something happens, for at most `ms`. */
+  readonly idle: (ms: number) => Promise<void>;
+  /** Ends the current `idle`. */
+  readonly wake: () => void;
+}
+
+/** The waits of one run for its slow branches. */
+export class CatchUp {
+  readonly #parts: RunParts;
+  readonly #owner: CatchUpOwner;
+  readonly #limitMs: number;
+  /** How long the run has waited since the handler last called a stored step. */
+  #pausedMs = 0;
+  #slot: "held" | "left" | "requested" = "held";
+
+  constructor(parts: RunParts, owner: CatchUpOwner) {
+    this.#parts = parts;
+    this.#owner = owner;
+    this.#limitMs = pauseLimitMs(parts);
+  }
+
+  /** Whether the run still has time to wait in this pause. */
+  get mayHold(): boolean {
+    return this.#pausedMs < this.#limitMs;
+  }
+
+  get lacksSlot(): boolean {
+    return this.#slot !== "held";
+  }
+
+  /**
+   * Notes that the handler has called a stored step, so the next pause gets the full time again (rule S30).
+   *
+   * A replay that has run out of time and delivered an outcome anyway waits no more. If a deploy has added a step to
+   * each of a hundred branches, it would otherwise wait for every one of them in turn.
+   */
+  noteProgress(): void {
+    const { phase, version } = this.#parts.state;
+    if (this.mayHold || (phase === "forward" && version.mode !== "unversioned")) this.#pausedMs = 0;
+  }
+
+  /** Waits until the handler goes on, or the time for this pause is used up. */
+  async hold(): Promise<void> {
+    const { opened, state, tasks } = this.#parts;
+    // The pause may last as long as the job's timeout. If that struck first, a mismatch would use up attempts.
+    if (this.#pausedMs === 0 && opened.timeoutMs > 0 && state.phase !== "collecting")
+      tasks.extendTimeout(opened.timeoutMs);
+    if (this.#mayStayBlocked() && !this.#leaveSlot()) this.#pausedMs = this.#limitMs;
+    else await this.idle(this.#limitMs - this.#pausedMs);
+  }
+
+  /** Waits until something happens, for at most `ms`, and lets another job have the slot meanwhile. */
+  async idle(ms: number): Promise<void> {
+    const { state, ledger } = this.#parts;
+    const { clock } = this.#owner;
+    const isPredicted = state.position.hasPauseAhead && !ledger.journal.fields.has(FIELD.blocked);
+    const keptMs = isPredicted && this.#slot === "held" ? SLOT_KEPT_MS - this.#pausedMs : 0;
+    if (keptMs <= 0) this.#leaveSlot();
+    const startedAt = clock.now();
+    await this.#owner.idle(keptMs > 0 ? Math.min(ms, keptMs) : ms);
+    this.#pausedMs += Math.max(1, clock.now() - startedAt);
+  }
+
+  /** Waits until the run has a slot again, or something else happens. That time does not count toward its timeout. */
+  async retakeSlot(): Promise<void> {
+    const { host, tasks } = this.#parts;
+    host.extendTimeout(NEVER);
+    if (this.#slot === "left") {
+      this.#slot = "requested";
+      void this.#owner.slot?.retake().then(() => {
+        this.#slot = "held";
+        tasks.extendTimeout();
+        this.#owner.wake();
+      });
+    }
+    await this.#owner.idle(NEVER);
+  }
+
+  /** Gives up the slot if the run may be a mismatch and has nothing in progress. Returns whether it has none now. */
+  #leaveSlot(): boolean {
+    const { state, tasks, ledger } = this.#parts;
+    const isIdle = this.#slot === "held" && isBehind(state) && state.phase !== "undoing" && tasks.count === 0;
+    if (isIdle && this.#owner.slot?.leave(ledger.journal.bytes) === true) this.#slot = "left";
+    return this.lacksSlot;
+  }
+
+  /**
+   * Whether the job may be blocked again without a wait, if that wait would hold a slot. It loses nothing by that: if
+   * its branch goes on after all, the job is resumed with the mark `busy`, and the next run does wait here. A cancelled
+   * job always waits, because a mismatch would end it (rule V7).
+   */
+  #mayStayBlocked(): boolean {
+    const { state, ledger } = this.#parts;
+    const isOrdinaryTry = state.phase === "forward" && state.cancel.reason === undefined && isBehind(state);
+    return (
+      isOrdinaryTry &&
+      state.version.mode !== "check" &&
+      ledger.journal.fields.has(FIELD.blocked) &&
+      this.#owner.countCalls() > counterOf(ledger.journal, FIELD.busy)
+    );
+  }
+}
+
+/**
+ * Two replays cannot be repeated: the one that first delivers a cancellation, and the one that collects the undos of a
+ * dying job. If either gave up on a slow branch, that branch's clean-up would never run. They therefore wait 30 seconds
+ * instead of five (rule C11). No pause of the first run was longer than the job's timeout.
+ */
+function pauseLimitMs({ state, ledger, opened }: RunParts): number {
+  const { fields } = ledger.journal;
+  const timeoutMs = opened.timeoutMs || NEVER;
+  // Collecting ends when a pause reaches the timeout, so the other branches must get their outcomes before that.
+  if (fields.has(FIELD.dying)) return Math.min(CLEAN_UP_MS_DEFAULT, timeoutMs) / 2;
+  const isNewCancel = state.cancel.isPending && !fields.has(FIELD.cancelled) && !fields.has(FIELD.findings);
+  return Math.min(isNewCancel ? CLEAN_UP_MS_DEFAULT / 2 : PAUSE_MS_MAX, timeoutMs);
+}
