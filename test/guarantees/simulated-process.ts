@@ -1,6 +1,6 @@
 /**
- * One process's view of a shared engine. It can crash between any two commands, lose a reply, or be slow. It knows no
- * command, so it works with every release and engine.
+ * One process's view of a shared engine. It can crash between any two commands, lose a reply, stall, or be slow. It
+ * knows no command, so it works with every release and engine.
  */
 
 import type * as Api from "../../src/index.ts";
@@ -36,6 +36,9 @@ export class SimulatedProcess {
   readonly #handles = new Set<{ close(): Promise<void> }>();
   #faults: { callsLeft: number; strike: () => Promise<never> }[] = [];
   #isCrashed = false;
+  #stall: { callsLeft: number; until: () => Promise<void> } | undefined;
+  /** Set while commands are held on their way to the server. */
+  #stalled: Promise<void> | undefined;
 
   constructor(options: ProcessOptions) {
     this.#options = options;
@@ -77,9 +80,15 @@ export class SimulatedProcess {
     this.#faults.push({ callsLeft: calls + 1, strike: () => Promise.reject(error) });
   }
 
+  /** After `calls` more commands, the network holds all others until `until` resolves, even if the process has died. */
+  stallAfter(calls: number, until: () => Promise<void>): void {
+    this.#stall = { callsLeft: calls, until };
+  }
+
   /** Forgets the faults that have not struck yet. */
   heal(): void {
     this.#faults = [];
+    this.#stall = undefined;
   }
 
   #wrap(name: string, method: Method): Method {
@@ -102,7 +111,12 @@ export class SimulatedProcess {
 
   #send(send: () => Promise<unknown>): Promise<unknown> {
     if (this.#isCrashed) return never();
-    const reply = send();
+    if (this.#stall !== undefined && this.#stall.callsLeft-- === 0) {
+      this.#stalled = this.#stall.until().then(() => {
+        this.#stalled = undefined;
+      });
+    }
+    const reply = this.#stalled === undefined ? send() : this.#stalled.then(send);
     const [fault] = this.#faults;
     if (fault !== undefined && --fault.callsLeft === 0) {
       this.#faults.shift();

@@ -2,7 +2,17 @@
 
 import { withoutBlockedRuns } from "./blocked-runs.ts";
 import type { Event, History, Outcome, Sighting } from "./history.ts";
-import { blocksOf, type Code, type Message, type Node, nodesOf, type Program, unrolled } from "./program.ts";
+import {
+  blocksOf,
+  type Code,
+  inVersion,
+  type Message,
+  type Node,
+  nodesOf,
+  type Program,
+  unrolled,
+  type Version,
+} from "./program.ts";
 
 /** The server's clock counts whole milliseconds. */
 export const ROUNDING_MS = 2;
@@ -137,7 +147,7 @@ export class Facts {
     this.#index(this.root.code, { races: [] });
     for (const event of events) this.#note(event);
     for (const job of this.jobs.values()) job.cancels = this.callsOn(job, "cancel").filter(mayHaveMarked);
-    const isFault = ({ action }: Seen<"action">) => action.do === "blip" || action.do === "lose a reply";
+    const isFault = ({ action }: Seen<"action">) => ["blip", "lose a reply", "stall"].includes(action.do);
     const isAbrupt = this.inRound("exit").some(({ how }) => how !== "closed") || this.inRound("lease lost").length > 0;
     this.isSteady = history.hasExactTiming && !isAbrupt && !this.inRound("action").some(isFault);
   }
@@ -174,6 +184,14 @@ export class Facts {
       node.version !== undefined ||
       (node.kind !== "call" && node.kind !== "children" && blocksOf(node).flat().some(isEdited));
     return this.program.versioning?.isGuarded !== true && code.some(isEdited);
+  }
+
+  /** The nodes of a block that a version of the code has for a job. The repair has those that its guards last took. */
+  nodesIn(code: Code, job: Job, version: Version): Code {
+    if (version !== 3) return inVersion(code, version);
+    const runs = new Set(job.runs.map(({ run }) => run));
+    const guards = this.all("guard").filter(({ run }) => runs.has(run));
+    return code.filter((node) => guards.findLast(({ step }) => step === node.name)?.isTaken ?? node.version !== 1);
   }
 
   /** Whether both versions of such code have run the job. */

@@ -16,6 +16,7 @@ import {
   type Version,
   type Versioning,
 } from "./program.ts";
+import { closeInRace, forgottenGuard, lateWrites, pauses, type Scenario } from "./scenarios.ts";
 
 export interface Choices {
   readonly sandbox?: "thread" | "process";
@@ -28,6 +29,7 @@ export interface Choices {
   readonly failovers?: boolean;
   /** The workflow has so much of this that a run reads only a part. */
   readonly load?: "backlog" | "open calls";
+  readonly scenario?: Scenario;
 }
 
 interface Abilities extends Choices {
@@ -62,6 +64,13 @@ export const FAILED_OVER: Choices = {
 export const BACKLOGGED: Choices = { load: "backlog" };
 export const WIDE: Choices = { load: "open calls" };
 
+const SAFELY_DEPLOYED: Choices = { versionings: [{ declares: [1, 2], isGuarded: true }] };
+
+export const REPAIRED: Choices = { versionings: [{ declares: [1, 2] }], scenario: forgottenGuard };
+export const PAUSING: Choices = { ...SAFELY_DEPLOYED, scenario: pauses };
+export const RACING: Choices = { ...SAFELY_DEPLOYED, scenario: closeInRace };
+export const STALLED: Choices = { ...SAFELY_DEPLOYED, scenario: lateWrites };
+
 /** Unchanged code without a version that uses `step.rollback` and `undoAttempts`. */
 export const UNDECLARED: Choices = { versionings: [{ declares: [0, 0] }] };
 
@@ -95,7 +104,7 @@ const NODE_WEIGHTS: Record<Exclude<Node["kind"], "rollback">, number> = {
   restart: 1,
 };
 
-type ActionKind = Exclude<Action["do"], "replicate" | "fail over">;
+type ActionKind = Exclude<Action["do"], "replicate" | "fail over" | "stall">;
 
 const ACTION_WEIGHTS: Record<ActionKind, number> = {
   send: 5,
@@ -112,7 +121,8 @@ const ACTION_WEIGHTS: Record<ActionKind, number> = {
 const ALWAYS = 99;
 
 export function generateProgram(seed: number, abilities: Abilities): Program {
-  return new Generator(seed, abilities).program();
+  const program = new Generator(seed, abilities).program();
+  return abilities.scenario?.(program, new Draw(-seed, abilities.unitMs)) ?? program;
 }
 
 class Generator {

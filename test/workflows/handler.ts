@@ -56,6 +56,7 @@ class Run {
   readonly #run: string;
   /** The version of the code that it follows. Guarded code follows the one on which the job started. */
   #follows: Version;
+  #startedOn = 0;
   /** What `children.run` has thrown to suspend the job, or because the run failed. Code must let it pass. */
   readonly #interruptions = new Set<unknown>();
 
@@ -92,6 +93,7 @@ class Run {
 
   async #declare(declared: number): Promise<void> {
     const startedOn = await this.#context.step.version(declared);
+    this.#startedOn = startedOn;
     if (this.#host.versioning?.isGuarded && startedOn < declared) this.#follows = 1;
     this.#host.report({ type: "version", run: this.#run, declared, startedOn, follows: this.#follows });
   }
@@ -99,13 +101,25 @@ class Run {
   async #sequence(code: Code, step: Api.Step): Promise<unknown[]> {
     const values: unknown[] = [];
     for (const node of this.#followed(code)) {
+      if (this.#follows === 3 && !this.#passesRepairedGuard(node, step)) continue;
+      if (node.pauseMs) await this.#pause(node.pauseMs, undefined);
       if (node.kind !== "run" || this.#has(node)) values.push((await this.#node(node, step)) ?? null);
     }
     return values;
   }
 
   #followed(code: Code): Code {
-    return code.filter(({ version = this.#follows }) => version === this.#follows);
+    return code.filter(({ version = this.#follows }) => version === this.#follows || this.#follows === 3);
+  }
+
+  /** The three repairs of the guide. The new name of a renamed step has `-new` in it. */
+  #passesRepairedGuard({ name, edit, version }: Node, step: Api.Step): boolean {
+    if (version === undefined) return true;
+    const asked = name.replace("-new", "");
+    const isStored = step.has(asked);
+    const isTaken = edit === "added" ? this.#startedOn >= 2 || isStored : isStored === (version === 1);
+    this.#host.report({ type: "guard", run: this.#run, step: name, asked, isStored, isTaken });
+    return isTaken;
   }
 
   #has(script: Script): boolean {

@@ -55,6 +55,17 @@ export type Report =
       readonly text: string;
       readonly ends?: { readonly run: string; readonly version: Version; readonly attempt: number } | undefined;
     }
+  /** Repaired code has called `step.has(asked)`, to decide whether it takes `step`. */
+  | {
+      readonly type: "guard";
+      readonly run: string;
+      readonly step: string;
+      readonly asked: string;
+      readonly isStored: boolean;
+      readonly isTaken: boolean;
+    }
+  /** The operator has deleted a completed child, as its retention would, just before stalled commands arrive. */
+  | { readonly type: "removed"; readonly job: string }
   | { readonly type: "start"; readonly worker: string; readonly version: Version }
   | { readonly type: "closing"; readonly worker: string }
   | { readonly type: "ask"; readonly run: string; readonly step: string }

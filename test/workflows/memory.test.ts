@@ -5,7 +5,17 @@ import { memoryTarget } from "../guarantees/target.ts";
 import { currentBuild } from "../upgrade/release.ts";
 import { checkAll } from "./checker.ts";
 import { randomPrograms } from "./current-build.ts";
-import { BACKLOGGED, FAILED_OVER, OVERRIDDEN, VERSIONED, WIDE } from "./generator.ts";
+import {
+  BACKLOGGED,
+  FAILED_OVER,
+  OVERRIDDEN,
+  PAUSING,
+  RACING,
+  REPAIRED,
+  STALLED,
+  VERSIONED,
+  WIDE,
+} from "./generator.ts";
 import type { Event } from "./history.ts";
 
 /** Without these, the rules would pass by having nothing to judge. */
@@ -32,6 +42,10 @@ const VERSIONED_SITUATIONS = [
 it.for([
   { kind: "random", choices: {}, count: 200, situations: SITUATIONS },
   { kind: "versioned", choices: VERSIONED, count: 80, situations: VERSIONED_SITUATIONS },
+  { kind: "repaired", choices: REPAIRED, count: 24, situations: ["blocked for its step", "stored", "not stored"] },
+  { kind: "pausing", choices: PAUSING, count: 12, situations: ["completed", "undo"] },
+  { kind: "racing", choices: RACING, count: 12, situations: ["won a race", "closed"] },
+  { kind: "stalled", choices: STALLED, count: 16, situations: ["lease lost", "removed"] },
   { kind: "overridden", choices: OVERRIDDEN, count: 20, situations: ["fromStep"] },
   { kind: "failed-over", choices: FAILED_OVER, count: 32, situations: ["fail over", "retry", "compared"] },
   { kind: "backlogged", choices: BACKLOGGED, count: 20, situations: ["send", "retry"] },
@@ -50,6 +64,8 @@ function situationsIn(event: Event): string[] {
   if (event.type === "rest") return event.jobs.flatMap(({ state, cleanUp }) => [state, `clean-up ${cleanUp}`]);
   if (event.type === "begin") return event.undoes ? ["undo"] : [];
   if (event.type === "call") return [event.method];
+  if (event.type === "guard") return [event.isStored ? "stored" : "not stored"];
+  if (event.type === "lease lost" || event.type === "removed") return [event.type];
   if (event.type === "exit") return [event.how];
   if (event.type === "blocked") return [`blocked for its ${event.reason}`];
   if (event.type === "version") return event.declared === 2 && event.follows === 1 ? ["took the old path"] : [];

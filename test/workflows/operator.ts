@@ -22,6 +22,8 @@ export class Operator {
   readonly #children: Api.Queue;
   /** No worker serves it. */
   readonly #parents: Api.Queue;
+  /** How the children that it has removed had ended. */
+  readonly #removed = new Map<string, Sighting>();
   #events: Api.QueueEvents | undefined;
 
   constructor(session: Session) {
@@ -148,11 +150,19 @@ export class Operator {
     });
   }
 
+  async removeIfCompleted(child: string): Promise<void> {
+    const sighting = await this.look(child);
+    if (sighting.state !== "completed") return;
+    this.#removed.set(child, sighting);
+    await this.#patiently(() => this.#children.remove(child));
+    this.#session.report({ type: "removed", job: child });
+  }
+
   look(id: string): Promise<Sighting> {
     const queue = this.#queueOf(id);
     return this.#patiently(async () => {
       const job = await queue.getJob(id);
-      if (job === undefined) return { id, state: "absent" };
+      if (job === undefined) return this.#removed.get(id) ?? { id, state: "absent" };
       const { state, deathReason, returnValue, cleanUp } = job;
       const lastError = job.lastError?.replaceAll(/\n\s+at .*/g, "");
       const logs = await queue.getLogs(id);

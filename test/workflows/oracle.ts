@@ -15,7 +15,7 @@ import {
   shieldsHold,
   startedJobsAreNotRemoved,
 } from "./rules/cancellation.ts";
-import { everyJobEnds, objectionsOfReference, workflowsDoNotVanish } from "./rules/endings.ts";
+import { everyJobEnds, objectionsOfReference, removedJobsStayAway, workflowsDoNotVanish } from "./rules/endings.ts";
 import * as ledger from "./rules/ledger.ts";
 import { messagesArriveInOrder, messagesArriveOnce, unreadMessagesAreReported } from "./rules/messages.ts";
 import * as order from "./rules/order.ts";
@@ -35,6 +35,7 @@ export interface Violation {
 const RULES: Record<string, Rule> = {
   everyJobEnds,
   workflowsDoNotVanish,
+  removedJobsStayAway,
   ...outcomes,
   ...order,
   messagesArriveInOrder,

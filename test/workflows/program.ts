@@ -2,15 +2,15 @@
 
 export type Code = readonly Node[];
 
-/** A deploy replaces the first version of the code by the second. */
-export type Version = 1 | 2;
+/** A deploy replaces the first version of the code by the second. The third repairs the second with `step.has`. */
+export type Version = 1 | 2 | 3;
 
 /** What the second version of a versioned program does to a node. One that is `moved` swaps with the next. */
 export type Edit = "added" | "removed" | "renamed" | "moved";
 
 export interface Versioning {
-  /** What the first and the second version of the code pass to `step.version`. With 0, they do not call it. */
-  readonly declares: readonly [number, number];
+  /** What the versions of the code pass to `step.version`. With 0, they do not call it. */
+  readonly declares: readonly [number, number, number?];
   /** The second version applies its edits only to the jobs that started on it. */
   readonly isGuarded?: boolean;
   /** The errors that the code itself throws are `UnrecoverableError`s. */
@@ -40,6 +40,8 @@ interface Named<Kind extends string> {
   /** Unique in the program. */
   readonly name: string;
   readonly edit?: Edit;
+  /** The handler awaits a timer of its own before this step. */
+  readonly pauseMs?: number;
   /** The only version that has it here. {@link unrolled} turns edits into this. */
   readonly version?: Version;
 }
@@ -79,8 +81,17 @@ export type Action = { readonly afterMs?: number } /** The messages are sent wit
   /** Jobs pile up for this long. */
   | { readonly do: "pause"; readonly ms: number }
   /** Running handlers get `ms` to finish. Before that, old and new workers share the queues for `overlapMs`. */
-  | { readonly do: "deploy"; readonly ms: number; readonly overlapMs?: number; readonly isRollback?: boolean }
+  | {
+      readonly do: "deploy";
+      readonly ms: number;
+      readonly overlapMs?: number;
+      readonly isRollback?: boolean;
+      /** It brings the third version, which later deploys keep. */
+      readonly isRepair?: boolean;
+    }
   | { readonly do: "crash" | "lose a reply"; readonly queue: QueueName; readonly afterCalls: number }
+  /** After that many more commands, those of a worker of the workflow reach the server only `ms` later. */
+  | { readonly do: "stall"; readonly afterCalls: number; readonly ms: number }
   /** The replica catches up with the store. It starts with the added workflow. */
   | { readonly do: "replicate" }
   /** The replica replaces the store. The worker that ran the workflow last stays away for `ms`, and then the others. */

@@ -7,7 +7,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { errorIn, type Facts, type Got, isNumbered, isValue, type Job, type Step, winnerIn } from "./facts.ts";
-import { type Code, inVersion, type Node, type NodeOf, type Version } from "./program.ts";
+import type { Code, Node, NodeOf, Version } from "./program.ts";
 
 export interface Failure {
   readonly is: "error";
@@ -68,7 +68,7 @@ class Interpreter {
   sequence(code: Code, position: Position): Ending {
     const values: unknown[] = [];
     let { since } = position;
-    for (const node of inVersion(code, this.#version)) {
+    for (const node of this.#facts.nodesIn(code, this.#job, this.#version)) {
       const only = node.kind === "run" ? node.only : undefined;
       if (only !== undefined && only !== this.#version) continue;
       if (only !== undefined && this.#job.sighting.state === "dead" && this.#isSkipped(node)) continue;

@@ -43,6 +43,8 @@ class Runner {
   /** The length of the history when the fleet last had one version. */
   #deployedAt = 0;
   #deploysLeft = 0;
+  /** Whether a worker's commands are being held. */
+  #isStalled = false;
 
   constructor(session: Session, operator: Operator, fleet: WorkerFleet) {
     this.#session = session;
@@ -96,6 +98,8 @@ class Runner {
         return this.#fleet.crash(action.queue, action.afterCalls);
       case "lose a reply":
         return this.#fleet.loseReply(action.queue, action.afterCalls);
+      case "stall":
+        return this.#fleet.stall(operator.id, action.afterCalls, () => this.#endStall(action.ms));
       case "replicate":
         return replicate(this.#session.store);
       case "fail over":
@@ -105,6 +109,20 @@ class Runner {
       case "blip":
         return this.#session.blips.add(action.in);
     }
+  }
+
+  /** Resolves when held commands may go on. A child that still exists would hide a second add, so those are removed. */
+  async #endStall(ms: number): Promise<void> {
+    const { program } = this.#session;
+    this.#isStalled = true;
+    await this.#session.sleep(ms);
+    const [root, ...children] = this.#jobIds();
+    if ((await this.#operator.look(root!)).state === "completed")
+      for (const child of children) await this.#operator.removeIfCompleted(child);
+    // The round goes on until the commands have had their effect.
+    this.#session.after(POLL_UNITS * program.unitMs, () => {
+      this.#isStalled = false;
+    });
   }
 
   /** The workflow, and the children that have run. */
@@ -133,7 +151,8 @@ class Runner {
       await this.#session.sleep(POLL_UNITS * program.unitMs);
       await this.#freeBlockedJobs();
       if (progress() !== seen) continue;
-      if ((await this.#operator.isIdle()) && (await this.#operator.isIdle()) && progress() === seen) return true;
+      const isIdle = (await this.#operator.isIdle()) && (await this.#operator.isIdle());
+      if (isIdle && progress() === seen && !this.#isStalled) return true;
       if (++quietPolls === 2) await this.#answerWaits();
     }
     return false;
@@ -144,7 +163,7 @@ class Runner {
     const { events } = this.#session.history();
     const blocks = events.slice(this.#deployedAt).filter((event) => event.type === "blocked");
     const stuck = blocks.findLast(({ job }, at) => blocks.findIndex((other) => other.job === job) < at);
-    if (stuck === undefined || this.#deploysLeft === 0) return;
+    if (stuck === undefined || this.#deploysLeft === 0 || this.#fleet.version === 3) return;
     const { blocked } = await this.#operator.look(stuck.job);
     if (blocked === undefined) return;
     // Other jobs may need this version, so they finish first.

@@ -47,9 +47,9 @@ export class WorkerFleet {
   }
 
   /** Replaces every worker by one with the second version of the code, or in a rollback with the first. */
-  deploy({ ms, overlapMs, isRollback }: Action & { do: "deploy" }): Promise<void> {
+  deploy({ ms, overlapMs, isRollback, isRepair }: Action & { do: "deploy" }): Promise<void> {
     const startNew = () => {
-      this.version = isRollback ? 1 : 2;
+      this.version = isRepair || this.version === 3 ? 3 : isRollback ? 1 : 2;
       this.#deployCount += 1;
       this.start();
     };
@@ -75,10 +75,16 @@ export class WorkerFleet {
     this.#memberOf(queue)?.process.loseReplyAfter(afterCalls);
   }
 
+  /** Holds the commands of the worker that ran a job last, from its `afterCalls`th on, until `until` resolves. */
+  stall(job: string, afterCalls: number, until: () => Promise<void>): void {
+    const latest = this.#latestWorkerOf(job);
+    const member = [...this.#members].find(({ name }) => name === latest) ?? this.#memberOf("main");
+    member?.process.stallAfter(afterCalls, until);
+  }
+
   /** Lets the other workers take a job further, and then the one with the latest copy of its journal. */
   async takeTurns(job: string, ms: number): Promise<void> {
-    const runs = this.#session.history().events.filter((event) => event.type === "run");
-    const latest = runs.findLast((run) => run.job === job)?.worker;
+    const latest = this.#latestWorkerOf(job);
     for (const isLatest of [true, false]) {
       const away = [...this.#members].filter(({ name, queue }) => queue === "main" && (name === latest) === isLatest);
       for (const { worker } of away) void worker.pause({ waitForActive: false });
@@ -96,6 +102,11 @@ export class WorkerFleet {
     this.heal();
     await Promise.all([...this.#members].map((member) => this.#shutDown(member, 0)));
     await Promise.all(this.#exits);
+  }
+
+  #latestWorkerOf(job: string): string | undefined {
+    const runs = this.#session.history().events.filter((event) => event.type === "run");
+    return runs.findLast((run) => run.job === job)?.worker;
   }
 
   #memberOf(queue: QueueName): Member | undefined {

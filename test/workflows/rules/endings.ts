@@ -28,6 +28,14 @@ export const workflowsDoNotVanish: Rule = function* (facts) {
   if (root.sighting.state === "absent" && !isRemoved) yield "the workflow is gone, and nothing removed it";
 };
 
+/** A write from a run that had lost its job must not add a child again. */
+export const removedJobsStayAway: Rule = function* (facts) {
+  for (const { job, n } of facts.inRound("removed")) {
+    const again = facts.all("run").find((run) => run.job === job && run.n > n);
+    if (again !== undefined) yield `job ${job} had completed and been removed, but came back in run ${again.run}`;
+  }
+};
+
 /** Yields the rule's name too, because the interpreter checks several rules on its way. */
 export function* objectionsOfReference(facts: Facts): Iterable<Objection> {
   for (const job of facts.jobs.values()) {

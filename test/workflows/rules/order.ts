@@ -4,7 +4,6 @@
  */
 
 import { errorIn, type Facts, type Got, isPastDeadline, isValue, type Step, winnerIn } from "../facts.ts";
-import { inVersion } from "../program.ts";
 import { unclaimedBy } from "./messages.ts";
 import { nameOf, type Rule } from "./rule.ts";
 
@@ -13,7 +12,7 @@ export const theFirstBranchWins: Rule = function* (facts) {
     const { node, job, generation } = step;
     const winner = winnerIn(got);
     if (!("branches" in node) || winner === undefined) continue;
-    const branches = node.branches.map((branch) => inVersion(branch, got.run.version));
+    const branches = node.branches.map((branch) => facts.nodesIn(branch, job, got.run.version));
     const last = job.find(branches[Number(winner.slice(1))]!.at(-1)!.name, generation);
     const wonAt = last && earliest(facts, last);
     for (const branch of branches.filter(({ length }) => length === 1)) {

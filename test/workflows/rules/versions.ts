@@ -1,5 +1,5 @@
 /**
- * The rules V1 to V9 of docs/reference/workflow-rules.md.
+ * The rules V1 to V10 of docs/reference/workflow-rules.md.
  *
  * After a guarded deploy, the reference interpreter runs the version on which the job started. After an unguarded one,
  * a job drops no stored step, or is blocked until matching code returns. The ledger checks that it repeats none.
@@ -58,7 +58,10 @@ export const storedStepsAreNotDropped: Rule = function* (facts) {
   }
 };
 
-/** V2 and V4. Unchanged or guarded code is blocked only for its version, or by a fault on the job's last attempt. */
+/**
+ * V2, V4 and V10. Unchanged, guarded or repaired code is blocked only for its version, or by a fault on the job's last
+ * attempt.
+ */
 export const onlyChangedCodeBlocks: Rule = function* (facts) {
   const [lower, higher] = facts.program.versioning?.declares ?? [];
   for (const block of facts.inRound("blocked")) {
@@ -68,7 +71,7 @@ export const onlyChangedCodeBlocks: Rule = function* (facts) {
     const isOlder = ends?.version === 1 && lower !== higher && job.runs.some(({ declared }) => declared === higher);
     const isChanged =
       facts.hasUnguardedEdits(job) && job.runs.some((run) => run.n < n && run.version !== ends?.version);
-    if (!isOlder && (reason === "version" || !isChanged)) yield text;
+    if (!isOlder && (reason === "version" || !isChanged || ends?.version === 3)) yield text;
   }
 };
 
@@ -132,7 +135,9 @@ export const unmatchedCleanUpsAreJustified: Rule = function* (facts) {
       first !== undefined &&
       first.n < run.n &&
       !later.some((ask) => ask.run === run && !run.gots.some(({ isNew, n }) => isNew && n < ask.n));
-    const hasMissed = job.runs.some((run) => run.startedOn && job.steps.some((step) => isMissed(step, run)));
+    const hasMissed = job.runs.some(
+      (run) => run.startedOn && run.version !== 3 && job.steps.some((step) => isMissed(step, run)),
+    );
     if (!hasMissed || !mayBeCancelled(facts, job)) yield `${nameOf(job)} gave up its replay for no reason`;
     if (job.sighting.cleanUp !== "failed") yield `${nameOf(job)} did not report that it may have skipped a shield`;
   }
@@ -145,7 +150,8 @@ export const closingWorkersStartNothing: Rule = function* (facts) {
     for (const step of facts.steps) {
       for (const begun of step.executions.filter(({ run }) => run.worker === worker && run.declared > 0)) {
         const isLate = begun.at > at + facts.slackMs && begun.n <= (begun.run.end ?? begun).n;
-        if (isLate && !isInOpenRace(facts, step, begun)) yield `${worker} began ${begun.execution} while it was closing`;
+        if (isLate && !isInOpenRace(facts, step, begun))
+          yield `${worker} began ${begun.execution} while it was closing`;
       }
     }
   }
@@ -163,8 +169,24 @@ export const closingWorkersLetRacesGoOn: Rule = function* (facts) {
     const isBusy = step.job.allSteps
       .flatMap(({ executions }) => executions)
       .some((other) => other.run === run && other.at <= at && (other.finish?.at ?? 0) > dueAt && !other.finish?.abort);
-    const hasGoneOn = [...step.executions, ...step.gots, ...(run.end ? [run.end] : [])].some((each) => each.at <= dueAt);
+    const hasGoneOn = [...step.executions, ...step.gots, ...(run.end ? [run.end] : [])].some(
+      (each) => each.at <= dueAt,
+    );
     if (isClosing && isBusy && !hasGoneOn) yield `${run.worker} held ${nameOf(step)} back in a race`;
+  }
+};
+
+/** V10. `onlyChangedCodeBlocks` notices a stored step that `step.has` denies. */
+export const onlyCalledStepsAreStored: Rule = function* (facts) {
+  for (const guard of facts.inRound("guard").filter(({ isStored }) => isStored)) {
+    const { job, generation } = facts.all("run").find(({ run }) => run === guard.run)!;
+    if (
+      !facts.jobs
+        .get(job)!
+        .find(guard.asked, generation)
+        ?.asks.some(({ n }) => n < guard.n)
+    )
+      yield `step.has(${guard.asked}) was true in run ${guard.run}, although no run had called that step`;
   }
 };
 

@@ -307,9 +307,10 @@ export class StepDriver {
   }
 
   /**
-   * How much longer to wait, if an earlier run found that the handler goes on by itself from here. A handler may start a wait, query a
-   * database and only then call its next step. The first run takes it for idle, suspends the job, and has to resume it.
-   * Without this check, every later run would do the same, and the job would never get past that query.
+   * How much longer to wait, if an earlier run found that the handler goes on by itself from here. A handler may start
+   * a wait, query a database and only then call its next step. The first run takes it for idle, suspends the job, and
+   * has to resume it. Without this check, every later run would do the same, and the job would never get past that
+   * query.
    */
   #lingerMs(): number {
     const { ledger, state } = this.#parts;

@@ -175,9 +175,9 @@ describe("a worker that closes", () => {
         });
       let winner = "render";
       const stopped = async (own: Step) => {
- await stop(own);
- winner = "stop";
- };
+        await stop(own);
+        winner = "stop";
+      };
       await race(step, (own) => own.run("render", render), stopped);
       await step.run("publish", effect(winner));
     });

@@ -1,0 +1,117 @@
+/** Reshapes a random program so that it meets a situation which chance alone would rarely produce. */
+
+import type { Draw } from "../guarantees/draw.ts";
+import { isLeaf } from "./facts.ts";
+import type { Action, Code, Node, Program, Round } from "./program.ts";
+
+export type Scenario = (program: Program, draw: Draw) => Program;
+
+/** Where a node stands in the code of its job. */
+interface Place {
+  readonly isRacing?: boolean;
+  readonly isParallel?: boolean;
+  readonly isCleanUp?: boolean;
+  readonly isFirst?: boolean;
+}
+
+/**
+ * The second version adds, removes and renames steps without a guard. It runs for a while, so that some jobs are
+ * blocked and others pass the changed places. The third version then repairs that with `step.has`, and stays.
+ */
+export const forgottenGuard: Scenario = ({ onBlocked: _, startsOn: __, ...program }, { chance, ms, oneOf }) => {
+  const code = mapNodes(program.code, ({ edit: _, ...node }, { isRacing, isFirst }) => {
+    if (!isLeaf(node) || !chance(0.4)) return node;
+    return { ...node, edit: isRacing && isFirst ? "renamed" : oneOf("added", "removed", "renamed") };
+  });
+  const deploy = (afterMs: number) =>
+    ({ do: "deploy", afterMs, ms: oneOf(ms(2), ms(30)), ...(chance(0.3) && { overlapMs: ms(0, 10) }) }) as const;
+  const rounds = withFirstActions(program, (actions) => [
+    deploy(ms(0, 6)),
+    ...actions,
+    { ...deploy(ms(2, 20)), isRepair: true },
+  ]);
+  const start: Node = { kind: "sleep", name: "sleep0", ms: ms(1, 6) };
+  return { ...program, code: [start, ...code], rounds, versioning: { declares: [1, 2, 2] } };
+};
+
+/**
+ * The handler awaits a timer of its own before many of its steps. Each pause is shorter than the job's timeout, but
+ * together they are longer. The rules forbid slow work in a race (S16), and in parallel clean-up (C11).
+ */
+export const pauses: Scenario = (program, { chance, int, ms }) => {
+  const page: Node = { kind: "run", name: "run0", pauseMs: ms(8, 12) };
+  const pages: Node = { kind: "loop", name: "loop0", count: int(1, 5), body: [page] };
+  const code = mapNodes(program.code, (node, { isRacing, isParallel, isCleanUp }) =>
+    isLeaf(node) && !isRacing && !(isParallel && isCleanUp) && chance(0.4) ? { ...node, pauseMs: ms(1, 12) } : node,
+  );
+  const rounds = withFirstActions(program, (actions) =>
+    actions.map((action, at) => (at > 0 ? action : { ...action, afterMs: ms(0, 60) })),
+  );
+  return { ...program, code: [pages, ...code], rounds, timeout: ms(30) };
+};
+
+/** The workflow starts with a race of a long function against several short steps, and a deploy lands in it. */
+export const closeInRace: Scenario = (program, { chance, ms, oneOf }) => {
+  const undo = chance() && { undo: {} };
+  const trigger = oneOf<Node>(
+    { kind: "wait", name: "wait0", for: ["stop"], timeout: ms(20) },
+    { kind: "sleep", name: "sleep0", ms: ms(2, 4) },
+    { kind: "run", name: "run0", ms: ms(2, 4), ...undo },
+  );
+  const confirm: Node = { kind: "run", name: "run00", ...(chance(0.3) && { fails: 1, attempts: 2 }), ...undo };
+  const render: Node = { kind: "run", name: "run000", ms: ms(8, 14), ...undo };
+  const race: Node = { kind: "step.race", name: "race0", branches: [[render], [trigger, confirm]] };
+  const rounds = withFirstActions(program, (actions) => [
+    { do: "deploy", afterMs: ms(1), ms: oneOf(ms(4), ms(30), ms(30)), ...(chance() && { overlapMs: 0 }) },
+    ...(trigger.kind === "wait" ? [{ do: "send", afterMs: ms(1, 3), messages: [{ name: "stop" }] } as const] : []),
+    ...actions,
+  ]);
+  return { ...program, code: [race, ...program.code], rounds };
+};
+
+/**
+ * The network holds a worker's commands for longer than its lease, and then delivers them. Another worker has taken the
+ * job further meanwhile, often to its end. The first step is a call, so that the add of a child is often among them.
+ */
+export const lateWrites: Scenario = (program, { int, ms }) => {
+  const start: Code = [
+    { kind: "sleep", name: "sleep0", ms: ms(2) },
+    { kind: "call", name: "call0", body: [{ kind: "run", name: "run0" }] },
+  ];
+  const rounds = withFirstActions(program, (actions) => [
+    { do: "stall", afterMs: ms(1), afterCalls: int(0, 10), ms: ms(60, 200) },
+    ...actions,
+  ]);
+  return { ...program, code: [...start, ...program.code], rounds, hasTwoWorkers: true };
+};
+
+function withFirstActions(
+  { rounds: [first, ...later] }: Program,
+  change: (actions: readonly Action[]) => Action[],
+): Round[] {
+  return [{ actions: change(first!.actions) }, ...later];
+}
+
+/** Replaces every node, including those of children. */
+function mapNodes(code: Code, change: (node: Node, place: Place) => Node, outer: Place = {}): Code {
+  return code.map((original, at) => {
+    const node = change(original, { ...outer, isFirst: at === 0 });
+    const map = (block: Code, place: Place) => mapNodes(block, change, place);
+    if ("branches" in node) {
+      const place = { ...outer, isParallel: true, ...(node.kind !== "Promise.all" && { isRacing: true }) };
+      return { ...node, branches: node.branches.map((branch) => map(branch, place)) };
+    }
+    if (node.kind === "call" || node.kind === "children") return { ...node, body: map(node.body, {}) };
+    if (!("body" in node)) return node;
+    const body = map(node.body, { ...outer, ...(node.kind === "loop" && node.isParallel && { isParallel: true }) });
+    if (node.kind !== "try") return { ...node, body };
+    const cleanUp = { ...outer, isCleanUp: true };
+    const { catch: caught, finally: last } = node;
+    return {
+      ...node,
+      body,
+      ...(caught && { catch: map(caught, cleanUp) }),
+      ...(last && { finally: map(last, cleanUp) }),
+    };
+  });
+}
