@@ -2074,7 +2074,10 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     ],
     moreKeys: [],
     args: [{ name: "id", kind: "bytes" }],
-    optional: [{ name: "turn", kind: "word", words: ["keep"] }],
+    optional: [
+      { name: "turn", kind: "word", words: ["keep"] },
+      { name: "token", kind: "integer", min: 0, max: 9007199254740991 },
+    ],
     uses: [
       "meta",
       "gexempt",
@@ -4745,7 +4748,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "children", kind: "integer", min: 0, max: 1 },
       { name: "messages", kind: "bytes" },
     ],
-    optional: [],
+    optional: [{ name: "retry", kind: "integer", min: 0, max: 9007199254740991 }],
     uses: [
       "meta",
       "gexempt",

@@ -9,7 +9,7 @@ import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, endChange } from "../store/change.ts";
 import { toReadyWhenDue } from "../store/destination.ts";
 import { clearField, readFields } from "../store/job.ts";
-import { isSuspended, moveSleeps } from "../store/journal.ts";
+import { endBackoffs, isSuspended, moveSleeps } from "../store/journal.ts";
 import { fromSchedule } from "../store/origin.ts";
 import { changeState } from "../store/state.ts";
 
@@ -21,12 +21,21 @@ const OWNER = 3;
 const ATTEMPTS = 4;
 const STEPS = 5;
 
-/** Keys: row, schedule, pending, base. Arguments: id, optionally `keep`. Returns 1, or -1 when the job is gone. */
+/**
+ * Keys: row, schedule, pending, base. Arguments: id, optionally `keep` and a token. Returns 1, or -1 when the job is
+ * gone.
+ *
+ * A caller that wants to end only a backoff passes the token of the run that failed. If the job has run since, it may
+ * now be in a sleep or a delay of its own, which must not be cut short.
+ */
 export function release(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkRelease(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const fields = readFields(s, keys[0], ["state", "group", "priority", "owner", "attempts", "steps"]);
   if (fields[STATE] === false) return -1;
+  const isRetry = args.length > 2;
+  if (isRetry && (fields[STATE] !== "scheduled" || fields[ATTEMPTS] !== args[2]))
+    return s.error("EMQSTATE not scheduled");
   // A delayed job in an ordered lane is already in position; only its due time blocks it.
   if (fields[STATE] === "pending" && clearField(s, keys[0], "due")) return 1;
   if (fields[STATE] !== "scheduled") return s.error("EMQSTATE not scheduled");
@@ -38,7 +47,9 @@ export function release(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   changeState(s, change, fromSchedule(args[0], fields[GROUP], fields[PRIORITY]), toReadyWhenDue(false), []);
   // An owner left by another implementation would validate an old token.
   if (fields[OWNER] !== false) clearField(s, keys[0], "owner");
-  if (isSuspended(fields[STEPS], fields[ATTEMPTS])) moveSleeps(s, keys[0], s.now());
+  const isAtStep = isSuspended(fields[STEPS], fields[ATTEMPTS]);
+  if (isAtStep && isRetry) endBackoffs(s, keys[0]);
+  else if (isAtStep) moveSleeps(s, keys[0], s.now());
   endChange(s, change);
   return 1;
 }

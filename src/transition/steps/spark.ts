@@ -19,6 +19,7 @@ import { addBarrier, blocksStartedJob, holdLane } from "../store/lanes/lane-hold
 import { PARKED_AT } from "../store/name-release.ts";
 import { fromLease } from "../store/origin.ts";
 import { readPlace } from "../store/ready.ts";
+import { listRetry } from "../store/retry-index.ts";
 import { changeState } from "../store/state.ts";
 
 /** Schedules a job as a holder of its ordered lane, which leaves the lane's slot free for jobs that may pass. @cold */
@@ -30,7 +31,10 @@ function deferHolder(s: Server, change: Change, id: Bytes, holder: (Bytes | fals
   holdLane(s, base, id, group);
 }
 
-/** Keys: row, base. Arguments: id, token, version, due, children, messages. Returns 1 suspended, 0 look again. */
+/**
+ * Keys: row, base. Arguments: id, token, version, due, children, messages, optionally when a step is retried. Returns 1
+ * if the job is suspended, or 0 if its worker must look again.
+ */
 export function spark(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSpark(s, keys, args);
   if (rejection !== "") return s.error(rejection);
@@ -55,6 +59,7 @@ export function spark(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   } else defer(s, nestedChange(base, findAudience(s, base)), id, holder, due);
   writeField(s, row, "steps", args[1]);
   markJournal(s, row, "awaits", args[5]);
+  if (args.length > 6) listRetry(s, base, id, s.num(args[6]));
   noteFreeSlot(change, group);
   if (due < PARKED_AT) noteDue(change, id);
   endChange(s, change);

@@ -146,6 +146,7 @@ export function readJournalMarks(s: Server, row: Bytes): Bytes[] {
     "retry",
     "from",
     "due",
+    "w:backoff",
     "repeats",
     "running",
   ];
@@ -343,6 +344,11 @@ export function hasUnseenCancel(s: Server, row: Bytes): boolean {
 /** Records that the job's pending sleeps now end at `due`, because an operator promoted or rescheduled it. @cold */
 export function moveSleeps(s: Server, row: Bytes, due: number): void {
   markJournal(s, row, "due", due);
+}
+
+/** Records that the backoffs of the job's failed steps end now. Its sleeps go on. @cold */
+export function endBackoffs(s: Server, row: Bytes): void {
+  markJournal(s, row, "w:backoff", s.now());
 }
 
 /**

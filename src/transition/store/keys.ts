@@ -54,6 +54,11 @@ export function blockedKey(base: Bytes): Bytes {
   return `${base}blocked`;
 }
 
+/** Jobs that wait for a retry. The name fits a key type that the doctor and export of older releases accept. */
+export function retryIndexKey(base: Bytes): Bytes {
+  return `${base}gindex:retries`;
+}
+
 /** Jobs that must finish by a deadline. */
 export function deadlinesKey(base: Bytes): Bytes {
   return `${base}deadlines`;

@@ -37,6 +37,8 @@ export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   FEDIT: withoutTimeLimit,
   FFAIL: withoutTimeLimit,
   HOLD: withoutTimeLimit,
+  RELEASE: (args) => (args.length > 2 ? undefined : args),
+  SPARK: (args) => args.slice(0, 6),
 };
 
 function withoutTimeLimit(args: readonly Bytes[]): readonly Bytes[] {

@@ -14,8 +14,9 @@ import {
   readField,
   readFields,
   setCount,
-  writeField,
-} from "../../store/job.ts";
+  writeField, wholeOr } from "../../store/job.ts";
+import { listRetry } from "../../store/retry-index.ts";
+import { readDueTime } from "../../store/schedule.ts";
 import type { JobField } from "../../store/job-field.generated.ts";
 import { jobKey } from "../../store/keys.ts";
 import { allowWrites, readLeaseEnd, renewLease } from "../../store/leases.ts";
@@ -80,6 +81,10 @@ function noteFailure(s: Server, batch: Batch, id: Bytes, error: Bytes): void {
   const row = jobKey(batch.base, id);
   writeField(s, row, "last_error", error);
   recordAttempt(s, row, "", error, false);
+  // The step that schedules the retry comes before this one.
+  const state = readField(s, row, "state");
+  if (state === "scheduled" || state === "pending")
+    listRetry(s, batch.base, id, wholeOr(s, readDueTime(s, batch.base, id), s.now()));
   publishChange(s, batch, "failed", id, ["attempts", orEmpty(readField(s, row, "attempts")), "error", error]);
 }
 

@@ -31,6 +31,7 @@ import { keepsLane } from "../../store/lanes/lane-hold.ts";
 import { readNames, releaseNames } from "../../store/name-release.ts";
 import { fromLease } from "../../store/origin.ts";
 import { leaveOutcome, notifyWaiters, waitedUntil } from "../../store/results.ts";
+import { listRetry } from "../../store/retry-index.ts";
 import { changeState } from "../../store/state.ts";
 import type { RetentionPolicy } from "../finish/retention.ts";
 import { noteEnd, notifyDead } from "../flow/notify-parents.ts";
@@ -142,7 +143,9 @@ export function fail(
   }
   if (hasListeners(s, change)) emitFailed(s, change.base, id, holder[JOB_DEDUP], orEmpty(holder[JOB_TOKEN]), error);
   preserveLastError(s, row, error);
-  scheduleAgain(s, change, id, holder, dueIn(s, delay), "last_error", error);
+  const due = dueIn(s, delay);
+  scheduleAgain(s, change, id, holder, due, "last_error", error);
   recordAttempt(s, row, holder[JOB_OWNER], error, true);
+  listRetry(s, change.base, id, due);
   return "scheduled";
 }
