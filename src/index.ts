@@ -170,7 +170,7 @@ export type { StepError, StepFailure, StepKind, StepState } from "./features/ste
 export type { SendOutcome } from "./features/steps/journal/step-commands.ts";
 export type { JobToAdd } from "./features/steps/messages/send-and-add.ts";
 export type { MessageFor, SendArguments, SendOptions } from "./features/steps/messages/send-message.ts";
-export type { CurrentStep } from "./features/steps/operator/current-steps.ts";
+export type { CurrentStep, RetryingStep } from "./features/steps/operator/current-steps.ts";
 export type { StepInfo } from "./features/steps/operator/read-steps.ts";
 export type { RetrySkip, RetrySkipReason } from "./features/steps/operator/retry-skips.ts";
 export type {

@@ -12,6 +12,7 @@ import type { LaneStatus } from "../../features/lane/lane-status.ts";
 import { countRunnable } from "../../features/lane/runnable-count.ts";
 import { readTopLanes } from "../../features/lane/top-lanes.ts";
 import { type QueueLimiter, readQueueLimiters } from "../../features/permits/queue-limiters.ts";
+import { countRetryingJobs } from "../../features/search/retrying-jobs.ts";
 import { countBlockedJobs } from "../../features/steps/operator/blocked-jobs.ts";
 
 /** The document for an autoscaler. */
@@ -39,6 +40,7 @@ export interface QueueReading {
   readonly oldestMs: number | undefined;
   readonly isPaused: boolean;
   readonly blockedCount: number;
+  readonly retryingCount: number;
   readonly workerCount: number;
   readonly lanes: readonly LaneStatus[];
   readonly limiters: readonly QueueLimiter[];
@@ -46,7 +48,7 @@ export interface QueueReading {
 
 export async function readQueue(engine: Engine, queue: string, laneCount: number): Promise<QueueReading> {
   const jobs = new Jobs(engine);
-  const [counts, runnable, oldestMs, isPaused, workers, lanes, limiters, blockedCount] = await Promise.all([
+  const [counts, runnable, oldestMs, isPaused, workers, lanes, limiters, blockedCount, retryingCount] = await Promise.all([
     jobs.getCounts(queue, ALL_COUNT_WORDS),
     countRunnable(engine, queue),
     new QueueQueries(engine, jobs, queue).oldestPendingAge(),
@@ -55,8 +57,9 @@ export async function readQueue(engine: Engine, queue: string, laneCount: number
     readBusiestLanes(engine, queue, laneCount),
     readQueueLimiters(engine, queue),
     countBlockedJobs(engine, queue),
+    countRetryingJobs(engine, queue),
   ]);
-  return { counts, runnable, oldestMs, isPaused, workerCount: workers.length, lanes, limiters, blockedCount };
+  return { counts, runnable, oldestMs, isPaused, workerCount: workers.length, lanes, limiters, blockedCount, retryingCount };
 }
 
 /** The deepest lanes, then those with the most active jobs. */

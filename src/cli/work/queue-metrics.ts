@@ -9,6 +9,7 @@ import { Jobs } from "../../features/command/job-commands.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
 import type { CountWord } from "../../features/command/state-names.ts";
 import { readQueueLimiters } from "../../features/permits/queue-limiters.ts";
+import { countRetryingJobs } from "../../features/search/retrying-jobs.ts";
 import { countBlockedJobs } from "../../features/steps/operator/blocked-jobs.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { type PrometheusMetrics, prometheusMetrics } from "../../runtime/telemetry/prometheus.ts";
@@ -25,6 +26,7 @@ export function queueMetrics(engine: Engine, queue: string): PrometheusMetrics |
     isPaused: () => jobs.isPaused(queue),
     workers: () => readWorkers({ engine, keys }),
     getBlockedCount: () => countBlockedJobs(engine, queue),
+    getRetryingCount: () => countRetryingJobs(engine, queue),
     limiters: () => readQueueLimiters(engine, queue),
   };
   try {

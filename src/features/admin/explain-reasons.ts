@@ -6,7 +6,7 @@ import { DEADLINE_REASON } from "../job/job-deadline.ts";
 import type { AwaitedLimiter } from "../permits/queue-limiters.ts";
 import type { StepInfo } from "../steps/operator/read-steps.ts";
 import { type ExplainState, type Holds, type LaneState, LISTED_NAMES_MAX, type LimitState } from "./explain-state.ts";
-import type { WorkerInfo } from "./worker-registry.ts";
+import { isLive, isNameHandled, SILENT_HEARTBEATS, type WorkerInfo } from "./worker-registry.ts";
 
 /**
  * A job's state, or a reason why it is not running. Timestamps are Unix ms on the server. Fields ending in `Ms` are
@@ -109,11 +109,10 @@ export type Reason =
   | { readonly kind: "stray"; readonly state: string };
 
 /**
- * Missed heartbeats after which a worker counts as gone: one limit for workers with free capacity, one for all. The
- * former alternate between a claim and a sweep, and a sweep does not identify its sender.
+ * Missed heartbeats after which a worker with free capacity counts as gone. Such workers
+ * alternate between a claim and a sweep, and a sweep does not identify its sender.
  */
 const FREE_SILENT_HEARTBEATS = 5;
-const SILENT_HEARTBEATS = 10;
 
 /** Returns the reasons that apply to a job in its current state. */
 export function reasonsOf(info: ExplainState, workers: readonly WorkerInfo[], holds: Holds): Reason[] {
@@ -208,11 +207,11 @@ export function pauseOf({ isPaused }: ExplainState): Reason[] {
 export function hindrancesOf(info: ExplainState, workers: readonly WorkerInfo[]): Reason[] {
   const silence = silenceOf(info, workers);
   if (silence.length > 0) return silence;
-  const living = workers.filter((worker) => !isSilent(worker, info, SILENT_HEARTBEATS));
+  const living = workers.filter((worker) => isLive(worker, info.now));
   const serving = living.filter(({ isPaused }) => !isPaused);
   if (serving.length === 0) return [{ kind: "workers-paused", workers: living.length }];
-  const known = new Set(serving.flatMap(({ names }) => names ?? []));
-  if (serving.every(({ names }) => names !== undefined) && !known.has(info.name)) {
+  if (!isNameHandled(serving, info.name)) {
+    const known = new Set(serving.flatMap(({ names }) => names ?? []));
     return [{ kind: "unknown-name", name: info.name, known: [...known].sort().slice(0, LISTED_NAMES_MAX) }];
   }
   const concurrency = slotsOf(serving);
@@ -225,7 +224,7 @@ export function hindrancesOf(info: ExplainState, workers: readonly WorkerInfo[])
  * Whether no worker is polling. Workers with free capacity poll every second heartbeat; busy ones report less often.
  */
 function silenceOf(info: ExplainState, workers: readonly WorkerInfo[]): Reason[] {
-  const living = workers.filter((worker) => !isSilent(worker, info, SILENT_HEARTBEATS));
+  const living = workers.filter((worker) => isLive(worker, info.now));
   const heartbeats =
     info.active < slotsOf(living.filter(({ isPausedLocally }) => !isPausedLocally))
       ? FREE_SILENT_HEARTBEATS

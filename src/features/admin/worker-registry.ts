@@ -9,6 +9,9 @@ import { textOf } from "../../protocol/bytes.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 
+/** Missed heartbeats after which a worker counts as gone. */
+export const SILENT_HEARTBEATS = 10;
+
 /** The queue whose registry is read. */
 export interface RegistrySource {
   readonly engine: Engine;
@@ -53,6 +56,16 @@ export async function readWorkers({ engine, keys }: RegistrySource): Promise<Wor
     if (worker !== undefined) workers.push(worker);
   }
   return workers.sort((left, right) => right.lastSeenAt - left.lastSeenAt);
+}
+
+/** Whether a worker still reports, at the server time `now`. A fully busy one does so every five heartbeats. */
+export function isLive({ lastSeenAt, heartbeatInterval }: WorkerInfo, now: number): boolean {
+  return now - lastSeenAt <= SILENT_HEARTBEATS * heartbeatInterval;
+}
+
+/** Whether any of these workers has a handler for a job name. */
+export function isNameHandled(workers: readonly Pick<WorkerInfo, "names">[], name: string): boolean {
+  return workers.some(({ names }) => names?.includes(name) ?? true);
 }
 
 /** Parses an entry. Returns `undefined` for other values, such as the last-pruned timestamp. */

@@ -63,9 +63,21 @@ export async function promoteJob(
   engine: Engine,
   { id, queueName }: JobPlace,
 ): Promise<"ok" | "gone" | "not_scheduled"> {
+  return outcomeOf(await release(engine, { id, queueName }, []));
+}
+
+/**
+ * Ends the backoff of a job, or of its steps, unless it has run again since the run with this `token`. Returns whether
+ * it did.
+ */
+export async function endBackoff(engine: Engine, { id, queueName }: JobPlace, token: number): Promise<boolean> {
+  return (await release(engine, { id, queueName }, [String(token)])) === 1;
+}
+
+function release(engine: Engine, { id, queueName }: JobPlace, more: readonly string[]): Promise<unknown> {
   const own = new QueueKeys(queueName);
   const keys = [own.row(assertValidId(id)), own.schedule, own.pending, own.base];
-  return outcomeOf(await actOrRejection(engine, { command: "RELEASE", keys, args: [id, KEEP_TURN] }, ["state"]));
+  return actOrRejection(engine, { command: "RELEASE", keys, args: [id, KEEP_TURN, ...more] }, ["state"]);
 }
 
 /** Sets a job's delay to `ms` from now. It still waits for its predecessor or its turn in an ordered lane. */

@@ -48,6 +48,11 @@ export function readHistory(row: Row): JobAttempt[] {
   return attempts.filter(({ attempt }, at) => attempt !== attempts[at + 1]?.attempt);
 }
 
+/** Returns the field of the latest recorded attempt. */
+export function latestHistoryField(row: Row): string {
+  return `history:${(Number(row.get("history_next")) + HISTORY_MAX - 1) % HISTORY_MAX}`;
+}
+
 /** Parses the job's last error. */
 export function readLastError(row: Row): JobError | undefined {
   const text = row.get("last_error");

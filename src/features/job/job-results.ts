@@ -16,7 +16,9 @@ import type { JobOptions, SharedJobOptions } from "./job-options.ts";
 import {
   checkedTimeoutMs,
   type ResultOptions,
+  resultTimeout,
   resultTimeoutMs,
+  type TimeoutCause,
   resultValue,
   type ValueReader,
 } from "./result-value.ts";
@@ -45,6 +47,7 @@ interface JobResultsOptions extends ValueReader {
   readonly queue: string;
   readonly adder: JobAdder;
   readonly logger: Logger;
+  readonly unfinished: { causeOf(id: string): Promise<TimeoutCause | undefined> };
   readonly defaults: SharedJobOptions | undefined;
 }
 
@@ -66,7 +69,9 @@ export class JobResults {
     const timeoutMs = resultTimeoutMs(options);
     if (timeoutMs > 0) adder.resultMarks.noteWait();
     warnIfShared(engine, logger, "addAndWait() and result()");
-    const outcome = await this.#waits.wait(await this.#idOf(id), timeoutMs);
+    const found = await this.#idOf(id);
+    const outcome = await this.#waits.wait(found, timeoutMs);
+    if (outcome === undefined) throw resultTimeout(id, await this.#causeOf(found, timeoutMs));
     return await resultValue(id, outcome, this.#options);
   }
 
@@ -78,12 +83,18 @@ export class JobResults {
     warnIfShared(engine, logger, "addAndWait() and result()");
     const { id, outcome } = await this.#waits.waitForAdd((waitMs) => add(withWait(opts, waitMs)), timeoutMs);
     options[ON_JOB_ID]?.(id);
+    if (outcome === undefined) throw resultTimeout(id, await this.#causeOf(id, timeoutMs));
     return await resultValue(id, outcome, this.#options);
   }
 
   /** Rejects the pending waits with `closed`. */
   close(): void {
     this.#waits.close();
+  }
+
+  /** A caller with a timeout of 0 is polling, so it does not pay for an explanation. */
+  async #causeOf(id: string, timeoutMs: number): Promise<TimeoutCause | undefined> {
+    return timeoutMs > 0 ? await this.#options.unfinished.causeOf(id) : undefined;
   }
 
   /** A custom ID names its current job, or else the last one whose result is kept. */

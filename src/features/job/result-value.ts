@@ -35,6 +35,19 @@ export function checkedTimeoutMs(timeout: Duration = RESULT_TIMEOUT_MS_DEFAULT):
   return ms;
 }
 
+/** What is known of why a job has not finished. */
+export interface TimeoutCause {
+  /** Without full stops. */
+  readonly sentences: readonly string[];
+  readonly details: Readonly<Record<string, unknown>>;
+}
+
+/** The error of a wait that has timed out. */
+export function resultTimeout(id: string, cause: TimeoutCause | undefined): EchoMQError {
+  const message = [`Job ${id} has not finished yet`, ...(cause?.sentences ?? [])].join(". ");
+  return new EchoMQError("result_timeout", message, { details: { id, ...cause?.details } });
+}
+
 /** The decoding settings of a queue. */
 export interface ValueReader {
   readonly codec: PayloadCodec;
@@ -45,12 +58,11 @@ export interface ValueReader {
 /**
  * Decodes the handler's return value, which may be `undefined`.
  *
- * @throws EchoMQError `job_failed` with `details.error`, `job_removed`, `result_too_large`, `result_timeout` for no
- *   outcome, and what decoding throws.
+ * @throws EchoMQError `job_failed` with `details.error`, `job_removed`, `result_too_large`, and what decoding throws.
  */
-export async function resultValue(id: string, outcome: Outcome | undefined, reader: ValueReader): Promise<unknown> {
+export async function resultValue(id: string, outcome: Outcome, reader: ValueReader): Promise<unknown> {
   const details = { id };
-  switch (outcome?.kind) {
+  switch (outcome.kind) {
     case "completed":
       if (outcome.result === undefined) return undefined;
       return await reader.codec.decodeResult(outcome.result, reader.payloadBytesMax);
@@ -71,7 +83,5 @@ export async function resultValue(id: string, outcome: Outcome | undefined, read
           "Use addAndWait(), or add the job with keepResult",
         { details },
       );
-    case undefined:
-      throw new EchoMQError("result_timeout", `Job ${id} has not finished yet`, { details });
   }
 }

@@ -14,6 +14,7 @@ import { QueueKeys } from "../command/queue-keys.ts";
 import type { JobPlace } from "../flow/job-place.ts";
 import type { JobActions } from "../job/job.ts";
 import { JobAdder } from "../job/job-adder.ts";
+import { UnfinishedJobs } from "../search/unfinished-jobs.ts";
 import { JobResults } from "../job/job-results.ts";
 import { JobWatches } from "../output/job-watches.ts";
 import { PayloadCodec } from "../payload/payload-codec.ts";
@@ -83,7 +84,8 @@ export class QueueContext implements ScanSource, LimitsPlace {
     const onError = (error: unknown) => this.reporter.report(error);
     this.adder = new JobAdder({ queue, engine, jobs, actions, logger, options, codec, onError });
     const parts = { engine, queue, adder: this.adder, codec, payloadBytesMax, logger };
-    this.results = new JobResults({ ...parts, jobs, defaults: options.defaultJobOptions });
+    const unfinished = new UnfinishedJobs(engine, queue);
+    this.results = new JobResults({ ...parts, jobs, unfinished, defaults: options.defaultJobOptions });
     this.watches = new JobWatches({ engine, jobs, queue, codec, payloadBytesMax });
     this.schedulers = new JobSchedulers(parts);
   }

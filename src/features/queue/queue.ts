@@ -96,6 +96,7 @@ import { type QueueOverview, readOverview } from "../stats/queue-overview.ts";
 import { type QueueStats, readStats, type StatsOptions } from "../stats/queue-stats.ts";
 import type { SendOutcome } from "../steps/journal/step-commands.ts";
 import type { MessageFor } from "../steps/messages/send-message.ts";
+import { countRetryingJobs } from "../search/retrying-jobs.ts";
 import { countBlockedJobs } from "../steps/operator/blocked-jobs.ts";
 import { cancelWorkflow } from "../steps/operator/cancel-workflow.ts";
 import { readSteps, type StepInfo } from "../steps/operator/read-steps.ts";
@@ -541,6 +542,15 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   async getBlockedCount(): Promise<number> {
     const context = this.#context.requireOpen();
     return await countBlockedJobs(context.engine, context.queue);
+  }
+
+  /**
+   * Returns how many jobs wait for a retry: their own, or that of a step or an undo. They also count as scheduled or
+   * pending. Above 200, it is an estimate.
+   */
+  async getRetryingCount(): Promise<number> {
+    const context = this.#context.requireOpen();
+    return await countRetryingJobs(context.engine, context.queue);
   }
 
   /** Returns the number of pending and scheduled jobs, including those in lanes. */

@@ -7,11 +7,13 @@ import type { JobSummary } from "./job-summary.ts";
 
 /** Returns `undefined` for a job about which its state says everything. With `hasTime`, it includes a due time. */
 export function activityText(job: JobSummary, hasTime: boolean): string | undefined {
-  const { state, cleanUp, limiter, steps: [step, ...others] = [] } = job;
+  const { state, cleanUp, limiter, retryingStep, steps = [] } = job;
+  // Of parallel steps, the one that fails matters most.
+  const step = steps.find(({ name, kind }) => name === retryingStep?.name && kind === retryingStep.kind) ?? steps[0];
   if (state === "completed") return undefined;
   if (state === "dead") return deathText(job);
   if (job.blocked !== undefined) return `blocked: ${mismatchText(job.blocked)}`;
-  const more = others.length > 0 ? ` and ${others.length} more` : "";
+  const more = steps.length > 1 ? ` and ${steps.length - 1} more` : "";
   const dueAt = hasTime && job.isSuspended && step?.limiter === undefined ? step?.dueAt : undefined;
   const until = dueAt === undefined ? "" : ` until ${timeText(dueAt)}`;
   const parts = [
@@ -23,10 +25,11 @@ export function activityText(job: JobSummary, hasTime: boolean): string | undefi
   return parts.filter(Boolean).join(", ") || undefined;
 }
 
-/** A job that waits for a retry shows its error instead. */
-function delayText({ waitKind, dueAt, isRetrying }: JobSummary, hasTime: boolean): string | undefined {
+function delayText({ waitKind, dueAt, isRetrying, retryingStep }: JobSummary, hasTime: boolean): string | undefined {
   if (waitKind === "job") return "waits for an earlier job";
-  return hasTime && dueAt !== undefined && !isRetrying ? `delayed until ${timeText(dueAt)}` : undefined;
+  const until = hasTime && dueAt !== undefined ? ` until ${timeText(dueAt)}` : "";
+  if (isRetrying && retryingStep === undefined) return `waits to retry${until}`;
+  return until === "" ? undefined : `delayed${until}`;
 }
 
 function mismatchText({ reason, expected, called }: Mismatch): string {
@@ -41,11 +44,12 @@ function stepText({ name, kind, state, for: names = [], limiter, runningSince }:
   if (runningSince !== undefined) return `running ${step}`;
   if (state !== "waiting") return `after ${step}`;
   if (kind === "children") return "waits for its children";
+  if (name === job.retryingStep?.name && kind === job.retryingStep.kind) return `${step} waits to retry`;
   if (job.isSuspended !== true) return `at ${step}`;
   if (limiter !== undefined) return `${step} waits for limiter ${quote(limiter)}`;
   if (kind === "wait") return `${step} waits for message ${names.map((each) => quote(each)).join(" or ")}`;
   if (kind === "call") return `${step} waits for its child`;
-  return kind === "sleep" ? `${step} sleeps` : `${step} waits to retry`;
+  return kind === "sleep" ? `${step} sleeps` : `${step} is delayed`;
 }
 
 function deathText({ isWorkflow, isCancelled, cleanUp, steps: [step] = [] }: JobSummary): string | undefined {
@@ -57,6 +61,6 @@ function deathText({ isWorkflow, isCancelled, cleanUp, steps: [step] = [] }: Job
 }
 
 /** A sleep may end after the last valid date. */
-function timeText(at: number): string {
+export function timeText(at: number): string {
   return new Date(at).toJSON() ?? `${at} ms`;
 }

@@ -9,7 +9,7 @@ import { assertBoolean, assertWhole } from "../../core/support/option-check.ts";
 import { progressHook, type SliceOptions } from "../../core/support/slice-options.ts";
 import { badOption } from "../admin/list-key.ts";
 import { CLEANED_STATES, type CleanedState } from "../command/operator-commands.ts";
-import { discardJobs, promoteJob } from "../flow/job-actions.ts";
+import { discardJobs, endBackoff, promoteJob } from "../flow/job-actions.ts";
 import { isUnfinished } from "../flow/job-place.ts";
 import { BulkRetry, type BulkRetryOptions } from "../steps/operator/bulk-retry.ts";
 import { BulkScan, type MatchPages } from "./bulk-scan.ts";
@@ -25,7 +25,7 @@ export interface BulkOptions extends SliceOptions {
   readonly limit?: number | undefined;
   /**
    * Also removes unfinished jobs that have started a step, or promotes those that sleep or wait at one; default false,
-   * unless the filter has an `id`.
+   * unless the filter has an `id`. Promoting with `retrying: true` ends only backoffs, and does not need this.
    */
   readonly suspended?: boolean | undefined;
   /** Counts the matches and changes nothing; default false. */
@@ -60,6 +60,8 @@ interface Run {
   readonly pages: MatchPages | readonly JobSummary[][];
   readonly limit: number;
   readonly suspended: boolean;
+  /** Whether the filter selects only jobs that wait for a retry. */
+  readonly isRetrying: boolean;
   readonly dryRun: boolean;
   readonly report: (done: number) => void;
   readonly retryOptions: BulkRetryOptions;
@@ -102,7 +104,8 @@ export async function applyToJobs(
     for (const state of states) yield* scan.inState(state);
   }
   const pages = found === undefined ? (select ?? matches)(new BulkScan(source, filter)) : [found];
-  return await ACTIONS[name].apply({ source, states, pages, limit, suspended, dryRun, report, retryOptions: options });
+  const run = { source, states, pages, limit, suspended, dryRun, report, retryOptions: options };
+  return await ACTIONS[name].apply({ ...run, isRetrying: filter.retrying === true });
 }
 
 /** Requeues all dead jobs and returns the count. */
@@ -151,13 +154,22 @@ async function retryAll(run: Run): Promise<number> {
   return done + (await retry.finish((parents) => run.report(done + parents)));
 }
 
-/** Promoting a workflow that waits for a retry does no harm, but it would cut a sleep short. */
+/**
+ * Promoting a suspended workflow would cut its sleeps short, so that needs `suspended`. With the condition `retrying`,
+ * only backoffs end, which is safe for workflows too.
+ */
 async function promoteAll(run: Run): Promise<number> {
   const { engine, queue: queueName } = run.source;
-  const promote = async ({ id }: Match) => run.dryRun || (await promoteJob(engine, { id, queueName })) === "ok";
+  const promote = async ({ id, attempts: token, isSuspended, isRetrying }: JobSummary): Promise<boolean> => {
+    if (run.isRetrying ? !isRetrying : isSuspended && !run.suspended) return false;
+    if (run.dryRun) return true;
+    // An outdated server cannot end only a backoff.
+    if (run.isRetrying && engine.outdatedServer === undefined) return await endBackoff(engine, { id, queueName }, token);
+    return (!isSuspended || run.suspended) && (await promoteJob(engine, { id, queueName })) === "ok";
+  };
   let done = 0;
   for await (const jobs of chunksOf(run, () => done)) {
-    const outcomes = await Promise.all(jobs.filter((job) => run.suspended || !job.isSuspended).map(promote));
+    const outcomes = await Promise.all(jobs.map(promote));
     done += outcomes.filter(Boolean).length;
     run.report(done);
   }

@@ -17,11 +17,11 @@ export interface JobFilter {
   readonly name?: string | undefined;
   /** An exact lane name. */
   readonly lane?: string | undefined;
-  /** Text in the last error, including its code, stack and causes. Ignores case. */
+  /** Text in the last error, or that of a step that waits for a retry, with code, stack and causes. Ignores case. */
   readonly error?: string | undefined;
   /** Text in the JSON form of the decoded data. Ignores case. */
   readonly payload?: string | undefined;
-  /** Whether the job is pending or scheduled after a failed attempt. */
+  /** Whether the job, or one of its steps or undos, waits for a retry. */
   readonly retrying?: boolean | undefined;
   /** The exact name of a step that a workflow is at: one of the summary's `steps`. */
   readonly step?: string | undefined;
@@ -91,14 +91,19 @@ export function containsText(text: string | undefined, part: string): boolean {
   return text?.toLowerCase().includes(part.toLowerCase()) === true;
 }
 
-/** Tests every condition except `state`, `id`, `payload`, `waitKind` and those of {@link matchesSteps}. */
-export function matches({ job, lastError }: Candidate, filter: JobFilter): boolean {
+/** Tests every condition except `state`, `id`, `payload`, `waitKind` and those of the functions below. */
+export function matches({ job }: Candidate, filter: JobFilter): boolean {
   const time = job.finishedAt ?? job.createdAt;
-  const { name = job.name, lane = job.lane, retrying = job.isRetrying, since = time, until = time, error } = filter;
-  if (name !== job.name || lane !== job.lane || retrying !== job.isRetrying) return false;
+  const { name = job.name, lane = job.lane, since = time, until = time } = filter;
+  if (name !== job.name || lane !== job.lane) return false;
   if (filter.cleanUp !== undefined && filter.cleanUp !== job.cleanUp) return false;
   if (filter.blocked !== undefined && filter.blocked !== (job.blocked !== undefined)) return false;
-  return Number(since) <= time && time <= Number(until) && (error === undefined || containsText(lastError, error));
+  return Number(since) <= time && time <= Number(until);
+}
+
+/** Tests `retrying` and `error`. */
+export function matchesFailure({ job, lastError }: Candidate, { retrying, error }: JobFilter): boolean {
+  return (retrying ?? job.isRetrying) === job.isRetrying && (error === undefined || containsText(lastError, error));
 }
 
 /** Tests `step` and `waitsFor`. */

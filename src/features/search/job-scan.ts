@@ -14,12 +14,12 @@ import { cursorAfter, readScoredPage } from "../command/id-page.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import type { ListedState } from "../command/state-names.ts";
 import type { PageSource } from "../job/job-page.ts";
-import { checkFilter, containsText, type JobFilter, matches, matchesSteps } from "./job-filter.ts";
-import { type JobSummary, readCandidate } from "./job-summary.ts";
+import { checkFilter, containsText, type JobFilter, matches, matchesFailure, matchesSteps } from "./job-filter.ts";
+import { type Candidate, type JobSummary, readCandidate } from "./job-summary.ts";
 import type { LaneWalk } from "./lane-walk.ts";
 import { withWait } from "./scheduled-waits.ts";
 import { formatCursor, type Position, parseCursor } from "./search-cursor.ts";
-import { withCurrentSteps } from "./workflow-steps.ts";
+import { withCurrentSteps, withStepFailures } from "./workflow-steps.ts";
 
 /** The queue to scan. */
 export interface ScanSource extends PageSource {
@@ -132,18 +132,27 @@ export class JobScan {
   async select(ids: readonly string[], states: readonly ListedState[]): Promise<JobSummary[]> {
     this.scanned += Math.max(1, ids.length);
     const { payload, waitKind } = this.#filter;
-    const select = async (id: string): Promise<JobSummary[]> => {
-      const found = await readCandidate(this.#source.engine, this.#keys, id);
-      if (found === undefined || !states.includes(found.job.state) || !matches(found, this.#filter)) return [];
+    const select = async (found: Candidate): Promise<JobSummary[]> => {
       const job = waitKind === undefined ? found.job : await withWait(this.#source.engine, this.#keys, found.job);
       if (job.waitKind !== waitKind) return [];
-      return payload === undefined || containsText(await this.#payloadText(id), payload) ? [job] : [];
+      return payload === undefined || containsText(await this.#payloadText(job.id), payload) ? [job] : [];
     };
-    const found = (await Promise.all(ids.map(select))).flat();
+    const found = (await Promise.all((await this.#candidates(ids, states)).map(select))).flat();
     if (this.#filter.step === undefined && this.#filter.waitsFor === undefined) return found;
     const { jobs, bytes } = await withCurrentSteps(this.#source, found, Number.POSITIVE_INFINITY);
     this.scanned += Math.floor(bytes / BYTES_PER_UNIT);
     return jobs.filter((job) => matchesSteps(job, this.#filter));
+  }
+
+  /** Applies the conditions on the job hash, and those on failures. */
+  async #candidates(ids: readonly string[], states: readonly ListedState[]): Promise<Candidate[]> {
+    const filter = this.#filter;
+    const read = await Promise.all(ids.map((id) => readCandidate(this.#source.engine, this.#keys, id)));
+    const found = read.flatMap((each) => (each && states.includes(each.job.state) && matches(each, filter) ? each : []));
+    if (filter.retrying === undefined && filter.error === undefined) return found;
+    const { candidates, bytes } = await withStepFailures(this.#source, found);
+    this.scanned += Math.floor(bytes / BYTES_PER_UNIT);
+    return candidates.filter((each) => matchesFailure(each, filter));
   }
 
   async #payloadText(id: string): Promise<string | undefined> {

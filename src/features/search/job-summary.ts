@@ -10,8 +10,8 @@ import { LISTED_STATES, type ListedState } from "../command/state-names.ts";
 import { aliasText } from "../deduplication/dedup-name.ts";
 import { type BlockedState, blockedOf } from "../job/blocked-state.ts";
 import { type CleanUpState, cleanUpOf } from "../job/clean-up-state.ts";
-import { lastRun } from "../job/job-history.ts";
-import type { CurrentStep } from "../steps/operator/current-steps.ts";
+import { lastRun, latestHistoryField } from "../job/job-history.ts";
+import type { CurrentStep, RetryingStep } from "../steps/operator/current-steps.ts";
 
 /**
  * What a scheduled job waits for. The first that applies counts:
@@ -35,8 +35,10 @@ export interface JobSummary {
   /** Present if it is scheduled and not blocked. */
   readonly waitKind?: WaitKind;
   readonly priority: number;
-  /** Whether it is pending or scheduled after a failed attempt. */
+  /** Whether it is pending or scheduled because its latest attempt, or that of a step or an undo, has failed. */
   readonly isRetrying: boolean;
+  /** Present if a step or an undo waits for a retry. `error` is then that step's. */
+  readonly retryingStep?: RetryingStep;
   /** Present if it is scheduled because it sleeps or waits at a step. */
   readonly isSuspended?: true;
   /** Present if it has started a step. */
@@ -74,11 +76,13 @@ export interface JobSummary {
 export interface Candidate {
   readonly job: JobSummary;
   readonly lastError: string | undefined;
+  /** Its latest run ended at a step, so only its steps show whether it waits for a retry. */
+  readonly isAtStep: boolean;
 }
 
 const FIELDS = [
   ..."state name attempts priority alias group owner worker last_error started_at finished_at".split(" "),
-  ..."steps cancel clean_up blocked limiter stalled deferred retried_after".split(" "),
+  ..."steps cancel clean_up blocked limiter stalled deferred retried_after history_next".split(" "),
 ];
 
 const HEADLINE_MAX = 500;
@@ -96,7 +100,9 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
   if (state === undefined) return undefined;
   const text = (field: string) => (row.has(field) ? textOf(row.get(field) ?? "") : undefined);
   const lastError = text("last_error");
-  const errorCode = lastError === undefined ? undefined : CODE_LINE.exec(lastError)?.[1];
+  const isWaiting = state === "pending" || state === "scheduled";
+  const isAtStep = isWaiting && row.has("steps") && row.get("steps") === row.get("attempts");
+  const mayRetry = isWaiting && !isAtStep && lastError !== undefined;
   const job: JobSummary = {
     id,
     name: text("name") ?? NAME_DEFAULT,
@@ -104,17 +110,32 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
     attempts: Number(row.get("attempts") ?? 0),
     attempt: attemptOf(row, state),
     priority: Number(row.get("priority") ?? 0),
-    isRetrying: lastError !== undefined && (state === "pending" || state === "scheduled"),
+    isRetrying: mayRetry && (await hasLastRunFailed(engine, keys.row(id), row)),
     ...workflowFields(row, state),
     jobId: aliasText(row.get("alias") ?? ""),
     lane: text("group"),
-    error: lastError?.slice(0, HEADLINE_MAX).split("\n", 1)[0],
-    ...(errorCode === undefined ? {} : { errorCode }),
+    ...errorFields(lastError),
     createdAt: idTime(id).getTime(),
     dueAt: undefined,
     ...lastRun(row),
   };
-  return { job, lastError };
+  return { job, lastError, isAtStep };
+}
+
+/** Returns what a summary shows of an error's text. */
+export function errorFields(text: string | undefined): Pick<JobSummary, "error" | "errorCode"> {
+  const errorCode = text === undefined ? undefined : CODE_LINE.exec(text)?.[1];
+  return { error: text?.slice(0, HEADLINE_MAX).split("\n", 1)[0], ...(errorCode !== undefined && { errorCode }) };
+}
+
+/**
+ * A job keeps its last error when a later run only delays it or waits for a limiter. Such runs are counted in
+ * `deferred`. If there are any, the history shows whether the latest run is one of them.
+ */
+async function hasLastRunFailed(engine: Engine, key: Bytes, row: ReadonlyMap<string, Bytes>): Promise<boolean> {
+  if (!row.has("deferred") || !row.has("history_next")) return true;
+  const entry = await engine.command(["HGET", key, latestHistoryField(row)]);
+  return typeof entry !== "string" || entry.startsWith(`{"attempt":${row.get("attempts")},`);
 }
 
 function attemptOf(row: ReadonlyMap<string, Bytes>, state: ListedState): number {

@@ -2,9 +2,12 @@
 
 import { PAGE_JOBS_DEFAULT, PAGE_JOBS_MAX } from "../../core/support/defaults.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
+import { retryIndexKey } from "../../transition/store/keys.ts";
+import { findId } from "../command/id-lookup.ts";
+import { cursorAfter, readScoredPage } from "../command/id-page.ts";
 import { badOption } from "../admin/list-key.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import type { JobFilter } from "./job-filter.ts";
+import { checkFilter, type JobFilter } from "./job-filter.ts";
 import { JobScan, type ScanSource } from "./job-scan.ts";
 import type { JobSummary } from "./job-summary.ts";
 import { walkLanesLazily } from "./lane-walk.ts";
@@ -49,8 +52,37 @@ export async function searchJobs(source: ScanSource, filter: JobFilter, options:
   while (scan.cursor !== undefined && found.length < limit && scan.scanned < budget) {
     found.push(...(await scan.step(limit - found.length, budget - scan.scanned)));
   }
+  return { jobs: await withDetails(source, found), cursor: scan.cursor, scanned: scan.scanned };
+}
+
+/**
+ * Like {@link searchJobs} with `retrying: true`, but pages through the retry index instead of the states, so it is fast
+ * however many other jobs wait. The latest due time comes first. It misses jobs that an earlier release has failed.
+ */
+export async function searchRetryIndex(
+  source: ScanSource,
+  filter: JobFilter,
+  { cursor, limit }: { readonly cursor?: string | undefined; readonly limit: number },
+): Promise<SearchPage> {
+  const retrying = { ...filter, retrying: true };
+  const states = checkFilter(retrying);
+  const scan = new JobScan(source, retrying, { walk: walkLanesLazily, ascending: false });
+  const key = retryIndexKey(new QueueKeys(source.queue).base);
+  const only = filter.id === undefined ? undefined : await findId(source.jobs, source.queue, filter.id);
+  const found: JobSummary[] = [];
+  let next = cursor;
+  do {
+    const page = await readScoredPage(source.engine, { key, cursor: next, limit: scan.jobsPerStep, ascending: false });
+    const ids = page.map(({ id }) => id).filter((id) => id === (only ?? id));
+    found.push(...(await scan.select(ids, states)));
+    const last = found.length > limit ? page.find(({ id }) => id === found[limit - 1]?.id) : page[scan.jobsPerStep - 1];
+    next = last && cursorAfter(last);
+  } while (next !== undefined && found.length < limit && scan.scanned < BUDGET_DEFAULT);
+  return { jobs: await withDetails(source, found.slice(0, limit)), cursor: next, scanned: scan.scanned };
+}
+
+async function withDetails(source: ScanSource, found: readonly JobSummary[]): Promise<JobSummary[]> {
   const keys = new QueueKeys(source.queue);
   const timed = await Promise.all(found.map((job) => withWait(source.engine, keys, job)));
-  const { jobs } = await withCurrentSteps(source, timed);
-  return { jobs, cursor: scan.cursor, scanned: scan.scanned };
+  return (await withCurrentSteps(source, timed)).jobs;
 }

@@ -1,29 +1,63 @@
-/** Adds their current steps to the workflows of a list. */
+/** Adds their current steps to the workflows of a list, and the failure of a step that waits for a retry. */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { errorText } from "../../core/support/error-text.ts";
 import { JOURNALS_AT_ONCE, readCurrentSteps } from "../steps/operator/current-steps.ts";
-import type { JobSummary } from "./job-summary.ts";
+import { type Candidate, errorFields, type JobSummary } from "./job-summary.ts";
 
 /** How many bytes of journals a page reads for display. Its later workflows are listed without their steps. */
 const PAGE_JOURNAL_BYTES_MAX = 4 * 1024 * 1024;
 
-/** Returns the same jobs, with the `steps` that were missing, and the bytes that were read. */
+interface StepsSource {
+  readonly engine: Engine;
+  readonly queue: string;
+}
+
+/**
+ * Returns the same jobs, with the `steps` that were missing, and the bytes that were read. `stepErrors` has, by job ID,
+ * the whole error of a step that waits for a retry.
+ */
 export async function withCurrentSteps(
-  { engine, queue }: { readonly engine: Engine; readonly queue: string },
+  { engine, queue }: StepsSource,
   jobs: readonly JobSummary[],
   bytesMax = PAGE_JOURNAL_BYTES_MAX,
-): Promise<{ jobs: JobSummary[]; bytes: number }> {
+): Promise<{ jobs: JobSummary[]; bytes: number; stepErrors: Map<string, string> }> {
   const left = jobs.filter(({ isWorkflow, state, steps }) => isWorkflow && state !== "completed" && !steps);
   const found = new Map<string, JobSummary>();
+  const stepErrors = new Map<string, string>();
   let bytes = 0;
   const read = async (job: JobSummary): Promise<number> => {
-    const current = await readCurrentSteps(engine, { id: job.id, queueName: queue });
-    found.set(job.id, { ...job, steps: current.steps });
-    return current.bytes;
+    const { steps, retry, bytes: size } = await readCurrentSteps(engine, { id: job.id, queueName: queue });
+    const isWaiting = (job.state === "scheduled" || job.state === "pending") && job.blocked === undefined;
+    if (retry === undefined || !isWaiting) found.set(job.id, { ...job, steps });
+    else {
+      const { error, ...retryingStep } = retry;
+      const text = errorText(error);
+      const { errorCode: _, ...rest } = job;
+      stepErrors.set(job.id, text);
+      found.set(job.id, { ...rest, steps, isRetrying: true, retryingStep, ...errorFields(text) });
+    }
+    return size;
   };
   while (left.length > 0) {
     if (bytes >= bytesMax) break;
     for (const size of await Promise.all(left.splice(0, JOURNALS_AT_ONCE).map(read))) bytes += size;
   }
-  return { jobs: jobs.map((job) => found.get(job.id) ?? job), bytes };
+  return { jobs: jobs.map((job) => found.get(job.id) ?? job), bytes, stepErrors };
+}
+
+/** Completes `isRetrying` and the error of the candidates that wait at a step, because only their steps show those. */
+export async function withStepFailures(
+  source: StepsSource,
+  candidates: readonly Candidate[],
+): Promise<{ candidates: Candidate[]; bytes: number }> {
+  const waiting = candidates.flatMap(({ job, isAtStep }) => (isAtStep ? job : []));
+  const { jobs, bytes, stepErrors } = await withCurrentSteps(source, waiting, Number.POSITIVE_INFINITY);
+  const byId = new Map(jobs.map((job) => [job.id, job]));
+  const completed = candidates.map(({ job, lastError, isAtStep }) => ({
+    job: byId.get(job.id) ?? job,
+    lastError: stepErrors.get(job.id) ?? lastError,
+    isAtStep,
+  }));
+  return { candidates: completed, bytes };
 }

@@ -30,6 +30,7 @@ export interface MeasuredQueue {
   isPaused(): Promise<boolean>;
   workers(): Promise<readonly unknown[]>;
   getBlockedCount?(): Promise<number>;
+  getRetryingCount?(): Promise<number>;
   limiters?(): Promise<readonly QueueLimiter[]>;
 }
 
@@ -230,6 +231,7 @@ const QUEUE_NAMES = [
   "echomq_queue_cancelled_jobs_total",
   "echomq_queue_failed_clean_ups_total",
   "echomq_queue_blocked_jobs",
+  "echomq_queue_retrying_jobs",
 ] as const;
 
 /** A queue's state in one scrape; `undefined` on timeout. */
@@ -241,6 +243,7 @@ interface QueueReading {
         readonly oldestMs: number | undefined;
         readonly isPaused: boolean;
         readonly blockedCount: number;
+        readonly retryingCount: number;
         readonly workerCount: number;
         readonly limiters: readonly QueueLimiter[];
       }
@@ -285,7 +288,7 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
     });
   };
   const [up, jobs, oldest, paused, workers, completed, died, ...rest] = QUEUE_NAMES;
-  const [completedTotal, diedTotal, cancelled, failedCleanUps, blocked] = rest;
+  const [completedTotal, diedTotal, cancelled, failedCleanUps, blocked, retrying] = rest;
   gauge(up, "1 if the queue was scraped successfully, otherwise 0.", (made, { queue, found }) =>
     made.set({ queue }, found === undefined ? 0 : 1),
   );
@@ -310,6 +313,7 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
   single(oldest, "Age of the oldest pending job, or 0 if there is none.", ({ oldestMs }) => (oldestMs ?? 0) / 1000);
   single(paused, "1 if the queue is paused, otherwise 0.", ({ isPaused }) => (isPaused ? 1 : 0));
   single(blocked, "Workflows that wait for code that matches their stored steps.", ({ blockedCount }) => blockedCount);
+  single(retrying, "Jobs that wait for a retry: their own, or that of a step or an undo.", ({ retryingCount }) => retryingCount);
   single(workers, "Number of live workers.", ({ workerCount }) => workerCount);
   single(completed, "Jobs completed by all workers.", ({ counts }) => counts.completed);
   single(died, "Jobs that failed permanently, across all workers.", ({ counts }) => counts.failed);
@@ -341,15 +345,16 @@ async function readQueue(queue: MeasuredQueue, timeoutMs: number): Promise<Queue
   });
   const timer = nodePorts().clock.after(timeoutMs, giveUp);
   const found = (async () => {
-    const [counts, oldestMs, isPaused, workers, limiters = [], blockedCount = 0] = await Promise.all([
+    const [counts, oldestMs, isPaused, workers, limiters = [], blockedCount = 0, retryingCount = 0] = await Promise.all([
       queue.getJobCounts(...ALL_COUNT_WORDS),
       queue.oldestPendingAge(),
       queue.isPaused(),
       queue.workers(),
       queue.limiters?.(),
       queue.getBlockedCount?.(),
+      queue.getRetryingCount?.(),
     ]);
-    return { counts, oldestMs, isPaused, workerCount: workers.length, limiters, blockedCount };
+    return { counts, oldestMs, isPaused, workerCount: workers.length, limiters, blockedCount, retryingCount };
   })();
   try {
     return { queue: queue.name, found: await Promise.race([found, late]) };

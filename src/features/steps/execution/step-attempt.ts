@@ -48,7 +48,7 @@ export async function judgeAttempt(
   readonly value?: unknown;
   readonly permit?: PermitWait | undefined;
 }> {
-  const entry = { ...before, limiter: undefined, line: undefined };
+  const entry = { ...before, limiter: undefined, line: undefined, postponed: undefined };
   const failedWith = (error: unknown) => withFailure(entry, { startedAt, finishedAt, error: storedError(error) });
   if ("value" in ending) {
     try {
@@ -64,15 +64,16 @@ export async function judgeAttempt(
   }
   const { error } = ending;
   const control = controlOf(error);
+  const delayed = { ...entry, postponed: entry.failed === undefined ? undefined : true } as const;
   if (control?.kind === "delay") {
     const { ms, permit } = control;
     return {
-      entry: { ...entry, limiter: permit?.limiter, line: permit?.isNested === true ? permit.line : undefined },
+      entry: { ...delayed, limiter: permit?.limiter, line: permit?.isNested === true ? permit.line : undefined },
       deadline: { inMs: ms },
       permit,
     };
   }
-  if (control?.kind === "delayUntil") return { entry, deadline: { atMs: control.atMs } };
+  if (control?.kind === "delayUntil") return { entry: delayed, deadline: { atMs: control.atMs } };
   if (control !== undefined && control.kind !== "unrecoverable") throw error;
   if (isServerTrouble(error)) return { entry, deadline: { inMs: TROUBLE_DELAY_MS } };
   const next = failedWith(error);

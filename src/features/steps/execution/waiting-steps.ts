@@ -11,6 +11,7 @@ import type { PermitWait } from "../../retry/control-error.ts";
 import { counterOf, type Journal, type Message, type StepEntry } from "../journal/journal.ts";
 import { FIELD, PREFIX } from "../journal/journal-fields.ts";
 import type { CancelPlace, PollRequest, Signals, Suspension } from "../journal/step-commands.ts";
+import { awaitsRetry } from "../journal/step-retry.ts";
 import { hasChildren, outlastsCancel, type StepCall } from "../replay/step-call.ts";
 import { endedCall, stoppedCall } from "./child-outcome.ts";
 import { Inbox } from "./inbox.ts";
@@ -123,14 +124,16 @@ export class WaitingSteps {
     const names = new Set<string>();
     const permits = new Map<string, PermitWait>();
     let [dueAt, otherDueAt] = [PARKED_AT, PARKED_AT];
+    let retryAt: number | undefined;
     for (const call of this.calls) {
       const { permit } = call;
+      if (awaitsRetry(call.entry)) retryAt = Math.max(retryAt ?? 0, Math.min(dueAtOf(call), PARKED_AT));
       dueAt = Math.min(dueAt, this.#resumeAt(call));
       if (permit === undefined) otherDueAt = Math.min(otherDueAt, this.#resumeAt(call));
       else if (!permits.has(permit.line)) permits.set(permit.line, permit);
       if (call.request.kind === "wait") for (const name of call.request.names) names.add(name);
     }
-    const waits = { messages: [...names], permits: [...permits.values()], otherDueAt };
+    const waits = { messages: [...names], permits: [...permits.values()], otherDueAt, retryAt };
     return { version: this.#version, dueAt, hasChildren: [...this.calls].some(hasChildren), ...waits };
   }
 

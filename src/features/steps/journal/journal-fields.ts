@@ -83,6 +83,8 @@ export const FIELD = {
   from: "from",
   /** The new end of the pending sleeps and backoffs. */
   due: "due",
+  /** The new end of the backoffs of failed steps. Unlike `due`, it moves no sleep. */
+  backoffEnd: "w:backoff",
   /** The reason for a cancellation that the retry has deleted from the job hash. */
   wasCancelled: "was_cancelled",
 

@@ -77,6 +77,8 @@ export interface StepEntry {
   readonly limiter?: string | undefined;
   /** That limiter's line, if the call was nested in another limiter's. */
   readonly line?: Bytes | undefined;
+  /** Set if its function has asked for a delay after an earlier failure, so that it does not wait for a retry. */
+  readonly postponed?: true | undefined;
   /** Set if a rate limit has refused its retry. No retry of the job runs before its `dueAt`. */
   readonly throttled?: true | undefined;
   /** Set while a sleep or wait is `waiting`, but has lost a `Promise.race`. */

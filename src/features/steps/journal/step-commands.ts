@@ -109,6 +109,8 @@ export interface Suspension {
   /** The limiters that steps wait for, and when the job is due without those steps. */
   readonly permits: readonly PermitWait[];
   readonly otherDueAt: number;
+  /** If steps wait for a retry, when the last of them is due. */
+  readonly retryAt?: number | undefined;
 }
 
 /** An encoded message. `key` is empty for none. */
@@ -198,9 +200,11 @@ export class StepCommands {
   }
 
   /** Returns false if the worker must poll again. */
-  async suspend(token: number, { version, dueAt, hasChildren, messages }: Suspension): Promise<boolean | "lost"> {
+  async suspend(token: number, suspension: Suspension): Promise<boolean | "lost"> {
+    const { version, dueAt, hasChildren, messages, retryAt } = suspension;
+    const retry = retryAt === undefined ? [] : [String(retryAt)];
     const args = [token, version, dueAt, Number(hasChildren)].map(String);
-    return await this.#release("SPARK", [...args, bytesOf(messages.join("\0"))]);
+    return await this.#release("SPARK", [...args, bytesOf(messages.join("\0")), ...retry]);
   }
 
   /** Returns false if the job was cancelled. */

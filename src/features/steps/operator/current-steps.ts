@@ -8,12 +8,14 @@ import {
   type Journal,
   publicName,
   type StepEntry,
+  type StepError,
   type StepKind,
   type StepState,
 } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import { readOutline } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
+import { awaitsRetry } from "../journal/step-retry.ts";
 import { applyOperatorChanges } from "./operator-changes.ts";
 import { isSameStep, type RunningFunction, readRunning } from "./running-steps.ts";
 
@@ -31,6 +33,16 @@ export interface CurrentStep {
   readonly runningSince?: number;
 }
 
+/** A step or an undo that waits for its next attempt. */
+export interface RetryingStep {
+  readonly name: string;
+  readonly kind: StepKind;
+  /** How many of its attempts have failed. */
+  readonly failed: number;
+  /** When its backoff ends. */
+  readonly dueAt: number | undefined;
+}
+
 /** Maximum steps that are listed for one job. */
 const STEPS_MAX = 20;
 
@@ -39,12 +51,13 @@ export const JOURNALS_AT_ONCE = 5;
 
 /**
  * Returns the steps that a job runs or waits at, or else the one that ended last, with the journal's size. For a dead
- * job, it is the step that ended it. A missing or damaged journal has no steps.
+ * job, it is the step that ended it. A missing or damaged journal has no steps. `retry` is the step whose retry is due
+ * first, if any waits for one.
  */
 export async function readCurrentSteps(
   engine: Engine,
   job: JobPlace,
-): Promise<{ steps: CurrentStep[]; bytes: number }> {
+): Promise<{ steps: CurrentStep[]; retry?: (RetryingStep & { error: StepError }) | undefined; bytes: number }> {
   try {
     const read = await readOutline(new StepCommands(engine, job), "headers");
     if (read === "gone") return { steps: [], bytes: 0 };
@@ -56,11 +69,19 @@ export async function readCurrentSteps(
       journal.bytes + counterOf(journal, FIELD.omitted),
     );
     const stored = currentSteps(journal, state === "dead");
-    return { steps: runningFirst(stored, await readRunning(engine, job, read)), bytes };
+    return { steps: runningFirst(stored, await readRunning(engine, job, read)), retry: nextRetry(journal), bytes };
   } catch (error) {
     if (isEchoMQError(error, "invalid_step")) return { steps: [], bytes: 0 };
     throw error;
   }
+}
+
+function nextRetry({ entries }: Journal): (RetryingStep & { error: StepError }) | undefined {
+  const retrying = [...entries].filter(([, entry]) => awaitsRetry(entry));
+  const [name = "", entry] = retrying.sort(([, a], [, b]) => (a.dueAt ?? 0) - (b.dueAt ?? 0))[0] ?? [];
+  const error = entry?.failures?.at(-1)?.error;
+  if (entry === undefined || error === undefined) return undefined;
+  return { name: publicName(name), kind: entry.kind, failed: entry.failed ?? 1, dueAt: entry.dueAt, error };
 }
 
 function runningFirst(stored: CurrentStep[], running: readonly RunningFunction[]): CurrentStep[] {

@@ -1,11 +1,12 @@
 /**
- * Applies what an operator asked of a journal: a manual retry, or a new end for its sleeps.
+ * Applies what an operator asked of a journal: a manual retry, or a new end for its sleeps or backoffs.
  *
  * The server only marks the request. The job's next run stores the result, and readers compute the same view.
  */
 
-import { type Change, counterOf, entryChange, type Journal } from "../journal/journal.ts";
-import { FIELD } from "../journal/journal-fields.ts";
+import { type Change, counterOf, entryChange, type Journal, type StepEntry } from "../journal/journal.ts";
+import { FIELD, type JournalField } from "../journal/journal-fields.ts";
+import { awaitsRetry } from "../journal/step-retry.ts";
 import { applyOverride, applyRetry } from "./retry-changes.ts";
 
 /** Updates `journal`, and returns the changes to store in groups that must each be atomic. */
@@ -16,19 +17,21 @@ export function applyOperatorChanges(journal: Journal): Change[][] {
     // Promoting a blocked job only tries it again.
     return journal.fields.delete(FIELD.due) ? [[[FIELD.due, ""]]] : [];
   }
-  return journal.fields.has(FIELD.due) ? moveSleeps(journal) : [];
+  // A wait keeps its timeout, because ending it would decide the workflow.
+  const isTimed = ({ kind }: StepEntry) => kind === "sleep" || kind === "run" || kind === "undo";
+  return [...moveWaits(journal, FIELD.due, isTimed), ...moveWaits(journal, FIELD.backoffEnd, awaitsRetry)];
 }
 
-/** Moves sleeps and backoffs. A wait keeps its timeout, because ending it would decide the workflow. */
-function moveSleeps(journal: Journal): Change[][] {
-  const dueAt = counterOf(journal, FIELD.due);
+/** Gives the waiting steps that `isMoved` selects the due time in `field`, if that is set. */
+function moveWaits(journal: Journal, field: JournalField, isMoved: (entry: StepEntry) => boolean): Change[][] {
+  if (!journal.fields.has(field)) return [];
+  const dueAt = counterOf(journal, field);
   const groups: Change[][] = [];
   for (const [name, entry] of journal.entries) {
-    const isTimed = entry.kind === "sleep" || entry.kind === "run" || entry.kind === "undo";
-    if (entry.state !== "waiting" || !isTimed) continue;
+    if (entry.state !== "waiting" || !isMoved(entry)) continue;
     journal.entries.set(name, { ...entry, dueAt });
     groups.push([entryChange(name, { ...entry, dueAt })]);
   }
-  journal.fields.delete(FIELD.due);
-  return [...groups, [[FIELD.due, ""]]];
+  journal.fields.delete(field);
+  return [...groups, [[field, ""]]];
 }

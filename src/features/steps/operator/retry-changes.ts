@@ -45,6 +45,7 @@ const MARKS = [
   FIELD.escaped,
   FIELD.busy,
   FIELD.due,
+  FIELD.backoffEnd,
   FIELD.dying,
   FIELD.wasCancelled,
   FIELD.cleanUpFailed,
