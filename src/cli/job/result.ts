@@ -33,7 +33,9 @@ const RESULT: ServerCommandSpec = {
 export type ResultReport =
   | { readonly outcome: "completed"; readonly result: unknown }
   | { readonly outcome: "dead"; readonly error: string }
-  | { readonly outcome: "gone" | "unfinished" | "too-large" };
+  /** `why` is only for the text. */
+  | { readonly outcome: "unfinished"; readonly why?: string | undefined }
+  | { readonly outcome: "gone" | "too-large" };
 
 /** Creates the `echomq result` command. */
 export function resultCommand(context: CommandContext): Command {
@@ -68,7 +70,7 @@ export async function resultReport(result: Promise<unknown>): Promise<ResultRepo
       case "job_removed":
         return { outcome: "gone" };
       case "result_timeout":
-        return { outcome: "unfinished" };
+        return { outcome: "unfinished", why: /has not finished yet(\. .*)/s.exec(error.message)?.[1] };
       case "result_too_large":
         return { outcome: "too-large" };
       default:
@@ -89,7 +91,7 @@ export function printResult(
   outcome: { readonly queue: string; readonly id: string; readonly report: ResultReport; readonly isJson: boolean },
 ): void {
   const { queue, id, report, isJson } = outcome;
-  if (isJson) writeJson(host, { queue, id, ...report });
+  if (isJson) writeJson(host, { queue, id, ...report, why: undefined });
   else writeReport(host, id, report);
   setExitCode(report.outcome === "completed" ? EXIT.ok : EXIT.failed);
 }
@@ -100,6 +102,7 @@ function writeReport(host: Host, id: string, report: ResultReport): void {
     host.out.write(`${printable(JSON.stringify(report.result ?? null))}\n`);
     return;
   }
-  const text = report.outcome === "dead" ? report.error : TEXTS[report.outcome];
+  const why = report.outcome === "unfinished" ? (report.why ?? "") : "";
+  const text = report.outcome === "dead" ? report.error : TEXTS[report.outcome] + why;
   host.error.write(`${paint(host.error, "bad", report.outcome)}  ${printable(id)} ${printable(text)}\n`);
 }

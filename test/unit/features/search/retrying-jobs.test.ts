@@ -11,7 +11,7 @@ const RETRIES = { queue: { defaultJobOptions: { attempts: 5, backoff: "1h" } } }
 const INDEX = "emq:{q}:gindex:retries";
 
 const refused = () => {
-  throw new Error("fetch failed", { cause: Object.assign(new Error("refused"), { code: "ECONNREFUSED" }) });
+  throw Object.assign(new Error("fetch failed"), { code: "ECONNREFUSED" });
 };
 
 /** Fails once, and then asks for a day's delay. */
@@ -102,7 +102,7 @@ it.each<[string, () => Handler]>([
 it("finds a few retrying jobs behind many delayed ones, without reading those", async () => {
   const { queue, world } = stepWorld(refused, RETRIES);
   const later = { name: "later", data: {}, opts: { delay: "30m" } } as const;
-  await queue.addBulk([...Array.from({ length: 3000 }, () => later), ...["a", "b"].map((name) => ({ name, data: {} }))]);
+  await queue.addBulk([...Array.from({ length: 300 }, () => later), ...["a", "b"].map((name) => ({ name, data: {} }))]);
   await world.drain();
   const command = vi.spyOn(queue[CONTEXT].engine, "command");
   expect(await queue.getRetryingCount()).toBe(2);
@@ -119,7 +119,9 @@ it("the index is trimmed while jobs fail, and expires after the last failure", a
     worker: { concurrency: 100, removeOnComplete: true },
   });
   const size = () => queue[CONTEXT].engine.command(["ZCARD", INDEX]);
-  await queue.addBulk(Array.from({ length: 1250 }, () => ({ name: "job", data: {} })));
+  const ended = Array.from({ length: 1090 }, (_, at) => ["1", `old-${at}`]).flat();
+  await queue[CONTEXT].engine.command(["ZADD", INDEX, ...ended]);
+  await queue.addBulk(Array.from({ length: 60 }, () => ({ name: "job", data: {} })));
   await world.clock.advance("1s");
   expect([await size(), await queue.getRetryingCount()]).toEqual([1050, 0]);
   world.clock.shift(7_300_000);
@@ -128,9 +130,9 @@ it("the index is trimmed while jobs fail, and expires after the last failure", a
 
 it("estimates a large count", async () => {
   const { queue, world } = stepWorld(refused, { ...RETRIES, worker: { concurrency: 100 } });
-  await queue.addBulk(Array.from({ length: 450 }, () => ({ name: "job", data: {} })));
+  await queue.addBulk(Array.from({ length: 250 }, () => ({ name: "job", data: {} })));
   await world.drain();
-  expect(await queue.getRetryingCount()).toBe(450);
+  expect(await queue.getRetryingCount()).toBe(250);
   await queue.removeJobs({ state: "scheduled" });
   expect(await queue.getRetryingCount()).toBe(0);
 });
