@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "0767233216469539";
+export const REVISION: string = "f1a095652817bcfd";

@@ -75,9 +75,9 @@ const ROW_FIELDS: ReadonlySet<string> = new Set([
 /** Fields of the record of a repeat that may become part of a key. */
 const REPEAT_FIELDS: ReadonlySet<string> = new Set(["group", "dedup", "last"]);
 
-/** The counters, the event streams and the parts of the lane index, which are named in the keys of all queues alike. */
+/** The counters, the event streams and the parts of the indexes, which are named in the keys of all queues alike. */
 const COUNT_NAMES = ["completed", "failed", "cancelled", "failed_clean_ups"];
-const COMMON_NAMES = [...COUNT_NAMES, "events", "changes", "depths", "names", "ages", "places", "checks"];
+const COMMON_NAMES = [...COUNT_NAMES, "events", "changes", "depths", "names", "ages", "places", "checks", "retries"];
 
 /** The values available to one transition that may become part of a key. */
 class Watch {

@@ -38,7 +38,11 @@ const FAMILIES: readonly Family[] = [
     "Workflows that wait for code that matches their stored steps.",
     ({ blockedCount }) => [[blockedCount]],
   ],
-  ["echomq_queue_retrying_jobs", "Jobs that wait for a retry: their own, or that of a step or an undo.", ({ retryingCount }) => [[retryingCount]]],
+  [
+    "echomq_queue_retrying_jobs",
+    "Jobs that wait for a retry: their own, or that of a step or an undo.",
+    ({ retryingCount }) => [[retryingCount]],
+  ],
   ["echomq_queue_workers", "Number of live workers.", ({ workerCount }) => [[workerCount]]],
   ["echomq_queue_completed_jobs_total", "Jobs completed by all workers.", ({ counts }) => [[counts["completed"] ?? 0]]],
   [

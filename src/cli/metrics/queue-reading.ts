@@ -48,18 +48,29 @@ export interface QueueReading {
 
 export async function readQueue(engine: Engine, queue: string, laneCount: number): Promise<QueueReading> {
   const jobs = new Jobs(engine);
-  const [counts, runnable, oldestMs, isPaused, workers, lanes, limiters, blockedCount, retryingCount] = await Promise.all([
-    jobs.getCounts(queue, ALL_COUNT_WORDS),
-    countRunnable(engine, queue),
-    new QueueQueries(engine, jobs, queue).oldestPendingAge(),
-    jobs.isPaused(queue),
-    readWorkers({ engine, keys: new QueueKeys(queue) }),
-    readBusiestLanes(engine, queue, laneCount),
-    readQueueLimiters(engine, queue),
-    countBlockedJobs(engine, queue),
-    countRetryingJobs(engine, queue),
-  ]);
-  return { counts, runnable, oldestMs, isPaused, workerCount: workers.length, lanes, limiters, blockedCount, retryingCount };
+  const [counts, runnable, oldestMs, isPaused, workers, lanes, limiters, blockedCount, retryingCount] =
+    await Promise.all([
+      jobs.getCounts(queue, ALL_COUNT_WORDS),
+      countRunnable(engine, queue),
+      new QueueQueries(engine, jobs, queue).oldestPendingAge(),
+      jobs.isPaused(queue),
+      readWorkers({ engine, keys: new QueueKeys(queue) }),
+      readBusiestLanes(engine, queue, laneCount),
+      readQueueLimiters(engine, queue),
+      countBlockedJobs(engine, queue),
+      countRetryingJobs(engine, queue),
+    ]);
+  return {
+    counts,
+    runnable,
+    oldestMs,
+    isPaused,
+    workerCount: workers.length,
+    lanes,
+    limiters,
+    blockedCount,
+    retryingCount,
+  };
 }
 
 /** The deepest lanes, then those with the most active jobs. */

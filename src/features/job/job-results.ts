@@ -18,8 +18,8 @@ import {
   type ResultOptions,
   resultTimeout,
   resultTimeoutMs,
-  type TimeoutCause,
   resultValue,
+  type TimeoutCause,
   type ValueReader,
 } from "./result-value.ts";
 import { ResultWaits } from "./result-waits.ts";

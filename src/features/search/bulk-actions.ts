@@ -164,7 +164,8 @@ async function promoteAll(run: Run): Promise<number> {
     if (run.isRetrying ? !isRetrying : isSuspended && !run.suspended) return false;
     if (run.dryRun) return true;
     // An outdated server cannot end only a backoff.
-    if (run.isRetrying && engine.outdatedServer === undefined) return await endBackoff(engine, { id, queueName }, token);
+    if (run.isRetrying && engine.outdatedServer === undefined)
+      return await endBackoff(engine, { id, queueName }, token);
     return (!isSuspended || run.suspended) && (await promoteJob(engine, { id, queueName })) === "ok";
   };
   let done = 0;

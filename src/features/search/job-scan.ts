@@ -148,7 +148,9 @@ export class JobScan {
   async #candidates(ids: readonly string[], states: readonly ListedState[]): Promise<Candidate[]> {
     const filter = this.#filter;
     const read = await Promise.all(ids.map((id) => readCandidate(this.#source.engine, this.#keys, id)));
-    const found = read.flatMap((each) => (each && states.includes(each.job.state) && matches(each, filter) ? each : []));
+    const found = read.flatMap((each) =>
+      each && states.includes(each.job.state) && matches(each, filter) ? each : [],
+    );
     if (filter.retrying === undefined && filter.error === undefined) return found;
     const { candidates, bytes } = await withStepFailures(this.#source, found);
     this.scanned += Math.floor(bytes / BYTES_PER_UNIT);

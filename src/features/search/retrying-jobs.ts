@@ -42,7 +42,8 @@ async function countAmong(source: IndexedQueue, first: number, size: number): Pr
   const { engine, queue } = source;
   const keys = new QueueKeys(queue);
   const length = size <= CHECKED_MAX ? size : CHECKED_MAX / RUNS;
-  const offsets = size === length ? [0] : Array.from({ length: RUNS }, (_, run) => (run * (size - length)) / (RUNS - 1));
+  const offsets =
+    size === length ? [0] : Array.from({ length: RUNS }, (_, run) => (run * (size - length)) / (RUNS - 1));
   const runs = offsets.map(async (offset) => {
     const start = first + Math.floor(offset);
     return listOf(await engine.command(["ZRANGE", retryIndexKey(keys.base), `${start}`, `${start + length - 1}`]));

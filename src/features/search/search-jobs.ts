@@ -3,9 +3,9 @@
 import { PAGE_JOBS_DEFAULT, PAGE_JOBS_MAX } from "../../core/support/defaults.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { retryIndexKey } from "../../transition/store/keys.ts";
+import { badOption } from "../admin/list-key.ts";
 import { findId } from "../command/id-lookup.ts";
 import { cursorAfter, readScoredPage } from "../command/id-page.ts";
-import { badOption } from "../admin/list-key.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { checkFilter, type JobFilter } from "./job-filter.ts";
 import { JobScan, type ScanSource } from "./job-scan.ts";

@@ -313,7 +313,11 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
   single(oldest, "Age of the oldest pending job, or 0 if there is none.", ({ oldestMs }) => (oldestMs ?? 0) / 1000);
   single(paused, "1 if the queue is paused, otherwise 0.", ({ isPaused }) => (isPaused ? 1 : 0));
   single(blocked, "Workflows that wait for code that matches their stored steps.", ({ blockedCount }) => blockedCount);
-  single(retrying, "Jobs that wait for a retry: their own, or that of a step or an undo.", ({ retryingCount }) => retryingCount);
+  single(
+    retrying,
+    "Jobs that wait for a retry: their own, or that of a step or an undo.",
+    ({ retryingCount }) => retryingCount,
+  );
   single(workers, "Number of live workers.", ({ workerCount }) => workerCount);
   single(completed, "Jobs completed by all workers.", ({ counts }) => counts.completed);
   single(died, "Jobs that failed permanently, across all workers.", ({ counts }) => counts.failed);
@@ -345,15 +349,17 @@ async function readQueue(queue: MeasuredQueue, timeoutMs: number): Promise<Queue
   });
   const timer = nodePorts().clock.after(timeoutMs, giveUp);
   const found = (async () => {
-    const [counts, oldestMs, isPaused, workers, limiters = [], blockedCount = 0, retryingCount = 0] = await Promise.all([
-      queue.getJobCounts(...ALL_COUNT_WORDS),
-      queue.oldestPendingAge(),
-      queue.isPaused(),
-      queue.workers(),
-      queue.limiters?.(),
-      queue.getBlockedCount?.(),
-      queue.getRetryingCount?.(),
-    ]);
+    const [counts, oldestMs, isPaused, workers, limiters = [], blockedCount = 0, retryingCount = 0] = await Promise.all(
+      [
+        queue.getJobCounts(...ALL_COUNT_WORDS),
+        queue.oldestPendingAge(),
+        queue.isPaused(),
+        queue.workers(),
+        queue.limiters?.(),
+        queue.getBlockedCount?.(),
+        queue.getRetryingCount?.(),
+      ],
+    );
     return { counts, oldestMs, isPaused, workerCount: workers.length, limiters, blockedCount, retryingCount };
   })();
   try {

@@ -14,15 +14,17 @@ import {
   readField,
   readFields,
   setCount,
-  writeField, wholeOr } from "../../store/job.ts";
-import { listRetry } from "../../store/retry-index.ts";
-import { readDueTime } from "../../store/schedule.ts";
+  wholeOr,
+  writeField,
+} from "../../store/job.ts";
 import type { JobField } from "../../store/job-field.generated.ts";
 import { jobKey } from "../../store/keys.ts";
 import { allowWrites, readLeaseEnd, renewLease } from "../../store/leases.ts";
 import { appendLog } from "../../store/logs.ts";
 import { freeNotedName, heldDedup } from "../../store/names.ts";
 import { placeOne, sideOf } from "../../store/ready.ts";
+import { listRetry } from "../../store/retry-index.ts";
+import { readDueTime } from "../../store/schedule.ts";
 import { readSeriesRecord, replaceSeries } from "../../store/series.ts";
 import { notePresence } from "../claim/presence.ts";
 import { doomJob } from "../claim/ttl.ts";
