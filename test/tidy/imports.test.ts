@@ -67,6 +67,22 @@ const PACKAGES: Readonly<Record<string, RegExp>> = {
   cli: /^(?:commander|csv-parse(?:\/sync)?|node:.+)$/,
 };
 
+/** The part of the worker that takes a plain job from its claim to its acknowledgement. */
+const PLAIN_JOB_PATH = /^src\/features\/worker\/(?:attempt\.ts|(?:claim|lease|handler|settlement)\/)/;
+
+/** All that this part may import from the code for workflows, besides its interface and its view of an attempt. */
+const WORKFLOW_IMPORTS: Readonly<Record<string, readonly string[]>> = {
+  // The context hands out `step`, and creates it when the handler first takes it.
+  "handler/context.ts": [
+    "../../steps/replay/step-run.ts",
+    "../../steps/step.ts",
+    "../workflow/children-beside-steps.ts",
+    "../workflow/context-steps.ts",
+  ],
+  "handler/children.ts": ["../../steps/journal/journal.ts"],
+  "handler/result-encoder.ts": ["../../steps/journal/journal.ts"],
+};
+
 const groupOf = (folder: string) => Object.keys(GROUPS).find((name) => GROUPS[name]?.flat().includes(folder)) ?? folder;
 
 /** The top-level folder of a path, or the next one inside a group. */
@@ -85,6 +101,7 @@ function mayImport(from: string, to: string): boolean {
 const sources = trackedFiles().filter((path) => /^src\/.+\.tsx?$/.test(path));
 const imports = sources.flatMap((path) =>
   readSource(path).imports.map(({ text, line }) => ({
+    path,
     text,
     from: folderOf(path),
     to: text.startsWith(".") ? folderOf(posix.join(posix.dirname(path), text)) : undefined,
@@ -110,6 +127,18 @@ it("features do not import an engine implementation", () => {
   const found = importsWhere(({ from, to = from }) => to !== from && ENGINE_USERS[to]?.includes(from) === false);
   // The names of the keys are the same on every engine.
   expect(found.filter((place) => !place.endsWith("/transition/store/keys.ts"))).toEqual([]);
+});
+
+it("the worker's code for plain jobs knows workflows through one interface", () => {
+  const found = importsWhere(({ path, text }) => {
+    const isAllowed = WORKFLOW_IMPORTS[path.replace("src/features/worker/", "")]?.includes(text) === true;
+    return (
+      PLAIN_JOB_PATH.test(path) &&
+      /\/(?:steps\/|workflow\/(?!(?:workflows|attempt-workflow)\.ts))/.test(text) &&
+      !isAllowed
+    );
+  });
+  expect(found).toEqual([]);
 });
 
 it("a folder imports only its listed packages", () => {

@@ -116,7 +116,7 @@ async function replay(
           onExit: (ending) => resolve("error" in ending ? errorMismatch(ending.error) : undefined),
         }),
     });
-    attempt.context = context;
+    attempt.run.setContext(context);
     attempt.phase = "running";
     const run = context.stepsIfAny();
     new Promise((settle) => settle(handlers.run(job, context))).then(

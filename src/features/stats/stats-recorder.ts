@@ -39,12 +39,11 @@ interface StartedJob {
 interface MeasuredRun {
   readonly job: { readonly name: string } | undefined;
   readonly runMs: number;
-  readonly cancelReason?: EchoMQError | undefined;
-  readonly stopReason?: EchoMQError | undefined;
+  readonly abortReason?: EchoMQError | undefined;
 }
 
-function wasCancelled({ stopReason, cancelReason = stopReason }: MeasuredRun): boolean {
-  return cancelReason?.code === "cancelled" && cancelReason.details["reason"] !== DEADLINE_REASON;
+function wasCancelled({ abortReason }: MeasuredRun): boolean {
+  return abortReason?.code === "cancelled" && abortReason.details["reason"] !== DEADLINE_REASON;
 }
 
 /** An ID's timestamp, to within 1 ms. It avoids the BigInt arithmetic of `idTime`, since it runs for every job. */

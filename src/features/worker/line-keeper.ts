@@ -20,6 +20,7 @@ import { parseLine, requestKeys } from "../permits/limiter-keys.ts";
 import { hasOtherTurns, isOutrankedIn, parseLimiterWait } from "../permits/limiter-lines.ts";
 import type { PermitWait } from "../retry/control-error.ts";
 import type { Attempt } from "./attempt.ts";
+import { permitOf } from "./permit-state.ts";
 import { WaitingSlots } from "./waiting-slots.ts";
 
 /** A line is checked at least this often, or less if there are so many that it would exceed 100 checks a second. */
@@ -105,23 +106,18 @@ export class LineKeeper extends PeriodicService {
     return {
       queue,
       jobId: attempt.id,
-      lane: attempt.job?.lane,
+      lane: attempt.run.job?.lane,
       stopGraceMs,
       introduce: (limits, local) => this.#introduce(limits, local),
       readPlace: () => this.#readPlace(attempt),
       isOutranked,
       hasRival: async (line) =>
-        (await hasOtherTurns(engine, line, { base: keys.base, lane: bytesOf(attempt.job?.lane ?? "") })) ||
+        (await hasOtherTurns(engine, line, { base: keys.base, lane: bytesOf(attempt.run.job?.lane ?? "") })) ||
         (await isOutranked(line)),
       takeWaitingSlot: (need) => Promise.resolve(this.#slots.take(attempt, Math.ceil(concurrency() / batchSize), need)),
       returnWaitingSlot: () => this.#slots.release(attempt),
-      excuse: (ms) => {
-        attempt.excusedMs += ms;
-      },
-      noteRefusal: (limiter, wait) => {
-        attempt.refusedBy = limiter;
-        attempt.refusal = wait;
-      },
+      excuse: (ms) => permitOf(attempt).excuse(ms),
+      noteRefusal: (limiter, wait) => permitOf(attempt).noteRefusal(limiter, wait),
     };
   }
 

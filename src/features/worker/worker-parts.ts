@@ -7,7 +7,7 @@ import type { ConnectionStatus, Engine } from "../../core/engine/engine.ts";
 import { queueStatus } from "../../core/engine/node-status.ts";
 import type { Ports } from "../../core/engine/ports.ts";
 import { isSharedMode } from "../../core/engine/shared-mode.ts";
-import { FLOW_DEPTH_DEFAULT } from "../../core/support/defaults.ts";
+import { FLOW_DEPTH_DEFAULT, NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { HandlerTracker } from "../../core/support/handler-tracker.ts";
 import { LongRunWatch } from "../../core/support/long-run-watch.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
@@ -30,8 +30,8 @@ import { OutputCommands } from "../output/output-commands.ts";
 import type { CheckedSchemas } from "../payload/schema.ts";
 import { SchedulerLoop } from "../scheduler/scheduler-loop.ts";
 import { StatsRecorder } from "../stats/stats-recorder.ts";
-import { JournalCache } from "../steps/journal/journal-cache.ts";
 import { tryBlockedJobs } from "../steps/operator/blocked-jobs.ts";
+import { cancelledError } from "../steps/step-errors.ts";
 import type { Attempt, PendingOutput } from "./attempt.ts";
 import { Outage } from "./claim/outage.ts";
 import { PollPace } from "./claim/poll-pace.ts";
@@ -39,29 +39,31 @@ import { PrefetchSizer } from "./claim/prefetch-size.ts";
 import { TurnLoop } from "./claim/turn-loop.ts";
 import { WakeKeeper } from "./claim/wake-keeper.ts";
 import { ControlChannel } from "./control-channel.ts";
+import { DeadlineKeeper } from "./deadline-keeper.ts";
 import { DeathReporter } from "./death/death-reporter.ts";
 import { AttemptOutput } from "./handler/attempt-output.ts";
-import { AttemptSteps } from "./handler/attempt-steps.ts";
 import { AttemptChildren, type ChildrenSource } from "./handler/children.ts";
 import { EmptiedResults } from "./handler/emptied-results.ts";
 import { HandlerCalls } from "./handler/handler-calls.ts";
 import type { HandlerHost } from "./handler/handler-host.ts";
 import { HandlerRunner } from "./handler/handler-runner.ts";
-import type { HandlerTable } from "./handler/handler-table.ts";
-import { mayEndMailbox, settleWithMailbox } from "./handler/mailbox-settlement.ts";
-import type { HandlerRunnerOptions } from "./handler/runner-options.ts";
-import { warnOfUnread } from "./handler/unread-messages.ts";
-import { WorkflowWarnings } from "./handler/workflow-warnings.ts";
-import { DeadlineKeeper } from "./lease/deadline-keeper.ts";
+import { type HandlerTable, unknownDelayMs } from "./handler/handler-table.ts";
+import { TimeLimits } from "./handler/time-limits.ts";
 import { LeaseKeeper } from "./lease/lease-keeper.ts";
 import { diesOfCrashes, type PoisonHook, PoisonReporter } from "./lease/poison-reporter.ts";
 import { StalledJobSweeper } from "./lease/stalled-job-sweeper.ts";
 import { LineKeeper } from "./line-keeper.ts";
 import { OutputRepair } from "./output-repair.ts";
+import { AttemptEnder } from "./settlement/attempt-ender.ts";
+import { mayEndMailbox, settleWithMailbox } from "./settlement/mailbox-settlement.ts";
 import { SharedModeRepairer } from "./shared-mode/shared-mode-repairer.ts";
 import { WorkerCommands } from "./worker-commands.ts";
 import type { WorkerSettings } from "./worker-options.ts";
 import type { WorkerReporter } from "./worker-reporter.ts";
+import { warnOfUnread } from "./workflow/unread-messages.ts";
+import { WorkflowRunner, type WorkflowRunnerOptions } from "./workflow/workflow-runner.ts";
+import { workflowOf } from "./workflow/workflow-state.ts";
+import { WorkflowWarnings } from "./workflow/workflow-warnings.ts";
 
 /** How long a crashed job is kept for `onPoison` when retention is off. */
 const POISON_KEPT_MS = 60_000;
@@ -144,6 +146,7 @@ export class WorkerParts {
     this.deaths = new DeathReporter({ ...options, actions, onAttemptDied: () => this.pace.quietFor(0) });
     this.outputRepair = this.#createOutputRepair();
     this.adder = this.#createChildAdder(schemas);
+    this.lines = this.#createLineKeeper(keys);
     const runner = this.#createRunner(handlers, { actions, schemas }, prefetchSizer);
     this.runner = runner;
     this.loop = new TurnLoop({
@@ -168,6 +171,7 @@ export class WorkerParts {
       sweepInstead: () => this.sweeper.sweepIfDue(),
       onAcknowledged: (attempt, verdict) => this.#acknowledged(attempt, verdict),
       onSuperseded: (attempt) => this.#loseLease(attempt, "the job was claimed again"),
+      onJournal: (attempt, journal) => workflowOf(attempt).keepClaimedJournal(journal),
       onIdle: () => this.#reporter.events.emit("drained"),
     });
     this.leases = this.#createLeaseKeeper(keys, runner);
@@ -178,7 +182,6 @@ export class WorkerParts {
     this.flowRelay = settings.relaysChildResults ? this.#createFlowRelay() : undefined;
     this.flowWatch = new FlowWatch(this.#upkeepOptions("checking waiting parents"));
     this.laneCleaner = new ImplicitLaneCleaner(this.#upkeepOptions("deleting unused lane limits"));
-    this.lines = this.#createLineKeeper(keys);
     this.repeats = settings.runsSchedulers ? this.#createSchedulerLoop() : undefined;
   }
 
@@ -197,7 +200,7 @@ export class WorkerParts {
 
   #acknowledged(attempt: Attempt, verdict: string | undefined): void {
     this.#reporter.acknowledged(attempt, verdict, this);
-    if (attempt.permitWait !== undefined) this.lines.join(attempt, attempt.permitWait);
+    if (attempt.settlement?.reason === "permit_refused") this.lines.join(attempt, attempt.settlement.permit);
     if (diesOfCrashes(attempt)) this.poison?.report([attempt.id]);
     this.deadlines.noteEnd(attempt);
   }
@@ -274,6 +277,60 @@ export class WorkerParts {
     { actions, schemas }: { readonly actions: WorkerCommands; readonly schemas: CheckedSchemas | undefined },
     prefetchSizer: PrefetchSizer,
   ): HandlerRunner {
+    const family = this.#createChildrenSource(() => ender);
+    const shared = {
+      engine: this.#engine,
+      ports: this.#ports,
+      queue: this.#options.queue,
+      settings: this.#settings,
+      log: this.#reporter.log,
+      calls: family.calls,
+      emptied: new EmptiedResults(this.#settings.logger),
+      isHosted: this.host !== undefined,
+    };
+    const outputOf = this.#outputsOf(family);
+    const ender: AttemptEnder = new AttemptEnder({
+      ...shared,
+      outputOf,
+      prefetchSizer,
+      onSettled: (attempt) => this.#settle(attempt),
+      onDropped: (attempt) => this.loop.drop(attempt),
+    });
+    const limits = new TimeLimits({
+      ...shared,
+      ender,
+      onStuck: (attempt, reason) => this.#reporter.stuck(attempt, reason, this.host?.stuckFate ?? "still runs"),
+    });
+    const workflows = this.#createWorkflowRunner({ ...family, ...shared, schemas, ender, limits });
+    return new HandlerRunner({
+      ...shared,
+      workerId: this.#options.workerId,
+      handlers,
+      actions,
+      ender,
+      limits,
+      workflows,
+      contextParts: {
+        childrenOf: (attempt) => new AttemptChildren(family, attempt),
+        outputOf,
+        limiterHostOf: (attempt) => this.lines.hostOf(attempt),
+        stepsOf: (attempt, hooks) => workflows.stepsOf(attempt, hooks),
+        workflowNames: isSharedMode(this.#engine) || shared.isHosted ? undefined : new Set(),
+        onListenerError: (id, error) =>
+          this.#settings.logger.error(`job ${id}: an onSuspend listener failed`, { error }),
+      },
+      track: this.tracker.track,
+      isStopped: () => this.#options.isClosing() || this.#options.isPaused() || this.loop.isPausedRemotely,
+      isBatchDone: ({ id }) => isBatchDone(this.#engine, this.#options.queue, id),
+      onActive: (job) => {
+        this.stats.recordStart(job);
+        this.#reporter.events.emit("active", job);
+      },
+      onUnknown: (attempt) => this.#delayUnknown(attempt),
+    });
+  }
+
+  #createChildrenSource(ender: () => AttemptEnder): ChildrenSource {
     const { codec, resultBytesMax } = this.#settings;
     const calls = new HandlerCalls({
       engine: this.#engine,
@@ -282,7 +339,7 @@ export class WorkerParts {
       onLost: (attempt, why) => this.#loseLease(attempt, why),
       onUnannounced: () => this.loop.announceNow(),
     });
-    const family: ChildrenSource = {
+    return {
       calls,
       engine: this.#engine,
       flows: new BatchingFlows(this.#engine),
@@ -292,80 +349,40 @@ export class WorkerParts {
       codecOf: (queue) => this.#settings.queues.get(queue)?.codec ?? codec,
       resultBytesMax,
       retention: new RetentionPolicy({ completed: this.#settings.keepCompleted, dead: this.#settings.keepDead }),
-      onWaiting: (attempt, suspend) => runner.suspendAfterHandler(attempt, suspend),
+      onWaiting: (attempt, suspend) => ender().suspendAfterHandler(attempt, suspend),
       onParked: (attempt, outcome) => {
-        runner.park(attempt);
+        ender().drop(attempt);
         if (outcome === "dead") this.#reporter.endedByChild(attempt, this);
       },
     };
-    const emptied = new EmptiedResults(this.#settings.logger);
-    const runner: HandlerRunner = new HandlerRunner({
-      engine: this.#engine,
-      queue: this.#options.queue,
-      workerId: this.#options.workerId,
-      handlers,
-      prefetchSizer,
-      actions,
-      calls,
-      log: this.#reporter.log,
-      settings: this.#settings,
-      ports: this.#ports,
-      track: this.tracker.track,
-      isStopped: () => this.#options.isClosing() || this.#options.isPaused() || this.loop.isPausedRemotely,
-      onActive: (job) => {
-        this.stats.recordStart(job);
-        this.#reporter.events.emit("active", job);
-      },
-      onUnknown: (unknown) => {
-        this.loop.expectOtherNames();
-        this.#reporter.unknownName(unknown);
-      },
-      onStuck: (attempt, reason) => this.#reporter.stuck(attempt, reason, this.host?.stuckFate ?? "still runs"),
-      childrenOf: (attempt) => new AttemptChildren(family, attempt),
-      outputOf: this.#outputsOf(family),
-      limiterHostOf: (attempt) => this.lines.hostOf(attempt),
-      emptied,
-      stepHostOf: this.#stepHostsOf(family, schemas, emptied),
-      allowsSteps: !isSharedMode(this.#engine),
-      onUnread: (attempt) => warnOfUnread(this.#engine, this.#options.queue, attempt, this.#reporter.log),
-      isBatchDone: ({ id }) => isBatchDone(this.#engine, this.#options.queue, id),
-      hasSteps: async ({ id }) =>
-        (await this.#engine.command(["HGET", new QueueKeys(this.#options.queue).row(id), "steps"])) !== null,
-      onSettled: (attempt) => this.#settle(attempt),
-      onDropped: (attempt) => this.loop.drop(attempt),
-    });
-    return runner;
   }
 
-  #stepHostsOf(
-    family: ChildrenSource,
-    schemas: CheckedSchemas | undefined,
-    emptied: EmptiedResults,
-  ): HandlerRunnerOptions["stepHostOf"] {
-    const journals = new JournalCache(this.#settings.stepCacheBytes);
-    const warnings = new WorkflowWarnings(this.#ports.clock, this.#settings.logger, this.#reporter.subject);
-    return (attempt, overrides) => {
-      const onOpen = () => this.loop.expectSteps();
-      const onVersion = () => this.#olderWorkers.noteVersion();
-      const source = {
-        ...family,
-        settings: this.#settings,
-        schemas,
-        runner: this.runner,
-        lines: this.lines,
-        journals,
-        warnings,
-        emptied,
-        onOpen,
-        onVersion,
-      };
-      return new AttemptSteps(source, attempt, overrides);
-    };
+  #createWorkflowRunner(
+    parts: Omit<WorkflowRunnerOptions, "lines" | "warnings" | "poisonRetention" | `on${string}`>,
+  ): WorkflowRunner {
+    return new WorkflowRunner({
+      ...parts,
+      lines: this.lines,
+      warnings: new WorkflowWarnings(this.#ports.clock, this.#settings.logger, this.#reporter.subject),
+      poisonRetention: this.poison && new RetentionPolicy({ completed: undefined, dead: this.#keepStalled() }),
+      onCancelled: (attempt, reason) => this.runner.cancel(attempt, reason),
+      onOpen: () => this.loop.expectSteps(),
+      onVersion: () => this.#olderWorkers.noteVersion(),
+    });
+  }
+
+  /** Delays a job for another worker, without using an attempt. */
+  #delayUnknown(attempt: Attempt): void {
+    const { id, name, deferred } = attempt.claimed;
+    attempt.settle({ reason: "no_handler", delayMs: unknownDelayMs(deferred) });
+    this.loop.expectOtherNames();
+    this.#reporter.unknownName({ id, name: name || NAME_DEFAULT });
+    this.#settle(attempt);
   }
 
   #settle(attempt: Attempt): void {
-    if (diesOfCrashes(attempt) && this.poison !== undefined)
-      attempt.retention ??= new RetentionPolicy({ completed: undefined, dead: this.#keepStalled() });
+    if (attempt.workflow?.mayHaveUnread === true)
+      warnOfUnread(this.#engine, this.#options.queue, attempt, this.#reporter.log);
     if (mayEndMailbox(attempt)) this.#settleMailbox(attempt);
     else this.loop.settle(attempt);
   }
@@ -414,7 +431,7 @@ export class WorkerParts {
     return new LongRunWatch({
       clock: this.#ports.clock,
       warnAfterMs: this.#settings.warnAfterMs,
-      running: () => [...this.loop.leased()].filter(({ phase, timer }) => phase === "running" && timer === undefined),
+      running: () => [...this.loop.leased()].filter(({ phase, run }) => phase === "running" && run.limit === undefined),
       onLongRun: (attempt, runningMs) => this.#reporter.longRun(attempt, runningMs),
     });
   }
@@ -497,7 +514,10 @@ export class WorkerParts {
       leased: () => this.loop.leased(),
       leasedUnder: (id) => this.loop.leasedUnder(id),
       onLost: (attempt, why) => this.#loseLease(attempt, why),
-      onCancelled: (attempt, error) => runner.cancel(attempt, error),
+      onCancelled: (attempt, { reason, hasSteps }) => {
+        if (hasSteps) workflowOf(attempt).noteSteps();
+        runner.cancel(attempt, cancelledError(reason));
+      },
       onError: (error) => this.#onServiceError("renewing leases", error),
     });
   }
@@ -512,7 +532,12 @@ export class WorkerParts {
         this.loop.recallJob(id);
         void this.leases.checkCancelled(id);
       },
-      onMessage: (id) => this.loop.leasedUnder(id)?.noteMessage(),
+      onMessage: (id) => {
+        const attempt = this.loop.leasedUnder(id);
+        if (attempt === undefined) return;
+        workflowOf(attempt).noteMessage();
+        attempt.run.context?.noteMessage?.();
+      },
       onSubscribed: () => this.leases.noteSubscribed(),
       onOtherNames: () => this.pace.alert(),
       onRecall: () => this.loop.recall(),
@@ -577,7 +602,6 @@ export class WorkerParts {
     return keepDead.count === 0 && onPoison !== undefined ? { count: KEEP_ALL, ms: POISON_KEPT_MS } : keepDead;
   }
 
-  /** Handles a lost lease on a buffered or running attempt. */
   #createOutputRepair(): OutputRepair {
     return new OutputRepair({
       clock: this.#options.engine.ports.clock,
@@ -589,13 +613,13 @@ export class WorkerParts {
   }
 
   #giveUpRun(attempt: Attempt, why: string): void {
-    attempt.isParking = false;
+    attempt.lease.setReleasing(false);
     if (attempt.phase === "running" || this.loop.withdraw(attempt)) this.#loseLease(attempt, why);
   }
 
+  /** Handles a lost lease on a buffered or running attempt. */
   #loseLease(attempt: Attempt, why: string): void {
-    if (attempt.isLost || attempt.isParking) return;
-    attempt.isLost = true;
+    if (!attempt.lease.lose()) return;
     this.#reporter.leaseLost(attempt, why);
     if (attempt.phase === "buffered") this.loop.drop(attempt);
   }

@@ -11,6 +11,7 @@ import { quote } from "../../protocol/quote.ts";
 import type { StatsRecorder } from "../stats/stats-recorder.ts";
 import type { Attempt } from "./attempt.ts";
 import { judgeSettlement } from "./claim/verdict.ts";
+import type { DeathCause } from "./death/dead-job.ts";
 import type { UnknownJob } from "./handler/runner-options.ts";
 import { LostLeaseLog } from "./lease/lost-lease-log.ts";
 import { RunningListeners } from "./shutdown/running-listeners.ts";
@@ -24,7 +25,7 @@ const UNKNOWN_NAMES_MAX = 1000;
 /** The other parts that learn how an attempt has ended. */
 interface Recorders {
   readonly stats: StatsRecorder;
-  readonly deaths: { reportAttempt(attempt: Attempt, error: unknown, isHeard: boolean): void };
+  readonly deaths: { reportAttempt(attempt: Attempt, cause: DeathCause, isHeard: boolean): void };
 }
 
 /** Emits a worker's events and writes its logs. */
@@ -70,38 +71,42 @@ export class WorkerReporter {
     // Skip the clock read in the common case.
     const now = verdict === undefined ? 0 : this.#ports.clock.now();
     const judgement = judgeSettlement(attempt, verdict, now);
+    const { settlement, abortReason } = attempt;
+    const { job, runMs } = attempt.run;
     switch (judgement.kind) {
       case "completed":
-        stats.record(attempt, "completed");
-        if (attempt.job !== undefined) this.events.emit("completed", attempt.job, attempt.outcome);
+        stats.record(attempt.run, "completed");
+        if (job !== undefined && settlement?.reason === "completed")
+          this.events.emit("completed", job, settlement.value);
         return;
-      case "failed":
-        stats.record(attempt, judgement.outcome);
-        if (judgement.outcome === "dead") this.#died(attempt, attempt.outcome, deaths);
-        else if (attempt.job !== undefined) this.events.emit("failed", attempt.job, attempt.outcome, "scheduled");
+      case "failed": {
+        const error = settlement !== undefined && "error" in settlement ? settlement.error : undefined;
+        stats.record({ job, runMs, abortReason }, judgement.outcome);
+        if (judgement.outcome === "dead") this.#died(attempt, { error, isByChild: false }, deaths);
+        else if (job !== undefined) this.events.emit("failed", job, error, "scheduled");
         return;
+      }
       case "returned":
         return;
       case "lost":
-        if (!attempt.isLost) this.leaseLost(attempt, judgement.why);
+        if (!attempt.lease.isLost) this.leaseLost(attempt, judgement.why);
         return;
     }
   }
 
   /** Reports a job that died because a required child failed. */
   endedByChild(attempt: Attempt, { deaths }: Recorders): void {
-    attempt.isEndedByChild = true;
     const error = new EchoMQError("job_failed", `Job ${attempt.id} is dead, because one of its children failed`, {
       details: { id: attempt.id },
     });
-    this.#died(attempt, error, deaths);
+    this.#died(attempt, { error, isByChild: true }, deaths);
   }
 
-  #died(attempt: Attempt, error: unknown, deaths: Recorders["deaths"]): void {
-    const { job } = attempt;
+  #died(attempt: Attempt, cause: DeathCause, deaths: Recorders["deaths"]): void {
+    const { job } = attempt.run;
     // First, because a listener may retry the job, and emitting removes `once` listeners.
-    deaths.reportAttempt(attempt, error, job !== undefined && this.events.isHandled("failed"));
-    if (job !== undefined) this.events.emit("failed", job, error, "dead");
+    deaths.reportAttempt(attempt, cause, job !== undefined && this.events.isHandled("failed"));
+    if (job !== undefined) this.events.emit("failed", job, cause.error, "dead");
   }
 
   /** Reports a handler that ignored its abort signal and lost its slot. */
@@ -109,11 +114,11 @@ export class WorkerReporter {
     this.logger.warn(
       `job ${attempt.id}: its handler ignored the abort signal (${error.code}) and ${fate}; its slot was freed`,
     );
-    this.events.emit("stuck", attempt.job, { id: attempt.id, error });
+    this.events.emit("stuck", attempt.run.job, { id: attempt.id, error });
   }
 
   /** Reports a handler that has run for `warnAfter` without a timeout. */
-  longRun({ id, job }: Attempt, runningMs: number): void {
+  longRun({ id, run: { job } }: Attempt, runningMs: number): void {
     const advice = "Set a timeout, or raise warnAfter if this is expected.";
     this.log.warn("long-running", `job ${id} has been running for ${runningMs} ms without a timeout. ${advice}`);
     this.events.emit("long-running", job, { id, runningMs });
@@ -121,9 +126,9 @@ export class WorkerReporter {
 
   /** Aborts the signal even if the handler has returned, because work that it started may still be running. */
   leaseLost(attempt: Attempt, why: string): void {
-    attempt.stop(new EchoMQError("lease_lost", `The lease of job ${attempt.id} was lost: ${why}`));
+    attempt.run.stop(new EchoMQError("lease_lost", `The lease of job ${attempt.id} was lost: ${why}`));
     this.#lostLog.note(attempt.id, why);
-    this.events.emit("lease-lost", attempt.job, { id: attempt.id, why });
+    this.events.emit("lease-lost", attempt.run.job, { id: attempt.id, why });
   }
 
   /** Reports a missing handler, once per name. */

@@ -130,5 +130,3 @@ function parseLogEntry(version: number, value: Bytes | undefined): { time: strin
   const [number, time = "", ...children] = value?.split(" ") ?? [];
   return number === String(version) ? { time, children } : undefined;
 }
-
-export const CALLS_NOTE: "w:calls" = FIELD.openCalls;

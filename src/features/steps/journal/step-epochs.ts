@@ -37,5 +37,3 @@ export function newKey(name: string, epoch: number): Change {
 function fieldOf(name: string): JournalField {
   return `${PREFIX.stepEpoch}${bytesOf(name)}`;
 }
-
-export const BASE_EPOCH: "w:base" = FIELD.baseEpoch;

@@ -60,5 +60,3 @@ export class WorkflowVersion {
     return fields.has(FIELD.lowestVersion) ? [started, [FIELD.lowestVersion, ""]] : [started];
   }
 }
-
-export const STARTED_ON: "w:version" = FIELD.startedOn;

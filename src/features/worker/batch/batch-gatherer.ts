@@ -18,8 +18,8 @@ import type { JoinPool } from "../../pool/worker-pool.ts";
 import { DelayedError, RequeueError } from "../../retry/control-error.ts";
 import type { Context } from "../handler/context.ts";
 import { HandlerHost, type HostedRun, type HostedWorker } from "../handler/handler-host.ts";
-import { controlOfThrown } from "../handler/settlement.ts";
 import type { WorkerJob } from "../handler/worker-job.ts";
+import { controlOfThrown } from "../settlement/decide-settlement.ts";
 import { batchCaller } from "./batch-caller.ts";
 import { decide } from "./batch-policy.ts";
 

@@ -50,7 +50,7 @@ export class AckDelay {
   }
 
   /** Delays a settlement if it is a completion outside a lane. Returns whether it did. */
-  add({ op, claimed, runMs, startedAt }: Attempt): boolean {
+  add({ op, claimed, run: { runMs }, startedAt }: Attempt): boolean {
     if ((op !== "complete" && op !== "completeWithResult") || claimed.lane !== "") return false;
     const delayMs = Math.min(Math.floor(runMs / RUN_TIME_FACTOR), ACK_DELAY_MS_MAX);
     return delayMs > 0 && this.#endWithin(startedAt + runMs, delayMs);
@@ -59,7 +59,8 @@ export class AckDelay {
   /** Like {@link add}, but only while jobs keep arriving. */
   addIfSteady(attempt: Attempt): boolean {
     const { traffic } = this;
-    const { runMs, startedAt } = attempt;
+    const { startedAt } = attempt;
+    const { runMs } = attempt.run;
     if (traffic === undefined || startedAt + runMs - traffic.arrivedAt >= Math.min(runMs, STEADY_MS)) return false;
     if (!this.add(attempt)) return false;
     traffic.delaying.add(this.#worker);

@@ -3,6 +3,7 @@
  * back to the queue.
  */
 
+import type { Reply } from "../../../core/engine/engine.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import { Attempt } from "../attempt.ts";
 import type { LeasedAttempts } from "../lease/leased-attempts.ts";
@@ -30,6 +31,8 @@ export interface ClaimIntakeOptions {
   readonly times: RequestTimes;
   /** A leased job was claimed again, so its first lease must have expired. */
   readonly onSuperseded: (attempt: Attempt) => void;
+  /** The reply to a claim that was sent at `sentAt` has brought the job's step journal. */
+  readonly onJournal: (attempt: Attempt, journal: { readonly reply: Reply; readonly sentAt: number }) => void;
 }
 
 /** Receives the jobs of one worker. */
@@ -59,7 +62,7 @@ export class ClaimIntake {
       attempt.isPrefetched = position >= want && attempt.phase === "buffered";
       attempt.isUnannounced = isUnannounced && attempt.isPrefetched;
       attempt.startBy = turn.startBy;
-      if (stepJournal !== undefined) attempt.stepJournal = { reply: stepJournal, sentAt: turn.sentAt };
+      if (stepJournal !== undefined) this.#options.onJournal(attempt, { reply: stepJournal, sentAt: turn.sentAt });
       const deadline = deadlines?.get(job.id);
       if (deadline !== undefined) attempt.expiry = { serverAt: deadline.at, at: turn.sentAt + deadline.leftMs };
       position += 1;

@@ -62,7 +62,7 @@ export class CrashSuspects {
   /** Returns the next suspect that may start, at most once each. Call it only while no claim is in flight. */
   next(): Attempt | undefined {
     if (this.isEmpty) return undefined;
-    if (this.#current !== undefined && this.#current.phase !== "over" && !this.#current.isLost) return undefined;
+    if (this.#current !== undefined && this.#current.phase !== "over" && !this.#current.lease.isLost) return undefined;
     this.#current = undefined;
     for (const attempt of this.#waiting) if (attempt.phase !== "buffered") this.#waiting.delete(attempt);
     for (const other of this.#options.leased) {

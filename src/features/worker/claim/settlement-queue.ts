@@ -8,7 +8,8 @@ import { Ring } from "../../../core/support/ring-buffer.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { RetentionPolicy } from "../../command/retention-policy.ts";
 import { completionPolicyArguments, policyArguments } from "../../command/turn-call.ts";
-import { type Attempt, SETTLEMENT_LETTERS, type SettlementOp } from "../attempt.ts";
+import type { Attempt, SettlementOp } from "../attempt.ts";
+import { SETTLEMENT_LETTERS } from "../settlement/settlement.ts";
 
 /** Together with the claims, this stays well below the protocol limit of 1000. */
 export const SETTLEMENTS_PER_TURN_MAX = 128;
@@ -34,8 +35,8 @@ function costOf({ op, claimed }: Attempt): number {
 export const SETTLEMENT_BYTES_MAX = 2 ** 20;
 
 /** Whether a job with a TTL returns to the queue although its handler never started. */
-function keepsExpiry({ expiry, op }: Attempt): boolean {
-  return expiry !== undefined && (op === "requeue" || op === "delay");
+function keepsExpiry({ expiry, run, op }: Attempt): boolean {
+  return expiry !== undefined && !run.hasBegun && (op === "requeue" || op === "delay");
 }
 
 /** Encodes the `x` run, which restores TTLs and must precede the jobs' settlements. */

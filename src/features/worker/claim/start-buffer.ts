@@ -11,8 +11,8 @@
 import type { Ports, Timer } from "../../../core/engine/ports.ts";
 import { Ring } from "../../../core/support/ring-buffer.ts";
 import type { Attempt } from "../attempt.ts";
-import { settleGivenBack } from "../handler/settlement.ts";
 import type { LeasedAttempts } from "../lease/leased-attempts.ts";
+import { requeued } from "../settlement/settlement.ts";
 import { type PrefetchSizer, START_MS } from "./prefetch-size.ts";
 
 /** Maximum handlers started before their microtasks are drained. */
@@ -74,7 +74,7 @@ export class StartBuffer {
         this.#options.prefetchSizer.tooSlow();
         continue;
       }
-      if (attempt.leaseUntil <= now) {
+      if (attempt.lease.until <= now) {
         // A blocked event loop also blocks lease renewal, so the job may be running elsewhere by now.
         this.requeue(attempt);
         continue;
@@ -107,8 +107,7 @@ export class StartBuffer {
   /** Requeues one job unless it has started. The claim of a prefetched job is undone. */
   requeue(attempt: Attempt): void {
     if (attempt.phase !== "buffered") return;
-    if (attempt.isPrefetched) attempt.op = "unclaim";
-    else settleGivenBack(attempt);
+    attempt.settle(attempt.isPrefetched ? { reason: "unclaimed" } : requeued(attempt, "not_started"));
     this.#options.onRequeued(attempt);
   }
 

@@ -14,12 +14,12 @@ import type { ConnectionStatus } from "../../../core/engine/engine.ts";
 import { Waits } from "../../../core/support/condition-waits.ts";
 import type { JoinPool } from "../../pool/worker-pool.ts";
 import type { Attempt } from "../attempt.ts";
-import { settleGivenBack } from "../handler/settlement.ts";
 import { LeasedAttempts } from "../lease/leased-attempts.ts";
 import { Presence } from "../presence.ts";
+import { requeued } from "../settlement/settlement.ts";
 import { BacklogEstimate } from "./backlog-estimate.ts";
 import { ClaimBudget } from "./claim-budget.ts";
-import { ClaimIntake } from "./claim-intake.ts";
+import { ClaimIntake, type ClaimIntakeOptions } from "./claim-intake.ts";
 import { ClaimRecovery, type RecoveredJob } from "./claim-recovery.ts";
 import { CrashSuspects } from "./crash-suspects.ts";
 import { IdlePoller } from "./idle-poller.ts";
@@ -43,7 +43,7 @@ import type { WakeKeeper } from "./wake-keeper.ts";
 const SECOND_TURN_SHARE = 0.4;
 
 /** Dependencies of {@link TurnLoop}. */
-export interface TurnLoopOptions extends TurnSettings {
+export interface TurnLoopOptions extends TurnSettings, Pick<ClaimIntakeOptions, "onSuperseded" | "onJournal"> {
   /** The status of the server that stores the queue. */
   readonly status: ConnectionStatus;
   readonly concurrency: number;
@@ -62,8 +62,6 @@ export interface TurnLoopOptions extends TurnSettings {
   readonly onStart: (attempt: Attempt) => void;
   /** Called with the server's verdict, which is absent on plain success. */
   readonly onAcknowledged: (attempt: Attempt, verdict: string | undefined) => void;
-  /** A leased job was claimed again, so its first lease must have expired. */
-  readonly onSuperseded: (attempt: Attempt) => void;
   /** Called when no job is running, buffered or available to claim. */
   readonly onIdle: () => void;
 }
@@ -249,7 +247,7 @@ export class TurnLoop {
     this.#local.ackDelay.cancel();
     this.#local.leave();
     this.#buffer.stop();
-    for (const attempt of this.#leased.atWork()) attempt.timer?.cancel();
+    for (const attempt of this.#leased.atWork()) attempt.run.clearLimit();
     this.#waits.end();
   }
 
@@ -370,11 +368,11 @@ export class TurnLoop {
   abandonRunning(spares?: (attempt: Attempt) => boolean): void {
     for (const attempt of this.#leased.atWork()) {
       if (spares?.(attempt) === true) continue;
-      attempt.timer?.cancel();
-      if (attempt.isLost) {
+      attempt.run.clearLimit();
+      if (attempt.lease.isLost) {
         this.drop(attempt);
       } else {
-        settleGivenBack(attempt);
+        attempt.settle(requeued(attempt, "interrupted"));
         this.settle(attempt);
       }
     }

@@ -29,7 +29,7 @@ const COMPLETED: Judgement = { kind: "completed" };
  * @param now the client time of the reply; only used with a verdict.
  */
 export function judgeSettlement(attempt: Attempt, verdict: string | undefined, now: number): Judgement {
-  const isOurOwn = attempt.wasSent && now < attempt.leaseUntil;
+  const isOurOwn = attempt.wasSent && now < attempt.lease.until;
   // The server has requeued the job instead, so that its undos run before it dies.
   if (verdict === "clean_up") return { kind: "returned" };
   switch (attempt.op) {
@@ -48,7 +48,7 @@ export function judgeSettlement(attempt: Attempt, verdict: string | undefined, n
       return lost(attempt, verdict);
     default:
       // A handler that snoozed after its lease expired has lost the job like any other.
-      if (attempt.context !== undefined && !isOurOwn && verdict !== undefined && NOT_HELD.test(verdict)) {
+      if (attempt.run.context !== undefined && !isOurOwn && verdict !== undefined && NOT_HELD.test(verdict)) {
         return lost(attempt, verdict);
       }
       // Either way, this worker no longer has the lease.

@@ -39,3 +39,9 @@ export class DeadJob<Data = unknown, Name extends string = string> extends Job<D
     return readOverrides(this.#opts).occurrence;
   }
 }
+
+/** Why an attempt's job is dead. `isByChild`: it began to wait for its children, and one had already failed. */
+export interface DeathCause {
+  readonly error: unknown;
+  readonly isByChild: boolean;
+}

@@ -25,7 +25,7 @@ import { jobIdOf } from "../handler/worker-job.ts";
 import { diesOfCrashes } from "../lease/poison-reporter.ts";
 import type { WorkerSettings } from "../worker-options.ts";
 import type { WorkerReporter } from "../worker-reporter.ts";
-import { DeadJob, type JobDeath } from "./dead-job.ts";
+import { DeadJob, type DeathCause, type JobDeath } from "./dead-job.ts";
 
 /** How long a report waits for the codec, the schema or the server. It is then made without what they add. */
 const DETAILS_MS_MAX = 10_000;
@@ -68,15 +68,15 @@ export class DeathReporter {
   }
 
   /** Reports an attempt whose job is dead. With `isHeard`, a `failed` listener has got it, so it needs no log line. */
-  reportAttempt(attempt: Attempt, error: unknown, isHeard: boolean): void {
+  reportAttempt(attempt: Attempt, cause: DeathCause, isHeard: boolean): void {
     const { id, name, lane, opts, bytes } = attempt.claimed;
     this.#options.onAttemptDied();
     if (!this.#options.reporter.events.isHandled("dead")) {
-      if (!isHeard) this.#log(attempt.claimed, errorText(error));
+      if (!isHeard) this.#log(attempt.claimed, errorText(cause.error));
       return;
     }
-    const subject = { id, name, lane, opts, bytes, jobId: jobIdOf(opts), decoded: attempt.job };
-    this.#track(this.#deathOf(attempt, error).then((death) => this.#emit(subject, death)));
+    const subject = { id, name, lane, opts, bytes, jobId: jobIdOf(opts), decoded: attempt.run.job };
+    this.#track(this.#deathOf(attempt, cause).then((death) => this.#emit(subject, death)));
   }
 
   /** Reports an item of the last list in the reply of `SWEEP`. */
@@ -99,15 +99,15 @@ export class DeathReporter {
   }
 
   /** The server can know more than the attempt: of a late cancellation, or of the child that began a clean-up. */
-  async #deathOf(attempt: Attempt, error: unknown): Promise<JobDeath> {
+  async #deathOf(attempt: Attempt, { error, isByChild }: DeathCause): Promise<JobDeath> {
     const { engine, queue: queueName } = this.#options;
     const reading = readFields(engine, { id: attempt.id, queueName }, "cancel", "failed_child", "clean_up");
     const [storedCancel, child, cleanUp] = await this.#inTime(() => reading, []);
-    const abort = attempt.cancelReason ?? attempt.stopReason;
+    const abort = attempt.abortReason;
     const cancel = storedCancel ?? (abort?.code === "cancelled" ? abort.details["reason"] : undefined);
     let reason: JobDeath["reason"] = "failed";
     if (cancel !== undefined) reason = cancel === DEADLINE_REASON ? "deadline" : "cancelled";
-    else if (child || attempt.isEndedByChild) reason = "child";
+    else if (child || isByChild) reason = "child";
     else if (diesOfCrashes(attempt)) reason = "crashed";
     return {
       reason,

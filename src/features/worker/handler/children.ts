@@ -191,8 +191,13 @@ export class AttemptChildren implements ChildAccess {
     const { id, lane } = this.#attempt.claimed;
     const store = () => adder.add({ id, queue, lane, children, known, expect: (links) => this.#expect(links) });
     await store();
-    if (this.#attempt.retriesOwnChildren && (await this.#retryDead([...known.values()]))) await store();
+    if (this.#retriesDead && (await this.#retryDead([...known.values()]))) await store();
     for (const key of keys) this.#added.add(key);
+  }
+
+  /** Whether a manual retry has left dead children for this run to retry. */
+  get #retriesDead(): boolean {
+    return this.#attempt.workflow?.retriesOwnChildren === true;
   }
 
   #retryDead(children: readonly Child[]): Promise<boolean> {
@@ -203,11 +208,11 @@ export class AttemptChildren implements ChildAccess {
   async wait(options: WaitOptions = {}): Promise<void> {
     const timeoutMs = checkedWaitMs(options);
     await this.#retrying(() => this.#assertInTime());
-    if (this.#attempt.retriesOwnChildren) await this.#retrying(() => this.#retryOthers());
+    if (this.#retriesDead) await this.#retrying(() => this.#retryOthers());
     // Only a rerun can find unstored children.
     if (this.#attempt.claimed.token > 1 && (await this.#retrying(() => this.#lacksOne()))) return;
     // A job with steps gets here only if a child has failed it, and its steps clean up in a later run.
-    if (!this.#attempt.usesSteps && (await this.#retrying(() => this.#mustLeave()))) {
+    if (this.#attempt.workflow?.usesSteps !== true && (await this.#retrying(() => this.#mustLeave()))) {
       let suspending: Promise<unknown> | undefined;
       this.#source.onWaiting(this.#attempt, async () => {
         suspending ??= this.#suspend({ timeoutMs, hasHandlerEnded: true });
@@ -220,7 +225,7 @@ export class AttemptChildren implements ChildAccess {
 
   async wouldDeadlock(): Promise<boolean> {
     if (this.#attempt.claimed.token === 1) return false;
-    if (this.#attempt.retriesOwnChildren) await this.#retrying(() => this.#retryOthers());
+    if (this.#retriesDead) await this.#retrying(() => this.#retryOthers());
     const isAhead = ({ key }: Child) => key !== undefined && !this.#added.has(key);
     return (await this.#readIn("open")).every(isAhead) && (await this.#retrying(() => this.#lacksOne()));
   }
@@ -235,8 +240,8 @@ export class AttemptChildren implements ChildAccess {
   /** Whether `PARK` would release the job now. */
   async #mustLeave(): Promise<boolean> {
     const { engine, queue } = this.#source;
-    const { id, isLost, phase } = this.#attempt;
-    if (isLost || phase !== "running") throw leaseLost();
+    const { id, lease, phase } = this.#attempt;
+    if (lease.isLost || phase !== "running") throw leaseLost();
     const row = new QueueKeys(queue).row(id);
     const [open, eager, failed] = await Promise.all([
       openChildren(engine, queue, id),
@@ -330,7 +335,7 @@ export class AttemptChildren implements ChildAccess {
         await flushFinished(engine, this.#jobs, [{ id, queueName }]);
         if ((await read()).some((open) => open.id === child.id)) return true;
       }
-      if (state === "dead" && child.key !== undefined && this.#attempt.retriesOwnChildren) return true;
+      if (state === "dead" && child.key !== undefined && this.#retriesDead) return true;
       if (OVER.has(state)) continue;
       // A child that resumed early may wait for its remaining children. It stores keyed ones itself.
       const isMeant = ({ key }: Child) => state === "awaiting_children" || key === undefined;
@@ -352,8 +357,8 @@ export class AttemptChildren implements ChildAccess {
    */
   async #park(wait: Wait): Promise<"parked" | "dead" | "open"> {
     const attempt = this.#attempt;
-    if (attempt.isLost || attempt.phase !== "running") throw leaseLost();
-    attempt.isParking = true;
+    if (attempt.lease.isLost || attempt.phase !== "running") throw leaseLost();
+    attempt.lease.setReleasing(true);
     try {
       const reply = await this.#withRetriesOnPark(wait);
       // Before the run ends, because a worker that is closing does not wait for what follows.
@@ -361,7 +366,7 @@ export class AttemptChildren implements ChildAccess {
       if (reply === "parked") await markIfHolding(engine, { id: attempt.id, queueName }).catch(() => {});
       return reply;
     } finally {
-      attempt.isParking = false;
+      attempt.lease.setReleasing(false);
     }
   }
 
@@ -379,9 +384,9 @@ export class AttemptChildren implements ChildAccess {
       } catch (error) {
         if (!isOutage(error)) throw error;
         mayBeParked ||= isUncertain(error);
-        this.#attempt.hasWaitedForServer = true;
+        this.#attempt.run.noteServerWait();
       }
-      if (engine.ports.clock.now() >= this.#attempt.leaseUntil) break;
+      if (engine.ports.clock.now() >= this.#attempt.lease.until) break;
       await new Promise<void>((resolve) => engine.ports.clock.after(OUTAGE_RETRY_MS, resolve));
     }
     throw leaseLost();

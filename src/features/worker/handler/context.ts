@@ -11,20 +11,16 @@ import type { EchoMQError } from "../../../protocol/errors.ts";
 import { HandlerOutput } from "../../output/handler-output.ts";
 import type { OutputHost } from "../../output/output-host.ts";
 import { CALLER_RUN, type CallerRun, type LimiterHost } from "../../permits/limiter-host.ts";
-import { RunningStep } from "../../steps/execution/running-step.ts";
-import { handlerSteps } from "../../steps/handler-steps.ts";
-import type { StepRun, StepRunSource } from "../../steps/replay/step-run.ts";
+import type { StepRun } from "../../steps/replay/step-run.ts";
 import type { Step } from "../../steps/step.ts";
-import { isVersioned } from "../../steps/versions/workflow-version.ts";
-import type { Attempt, AttemptContext } from "../attempt.ts";
+import type { Attempt } from "../attempt.ts";
+import { childrenBesideSteps } from "../workflow/children-beside-steps.ts";
+import { ContextSteps, mayHaveSteps, type StepParts } from "../workflow/context-steps.ts";
 import type { ChildAccess, Children } from "./children.ts";
-import { childrenBesideSteps } from "./children-beside-steps.ts";
+import type { AttemptContext } from "./run.ts";
 import type { WorkerJob } from "./worker-job.ts";
 
 declare const AbortController: new () => { readonly signal: Signal; abort(reason: unknown): void };
-
-/** How many job names are remembered to use steps. */
-const NAMES_MAX = 1000;
 
 /** The second argument of a handler. */
 export interface Context {
@@ -51,17 +47,11 @@ export interface Context {
   readonly output: (chunk: unknown) => Promise<void>;
 }
 
-/** How a context hears from its steps. */
-export type StepHooks = Pick<StepRunSource, "onCancel" | "onAttempt" | "onAbandon" | "isHandingOver">;
-
 /** Creates the members of a context that reach the server. */
-export interface ContextParts {
+export interface ContextParts extends StepParts {
   childrenOf(attempt: Attempt): ChildAccess;
-  stepsOf(attempt: Attempt, hooks: StepHooks): StepRun;
   outputOf(attempt: Attempt): OutputHost;
   limiterHostOf(attempt: Attempt): LimiterHost;
-  /** The names of the jobs whose handlers have taken `step`. `undefined` where steps cannot run. */
-  readonly workflowNames: Set<string> | undefined;
   /** Reports an error of an `onSuspend` listener. */
   readonly onListenerError: (id: string, error: unknown) => void;
 }
@@ -77,7 +67,7 @@ export class JobContext implements Context, AttemptContext {
   readonly #attempt: Attempt;
   readonly #parts: ContextParts;
   #isHandingOver = false;
-  #step: Step | undefined;
+  #steps: ContextSteps | undefined;
   #children: Children | undefined;
   #log: Context["log"] | undefined;
   #progress: Context["progress"] | undefined;
@@ -92,30 +82,23 @@ export class JobContext implements Context, AttemptContext {
   }
 
   get [CALLER_RUN](): CallerRun {
-    const run = this.#attempt.steps;
-    const isCleaningUp = run?.hasThrownCancel === true && this.#stopReason === undefined;
-    const step = run && RunningStep.enclosing(run);
-    const isUndoing = run?.isDying === true || step?.journalName !== step?.name;
     const host = this.#parts.limiterHostOf(this.#attempt);
-    return {
-      host: step === undefined ? host : { ...host, noteRefusal: (_, wait) => step.noteRefusal(wait) },
-      scope: step ?? this,
-      refusedLine: step?.refusedLine,
-      kind: isCleaningUp || isUndoing ? "clean-up" : step === undefined ? "handler" : "step",
-      signal: step?.signal ?? (isCleaningUp ? undefined : this.signal),
+    const handler: Omit<CallerRun, "signal"> = {
+      host,
+      scope: this,
+      refusedLine: undefined,
+      kind: "handler",
       // A closing worker has already waited for its handlers.
       graceMs: () => (this.#stopReason?.code === "closing" ? 0 : host.stopGraceMs),
       // A workflow's parallel branches can still be cleaning up after its handler has thrown.
-      hasFailed: () => step?.hasFailed ?? (this.#attempt.hasThrown && this.#attempt.steps?.hasSteps !== true),
-      excuse: (ms) => {
-        step?.excuse(ms);
-        host.excuse(ms);
-      },
-      excuseWhile: (wait) => step?.excuseWhile(wait) ?? wait,
+      hasFailed: () => this.#attempt.run.hasThrown && this.#steps?.run?.hasSteps !== true,
+      excuse: (ms) => host.excuse(ms),
+      excuseWhile: (wait) => wait,
       isHandingOver: () => this.#isHandingOver,
-      during: (call) => run?.during(call) ?? call,
+      during: (call) => call,
       onSuspend: (listener) => this.#onSuspend(listener),
     };
+    return this.#steps?.callerOf(handler) ?? { ...handler, signal: this.signal };
   }
 
   get children(): Children {
@@ -125,20 +108,7 @@ export class JobContext implements Context, AttemptContext {
   }
 
   get step(): Step {
-    if (this.#step !== undefined) return this.#step;
-    const names = this.#parts.workflowNames;
-    if (names !== undefined && names.size < NAMES_MAX) names.add(this.#job.name);
-    this.#step = handlerSteps({
-      run: () => {
-        const run = this.#run();
-        if (this.#stopReason !== undefined) run.halt(this.#stopReason);
-        return run;
-      },
-      // Until the journal has been read, only the claim can tell: a job that has suspended or crashed is replayed.
-      isReplaying: () => this.stepsIfAny()?.isReplaying ?? this.#job.interruptions + this.#job.crashes > 0,
-      onSuspend: (listener) => this.#onSuspend(listener),
-    });
-    return this.#step;
+    return this.#openSteps().step;
   }
 
   get signal(): Signal {
@@ -159,32 +129,25 @@ export class JobContext implements Context, AttemptContext {
    * job that has run before, and whose handler is known to use steps.
    */
   stepsIfAny(): StepRun | undefined {
-    const { steps, cancelReason, phase } = this.#attempt;
-    const names = this.#parts.workflowNames;
-    if (steps !== undefined || this.token === 1 || names === undefined) return steps;
-    const mayHaveSteps =
-      this.#step !== undefined ||
-      cancelReason !== undefined ||
-      names.has(this.#job.name) ||
-      isVersioned(this.#attempt.claimed.opts);
-    return mayHaveSteps && this.#stopReason === undefined && phase === "running" ? this.#run() : undefined;
+    const run = this.#steps?.run;
+    if (run !== undefined || this.token === 1 || !this.#canStartSteps) return run;
+    const isLikely = this.#steps?.isTaken === true || mayHaveSteps(this.#attempt, this.#job.name, this.#parts);
+    return isLikely ? this.#openSteps().start() : undefined;
   }
 
   /** Aborts the signal, even if it is created later, and ends the steps. */
   abort(reason: EchoMQError): void {
-    const run = this.#attempt.steps;
     this.#stopReason = reason;
-    if (run?.hasSteps === true) runInCleanContext(() => run.halt(reason));
+    this.#steps?.halt(reason);
     this.#abortSignal(reason);
   }
 
   cancel(reason: EchoMQError): void {
-    this.#attempt.cancelReason = reason;
-    runInCleanContext(() => {
-      if (this.#attempt.steps !== undefined) this.#attempt.steps.cancel(reasonOf(reason));
-      else if (this.#parts.workflowNames !== undefined) this.#run();
-      else this.#abortSignal(reason);
-    });
+    this.#openSteps().cancel(reason);
+  }
+
+  noteMessage(): void {
+    this.#steps?.run?.notify();
   }
 
   handOver(): void {
@@ -193,7 +156,7 @@ export class JobContext implements Context, AttemptContext {
 
   /** Sends aborts to a handler that runs elsewhere, without the cost of creating the signal here. */
   forwardAbort(abort: (reason: EchoMQError) => void, handOver: () => void = () => {}): void {
-    this.#attempt.context = { isWatched: true, abort, cancel: abort, handOver };
+    this.#attempt.run.setContext({ isWatched: true, abort, cancel: abort, handOver });
     if (this.#reason !== undefined) abort(this.#reason);
   }
 
@@ -220,26 +183,35 @@ export class JobContext implements Context, AttemptContext {
     const attempt = this.#attempt;
     const isFirstRun = this.token === 1;
     // Only the journal tells which of the stored output stays, and the handler may take `step` later.
-    const mayStart = this.#parts.workflowNames !== undefined && this.#stopReason === undefined;
-    if (!isFirstRun && mayStart && attempt.phase === "running") this.#run();
-    const parts = new HandlerOutput({ host: this.#parts.outputOf(attempt), isFirstRun, run: () => attempt.steps });
+    if (!isFirstRun && this.#canStartSteps) this.#openSteps().start();
+    const parts = new HandlerOutput({ host: this.#parts.outputOf(attempt), isFirstRun, run: () => this.#steps?.run });
     this.#output = { parts, write: (chunk) => parts.write(chunk) };
     return this.#output.write;
   }
 
-  #run(): StepRun {
-    const attempt = this.#attempt;
-    if (attempt.steps !== undefined) return attempt.steps;
-    const hooks = {
-      onCancel: (reason: EchoMQError) => this.#abortSignal(reason),
-      onAttempt: (name: string) => this.#output?.parts.noteAttempt(name),
-      isHandingOver: () => this.#isHandingOver,
-      onAbandon: () => this.#callSuspendListeners(),
-    };
-    const start = () => this.#parts.stepsOf(attempt, hooks);
-    attempt.steps = attempt.inSpan?.(start) ?? start();
-    if (attempt.cancelReason !== undefined) attempt.steps.cancel(reasonOf(attempt.cancelReason));
-    return attempt.steps;
+  get #canStartSteps(): boolean {
+    return (
+      this.#parts.workflowNames !== undefined && this.#stopReason === undefined && this.#attempt.phase === "running"
+    );
+  }
+
+  #openSteps(): ContextSteps {
+    this.#steps ??= new ContextSteps({
+      job: this.#job,
+      attempt: this.#attempt,
+      parts: this.#parts,
+      hooks: {
+        onCancel: (reason) => this.#abortSignal(reason),
+        onAttempt: (name) => this.#output?.parts.noteAttempt(name),
+        isHandingOver: () => this.#isHandingOver,
+        onAbandon: () => this.#callSuspendListeners(),
+      },
+      stopReason: () => this.#stopReason,
+      signal: () => this.signal,
+      stepsIfAny: () => this.stepsIfAny(),
+      onSuspend: (listener) => this.#onSuspend(listener),
+    });
+    return this.#steps;
   }
 
   #abortSignal(reason: EchoMQError): void {
@@ -265,8 +237,4 @@ export class JobContext implements Context, AttemptContext {
       );
     }
   }
-}
-
-function reasonOf(cancellation: EchoMQError): string {
-  return String(cancellation.details["reason"]);
 }

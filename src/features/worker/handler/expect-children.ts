@@ -16,7 +16,7 @@ export async function expectChildren(
   attempt: Attempt,
   children: readonly KnownChild[],
 ): Promise<void> {
-  if (attempt.isLost) throw leaseLost();
+  if (attempt.lease.isLost) throw leaseLost();
   const reply = await flows.expect(queue, attempt.id, children, attempt.claimed.token, worker);
-  if (typeof reply === "string" || attempt.isLost) throw leaseLost();
+  if (typeof reply === "string" || attempt.lease.isLost) throw leaseLost();
 }

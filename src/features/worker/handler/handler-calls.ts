@@ -93,11 +93,11 @@ export class HandlerCalls {
         return await this.#send(attempt, call);
       } catch (error) {
         if (!isTransient(error) || isFinal?.(error) === true || attempt.phase !== "running") throw error;
-        attempt.hasWaitedForServer = true;
+        attempt.run.noteServerWait();
         log.warn("waiting-call", `job ${attempt.id} is waiting for the server to accept a call.`, { error });
       }
       await new Promise<void>((resolve) => engine.ports.clock.after(delayMs, resolve));
-      if (attempt.stopReason !== undefined) throw attempt.stopReason;
+      if (attempt.run.stopReason !== undefined) throw attempt.run.stopReason;
     }
   }
 
@@ -106,12 +106,10 @@ export class HandlerCalls {
     const { status, onLost, onUnannounced } = this.#options;
     assertNotLost(attempt);
     if (attempt.isUnannounced) onUnannounced();
-    const noteWait = (): void => {
-      attempt.hasWaitedForServer = true;
-    };
+    const noteWait = (): void => attempt.run.noteServerWait();
     if (status.state !== "ready") noteWait();
     // Only an attempt with a timeout needs to know that it was held up.
-    const stopWatching = attempt.timer === undefined ? undefined : status.onState(noteWait);
+    const stopWatching = attempt.run.limit === undefined ? undefined : status.onState(noteWait);
     try {
       const reply = await call();
       this.#isStalled = false;
@@ -134,8 +132,8 @@ export class HandlerCalls {
  * Listeners receive the same job object after the run, and may still use it. But a handler can outlive its attempt, if
  * it has steps or was abandoned.
  */
-function assertNotLost({ isLost, phase, handler }: Attempt): void {
-  if (!isLost || (phase !== "running" && handler === "idle")) return;
+function assertNotLost({ lease, phase, run }: Attempt): void {
+  if (!lease.isLost || (phase !== "running" && run.handler === "idle")) return;
   throw new EchoMQError("lease_lost", "This job's lease was lost; another worker may be running it or has finished it");
 }
 

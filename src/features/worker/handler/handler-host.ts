@@ -4,7 +4,7 @@ import type { Logger } from "../../../core/engine/ports.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import type { OutputHost } from "../../output/output-host.ts";
 import type { LimiterHost } from "../../permits/limiter-host.ts";
-import type { StepHost } from "../../steps/step-host.ts";
+import type { Workflows } from "../workflow/workflows.ts";
 import type { ChildAccess } from "./children.ts";
 import type { JobContext } from "./context.ts";
 import type { WorkerJob } from "./worker-job.ts";
@@ -33,7 +33,7 @@ export interface HostedRun {
   /** Returns the worker's side of the job's output. */
   readonly output: () => OutputHost;
   /** Creates the worker's side of the job's steps. */
-  readonly stepHost: () => StepHost;
+  readonly stepHost: () => ReturnType<Workflows["hostOf"]>;
   readonly limiterHost: () => LimiterHost;
   /** Whether the job was cancelled and its handler may go on to clean up. */
   readonly isCleaningUp: () => boolean;

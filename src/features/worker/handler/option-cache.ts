@@ -1,9 +1,8 @@
 /** Remembers the last job's parsed options, because `defaultJobOptions` give most jobs of a queue the same ones. */
 
-import type { RetentionPolicy } from "../../command/retention-policy.ts";
+import { RetentionPolicy } from "../../command/retention-policy.ts";
 import { type JobOverrides, readOverrides } from "../../job/stored-options.ts";
 import type { WorkerSettings } from "../worker-options.ts";
-import { retentionFor } from "./settlement.ts";
 
 /** A raw `opts` field and its parsed values for one worker. */
 interface ParsedOptions {
@@ -30,4 +29,14 @@ export class OptionCache {
     }
     return this.#last;
   }
+}
+
+/** The job's retention overrides, merged with the worker's defaults. */
+function retentionFor(
+  { keepCompleted, keepDead, keepResultMs }: JobOverrides,
+  worker: Pick<WorkerSettings, "keepCompleted" | "keepDead">,
+): RetentionPolicy | undefined {
+  if (keepCompleted === undefined && keepDead === undefined && keepResultMs === undefined) return undefined;
+  const completed = keepCompleted ?? worker.keepCompleted;
+  return new RetentionPolicy({ completed, dead: keepDead ?? worker.keepDead, resultMs: keepResultMs });
 }

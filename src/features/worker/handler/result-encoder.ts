@@ -92,7 +92,7 @@ async function finishEncoding(
     tries++ === 0 ? first : settings.codec.encodeResult(value, settings.resultBytesMax),
   );
   try {
-    return await withinTimeout(clock, encoding, attempt.timeoutMs, "Encoding the result");
+    return await withinTimeout(clock, encoding, attempt.run.timeoutMs, "Encoding the result");
   } catch (error) {
     const advice = "Return plain data within sizeLimit, or nothing.";
     const message = `job ${attempt.id} completes without a result, because its return value cannot be stored.`;

@@ -5,32 +5,34 @@
 import { captureContext } from "../../../core/engine/context-ports.ts";
 import { isThenable } from "../../../core/support/thenable.ts";
 import { type RunSpan, type TracedRunEnd, unlessThrown } from "../../job/telemetry.ts";
-import type { Attempt } from "../attempt.ts";
-import { controlOfThrown } from "./settlement.ts";
+import type { Attempt, AttemptSpan } from "../attempt.ts";
+import { controlOfThrown } from "../settlement/decide-settlement.ts";
 
 /** Calls `handler` exactly once and passes on its result or error. */
 export function tracedRun(
   begin: () => RunSpan | undefined,
   handler: () => unknown,
-  attempt: Pick<Attempt, "endSpan" | "inSpan">,
+  attempt: Pick<Attempt, "span">,
 ): unknown {
   const span = unlessThrown(begin);
   if (span === undefined) return handler();
+  const own: AttemptSpan = {};
+  attempt.span = own;
   const end = (how: TracedRunEnd) => {
-    if (attempt.endSpan !== undefined) unlessThrown(() => span.end(how));
-    attempt.endSpan = undefined;
+    if (own.end !== undefined) unlessThrown(() => span.end(how));
+    own.end = undefined;
   };
   const threw = (error: unknown) => {
     const { kind = "unrecoverable" } = controlOfThrown(error) ?? {};
     return end({ outcome: kind === "unrecoverable" ? "threw" : "put-off", error });
   };
-  attempt.endSpan = threw;
+  own.end = threw;
   const returned = () => end({ outcome: "returned", error: undefined });
   let result: unknown;
   let hasBegun = false;
   const begun = () => {
     hasBegun = true;
-    attempt.inSpan = captureContext();
+    own.enter = captureContext();
     return handler();
   };
   try {

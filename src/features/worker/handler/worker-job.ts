@@ -12,15 +12,17 @@ import type { TurnJob } from "../../command/turn-call.ts";
 import { Job } from "../../job/job.ts";
 import type { RemoveOptions, RetryOutcome, RetryState } from "../../job/job-arguments.ts";
 import { type JobOverrides, type Occurrence, readOverrides } from "../../job/stored-options.ts";
-import type { StepRun } from "../../steps/replay/step-run.ts";
 import type { WorkerCommands } from "../worker-commands.ts";
+import type { RunningSteps } from "../workflow/attempt-workflow.ts";
 import { safeToIgnore } from "./safe-to-ignore.ts";
 
 /** The part of an attempt that its job reads. */
 interface JobAttempt {
   readonly claimed: TurnJob;
-  readonly isLast?: boolean;
-  readonly context?: { stepsIfAny?(): StepRun | undefined } | undefined;
+  readonly run: {
+    readonly isLast: boolean;
+    readonly context: { stepsIfAny?(): RunningSteps | undefined } | undefined;
+  };
 }
 
 /** The server calls of handler-calls.ts. A job must pass back the attempt that it was created with. */
@@ -108,7 +110,7 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
 
   /** Whether the job dies if this run throws. A step counts its own attempts, and has its own `isLastAttempt`. */
   get isLastAttempt(): boolean {
-    return this.#attempt.isLast === true;
+    return this.#attempt.run.isLast;
   }
 
   /**
@@ -122,7 +124,7 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
   }
 
   async #updateData(data: Data): Promise<"ok" | "gone"> {
-    const isMadeUp = this.#attempt.context?.stepsIfAny?.()?.isOnPlaceholders === true;
+    const isMadeUp = this.#attempt.run.context?.stepsIfAny?.()?.isOnPlaceholders === true;
     const write = async () =>
       isMadeUp ? "ok" : await this.#retrying(() => this.#actions.updateData(this.id, data, this.token));
     // One at a time, or the retry of an older checkpoint could overwrite a newer one.
@@ -196,7 +198,7 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
   /** Sends a log line or progress, unless an earlier run of a workflow has passed this code. */
   #report<Reply>(write: () => Promise<Reply>, fallback: Reply): Promise<Reply> {
     const send = () => this.#calls.bestEffort(this.#attempt, write, fallback);
-    const run = this.#attempt.context?.stepsIfAny?.();
+    const run = this.#attempt.run.context?.stepsIfAny?.();
     if (run === undefined) return send();
     const sendIfNew = () => (run.isReplaying === true ? Promise.resolve(fallback) : run.beforeOutcomes(send()));
     return safeToIgnore(run.isReplaying === undefined ? run.opening.then(sendIfNew) : sendIfNew());

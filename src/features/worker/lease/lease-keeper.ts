@@ -11,10 +11,8 @@ import { statusOf } from "../../../core/engine/node-status.ts";
 import type { Timer } from "../../../core/engine/ports.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
-import type { EchoMQError } from "../../../protocol/errors.ts";
 import { bytesReply, listOf } from "../../command/command-reply.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
-import { cancelledError } from "../../steps/step-errors.ts";
 import type { Attempt } from "../attempt.ts";
 
 /** Maximum leases per command (docs/protocol/calls.md). */
@@ -38,7 +36,7 @@ export interface LeaseKeeperOptions extends PeriodicOptions {
   /** Called when a buffered or running attempt loses its lease. */
   readonly onLost: (attempt: Attempt, why: string) => void;
   /** A leased job was cancelled. May be called more than once. */
-  readonly onCancelled: (attempt: Attempt, error: EchoMQError) => void;
+  readonly onCancelled: (attempt: Attempt, cancel: { readonly reason: string; readonly hasSteps: boolean }) => void;
 }
 
 /** The service that renews the leases of one worker. */
@@ -77,9 +75,9 @@ export class LeaseKeeper extends PeriodicService {
   }
 
   /** Whether the job may have been cancelled while the reply to its claim was on its way. */
-  mayHaveMissedCancel({ id, leaseUntil, receivedAt }: Attempt): boolean {
+  mayHaveMissedCancel({ id, lease, receivedAt }: Attempt): boolean {
     if (this.#earlyCancels.size > 0 && this.#earlyCancels.delete(id)) return true;
-    return receivedAt >= this.#subscribedAt && leaseUntil - this.#options.leaseMs < this.#subscribedAt;
+    return receivedAt >= this.#subscribedAt && lease.until - this.#options.leaseMs < this.#subscribedAt;
   }
 
   #rememberCancel(id: string): void {
@@ -99,7 +97,7 @@ export class LeaseKeeper extends PeriodicService {
 
   protected override async round(): Promise<void> {
     const attempts: Attempt[] = [];
-    for (const attempt of this.#options.leased()) if (!attempt.isLost) attempts.push(attempt);
+    for (const attempt of this.#options.leased()) if (!attempt.lease.isLost) attempts.push(attempt);
     this.#hasFailed = true;
     if (attempts.length > 0) this.#watchExpiry();
     try {
@@ -138,7 +136,7 @@ export class LeaseKeeper extends PeriodicService {
     const reply = listOf(await engine.act("EXTENDM", [keys.active, keys.base], args));
     const failed = new Set(idsOf(reply[0]));
     for (const attempt of attempts) {
-      if (!failed.has(attempt.id)) attempt.leaseUntil = until;
+      if (!failed.has(attempt.id)) attempt.lease.renew(until);
       // A settled attempt learns of a lost lease from its verdict.
       else if (this.#isAtWork(attempt)) this.#options.onLost(attempt, "this worker no longer owns the job");
     }
@@ -149,7 +147,7 @@ export class LeaseKeeper extends PeriodicService {
   async #cancel(attempts: readonly Attempt[]): Promise<void> {
     const { engine, keys } = this.#options;
     for (const attempt of attempts) {
-      if (!this.#isAtWork(attempt) || attempt.stopReason !== undefined) continue;
+      if (!this.#isAtWork(attempt) || attempt.run.stopReason !== undefined) continue;
       const reply = listOf(
         await engine.command(["HMGET", keys.row(attempt.id), "attempts", "cancel", "steps", "state"]),
       );
@@ -162,8 +160,7 @@ export class LeaseKeeper extends PeriodicService {
         this.#options.onLost(attempt, "the job was cancelled by force");
         continue;
       }
-      attempt.usesSteps ||= steps !== null && steps !== "messages";
-      this.#options.onCancelled(attempt, cancelledError(textOf(reason)));
+      this.#options.onCancelled(attempt, { reason: textOf(reason), hasSteps: steps !== null && steps !== "messages" });
     }
   }
 
@@ -171,7 +168,7 @@ export class LeaseKeeper extends PeriodicService {
   #dropStalled(attempts: readonly Attempt[]): void {
     const now = this.#options.engine.ports.clock.now();
     for (const attempt of attempts) {
-      if (attempt.isLost || !this.#isAtWork(attempt) || now < attempt.leaseUntil) continue;
+      if (attempt.lease.isLost || !this.#isAtWork(attempt) || now < attempt.lease.until) continue;
       this.#options.onLost(attempt, "it could not be renewed in time");
     }
   }

@@ -32,8 +32,8 @@ export class LeasedAttempts implements Iterable<Attempt> {
   /** Handlers still running after an abort. */
   get stuck(): number {
     let count = this.#strays.size;
-    for (const { phase, stopReason } of this.#byId.values()) {
-      if (phase === "running" && stopReason !== undefined) count += 1;
+    for (const { phase, run } of this.#byId.values()) {
+      if (phase === "running" && run.stopReason !== undefined) count += 1;
     }
     return count;
   }

@@ -34,8 +34,8 @@ export interface PoisonReporterOptions {
 }
 
 /** Whether an attempt ends the clean-up of a job that had reached the crash limit. */
-export function diesOfCrashes({ deathText }: Attempt): boolean {
-  return deathText !== undefined && isCrashError(deathText);
+export function diesOfCrashes({ workflow }: Attempt): boolean {
+  return workflow?.death !== undefined && isCrashError(workflow.death.text);
 }
 
 /** Calls a worker's `onPoison` hook. */

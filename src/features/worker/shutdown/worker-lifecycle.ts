@@ -153,7 +153,7 @@ export class WorkerLifecycle {
     const reason = new EchoMQError("lease_lost", "The server rejected this worker, so the lease will expire", {
       cause: error,
     });
-    for (const attempt of this.#parts.loop.leased()) if (attempt.phase === "running") attempt.stop(reason);
+    for (const attempt of this.#parts.loop.leased()) if (attempt.phase === "running") attempt.run.stop(reason);
     this.#parts.outage.stop();
     this.#parts.loop.stop();
     // Stop renewing, so that other workers can recover the jobs.
@@ -201,7 +201,7 @@ export class WorkerLifecycle {
     if (hasBegun) {
       // A store in memory ends with its process, so no later worker would finish its workflows.
       if (this.#lease.engine.isInMemory !== true)
-        for (const { context } of this.#parts.loop.leased()) context?.handOver();
+        for (const { run } of this.#parts.loop.leased()) run.context?.handOver();
       await deadline.waitFor(this.#parts.loop.quiet());
       await this.#stopHandlers();
       await this.#flush({ deadlineAt: deadline.at, endAt: deadline.at + CLOSE_FLUSH_MS_MAX });
@@ -273,9 +273,9 @@ export class WorkerLifecycle {
   /** Aborts running handlers and requeues their jobs. Steps get a moment to store the results that they have. */
   async #stopHandlers(): Promise<void> {
     const reason = new EchoMQError("closing", "The worker is closing and will requeue the job");
-    for (const attempt of this.#parts.loop.leased()) if (attempt.phase === "running") attempt.stop(reason);
+    for (const attempt of this.#parts.loop.leased()) if (attempt.phase === "running") attempt.run.stop(reason);
     const { loop } = this.#parts;
-    const hasSteps = ({ phase, usesSteps }: Attempt): boolean => phase === "running" && usesSteps;
+    const hasSteps = ({ phase, workflow }: Attempt): boolean => phase === "running" && workflow?.usesSteps === true;
     loop.abandonRunning(hasSteps);
     if ([...loop.leased()].some(hasSteps)) await within(this.#ports.clock, loop.handlersEnded(), STEPS_STORE_MS_MAX);
     loop.abandonRunning();

@@ -66,7 +66,7 @@ export class JobRunner {
     });
     this.#context = context;
     const runHandler = () => {
-      if (run.trace !== undefined) attempt.inSpan = captureContext();
+      if (run.trace !== undefined) attempt.span = { enter: captureContext() };
       return this.#handlers.run(job, context);
     };
     if (run.hasTimeout) this.#send({ emq: "started" });
@@ -74,7 +74,7 @@ export class JobRunner {
     try {
       ending = { value: await withTrace(run.trace, runHandler) };
     } catch (error) {
-      attempt.hasThrown = true;
+      attempt.run.noteThrow();
       ending = { error };
     }
     const steps = context.stepsIfAny();

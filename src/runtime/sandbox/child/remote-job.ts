@@ -37,8 +37,9 @@ export function remoteJob(
         forward({ run, target: "job", method, args }),
   });
   const attempt = new Attempt({ ...claimed, payload: new Uint8Array(0) }, 0, 0);
-  attempt.isLast = isLastAttempt;
-  const job = new WorkerJob({ actions, calls }, attempt, data, claimed.opts === "" ? {} : readOverrides(claimed.opts));
+  const overrides = claimed.opts === "" ? {} : readOverrides(claimed.opts);
+  attempt.run.setOptions({ overrides, retention: undefined }, isLastAttempt);
+  const job = new WorkerJob({ actions, calls }, attempt, data, overrides);
   const context = new JobContext(job, attempt, {
     childrenOf: () => remoteChildren(run, forward),
     outputOf: () => remoteOutput(run, forward),
@@ -47,7 +48,7 @@ export function remoteJob(
     workflowNames: steps.workflowNames,
     onListenerError: (id, error) => steps.ports.logger.error(`job ${id}: an onSuspend listener failed`, { error }),
   });
-  attempt.context = context;
+  attempt.run.setContext(context);
   attempt.phase = "running";
   return { job, context, attempt };
 }

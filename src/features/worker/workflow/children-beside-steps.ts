@@ -7,7 +7,7 @@
 
 import { EchoMQError } from "../../../protocol/errors.ts";
 import type { StepRun } from "../../steps/replay/step-run.ts";
-import { type ChildAccess, type Children, checkedWaitMs, type WaitOptions } from "./children.ts";
+import { type ChildAccess, type Children, checkedWaitMs, type WaitOptions } from "../handler/children.ts";
 
 /** The part of a child's key that names the wait. A step's name has a size limit. */
 const LABEL_CHARACTERS_MAX = 60;

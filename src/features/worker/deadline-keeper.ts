@@ -5,17 +5,17 @@
  * server's clock decides, so a job is checked before each run, and a timer is set for the next deadline.
  */
 
-import type { Engine } from "../../../core/engine/engine.ts";
-import type { Timer } from "../../../core/engine/ports.ts";
-import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
-import { deadlinesKey } from "../../../transition/store/keys.ts";
-import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
-import type { QueueKeys } from "../../command/queue-keys.ts";
-import { type Keep, keepDeadArguments } from "../../command/retention-policy.ts";
-import { readEach } from "../../flow/job-place.ts";
-import { DEADLINE_REASON } from "../../job/job-deadline.ts";
-import { cancelChildren } from "../../steps/operator/cancel-workflow.ts";
-import type { Attempt } from "../attempt.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Timer } from "../../core/engine/ports.ts";
+import { type PeriodicOptions, PeriodicService } from "../../core/support/service.ts";
+import { deadlinesKey } from "../../transition/store/keys.ts";
+import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import type { QueueKeys } from "../command/queue-keys.ts";
+import { type Keep, keepDeadArguments } from "../command/retention-policy.ts";
+import { readEach } from "../flow/job-place.ts";
+import { DEADLINE_REASON } from "../job/job-deadline.ts";
+import { cancelChildren } from "../steps/operator/cancel-workflow.ts";
+import type { Attempt } from "./attempt.ts";
 
 /** Maximum IDs per command. */
 const IDS_PER_CALL_MAX = 100;

@@ -1,0 +1,102 @@
+/**
+ * Enforces timeouts and grace periods.
+ *
+ * JavaScript cannot interrupt a handler, so a timeout or a cancellation only aborts its signal. A handler that is still
+ * running after the grace period loses its slot, and its attempt ends without it.
+ */
+
+import type { Ports } from "../../../core/engine/ports.ts";
+import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import type { Attempt } from "../attempt.ts";
+import type { AttemptEnder } from "../settlement/attempt-ender.ts";
+import type { WorkerSettings } from "../worker-options.ts";
+
+/** Dependencies of {@link TimeLimits}. */
+interface TimeLimitsOptions {
+  readonly ports: Ports;
+  readonly settings: WorkerSettings;
+  readonly ender: AttemptEnder;
+  /** Whether handlers run in a sandbox or a batch. */
+  readonly isHosted: boolean;
+  /** The handler outlasted its grace period and lost its slot. The fencing token rejects its writes. */
+  readonly onStuck: (attempt: Attempt, reason: EchoMQError) => void;
+}
+
+/** The time limits of one worker's handlers. */
+export class TimeLimits {
+  readonly #options: TimeLimitsOptions;
+  #abandoned = 0;
+
+  constructor(options: TimeLimitsOptions) {
+    this.#options = options;
+  }
+
+  /** The number of handlers that have lost their slot and are still running. */
+  get abandoned(): number {
+    return this.#abandoned;
+  }
+
+  /** A job's timeout in ms; 0 for none. */
+  timeoutOf({ claimed, run }: Attempt): number {
+    const { timeoutMs: ofAll, timeoutsMs: ofNames } = this.#options.settings;
+    return run.overrides.timeoutMs ?? ofNames?.get(claimed.name || NAME_DEFAULT) ?? ofAll;
+  }
+
+  /** Aborts the handler after `leftMs`, with an error that names `timeoutMs`. */
+  startTimeout(attempt: Attempt, timeoutMs: number, leftMs: number = timeoutMs): void {
+    const { ports, isHosted } = this.#options;
+    const timer = ports.clock.after(leftMs, () => {
+      if (!isHosted) return this.#timeOut(attempt, timeoutMs);
+      // After this event loop has stalled, timers run before it reads the result that a sandbox sent in time.
+      ports.later(() => attempt.run.timer === timer && this.#timeOut(attempt, timeoutMs));
+    });
+    attempt.run.setLimit("timeout", timer);
+  }
+
+  /** Aborts the handler, and replaces its timeout with the grace period. */
+  abort(attempt: Attempt, reason: EchoMQError): void {
+    if (attempt.phase === "running") this.startGrace(attempt, reason, this.#options.settings.stopGraceMs);
+    attempt.run.stop(reason);
+  }
+
+  /**
+   * Gives the handler `ms` to end. After that it is aborted with `reason`, unless it already was, and loses its slot.
+   */
+  startGrace(attempt: Attempt, reason: EchoMQError, ms: number): void {
+    const timer = this.#options.ports.clock.after(ms, () => {
+      attempt.run.stop(reason);
+      this.#takeSlot(attempt);
+    });
+    attempt.run.setLimit("grace", timer);
+  }
+
+  /** The handler's promise has settled. */
+  noteEnd({ run }: Attempt): void {
+    if (run.handler === "abandoned") this.#abandoned -= 1;
+    run.setHandler("idle");
+  }
+
+  #timeOut(attempt: Attempt, timeoutMs: number): void {
+    const excusedMs = attempt.permit?.takeExcusedMs() ?? 0;
+    if (excusedMs > 0) {
+      this.startTimeout(attempt, timeoutMs, excusedMs);
+      return;
+    }
+    if (attempt.workflow?.isWaitingForServer === true) attempt.run.noteServerWait();
+    const message = `The handler ran longer than its timeout of ${timeoutMs} ms`;
+    this.abort(attempt, new EchoMQError("job_timeout", message, { details: { timeoutMs } }));
+  }
+
+  #takeSlot(attempt: Attempt): void {
+    const { run } = attempt;
+    const { stopReason } = run;
+    if (attempt.phase !== "running" || stopReason === undefined) return;
+    if (run.handler === "running") {
+      run.setHandler("abandoned");
+      this.#abandoned += 1;
+    }
+    this.#options.onStuck(attempt, stopReason);
+    this.#options.ender.threw(attempt, stopReason);
+  }
+}

@@ -1,0 +1,108 @@
+/**
+ * Decides how an attempt ends, from what its handler did and what happened to the job meanwhile.
+ *
+ * Everything here is pure. attempt-ender.ts carries out the decision.
+ */
+
+import { errorBytes } from "../../../core/support/error-text.ts";
+import { isServerTrouble, rerunDelayMs } from "../../../core/support/server-trouble.ts";
+import { isEchoMQError } from "../../../protocol/errors.ts";
+import { type Control, controlOf } from "../../retry/control-error.ts";
+import type { Attempt } from "../attempt.ts";
+import { cancelled, requeued, type Settlement } from "./settlement.ts";
+
+/** What a handler returned or threw. `isInvalid`: the job's data fails its schema, as it would in every retry. */
+export type Ending = { readonly value: unknown } | { readonly error: unknown; readonly isInvalid?: boolean };
+
+/** A settlement, or the reason for one that needs more work first, or for none. */
+export type Decision =
+  /** That of `completed` has no `result` yet. */
+  | Exclude<Settlement, { reason: "failed" }>
+  /** The retry delay is still missing, because a backoff function may be async. */
+  | { readonly reason: "failed"; readonly error: unknown }
+  /** The crash must be recorded in the journal before the job is requeued. */
+  | { readonly reason: "sandbox_died"; readonly error: unknown; readonly saveCrash: () => Promise<void> }
+  /** The command that suspends the job also ends its lease. */
+  | { readonly reason: "awaiting_children" }
+  /** The server would reject any settlement. */
+  | { readonly reason: "lease_lost" };
+
+type EndedAttempt = Pick<Attempt, "claimed" | "lease" | "run" | "workflow" | "permit">;
+
+/** Decides how an attempt ends. A handler that returned has completed, unless it may have skipped some of its work. */
+export function decideSettlement(attempt: EndedAttempt, ending: Ending): Decision {
+  if ("error" in ending) return afterError(attempt, ending);
+  const { lease, run, workflow } = attempt;
+  // A handler that could see the abort of its lost lease may have returned early. Any other has done the work.
+  const mayBeUnfinished = lease.isLost && run.context?.isWatched === true;
+  if (run.suspend !== undefined || mayBeUnfinished || run.stopReason?.code === "job_timeout")
+    return afterError(attempt, { error: run.stopReason });
+  if (workflow?.cancelReason !== undefined) return afterError(attempt, { error: workflow.cancelReason });
+  if (swallowedRefusal(attempt) !== undefined) return afterError(attempt, { error: undefined });
+  return { reason: "completed", value: ending.value, result: undefined };
+}
+
+/** Whether the job waits for its children, in which case its handler's outcome is ignored. */
+export function awaitsChildren({ lease, run }: EndedAttempt): boolean {
+  return run.suspend !== undefined && !lease.isLost && run.stopReason?.code !== "cancelled";
+}
+
+/** The control action of a thrown value, if any. Includes a rethrown `closing` reason. */
+export function controlOfThrown(error: unknown): Control | undefined {
+  return isEchoMQError(error, "closing") ? { kind: "giveBack" } : controlOf(error);
+}
+
+/** The first rule that applies wins, so what happened to the job comes before what its handler threw. */
+function afterError(attempt: EndedAttempt, { error, isInvalid }: Extract<Ending, { error: unknown }>): Decision {
+  const { lease, run, workflow } = attempt;
+  const { stopReason } = run;
+  const hasTimedOut = stopReason?.code === "job_timeout";
+  if (awaitsChildren(attempt)) return { reason: "awaiting_children" };
+  // A clean-up counts the deaths of its sandbox itself, so that one undo cannot use up the attempts of the others.
+  const saveCrash = workflow?.saveCrash;
+  if (saveCrash !== undefined && (stopReason === undefined ? isEchoMQError(error, "sandbox_crashed") : hasTimedOut))
+    return { reason: "sandbox_died", error, saveCrash };
+  if (lease.isLost) return { reason: "lease_lost" };
+  if (workflow?.death !== undefined) return { reason: "workflow_died", error, text: workflow.death.text };
+  // A cancelled job with steps is dead only if it rethrows the cancellation. Any other error uses an attempt, so that
+  // its clean-up gets another chance.
+  const abort = workflow?.cancellationIn(error) ?? stopReason;
+  if (abort?.code === "cancelled") return cancelled(abort);
+  if (hasTimedOut)
+    return run.hasWaitedForServer ? serverTrouble(attempt, stopReason) : { reason: "failed", error: stopReason };
+  if (isInvalid === true || workflow?.isFinal(error) === true) return afterControl(attempt, error, UNRECOVERABLE);
+  const control = controlOfThrown(error) ?? swallowedRefusal(attempt);
+  if (control !== undefined) return afterControl(attempt, error, control);
+  return isServerTrouble(error) ? serverTrouble(attempt, error) : { reason: "failed", error };
+}
+
+const UNRECOVERABLE: Control = { kind: "unrecoverable" };
+
+function afterControl(attempt: EndedAttempt, error: unknown, control: Control): Decision {
+  switch (control.kind) {
+    case "unrecoverable":
+      return { reason: "unrecoverable", error, text: errorBytes(error) };
+    case "delay":
+      if (control.permit === undefined) return { reason: "snoozed", delayMs: control.ms };
+      return { reason: "permit_refused", delayMs: control.ms, permit: control.permit };
+    case "delayUntil":
+      return { reason: "snoozed", atMs: control.atMs };
+    case "limit":
+      return { reason: "rate_limited", scope: "queue", delayMs: control.ms };
+    case "limitLane":
+      return { reason: "rate_limited", scope: "lane", delayMs: control.ms };
+    case "giveBack":
+      return requeued(attempt, isEchoMQError(error, "closing") ? "interrupted" : "requeued");
+  }
+}
+
+function serverTrouble({ claimed }: EndedAttempt, error: unknown): Decision {
+  return { reason: "server_trouble", error, delayMs: rerunDelayMs(claimed.deferred) };
+}
+
+/** The wait for a permit, if a limiter has refused a handler without steps that may have swallowed the error. */
+function swallowedRefusal({ permit, workflow }: EndedAttempt): Control | undefined {
+  return permit?.refusal === undefined || workflow?.usesSteps === true
+    ? undefined
+    : { kind: "delay", ...permit.refusal };
+}

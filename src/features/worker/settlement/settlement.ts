@@ -1,0 +1,117 @@
+/**
+ * The ways in which an attempt ends, and their encoding for the server.
+ *
+ * Several reasons share one operation. A snooze, a limiter's refusal and a server failure all delay the job, so code
+ * that cares why an attempt ended must read the settlement's `reason`, and never the attempt's `op`.
+ */
+
+import { errorBytes } from "../../../core/support/error-text.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { EchoMQError } from "../../../protocol/errors.ts";
+import type { PermitWait } from "../../retry/control-error.ts";
+import type { Run } from "../handler/run.ts";
+
+/** The operations that end an attempt, and the letter of each in a `TURN` (docs/protocol/jobs.md). */
+export const SETTLEMENT_LETTERS = {
+  complete: "c",
+  completeWithResult: "r",
+  fail: "f",
+  kill: "k",
+  delay: "d",
+  delayUntil: "a",
+  requeue: "b",
+  limitQueue: "l",
+  limitLane: "g",
+  unclaim: "u",
+} as const;
+
+export type SettlementOp = keyof typeof SETTLEMENT_LETTERS;
+
+/** Why a job returns to its position in the queue. */
+export type RequeueReason =
+  /** The handler threw a `RequeueError`. */
+  | "requeued"
+  /** The worker aborted the handler, as it does when it closes. */
+  | "interrupted"
+  /** The worker paused, or the job waited too long to start. */
+  | "not_started"
+  /** The children ended while the handler was unwinding from its wait for them. */
+  | "children_ended"
+  /** A sandbox died during the job's clean-up, which counts such crashes itself. */
+  | "clean_up_crashed";
+
+/** How an attempt ends. Only `failed` uses one of the job's attempts. */
+export type Settlement =
+  /** `result` is the encoded `value`, if one is stored. */
+  | { readonly reason: "completed"; readonly value: unknown; readonly result: Bytes | undefined }
+  /** The job is retried after `delayMs`, or is dead after `attempts` failures. */
+  | { readonly reason: "failed"; readonly error: unknown; readonly delayMs: number; readonly attempts: number }
+  /** The job is dead, with `text` as its `lastError`. Listeners get `error`. */
+  | { readonly reason: "unrecoverable" | "cancelled" | "workflow_died"; readonly error: unknown; readonly text: Bytes }
+  /** The handler asked to run again after a delay, or at a server time. */
+  | { readonly reason: "snoozed"; readonly delayMs: number; readonly atMs?: undefined }
+  | { readonly reason: "snoozed"; readonly atMs: number }
+  /** A limiter had no permit. The job joins its line once the settlement is acknowledged. */
+  | { readonly reason: "permit_refused"; readonly delayMs: number; readonly permit: PermitWait }
+  /** The handler asked its queue or lane to back off. */
+  | { readonly reason: "rate_limited"; readonly scope: "queue" | "lane"; readonly delayMs: number }
+  /** A server failure interrupted the attempt. */
+  | { readonly reason: "server_trouble"; readonly delayMs: number; readonly error: unknown }
+  /** This worker has no handler for the job's name. */
+  | { readonly reason: "no_handler"; readonly delayMs: number }
+  | { readonly reason: RequeueReason }
+  /** The claim of a prefetched job is undone, as if it had never happened. */
+  | { readonly reason: "unclaimed" };
+
+/** The settlement of a cancelled job, which is dead with the reason of its cancellation. */
+export function cancelled(error: EchoMQError): Extract<Settlement, { text: Bytes }> {
+  return { reason: "cancelled", error, text: errorBytes(error.details?.reason ?? error) };
+}
+
+/** Requeues a job, unless it was cancelled. */
+export function requeued<Reason extends RequeueReason>(
+  { run }: { readonly run: Readonly<Run> },
+  reason: Reason,
+): { readonly reason: Reason } | ReturnType<typeof cancelled> {
+  return run.stopReason?.code === "cancelled" ? cancelled(run.stopReason) : { reason };
+}
+
+/** The operation that carries a settlement to the server. */
+export function opOf(settlement: Settlement): SettlementOp {
+  switch (settlement.reason) {
+    case "completed":
+      return settlement.result === undefined ? "complete" : "completeWithResult";
+    case "failed":
+      return "fail";
+    case "unrecoverable":
+    case "cancelled":
+    case "workflow_died":
+      return "kill";
+    case "snoozed":
+      return settlement.atMs === undefined ? "delay" : "delayUntil";
+    case "permit_refused":
+    case "server_trouble":
+    case "no_handler":
+      return "delay";
+    case "rate_limited":
+      return settlement.scope === "queue" ? "limitQueue" : "limitLane";
+    case "requeued":
+    case "interrupted":
+    case "not_started":
+    case "children_ended":
+    case "clean_up_crashed":
+      return "requeue";
+    case "unclaimed":
+      return "unclaim";
+  }
+}
+
+/** The arguments of that operation after the job's ID and token, if it has any. */
+export function valuesOf(settlement: Settlement): readonly Bytes[] | undefined {
+  if (settlement.reason === "completed") return settlement.result === undefined ? undefined : [settlement.result];
+  if (settlement.reason === "failed")
+    return [String(settlement.delayMs), String(settlement.attempts), errorBytes(settlement.error)];
+  if ("text" in settlement) return [settlement.text];
+  if ("delayMs" in settlement) return [String(settlement.delayMs)];
+  return "atMs" in settlement ? [String(settlement.atMs)] : undefined;
+}

@@ -1,0 +1,137 @@
+/**
+ * Reads and writes the step journal of one attempt, and polls for the messages and child outcomes that it waits for.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { type Change, counterOf, hasUsedSteps, type Journal, parseJournal } from "../../steps/journal/journal.ts";
+import { FIELD } from "../../steps/journal/journal-fields.ts";
+import { JournalIndex } from "../../steps/journal/journal-index.ts";
+import { readJournal } from "../../steps/journal/journal-reader.ts";
+import { JournalWriter } from "../../steps/journal/journal-writer.ts";
+import { MailboxReader } from "../../steps/journal/mailbox-reader.ts";
+import { OpenCalls } from "../../steps/journal/open-calls.ts";
+import {
+  type PollRequest,
+  type Signals,
+  type Status,
+  StepCommands,
+  type StoredJournal,
+  storedJournalOf,
+} from "../../steps/journal/step-commands.ts";
+import type { Attempt } from "../attempt.ts";
+import { inSharedTick } from "../claim/shared-tick.ts";
+import { callWithLease } from "./leased-calls.ts";
+import type { StepsSource } from "./steps-source.ts";
+import { workflowOf } from "./workflow-state.ts";
+
+/** A journal that came with the claim is read again after this long, because it also tells the server's time. */
+const JOURNAL_AGE_MS_MAX = 50;
+
+/** The journal of one attempt. */
+export class AttemptJournal {
+  readonly commands: StepCommands;
+  readonly mailbox: MailboxReader;
+  readonly openCalls: OpenCalls;
+  readonly #source: StepsSource;
+  readonly #attempt: Attempt;
+  readonly #writer = new JournalWriter(
+    (changes) => this.#write(changes),
+    (flush) => gatherWrites(this.#source.engine, flush),
+  );
+  #journal: Journal = parseJournal(new Map());
+  #index = this.#indexOf(this.#journal);
+  #writeCount = 0;
+  /** A journal that was read in pages lacks the times at which children ended. */
+  #lacksChildTimes = false;
+
+  constructor(source: StepsSource, attempt: Attempt) {
+    this.#source = source;
+    this.#attempt = attempt;
+    this.commands = new StepCommands(source.engine, { id: attempt.id, queueName: source.queue });
+    this.mailbox = new MailboxReader(this.commands);
+    this.openCalls = new OpenCalls(this.commands);
+  }
+
+  /** The journal as it was read, or an empty one. */
+  get current(): Journal {
+    return this.#journal;
+  }
+
+  /** How many writes the journal has had, in all runs. */
+  get writeCount(): number {
+    return this.#writeCount;
+  }
+
+  /** Reads the journal. `onSteps` is called if it has steps, before a cancellation could abort the handler. */
+  async read(onSteps: () => void): Promise<StoredJournal> {
+    const stored = await this.#call(async () => {
+      const read = await this.#read();
+      if (read !== "gone" && hasUsedSteps(read.journal)) onSteps();
+      return read;
+    });
+    const { journal } = stored;
+    this.#journal = journal;
+    this.#index = this.#indexOf(journal);
+    this.#writeCount = counterOf(journal, FIELD.writes);
+    if (journal.messages.length > 0) workflowOf(this.#attempt).setUnread(true);
+    return stored;
+  }
+
+  save(changes: readonly Change[]): Promise<void> {
+    if (changes.some(([field]) => field === FIELD.startedOn)) this.#source.onVersion();
+    this.openCalls.noteChanges(changes);
+    // If the note cannot be stored, neither can the changes behind it.
+    for (const note of this.mailbox.changes.splice(0)) this.#writer.save([note]).catch(() => {});
+    const saving = this.#writer.save(this.#index.withHeaders(changes));
+    const missing = this.#index.takeMissingHeaders();
+    return missing.length === 0 ? saving : Promise.all([saving, this.#writer.save(missing)]).then(() => {});
+  }
+
+  /** Reads the messages and child outcomes that have arrived. */
+  async poll(wanted: PollRequest): Promise<Signals> {
+    const request = this.#lacksChildTimes ? { ...wanted, wantsTimes: true } : wanted;
+    if (!this.openCalls.isWide) return await this.#call(() => this.mailbox.poll(request));
+    const snapshot = await this.#call(() => this.mailbox.poll({ ...request, childIds: [] }));
+    return await this.#call(() => this.openCalls.addOutcomes(snapshot, request));
+  }
+
+  async #read(): Promise<StoredJournal | "gone"> {
+    const journal = workflowOf(this.#attempt).takeClaimedJournal();
+    const isRecent =
+      journal !== undefined && this.#source.engine.ports.clock.now() - journal.sentAt <= JOURNAL_AGE_MS_MAX;
+    if (isRecent) return storedJournalOf(journal.reply);
+    const { journals } = this.#source;
+    const read = await readJournal(this.commands, journals.take(this.#attempt.id), this.mailbox);
+    this.#lacksChildTimes = read !== "gone" && read.fields !== undefined;
+    if (read !== "gone" && read.fields !== undefined) journals.put(this.#attempt.id, read.fields);
+    return read;
+  }
+
+  #indexOf(journal: Journal): JournalIndex {
+    return new JournalIndex(journal, () => this.#source.engine.ports.random().toString(36).slice(2));
+  }
+
+  async #write(changes: Change[]): Promise<void> {
+    const number = ++this.#writeCount;
+    const write = { number, changes: this.#index.withLog(number, changes) };
+    const attempt = this.#attempt;
+    // A replay does not write a finished step's output again, so that must be stored first.
+    if (attempt.output?.pending !== undefined) await attempt.output.pending;
+    const workflow = workflowOf(attempt);
+    const announced = workflow.announcedMessages;
+    const { unread } = await this.#call(() => this.commands.save(attempt.claimed.token, this.#source.worker, write));
+    this.mailbox.unread = unread;
+    // A message that was announced meanwhile may have arrived after this write.
+    workflow.setUnread(unread > 0 || workflow.announcedMessages > announced);
+  }
+
+  #call<Reply extends Status>(send: () => Promise<Reply | "gone" | "lost">): Promise<Reply> {
+    return callWithLease(this.#source, this.#attempt, send);
+  }
+}
+
+/** The steps of all jobs that end in one turn of the event loop share a system call, and a sync of the server's log. */
+function gatherWrites(engine: Engine, flush: () => void): void {
+  if (engine.kind === "embedded") void Promise.resolve().then(flush);
+  else inSharedTick(engine.ports, flush);
+}

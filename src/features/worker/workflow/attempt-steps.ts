@@ -1,0 +1,284 @@
+/**
+ * The worker's side of an attempt's steps. It opens, suspends and ends the job, and leaves the rest to
+ * attempt-journal.ts and step-children.ts.
+ */
+
+import type { Logger } from "../../../core/engine/ports.ts";
+import { isSharedMode } from "../../../core/engine/shared-mode.ts";
+import { BACKOFF_MS_DEFAULT } from "../../../core/support/defaults.ts";
+import { within } from "../../../core/support/with-deadline.ts";
+import { type Bytes, textOf } from "../../../protocol/bytes.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { PARKED_AT } from "../../../protocol/score.ts";
+import { DEAD_KEEP_DEFAULT, RetentionPolicy } from "../../command/retention-policy.ts";
+import type { TurnJob } from "../../command/turn-call.ts";
+import { markIfHolding } from "../../flow/awaited-jobs.ts";
+import type { FlowJob } from "../../flow/flow-literal.ts";
+import { readEach } from "../../flow/job-place.ts";
+import type { Mismatch } from "../../job/blocked-state.ts";
+import { isCrashError } from "../../job/clean-up-state.ts";
+import { assertValidUpdate } from "../../job/job-schema.ts";
+import { warnOfDistantStep } from "../../job/timestamp-warning.ts";
+import { withCodecRetries } from "../../payload/codec-retries.ts";
+import { type Change, counterOf, type StepChild, type StepEntry } from "../../steps/journal/journal.ts";
+import { FIELD } from "../../steps/journal/journal-fields.ts";
+import { RunningNote } from "../../steps/journal/running-note.ts";
+import type {
+  PollRequest,
+  Signals,
+  StepCommands,
+  StoredJournal,
+  Suspension,
+} from "../../steps/journal/step-commands.ts";
+import { applyOperatorChanges } from "../../steps/operator/operator-changes.ts";
+import { removeSuperseded, supersededChildren } from "../../steps/operator/superseded-children.ts";
+import type { Death, OpenedJournal, StepHost } from "../../steps/step-host.ts";
+import { blockedMarks } from "../../steps/versions/blocking.ts";
+import type { Attempt } from "../attempt.ts";
+import { leaseLost } from "../handler/child-reader.ts";
+import { BACKOFF_RESULT_MS_MAX, retryDelayMs } from "../settlement/retry-delay.ts";
+import { AttemptJournal } from "./attempt-journal.ts";
+import { releaseLease } from "./leased-calls.ts";
+import { StepChildren } from "./step-children.ts";
+import type { StepsSource } from "./steps-source.ts";
+import { workflowOf } from "./workflow-state.ts";
+
+/** The server gives a clean-up as many further attempts as its job had, but at least this many. */
+const CLEAN_UP_ATTEMPTS_MIN = 3;
+
+/** Implements {@link StepHost} for one attempt. */
+export class AttemptSteps implements StepHost {
+  readonly resume: StepHost["resume"];
+  readonly #source: StepsSource;
+  readonly #attempt: Attempt;
+  readonly #journal: AttemptJournal;
+  readonly #children: StepChildren;
+  readonly #crashChanges = new Map<Bytes, Bytes>();
+  #awaitsOwnChildren = false;
+
+  constructor(source: StepsSource, attempt: Attempt) {
+    this.#source = source;
+    this.#attempt = attempt;
+    this.#journal = new AttemptJournal(source, attempt);
+    this.#children = new StepChildren(source, attempt, this.#journal);
+    this.resume = resumerOf(this.#journal.commands, attempt.claimed, source.settings.logger);
+  }
+
+  async open(): Promise<OpenedJournal> {
+    const { engine, settings } = this.#source;
+    const attempt = this.#attempt;
+    if (attempt.run.stopReason !== undefined) throw attempt.run.stopReason;
+    // Protocol 3 clients would delete a job without its journal, and retry one that was cancelled.
+    if (isSharedMode(engine)) throw new EchoMQError("shared_mode", "Steps are not available in shared mode");
+    const { attempts = settings.attempts } = attempt.run.overrides;
+    const isFirstRun = attempt.claimed.token === 1;
+    const { journal, now, cancel } = isFirstRun
+      ? { journal: this.#journal.current, now: undefined, cancel: undefined }
+      : await this.#readJournal();
+    this.#journal.mailbox.mayHaveInherited = isFirstRun && attempt.run.overrides.hasMailbox === true;
+    if (journal.fields.has(FIELD.startedOn)) this.#source.onVersion();
+    const isDying = journal.fields.has(FIELD.dying);
+    workflowOf(attempt).noteJournal({ isDying, retriesOwnChildren: journal.fields.has(FIELD.baseEpoch) });
+    return {
+      journal,
+      now,
+      cancel,
+      attempts,
+      timeoutMs: attempt.run.timeoutMs,
+      stopGraceMs: settings.stopGraceMs,
+      isLastAttempt: attempt.failureNumber >= attempts + (isDying ? Math.max(attempts, CLEAN_UP_ATTEMPTS_MIN) : 0),
+      hasCrashed: attempt.claimed.stalled > 0,
+    };
+  }
+
+  noteUse(): void {
+    workflowOf(this.#attempt).noteSteps();
+    this.#source.onOpen();
+  }
+
+  async die(death: Death): Promise<void> {
+    if (death.cleanUp !== undefined) await this.save([[FIELD.cleanUp, death.cleanUp]]);
+    workflowOf(this.#attempt).noteDeath({ text: death.text, retention: this.#retentionAfter(death) });
+  }
+
+  /** The retention that keeps a dead job which would otherwise be deleted too early. */
+  #retentionAfter({ text, cleanUp }: Death): RetentionPolicy | undefined {
+    const { settings, poisonRetention } = this.#source;
+    const { overrides, retention } = this.#attempt.run;
+    // A job whose clean-up has failed is the only record of what is left to undo.
+    if (cleanUp === "failed" && (overrides.keepDead ?? settings.keepDead).count === 0) {
+      const resultMs = overrides.keepResultMs;
+      return new RetentionPolicy({ completed: settings.keepCompleted, dead: DEAD_KEEP_DEFAULT, resultMs });
+    }
+    return retention === undefined && isCrashError(text) ? poisonRetention : undefined;
+  }
+
+  save(changes: readonly Change[]): Promise<void> {
+    return this.#journal.save(changes);
+  }
+
+  saveOnCrash(field: Bytes, value: Bytes | undefined): void {
+    // Only a sandbox can die and leave its worker to record that.
+    if (!this.#source.isHosted) return;
+    const changes = this.#crashChanges;
+    if (value === undefined) changes.delete(field);
+    else changes.set(field, value);
+    workflowOf(this.#attempt).setCrashSaver(changes.size === 0 ? undefined : () => this.save([...changes]));
+  }
+
+  async chargeRetry(): Promise<number> {
+    const attempt = this.#attempt;
+    const ms = await this.#source.calls.retrying(attempt, () =>
+      this.#journal.commands.chargeRetry(attempt.claimed.token),
+    );
+    if (ms < 0) throw leaseLost();
+    return ms;
+  }
+
+  poll(request: PollRequest): Promise<Signals> {
+    this.#awaitsOwnChildren = request.wantsOwnChildren;
+    const polling = this.#journal.poll(request);
+    if (request.stopping.length === 0) return polling;
+    // After the outcomes, because a child can add children until it ends.
+    return polling.then(async (signals) => ({
+      ...signals,
+      stillStopping: await this.#children.stillStopping(request.stopping),
+    }));
+  }
+
+  async suspend(suspension: Suspension): Promise<boolean> {
+    const { engine, queue: queueName } = this.#source;
+    const { id, claimed } = this.#attempt;
+    if (suspension.dueAt < PARKED_AT)
+      warnOfDistantStep(id, suspension.dueAt - engine.ports.clock.now(), this.#source.settings.logger);
+    const { isIntact = true, areMarked = true } = suspension.hasChildren
+      ? await this.#children.noteOpenCalls(this.#awaitsOwnChildren)
+      : {};
+    const waits = isIntact ? suspension : { ...suspension, dueAt: 0, otherDueAt: 0 };
+    return await releaseLease(this.#source, this.#attempt, async () => {
+      const reply = await this.#journal.commands.suspend(claimed.token, waits);
+      // The server may have given the job the messages that waited behind it.
+      if (reply === false) this.#journal.mailbox.mayHaveInherited = this.#attempt.run.overrides.hasMailbox === true;
+      // Before the run ends, because a worker that is closing does not wait for what follows.
+      const { permits, otherDueAt } = waits;
+      if (reply === true) for (const permit of permits) this.#source.lines.join(this.#attempt, permit, otherDueAt);
+      if (reply === true && !areMarked) await markIfHolding(engine, { id, queueName }).catch(() => {});
+      return reply;
+    });
+  }
+
+  async block(mismatch: Mismatch, isCancelled: boolean): Promise<boolean> {
+    this.#source.declined.noteBlocked(this.#attempt.id, mismatch);
+    const journal = this.#journal.current;
+    const seen = counterOf(journal, FIELD.sent);
+    const { now, version } = await this.poll({
+      seen,
+      childIds: [],
+      wantsTimes: false,
+      wantsOwnChildren: false,
+      stopping: [],
+    });
+    const { changes, retryAt } = blockedMarks(journal, mismatch, now);
+    await this.save(isCancelled ? [...changes, [FIELD.cancelSeen, "1"]] : changes);
+    this.#source.warnings.blocked(this.#attempt.claimed, mismatch);
+    await this.#source.lines.declineOffer(this.#attempt);
+    const hasChildren = [...journal.entries.values()].some(
+      ({ state, kind }) => state === "waiting" && (kind === "call" || kind === "children"),
+    );
+    return await this.suspend({ version, dueAt: retryAt, otherDueAt: retryAt, hasChildren, messages: [], permits: [] });
+  }
+
+  warn(topic: string, problem: string): void {
+    this.#source.warnings.once(this.#attempt.claimed, topic, problem);
+  }
+
+  async restart(data: unknown): Promise<boolean> {
+    const { codec, resultBytesMax } = this.#source.settings;
+    const { id, claimed } = this.#attempt;
+    const encode = () => codec.encode(data, resultBytesMax);
+    const payload = data === undefined ? undefined : await withCodecRetries(this.#source.engine.ports.clock, encode);
+    if (data !== undefined) await assertValidUpdate(this.#source, id, data);
+    return await releaseLease(this.#source, this.#attempt, () =>
+      this.#journal.commands.restart(claimed.token, payload),
+    );
+  }
+
+  noteEmptied(step: string, className: string): void {
+    this.#source.emptied.report({ id: this.#attempt.id, step, className });
+  }
+
+  async encode(value: unknown): Promise<Bytes> {
+    const { codec, resultBytesMax } = this.#source.settings;
+    return await codec.encodeResult(value, resultBytesMax);
+  }
+
+  async decode(bytes: Bytes, queue: string | undefined): Promise<unknown> {
+    const { codec, resultBytesMax } = this.#source.settings;
+    return await (queue === undefined ? codec : this.#source.codecOf(queue)).decodeResult(bytes, resultBytesMax);
+  }
+
+  async backoffMs(failureNumber: number, error: unknown): Promise<number> {
+    const { engine, settings } = this.#source;
+    const delay = retryDelayMs(this.#attempt, { failureNumber, error }, { settings, ports: engine.ports });
+    if (typeof delay === "number") return delay;
+    return (await within(engine.ports.clock, delay, BACKOFF_RESULT_MS_MAX)) ? await delay : BACKOFF_MS_DEFAULT;
+  }
+
+  addChild(name: string, entry: StepEntry, job: FlowJob): Promise<StepChild> {
+    return this.#children.add(name, entry, job);
+  }
+
+  cancelChildren(child: StepChild | undefined, reason: string): Promise<boolean> {
+    return this.#children.cancel(child, reason);
+  }
+
+  hasFailedCleanUp(child: StepChild): Promise<boolean> {
+    return this.#children.hasFailedCleanUp(child);
+  }
+
+  noteFunction(name: string, { startedAt, remainingMs }: Parameters<StepHost["noteFunction"]>[1]): void {
+    const note = workflowOf(this.#attempt).runningNote(
+      () => new RunningNote(this.#journal.commands, this.#attempt.claimed.token, this.#source.engine.ports.clock),
+    );
+    if (startedAt === undefined) note.end(name);
+    else note.start(name, startedAt);
+    this.extendTimeout(remainingMs);
+  }
+
+  extendTimeout(ms: number): void {
+    this.#source.extendTimeout(this.#attempt, ms);
+  }
+
+  /** Reads the journal, and stores what an operator has asked of it. */
+  async #readJournal(): Promise<StoredJournal> {
+    const stored = await this.#journal.read(() => this.noteUse());
+    const { journal } = stored;
+    const isOverride = journal.fields.has(FIELD.from) && !journal.fields.has(FIELD.retry);
+    const before = isOverride || journal.fields.has(FIELD.retry) ? new Map(journal.entries) : undefined;
+    const groups = applyOperatorChanges(journal);
+    if (before !== undefined) {
+      const { engine, calls } = this.#source;
+      const superseded = supersededChildren(before, journal.entries);
+      // The children of a blocked job can still be at work.
+      if (isOverride) await readEach(superseded, (child) => this.cancelChildren(child, "its step is being redone"));
+      await calls.retrying(this.#attempt, () => removeSuperseded(engine, superseded));
+    }
+    await Promise.all(groups.map((changes) => this.save(changes)));
+    await this.#source.calls.retrying(this.#attempt, () =>
+      this.#journal.openCalls.load(journal, this.#journal.writeCount),
+    );
+    const cancelReason = this.#attempt.workflow?.cancelReason;
+    // A retry of the clean-up has just cancelled the job again.
+    const kept = journal.fields.get(FIELD.cancel);
+    if (kept !== undefined) return { ...stored, cancel: textOf(kept) };
+    return { ...stored, cancel: stored.cancel ?? (cancelReason && String(cancelReason.details["reason"])) };
+  }
+}
+
+function resumerOf(commands: StepCommands, { id, token }: TurnJob, logger: Logger): StepHost["resume"] {
+  return (calls) =>
+    commands.resume(token, calls).catch((error: unknown) => {
+      const problem = "was suspended while its handler was busy outside a step, and could not be resumed";
+      logger.error(`job ${id} ${problem}. It continues when one of its waits ends.`, { error });
+    });
+}

@@ -1,0 +1,59 @@
+/** Sends the step commands that need the job's lease. They wait through outages, and throw `lease_lost` without it. */
+
+import { isUncertain } from "../../../core/engine/connection-errors.ts";
+import type { Status } from "../../steps/journal/step-commands.ts";
+import { cancelledError } from "../../steps/step-errors.ts";
+import type { Attempt } from "../attempt.ts";
+import { leaseLost } from "../handler/child-reader.ts";
+import type { StepsSource } from "./steps-source.ts";
+import { workflowOf } from "./workflow-state.ts";
+
+/** Makes an idempotent call, and passes on a cancellation that its reply reports. */
+export async function callWithLease<Reply extends Status>(
+  source: StepsSource,
+  attempt: Attempt,
+  send: () => Promise<Reply | "gone" | "lost">,
+): Promise<Reply> {
+  if (attempt.phase !== "running") throw leaseLost();
+  const sendHeld = async (): Promise<Reply> => {
+    if (attempt.outputRepair !== undefined) await attempt.outputRepair;
+    const reply = await send();
+    if (typeof reply === "string") throw leaseLost();
+    return reply;
+  };
+  const reply = await workflowOf(attempt).waitForServer(source.calls.retrying(attempt, sendHeld));
+  if (reply.cancel !== undefined) source.onCancelled(attempt, cancelledError(reply.cancel));
+  return reply;
+}
+
+/**
+ * Makes a call that ends the lease, and drops the attempt if it does. Returns false if the server kept the job active.
+ *
+ * A call whose reply was lost is sent again. If the server then rejects it, either the first one succeeded or the job
+ * has stalled. Both mean that this worker is done with it, so that counts as released.
+ */
+export async function releaseLease(
+  { calls, ender }: StepsSource,
+  attempt: Attempt,
+  send: () => Promise<boolean | "lost">,
+): Promise<boolean> {
+  const { lease } = attempt;
+  if (attempt.output?.pending !== undefined) await attempt.output.pending;
+  if (attempt.phase !== "running") throw leaseLost();
+  let mayBeReleased = false;
+  const isReleased = await calls.retrying(attempt, async () => {
+    if (attempt.outputRepair !== undefined) await attempt.outputRepair;
+    lease.setReleasing(true);
+    const reply = await send().catch((error: unknown) => {
+      mayBeReleased ||= isUncertain(error);
+      lease.setReleasing(mayBeReleased);
+      throw error;
+    });
+    const hasEnded = reply === true || (reply === "lost" && mayBeReleased);
+    lease.setReleasing(hasEnded);
+    if (reply === "lost" && !mayBeReleased) throw leaseLost();
+    return hasEnded;
+  });
+  if (isReleased) ender.drop(attempt);
+  return isReleased;
+}

@@ -1,0 +1,185 @@
+/** Adds, retries and cancels the child jobs of one attempt's steps. */
+
+import { isServerFull } from "../../../core/support/server-trouble.ts";
+import { bytesOf, textOf } from "../../../protocol/bytes.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { jobPartKey, unsuccessfulKey } from "../../../transition/store/keys.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+import { CancelledTree } from "../../flow/cancelled-tree.ts";
+import { CHILD_STATES } from "../../flow/child-pages.ts";
+import { type Child, placeOf } from "../../flow/flow-children.ts";
+import { type KnownChild, POLICY_WORDS } from "../../flow/flow-commands.ts";
+import { flushSignals } from "../../flow/flow-delivery.ts";
+import type { FlowJob } from "../../flow/flow-literal.ts";
+import { readEach, readFields } from "../../flow/job-place.ts";
+import { isOwnChild } from "../../flow/own-child.ts";
+import { retryDeadChildren } from "../../flow/retry-children.ts";
+import { failMissing } from "../../flow/stranded-children.ts";
+import { cleanUpOf } from "../../job/clean-up-state.ts";
+import { entryChange, type StepChild, type StepEntry, stepChildKey } from "../../steps/journal/journal.ts";
+import { FIELD } from "../../steps/journal/journal-fields.ts";
+import { type PollRequest, readOwnChildren } from "../../steps/journal/step-commands.ts";
+import { cancelChild, continueCancel } from "../../steps/operator/cancel-workflow.ts";
+import type { Attempt } from "../attempt.ts";
+import { expectChildren } from "../handler/expect-children.ts";
+import type { AttemptJournal } from "./attempt-journal.ts";
+import type { StepsSource } from "./steps-source.ts";
+
+/** The most children that one run adds to a full server. The server also limits a job's unfinished ones. */
+const CALLS_AT_MAXMEMORY = 10;
+
+/** The children of one attempt's steps. */
+export class StepChildren {
+  readonly #source: StepsSource;
+  readonly #attempt: Attempt;
+  readonly #journal: AttemptJournal;
+  /** The steps whose dead child this run has retried. Their add is repeated after a codec error. */
+  readonly #retriedCalls = new Set<string>();
+  #childCount = 0;
+  #refusedCalls = 0;
+
+  constructor(source: StepsSource, attempt: Attempt, journal: AttemptJournal) {
+    this.#source = source;
+    this.#attempt = attempt;
+    this.#journal = journal;
+  }
+
+  /** The entry names the child, so adding one never reads the job's other children. */
+  async add(name: string, entry: StepEntry, job: FlowJob): Promise<StepChild> {
+    const { adder, calls, engine, queue } = this.#source;
+    const { id, claimed } = this.#attempt;
+    let { child } = entry;
+    // Only a repeated add finds a missing descendant.
+    if (child !== undefined && this.#journal.openCalls.isNoted(child) && job.children === undefined) return child;
+    if (child !== undefined && entry.failures !== undefined && !this.#retriedCalls.has(name)) {
+      const dead = child;
+      await calls.retrying(this.#attempt, () => this.#expectAgain(dead));
+      // Repeated on its own after a lost reply, which would otherwise erase the child's next failure too.
+      await calls.retrying(this.#attempt, () => retryDeadChildren(engine, { id, queueName: queue }, [openChild(dead)]));
+      this.#retriedCalls.add(name);
+      await this.#journal.save([entryChange(name, { ...entry, failures: undefined })]);
+    }
+    const key = child?.key ?? stepChildKey(claimed.token, ++this.#childCount);
+    const note = async (link: KnownChild, substituteId: string | undefined): Promise<void> => {
+      if (link.id === child?.id && substituteId === child.substituteId) return;
+      const next = { id: link.id, queueName: textOf(link.queue) || queue, key, substituteId };
+      this.#journal.openCalls.set(next, "unsure");
+      await this.#journal.save([entryChange(name, { ...entry, failures: undefined, child: next })]);
+      child = next;
+    };
+    // The entry names a child before the parent does, but a substitute only afterwards, because a replay trusts it.
+    const expect = async (links: readonly KnownChild[]): Promise<void> => {
+      for (const link of links) await note(link, undefined);
+      await expectChildren(this.#source, this.#attempt, links);
+      for (const link of links) await note(link, link.substituteId);
+    };
+    const store = (ignoresMaxmemory: boolean) => {
+      const known = new Map(child === undefined ? [] : [[key, openChild(child)]]);
+      return adder.add({ id, queue, lane: claimed.lane, children: { [key]: job }, known, expect, ignoresMaxmemory });
+    };
+    const add = () =>
+      store(false).catch((error: unknown) => {
+        if (!isServerFull(error) || ++this.#refusedCalls > CALLS_AT_MAXMEMORY) throw error;
+        return store(true);
+      });
+    await calls.retrying(this.#attempt, add, isServerFull);
+    if (child === undefined) throw new EchoMQError("internal", "A child was added without being recorded");
+    this.#journal.openCalls.set(child, "stored");
+    return child;
+  }
+
+  /**
+   * Waits for a failed call's child again, which an operator may already have retried. A second child could run
+   * beside the first. Registering it anew counts it as unfinished, unless it has completed meanwhile.
+   */
+  async #expectAgain(child: StepChild): Promise<void> {
+    const { engine, queue } = this.#source;
+    const { id } = this.#attempt;
+    const row = new QueueKeys(queue).row(id);
+    // Its old failure must not arrive after it has been erased.
+    await flushSignals(engine, child.queueName);
+    if ((await engine.command(["HEXISTS", unsuccessfulKey(row), child.id])) === 1) {
+      for (const side of ["children", "unsuccessful"]) await engine.command(["HDEL", jobPartKey(row, side), child.id]);
+    }
+    const childQueue = child.queueName === queue ? "" : bytesOf(child.queueName);
+    const { key, substituteId } = child;
+    const link = { id: child.id, queue: childQueue, policy: POLICY_WORDS.ignore, key, substituteId };
+    await expectChildren(this.#source, this.#attempt, [link]);
+  }
+
+  async cancel(child: StepChild | undefined, reason: string): Promise<boolean> {
+    const { engine, calls, queue: queueName } = this.#source;
+    const job = { id: this.#attempt.id, queueName };
+    if (child !== undefined) this.#journal.openCalls.set(child, "unsure");
+    return await calls.retrying(this.#attempt, async () => {
+      const tree = this.#cancelledTree();
+      if (child !== undefined) return await cancelChild(tree, openChild(child), reason);
+      const children = await readOwnChildren(engine, job, "open");
+      // A child that is being added looks missing. Its own step stops it afterwards.
+      const isAdding = this.#source.adder.isAdding(job.id);
+      const left = await readEach(children, (each) => cancelChild(tree, each, reason));
+      const isAnyLeft = left.includes(true) || (await this.#continueCancel(undefined));
+      if (isAnyLeft && !isAdding) await failMissing(engine, job, children);
+      return isAnyLeft;
+    });
+  }
+
+  /** Continues the cancellation of the children that steps are stopping. Returns the steps whose children remain. */
+  async stillStopping(stopping: PollRequest["stopping"]): Promise<string[]> {
+    const names = await readEach(stopping, async ({ name, child }) =>
+      (await this.#source.calls.retrying(this.#attempt, () => this.#continueCancel(child))) ? [name] : [],
+    );
+    return names.flat();
+  }
+
+  /** Like {@link continueCancel}, for a call's child, or else for the children of `context.children`. */
+  async #continueCancel(child: StepChild | undefined): Promise<boolean> {
+    const tree = this.#cancelledTree();
+    if (child !== undefined) return await continueCancel(tree, placeOf(openChild(child)));
+    const ids = await tree.readIds();
+    if (ids.size === 0) return false;
+    const children = await readOwnChildren(tree.engine, tree.workflow, ...CHILD_STATES);
+    const recorded = children.map(placeOf).filter(({ id }) => ids.has(id));
+    return (await readEach(recorded, (each) => continueCancel(tree, each))).includes(true);
+  }
+
+  #cancelledTree(): CancelledTree {
+    const { engine, queue: queueName } = this.#source;
+    return new CancelledTree(engine, { id: this.#attempt.id, queueName }, (...change) => this.#journal.save([change]));
+  }
+
+  async hasFailedCleanUp(child: StepChild): Promise<boolean> {
+    const { engine, calls } = this.#source;
+    return await calls.retrying(this.#attempt, async () => {
+      const family = await this.#cancelledTree().readFamily(placeOf(openChild(child)));
+      const [own, ...below] = await readEach(family, async (job) => {
+        const [state, field] = await readFields(engine, job, "state", "clean_up");
+        return cleanUpOf(state, field);
+      });
+      return below.includes("failed") || (own === "failed" && (await isOwnChild(engine, child)));
+    });
+  }
+
+  /**
+   * Leaves the next run a note of the open calls. There is none if a child has gone without an outcome, as
+   * after a failover. That run then checks every child, and adds the missing ones again. `areMarked` says that the
+   * children can already pass the holder of an ordered lane.
+   */
+  async noteOpenCalls(awaitsOwnChildren: boolean): Promise<{ isIntact: boolean; areMarked: boolean }> {
+    const { engine, calls } = this.#source;
+    const states = await readEach(this.#journal.openCalls.sample(this.#attempt.claimed.token), (child) =>
+      calls.retrying(this.#attempt, () => readFields(engine, placeOf(openChild(child)), "state", "awaited_by")),
+    );
+    const isIntact = states.every(([state]) => state !== undefined && state !== "completed" && state !== "dead");
+    if (!isIntact) await this.#journal.save([[FIELD.openCalls, ""]]);
+    else if (this.#journal.openCalls.isWide)
+      await this.#journal.save([this.#journal.openCalls.note(this.#journal.writeCount + 1)]);
+    const hasNewChildren = awaitsOwnChildren || !this.#journal.openCalls.isAllNoted;
+    return { isIntact, areMarked: !hasNewChildren && states.every(([, mark]) => mark !== undefined) };
+  }
+}
+
+function openChild({ id, queueName, key, substituteId }: StepChild): Child {
+  const outcome = { state: "open", result: undefined, error: undefined } as const;
+  return { id, queueName, key, substituteId, policy: "ignore", isAwaitedWhenDead: false, ...outcome };
+}

@@ -1,0 +1,51 @@
+/** What the steps of an attempt need from their worker. */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { EchoMQError } from "../../../protocol/errors.ts";
+import type { RetentionPolicy } from "../../command/retention-policy.ts";
+import type { ChildAdder } from "../../flow/flow-child-adder.ts";
+import type { Flows } from "../../flow/flow-commands.ts";
+import type { PayloadCodec } from "../../payload/payload-codec.ts";
+import type { CheckedSchemas } from "../../payload/schema.ts";
+import type { JournalCache } from "../../steps/journal/journal-cache.ts";
+import type { DeclinedJobs } from "../../steps/versions/declined-jobs.ts";
+import type { Attempt } from "../attempt.ts";
+import type { EmptiedResults } from "../handler/emptied-results.ts";
+import type { HandlerCalls } from "../handler/handler-calls.ts";
+import type { LineKeeper } from "../line-keeper.ts";
+import type { AttemptEnder } from "../settlement/attempt-ender.ts";
+import type { WorkerSettings } from "../worker-options.ts";
+import type { WorkflowWarnings } from "./workflow-warnings.ts";
+
+/** One worker's services for steps. */
+export interface StepsSource {
+  readonly engine: Engine;
+  readonly queue: string;
+  /** The worker's ID. */
+  readonly worker: Bytes;
+  readonly settings: WorkerSettings;
+  readonly schemas: CheckedSchemas | undefined;
+  readonly calls: HandlerCalls;
+  readonly flows: Flows;
+  readonly adder: ChildAdder;
+  /** The codec of a child's queue. */
+  readonly codecOf: (queue: string) => PayloadCodec;
+  /** Whether handlers run in a sandbox or a batch. */
+  readonly isHosted: boolean;
+  /** The retention of a job that dies of crashes, if `onPoison` must be able to read it. */
+  readonly poisonRetention: RetentionPolicy | undefined;
+  readonly ender: AttemptEnder;
+  readonly declined: DeclinedJobs;
+  readonly emptied: EmptiedResults;
+  readonly lines: Pick<LineKeeper, "join" | "declineOffer">;
+  readonly journals: JournalCache;
+  readonly warnings: WorkflowWarnings;
+  readonly extendTimeout: (attempt: Attempt, stepsMs: number) => void;
+  /** Called when the reply to a step's command says that the job was cancelled. */
+  readonly onCancelled: (attempt: Attempt, reason: EchoMQError) => void;
+  /** Called when a handler starts to use steps. */
+  readonly onOpen: () => void;
+  /** Called when a versioned job starts or resumes. */
+  readonly onVersion: () => void;
+}

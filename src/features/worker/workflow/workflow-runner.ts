@@ -1,0 +1,137 @@
+/** Implements what a worker does differently for jobs with steps, and connects their steps to it. */
+
+import { STOP_GRACE_MS_DEFAULT } from "../../../core/support/defaults.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+import { isCodecError, withCodecRetries } from "../../payload/codec-retries.ts";
+import { RequeueError } from "../../retry/control-error.ts";
+import { CLEAN_UP_MS_DEFAULT } from "../../steps/clean-up/run-phases.ts";
+import { hasUsedSteps } from "../../steps/journal/journal.ts";
+import { JournalCache } from "../../steps/journal/journal-cache.ts";
+import { StepRun } from "../../steps/replay/step-run.ts";
+import type { StepHost } from "../../steps/step-host.ts";
+import { DeclinedJobs } from "../../steps/versions/declined-jobs.ts";
+import { errorMismatch } from "../../steps/versions/mismatch.ts";
+import { isVersioned } from "../../steps/versions/workflow-version.ts";
+import type { Attempt } from "../attempt.ts";
+import type { TimeLimits } from "../handler/time-limits.ts";
+import { AttemptSteps } from "./attempt-steps.ts";
+import type { StepHooks } from "./context-steps.ts";
+import type { StepsSource } from "./steps-source.ts";
+import { workflowOf } from "./workflow-state.ts";
+import type { Workflows } from "./workflows.ts";
+
+/** Dependencies of {@link WorkflowRunner}. */
+export interface WorkflowRunnerOptions extends Omit<StepsSource, "journals" | "declined" | "extendTimeout"> {
+  readonly limits: TimeLimits;
+}
+
+/** The workflows of one worker. */
+export class WorkflowRunner implements Workflows {
+  readonly #source: StepsSource;
+  readonly #limits: TimeLimits;
+
+  constructor(options: WorkflowRunnerOptions) {
+    this.#limits = options.limits;
+    this.#source = {
+      ...options,
+      journals: new JournalCache(options.settings.stepCacheBytes),
+      declined: new DeclinedJobs(),
+      extendTimeout: (attempt, stepsMs) => this.#extendTimeout(attempt, stepsMs),
+    };
+  }
+
+  hostOf(attempt: Attempt): StepHost {
+    return new AttemptSteps(this.#source, attempt);
+  }
+
+  /** Starts the steps of a handler in this thread. */
+  stepsOf(attempt: Attempt, hooks: StepHooks): StepRun {
+    const { queue, engine, settings, ender, isHosted } = this.#source;
+    // Sandboxes run their own steps, so this is a batch. One suspended job would stop its handler for all the others.
+    if (isHosted) throw new EchoMQError("invalid_step", "A BatchWorker cannot run steps. Use a Worker.");
+    const { id } = attempt;
+    const { telemetry } = settings;
+    return new StepRun({
+      id,
+      ports: engine.ports,
+      host: this.hostOf(attempt),
+      beginStep: telemetry && ((step) => telemetry.beginStep?.({ ...step, queue, id })),
+      ...hooks,
+      onExit: (ending) => {
+        if ("value" in ending) return ender.returned(attempt, ending.value);
+        attempt.span?.end?.(ending.error);
+        ender.threw(attempt, ending.error);
+      },
+    });
+  }
+
+  cancel(attempt: Attempt, reason: EchoMQError): void {
+    const { context } = attempt.run;
+    workflowOf(attempt).noteCancel(reason);
+    if (attempt.phase !== "running" || context === undefined) return;
+    // The steps replace this limit, unless the handler is outside them or blocks its sandbox.
+    this.#limits.startGrace(attempt, reason, this.#source.settings.stopGraceMs + this.#stepGraceMs);
+    context.cancel(reason);
+  }
+
+  /** A passing failure of the codec must not end a workflow that has done some work. */
+  decodeAgain({ id, claimed }: Attempt, error: unknown): Promise<unknown> | undefined {
+    if (claimed.token === 1 || !isCodecError(error)) return undefined;
+    const { engine, queue, settings } = this.#source;
+    return engine.command(["HGET", new QueueKeys(queue).row(id), "steps"]).then((steps) => {
+      if (steps === null) throw error;
+      return withCodecRetries(engine.ports.clock, () => settings.codec.decode(claimed.bytes, settings.resultBytesMax));
+    });
+  }
+
+  /** A versioned workflow has already run on its data, so the new code is at fault. The job is blocked, not ended. */
+  takeUnusableData(attempt: Attempt, error: unknown, isInvalid: boolean): boolean {
+    if (!isVersioned(attempt.claimed.opts)) return false;
+    void this.#block(attempt, async (host) => {
+      const { isLastAttempt, cancel, journal } = await host.open();
+      // A successor has its predecessor's options, but has not run yet.
+      if (hasUsedSteps(journal) && (isInvalid || isLastAttempt))
+        return await host.block(errorMismatch(error, "its handler"), cancel !== undefined);
+      this.#source.ender.threw(attempt, error, isInvalid);
+      return true;
+    });
+    return true;
+  }
+
+  takeDeclined(attempt: Attempt): boolean {
+    const { declined } = this.#source;
+    if (!declined.has(attempt.id)) return false;
+    void this.#block(attempt, (host) => declined.blockAgain(attempt.id, host));
+    return true;
+  }
+
+  /** Ends an attempt without its handler. If `block` resolves to false, it has kept the job, which is then requeued. */
+  async #block(attempt: Attempt, block: (host: StepHost) => Promise<boolean>): Promise<void> {
+    try {
+      if (!(await block(this.hostOf(attempt)))) throw new RequeueError();
+    } catch (error) {
+      this.#source.ender.threw(attempt, error);
+    }
+  }
+
+  /**
+   * Restarts the timeout of a job with steps, which may still run for `stepsMs`. Steps enforce their own timeouts, so
+   * this catches a handler that hangs between them, and a sandbox that one of them blocks.
+   */
+  #extendTimeout(attempt: Attempt, stepsMs: number): void {
+    const { run } = attempt;
+    if (attempt.phase !== "running" || run.stopReason !== undefined) return;
+    const { cancelReason, isDying } = workflowOf(attempt);
+    const timeoutMs = run.timeoutMs || (cancelReason !== undefined || isDying ? CLEAN_UP_MS_DEFAULT : 0);
+    run.clearLimit();
+    if (stepsMs === Number.POSITIVE_INFINITY) return;
+    if (stepsMs > 0) this.#limits.startTimeout(attempt, stepsMs + Math.min(this.#stepGraceMs, timeoutMs || stepsMs));
+    else if (timeoutMs > 0) this.#limits.startTimeout(attempt, timeoutMs);
+  }
+
+  /** How long a job's steps get to react after one of their own limits has passed. */
+  get #stepGraceMs(): number {
+    return Math.max(this.#source.settings.stopGraceMs, STOP_GRACE_MS_DEFAULT);
+  }
+}

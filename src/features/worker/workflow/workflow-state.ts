@@ -1,0 +1,115 @@
+/** The worker's state for an attempt whose job has steps or messages. A plain job has none. */
+
+import type { Reply } from "../../../core/engine/engine.ts";
+import type { EchoMQError } from "../../../protocol/errors.ts";
+import type { RunningNote } from "../../steps/journal/running-note.ts";
+import { finalStepError, findError } from "../../steps/step-errors.ts";
+import type { Attempt } from "../attempt.ts";
+import type { AttemptWorkflow, WorkflowDeath } from "./attempt-workflow.ts";
+
+/** The reply of `SREAD` that came with a claim, and the client time at which that claim was sent. */
+interface ClaimedJournal {
+  readonly reply: Reply;
+  readonly sentAt: number;
+}
+
+class WorkflowState implements AttemptWorkflow {
+  usesSteps = false;
+  cancelReason: EchoMQError | undefined;
+  death: WorkflowDeath | undefined;
+  saveCrash: (() => Promise<void>) | undefined;
+  retriesOwnChildren = false;
+  mayHaveUnread = false;
+  /** Whether the job is cleaning up before it dies. */
+  isDying = false;
+  /** How many messages have been announced during this attempt. */
+  announcedMessages = 0;
+  #claimedJournal: ClaimedJournal | undefined;
+  #serverCalls = 0;
+  #runningNote: RunningNote | undefined;
+
+  get isWaitingForServer(): boolean {
+    return this.#serverCalls > 0;
+  }
+
+  cancellationIn(thrown: unknown): EchoMQError | undefined {
+    return this.cancelReason && findError(thrown, ["cancelled"]) && this.cancelReason;
+  }
+
+  isFinal(thrown: unknown): boolean {
+    return this.usesSteps && finalStepError(thrown) !== undefined;
+  }
+
+  close(): void {
+    this.#runningNote?.close();
+  }
+
+  noteSteps(): void {
+    this.usesSteps = true;
+  }
+
+  noteCancel(reason: EchoMQError): void {
+    this.cancelReason = reason;
+  }
+
+  noteDeath(death: WorkflowDeath): void {
+    this.death = death;
+  }
+
+  /** Records what the opened journal says of the job. */
+  noteJournal({ isDying, retriesOwnChildren }: Pick<WorkflowState, "isDying" | "retriesOwnChildren">): void {
+    this.isDying = isDying;
+    this.retriesOwnChildren = retriesOwnChildren;
+  }
+
+  /** `save` is called at most until it fails, after which a crash counts as an ordinary failure. */
+  setCrashSaver(save: (() => Promise<void>) | undefined): void {
+    const forget = (error: unknown): never => {
+      this.saveCrash = undefined;
+      throw error;
+    };
+    this.saveCrash = save && (() => save().catch(forget));
+  }
+
+  /** A message has arrived, which a journal that was read earlier lacks. */
+  noteMessage(): void {
+    this.#claimedJournal = undefined;
+    this.mayHaveUnread = true;
+    this.announcedMessages += 1;
+  }
+
+  setUnread(mayHaveUnread: boolean): void {
+    this.mayHaveUnread = mayHaveUnread;
+  }
+
+  keepClaimedJournal(journal: ClaimedJournal): void {
+    this.#claimedJournal = journal;
+  }
+
+  takeClaimedJournal(): ClaimedJournal | undefined {
+    const journal = this.#claimedJournal;
+    this.#claimedJournal = undefined;
+    return journal;
+  }
+
+  /** Counts `call` as waiting for the server until it settles. */
+  waitForServer<Result>(call: Promise<Result>): Promise<Result> {
+    this.#serverCalls += 1;
+    return call.finally(() => {
+      this.#serverCalls -= 1;
+    });
+  }
+
+  /** The note of the running step functions, which is created when the first one starts. */
+  runningNote(create: () => RunningNote): RunningNote {
+    this.#runningNote ??= create();
+    return this.#runningNote;
+  }
+}
+
+/** Returns the attempt's workflow state, and creates it on first use. */
+export function workflowOf(attempt: Attempt): Readonly<WorkflowState> {
+  const state = attempt.workflow instanceof WorkflowState ? attempt.workflow : new WorkflowState();
+  attempt.workflow = state;
+  return state;
+}
