@@ -4,6 +4,7 @@
 
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { packedOf } from "./npm-pack.mjs";
 import { publishedPage, repositoryFields } from "./published-page.mjs";
 import { pythonWith, run } from "./run.mjs";
 
@@ -27,7 +28,7 @@ export async function buildPackages(release) {
 
 async function packNode({ root, out, scratch, version, repository }) {
   const copy = join(scratch, "node");
-  const [{ files }] = JSON.parse(await run(root, "npm", "pack", "--ignore-scripts", "--dry-run", "--json"));
+  const { files } = packedOf(await run(root, "npm", "pack", "--ignore-scripts", "--dry-run", "--json"));
   for (const { path } of files) cpSync(join(root, path), join(copy, path));
   for (const { path } of files.filter((file) => file.path.endsWith(".md"))) {
     // npm shows the README without the package's other files.

@@ -10,6 +10,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { publint } from "publint";
 import { formatMessage } from "publint/utils";
+import { packedOf } from "../release/npm-pack.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 
@@ -34,7 +35,7 @@ const NOT_TAKEN = ["USE_EXPORTS_OR_IMPORTS_BROWSER"];
 function pack(folder) {
   const args = ["pack", "--ignore-scripts", "--json", `--pack-destination=${folder}`];
   const output = execFileSync("npm", args, { cwd: root, encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] });
-  const [{ filename, files }] = JSON.parse(output);
+  const { filename, files } = packedOf(output);
   return { tarball: join(folder, filename), paths: files.map((file) => file.path) };
 }
 

@@ -7,6 +7,7 @@ import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
+import { packedOf } from "../../scripts/release/npm-pack.mjs";
 import { ConsumerProject } from "../package/consumer-project.ts";
 import { useServer } from "../server/use-server.ts";
 import { suiteFolder } from "../support/temp-folder.ts";
@@ -72,7 +73,7 @@ class Terminals {
 it("the tutorial prints what it shows", async () => {
   const project = new ConsumerProject(folder, { url: server().url });
   const pack = ["pack", "--ignore-scripts", "--json", `--pack-destination=${folder}`];
-  const [{ filename }] = JSON.parse(String(execFileSync("npm", pack, { cwd: root }))) as [{ filename: string }];
+  const { filename } = packedOf(String(execFileSync("npm", pack, { cwd: root })));
   await project.run("npm", "install", join(folder, filename));
 
   const [, lessons = ""] = readText("docs/start/getting-started.md").split("## Run your first job");

@@ -7,6 +7,7 @@ import { execFileSync } from "node:child_process";
 import { symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
+import { packedOf } from "../../scripts/release/npm-pack.mjs";
 import { suiteFolder } from "../support/temp-folder.ts";
 import { root } from "../tidy/repository.ts";
 import { nodeProgram } from "./node-program.ts";
@@ -80,7 +81,7 @@ const folder = suiteFolder();
 
 beforeAll(() => {
   const pack = ["pack", "--ignore-scripts", "--json", `--pack-destination=${folder}`];
-  const [{ filename }] = JSON.parse(run("npm", pack, root)) as [{ filename: string }];
+  const { filename } = packedOf(run("npm", pack, root));
   writeFileSync(join(folder, "package.json"), '{ "name": "consumer", "private": true }');
   const flags = ["--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline", "--omit=optional"];
   run("npm", ["install", ...flags, join(folder, filename)]);

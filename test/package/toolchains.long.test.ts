@@ -9,6 +9,7 @@ import { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { packedOf } from "../../scripts/release/npm-pack.mjs";
 import { useServer } from "../server/use-server.ts";
 import { suiteFolder, uniqueFolder } from "../support/temp-folder.ts";
 import { readJson, readText, root, trackedFiles } from "../tidy/repository.ts";
@@ -42,7 +43,7 @@ const emptyProject = () => new ConsumerProject(uniqueFolder(folder), { url: url(
 
 beforeAll(async () => {
   bare = emptyProject();
-  const [packed] = (await bare.json("npm", "pack", root, "--ignore-scripts", "--json")) as [{ filename: string }];
+  const packed = packedOf(await bare.run("npm", "pack", root, "--ignore-scripts", "--json"));
   tarball = join(bare.folder, packed.filename);
   await bare.run("npm", "install", tarball);
   full = new ConsumerProject(process.env["ECHOMQ_TOOLS_DIR"] ?? join(folder, "full"), { url: url(), hasTools: true });

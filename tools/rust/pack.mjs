@@ -11,6 +11,7 @@ import { tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
+import { packedOf } from "../../scripts/release/npm-pack.mjs";
 import { repositoryFields, repositoryUrl } from "../../scripts/release/published-page.mjs";
 import { MODULE_PATH } from "./module-path.mjs";
 
@@ -39,7 +40,7 @@ function main() {
       encoding: "utf8",
       stdio: ["ignore", "pipe", "inherit"],
     });
-    console.log(join(out, JSON.parse(output)[0].filename));
+    console.log(join(out, packedOf(output).filename));
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

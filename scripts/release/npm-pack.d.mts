@@ -1,0 +1,1 @@
+export function packedOf(output: string): { filename: string; files: { path: string }[] };
