@@ -48,6 +48,29 @@ describe.each(["memory", "valkey"])("on %s", (engine) => {
     expect([seen.processed.sort(), seen.unprocessed.sort()]).toEqual([keysOf("done"), keysOf("open")]);
   });
 
+  it("pages through results that fit a compact hash, while more children finish", async () => {
+    const children = Array.from({ length: 60 }, (_, at) => ({ name: "leaf", queueName: at % 6 ? "few" : "late" }));
+    const { job } = await app.flows.add({ name: "root", queueName: "main", children });
+    const finish = (queue: string, count: number) =>
+      emitted(
+        app.worker(async () => "ok", { concurrency: 50 }, queue),
+        "completed",
+        count,
+      );
+    await finish("few", 50);
+    const early = Object.keys(await job.getChildrenValues());
+    const pages: string[][] = [];
+    let cursor = 0;
+    do {
+      const page = await job.getDependencies({ processed: { cursor, count: 20 } });
+      expect(new Set(Object.values(page.processed!))).toEqual(new Set(["ok"]));
+      if (pages.push(Object.keys(page.processed!)) === 1) await finish("late", 10);
+      cursor = page.nextProcessedCursor!;
+    } while (cursor !== 0);
+    expect(pages.map((page) => page.length)).toEqual([20, 20, 20]);
+    expect(pages.flat()).toEqual(expect.arrayContaining(early));
+  });
+
   it("returns ranges that do not overlap", async () => {
     const ranges = [0, 200, 400].map((start) => app.queue.getDependencies(parent.id!, "processed", start, start + 199));
     const ids = (await Promise.all(ranges)).flatMap(({ items }) => items.map(({ id }) => id));

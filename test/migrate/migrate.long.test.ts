@@ -1,8 +1,7 @@
 /** Runs `echomq migrate bullmq` on data from BullMQ 5 and 6, then uses the result through the backend. */
 
-import { execFile, execFileSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
@@ -15,6 +14,7 @@ import { queueNameOf } from "../../src/integrations/bullmq/names.ts";
 import { bytesOf } from "../../src/protocol/bytes.ts";
 import { Application, connectionTo, emitted, take } from "../bullmq/application.ts";
 import { useServer } from "../server/use-server.ts";
+import { installPackages } from "../support/install-packages.ts";
 import { tempFolder } from "../support/temp-folder.ts";
 import { readText } from "../tidy/repository.ts";
 import { fill, snapshot } from "./bullmq-data.ts";
@@ -28,8 +28,7 @@ const source = useServer({ tcp: true });
 const target = useServer({ tcp: true });
 
 beforeAll(async () => {
-  if (!existsSync(join(OLD, "node_modules/bull")))
-    execFileSync("npm", ["ci", "--ignore-scripts", "--omit=optional"], { cwd: OLD });
+  installPackages(OLD);
   // Every migration in this file logs in as a user who cannot write to the source.
   await source().command("ACL", "SETUSER", "reader", "on", ">secret", "~*", "+@read", "+@connection", "+info");
 }, 300_000);

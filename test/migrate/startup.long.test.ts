@@ -1,8 +1,12 @@
 /** `migrateFromBullMQ()` as an application calls it at every startup. */
 
 import { execFile } from "node:child_process";
+import { createRequire } from "node:module";
+import { join } from "node:path";
 import { promisify } from "node:util";
+import type * as BullMQ from "bullmq";
 import { createRedisBackend } from "bullmq";
+import type * as IORedis from "ioredis";
 import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { SILENT_LOGGER } from "../../src/cli/terminal/host-logger.ts";
 import { borrowed } from "../../src/core/support/engine-lease.ts";
@@ -13,6 +17,7 @@ import { nodePorts } from "../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
 import { Application, connectionTo, take } from "../bullmq/application.ts";
 import { useCluster, useServer } from "../server/use-server.ts";
+import { installPackages } from "../support/install-packages.ts";
 import { tempFolder } from "../support/temp-folder.ts";
 import { until } from "../support/until.ts";
 import { root } from "../tidy/repository.ts";
@@ -151,6 +156,37 @@ it.each(["+client|list", "-client|list"])("waits for an idle old worker, as a us
   await worker.close();
   if (rule.startsWith("-")) await server().command("PEXPIRE", "bull:main:stalled-check", "1");
   expect(await starting).toMatchObject({ queues: [{ jobs: { delayed: 1 } }] });
+});
+
+it.each(["bullmq-unnamed", "bullmq"])("sees an idle worker of %s 5 on a cluster", async (name) => {
+  const folder = join(import.meta.dirname, "bullmq5");
+  installPackages(folder);
+  const load = createRequire(createRequire(join(folder, "package.json")).resolve(name));
+  const { Queue, Worker } = load("./index.js") as typeof BullMQ;
+  const { primaries, url } = cluster();
+  const connection = new (load("ioredis") as typeof IORedis).Cluster([connectionTo(primaries[0]!)]);
+  const prefix = `{${name}}`;
+  const options = { connection, prefix } as BullMQ.WorkerOptions;
+  const [queue, worker] = [new Queue("pay", options), new Worker("pay", async () => {}, options)];
+  onTestFinished(async () => {
+    await Promise.all([queue.close(), worker.close()]);
+    connection.disconnect();
+    await Promise.all(primaries.map((primary) => primary.command("FLUSHALL")));
+  });
+  await queue.add("later", {}, { delay: 3_600_000 });
+  const clients = () => Promise.all(primaries.map((primary) => primary.command("CLIENT", "LIST")));
+  const isBlocked = async () => String(await clients()).includes("cmd=bzpopmin");
+  await until(async () => (await isBlocked()) && (await connection.exists(`${prefix}:pay:stalled-check`)) === 1);
+
+  const starting = start({ from: url, prefixes: [prefix], workerTimeout: 0 });
+  await expect(starting).rejects.toMatchObject({ code: "jobs_active" });
+  const args = ["migrate", "bullmq", "--from", url, "--prefix", prefix, "--url", `file:${tempFolder()}`, "--json"];
+  const command = () => promisify(execFile)(process.execPath, [join(root, "dist/cli/main.js"), ...args]);
+  await expect(command()).rejects.toMatchObject({ stdout: expect.stringContaining("jobs_active") });
+  // The command cannot wait, so the key that a closed worker leaves behind must not stop it.
+  await worker.close();
+  await until(async () => !(await isBlocked()));
+  expect(JSON.parse((await command()).stdout)).toMatchObject({ problems: [] });
 });
 
 it.each(["folder", "cluster"])("copies into a %s without writing to the source", async (kind) => {

@@ -2,6 +2,7 @@
  * Counts and lists a parent's children. Results and errors are read only for the children that are returned.
  *
  * As on the Redis backend, the cursor of failed children is a position, and that of other finished ones is `HSCAN`'s.
+ * `HSCAN` returns a small hash whole, so that is paged by position too.
  * Unprocessed children have no key of their own to scan. Their cursor counts those after the page, so children that
  * finish meanwhile can make a later page repeat one, but not skip one.
  */
@@ -45,6 +46,9 @@ const FAILED_SCORE = CHILD_STATES.indexOf("failed");
 
 /** A cursor of unprocessed children is `listed * CURSOR_BASE + left`. */
 const CURSOR_BASE = 2 ** 26;
+
+/** Added to a position among finished children, to tell it from a cursor of `HSCAN`, which is always smaller. */
+const POSITION_BASE = 2 ** 52;
 
 /** A place among the unprocessed children. */
 interface Place {
@@ -155,7 +159,7 @@ export class Dependencies {
       const place = { left: cursor % CURSOR_BASE, listed: Math.floor(cursor / CURSOR_BASE) };
       return (await this.#openPageByIndex(place, size)) ?? (await this.#openPage(place, size));
     }
-    return await (status === "failed" ? this.#failedPage(cursor, size) : this.#scan(status, cursor, size));
+    return await (status === "failed" ? this.#failedPage(cursor, size) : this.#finishedPage(status, cursor, size));
   }
 
   /**
@@ -166,7 +170,22 @@ export class Dependencies {
     if (indexed !== undefined) return await this.#load(status, indexed.ids, indexed);
     if (end < 0 || status === "unprocessed" || (await this.count(status)) <= READ_MAX)
       return await this.#load(status, (await this.#ids(status)).slice(start, end < 0 ? undefined : end + 1));
-    return (await this.#scan(status, 0, end + 1)).children.slice(start, end + 1);
+    const { values } = await this.#scan(status, 0, end + 1);
+    return await this.#loadScanned(status, Object.keys(values).slice(start, end + 1), values);
+  }
+
+  async #finishedPage(status: "processed" | "ignored", cursor: number, size: number): Promise<ChildPage> {
+    const after = (end: number, ids: Bytes[]) => (end < ids.length ? POSITION_BASE + end : 0);
+    if (cursor >= POSITION_BASE) {
+      const from = cursor - POSITION_BASE;
+      const ids = await this.#ids(status);
+      return { children: await this.#load(status, ids.slice(from, from + size)), cursor: after(from + size, ids) };
+    }
+    const { values, next } = await this.#scan(status, cursor, size);
+    const ids = Object.keys(values);
+    const isWhole = cursor === 0 && next === 0;
+    if (!isWhole) return { children: await this.#loadScanned(status, ids, values), cursor: next };
+    return { children: await this.#loadScanned(status, ids.sort().slice(0, size), values), cursor: after(size, ids) };
   }
 
   async #failedPage(from: number, size: number): Promise<ChildPage> {
@@ -255,7 +274,7 @@ export class Dependencies {
     return { ids: ids.sort(), entries };
   }
 
-  async #scan(status: keyof typeof OUTCOME_KEYS, from: number, count: number): Promise<ChildPage> {
+  async #scan(status: keyof typeof OUTCOME_KEYS, from: number, count: number): Promise<{ values: Hash; next: number }> {
     const values: Hash = {};
     let cursor = String(from);
     let found = 0;
@@ -266,9 +285,12 @@ export class Dependencies {
       found += pairs.length / 2;
       cursor = next;
     } while (cursor !== "0" && found < count);
-    const isCompact = found > COMPACT_MAX / 10 && (await this.#read<number>("HLEN", "children")) <= COMPACT_MAX;
-    const known = isCompact ? { values, entries: await this.#hash("children") } : { values };
-    return { children: await this.#load(status, Object.keys(values), known), cursor: Number(cursor) };
+    return { values, next: Number(cursor) };
+  }
+
+  async #loadScanned(status: ChildStatus, ids: readonly Bytes[], values: Hash): Promise<Child[]> {
+    const isCompact = ids.length > COMPACT_MAX / 10 && (await this.#read<number>("HLEN", "children")) <= COMPACT_MAX;
+    return await this.#load(status, ids, isCompact ? { values, entries: await this.#hash("children") } : { values });
   }
 
   async #values(suffix: string, ids: readonly Bytes[]): Promise<(Bytes | null)[]> {
