@@ -10,6 +10,7 @@ import {
 import { WorkerCore } from "../features/worker/worker.ts";
 import type { Handler, Handlers } from "../features/worker/worker-events.ts";
 import type { WorkerOptions as WorkerCoreOptions } from "../features/worker/worker-options.ts";
+import { warnInNextDev } from "../runtime/platform/next-server.ts";
 import { SandboxHost } from "../runtime/sandbox/sandbox-host.ts";
 import type { HandlerModule, SandboxMode, SandboxOptions } from "../runtime/sandbox/sandbox-options.ts";
 import { publishFlow, publishWorkerEvents } from "../runtime/telemetry/node-diagnostics.ts";
@@ -54,6 +55,7 @@ export class Worker<Payloads = Record<string, unknown>, Result = RequiredResult<
     const { lease, keep } = constructorLease(options);
     super(name, handlers, lease, coreOptions);
     keep();
+    warnInNextDev(options?.logger ?? lease.engine.ports.logger);
     publishWorkerEvents(this, lease.engine.ports.clock);
   }
 
@@ -90,6 +92,7 @@ export class BatchWorker<Payloads = Record<string, unknown>, Result = RequiredRe
     const { lease, keep } = constructorLease(options);
     super(name, handler, lease, options);
     keep();
+    warnInNextDev(options?.logger ?? lease.engine.ports.logger);
     publishWorkerEvents(this, lease.engine.ports.clock);
   }
 }

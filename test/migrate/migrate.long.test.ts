@@ -1,6 +1,6 @@
 /** Runs `echomq migrate bullmq` on data from BullMQ 5 and 6, then uses the result through the backend. */
 
-import { execFile } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { createRequire } from "node:module";
 import { type AddressInfo, createServer } from "node:net";

@@ -41,7 +41,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["limiter", "replay-check"],
   ],
   runtime: [["platform"], ["telemetry"], ["sandbox"], ["connection"]],
-  integrations: [["ai", "bullmq", "codec", "dashboard", "http", "outbox", "server", "testing"]],
+  integrations: [["hosting"], ["ai", "bullmq", "codec", "dashboard", "http", "outbox", "server", "testing"]],
 };
 
 /** Everything else uses the interface in `engine/`, so that it runs on every engine. */
@@ -59,8 +59,9 @@ const PACKAGES: Readonly<Record<string, RegExp>> = {
   connection: /^node:.+$/,
   telemetry: /^(?:prom-client|@opentelemetry\/api|node:.+)$/,
   bullmq: /^(?:bullmq|node:(?:crypto|events|util))$/,
-  dashboard: /^(?:hono(?:\/.+)?|@hono\/node-server(?:\/.+)?|valibot|node:.+)$/,
-  http: /^(?:@hono\/node-server(?:\/.+)?|@valibot\/to-json-schema|valibot|node:.+)$/,
+  dashboard: /^(?:hono(?:\/.+)?|valibot|node:.+)$/,
+  hosting: /^(?:@hono\/node-server(?:\/.+)?|node:.+)$/,
+  http: /^(?:@valibot\/to-json-schema|valibot|node:.+)$/,
   sandbox: /^(?:@opentelemetry\/api|node:.+)$/,
   codec: /^node:zlib$/,
   server: /^node:.+$/,

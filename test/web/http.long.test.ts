@@ -3,7 +3,9 @@
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import type { Server } from "node:http";
+import { connect } from "node:net";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { Hono } from "hono";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -25,7 +27,7 @@ const folder = suiteFolder();
 async function startApi(...flags: string[]) {
   const server = await startServer({ tcp: true });
   onTestFinished(() => server.stop());
-  const api = startProgram([process.execPath, ...COMMAND, ...flags], {
+  const api = startProgram([process.execPath, "--max-old-space-size=256", ...COMMAND, ...flags], {
     ECHOMQ_URL: server.url,
     ECHOMQ_HTTP_TOKEN: TOKEN,
   });
@@ -73,6 +75,53 @@ describe("the HTTP API", { timeout: 480_000 }, () => {
     expect([await api.stop("SIGTERM"), await events.text()]).toEqual([0, expect.stringContaining("pending")]);
   });
 
+  it.each([
+    ["http", "/queues/mail/jobs/a", 404],
+    ["metrics", "/queues/mail", 200],
+  ])("echomq %s starts during an outage, and answers 503 until it ends", async (command, path, status) => {
+    const server = await startServer({ tcp: true });
+    onTestFinished(() => server.stop());
+    await server.kill();
+    const env = { ECHOMQ_URL: server.url, ECHOMQ_HTTP_TOKEN: TOKEN };
+    const program = startProgram([process.execPath, ...COMMAND.with(1, command)], env);
+    const url = (await program.prints(/http:\/\/127\.0\.0\.1:\d+/)) + path;
+    const read = async () => (await fetch(url, { headers: { authorization: `Bearer ${TOKEN}` } })).status;
+    expect(await read()).toBe(503);
+    await server.start();
+    await expect.poll(read, { timeout: 60_000 }).toBe(status);
+  });
+
+  it("does not start with a wrong password", async () => {
+    const server = await startServer({ tcp: true });
+    onTestFinished(() => server.stop());
+    const env = { ECHOMQ_URL: server.url.replace("//", "//app:wrong@"), ECHOMQ_HTTP_TOKEN: TOKEN };
+    await expect(run(process.execPath, COMMAND, { env })).rejects.toMatchObject({ code: 1, stdout: "" });
+  });
+
+  it("survives large bodies in parallel on a small heap", async () => {
+    const { url } = await startApi("--body-limit", String(16 * 1024 * 1024));
+    const add = async (path: string, body: string) => {
+      const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json", "idempotency-key": "1" };
+      return (await fetch(`${url}/queues/mail/${path}`, { method: "POST", headers, body })).status;
+    };
+    const objects = `{"name":"a","data":[${"{},".repeat(340_000)}0]}`;
+    const statuses = await Promise.all(Array.from({ length: 30 }, () => add("jobs", objects)));
+    // On a busy machine, the last ones can wait too long for their turn.
+    expect(new Set(statuses.filter((status) => status !== 503))).toEqual(new Set([200]));
+    const keys = Array.from({ length: 1_700_000 }, (_, at) => `"${at.toString(36)}":0`).join(",");
+    expect(await add("bulk", `{"jobs":[{"name":"a","data":{${keys}}}]}`)).toBe(200);
+  });
+
+  it("answers 413 to a client that reads nothing until it has sent its body", async () => {
+    const { url } = await startApi();
+    const socket = connect(Number(new URL(url).port), "127.0.0.1").pause();
+    const size = 40_000_000;
+    const head = ["POST /queues/mail/jobs HTTP/1.1", "Host: localhost", "Connection: close", AUTHORIZATION];
+    socket.write(`${head.join("\r\n")}\r\nContent-Length: ${size}\r\n\r\n`);
+    await new Promise((resolve, reject) => socket.on("error", reject).write(Buffer.alloc(size), resolve));
+    expect(await text(socket)).toMatch(/^HTTP\/1.1 413/);
+  });
+
   it("matches its OpenAPI document", async () => {
     const [{ url }, program] = await Promise.all([startApi(), installSchemathesis()]);
     const args = [
@@ -97,7 +146,7 @@ describe("the HTTP API", { timeout: 480_000 }, () => {
     expect(failure).toBeUndefined();
   });
 
-  it("mounts in Hono and Express", async () => {
+  it("mounts in Hono 4 and Express", async () => {
     const queue = new Queue("mail", { connection: "memory:http-mounts" });
     const api = createHttpApi({ queues: [queue], authorize: () => true });
     const { mountInExpress } = (await import(join(installFrameworks(), "servers.mjs"))) as {

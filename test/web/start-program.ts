@@ -13,14 +13,29 @@ export function startProgram(command: readonly string[], env: Record<string, str
     stdio: ["ignore", "pipe", "inherit"],
   });
   const exit = once(child, "close") as Promise<[number | null]>;
+  let isClosed = false;
+  child.once("close", () => {
+    isClosed = true;
+  });
   let unread = "";
   child.stdout.on("data", (chunk) => {
     unread += String(chunk);
   });
   /** Returns the exit code. */
   async function stop(signal: NodeJS.Signals): Promise<number | null> {
-    if ((child.exitCode ?? child.signalCode) === null) process.kill(-child.pid!, signal);
+    // The group can outlive its first process, and then still holds the output open.
+    try {
+      if (!isClosed) process.kill(-child.pid!, signal);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
+    }
     return (await exit)[0];
+  }
+  /** Signals only the first process, as a container runtime does, and returns its exit code. */
+  async function terminate(): Promise<number | null> {
+    const exited = once(child, "exit") as Promise<[number | null]>;
+    child.kill("SIGTERM");
+    return (await exited)[0];
   }
   /** Waits for the next output that matches, and returns it. */
   async function prints(pattern: RegExp): Promise<string> {
@@ -35,5 +50,5 @@ export function startProgram(command: readonly string[], env: Record<string, str
     }
   }
   onTestFinished(async () => void (await stop("SIGKILL")));
-  return { stop, prints };
+  return { stop, terminate, prints };
 }

@@ -5,6 +5,7 @@
  */
 
 import { Command } from "commander";
+import { isOutage } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import { unlessNodeDown } from "../../core/engine/node-status.ts";
 import type { Logger } from "../../core/engine/ports.ts";
@@ -132,6 +133,19 @@ export async function firstContact(engine: Engine): Promise<void> {
   // Every ACL role can read this key.
   const key = VERSION_KEY;
   await unlessNodeDown(engine, key, () => engine.command(["GET", key]));
+}
+
+/**
+ * The first contact of a command that serves requests. A wrong password ends it, but an outage does not: the command
+ * answers 503 until the server is back, as it does when an outage begins later.
+ */
+export async function firstContactOrWarn(engine: Engine, logger: Logger): Promise<void> {
+  try {
+    await firstContact(engine);
+  } catch (error) {
+    if (!isOutage(error)) throw error;
+    logger.warn("The queue server is unavailable. Requests get status 503 until it is back", { error });
+  }
 }
 
 /** An engine for a call; the caller closes it. */

@@ -11,7 +11,7 @@ import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
-  firstContact,
+  firstContactOrWarn,
   type ServerCommandSpec,
   type ServerOptions,
   serverCommand,
@@ -71,8 +71,9 @@ async function run(options: Options, context: CommandContext): Promise<number> {
   const { host } = context;
   for (const queue of options.queue ?? []) assertQueueName(queue);
   const spec = { ...SPEC, isReadonly: options.readOnly === true };
-  return await withEngine({ context, options, spec, logger: hostLogger(host) }, async (engine) => {
-    await firstContact(engine);
+  const logger = hostLogger(host);
+  return await withEngine({ context, options, spec, logger }, async (engine) => {
+    await firstContactOrWarn(engine, logger);
     const server = await listen(new Scraper({ engine, queues: options.queue, laneCount: options.lanes }), options);
     const name = options.host.includes(":") ? `[${options.host}]` : options.host;
     const url = `http://${name}:${(server.address() as AddressInfo).port}/`;

@@ -12,7 +12,7 @@ import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
-  firstContact,
+  firstContactOrWarn,
   openCallEngine,
   type ServerCommandSpec,
   type ServerOptions,
@@ -71,7 +71,7 @@ async function run(options: Options, context: CommandContext): Promise<number> {
   try {
     for (const name of new Set(options.queue)) queues.push(new Queue(name, { connection: engine, logger }));
     const api = createHttpApi({ queues, token, bodyLimit: options.bodyLimit, logger });
-    await firstContact(engine);
+    await firstContactOrWarn(engine, logger);
     const { server, url } = await listenHttp(api.node, options);
     const drain = new ServerDrain(server, engine.ports.clock);
     if (options.json === true) writeJson(host, { url });

@@ -12,7 +12,10 @@ export type DashboardAccess = boolean | undefined | { readonly user: string; rea
 
 /** Options of `createDashboard`. */
 export interface DashboardOptions<Native = unknown> extends Connected {
-  /** Runs before every request. `native` is the framework's own request in Express, Fastify and `node:http`. */
+  /**
+   * Runs before every request. `native` is the request of Express, Fastify or `node:http`, or the second argument of
+   * `fetchWith`.
+   */
   readonly authorize: (request: Request, native: Native) => DashboardAccess | Promise<DashboardAccess>;
   /** Host names that the dashboard is reached by. `localhost` and IP addresses are always allowed. */
   readonly allowedHosts?: readonly string[] | undefined;

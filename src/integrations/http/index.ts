@@ -1,9 +1,7 @@
 /** The `echomq/http` entry point: lets any HTTP client add and follow jobs. */
 
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { getRequestListener } from "@hono/node-server";
-import { RESPONSE_ALREADY_SENT } from "@hono/node-server/utils/response";
-import { bytesOf } from "../../protocol/bytes.ts";
+import { fastifyPlugin, nodeListener, type RequestHandler, responseOf } from "../hosting/node-listener.ts";
 import { checkOptions, type HttpApiOptions } from "./options.ts";
 import { Router } from "./router.ts";
 
@@ -12,10 +10,14 @@ export type { HttpAccess, HttpApiOptions } from "./options.ts";
 
 /** The API's request handlers. They need no binding. */
 export interface HttpApi {
-  /** For Hono, Next.js and other frameworks that use the Fetch API. */
+  /** For Next.js and other frameworks that use the Fetch API. */
   readonly fetch: (request: Request) => Promise<Response>;
+  /** Like `fetch`, and passes `native` on to `authorize`. In Hono: `(c) => api.fetchWith(c.req.raw, c)`. */
+  readonly fetchWith: (request: Request, native: unknown) => Promise<Response>;
   /** For Express and `node:http`. Mount it before any body parser. */
   readonly node: (request: IncomingMessage, response: ServerResponse) => void;
+  /** A Fastify plugin. Register it with a `prefix`. */
+  readonly fastify: (instance: object) => Promise<void>;
 }
 
 /**
@@ -26,24 +28,19 @@ export interface HttpApi {
  * app.use("/api", createHttpApi({ queues: [mail], token: process.env.JOBS_TOKEN }).node);
  * @throws EchoMQError `invalid_option`, `unknown_option`.
  */
-export function createHttpApi(options: HttpApiOptions): HttpApi {
-  checkOptions(options);
-  const router = new Router(options);
-  const listener = getRequestListener(
-    async (request, { incoming, outgoing }) => {
-      const reply = await router.answer(request, incoming);
-      if ("body" in reply) return reply;
-      reply.headers["content-length"] = String(bytesOf(reply.text).length);
-      (outgoing as ServerResponse).writeHead(reply.status, reply.headers).end(reply.text);
-      return RESPONSE_ALREADY_SENT;
-    },
-    { overrideGlobalObjects: false },
-  );
+export function createHttpApi<Native = unknown>(options: HttpApiOptions<Native>): HttpApi {
+  const settings = options as HttpApiOptions;
+  checkOptions(settings);
+  const router = new Router(settings);
+  const handle: RequestHandler = (request, source) => router.answer(request, source);
+  const fetchWith = async (request: Request, native: unknown): Promise<Response> => {
+    const response = responseOf(await handle(request, { native }));
+    return request.method === "HEAD" ? new Response(null, response) : response;
+  };
   return {
-    async fetch(request) {
-      const reply = await router.answer(request);
-      return "body" in reply ? reply : new Response(reply.text, { status: reply.status, headers: reply.headers });
-    },
-    node: (request, response) => void listener(request, response),
+    fetch: (request) => fetchWith(request, request),
+    fetchWith,
+    node: nodeListener(handle),
+    fastify: fastifyPlugin(handle),
   };
 }

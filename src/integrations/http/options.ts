@@ -18,13 +18,18 @@ export interface HttpAccess {
 }
 
 /** Options of `createHttpApi`. Set `token`, `authorize` or both. */
-export interface HttpApiOptions {
+export interface HttpApiOptions<Native = unknown> {
   /** The `Queue` objects to serve. You close them yourself. */
   readonly queues: readonly { readonly name: string; readonly addBulk: unknown }[];
   /** Clients must send it as `Authorization: Bearer`. At least 16 ASCII characters, without spaces. */
   readonly token?: string | undefined;
-  /** Only `true` allows the request; anything else answers 403. The request's body has already been read. */
-  readonly authorize?: ((request: Request, access: HttpAccess) => boolean | Promise<boolean>) | undefined;
+  /**
+   * Only `true` allows the request; anything else answers 403. The request's body has already been read. `native` is
+   * the request of Express, Fastify or `node:http`, or the second argument of `fetchWith`.
+   */
+  readonly authorize?:
+    | ((request: Request, access: HttpAccess, native: Native) => boolean | Promise<boolean>)
+    | undefined;
   /** The path before `/queues`, such as `/api`, if your framework does not remove it. */
   readonly basePath?: string | undefined;
   /** The maximum size of a request's body in bytes: up to 16 MiB, default 1 MiB. */

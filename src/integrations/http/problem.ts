@@ -4,13 +4,7 @@ import { STATUS_CODES } from "node:http";
 import { isUncertain } from "../../core/engine/connection-errors.ts";
 import type { ErrorCode } from "../../protocol/error-codes.generated.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
-
-/** A complete JSON response. Node.js can write it without the cost of a `Response`. */
-export interface Reply {
-  readonly status: number;
-  readonly headers: Record<string, string>;
-  readonly text: string;
-}
+import type { TextReply } from "../hosting/node-listener.ts";
 
 export const JSON_HEADERS = {
   "content-type": "application/json",
@@ -32,7 +26,7 @@ interface Particulars {
 
 /** An error response. The client sees its message. */
 export class Problem extends Error {
-  readonly reply: Reply;
+  readonly reply: TextReply;
   readonly code: ErrorCode;
 
   constructor(status: number, code: ErrorCode, message: string, particulars: Particulars = {}) {

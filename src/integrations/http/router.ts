@@ -1,16 +1,18 @@
 /** Answers a request: checks its token, finds its route, validates it, asks `authorize` and only then calls a queue. */
 
-import type { Readable } from "node:stream";
 import { clientJson } from "../../api/client-json.ts";
 import type { Queue } from "../../api/queue.ts";
 import { assertLane, checkedLogger } from "../../core/support/option-check.ts";
 import { ThrottledLog } from "../../core/support/throttled-log.ts";
 import type { ErrorCode } from "../../protocol/error-codes.generated.ts";
+import { quote } from "../../protocol/quote.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
+import type { RequestSource, TextReply } from "../hosting/node-listener.ts";
+import { BodyBudget, type BodyShare } from "./body-budget.ts";
 import { readJsonBody } from "./json-body.ts";
 import { openApiDocument } from "./openapi.ts";
 import { BODY_BYTES_DEFAULT, type HttpApiOptions } from "./options.ts";
-import { JSON_HEADERS, Problem, problemOf, type Reply } from "./problem.ts";
+import { JSON_HEADERS, Problem, problemOf } from "./problem.ts";
 import { ROUTES, type Route } from "./routes.ts";
 import { NAME, parsed } from "./schemas.ts";
 
@@ -25,25 +27,34 @@ export class Router {
   readonly #options: HttpApiOptions;
   readonly #queues: ReadonlyMap<string, Queue>;
   readonly #log: ThrottledLog<ErrorCode>;
+  readonly #budget: BodyBudget;
 
   constructor(options: HttpApiOptions) {
     const { clock, logger } = nodePorts();
     this.#options = options;
     this.#queues = new Map(options.queues.map((queue) => [queue.name, queue as Queue]));
     this.#log = new ThrottledLog(clock, checkedLogger(options.logger, logger), "HTTP API");
+    this.#budget = new BodyBudget(clock);
   }
 
-  /** Never rejects. `incoming` is the request of Node.js, if there is one. */
-  answer(request: Request, incoming?: Readable): Promise<Reply | Response> {
-    return this.#dispatch(request, incoming).catch((error: unknown) => {
+  /** Never rejects. */
+  async answer(request: Request, source: RequestSource): Promise<TextReply | Response> {
+    const share = this.#budget.share();
+    try {
+      return await this.#dispatch(request, source, share);
+    } catch (error) {
       const { reply, code, cause } = problemOf(error);
       if (reply.status >= 500) this.#log.warn(code, `answered ${reply.status}`, { error: cause });
       return reply;
-    });
+    } finally {
+      share.release();
+    }
   }
 
-  async #dispatch(request: Request, incoming: Readable | undefined): Promise<Reply | Response> {
-    const { token, authorize, basePath = "", bodyLimit = BODY_BYTES_DEFAULT } = this.#options;
+  async #dispatch(request: Request, source: RequestSource, share: BodyShare): Promise<TextReply | Response> {
+    const { native, incoming, mountPath = "" } = source;
+    const { token, authorize, basePath = mountPath, bodyLimit = BODY_BYTES_DEFAULT } = this.#options;
+    this.#noticePreflight(request);
     const [, fullPath = "", query = ""] = URL_PARTS.exec(request.url) ?? [];
     const path = fullPath.startsWith(basePath) ? fullPath.slice(basePath.length) : "";
     if (path === "/openapi.json") {
@@ -58,25 +69,32 @@ export class Router {
     const lane = laneOf(query);
     const key = route.body === undefined ? null : request.headers.get("idempotency-key");
     const idempotencyKey = key === null ? undefined : parsed(NAME, key, "Idempotency-Key");
-    const body = route.body && parsed(route.body, await readJsonBody(request, bodyLimit, incoming), "The body");
+    const reading = { bytesMax: bodyLimit, incoming, share };
+    const body = route.body && parsed(route.body, await readJsonBody(request, reading), "The body");
     if (authorize !== undefined) {
-      const verdict: unknown = await authorize(request, {
-        action: route.action,
-        queue: name,
-        lane,
-        names: route.names?.(body) ?? [],
-        body,
-      });
+      const access = { action: route.action, queue: name, lane, names: route.names?.(body) ?? [], body };
+      const verdict: unknown = await authorize(request, access, native);
       if (verdict !== true) throw new Problem(403, "forbidden", "This request is not allowed");
     }
     const queue = this.#queues.get(name);
     if (queue === undefined) throw new Problem(404, "queue_absent", "This API does not serve that queue");
     const result = await route.run({ request, queue, lane, id, idempotencyKey }, body);
-    return route.reply === undefined ? (result as Response) : success(clientJson(result));
+    if (route.reply !== undefined) return success(clientJson(result));
+    const events = result as Response;
+    if (request.method !== "HEAD") return events;
+    await events.body?.cancel();
+    return new Response(null, events);
+  }
+
+  /** The page only learns that its request failed, so the server's log has to say why. */
+  #noticePreflight({ method, headers }: Request): void {
+    if (method !== "OPTIONS" || !headers.has("access-control-request-method")) return;
+    const message = "rejected a browser's CORS preflight. To allow its origin, put CORS middleware before the API";
+    this.#log.warn("forbidden", message, { origin: quote(headers.get("origin")) });
   }
 }
 
-function success(text: string): Reply {
+function success(text: string): TextReply {
   return { status: 200, headers: { ...JSON_HEADERS }, text };
 }
 
@@ -110,8 +128,10 @@ function decoded(text: string): string {
   }
 }
 
-function assertMethod({ method }: Request, allow: string): void {
-  if (method !== allow) throw new Problem(405, "invalid_request", `Use ${allow}`, { headers: { allow } });
+function assertMethod({ method }: Request, expected: "GET" | "POST"): void {
+  if (method === expected || (method === "HEAD" && expected === "GET")) return;
+  const allow = expected === "GET" ? "GET, HEAD" : expected;
+  throw new Problem(405, "invalid_request", `Use ${expected}`, { headers: { allow } });
 }
 
 /** The time that it takes does not depend on how much of the token is right. */

@@ -10,6 +10,7 @@ import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import { postponeNextExit } from "./next-server.ts";
 import { nodePorts } from "./node-ports.ts";
 import { endStreams } from "./open-streams.ts";
 import { type DrainedServer, ServerDrain } from "./server-drain.ts";
@@ -56,7 +57,7 @@ const EXIT_CODES: Readonly<Partial<Record<string, number>>> = { SIGHUP: 129, SIG
 /**
  * Shuts down gracefully on the first signal. Closes workers and servers first, then queues, so running handlers and
  * requests can still add jobs. An HTTP server answers the requests that reach it, and ends its keep-alive connections.
- * The streams of `watchResponse` and `sendWatch` end at once.
+ * The streams of `watchResponse` and `sendWatch` end at once. Inside Next.js, its own shutdown waits for this one.
  *
  * @example
  * closeOnSignal([worker, queue], { timeout: "20s" });
@@ -73,9 +74,12 @@ export function closeOnSignal(
   const all = checked(what).map(closerOf);
   let allowStreams: (() => void) | undefined;
   let isClosing = false;
+  let received: string | undefined;
+  const allowExit = postponeNextExit(signals);
   const stopListening = onShutdownSignal(signals, (signal) => {
     if (isClosing) return process.exit(EXIT_CODES[signal] ?? 1);
     isClosing = true;
+    received = signal;
     allowStreams = endStreams();
     void closeAll(all, timeoutMs).then((faults) => {
       stop();
@@ -86,6 +90,7 @@ export function closeOnSignal(
     stopListening();
     allowStreams?.();
     for (const { drain } of all) drain?.detach();
+    allowExit(received);
   };
   return stop;
 }

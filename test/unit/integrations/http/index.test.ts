@@ -34,7 +34,7 @@ function setup(options: Partial<HttpApiOptions> = {}) {
     const json = (text.startsWith("{") ? JSON.parse(text) : {}) as { id: string; outcome?: string };
     return { ...json, status: response.status, retryAfter: response.headers.get("retry-after"), text };
   }
-  return { world, queue, ran, call, logger };
+  return { world, queue, ran, call, logger, api };
 }
 
 const echo = (data: unknown, opts = {}) => ({ name: "echo", data, opts });
@@ -109,6 +109,48 @@ it("serves only below its basePath", async () => {
   ]);
 });
 
+it("answers HEAD like GET, without a body", async () => {
+  const { api, call } = setup();
+  await call("jobs", { name: "wait", opts: { jobId: "w" } });
+  const head = async (path: string) => {
+    const init = { method: "HEAD", headers: { authorization: `Bearer ${TOKEN}` } };
+    const { status, headers, body } = await api.fetch(new Request(`http://localhost${path}`, init));
+    return [status, headers.get("content-type"), body];
+  };
+  expect(await Promise.all(["/openapi.json", "/queues/q/jobs/w/events", "/queues/q/jobs"].map(head))).toEqual([
+    [200, "application/json", null],
+    [200, "text/event-stream; charset=utf-8", null],
+    [405, "application/problem+json", null],
+  ]);
+});
+
+it("logs a CORS preflight that no middleware has answered", async () => {
+  const { api, logger } = setup();
+  const headers = { origin: "http://localhost:1", "access-control-request-method": "GET" };
+  const response = await api.fetch(new Request("http://localhost/queues/q/jobs/a", { method: "OPTIONS", headers }));
+  expect([response.status, logger.warn.mock.calls]).toEqual([
+    401,
+    [[expect.stringContaining("CORS middleware"), { origin: '"http://localhost:1"' }]],
+  ]);
+});
+
+it("parses only a few large bodies at a time, and accepts them all", async () => {
+  let [parsed, most] = [0, 0];
+  const { api, ran, world } = setup({
+    async authorize() {
+      most = Math.max(most, ++parsed);
+      await new Promise(setImmediate);
+      return parsed-- > 0;
+    },
+  });
+  const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" };
+  const init = { method: "POST", headers, body: JSON.stringify(echo(1)).padEnd(1_000_000) };
+  const adds = Array.from({ length: 9 }, () => api.fetch(new Request("http://localhost/queues/q/jobs", init)));
+  const statuses = (await Promise.all(adds)).map(({ status }) => status);
+  await world.drain();
+  expect([new Set(statuses), most, ran.length]).toEqual([new Set([200]), 4, 9]);
+});
+
 describe("a retry with an Idempotency-Key", () => {
   it("runs a job once, even if the first reply was lost and the job has completed", async () => {
     const { world, call, ran } = setup();
@@ -177,13 +219,17 @@ describe("tenants", () => {
       [{ status: 403 }, { status: 500, mayHaveStored: false }, { status: 200 }],
       [1],
     ]);
-    expect(authorize).toHaveBeenCalledWith(expect.any(Request), {
-      action: "add",
-      queue: "q",
-      lane: "a b",
-      names: ["echo"],
-      body: { jobs: [echo(1)] },
-    });
+    expect(authorize).toHaveBeenCalledWith(
+      expect.any(Request),
+      {
+        action: "add",
+        queue: "q",
+        lane: "a b",
+        names: ["echo"],
+        body: { jobs: [echo(1)] },
+      },
+      expect.any(Request),
+    );
     expect([replies[1]?.text.includes("secret"), logger.warn.mock.calls.length]).toEqual([false, 1]);
   });
 

@@ -1,11 +1,14 @@
 /** Closing at a signal; processes that get real ones are in test/integration/worker/. */
 
+import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { createServer, get, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
+import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { closeOnSignal } from "../../../../src/runtime/platform/close-on-signal.ts";
 import { endAtShutdown } from "../../../../src/runtime/platform/open-streams.ts";
+import { root } from "../../../tidy/repository.ts";
 
 const SIGNAL = "SIGUSR2";
 
@@ -41,6 +44,25 @@ describe("closeOnSignal", () => {
     expect(process.listenerCount(SIGNAL)).toBe(1);
     vi.advanceTimersByTime(1000);
     expect(process.listenerCount(SIGNAL)).toBe(0);
+  });
+
+  it("lets Next.js exit only after every call has closed its workers", async () => {
+    // A process of its own, because this one must keep its title and its event streams.
+    const program = `
+      import { closeOnSignal } from "./dist/index.js";
+      process.title = "next-server (v16.5.3)";
+      process.on("SIGTERM", (signal) => process.stdout.write(signal, () => process.exit(0)));
+      const turn = () => new Promise(setImmediate);
+      closeOnSignal({ close: async () => console.log("never") })();
+      closeOnSignal({ close: () => turn().then(turn).then(() => console.log("slow")) });
+      closeOnSignal({ close: () => turn().then(() => console.log("quick")) });
+      setInterval(() => {}, 1000);
+      process.kill(process.pid, "SIGTERM");
+    `;
+    const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program], {
+      cwd: root,
+    });
+    expect(stdout).toBe("quick\nslow\nSIGTERM");
   });
 
   it("logs a part that fails to close, and one that is overdue", async () => {
