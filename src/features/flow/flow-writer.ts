@@ -1,8 +1,17 @@
 /**
  * Stores a flow, parents first, so that an interruption never leaves orphans.
  *
- * A parent records all its children before any is stored. For an existing parent only pending children are sent, so
- * adding a flow again resumes it or reports a duplicate. A one-level flow in one queue is stored atomically.
+ * A parent with children in its own queue is stored atomically. Any other flow takes several calls, because its queues
+ * may be on different cluster nodes. Each parent records all its children before any is stored, so it cannot start
+ * early (rule F2 in docs/reference/flow-rules.md).
+ *
+ * Most of this file is about writing a flow again: after a lost reply, or when a failed add is repeated (F3). The
+ * difficulty is that a completed job is deleted. A child without a job hash may never have been stored, or may have
+ * finished, and storing a finished one would run it twice. Only its parent can tell which, so a child is sent only
+ * while a parent still waits for it.
+ *
+ * A generated ID that already exists is ambiguous too. It is either this flow's own job from an earlier try, or a
+ * collision with an unrelated job, in which case the new job moves to another ID (flow-ids.ts).
  */
 
 import { isOutage, isUncertain, partlySent } from "../../core/engine/connection-errors.ts";
@@ -120,10 +129,11 @@ export class FlowWriter {
   /** Jobs stored by an earlier try. Resending one could rerun it if it has just finished. */
   readonly #stored = new Set<FlowItem>();
   #carrier: TraceCarrier | undefined;
-  /** A reply was lost, so existing jobs may be our own. */
+  /** An earlier try may have stored part of the flow, so an existing job may be its own and not a conflict. */
   #mayBeStored: boolean;
-  /** A flow of several calls has passed its checks. */
-  #hasBegun = false;
+  /** A flow of several calls has passed its checks, so a failure may leave part of it stored. */
+  #hasBegunWriting = false;
+  /** A call was sent and got no reply, so even a flow of one call may be stored. */
   #hasLostReply = false;
 
   constructor(options: FlowWriterOptions) {
@@ -143,10 +153,12 @@ export class FlowWriter {
     this.#carrier = span?.carrier;
     try {
       await this.#writeAll(plan);
-      await this.#confirmFound(plan);
+      await this.#confirmSkippedJobs(plan);
     } catch (error) {
       unlessThrown(() => span?.end({ jobs: [], error }));
-      throw this.#hasBegun || this.#hasLostReply || this.#outcomes.size > 0 ? partlySent(error) : error;
+      // If the last call was never sent, its error says that nothing was stored. After earlier calls that is false, and
+      // a caller that believed it would add a second flow instead of resuming this one (F3).
+      throw this.#hasBegunWriting || this.#hasLostReply || this.#outcomes.size > 0 ? partlySent(error) : error;
     }
     const jobs = plan.items.map((item) => this.#addedOf(item));
     unlessThrown(() => span?.end({ jobs, error: undefined }));
@@ -156,11 +168,11 @@ export class FlowWriter {
 
   /** Whether {@link FlowWriter.write} failed at a backlog cap before any part of the flow could be stored. */
   isRejectedWhole(error: unknown): boolean {
-    return isEchoMQError(error, "backlog_full") && !this.#hasBegun && !this.#mayBeStored;
+    return isEchoMQError(error, "backlog_full") && !this.#hasBegunWriting && !this.#mayBeStored;
   }
 
   /** A repeated flow skips the jobs that it finds stored, so no add has confirmed their durability. */
-  async #confirmFound({ items }: FlowPlan): Promise<void> {
+  async #confirmSkippedJobs({ items }: FlowPlan): Promise<void> {
     if (!this.#mayBeStored && items.every((item) => this.#outcomes.get(item) === ADDED)) return;
     for (const queue of new Set(items.map((item) => item.queue))) {
       await this.#options.engine.confirmDurable?.(new QueueKeys(queue).pending);
@@ -179,7 +191,7 @@ export class FlowWriter {
       if (isDone) return;
     }
     if (this.#options.isRootStored === true) this.#markStored(plan.root);
-    this.#hasBegun = plan.items.length > 1;
+    this.#hasBegunWriting = plan.items.length > 1;
     for (const item of plan.items) if (item.parents.length === 0) this.#wanted.set(item, []);
     await this.#writeLevels(plan.items);
   }
@@ -195,26 +207,31 @@ export class FlowWriter {
 
   /** Throws if the flow must not be stored. Returns true after finishing a resumed flow whose roots are gone. */
   async #checkBeforeLevels(plan: FlowPlan, suspects = plan.items): Promise<boolean> {
-    const orphan = await this.#findOrphan(suspects);
-    if (orphan === undefined) {
+    const existing = await this.#findChildWithoutRoot(suspects);
+    if (existing === undefined) {
       await this.#rejectIfFull(plan);
       return false;
     }
-    const isOwn = this.#options.isResumed === true && (await this.#isStoredEarlier(orphan));
-    if (!isOwn) return await this.#rejectUnlessGone(plan, orphan, suspects);
+    // A failed add stored the root and this child, and the root has since been removed. The child is no conflict, and it
+    // may still be waiting for children of its own. No root is marked as wanted, so only those are stored.
+    const isOwn = this.#options.isResumed === true && (await this.#isStoredEarlier(existing));
+    if (!isOwn) return await this.#rejectIfChildStillExists(plan, existing, suspects);
     await this.#writeLevels(plan.items);
     return true;
   }
 
-  /** Rejects a flow whose child exists. One that has gone since may have been its own, so the check starts again. */
-  async #rejectUnlessGone(plan: FlowPlan, child: FlowItem, suspects = plan.items): Promise<boolean> {
+  /**
+   * Rejects a flow whose child's ID is in use (F1). In a repeated add, the flow's own child can finish between two
+   * reads, and then looks like a stranger's. So if it is gone now, the check starts again without it.
+   */
+  async #rejectIfChildStillExists(plan: FlowPlan, child: FlowItem, suspects = plan.items): Promise<boolean> {
     if (!this.#mayBeStored || (await this.#exists(child))) throw childExists(this.#options.ids.jobId(child), child.at);
     const others = suspects.filter((item) => item !== child);
     return await this.#checkBeforeLevels(plan, others);
   }
 
-  /** Finds a job with an explicit ID that exists although no root does. */
-  async #findOrphan(items: readonly FlowItem[]): Promise<FlowItem | undefined> {
+  /** Finds a child with an explicit ID that exists although no root does. With a root, the add is a repeat. */
+  async #findChildWithoutRoot(items: readonly FlowItem[]): Promise<FlowItem | undefined> {
     const named = items.filter(({ draft, parents }) => draft.plan.id !== undefined && parents.length > 0);
     if (named.length === 0) return undefined;
     for (const root of items.filter(({ parents }) => parents.length === 0)) {
@@ -264,9 +281,11 @@ export class FlowWriter {
       if (id === undefined) rethrowForQueue(root.queue, error);
       const child = root.children.find((one) => this.#options.ids.jobId(one) === id);
       if (child === undefined) throw childExists(id, "");
-      // After a lost reply, the flow may have run already and left this child behind.
+      // After a lost reply, the first try may have stored the flow, whose parent has since finished and been deleted. If
+      // this retained child links to that parent, the add has succeeded. Otherwise an explicit ID is a conflict, and a
+      // generated one is a collision, which the level-by-level path resolves.
       isNew = await this.#isStoredEarlier(child);
-      if (!isNew && !hasGeneratedId(child)) return await this.#rejectUnlessGone(plan, child);
+      if (!isNew && !hasGeneratedId(child)) return await this.#rejectIfChildStillExists(plan, child);
     }
     if (isNew) for (const item of [root, ...root.children]) this.#outcomes.set(item, ADDED);
     return isNew;
@@ -284,32 +303,35 @@ export class FlowWriter {
   async #writeItem(item: FlowItem): Promise<void> {
     const links = this.#wanted.get(item);
     if (links === undefined) {
-      // It finished after an earlier try, or its parents were removed and it may still lack children.
+      // No parent waits for this job, so it must not be stored. Either it has finished after an earlier try, or its
+      // parents were removed. In that case it may still be waiting for children that the earlier try did not store.
       if (this.#mayBeStored) await this.#resume(item);
-      else this.#outcomes.set(item, await this.#found(item));
+      else this.#outcomes.set(item, await this.#outcomeOfExisting(item));
     } else if (this.#stored.has(item)) await this.#resume(item);
-    else if (item.children.length > 0) await this.#hold(item, links);
+    else if (item.children.length > 0) await this.#writeParent(item, links);
     else if (this.#linksOf(item, links).length > 0) await this.#writeChild(item, links);
-    else await this.#admit(item);
+    else await this.#writeLoneJob(item);
   }
 
   /** Stores a parent and determines its pending children. */
-  async #hold(item: FlowItem, links: readonly FlowLink[]): Promise<void> {
+  async #writeParent(item: FlowItem, links: readonly FlowLink[]): Promise<void> {
     const { flows } = this.#options;
     const known = item.children.map((child) => this.#knownOf(child, item));
     const parents = this.#linksOf(item, links);
     const first = known.slice(0, Math.max(1, LINKS_PER_CALL - parents.length));
-    // Safe to retry: the parent cannot run before its children are stored.
+    // Unlike a child, a parent can be resent without a check: it cannot finish before its children are stored.
     const heldLinks = { children: first, parents };
     const isNew = await this.#withRetries(() =>
       flows.hold(item.queue, this.#rowOf(item), heldLinks, this.#knownAs(item)),
     );
-    if (isNew === "taken" || (!isNew && parents.length === 0 && (await this.#isTaken(item)))) {
-      await this.#move(item, links);
+    // The server recognises a collision by the job's parent link. A root has none, so the client compares the jobs.
+    if (isNew === "taken" || (!isNew && parents.length === 0 && (await this.#hasCollided(item)))) {
+      await this.#moveToNewId(item, links);
       return;
     }
     if (!isNew) {
-      // An earlier try stored it just now, with other IDs for its children. The handler's retry reads those.
+      // The handler found this job missing, and generated new IDs for its children. Then a delayed write of an earlier
+      // try stored it, with other IDs. Going on would add every child twice, so the handler retries and reads those IDs.
       if (this.#options.anchor !== undefined && hasGeneratedId(item) && item.children.some(hasGeneratedId)) {
         throw new EchoMQError("server_busy", `An earlier try is still storing the child ${item.at}`);
       }
@@ -319,24 +341,25 @@ export class FlowWriter {
     this.#outcomes.set(item, ADDED);
     const wanted = new Set(first.map(({ id }) => id));
     for (let at = first.length; at < known.length; at += CHILDREN_PER_EXPECT) {
-      for (const id of await this.#expected(item, known.slice(at, at + CHILDREN_PER_EXPECT))) wanted.add(id);
+      for (const id of await this.#registerChildren(item, known.slice(at, at + CHILDREN_PER_EXPECT))) wanted.add(id);
     }
     this.#want(item, wanted);
   }
 
-  /** Whether the existing job with an item's generated ID is an unrelated one. */
-  async #isTaken(item: FlowItem): Promise<boolean> {
+  /** Whether the existing job with an item's generated ID is an unrelated one. On a first try, it must be. */
+  async #hasCollided(item: FlowItem): Promise<boolean> {
     if (!hasGeneratedId(item)) return false;
     if (!this.#mayBeStored) return true;
     return await this.#withRetries(() => isOtherJob(this.#options.engine, item.queue, this.#rowOf(item)));
   }
 
   /** Stores a job under a new ID, after recording that ID in its parents. */
-  async #move(item: FlowItem, links: readonly FlowLink[]): Promise<void> {
+  async #moveToNewId(item: FlowItem, links: readonly FlowLink[]): Promise<void> {
     const { ids, anchor } = this.#options;
     await ids.move(item);
     const substituteId = ids.jobId(item);
-    for (const { parent } of links) await this.#expected(parent, [{ ...this.#knownOf(item, parent), substituteId }]);
+    for (const { parent } of links)
+      await this.#registerChildren(parent, [{ ...this.#knownOf(item, parent), substituteId }]);
     if (item.parents.length === 0) await anchor?.onSubstitute(substituteId);
     await this.#writeItem(item);
   }
@@ -347,12 +370,12 @@ export class FlowWriter {
 
   /** Continues with the children of a previously stored parent. */
   async #resume(item: FlowItem): Promise<void> {
-    this.#outcomes.set(item, await this.#found(item));
+    this.#outcomes.set(item, await this.#outcomeOfExisting(item));
     if (item.children.length === 0) return;
     const known = item.children.map((child) => this.#knownOf(child, item));
     const wanted = new Set<string>();
     for (let at = 0; at < known.length; at += CHILDREN_PER_EXPECT) {
-      for (const id of await this.#awaited(item, known.slice(at, at + CHILDREN_PER_EXPECT))) wanted.add(id);
+      for (const id of await this.#childrenToWrite(item, known.slice(at, at + CHILDREN_PER_EXPECT))) wanted.add(id);
     }
     this.#want(item, wanted);
   }
@@ -366,18 +389,25 @@ export class FlowWriter {
     }
   }
 
-  /** Prevents resending a job, unless another producer may have stored its ID without the parent links. */
+  /**
+   * Prevents resending a job that exists, which could finish just before the call arrives and then run again. A job
+   * with an explicit ID is resent anyway: another producer may have stored it, and then it lacks the link to its
+   * parent.
+   */
   #markStored(item: FlowItem): void {
     if (item.draft.plan.id === undefined) this.#stored.add(item);
   }
 
   /**
-   * Finds an existing parent's pending children, and children whose own descendants may be missing. Order matters: a
-   * child was never stored only if it had no hash before the signal list was delivered and is still pending afterwards.
+   * Finds an existing parent's pending children, and children whose own descendants may be missing.
+   *
+   * A child in another queue can be finished and deleted while its outcome is still in that queue's signal list, so its
+   * parent still waits for it. Hence the order: read the child's state, deliver the signal list, and ask the parent
+   * again. Only a child that had no hash before and is still pending afterwards was never stored (F3).
    */
-  async #awaited(item: FlowItem, children: readonly KnownChild[]): Promise<readonly string[]> {
+  async #childrenToWrite(item: FlowItem, children: readonly KnownChild[]): Promise<readonly string[]> {
     const { engine, jobs, ids } = this.#options;
-    const open = new Set(await this.#expected(item, children));
+    const open = new Set(await this.#registerChildren(item, children));
     const requested = new Set(children.map(({ id }) => id));
     const items = item.children.filter((child) => {
       const id = ids.knownId(child);
@@ -397,11 +427,14 @@ export class FlowWriter {
       if (open.has(id) || state === "awaiting_children") wanted.push(id);
     }
     const lacking = children.filter(({ id }) => open.has(id) && absent.has(id));
-    return lacking.length === 0 ? wanted : [...wanted, ...(await this.#expected(item, lacking))];
+    return lacking.length === 0 ? wanted : [...wanted, ...(await this.#registerChildren(item, lacking))];
   }
 
-  /** The children that a parent still awaits. One that died during an interrupted add needs them for a retry. */
-  async #expected(item: FlowItem, children: readonly KnownChild[]): Promise<readonly string[]> {
+  /**
+   * Records children in a parent, and returns those that it still waits for. A parent can die of one child's failure
+   * during an interrupted add. Its other children are stored anyway, or a retry of the parent would wait forever.
+   */
+  async #registerChildren(item: FlowItem, children: readonly KnownChild[]): Promise<readonly string[]> {
     const { flows, ids } = this.#options;
     const reply = await this.#withRetries(() => flows.expect(item.queue, ids.jobId(item), children));
     if (typeof reply !== "string") return reply;
@@ -420,12 +453,14 @@ export class FlowWriter {
   async #writeChild(item: FlowItem, links: readonly FlowLink[]): Promise<void> {
     const { flows } = this.#options;
     const parents = this.#linksOf(item, links);
+    // A child with a `jobId` or deduplication ID can join an existing job. If the reply is lost and that job finishes,
+    // only a receipt still says which job it was.
     const retryMs = canJoin(item.draft.plan.shape) ? this.#retryMs() : 0;
     const options = { knownAs: this.#knownAs(item), receiptMs: retryMs === 0 ? 0 : receiptLifetimeMs(retryMs) };
     const reply = await this.#withRetries(
       () => flows.childWithReceipt(item.queue, this.#rowOf(item), parents, options),
       // After a lost reply it may have finished already, and storing it would rerun it.
-      async () => await this.#isNeeded(item, links),
+      async () => await this.#mustResend(item, links),
     ).catch(async (error: unknown) => {
       if (!isEchoMQError(error, "state") || !error.message.includes("its own parent")) throw error;
       return await this.#failCycle(item, links);
@@ -434,22 +469,24 @@ export class FlowWriter {
     const outcome =
       reply ?? (retryMs === 0 ? undefined : await this.#withRetries(() => readReceipt(this.#options.engine, place)));
     if (outcome === "taken") {
-      await this.#move(item, links);
+      await this.#moveToNewId(item, links);
       return;
     }
     if (outcome === undefined) {
       this.#outcomes.set(item, ADDED);
       return;
     }
-    this.#outcomes.set(item, outcome.outcome === "added" ? ADDED : await this.#found(item, outcome));
+    this.#outcomes.set(item, outcome.outcome === "added" ? ADDED : await this.#outcomeOfExisting(item, outcome));
     if (outcome.id === undefined) return;
     // Record the substitute job, so that tree readers can find it.
     const substituteId = outcome.id;
-    for (const { parent } of links) await this.#expected(parent, [{ ...this.#knownOf(item, parent), substituteId }]);
+    for (const { parent } of links)
+      await this.#registerChildren(parent, [{ ...this.#knownOf(item, parent), substituteId }]);
     const { anchor, engine } = this.#options;
     if (anchor === undefined) return;
     if (item.parents.length === 0) await anchor.onSubstitute(substituteId);
-    // Checked after linking, so that of two jobs that adopt each other at once, at least one notices.
+    // The substitute may itself be waiting for the running job, which would deadlock (F1). This is checked after linking:
+    // if two jobs adopt each other at the same moment, a check before it would let both pass.
     const running = { id: anchor.id, queueName: anchor.queue };
     if (await waitsFor(engine, { id: substituteId, queueName: item.queue }, running))
       await this.#failCycle(item, links);
@@ -469,7 +506,7 @@ export class FlowWriter {
    * Whether to resend a job after a lost reply: it has no hash, and a parent still lists it as pending after signal
    * delivery. If the parent is gone too, the job is assumed to have finished.
    */
-  async #isNeeded(item: FlowItem, links: readonly FlowLink[]): Promise<boolean> {
+  async #mustResend(item: FlowItem, links: readonly FlowLink[]): Promise<boolean> {
     const { engine, jobs, ids } = this.#options;
     if (links.length === 0) return true;
     const id = ids.jobId(item);
@@ -487,23 +524,24 @@ export class FlowWriter {
   }
 
   /** Enqueues a job without parents or children. */
-  async #admit(item: FlowItem): Promise<void> {
+  async #writeLoneJob(item: FlowItem): Promise<void> {
     const { engine, jobs, ids } = this.#options;
     const draft = withReceipt(item.draft, ids.jobId(item), this.#retryMs(), engine.ports);
     const [outcome] = await this.#withRetries(() => jobs.admitBytes(item.queue, [this.#rowOf(item, draft)]));
-    if (outcome?.outcome === "duplicate" && outcome.id === undefined && (await this.#isTaken(item))) {
-      await this.#move(item, []);
+    if (outcome?.outcome === "duplicate" && outcome.id === undefined && (await this.#hasCollided(item))) {
+      await this.#moveToNewId(item, []);
       return;
     }
     const isNew = outcome === undefined || outcome.outcome === "added";
-    this.#outcomes.set(item, isNew ? ADDED : await this.#found(item, outcome));
+    this.#outcomes.set(item, isNew ? ADDED : await this.#outcomeOfExisting(item, outcome));
   }
 
   /** The outcome for a job that matched an existing one. */
-  async #found(item: FlowItem, met?: AdmitOutcome | ChildOutcome): Promise<WriteOutcome> {
+  async #outcomeOfExisting(item: FlowItem, met?: AdmitOutcome | ChildOutcome): Promise<WriteOutcome> {
     const own = this.#options.ids.jobId(item);
     const id = met?.id ?? own;
-    // A collision has been ruled out, so an earlier try stored the job under this generated ID.
+    // A collision has been ruled out, so an earlier try stored the job under this generated ID. The caller has never
+    // seen that try succeed, so the job counts as added and not as a duplicate.
     if (this.#mayBeStored && item.draft.plan.id === undefined && id === own) return ADDED;
     const state = met?.state ?? (await this.#stateOf(item.queue, id));
     return { outcome: met?.outcome ?? "duplicate", existing: { id, state } };

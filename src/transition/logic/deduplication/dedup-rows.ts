@@ -1,8 +1,15 @@
 /**
  * Handles `ADMIT` rows with a deduplication ID or an alias.
  *
- * Both are names: `de:<name>` keys that hold a job ID. A name counts only while its job is alive, so a leftover key
- * blocks nothing. Each name is read once per call and cached in a slot, so rows see each other and share one write.
+ * Both are names: `de:<name>` keys that hold the ID of a job, the name's holder. A name counts only while its holder is
+ * alive, so a leftover key blocks nothing. docs/protocol/jobs.md has the table of modes that this file implements.
+ *
+ * A call has three passes, because an error does not roll back earlier writes: {@link judgeNamed} decides each row,
+ * {@link placeNamed} checks where the jobs go, and {@link writeNamed} writes them. Until then, each name's state is
+ * cached in a slot, so that the second row of a bulk add sees what the first has decided.
+ *
+ * A row has one of four fates. It becomes a new job, is dropped, replaces the waiting holder, or becomes the holder's
+ * follower: a job that stays scheduled until the holder has finished.
  *
  * A replaced job keeps its ID and lane position. Waiting callers still get a result, and repeated replacements cannot
  * starve it. The replacing row's own ID is never stored, so a resend is recognised by its receipt: an expiring name for
@@ -60,7 +67,7 @@ import { erase } from "../remove/erase.ts";
 import { isUnclean } from "../steps/clean-up.ts";
 import { predecessorOf } from "./successor.ts";
 
-/** Fields of a owner's row, in the order in which {@link readRow} reads them. */
+/** Fields of a holder's job hash, in the order in which {@link readRow} reads them. */
 const STATE = 0;
 const LANE = 1;
 const DEDUP = 2;
@@ -109,15 +116,18 @@ function plannedState(s: Server, entry: Entry, args: Bytes[]): Bytes {
   return entry.follows !== "" || dueOf(s, entry.run, args, entry.at) >= 0 ? "scheduled" : "pending";
 }
 
-/** The state of a slot's owner, `false` when there is none. */
-function ownerState(s: Server, slot: Slot, args: Bytes[]): Bytes | false {
+/** The state of a slot's holder, `false` when there is none. */
+function holderState(s: Server, slot: Slot, args: Bytes[]): Bytes | false {
   const entry = slot.entry;
   return entry === false ? slot.fields[STATE] : plannedState(s, entry, args);
 }
 
 /**
- * Whether a slot's owner counts as running. A job that is delayed, or waits for its first permit, also blocks its
- * ordered lane, but has done no work.
+ * Whether a name's holder counts as running, and so must not be replaced.
+ *
+ * That includes a suspended workflow, which would otherwise replay its stored steps with other data, and a job that
+ * blocks its ordered lane between attempts. A job that is delayed, or waits for its first permit, can block its lane
+ * too. It has done no work, so newer data may still replace it.
  */
 function hasBegun(s: Server, base: Bytes, slot: Slot, state: Bytes | false): boolean {
   if (state === "active") return true;
@@ -127,34 +137,39 @@ function hasBegun(s: Server, base: Bytes, slot: Slot, state: Bytes | false): boo
   return !waitsForFirstPermit(s, base, slot.id);
 }
 
-/** Chooses a row's action from its mode and the owner's `state`. */
+/** Chooses a row's action from its mode and the holder's `state`. */
 function decide(s: Server, base: Bytes, slot: Slot, mode: Bytes, state: Bytes | false): number {
+  // A throttle lasts until its key expires, even if the job is long gone.
   if (mode === "throttle" || mode === "slide") return slot.id === "" ? FRESH : SUPPRESS;
   if (state === false || state === "dead" || state === "completed") return FRESH;
   const replaces = mode === "replace" || mode === "debounce" || mode === "latest";
   const begun = hasBegun(s, base, slot, state);
-  // A successor runs last, so it takes the newest data, also while the owner waits to run again.
-  const updatesSuccessor = mode === "replace" ? !begun : replaces || mode === "follow";
-  if (updatesSuccessor && hasSuccessor(s, base, slot)) return FOLLOW;
+  // Suppose that the holder has data A, its follower has B, and the holder is waiting for a retry when C arrives. If C
+  // replaced the holder, the older B would run last. So once there is a follower, it takes the newest data.
+  const updatesFollower = mode === "replace" ? !begun : replaces || mode === "follow";
+  if (updatesFollower && hasFollower(s, base, slot)) return FOLLOW;
   if (begun) {
     if (mode === "debounce" || mode === "short") return FRESH;
     return mode === "follow" || mode === "latest" ? FOLLOW : SUPPRESS;
   }
   if (state === "pending" || state === "scheduled") return replaces ? REPLACE : SUPPRESS;
+  // A parent is never replaced, because its children were added for its old data.
   return state === "awaiting_children" ? SUPPRESS : FRESH;
 }
 
 /**
- * Returns the running job that a new burst must wait for, or an empty string. Otherwise that job's retry could apply
- * older data last. An ordered lane that has both jobs already keeps them in order.
+ * Returns the running job that a new burst of debounced adds must wait for, or an empty string.
+ *
+ * If the new job ran at once and the running one then failed, its retry would apply the older data last. An ordered
+ * lane that has both jobs already keeps them in order.
  */
 function predecessorOfBurst(s: Server, base: Bytes, slot: Slot, lane: Bytes | false): Bytes {
   if (slot.entry !== false || !hasBegun(s, base, slot, slot.fields[STATE])) return "";
   return lane === slot.fields[LANE] && isOrdered(s, base, lane) ? "" : slot.id;
 }
 
-/** Finds the owner's successor, ignoring one that was deleted or manually promoted. */
-function seekNext(s: Server, base: Bytes, slot: Slot): void {
+/** Finds the holder's follower, ignoring one that was deleted or manually promoted. */
+function findFollower(s: Server, base: Bytes, slot: Slot): void {
   const next = slot.fields[NEXT];
   if (slot.sought) return;
   slot.sought = true;
@@ -166,8 +181,8 @@ function seekNext(s: Server, base: Bytes, slot: Slot): void {
   slot.nextFields = fields;
 }
 
-function hasSuccessor(s: Server, base: Bytes, slot: Slot): boolean {
-  seekNext(s, base, slot);
+function hasFollower(s: Server, base: Bytes, slot: Slot): boolean {
+  findFollower(s, base, slot);
   return slot.follower !== false || slot.nextId !== "";
 }
 
@@ -198,7 +213,9 @@ function giveUpAlias(s: Server, base: Bytes, named: Named, entry: Entry): void {
   known.entry = false;
 }
 
-/** Assigns an alias, deferred while the entry's predecessor owns it. */
+/**
+ * Assigns an alias. If a follower has the same `jobId` as its predecessor, it gets the alias when that one finishes.
+ */
 function takeAlias(entry: Entry, alias: Bytes, slot: Slot): void {
   entry.alias = alias;
   if (slot.id !== "" && slot.id !== entry.id) return;
@@ -214,7 +231,9 @@ function aliasOf(run: Run, args: Bytes[], at: number): Bytes {
   return offset > 0 ? args[at + offset] : "";
 }
 
-/** Keeps the original latest due time across repeated replacements. */
+/**
+ * Sets the latest due time for `maxWait`, once. If each replacement moved it, steady adds would delay the job forever.
+ */
 function boundDue(s: Server, entry: Entry, args: Bytes[]): void {
   const offset = entry.run.maxWait;
   if (offset > 0 && entry.latest < 0) entry.latest = dueIn(s, s.num(args[entry.at + offset]));
@@ -257,7 +276,7 @@ function addEntry(
 }
 
 /** Replaces a waiting job's values with a row's. */
-function rework(
+function replaceValues(
   s: Server,
   admission: Admission,
   named: Named,
@@ -290,7 +309,10 @@ function modeOf(run: Run, args: Bytes[], at: number): Bytes {
   return offset > 0 ? args[at + offset] : "keep";
 }
 
-/** Enqueues a row as a new job. A successor gets the name when its predecessor ends, but a new burst at once. */
+/**
+ * Enqueues a row as a new job. A follower gets the name only when its predecessor ends. The job of a new debounce burst
+ * gets it at once, so that the burst's further adds replace that job and restart its delay.
+ */
 function admitNew(
   s: Server,
   admission: Admission,
@@ -325,7 +347,7 @@ function admitNew(
   admission.admitted[id] = plannedState(s, entry, args);
 }
 
-/** Adds a successor to the active owner, or updates the existing successor. Returns its ID. */
+/** Adds a follower to the active holder, or updates the existing follower. Returns its ID. */
 function follow(
   s: Server,
   admission: Admission,
@@ -348,12 +370,12 @@ function follow(
     admitNew(s, admission, named, run, args, at, slot, slot.id);
     return args[at];
   }
-  rework(s, admission, named, follower, run, args, at);
+  replaceValues(s, admission, named, follower, run, args, at);
   except(admission, position, [3, follower.id]);
   return follower.id;
 }
 
-/** Replaces the deduplication owner's values with a row's. */
+/** Replaces the deduplication holder's values with a row's. */
 function replace(
   s: Server,
   admission: Admission,
@@ -366,6 +388,7 @@ function replace(
 ): void {
   let entry = slot.entry;
   if (entry === false) {
+    // The holder can itself be a follower, as the job of a new burst is. It must go on waiting with its new data.
     const follows = slot.fields[STATE] === "scheduled" ? predecessorOf(s, admission.base, slot.id) : "";
     entry = addEntry(s, admission, named, run, at, slot.id, slot.fields, follows);
     const dedup = slot.fields[DEDUP];
@@ -374,14 +397,14 @@ function replace(
     if (alias !== false) entry.alias = alias;
     slot.entry = entry;
   }
-  rework(s, admission, named, entry, run, args, at);
+  replaceValues(s, admission, named, entry, run, args, at);
   if (modeOf(run, args, at) === "debounce") slot.ms = msOf(run, args, at);
   except(admission, position, [3, entry.id]);
 }
 
 /** Whether the alias belongs to the job that this row replaces, and so is no conflict. */
-function isChanged(slot: Slot | false, what: number, id: Bytes): boolean {
-  if (slot === false || what < REPLACE) return false;
+function isUpdatedByRow(slot: Slot | false, action: number, id: Bytes): boolean {
+  if (slot === false || action < REPLACE) return false;
   const follower = slot.follower === false ? slot.nextId : slot.follower.id;
   return id === slot.id || id === follower;
 }
@@ -395,27 +418,28 @@ function passAlias(
   args: Bytes[],
   at: number,
   slot: Slot | false,
-  what: number,
+  action: number,
   position: number,
 ): boolean {
   const own = slotOf(s, admission.base, named, aliasOf(run, args, at));
-  const state = ownerState(s, own, args);
-  const isOver = own.entry === false && (state === "dead" || state === "completed");
-  const gives = isOver && run.reusesAlias;
-  if (state !== false && !gives) {
-    if (isChanged(slot, what, own.id)) return true;
+  const state = holderState(s, own, args);
+  const isFinished = own.entry === false && (state === "dead" || state === "completed");
+  const takesFromFinished = isFinished && run.reusesAlias;
+  if (state !== false && !takesFromFinished) {
+    if (isUpdatedByRow(slot, action, own.id)) return true;
     except(admission, position, [1, own.id, state]);
     return false;
   }
-  if (what === SUPPRESS) return true;
-  if (what === FRESH && admission.backlog !== false && !passCaps(s, admission, run, args, at, position)) return false;
-  if (gives) {
+  // A row that will be dropped or rejected must not delete the finished job that has its alias.
+  if (action === SUPPRESS) return true;
+  if (action === FRESH && admission.backlog !== false && !passCaps(s, admission, run, args, at, position)) return false;
+  if (takesFromFinished) {
     // A job whose clean-up has failed gives up only its alias, because its journal is needed to repeat that.
     if (state !== "dead" || !isUnclean(s, jobKey(admission.base, own.id)))
       named.finished[named.finished.length] = { id: own.id, group: own.fields[LANE], dedup: own.fields[DEDUP] };
     readStoredPlace(s, admission.base, own.fields);
     readNames(s, admission.base, own.id, own.fields[DEDUP], true);
-    if (what === FRESH) except(admission, position, [4, own.id, state]);
+    if (action === FRESH) except(admission, position, [4, own.id, state]);
   }
   own.id = "";
   own.fields = [false];
@@ -435,22 +459,22 @@ function judgeRow(
   const dedupAt = run.dedup;
   const slot = dedupAt > 0 ? slotOf(s, admission.base, named, args[at + dedupAt]) : false;
   const mode = modeOf(run, args, at);
-  const what = slot === false ? FRESH : decide(s, admission.base, slot, mode, ownerState(s, slot, args));
+  const action = slot === false ? FRESH : decide(s, admission.base, slot, mode, holderState(s, slot, args));
   if (aliasOf(run, args, at) !== "") {
-    if (!passAlias(s, admission, named, run, args, at, slot, what, position)) return "";
-  } else if (what === FRESH && admission.backlog !== false && !passCaps(s, admission, run, args, at, position))
+    if (!passAlias(s, admission, named, run, args, at, slot, action, position)) return "";
+  } else if (action === FRESH && admission.backlog !== false && !passCaps(s, admission, run, args, at, position))
     return "";
-  if (slot === false || what === FRESH) {
+  if (slot === false || action === FRESH) {
     const lane = run.lane > 0 ? args[at + run.lane] : false;
     const follows = slot !== false && mode === "debounce" ? predecessorOfBurst(s, admission.base, slot, lane) : "";
     admitNew(s, admission, named, run, args, at, slot, follows);
     return args[at];
   }
-  if (what === REPLACE) {
+  if (action === REPLACE) {
     replace(s, admission, named, run, args, at, slot, position);
     return slot.id;
   }
-  if (what === FOLLOW) return follow(s, admission, named, run, args, at, slot, position);
+  if (action === FOLLOW) return follow(s, admission, named, run, args, at, slot, position);
   except(admission, position, [2, slot.id]);
   if (mode === "extend" || mode === "slide") slot.ms = msOf(run, args, at);
   return "";
@@ -515,6 +539,7 @@ export function judgeNamed(s: Server, admission: Admission, run: Run, args: Byte
     admission.named = named;
   }
   const receipt = run.receipt > 0 ? slotOf(s, admission.base, named, args[at + run.receipt]) : false;
+  // The client has resent this row after a lost reply. Applying it again could overwrite newer data from another add.
   if (receipt !== false && receipt.id !== "") {
     if (receipt.id !== args[at]) except(admission, pos, [3, receipt.id]);
     return "";
@@ -579,10 +604,10 @@ function leaveOldPlace(s: Server, base: Bytes, entry: Entry, args: Bytes[]): voi
   if (stored[STATE] === "scheduled") releaseLane(s, base, oldLane);
 }
 
-/** Links a predecessor to its new successor, whichever job ends up owning the name. */
+/** Links a predecessor to its new follower, whichever job ends up owning the name. */
 function linkPredecessor(s: Server, base: Bytes, entry: Entry): void {
   const row = jobKey(base, entry.follows);
-  // Successors are looked up only if this field exists, and a throttled job lacks it.
+  // Followers are looked up only if this field exists, and a throttled job lacks it.
   if (!hasField(s, row, "dedup")) writeField(s, row, "dedup", "");
   writeField(s, row, "next", entry.id);
 }
@@ -606,6 +631,8 @@ function resetReplaced(s: Server, base: Bytes, entry: Entry): void {
   ]);
   unlimitTime(s, base, entry.id);
   const attempts = entry.stored[ATTEMPTS];
+  // `attempts` is the fencing token and must not decrease. Counting the earlier runs as interruptions instead gives the
+  // new data all its attempts.
   if (attempts !== false && attempts !== "0") writeField(s, entry.row, "deferred", attempts);
 }
 
