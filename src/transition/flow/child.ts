@@ -13,6 +13,16 @@ import { rejection } from "../logic/flow/flow-steps.ts";
 import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/link.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import {
+  ADMIT_LETTER_ALIAS,
+  ADMIT_LETTER_DEDUP,
+  ADMIT_LETTER_DEDUP_TTL,
+  CHILD_ADDED,
+  CHILD_ALIAS_HELD,
+  CHILD_DEDUPLICATED,
+  CHILD_DUPLICATE,
+  CHILD_TAKEN,
+} from "../spec-names.generated.ts";
 import { beginChange, endChange, hasListeners, noteClaimable } from "../store/change.ts";
 import { isJobId, jobExists, NO_JOB_ID, readField } from "../store/job.ts";
 import { jobKey } from "../store/keys.ts";
@@ -92,10 +102,10 @@ export function addChild(s: Server, base: Bytes, args: Bytes[], isStep: boolean)
   if (!isJobId(id)) return rejection(s, NO_JOB_ID, isStep);
   const known = knownAs(args, JOB_AT + widthOfJob(args[JOB_AT]));
   if (jobExists(s, row)) {
-    if (known !== "" && !isLinked(s, base, id, args, 0, known)) return -1;
-    return awaitSubstitute(s, base, id, args, 0, 0, isStep);
+    if (known !== "" && !isLinked(s, base, id, args, 0, known)) return CHILD_TAKEN;
+    return awaitSubstitute(s, base, id, args, CHILD_DUPLICATE, 0, isStep);
   }
-  const alias = valueOf(args, JOB_AT, "j");
+  const alias = valueOf(args, JOB_AT, ADMIT_LETTER_ALIAS);
   const named = alias === "" ? [] : findOwner(s, base, alias);
   if (named.length > 0)
     return awaitSubstitute(
@@ -103,14 +113,22 @@ export function addChild(s: Server, base: Bytes, args: Bytes[], isStep: boolean)
       base,
       named[OWNER_ID],
       args,
-      [1, named[OWNER_ID], named[OWNER_STATE]],
+      [CHILD_ALIAS_HELD, named[OWNER_ID], named[OWNER_STATE]],
       ALIAS_RECEIPT,
       isStep,
     );
-  const dedup = valueOf(args, JOB_AT, "d");
+  const dedup = valueOf(args, JOB_AT, ADMIT_LETTER_DEDUP);
   const duplicate = dedup === "" ? [] : findOwner(s, base, dedup);
   if (duplicate.length > 0 && duplicate[OWNER_STATE] !== "dead" && duplicate[OWNER_STATE] !== "completed") {
-    return awaitSubstitute(s, base, duplicate[OWNER_ID], args, [2, duplicate[OWNER_ID]], DEDUP_RECEIPT, isStep);
+    return awaitSubstitute(
+      s,
+      base,
+      duplicate[OWNER_ID],
+      args,
+      [CHILD_DEDUPLICATED, duplicate[OWNER_ID]],
+      DEDUP_RECEIPT,
+      isStep,
+    );
   }
   const change = beginChange(s, base);
   readJobPlace(s, base, args, JOB_AT);
@@ -119,9 +137,9 @@ export function addChild(s: Server, base: Bytes, args: Bytes[], isStep: boolean)
   const childId = known === id ? "" : known;
   writeJob(s, change, args, JOB_AT, linkFields(base, args, 0, childId));
   for (let i = 1; i < links.length; i += 1) addParent(s, base, row, args, links[i], childId);
-  writeNames(s, base, id, dedup, valueOf(args, JOB_AT, "t"), alias);
+  writeNames(s, base, id, dedup, valueOf(args, JOB_AT, ADMIT_LETTER_DEDUP_TTL), alias);
   noteClaimable(change);
   endChange(s, change);
 
-  return 1;
+  return CHILD_ADDED;
 }

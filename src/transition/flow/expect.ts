@@ -10,6 +10,7 @@ import { childEntry } from "../logic/flow/flow-job.ts";
 import { CONTINUE, FORGET } from "../logic/flow/parent-links.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { EXPECT_GONE, EXPECT_OVER } from "../spec-names.generated.ts";
 import {
   CHILD_OPEN,
   indexAdded,
@@ -92,11 +93,11 @@ export function expect(s: Server, keys: Bytes[], given: Bytes[]): TransitionRepl
   const base = keys[1];
   const token = args[1];
   const fields = readFields(s, row, ["attempts", "state", "owner"]);
-  if (fields[ATTEMPTS] === false) return -1;
+  if (fields[ATTEMPTS] === false) return EXPECT_GONE;
   if (token !== "" && !isCurrent(fields[ATTEMPTS], token)) return s.error("EMQSTALE expect token mismatch");
   if (token !== "" && fields[STATE] !== "active") return s.error("EMQSTATE job is not active");
   if (token === "" && fields[STATE] !== "awaiting_children") {
-    return fields[STATE] === "dead" || fields[STATE] === "completed" ? 0 : openOnes(s, row, args);
+    return fields[STATE] === "dead" || fields[STATE] === "completed" ? EXPECT_OVER : openOnes(s, row, args);
   }
   const stop = 2 + Math.floor((args.length - 2) / 5) * 5;
   if (stop < args.length && hasOtherOwner(fields[OWNER], args[stop])) return s.error("EMQSTALE expect token mismatch");

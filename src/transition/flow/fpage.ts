@@ -7,6 +7,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFpage } from "../check/flow/fpage.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { FPAGE_NO_INDEX } from "../spec-names.generated.ts";
 import {
   CHILD_DONE,
   CHILD_FAILED,
@@ -27,8 +28,6 @@ import {
   openChildCount,
   readChildEntry,
 } from "../store/flows/children.ts";
-
-const NO_INDEX = -1;
 
 function scoreOfState(word: Bytes): number {
   if (word === "open") return CHILD_OPEN;
@@ -54,11 +53,11 @@ export function fpage(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const rejection = checkFpage(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const row = keys[0];
-  if (!hasChildIndex(s, row)) return NO_INDEX;
+  if (!hasChildIndex(s, row)) return FPAGE_NO_INDEX;
   const state = scoreOfState(args[1]);
   const total = countChildren(s, row);
   const count = countIndexedInState(s, row, state);
-  if (countIndexedChildren(s, row) !== total || count !== countInState(s, row, state, total)) return NO_INDEX;
+  if (countIndexedChildren(s, row) !== total || count !== countInState(s, row, state, total)) return FPAGE_NO_INDEX;
   const offset = s.num(args[2]);
   const size = Math.min(s.num(args[3]), count - offset);
   const page: Bytes[] = [];
@@ -66,7 +65,7 @@ export function fpage(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
 
   for (const child of indexedChildren(s, row, state, offset, size)) {
     const entry = readChildEntry(s, row, child);
-    if (entry === false || stateOfChild(s, row, child, entry) !== state) return NO_INDEX;
+    if (entry === false || stateOfChild(s, row, child, entry) !== state) return FPAGE_NO_INDEX;
     page[page.length] = child;
     page[page.length] = entry;
   }

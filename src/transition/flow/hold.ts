@@ -13,6 +13,7 @@ import { rejection } from "../logic/flow/flow-steps.ts";
 import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/link.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { HOLD_ADDED, HOLD_DUPLICATE, HOLD_TAKEN } from "../spec-names.generated.ts";
 import { typeCheckAwaiting } from "../store/awaiting.ts";
 import { typeCheckDeadlines } from "../store/deadlines.ts";
 import { findAudience } from "../store/events.ts";
@@ -60,9 +61,9 @@ export function addParentJob(s: Server, base: Bytes, args: Bytes[], isStep: bool
   const links = linksOf(args, from);
   const known = knownAs(args, from + 3);
   if (jobExists(s, row)) {
-    if (known !== "" && links.length > 0 && !isLinked(s, base, id, args, links[0], known)) return -1;
+    if (known !== "" && links.length > 0 && !isLinked(s, base, id, args, links[0], known)) return HOLD_TAKEN;
     const full = links.length > 0 ? linkExisting(s, base, id, args, links, known === "" ? id : known) : "";
-    return full === "" ? 0 : rejection(s, full, isStep);
+    return full === "" ? HOLD_DUPLICATE : rejection(s, full, isStep);
   }
   typeCheckAwaiting(s, base);
   typeCheckDeadlines(s, base);
@@ -74,5 +75,5 @@ export function addParentJob(s: Server, base: Bytes, args: Bytes[], isStep: bool
   const children = childrenOf(base, args, from);
   registerChildren(s, row, children);
   indexNewParent(s, row, children);
-  return 1;
+  return HOLD_ADDED;
 }

@@ -9,6 +9,7 @@ import { deadPolicy } from "../logic/finish/retention.ts";
 import { kill } from "../logic/retry/requeue.ts";
 import { resumeNow } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { PARK_OPEN, PARK_PARKED } from "../spec-names.generated.ts";
 import { beginChange, type Change, endChange, noteDue } from "../store/change.ts";
 import { toAwaiting } from "../store/destination.ts";
 import { FAILED_CHILD, FAILED_ERROR, firstChildFailure, openChildCount } from "../store/flows/children.ts";
@@ -52,15 +53,15 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     const isDead = kill(s, change, id, holder, failure[FAILED_ERROR], policy) === "dead";
     if (policy.deadCount !== 0 || !isDead) writeField(s, row, "failed_child", failure[FAILED_CHILD]);
     endChange(s, change);
-    return isDead ? "dead" : 1;
+    return isDead ? "dead" : PARK_PARKED;
   }
   const left = openChildCount(s, row);
-  if (args.length > 7 && readField(s, row, "eager") !== false) return 0;
+  if (args.length > 7 && readField(s, row, "eager") !== false) return PARK_OPEN;
   // The flag applies to one wait, even if all children have finished.
   if (clearField(s, row, "eager") || left === 0) {
     // An earlier timeout does not carry over to the next wait.
     clearField(s, row, "wait_until");
-    return 0;
+    return PARK_OPEN;
   }
   typeCheckSchedule(s, base);
   changeState(s, change, fromLease(id, holder, false), toAwaiting(s.now()), [
@@ -78,5 +79,5 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     resumeNow(s, change.base, id, change.isQueueOpen);
   }
   endChange(s, change);
-  return 1;
+  return PARK_PARKED;
 }

@@ -16,6 +16,7 @@ import { kill } from "../logic/retry/requeue.ts";
 import { beginCleanUp, CLEANING_UP, hasUndos } from "../logic/steps/clean-up.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { CANCEL_DEAD, CANCEL_GONE, CANCEL_MARKED, CANCEL_REMOVED } from "../spec-names.generated.ts";
 import { beginChange, beginSilentChange, endChange, noteClaimable } from "../store/change.ts";
 import { leaveToSweep } from "../store/deadlines.ts";
 import { emitJobEvent, findAudience } from "../store/events.ts";
@@ -62,7 +63,7 @@ export function cancel(s: Server, keys: Bytes[], given: Bytes[]): TransitionRepl
   const fields = readFields(s, row, ["state", "group", "dedup", "steps"]);
   const state = fields[STATE];
   const isParked = state === "scheduled" || state === "awaiting_children";
-  if (state !== "active" && state !== "pending" && !isParked) return -1;
+  if (state !== "active" && state !== "pending" && !isParked) return CANCEL_GONE;
   if (findAudience(s, base) > 0)
     emitJobEvent(s, base, "cancelled", id, fields[DEDUP], ["state", state, "reason", reason]);
   const open = state !== "active" && isOpen(s, base);
@@ -72,9 +73,9 @@ export function cancel(s: Server, keys: Bytes[], given: Bytes[]): TransitionRepl
     const change = beginSilentChange(base, open);
     if (fields[LANE] !== false) noteClaimable(change);
     endChange(s, change);
-    return 2;
+    return CANCEL_REMOVED;
   }
-  if (!markCancelled(s, base, id, state, reason, open) || args.length < 4) return 1;
+  if (!markCancelled(s, base, id, state, reason, open) || args.length < 4) return CANCEL_MARKED;
   killAtOnce(s, base, id, reason);
-  return 3;
+  return CANCEL_DEAD;
 }

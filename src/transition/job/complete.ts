@@ -11,6 +11,7 @@ import { completedPolicy, type RetentionPolicy, readQueueRetention } from "../lo
 import { keepResultOf, readOptions } from "../logic/options/job-policy.ts";
 import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { COMPLETE_GONE, COMPLETE_OK } from "../spec-names.generated.ts";
 import { beginSilentChange, endChange, noteClaimable } from "../store/change.ts";
 import { findAudience } from "../store/events.ts";
 import { dropOldest, findOldest } from "../store/finished.ts";
@@ -53,7 +54,7 @@ export function completeWith(
   const change = beginSilentChange(base, open);
   if (hadLease && frees) noteClaimable(change);
   endChange(s, change);
-  return isGone ? 0 : 1;
+  return isGone ? COMPLETE_GONE : COMPLETE_OK;
 }
 
 /**

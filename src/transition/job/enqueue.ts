@@ -8,6 +8,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkEnqueue } from "../check/job/enqueue.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { ENQUEUE_DUPLICATE, ENQUEUE_ENQUEUED } from "../spec-names.generated.ts";
 import { createJob, isJobId, jobExists, NO_JOB_ID } from "../store/job.ts";
 import { placeFewNewJobs } from "../store/ready.ts";
 
@@ -17,8 +18,8 @@ export function enqueue(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   if (rejection !== "") return s.error(rejection);
   const id = args[0];
   if (!isJobId(id)) return s.error(NO_JOB_ID);
-  if (jobExists(s, keys[0])) return 0;
+  if (jobExists(s, keys[0])) return ENQUEUE_DUPLICATE;
   placeFewNewJobs(s, keys[1], ["0", id]);
   createJob(s, keys[0], "pending", args[1], []);
-  return 1;
+  return ENQUEUE_ENQUEUED;
 }

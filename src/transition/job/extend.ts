@@ -7,6 +7,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExtend } from "../check/job/extend.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { EXTEND_CANCEL, EXTEND_GONE, EXTEND_OK } from "../spec-names.generated.ts";
 import { isCurrent } from "../store/holder.ts";
 import { readFields } from "../store/job.ts";
 import { renewLeaseIn } from "../store/leases.ts";
@@ -20,8 +21,8 @@ export function extend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const rejection = checkExtend(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const fields = readFields(s, keys[1], ["attempts", "cancel"]);
-  if (fields[ATTEMPTS] === false) return -1;
+  if (fields[ATTEMPTS] === false) return EXTEND_GONE;
   const isRenewed = isCurrent(fields[ATTEMPTS], args[1]) && renewLeaseIn(s, keys[0], args[0], s.now() + s.num(args[2]));
   if (!isRenewed) return s.error("EMQSTALE extend token mismatch");
-  return fields[CANCEL] === false ? 1 : 2;
+  return fields[CANCEL] === false ? EXTEND_OK : EXTEND_CANCEL;
 }

@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLog } from "../check/job/log.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { LOG_GONE } from "../spec-names.generated.ts";
 import { isCurrent } from "../store/holder.ts";
 import { readFields } from "../store/job.ts";
 import { appendLog, stampLine } from "../store/logs.ts";
@@ -19,7 +20,7 @@ export function log(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   if (rejection !== "") return s.error(rejection);
   const fields = readFields(s, keys[0], ["attempts", "log_next"]);
   const attempts = fields[ATTEMPTS];
-  if (attempts === false) return -1;
+  if (attempts === false) return LOG_GONE;
   if (args.length > 2 && !isCurrent(attempts, args[2])) return s.error("EMQSTALE log token mismatch");
   const lines = appendLog(s, keys[0], args[0], s.num(args[1]));
   stampLine(s, keys[0], fields[LOG_NEXT], attempts, args[0]);

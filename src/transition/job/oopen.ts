@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkOopen } from "../check/job/oopen.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { OOPEN_NO_OUTPUT } from "../spec-names.generated.ts";
 import { isCurrent } from "../store/holder.ts";
 import { readFields } from "../store/job.ts";
 import { countEntries, holdOutput, readGeneration, readLastEntry, readParts } from "../store/output.ts";
@@ -22,10 +23,10 @@ export function oopen(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const fields = readFields(s, row, ["attempts", "state", "output"]);
   if (!isCurrent(fields[ATTEMPTS], args[1])) return s.error("EMQSTALE output token mismatch");
   if (fields[STATE] !== "active") return s.error("EMQSTATE job is not active");
-  if (fields[OUTPUT] === false) return 0;
+  if (fields[OUTPUT] === false) return OOPEN_NO_OUTPUT;
   const generation = readGeneration(s, row);
   const last = readLastEntry(s, row);
-  if (generation === false || last === false) return 0;
+  if (generation === false || last === false) return OOPEN_NO_OUTPUT;
   holdOutput(s, row);
   return [generation, countEntries(s, row), last, readParts(s, row)];
 }

@@ -7,6 +7,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkProgress } from "../check/job/progress.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { PROGRESS_GONE, PROGRESS_OK } from "../spec-names.generated.ts";
 import { publishProgress } from "../store/events.ts";
 import { isCurrent } from "../store/holder.ts";
 import { readFields, writeField } from "../store/job.ts";
@@ -24,12 +25,12 @@ export function progress(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const fields = readFields(s, keys[0], ["attempts", "alias", "watch"]);
   const attempts = fields[ATTEMPTS];
 
-  if (attempts === false) return -1;
+  if (attempts === false) return PROGRESS_GONE;
   if (args.length > 2 && !isCurrent(attempts, args[2])) return s.error("EMQSTALE progress token mismatch");
   publishProgress(s, keys[1], args[1], args[0], fields[ALIAS]);
   const notices = fields[WATCH];
   if (notices !== false) publishNotice(s, keys[1], args[1], notices, args.length > 2 ? "p" : "u", args[0]);
   writeField(s, keys[0], "progress", args[0]);
   countNotice(s, keys[0], notices);
-  return 1;
+  return PROGRESS_OK;
 }

@@ -8,6 +8,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRemove } from "../check/job/remove.generated.ts";
 import { erase } from "../logic/remove/erase.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { REMOVE_GONE, REMOVE_OK } from "../spec-names.generated.ts";
 import { beginChange, endChange, noteFreeSlot } from "../store/change.ts";
 import { emitRemoved, findAudience, notifyWorkers } from "../store/events.ts";
 import { hasLockKey, jobExists, orEmpty, readFields } from "../store/job.ts";
@@ -30,7 +31,7 @@ export function remove(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const fields = readFields(s, keys[0], ["state", "group", "dedup", "lock"]);
   if (fields[STATE] === false && !jobExists(s, keys[0])) {
     deleteLeftOutput(s, keys[0]);
-    return -1;
+    return REMOVE_GONE;
   }
   const locked = fields[LOCK] !== false || hasLockKey(s, keys[0]);
   if (locked && args.length < 3) return s.error("EMQLOCK job is locked");
@@ -42,5 +43,5 @@ export function remove(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (held !== "") freeHeldName(s, held);
   noteFreeSlot(change, fields[LANE]);
   endChange(s, change);
-  return 1;
+  return REMOVE_OK;
 }

@@ -6,6 +6,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkReprocess } from "../check/job/reprocess.generated.ts";
 import { FINISHED_ATTEMPTS, readFinished, reviveDead } from "../logic/retry/revive.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { REPROCESS_GONE, REPROCESS_OK } from "../spec-names.generated.ts";
 import { beginChange, endChange, noteClaimable } from "../store/change.ts";
 import { isFinished, unlistFinished } from "../store/finished.ts";
 import { clearField } from "../store/job.ts";
@@ -17,7 +18,7 @@ export function reprocess(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   if (rejection !== "") return s.error(rejection);
   const id = args[0];
   const fields = readFinished(s, keys[0]);
-  if (fields[FINISHED_ATTEMPTS] === false) return -1;
+  if (fields[FINISHED_ATTEMPTS] === false) return REPROCESS_GONE;
   const isRerun = args.length > 1;
   if (isRerun && !isFinished(s, keys[3], "completed", id)) return s.error("EMQSTATE not completed");
   if (!isRerun && !isFinished(s, keys[3], "dead", id)) return s.error("EMQSTATE not dead");
@@ -30,5 +31,5 @@ export function reprocess(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   deleteOutcome(s, keys[0]);
   noteClaimable(change);
   endChange(s, change);
-  return 1;
+  return REPROCESS_OK;
 }

@@ -9,6 +9,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { dueIn } from "../bound.ts";
 import { checkSchedule } from "../check/job/schedule.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { SCHEDULE_DUPLICATE, SCHEDULE_SCHEDULED } from "../spec-names.generated.ts";
 import { createJob, isJobId, jobExists, NO_JOB_ID } from "../store/job.ts";
 import { scheduleNewJob } from "../store/schedule.ts";
 
@@ -18,9 +19,9 @@ export function schedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   if (rejection !== "") return s.error(rejection);
   const id = args[0];
   if (!isJobId(id)) return s.error(NO_JOB_ID);
-  if (jobExists(s, keys[0])) return 0;
+  if (jobExists(s, keys[0])) return SCHEDULE_DUPLICATE;
   const ms = s.num(args[3]);
   scheduleNewJob(s, keys[1], id, args[2] === "in" ? dueIn(s, ms) : ms);
   createJob(s, keys[0], "scheduled", args[1], []);
-  return 1;
+  return SCHEDULE_SCHEDULED;
 }

@@ -18,6 +18,13 @@ import { pruneResumed } from "../logic/rate-limit/resumed-jobs.ts";
 import type { DeathReports } from "../logic/retry/death-report.ts";
 import { takeBack } from "../logic/retry/stalled.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import {
+  SWEEP_ITEM_DEATHS,
+  SWEEP_ITEM_HAS_DEADLINES,
+  SWEEP_ITEM_HAS_LINES,
+  SWEEP_ITEM_QUIET_MS,
+  SWEEP_ITEM_UPKEEP,
+} from "../spec-names.generated.ts";
 import { beginSilentChange, endChange, noteClaimable, noteWorkerNeeded } from "../store/change.ts";
 import { countDeadlines } from "../store/deadlines.ts";
 import { dropExpired, findExpired } from "../store/finished.ts";
@@ -42,21 +49,8 @@ function upkeepOf(s: Server, base: Bytes): number {
 }
 
 /**
- * Keys: active, pending, dead, base. Arguments: max_stalled, limit, optionally dead_n, dead_ms and result_ms. Returns
- * the recovered IDs and the dead IDs. With the retention arguments, it also returns:
- *
- * - the number of expired retained jobs examined, within the limit
- * - the number of leases dropped because their job was missing or not active
- * - whether a wake-up signal is pending, which tells polling clients that there may be work
- * - the IDs of jobs whose TTL expired
- * - the number of `ttl` entries examined
- * - whether the signal list has undelivered signals
- * - the time until the next scheduler is due, or -1
- *
- * With the additional argument horizon_ms, it also returns the time until the next deadline. With `upkeep`, it
- * also returns {@link upkeepOf}, and with `deadlines` whether `OVERDUE` has jobs to watch.
- * A further item, 1, then follows while jobs wait for a named limiter. With `deaths`, that item is otherwise 0, and the
- * reports of deaths follow.
+ * Keys: active, pending, dead, base. Arguments: max_stalled, limit, optionally dead_n, dead_ms, result_ms, horizon_ms
+ * and three words. The more arguments a call has, the more of the items in spec/job/sweep.json it returns.
  */
 export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSweep(s, keys, args);
@@ -108,15 +102,15 @@ export function sweepQueue(s: Server, base: Bytes, args: Bytes[], timedMax: numb
     hasFlowSignals,
     repeats,
   ];
-  if (args.length > 5) reply[9] = nextDeadlineIn(s, base, s.num(args[5]), args.length > 6);
-  if (args.length > 6) reply[10] = upkeep;
-  if (args.length > 7) reply[11] = hasJobDeadlines;
-  if (args.length > 7 && hasLines(s, base)) reply[12] = 1;
-  else if (args.length > 8) reply[12] = 0;
+  if (args.length > 5) reply[SWEEP_ITEM_QUIET_MS] = nextDeadlineIn(s, base, s.num(args[5]), args.length > 6);
+  if (args.length > 6) reply[SWEEP_ITEM_UPKEEP] = upkeep;
+  if (args.length > 7) reply[SWEEP_ITEM_HAS_DEADLINES] = hasJobDeadlines;
+  if (args.length > 7 && hasLines(s, base)) reply[SWEEP_ITEM_HAS_LINES] = 1;
+  else if (args.length > 8) reply[SWEEP_ITEM_HAS_LINES] = 0;
   if (args.length > 8) {
     const items: TransitionReply[] = [];
     for (const death of deaths) items[items.length] = death;
-    reply[13] = items;
+    reply[SWEEP_ITEM_DEATHS] = items;
   }
   return reply;
 }

@@ -4,6 +4,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkTake } from "../check/job/take.generated.ts";
 import { badPresence } from "../logic/claim/presence.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { TURN_LETTER_PREFETCH, TURN_LETTER_REGISTER } from "../spec-names.generated.ts";
 import { keysOfTurn } from "../store/command-keys.ts";
 import { turn } from "./turn.ts";
 
@@ -16,7 +17,20 @@ export function take(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const names = args.length > 4 ? args[4] : "null";
 
   // The `p` run asks for no prefetch, but makes the claim record its start time.
-  const turnArgs: Bytes[] = [args[0], args[1], args[2], "w", "1", "1000", concurrency, names, "p", "1", "0", "0"];
+  const turnArgs: Bytes[] = [
+    args[0],
+    args[1],
+    args[2],
+    TURN_LETTER_REGISTER,
+    "1",
+    "1000",
+    concurrency,
+    names,
+    TURN_LETTER_PREFETCH,
+    "1",
+    "0",
+    "0",
+  ];
   if (badPresence(s, turnArgs, 3) !== "") return s.error("ERR EMQ.TAKE bad argument names");
   return turn(s, keysOfTurn(base), turnArgs);
 }

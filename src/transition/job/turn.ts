@@ -32,6 +32,14 @@ import { endCooldowns } from "../logic/rate-limit/lane-cooldown.ts";
 import { claimResumed } from "../logic/rate-limit/resumed-jobs.ts";
 import { appendJournal } from "../logic/steps/resumed-journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import {
+  TURN_ITEM_DEADLINES,
+  TURN_ITEM_WORKER,
+  TURN_LETTER_REGISTER,
+  TURN_PREFETCH_DENIED,
+  TURN_WORKER_PAUSED,
+  TURN_WORKER_UNKNOWN,
+} from "../spec-names.generated.ts";
 import { beginSilentChange, endChange, noteClaimable, noteWorkerNeeded } from "../store/change.ts";
 import { NO_AUDIENCE } from "../store/events.ts";
 import { clearCursor } from "../store/lanes/cursor.ts";
@@ -140,7 +148,8 @@ function claimAndReply(s: Server, keys: Bytes[], claim: Claim, settled: Settled,
     clearCursor(s, claim.base);
   }
   const isSatisfied = claim.jobs.length >= room * CLAIMED_WIDTH || claim.stop === BUDGET_SPENT;
-  const granted = settled.ahead < 0 ? 0 : prefetch(s, claim, keys[PENDING], settled.ahead, settled.startMs);
+  const granted =
+    settled.ahead < 0 ? TURN_PREFETCH_DENIED : prefetch(s, claim, keys[PENDING], settled.ahead, settled.startMs);
   if (settled.cooldowns !== false) noteCooldowns(claim, settled.cooldowns);
   let limitedMs = endClaim(s, claim);
   if (features.hasCooldowns) limitedMs = claimResumed(s, claim, want, limitedMs);
@@ -149,11 +158,11 @@ function claimAndReply(s: Server, keys: Bytes[], claim: Claim, settled: Settled,
   if (limitedMs >= 0 && (due < 0 || limitedMs < due)) due = limitedMs;
   announce(s, claim, isSatisfied, want);
   if (settled.ahead < 0) return [settled.exceptions, due, moved, claim.jobs];
-  const reply: TransitionReply[] = [settled.exceptions, due, moved, claim.jobs, -1, granted];
+  const reply: TransitionReply[] = [settled.exceptions, due, moved, claim.jobs, TURN_WORKER_UNKNOWN, granted];
   if (effects === false) return reply;
   if (settled.suspectAt > 0 && effects.stalled.length > 0)
     reserveSuspects(s, claim.base, effects.stalled, settled.suspectAt);
-  if (settled.wantsDeadlines && effects.deadlines.length > 0) reply[6] = effects.deadlines;
+  if (settled.wantsDeadlines && effects.deadlines.length > 0) reply[TURN_ITEM_DEADLINES] = effects.deadlines;
   return reply;
 }
 
@@ -173,8 +182,8 @@ export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const features = readFeatures(s, base);
   const head = readHead(s, keys, features, want);
   if (features.audience !== NO_AUDIENCE || !startsWithCompletions(args, RUNS)) typeCheckLeases(s, base);
-  const registers = args.length > RUNS && args[RUNS] === "w";
-  const presence = registers ? notePresence(s, base, args[WORKER], args, RUNS) : -1;
+  const registers = args.length > RUNS && args[RUNS] === TURN_LETTER_REGISTER;
+  const presence = registers ? notePresence(s, base, args[WORKER], args, RUNS) : TURN_WORKER_UNKNOWN;
   const settled = settleAll(s, base, features, args, registers ? RUNS + PRESENCE_WIDTH : RUNS);
   if (settled.scheduled !== false && !settled.hasMovedJobs) readSchedule(s, base, features);
   const claim = startClaim(
@@ -190,11 +199,11 @@ export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   claim.needsRouting = !settled.handlesAllNames;
   // Callers without a `p` run keep the job hash of 0.1.0.
   claim.recordsStart = settled.ahead >= 0;
-  if (presence === 1) settled.ahead = Math.min(settled.ahead, 0);
-  const reply = claimAndReply(s, keys, claim, settled, presence === 1 ? 0 : want);
+  if (presence === TURN_WORKER_PAUSED) settled.ahead = Math.min(settled.ahead, 0);
+  const reply = claimAndReply(s, keys, claim, settled, presence === TURN_WORKER_PAUSED ? 0 : want);
   const mayUnpack = claim.jobs.length > 0 && Math.floor(s.now() / UNPACK_MS) * UNPACK_MS === s.now();
   if (mayUnpack && countActive(s, base) >= UNPACK_MIN) unpackLeases(s, base);
   if (settled.journalMax > 0 && settled.ahead >= 0) appendJournal(s, claim, reply, settled.journalMax);
-  if (registers) reply[4] = presence;
+  if (registers) reply[TURN_ITEM_WORKER] = presence;
   return reply;
 }

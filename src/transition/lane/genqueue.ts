@@ -9,6 +9,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGenqueue } from "../check/lane/genqueue.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { GENQUEUE_DUPLICATE, GENQUEUE_ENQUEUED } from "../spec-names.generated.ts";
 import { createJob, isJobId, jobExists, NO_JOB_ID } from "../store/job.ts";
 import { addToLaneOnly } from "../store/lanes/lane.ts";
 import { laneDepth } from "../store/lanes/lane-jobs.ts";
@@ -26,7 +27,7 @@ export function genqueue(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const id = args[0];
   const lane = args[2];
   if (!isJobId(id)) return s.error(NO_JOB_ID);
-  if (jobExists(s, row)) return 0;
+  if (jobExists(s, row)) return GENQUEUE_DUPLICATE;
   const base = keys[2].slice(0, -4);
   const first = laneDepth(s, base, lane) === 0;
   typeCheckRing(s, base);
@@ -38,5 +39,5 @@ export function genqueue(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
     appendToRing(s, base, lane);
     wakeUnconditionally(s, keys[6]);
   }
-  return 1;
+  return GENQUEUE_ENQUEUED;
 }

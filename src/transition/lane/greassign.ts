@@ -6,6 +6,12 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGreassign } from "../check/lane/greassign.generated.ts";
 import { hasTenancy, laneRoom, readDefaultCap } from "../logic/enqueue/backlog.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import {
+  GREASSIGN_NOOP,
+  GREASSIGN_NOT_FOUND,
+  GREASSIGN_NOT_PENDING,
+  GREASSIGN_REASSIGNED,
+} from "../spec-names.generated.ts";
 import { beginChange, endChange, noteClaimable } from "../store/change.ts";
 import { clearField, readFields, writeField } from "../store/job.ts";
 import { leaveLane, readLanes } from "../store/lanes/lane.ts";
@@ -25,9 +31,9 @@ export function greassign(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   const id = args[0];
   const fields = readFields(s, row, ["group", "priority"]);
   const source = fields[LANE];
-  if (source === false) return -1;
-  if (source === args[1]) return 0;
-  if (scoreInLane(s, base, source, id) === false) return -2;
+  if (source === false) return GREASSIGN_NOT_FOUND;
+  if (source === args[1]) return GREASSIGN_NOOP;
+  if (scoreInLane(s, base, source, id) === false) return GREASSIGN_NOT_PENDING;
   if (hasTenancy(s, base) && laneRoom(s, base, args[1], readDefaultCap(s, base)) <= 0) {
     return s.error(`EMQBACKLOG no room in lane ${args[1]}`);
   }
@@ -39,5 +45,5 @@ export function greassign(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   placeReady(s, base, id, args[1], fields[PRIORITY]);
   noteClaimable(change);
   endChange(s, change);
-  return 1;
+  return GREASSIGN_REASSIGNED;
 }

@@ -7,6 +7,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLanejobs } from "../check/lane/lanejobs.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { LANEJOBS_TOO_MANY } from "../spec-names.generated.ts";
 import { firstInState } from "../store/membership.ts";
 
 /** Keys: active, base. Arguments: group, most. Returns the IDs, or -1 if there are more. */
@@ -17,7 +18,7 @@ export function lanejobs(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const ids: Bytes[] = [];
   for (const state of ["pending", "scheduled", "awaiting_children", "active"]) {
     const found = firstInState(s, keys[1], state, args[0], most - ids.length + 1);
-    if (ids.length + found.length > most) return -1;
+    if (ids.length + found.length > most) return LANEJOBS_TOO_MANY;
     for (const id of found) ids[ids.length] = id;
   }
   return ids;

@@ -12,6 +12,7 @@ import { type Notice, noteLast } from "../logic/flow/notify-parents.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { signalRemoved, startNotified } from "../logic/flow/parent-links.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { OBLITERATE_MORE, OBLITERATE_OK } from "../spec-names.generated.ts";
 import { isReadableJob, readFields, unlinkJobs } from "../store/job.ts";
 import { jobKey } from "../store/keys.ts";
 import { deleteIndex } from "../store/lanes/lane-index.ts";
@@ -103,5 +104,5 @@ export function obliterate(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   deleteIndex(s, base);
   left = wipeRing(s, base, left, failure);
   for (const settings of LANE_SETTINGS) left = wipeNamed(s, base, settings, left, failure);
-  return left > 0 ? 0 : 1;
+  return left > 0 ? OBLITERATE_OK : OBLITERATE_MORE;
 }

@@ -7,6 +7,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPriority } from "../check/operator/priority.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { PRIORITY_GONE, PRIORITY_OK } from "../spec-names.generated.ts";
 import { clearField, orEmpty, readFields, writeField } from "../store/job.ts";
 import { moveInLine } from "../store/limits/lines.ts";
 import { scoreInState } from "../store/membership.ts";
@@ -27,7 +28,7 @@ export function priority(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const fields = readFields(s, row, ["state", "group", "limiter_wait"]);
   const state = fields[STATE];
   const lane = fields[LANE];
-  if (state === false) return -1;
+  if (state === false) return PRIORITY_GONE;
 
   if (state !== "scheduled" && state !== "pending") return s.error("EMQSTATE not waiting");
   const score = scoreInState(s, base, state, lane, id);
@@ -42,5 +43,5 @@ export function priority(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   }
   const wait = fields[LIMITER_WAIT];
   if (wait !== false) moveInLine(s, base, id, orEmpty(lane), wait);
-  return 1;
+  return PRIORITY_OK;
 }

@@ -10,6 +10,7 @@ import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { checkReschedule } from "../check/operator/reschedule.generated.ts";
 import { isSuccessor } from "../logic/deduplication/successor.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { RESCHEDULE_GONE, RESCHEDULE_OK } from "../spec-names.generated.ts";
 import { beginSilentChange, endChange, noteDue } from "../store/change.ts";
 import { moveTime, typeCheckDeadlines } from "../store/deadlines.ts";
 import { type Attribute, readFields, replaceField } from "../store/job.ts";
@@ -65,7 +66,7 @@ export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   ]);
   const state = fields[STATE];
   const expires = fields[EXPIRES];
-  if (state === false) return -1;
+  if (state === false) return RESCHEDULE_GONE;
   const ms = s.num(args[2]);
   const due = args[1] === "in" ? dueIn(s, ms) : ms;
   const keepsTurn = args.length > 3;
@@ -88,5 +89,5 @@ export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   const change = beginSilentChange(base, false);
   noteDue(change, id);
   endChange(s, change);
-  return 1;
+  return RESCHEDULE_OK;
 }

@@ -7,6 +7,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkWpause } from "../check/operator/wpause.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { WPAUSE_GONE, WPAUSE_OK, WPAUSE_UNCHANGED } from "../spec-names.generated.ts";
 import { notifyWorkers } from "../store/events.ts";
 import { isPausedEntry, pausedEntry, readWorkerEntry, replaceWorkerEntry } from "../store/workers.ts";
 
@@ -17,10 +18,10 @@ export function wpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const base = keys[1];
   const worker = args[0];
   const entry = readWorkerEntry(s, base, worker);
-  if (entry === false || entry.slice(0, 1) !== "{") return -1;
+  if (entry === false || entry.slice(0, 1) !== "{") return WPAUSE_GONE;
   const isPaused = args[1] === "on";
-  if (isPausedEntry(entry) === isPaused) return 0;
+  if (isPausedEntry(entry) === isPaused) return WPAUSE_UNCHANGED;
   notifyWorkers(s, base, "w", worker);
   replaceWorkerEntry(s, base, worker, pausedEntry(entry, isPaused));
-  return 1;
+  return WPAUSE_OK;
 }

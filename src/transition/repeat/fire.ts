@@ -18,6 +18,7 @@ import {
   NO_ROOM,
 } from "../logic/scheduler/occurrence.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { FIRE_GONE, FIRE_NOT_DUE } from "../spec-names.generated.ts";
 import { findAudience, NO_AUDIENCE } from "../store/events.ts";
 import { isJobId, NO_JOB_ID } from "../store/job.ts";
 import {
@@ -79,11 +80,11 @@ export function fire(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const fields = readRecord(s, record);
   if (fields[TEMPLATE_FIELD] === false) {
     unlistScheduler(s, set, name);
-    return -1;
+    return FIRE_GONE;
   }
   const due = s.num(args[2]);
-  if (!isNextAt(s, score, args[2]) || due > s.now() || due === ENDED_AT) return 0;
-  if (args.length > 4 && !isOfRevision(s, fields, args[4])) return 0;
+  if (!isNextAt(s, score, args[2]) || due > s.now() || due === ENDED_AT) return FIRE_NOT_DUE;
+  if (args.length > 4 && !isOfRevision(s, fields, args[4])) return FIRE_NOT_DUE;
   const after = nextOccurrence(s, fields, due, args[3]);
   const slot = numberAt(s, args, 5, slotCarried(s, fields, due, after, args[3]));
   const skipped = args.length > 9 ? s.num(args[7]) : 0;
@@ -92,7 +93,7 @@ export function fire(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   let outcome: number | Bytes = LEFT_OUT;
   if (!isOverlapping(s, base, fields))
     outcome = admitOccurrence(s, base, record, fields, name, args[1], slot, numberAt(s, args, 6, 0));
-  if (outcome === ID_TAKEN) return 0;
+  if (outcome === ID_TAKEN) return FIRE_NOT_DUE;
   const why = skipReason(outcome);
   if (outcome === NO_ROOM) outcome = LEFT_OUT;
   if (outcome === LEFT_OUT && audience > NO_AUDIENCE) emitSkipped(s, base, name, 1, s.text(slot), why);

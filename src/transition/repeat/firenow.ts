@@ -15,6 +15,7 @@ import {
   NO_ROOM,
 } from "../logic/scheduler/occurrence.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { FIRENOW_GONE } from "../spec-names.generated.ts";
 import { isJobId, NO_JOB_ID } from "../store/job.ts";
 import { LANE_FIELD, readNextRun, readRecord, TEMPLATE_FIELD, writeRecordFields } from "../store/schedulers.ts";
 
@@ -26,7 +27,7 @@ export function firenow(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const record = keys[1];
   if (!isJobId(args[1])) return s.error(NO_JOB_ID);
   const fields = readRecord(s, record);
-  if (fields[TEMPLATE_FIELD] === false || readNextRun(s, set, args[0]) === false) return -1;
+  if (fields[TEMPLATE_FIELD] === false || readNextRun(s, set, args[0]) === false) return FIRENOW_GONE;
   if (isOverlapping(s, keys[3], fields)) return LEFT_OUT;
   const slot = s.now();
   const outcome = admitOccurrence(s, keys[3], record, fields, args[0], args[1], slot, 0);

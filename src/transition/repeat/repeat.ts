@@ -10,6 +10,7 @@ import { checkRepeat } from "../check/repeat/repeat.generated.ts";
 import { freeLane, mayFreeLane } from "../logic/scheduler/repeat-lane.ts";
 import { pairOf } from "../logic/scheduler/repeat-pairs.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { REPEAT_ADDED, REPEAT_REPLACED, REPEAT_UNCHANGED } from "../spec-names.generated.ts";
 import { notifyWorkers } from "../store/events.ts";
 import {
   clearRecordFields,
@@ -147,7 +148,7 @@ export function upsertRepeat(s: Server, keys: Bytes[], args: Bytes[]): Transitio
   const exists = before[TEMPLATE_AT] !== false;
   const score = readNextRun(s, set, name);
   const mayReplace = args[1] !== "create";
-  if (exists && (!mayReplace || (score !== false && isSame(fields, before, args)))) return 0;
+  if (exists && (!mayReplace || (score !== false && isSame(fields, before, args)))) return REPEAT_UNCHANGED;
   if (score === false && countSchedulers(s, set) >= REPEATS_MAX) return s.error("EMQFULL repeats");
   const fired = exists && isSameRule(before, args) ? numberOf(s, before[FIRED_AT]) : 0;
   const kept = pausedOccurrence(s, score, before[PAUSED_AT]);
@@ -162,5 +163,5 @@ export function upsertRepeat(s: Server, keys: Bytes[], args: Bytes[]): Transitio
   else if (before[PAUSED_AT] !== false) clearRecordFields(s, record, ["paused"]);
   if (exists && fired === 0) clearRecordFields(s, record, ["fired"]);
   if (lane !== false) freeLane(s, keys[2], lane);
-  return exists ? 2 : 1;
+  return exists ? REPEAT_REPLACED : REPEAT_ADDED;
 }

@@ -7,6 +7,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRpause } from "../check/repeat/rpause.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { RPAUSE_CHANGED, RPAUSE_DONE, RPAUSE_GONE } from "../spec-names.generated.ts";
 import { notifyWorkers } from "../store/events.ts";
 import {
   clearRecordFields,
@@ -34,19 +35,19 @@ export function rpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const name = args[0];
   const score = readNextRun(s, set, name);
   const fields = readRecord(s, record);
-  if (fields[TEMPLATE_FIELD] === false || score === false) return -1;
-  if (!isOfRevision(s, fields, args[2])) return 0;
+  if (fields[TEMPLATE_FIELD] === false || score === false) return RPAUSE_GONE;
+  if (!isOfRevision(s, fields, args[2])) return RPAUSE_CHANGED;
   const kept = pausedOccurrence(s, score, readRecordField(s, record, "paused"));
-  if ((kept !== false) === (args[1] === "on")) return 1;
+  if ((kept !== false) === (args[1] === "on")) return RPAUSE_DONE;
   if (kept === false) {
     moveNextRun(s, set, name, ENDED_AT);
     writeRecordFields(s, record, ["paused", numberOf(s, score)]);
-    return 1;
+    return RPAUSE_DONE;
   }
   const keptAt = numberOf(s, kept);
   const next = withinEnd(s, fields, keptAt > s.now() ? keptAt : s.num(args[3]), numberOf(s, fields[FIRED_FIELD]));
   notifyWorkers(s, keys[2], "r", "");
   clearRecordFields(s, record, ["paused"]);
   writeNextRun(s, set, name, next);
-  return 1;
+  return RPAUSE_DONE;
 }

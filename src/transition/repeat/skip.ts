@@ -8,6 +8,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSkip } from "../check/repeat/skip.generated.ts";
 import { emitSkipped } from "../logic/scheduler/occurrence.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { SKIP_CHANGED, SKIP_GONE, SKIP_SKIPPED } from "../spec-names.generated.ts";
 import { findAudience, NO_AUDIENCE } from "../store/events.ts";
 import {
   FIRED_FIELD,
@@ -35,13 +36,13 @@ export function skip(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const fields = readRecord(s, record);
   if (fields[TEMPLATE_FIELD] === false) {
     unlistScheduler(s, set, name);
-    return -1;
+    return SKIP_GONE;
   }
-  if (!isNextAt(s, score, args[1]) || !isOfRevision(s, fields, args[2])) return 0;
+  if (!isNextAt(s, score, args[1]) || !isOfRevision(s, fields, args[2])) return SKIP_CHANGED;
   const next = withinEnd(s, fields, s.num(args[3]), numberOf(s, fields[FIRED_FIELD]));
   const count = s.num(args[4]);
   if (count > 0 && findAudience(s, keys[2]) > NO_AUDIENCE) emitSkipped(s, keys[2], name, count, args[5], args[6]);
   moveNextRun(s, set, name, next);
   if (count > 0) noteSkipped(s, record, fields[SKIPPED_FIELD], count, args[5], args[6]);
-  return 1;
+  return SKIP_SKIPPED;
 }

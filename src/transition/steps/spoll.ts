@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSpoll } from "../check/steps/spoll.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { SPOLL_GONE } from "../spec-names.generated.ts";
 import { readChildResult, readIgnoredError } from "../store/flows/children.ts";
 import { readFields, wholeOr } from "../store/job.ts";
 import { readJournalFields, readMessagesAfter } from "../store/journal.ts";
@@ -43,7 +44,7 @@ export function spoll(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (rejection !== "") return s.error(rejection);
   const row = keys[0];
   const fields = readFields(s, row, ["state", "cancel", "steps"]);
-  if (fields[STATE] === false) return -1;
+  if (fields[STATE] === false) return SPOLL_GONE;
   const counters: (Bytes | false)[] =
     fields[STEPS] === false ? [false, false] : readJournalFields(s, row, ["version", "sent"]);
   const messages = readMessagesAfter(s, row, s.num(args[1]), wholeOr(s, counters[SENT], 0));

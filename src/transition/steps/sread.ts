@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSread } from "../check/steps/sread.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { SREAD_GONE } from "../spec-names.generated.ts";
 import { readFields } from "../store/job.ts";
 import { isLargeJournal, readJournal, readJournalHeaders, readJournalMarks } from "../store/journal.ts";
 
@@ -21,7 +22,7 @@ export function sread(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const rejection = checkSread(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const fields = readFields(s, keys[0], ["state", "cancel", "steps"]);
-  if (fields[STATE] === false) return -1;
+  if (fields[STATE] === false) return SREAD_GONE;
   let journal: Bytes[] = [];
   if (fields[STEPS] !== false) {
     if (args.length > 1 && isLargeJournal(s, keys[0])) journal = readJournalMarks(s, keys[0]);

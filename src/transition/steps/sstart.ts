@@ -7,13 +7,13 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSstart } from "../check/steps/sstart.generated.ts";
-import { BACKLOG_FULL } from "../logic/enqueue/admission.ts";
 import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
 import { noteSuccessor, recipientOf } from "../logic/steps/alias-holder.ts";
 import { bufferMessage, fitsMailbox, MAILBOX_FULL } from "../logic/steps/mailbox.ts";
 import { isKeyHeldElsewhere, isRepeat, passMessageKeys } from "../logic/steps/message-keys.ts";
 import { mailboxMark, noteWantedJob, readLeftByDead } from "../logic/steps/unread-messages.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { ADMIT_BACKLOG_FULL, ADMIT_LETTER_ALIAS } from "../spec-names.generated.ts";
 import { clearField, hasField, isJobId, jobExists, NO_JOB_ID, orEmpty, writeField } from "../store/job.ts";
 import { numberOfKey, UNKNOWN_KEY } from "../store/journal.ts";
 import { jobKey } from "../store/keys.ts";
@@ -37,7 +37,7 @@ function isOneAliasedJob(s: Server, run: Bytes[]): boolean {
   const shape = run[SHAPE];
   const stop = shape.length;
   for (let i = 0; i < stop; i += 1) if (LETTERS.indexOf(s.char(shape, i)) < 0) return false;
-  return run[COUNT] === "1" && run.length === VALUES + stop && shape.indexOf("j") >= 0;
+  return run[COUNT] === "1" && run.length === VALUES + stop && shape.indexOf(ADMIT_LETTER_ALIAS) >= 0;
 }
 
 /** Returns the run without the letters `dt` at position `at` of its shape, if any. They belong to the message. */
@@ -61,7 +61,7 @@ function addJob(s: Server, base: Bytes, run: Bytes[], alias: Bytes, finished: By
   if (finished !== false) assignName(s, base, alias, finished);
   if (verdict !== "") return verdict;
   const exception = admission.exceptions[1] as (Bytes | number)[];
-  if (exception[0] !== BACKLOG_FULL) return "id_taken";
+  if (exception[0] !== ADMIT_BACKLOG_FULL) return "id_taken";
   return exception[1] === "lane" ? "lane_full" : "queue_full";
 }
 
@@ -83,7 +83,7 @@ function deliver(s: Server, base: Bytes, owner: Bytes, args: Bytes[], receipt: B
 /** Returns the command's reply, which is one word, or an error. */
 function sendOrAdd(s: Server, base: Bytes, args: Bytes[], run: Bytes[], receipt: Bytes): Bytes {
   const id = run[ID];
-  const alias = run[VALUES + run[SHAPE].indexOf("j")];
+  const alias = run[VALUES + run[SHAPE].indexOf(ADMIT_LETTER_ALIAS)];
   const owner = nameOwner(s, base, alias);
   if (owner === false && isRepeat(s, base, "", args[2], receipt)) return "duplicate";
   const outcome = owner === false ? "gone" : deliver(s, base, owner, args, receipt);

@@ -7,6 +7,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn } from "../../bound.ts";
 import type { Server, TransitionReply } from "../../server.ts";
+import { ADMIT_BACKLOG_FULL } from "../../spec-names.generated.ts";
 import { isOrdered } from "../../store/lanes/lane.ts";
 import { hasOwnOrder } from "../../store/lanes/lane-settings.ts";
 import { BY_ID, readPlace, sideOf } from "../../store/ready.ts";
@@ -217,15 +218,12 @@ export function except(admission: Admission, position: number, verdict: Transiti
   exceptions[exceptions.length] = verdict;
 }
 
-/** The first item of the verdict for a row that a backlog cap rejects. */
-export const BACKLOG_FULL = 5;
-
 /** Takes room for the new job of the row at `at`, or rejects the row and returns false. @cold */
 export function passCaps(s: Server, admission: Admission, run: Run, args: Bytes[], at: number, pos: number): boolean {
   if (admission.backlog === false) return true;
   // A row with a lane limit goes to a deduplication lane, which has no cap.
   const lane = run.lane > 0 && run.limit === 0 ? args[at + run.lane] : false;
   const full = takeRoom(s, admission.backlog, lane);
-  if (full !== "") except(admission, pos, [BACKLOG_FULL, full]);
+  if (full !== "") except(admission, pos, [ADMIT_BACKLOG_FULL, full]);
   return full === "";
 }

@@ -4,6 +4,12 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  ADMIT_ALIAS_HELD,
+  ADMIT_DEDUPLICATED,
+  ADMIT_LETTER_DEDUP,
+  ADMIT_REPLACED_WAITING,
+} from "../../spec-names.generated.ts";
 import { emitEvent, eventField, LIVE_ONLY, publishEvent } from "../../store/events.ts";
 import { readField } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
@@ -29,9 +35,9 @@ export function emitAdded(s: Server, base: Bytes, run: Run, args: Bytes[], at: n
 
 /** The event name for a row that added no job; empty for a duplicate ID, which emits nothing. */
 function wordOf(code: Bytes | number): Bytes {
-  if (code === 1) return "jobId";
-  if (code === 2) return "held";
-  return code === 3 ? "replaced" : "";
+  if (code === ADMIT_ALIAS_HELD) return "jobId";
+  if (code === ADMIT_DEDUPLICATED) return "held";
+  return code === ADMIT_REPLACED_WAITING ? "replaced" : "";
 }
 
 /** The final alias of the job that substitutes for a row. `known` has the jobs written by this call. */
@@ -63,7 +69,10 @@ function emitDeduplicated(s: Server, admission: Admission, named: Named, args: B
       const row = at + 2 + ((exceptions[next] as number) - position) * width;
       const verdict = exceptions[next + 1] as (Bytes | number)[];
       const how = wordOf(verdict[0]);
-      const dedup = offsetOf(shape, "d") > 0 && verdict[0] !== 1 ? args[row + offsetOf(shape, "d")] : "";
+      const dedup =
+        offsetOf(shape, ADMIT_LETTER_DEDUP) > 0 && verdict[0] !== ADMIT_ALIAS_HELD
+          ? args[row + offsetOf(shape, ADMIT_LETTER_DEDUP)]
+          : "";
       if (how !== "") {
         const holder = verdict[1] as Bytes;
         const alias = holderAlias(s, admission.base, known, holder);

@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { ADMIT_DUPLICATE, ADMIT_LETTER_RESULT_WAIT } from "../../spec-names.generated.ts";
 import { countSettings, LISTENERS_WEIGHT } from "../../store/blocked.generated.ts";
 import { beginSilentChange, endChange, noteClaimable, noteNewJobs, noteWorkerNeeded } from "../../store/change.ts";
 import { limitTime, typeCheckDeadlines } from "../../store/deadlines.ts";
@@ -44,7 +45,7 @@ import { type Run, startRun } from "./run.ts";
 function exceptDuplicate(s: Server, admission: Admission, id: Bytes, row: Bytes, position: number): void {
   const own = admission.admitted[id];
   const stored = own === undefined ? readField(s, row, "state") : own;
-  except(admission, position, [0, stored === false ? "unknown" : stored]);
+  except(admission, position, [ADMIT_DUPLICATE, stored === false ? "unknown" : stored]);
 }
 
 /**
@@ -224,7 +225,7 @@ export function admitRuns(s: Server, admission: Admission, pending: Bytes, args:
   let isAwaited = false;
   const hasSettings = readAddSettings(s, admission);
   while (at < stop) {
-    if (args[at].indexOf("r") >= 0) isAwaited = true;
+    if (args[at].indexOf(ADMIT_LETTER_RESULT_WAIT) >= 0) isAwaited = true;
     const verdict = judgeRun(s, admission, args, at, position);
     if (verdict !== "") return verdict;
     const count = s.num(args[at + 1]);

@@ -7,6 +7,28 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, PRIORITY_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import {
+  ADMIT_LETTER_ALIAS,
+  ADMIT_LETTER_COST,
+  ADMIT_LETTER_DEADLINE,
+  ADMIT_LETTER_DEDUP,
+  ADMIT_LETTER_DEDUP_MODE,
+  ADMIT_LETTER_DEDUP_TTL,
+  ADMIT_LETTER_DELAY,
+  ADMIT_LETTER_DUE_AT,
+  ADMIT_LETTER_EXPIRE_IN,
+  ADMIT_LETTER_LANE,
+  ADMIT_LETTER_LANE_LIMIT,
+  ADMIT_LETTER_LIFO,
+  ADMIT_LETTER_MAX_WAIT,
+  ADMIT_LETTER_NAME,
+  ADMIT_LETTER_OPTS,
+  ADMIT_LETTER_PRIORITY,
+  ADMIT_LETTER_RECEIPT,
+  ADMIT_LETTER_RECEIPT_TTL,
+  ADMIT_LETTER_REPLACING_ALIAS,
+  ADMIT_LETTER_RESULT_WAIT,
+} from "../../spec-names.generated.ts";
 import { RATE_MAX } from "../../store/limits/rate-arithmetic.ts";
 
 /** Maximum rows per call. */
@@ -42,11 +64,16 @@ const NAME_MAX = 256;
 
 /** The position of a letter in {@link LETTERS}, or -1. Nearly every shape has the two that need no search. */
 function positionOf(letter: Bytes): number {
-  return letter === "n" ? 0 : letter === "o" ? OPTIONS_AT : LETTERS.indexOf(letter);
+  return letter === ADMIT_LETTER_NAME ? 0 : letter === ADMIT_LETTER_OPTS ? OPTIONS_AT : LETTERS.indexOf(letter);
 }
 
 function needsDedup(letter: Bytes): boolean {
-  return letter === "m" || letter === "t" || letter === "w" || letter === "q";
+  return (
+    letter === ADMIT_LETTER_DEDUP_MODE ||
+    letter === ADMIT_LETTER_DEDUP_TTL ||
+    letter === ADMIT_LETTER_MAX_WAIT ||
+    letter === ADMIT_LETTER_RECEIPT
+  );
 }
 
 /** Splits a shape into letters. Returns one empty string for unknown, repeated or misordered letters. */
@@ -62,11 +89,12 @@ export function lettersOf(s: Server, shape: Bytes): Bytes[] {
     const at = positionOf(letter);
     if (at <= last) return [""];
     if (at > OPTIONS_AT) {
-      const isExcluded = (letter === "i" || letter === "k") && at === last + 1;
-      if (isExcluded || (needsDedup(letter) && !hasDedup) || (letter === "l" && !hasLane)) return [""];
-      if (letter === "d") hasDedup = true;
-      if (letter === "q") hasReceipt = true;
-    } else if (letter === "g") hasLane = true;
+      const isExcluded = (letter === ADMIT_LETTER_DELAY || letter === ADMIT_LETTER_REPLACING_ALIAS) && at === last + 1;
+      if (isExcluded || (needsDedup(letter) && !hasDedup) || (letter === ADMIT_LETTER_LANE_LIMIT && !hasLane))
+        return [""];
+      if (letter === ADMIT_LETTER_DEDUP) hasDedup = true;
+      if (letter === ADMIT_LETTER_RECEIPT) hasReceipt = true;
+    } else if (letter === ADMIT_LETTER_LANE) hasLane = true;
     last = at;
     letters[i] = letter;
   }
@@ -90,39 +118,44 @@ function badDuration(s: Server, value: Bytes, name: Bytes): Bytes {
  * @cold
  */
 function badRareValue(s: Server, letter: Bytes, value: Bytes): Bytes {
-  if (letter === "d") return s.name(value) ? "" : "dedup";
-  if (letter === "m") return isWord(MODES, value) ? "" : "mode";
-  if (letter === "t") return badDuration(s, value, "dedup_ms");
-  if (letter === "w") return s.int(value, 0, NUMBER_MAX) ? "" : "max_wait_ms";
-  if (letter === "l") return s.int(value, 1, LIMIT_MAX) ? "" : "limit";
-  if (letter === "r") return s.int(value, 1, WAIT_MS_MAX) ? "" : "wait_ms";
-  if (letter === "q") return s.name(value) ? "" : "receipt";
-  if (letter === "u") return badDuration(s, value, "receipt_ms");
-  if (letter === "e") return badDuration(s, value, "deadline_ms");
+  if (letter === ADMIT_LETTER_DEDUP) return s.name(value) ? "" : "dedup";
+  if (letter === ADMIT_LETTER_DEDUP_MODE) return isWord(MODES, value) ? "" : "mode";
+  if (letter === ADMIT_LETTER_DEDUP_TTL) return badDuration(s, value, "dedup_ms");
+  if (letter === ADMIT_LETTER_MAX_WAIT) return s.int(value, 0, NUMBER_MAX) ? "" : "max_wait_ms";
+  if (letter === ADMIT_LETTER_LANE_LIMIT) return s.int(value, 1, LIMIT_MAX) ? "" : "limit";
+  if (letter === ADMIT_LETTER_RESULT_WAIT) return s.int(value, 1, WAIT_MS_MAX) ? "" : "wait_ms";
+  if (letter === ADMIT_LETTER_RECEIPT) return s.name(value) ? "" : "receipt";
+  if (letter === ADMIT_LETTER_RECEIPT_TTL) return badDuration(s, value, "receipt_ms");
+  if (letter === ADMIT_LETTER_DEADLINE) return badDuration(s, value, "deadline_ms");
   return s.name(value) ? "" : "alias";
 }
 
 /** The name of an invalid value, empty if valid. */
 export function badValue(s: Server, letter: Bytes, value: Bytes): Bytes {
-  if (letter === "p") return s.int(value, 0, PRIORITY_MAX) ? "" : "priority";
-  if (letter === "g") return s.name(value) ? "" : "lane";
-  if (letter === "n") return value.length <= NAME_MAX ? "" : "name";
-  if (letter === "o") return "";
-  if (letter === "a" || letter === "i") return s.int(value, 0, NUMBER_MAX) ? "" : "due";
-  if (letter === "x") return s.int(value, 1, NUMBER_MAX) ? "" : "expire_ms";
-  if (letter === "c") return s.int(value, 1, RATE_MAX) ? "" : "cost";
-  if (letter === "f") return value === "1" ? "" : "lifo";
+  if (letter === ADMIT_LETTER_PRIORITY) return s.int(value, 0, PRIORITY_MAX) ? "" : "priority";
+  if (letter === ADMIT_LETTER_LANE) return s.name(value) ? "" : "lane";
+  if (letter === ADMIT_LETTER_NAME) return value.length <= NAME_MAX ? "" : "name";
+  if (letter === ADMIT_LETTER_OPTS) return "";
+  if (letter === ADMIT_LETTER_DUE_AT || letter === ADMIT_LETTER_DELAY) return s.int(value, 0, NUMBER_MAX) ? "" : "due";
+  if (letter === ADMIT_LETTER_EXPIRE_IN) return s.int(value, 1, NUMBER_MAX) ? "" : "expire_ms";
+  if (letter === ADMIT_LETTER_COST) return s.int(value, 1, RATE_MAX) ? "" : "cost";
+  if (letter === ADMIT_LETTER_LIFO) return value === "1" ? "" : "lifo";
   return badRareValue(s, letter, value);
 }
 
 /** Whether the rows have a deduplication ID, an alias or a lane limit. */
 function isNamedShape(shape: Bytes): boolean {
-  return shape.indexOf("d") >= 0 || shape.indexOf("j") >= 0 || shape.indexOf("k") >= 0 || shape.indexOf("l") >= 0;
+  return (
+    shape.indexOf(ADMIT_LETTER_DEDUP) >= 0 ||
+    shape.indexOf(ADMIT_LETTER_ALIAS) >= 0 ||
+    shape.indexOf(ADMIT_LETTER_REPLACING_ALIAS) >= 0 ||
+    shape.indexOf(ADMIT_LETTER_LANE_LIMIT) >= 0
+  );
 }
 
 /** Whether rows of a shape have only a name and options, as nearly all do. */
 export function isPlainShape(shape: Bytes): boolean {
-  return shape === "" || shape === "n" || shape === "no" || shape === "o";
+  return shape === "" || shape === ADMIT_LETTER_NAME || shape === "no" || shape === ADMIT_LETTER_OPTS;
 }
 
 /**
@@ -137,11 +170,11 @@ function badNamed(s: Server, args: Bytes[], from: number): Bytes {
   while (at < stop) {
     const shape = args[at];
     const width = 2 + shape.length;
-    const mode = shape.indexOf("m");
+    const mode = shape.indexOf(ADMIT_LETTER_DEDUP_MODE);
     const past = at + 2 + s.num(args[at + 1]) * width;
     if (isNamedShape(shape)) rows += s.num(args[at + 1]);
     if (rows > NAMED_MAX) return "count";
-    if (mode >= 0 && shape.indexOf("t") < 0) {
+    if (mode >= 0 && shape.indexOf(ADMIT_LETTER_DEDUP_TTL) < 0) {
       for (let row = at + 2; row < past; row += width) if (isWord(TIMED_MODES, args[row + 2 + mode])) return "dedup_ms";
     }
     at = past;
@@ -167,7 +200,7 @@ function badValues(s: Server, letters: Bytes[], args: Bytes[], from: number, pas
   const stop = letters.length;
   for (let row = from; row < past; row += 2 + stop) {
     for (let i = 0; i < stop; i += 1) {
-      const bad = letters[i] === "o" ? "" : badValue(s, letters[i], args[row + 2 + i]);
+      const bad = letters[i] === ADMIT_LETTER_OPTS ? "" : badValue(s, letters[i], args[row + 2 + i]);
       if (bad !== "") return bad;
     }
   }
@@ -176,14 +209,14 @@ function badValues(s: Server, letters: Bytes[], args: Bytes[], from: number, pas
 
 /** Whether {@link badNamed} can object: the shape has a mode, or the call may have too many rows. */
 function mayBreakNamedRules(shape: Bytes, args: Bytes[]): boolean {
-  return args.length > NAMED_MAX || shape.indexOf("m") >= 0;
+  return args.length > NAMED_MAX || shape.indexOf(ADMIT_LETTER_DEDUP_MODE) >= 0;
 }
 
 /** Returns a run's total payload bytes, or -1 if a plain row's job name is too long. */
 function payloadOf(shape: Bytes, args: Bytes[], from: number, past: number): number {
   const width = 2 + shape.length;
   let bytes = 0;
-  if (shape === "n" || shape === "no") {
+  if (shape === ADMIT_LETTER_NAME || shape === "no") {
     for (let row = from; row < past; row += width) {
       bytes += args[row + 1].length;
       if (args[row + 2].length > NAME_MAX) return -1;

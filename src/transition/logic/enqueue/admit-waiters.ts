@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { ADMIT_ALIAS_HELD, ADMIT_LETTER_RESULT_WAIT, ADMIT_REPLACED_WAITING } from "../../spec-names.generated.ts";
 import { readFields } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { addWaiter } from "../../store/results.ts";
@@ -16,10 +17,6 @@ import { type Admission, offsetOf } from "./admission.ts";
 const STATE = 0;
 const WAIT = 1;
 const WAITERS = 2;
-
-/** The verdicts from this code up to the next one name the job that stands for the row. */
-const ALIAS_TAKEN = 1;
-const REPLACED = 3;
 
 function markUnfinished(s: Server, row: Bytes, ms: number): void {
   const fields = readFields(s, row, ["state", "wait", "waiters"]);
@@ -39,7 +36,7 @@ export function markAwaited(s: Server, admission: Admission, args: Bytes[]): voi
   let position = 0;
   let at = 0;
   while (at < args.length) {
-    const waitAt = offsetOf(args[at], "r");
+    const waitAt = offsetOf(args[at], ADMIT_LETTER_RESULT_WAIT);
     const width = 2 + args[at].length;
     const past = at + 2 + s.num(args[at + 1]) * width;
     for (let row = at + 2; row < past; row += width) {
@@ -47,7 +44,8 @@ export function markAwaited(s: Server, admission: Admission, args: Bytes[]): voi
       if (next < exceptions.length && (exceptions[next] as number) === position) {
         const verdict = exceptions[next + 1] as (Bytes | number)[];
         const code = verdict[0] as number;
-        if (code >= ALIAS_TAKEN && code <= REPLACED) id = verdict[1] as Bytes;
+        // These three verdicts name the job that takes the place of the row.
+        if (code >= ADMIT_ALIAS_HELD && code <= ADMIT_REPLACED_WAITING) id = verdict[1] as Bytes;
         next += 2;
       }
       if (waitAt > 0) markUnfinished(s, jobKey(admission.base, id), s.num(args[row + waitAt]));

@@ -4,6 +4,26 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  ADMIT_LETTER_ALIAS,
+  ADMIT_LETTER_COST,
+  ADMIT_LETTER_DEADLINE,
+  ADMIT_LETTER_DEDUP,
+  ADMIT_LETTER_DEDUP_MODE,
+  ADMIT_LETTER_DEDUP_TTL,
+  ADMIT_LETTER_DELAY,
+  ADMIT_LETTER_DUE_AT,
+  ADMIT_LETTER_EXPIRE_IN,
+  ADMIT_LETTER_LANE,
+  ADMIT_LETTER_LANE_LIMIT,
+  ADMIT_LETTER_LIFO,
+  ADMIT_LETTER_MAX_WAIT,
+  ADMIT_LETTER_NAME,
+  ADMIT_LETTER_OPTS,
+  ADMIT_LETTER_PRIORITY,
+  ADMIT_LETTER_RECEIPT,
+  ADMIT_LETTER_REPLACING_ALIAS,
+} from "../../spec-names.generated.ts";
 
 /** A run's new rows and the offset of each value in a row (0 if not in the shape). */
 export interface Run {
@@ -39,29 +59,29 @@ export interface Run {
 
 function setOtherOffset(run: Run, letter: Bytes, offset: number): void {
   run.otherValues += 1;
-  if (letter === "i") run.dueIn = offset;
-  else if (letter === "a") run.dueAt = offset;
-  else if (letter === "m") run.mode = offset;
-  else if (letter === "t") run.dedupMs = offset;
-  else if (letter === "w") run.maxWait = offset;
-  else if (letter === "l") run.limit = offset;
-  else if (letter === "c") run.cost = offset;
-  else if (letter === "f") run.lifo = offset;
-  else if (letter === "e") run.deadline = offset;
-  else if (letter === "q") run.receipt = offset;
+  if (letter === ADMIT_LETTER_DELAY) run.dueIn = offset;
+  else if (letter === ADMIT_LETTER_DUE_AT) run.dueAt = offset;
+  else if (letter === ADMIT_LETTER_DEDUP_MODE) run.mode = offset;
+  else if (letter === ADMIT_LETTER_DEDUP_TTL) run.dedupMs = offset;
+  else if (letter === ADMIT_LETTER_MAX_WAIT) run.maxWait = offset;
+  else if (letter === ADMIT_LETTER_LANE_LIMIT) run.limit = offset;
+  else if (letter === ADMIT_LETTER_COST) run.cost = offset;
+  else if (letter === ADMIT_LETTER_LIFO) run.lifo = offset;
+  else if (letter === ADMIT_LETTER_DEADLINE) run.deadline = offset;
+  else if (letter === ADMIT_LETTER_RECEIPT) run.receipt = offset;
 }
 
 /** The letters named here are those that plain/single-admit.ts supports. A new one goes in {@link setOtherOffset}. */
 function setOffset(run: Run, letter: Bytes, offset: number): void {
-  if (letter === "n") run.name = offset;
-  else if (letter === "o") run.opts = offset;
-  else if (letter === "p") run.priority = offset;
-  else if (letter === "g") run.lane = offset;
-  else if (letter === "j" || letter === "k") run.alias = offset;
-  else if (letter === "d") run.dedup = offset;
-  else if (letter === "x") run.expire = offset;
+  if (letter === ADMIT_LETTER_NAME) run.name = offset;
+  else if (letter === ADMIT_LETTER_OPTS) run.opts = offset;
+  else if (letter === ADMIT_LETTER_PRIORITY) run.priority = offset;
+  else if (letter === ADMIT_LETTER_LANE) run.lane = offset;
+  else if (letter === ADMIT_LETTER_ALIAS || letter === ADMIT_LETTER_REPLACING_ALIAS) run.alias = offset;
+  else if (letter === ADMIT_LETTER_DEDUP) run.dedup = offset;
+  else if (letter === ADMIT_LETTER_EXPIRE_IN) run.expire = offset;
   else setOtherOffset(run, letter, offset);
-  if (letter === "k") run.reusesAlias = true;
+  if (letter === ADMIT_LETTER_REPLACING_ALIAS) run.reusesAlias = true;
 }
 
 /** Creates an empty run of a valid shape. `keys` is reused to hold the keys of its new rows. */

@@ -5,6 +5,30 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import {
+  TURN_LETTER_ANNOUNCE,
+  TURN_LETTER_COMPLETE,
+  TURN_LETTER_COMPLETE_WITH_RESULT,
+  TURN_LETTER_DELAY,
+  TURN_LETTER_DELAY_UNTIL,
+  TURN_LETTER_FAIL,
+  TURN_LETTER_KEEP_COUNT,
+  TURN_LETTER_KILL,
+  TURN_LETTER_LANE_BATCH,
+  TURN_LETTER_LIMIT_LANE,
+  TURN_LETTER_LIMIT_QUEUE,
+  TURN_LETTER_PREFETCH,
+  TURN_LETTER_PREFETCH_ANY_NAME,
+  TURN_LETTER_PREFETCH_WITH_DEADLINES,
+  TURN_LETTER_REGISTER,
+  TURN_LETTER_REQUEUE,
+  TURN_LETTER_RESTORE_TTL,
+  TURN_LETTER_RETENTION,
+  TURN_LETTER_START,
+  TURN_LETTER_START_WITHIN,
+  TURN_LETTER_STEP_JOURNAL,
+  TURN_LETTER_UNCLAIM,
+} from "../../spec-names.generated.ts";
 import { badPresence, PRESENCE_WIDTH } from "../claim/presence.ts";
 
 /** Maximum acknowledgements plus claims per call. */
@@ -12,15 +36,41 @@ const TURN_MAX = 1000;
 
 /** @cold */
 function widthOfRare(op: Bytes): number {
-  if (op === "b" || op === "p" || op === "s" || op === "u" || op === "e") return 2;
-  if (op === "k" || op === "d" || op === "a" || op === "l" || op === "g" || op === "x") return 3;
-  return op === "f" ? 5 : op === "o" || op === "j" || op === "i" ? 1 : 0;
+  if (
+    op === TURN_LETTER_REQUEUE ||
+    op === TURN_LETTER_PREFETCH ||
+    op === TURN_LETTER_START ||
+    op === TURN_LETTER_UNCLAIM ||
+    op === TURN_LETTER_ANNOUNCE
+  )
+    return 2;
+  if (
+    op === TURN_LETTER_KILL ||
+    op === TURN_LETTER_DELAY ||
+    op === TURN_LETTER_DELAY_UNTIL ||
+    op === TURN_LETTER_LIMIT_QUEUE ||
+    op === TURN_LETTER_LIMIT_LANE ||
+    op === TURN_LETTER_RESTORE_TTL
+  )
+    return 3;
+  return op === TURN_LETTER_FAIL
+    ? 5
+    : op === TURN_LETTER_LANE_BATCH || op === TURN_LETTER_STEP_JOURNAL || op === TURN_LETTER_START_WITHIN
+      ? 1
+      : 0;
 }
 
 /** Arguments of one row of an op, 0 for an unknown op. */
 export function widthOf(op: Bytes): number {
-  if (op === "h" || op === "q" || op === "c") return 2;
-  return op === "r" ? 3 : op === "n" ? 1 : op === "t" ? 5 : widthOfRare(op);
+  if (op === TURN_LETTER_PREFETCH_ANY_NAME || op === TURN_LETTER_PREFETCH_WITH_DEADLINES || op === TURN_LETTER_COMPLETE)
+    return 2;
+  return op === TURN_LETTER_COMPLETE_WITH_RESULT
+    ? 3
+    : op === TURN_LETTER_KEEP_COUNT
+      ? 1
+      : op === TURN_LETTER_RETENTION
+        ? 5
+        : widthOfRare(op);
 }
 
 /** Whether text is a whole number. Most are 0, which needs no call. */
@@ -30,7 +80,7 @@ function isWhole(s: Server, text: Bytes): boolean {
 
 /** Validates the values after a row's token. Returns the invalid value's name, or an empty string. */
 function badRow(s: Server, op: Bytes, args: Bytes[], at: number): Bytes {
-  if (op !== "f") return s.int(args[at + 2], 0, NUMBER_MAX) ? "" : "ms";
+  if (op !== TURN_LETTER_FAIL) return s.int(args[at + 2], 0, NUMBER_MAX) ? "" : "ms";
   if (!s.int(args[at + 2], 0, NUMBER_MAX)) return "delay_ms";
   return s.int(args[at + 3], 0, 2147483648) ? "" : "max_attempts";
 }
@@ -65,10 +115,11 @@ function badPrefetch(s: Server, args: Bytes[], at: number): Bytes {
 
 /** The name of the first invalid value of one run. */
 function badRun(s: Server, op: Bytes, width: number, args: Bytes[], from: number, past: number): Bytes {
-  if (op === "n") return isWhole(s, args[from]) ? "" : "keep_n";
-  if (op === "t") return badPolicies(s, args, from);
-  if (op === "h" || op === "q" || op === "p") return badPrefetch(s, args, from);
-  if (width === 1) return s.int(args[from], 1, TURN_MAX) ? "" : op === "i" ? "ms" : "size";
+  if (op === TURN_LETTER_KEEP_COUNT) return isWhole(s, args[from]) ? "" : "keep_n";
+  if (op === TURN_LETTER_RETENTION) return badPolicies(s, args, from);
+  if (op === TURN_LETTER_PREFETCH_ANY_NAME || op === TURN_LETTER_PREFETCH_WITH_DEADLINES || op === TURN_LETTER_PREFETCH)
+    return badPrefetch(s, args, from);
+  if (width === 1) return s.int(args[from], 1, TURN_MAX) ? "" : op === TURN_LETTER_START_WITHIN ? "ms" : "size";
   // Tokens are usually equal, so skip one that matches the last valid token.
   let good = "1";
   for (let row = from; row < past; row += width) {
@@ -76,7 +127,9 @@ function badRun(s: Server, op: Bytes, width: number, args: Bytes[], from: number
     if (token !== good && !s.int(token, 0, NUMBER_MAX)) return "token";
     good = token;
   }
-  return width > 2 && op !== "r" && op !== "k" ? badRows(s, op, width, args, from, past) : "";
+  return width > 2 && op !== TURN_LETTER_COMPLETE_WITH_RESULT && op !== TURN_LETTER_KILL
+    ? badRows(s, op, width, args, from, past)
+    : "";
 }
 
 /** The name of the first invalid argument from position `from` on; `want` is before it and shares the budget. */
@@ -84,7 +137,7 @@ export function badSettlement(s: Server, args: Bytes[], from: number): Bytes {
   const stop = args.length;
   let at = from;
   let units = s.num(args[from - 1]);
-  if (at < stop && args[at] === "w") {
+  if (at < stop && args[at] === TURN_LETTER_REGISTER) {
     const bad = badPresence(s, args, at);
     if (bad !== "") return bad;
     at += PRESENCE_WIDTH;
@@ -93,7 +146,12 @@ export function badSettlement(s: Server, args: Bytes[], from: number): Bytes {
     const op = args[at];
     const width = widthOf(op);
     if (width === 0) return "op";
-    const isSingle = op === "h" || op === "t" || op === "q" || op === "p" || width === 1;
+    const isSingle =
+      op === TURN_LETTER_PREFETCH_ANY_NAME ||
+      op === TURN_LETTER_RETENTION ||
+      op === TURN_LETTER_PREFETCH_WITH_DEADLINES ||
+      op === TURN_LETTER_PREFETCH ||
+      width === 1;
     if (at + 1 >= stop) return "count";
     const isOne = args[at + 1] === "1";
     if (!isOne && (isSingle || !s.int(args[at + 1], 1, TURN_MAX))) return "count";

@@ -17,6 +17,28 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import {
+  TURN_LETTER_ANNOUNCE,
+  TURN_LETTER_COMPLETE,
+  TURN_LETTER_COMPLETE_WITH_RESULT,
+  TURN_LETTER_DELAY,
+  TURN_LETTER_DELAY_UNTIL,
+  TURN_LETTER_FAIL,
+  TURN_LETTER_KEEP_COUNT,
+  TURN_LETTER_KILL,
+  TURN_LETTER_LANE_BATCH,
+  TURN_LETTER_LIMIT_LANE,
+  TURN_LETTER_LIMIT_QUEUE,
+  TURN_LETTER_PREFETCH,
+  TURN_LETTER_PREFETCH_ANY_NAME,
+  TURN_LETTER_PREFETCH_WITH_DEADLINES,
+  TURN_LETTER_REQUEUE,
+  TURN_LETTER_RESTORE_TTL,
+  TURN_LETTER_RETENTION,
+  TURN_LETTER_START,
+  TURN_LETTER_STEP_JOURNAL,
+  TURN_LETTER_UNCLAIM,
+} from "../../spec-names.generated.ts";
 import { type Change, nestedChange } from "../../store/change.ts";
 import { NOT_KEPT } from "../../store/destination.ts";
 import { JOB_LANE, JOB_STATE, judge, readHolder } from "../../store/holder.ts";
@@ -38,8 +60,16 @@ import { widthOf } from "./settlement-syntax.ts";
 
 /** The token mismatch error of an op's standalone command. */
 function staleText(op: Bytes): Bytes {
-  if (op === "b" || op === "l" || op === "g" || op === "u") return "EMQSTALE giveback token mismatch";
-  return op === "f" || op === "k" ? "EMQSTALE retry token mismatch" : "EMQSTALE delay token mismatch";
+  if (
+    op === TURN_LETTER_REQUEUE ||
+    op === TURN_LETTER_LIMIT_QUEUE ||
+    op === TURN_LETTER_LIMIT_LANE ||
+    op === TURN_LETTER_UNCLAIM
+  )
+    return "EMQSTALE giveback token mismatch";
+  return op === TURN_LETTER_FAIL || op === TURN_LETTER_KILL
+    ? "EMQSTALE retry token mismatch"
+    : "EMQSTALE delay token mismatch";
 }
 
 /** One run of acknowledgements other than completions. */
@@ -71,23 +101,23 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
   const op = run.op;
   const change = run.change;
   const id = args[at];
-  if ((op === "d" || op === "a") && !isJobId(id)) return NO_JOB_ID;
+  if ((op === TURN_LETTER_DELAY || op === TURN_LETTER_DELAY_UNTIL) && !isJobId(id)) return NO_JOB_ID;
   const holder = readHolder(s, jobKey(base, id));
   const rejection = judge(holder, args[at + 1], "EMQSTALE job gone", staleText(op));
   if (rejection !== "") return rejection;
   const hadMovedJobs = settled.hasMovedJobs;
   settled.hasMovedJobs = true;
-  if (op === "u") {
+  if (op === TURN_LETTER_UNCLAIM) {
     const verdict = unclaim(s, change, id, holder, args[0]);
     if (verdict === "") run.returned[run.returned.length] = id;
     return verdict;
   }
-  if (op === "b") {
+  if (op === TURN_LETTER_REQUEUE) {
     requeue(s, change, id, holder);
     run.returned[run.returned.length] = id;
     return "";
   }
-  if (op === "l") {
+  if (op === TURN_LETTER_LIMIT_QUEUE) {
     typeCheckCooldowns(s, base);
     typeCheckBackoffs(s, base);
     requeue(s, change, id, holder);
@@ -97,7 +127,7 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     return "";
   }
   const lane = holder[JOB_LANE];
-  if (op === "g" && lane !== false) {
+  if (op === TURN_LETTER_LIMIT_LANE && lane !== false) {
     readLanes(s, base, [lane], 1);
     // First, so that the requeued job does not put the lane on the ring.
     backOffLane(s, base, lane, dueIn(s, s.num(args[at + 2])));
@@ -111,17 +141,17 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     if (holder[JOB_LANE] !== false) run.returned[run.returned.length] = id;
     return "";
   }
-  if (op === "k") {
+  if (op === TURN_LETTER_KILL) {
     const word = kill(s, change, id, holder, args[at + 2], retentionFor(s, settled));
     return word === "dead" ? "" : word;
   }
-  if (op === "f") {
+  if (op === TURN_LETTER_FAIL) {
     const policy = retentionFor(s, settled);
     const word = fail(s, change, id, holder, s.num(args[at + 2]), s.num(args[at + 3]), args[at + 4], policy);
     if (word !== "scheduled") return word;
   } else {
     const ms = s.num(args[at + 2]);
-    defer(s, change, id, holder, op === "a" ? ms : dueIn(s, ms));
+    defer(s, change, id, holder, op === TURN_LETTER_DELAY_UNTIL ? ms : dueIn(s, ms));
   }
   noteScheduled(settled, id, holder, hadMovedJobs);
   return "";
@@ -144,7 +174,12 @@ function settleRun(
   const op = args[from - 2];
   const past = from + s.num(args[from - 1]) * width;
   const change = nestedChange(base, settled.features.audience);
-  const run: Requeue = { op, change, routing: op === "d" ? startRouting(s, base, args[0]) : false, returned: [] };
+  const run: Requeue = {
+    op,
+    change,
+    routing: op === TURN_LETTER_DELAY ? startRouting(s, base, args[0]) : false,
+    returned: [],
+  };
   let place = position;
   for (let at = from; at < past; at += width) {
     const verdict = settleOne(s, base, settled, run, args, at);
@@ -193,16 +228,18 @@ function takeKeepCount(settled: Settled, count: number): void {
 
 /** Records the value of an `o`, `j` or `i` run. */
 function takeOption(settled: Settled, op: Bytes, value: number): void {
-  if (op === "o") settled.laneBatch = value;
-  else if (op === "j") settled.journalMax = value;
+  if (op === TURN_LETTER_LANE_BATCH) settled.laneBatch = value;
+  else if (op === TURN_LETTER_STEP_JOURNAL) settled.journalMax = value;
   else settled.startMs = value;
 }
 
 /** Whether the runs at `at` start with completions. Their first write type-checks `active`. */
 export function startsWithCompletions(args: Bytes[], at: number): boolean {
   const op = at < args.length ? args[at] : "";
-  const first = op === "n" || op === "t" ? at + 2 + widthOf(op) : at;
-  return first < args.length && (args[first] === "c" || args[first] === "r");
+  const first = op === TURN_LETTER_KEEP_COUNT || op === TURN_LETTER_RETENTION ? at + 2 + widthOf(op) : at;
+  return (
+    first < args.length && (args[first] === TURN_LETTER_COMPLETE || args[first] === TURN_LETTER_COMPLETE_WITH_RESULT)
+  );
 }
 
 /** Applies every run from position `from`. */
@@ -229,26 +266,30 @@ export function settleAll(s: Server, base: Bytes, features: Features, args: Byte
     const op = args[at];
     const count = args[at + 1] === "1" ? 1 : s.num(args[at + 1]);
     const width = widthOf(op);
-    if (op === "n") {
+    if (op === TURN_LETTER_KEEP_COUNT) {
       takeKeepCount(settled, numberAt(s, args, at + 2));
-    } else if (op === "t") {
+    } else if (op === TURN_LETTER_RETENTION) {
       takePolicy(s, settled, args, at + 2);
-    } else if (op === "h" || op === "q" || op === "p") {
-      settled.wantsDeadlines = op !== "p";
-      settled.handlesAllNames = op === "h";
+    } else if (
+      op === TURN_LETTER_PREFETCH_ANY_NAME ||
+      op === TURN_LETTER_PREFETCH_WITH_DEADLINES ||
+      op === TURN_LETTER_PREFETCH
+    ) {
+      settled.wantsDeadlines = op !== TURN_LETTER_PREFETCH;
+      settled.handlesAllNames = op === TURN_LETTER_PREFETCH_ANY_NAME;
       settled.ahead = numberAt(s, args, at + 2);
       settled.suspectAt = s.num(args[at + 3]);
-    } else if (op === "c" || op === "r") {
+    } else if (op === TURN_LETTER_COMPLETE || op === TURN_LETTER_COMPLETE_WITH_RESULT) {
       completeRun(s, base, settled, args, at + 2, count, width, settled.count);
       settled.count += count;
     } else if (width === 1) {
       takeOption(settled, op, s.num(args[at + 2]));
-    } else if (op === "e") {
+    } else if (op === TURN_LETTER_ANNOUNCE) {
       announceStarts(s, base, features.audience, args, at + 2, count);
-    } else if (op === "x") {
+    } else if (op === TURN_LETTER_RESTORE_TTL) {
       restoreDeadlines(s, base, args, at + 2, count);
       settled.hasMovedJobs = true;
-    } else if (op === "s") {
+    } else if (op === TURN_LETTER_START) {
       confirmStarts(s, base, args, at + 2, count);
     } else {
       settleRun(s, base, settled, args, at + 2, width, settled.count);

@@ -8,6 +8,20 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import {
+  ADMIT_LETTER_ALIAS,
+  ADMIT_LETTER_COST,
+  ADMIT_LETTER_DEADLINE,
+  ADMIT_LETTER_DEDUP,
+  ADMIT_LETTER_DELAY,
+  ADMIT_LETTER_DUE_AT,
+  ADMIT_LETTER_EXPIRE_IN,
+  ADMIT_LETTER_LANE,
+  ADMIT_LETTER_LIFO,
+  ADMIT_LETTER_NAME,
+  ADMIT_LETTER_OPTS,
+  ADMIT_LETTER_PRIORITY,
+} from "../../spec-names.generated.ts";
 import { listAwaiting } from "../../store/awaiting.ts";
 import { type Change, noteDue } from "../../store/change.ts";
 import { limitTime, typeCheckDeadlines } from "../../store/deadlines.ts";
@@ -81,21 +95,21 @@ export function valueOf(args: Bytes[], at: number, letter: Bytes): Bytes {
 
 /** The lane of the job at `at`, `false` for none. */
 export function laneOf(args: Bytes[], at: number): Bytes | false {
-  const lane = valueOf(args, at, "g");
+  const lane = valueOf(args, at, ADMIT_LETTER_LANE);
   return lane === "" ? false : lane;
 }
 
 /** The priority of the job at `at`, `false` for none. */
 function priorityOf(args: Bytes[], at: number): Bytes | false {
-  const priority = valueOf(args, at, "p");
+  const priority = valueOf(args, at, ADMIT_LETTER_PRIORITY);
   return priority === "" ? false : priority;
 }
 
 /** When the job at `at` falls due, -1 for now. */
 export function dueAt(s: Server, args: Bytes[], at: number): number {
-  const instant = valueOf(args, at, "a");
+  const instant = valueOf(args, at, ADMIT_LETTER_DUE_AT);
   if (instant !== "") return s.num(instant);
-  const delay = valueOf(args, at, "i");
+  const delay = valueOf(args, at, ADMIT_LETTER_DELAY);
   return delay === "" ? -1 : dueIn(s, s.num(delay));
 }
 
@@ -113,9 +127,16 @@ export function readJobPlace(s: Server, base: Bytes, args: Bytes[], at: number):
 
 /** Reports that the job at `at` is added. */
 export function emitAdded(s: Server, base: Bytes, args: Bytes[], at: number, state: Bytes): void {
-  const more = ["state", state, "name", valueOf(args, at, "n"), "lane", valueOf(args, at, "g")];
+  const more = [
+    "state",
+    state,
+    "name",
+    valueOf(args, at, ADMIT_LETTER_NAME),
+    "lane",
+    valueOf(args, at, ADMIT_LETTER_LANE),
+  ];
   more[6] = "alias";
-  more[7] = valueOf(args, at, "j");
+  more[7] = valueOf(args, at, ADMIT_LETTER_ALIAS);
   emitEvent(s, base, "added", args[at + 1], more);
 }
 
@@ -128,14 +149,14 @@ function addField(fields: Bytes[], name: Bytes, value: Bytes, silent: Bytes): vo
 
 /** Appends the hash fields for the shape letters of the job at `at`. */
 function addLetters(fields: Bytes[], args: Bytes[], at: number): void {
-  addField(fields, "group", valueOf(args, at, "g"), "");
-  addField(fields, "name", valueOf(args, at, "n"), "default");
-  addField(fields, "priority", valueOf(args, at, "p"), "0");
-  addField(fields, "opts", valueOf(args, at, "o"), "");
-  addField(fields, "cost", valueOf(args, at, "c"), "1");
-  addField(fields, "lifo", valueOf(args, at, "f"), "");
-  const dedup = valueOf(args, at, "d");
-  const alias = valueOf(args, at, "j");
+  addField(fields, "group", valueOf(args, at, ADMIT_LETTER_LANE), "");
+  addField(fields, "name", valueOf(args, at, ADMIT_LETTER_NAME), "default");
+  addField(fields, "priority", valueOf(args, at, ADMIT_LETTER_PRIORITY), "0");
+  addField(fields, "opts", valueOf(args, at, ADMIT_LETTER_OPTS), "");
+  addField(fields, "cost", valueOf(args, at, ADMIT_LETTER_COST), "1");
+  addField(fields, "lifo", valueOf(args, at, ADMIT_LETTER_LIFO), "");
+  const dedup = valueOf(args, at, ADMIT_LETTER_DEDUP);
+  const alias = valueOf(args, at, ADMIT_LETTER_ALIAS);
   if (dedup === "" && alias === "") return;
   // A job with an alias needs this field, even if empty, because finishing a job checks only this one.
   fields[fields.length] = "dedup";
@@ -154,8 +175,8 @@ function fieldsOf(args: Bytes[], at: number, links: Bytes[]): Bytes[] {
 
 /** Starts the TTL and the deadline of the job at `at`, if it has them. @cold */
 function startTimeLimits(s: Server, base: Bytes, args: Bytes[], at: number): void {
-  const expire = valueOf(args, at, "x");
-  const deadline = valueOf(args, at, "e");
+  const expire = valueOf(args, at, ADMIT_LETTER_EXPIRE_IN);
+  const deadline = valueOf(args, at, ADMIT_LETTER_DEADLINE);
   if (expire !== "") limitTime(s, base, args[at + 1], dueAt(s, args, at), expire);
   if (deadline !== "") startJobDeadline(s, base, args[at + 1], deadline);
 }
@@ -165,7 +186,13 @@ function writeRow(s: Server, base: Bytes, args: Bytes[], at: number, state: Byte
   createJob(s, jobKey(base, id), state, args[at + 2], fieldsOf(args, at, links));
   const last = args[at] === "" ? "" : s.char(args[at], args[at].length - 1);
   // Only these letters can follow `x`, so one look rules out both limits.
-  if (last === "x" || last === "c" || last === "f" || last === "e") startTimeLimits(s, base, args, at);
+  if (
+    last === ADMIT_LETTER_EXPIRE_IN ||
+    last === ADMIT_LETTER_COST ||
+    last === ADMIT_LETTER_LIFO ||
+    last === ADMIT_LETTER_DEADLINE
+  )
+    startTimeLimits(s, base, args, at);
 }
 
 /** Writes the job at `at` as pending or scheduled. */
@@ -177,7 +204,7 @@ export function writeJob(s: Server, change: Change, args: Bytes[], at: number, l
   if (state === "scheduled") scheduleJob(s, base, id, due);
   else {
     const lane = laneOf(args, at);
-    const side = sideOf(orderOf(s, base, lane), true, valueOf(args, at, "f") !== "");
+    const side = sideOf(orderOf(s, base, lane), true, valueOf(args, at, ADMIT_LETTER_LIFO) !== "");
     placeOne(s, base, id, lane, scoreOf(s, priorityOf(args, at)), side);
   }
   writeRow(s, base, args, at, state, links);
@@ -188,7 +215,14 @@ export function writeJob(s: Server, change: Change, args: Bytes[], at: number, l
 
 /** Whether jobs of a shape go straight to `pending`, so that {@link writeAlike} can write them. */
 export function isDirectShape(shape: Bytes): boolean {
-  for (const letter of ["g", "a", "i", "x", "e"]) if (shape.indexOf(letter) >= 0) return false;
+  for (const letter of [
+    ADMIT_LETTER_LANE,
+    ADMIT_LETTER_DUE_AT,
+    ADMIT_LETTER_DELAY,
+    ADMIT_LETTER_EXPIRE_IN,
+    ADMIT_LETTER_DEADLINE,
+  ])
+    if (shape.indexOf(letter) >= 0) return false;
   return true;
 }
 
@@ -204,7 +238,7 @@ export function writeAlike(s: Server, base: Bytes, args: Bytes[], jobs: number[]
     createJob(s, jobKey(base, args[at + 1]), "pending", args[at + 2], fields);
   }
   const priority = scoreOf(s, priorityOf(args, first));
-  const side = sideOf(orderOf(s, base, false), true, valueOf(args, first, "f") !== "");
+  const side = sideOf(orderOf(s, base, false), true, valueOf(args, first, ADMIT_LETTER_LIFO) !== "");
   if (side === BY_ID) placeByIdAtPriority(s, base, ids, priority);
   else placeAll(s, base, ids, false, priority, side);
 }
@@ -216,7 +250,7 @@ export function writeAlike(s: Server, base: Bytes, args: Bytes[], jobs: number[]
 export function writeParent(s: Server, base: Bytes, args: Bytes[], at: number, links: Bytes[], open: number): void {
   const id = args[at + 1];
   listAwaiting(s, base, id, s.now());
-  addField(links, "delay", valueOf(args, at, "i"), "0");
+  addField(links, "delay", valueOf(args, at, ADMIT_LETTER_DELAY), "0");
   writeRow(s, base, args, at, "awaiting_children", links);
   writeOpenCount(s, jobKey(base, id), open);
 }

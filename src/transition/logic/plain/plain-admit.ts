@@ -8,6 +8,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { ADMIT_LETTER_NAME, ADMIT_LETTER_OPTS } from "../../spec-names.generated.ts";
 import { countSettings, LISTENERS_WEIGHT } from "../../store/blocked.generated.ts";
 import { areDistinct } from "../../store/bulk.ts";
 import { beginSilentChange, endChange, noteNewJobs } from "../../store/change.ts";
@@ -53,8 +54,8 @@ export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]
     members[i * 2 + 1] = id;
   }
   if (countJobs(s, rows) > 0 || !areDistinct(ids)) return false;
-  const hasName = shape.indexOf("n") === 0;
-  const optionsAt = shape.indexOf("o");
+  const hasName = shape.indexOf(ADMIT_LETTER_NAME) === 0;
+  const optionsAt = shape.indexOf(ADMIT_LETTER_OPTS);
   if (found > 0) publishAdded(s, base, args, width, hasName);
   placeFewNewJobs(s, pending, members);
   for (let i = 0; i < count; i += 1) {

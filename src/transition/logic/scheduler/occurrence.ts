@@ -8,6 +8,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import { ADMIT_BACKLOG_FULL, ADMIT_DUPLICATE } from "../../spec-names.generated.ts";
 import { emitEvent } from "../../store/events.ts";
 import { hasRoomForLimit } from "../../store/lanes/inherited-limits.ts";
 import { isOrdered, setLimit } from "../../store/lanes/lane.ts";
@@ -27,7 +28,6 @@ import {
   readRecordFields,
   TEMPLATE_FIELD,
 } from "../../store/schedulers.ts";
-import { BACKLOG_FULL } from "../enqueue/admission.ts";
 import { admitRuns, startAdmission } from "../enqueue/admit-jobs.ts";
 import { latestUnfinished } from "./unfinished-job.ts";
 
@@ -141,7 +141,7 @@ export function admitOccurrence(
   if (verdict !== "") return verdict;
   if (admission.exceptions.length > 0) {
     const outcome = (admission.exceptions[1] as (Bytes | number)[])[0];
-    return outcome === 0 ? ID_TAKEN : outcome === BACKLOG_FULL ? NO_ROOM : MADE_NONE;
+    return outcome === ADMIT_DUPLICATE ? ID_TAKEN : outcome === ADMIT_BACKLOG_FULL ? NO_ROOM : MADE_NONE;
   }
   putInOrder(s, base, fields);
   return MADE_JOB;

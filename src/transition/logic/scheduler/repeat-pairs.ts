@@ -7,6 +7,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import { ADMIT_LETTER_LANE, ADMIT_LETTER_OPTS } from "../../spec-names.generated.ts";
 import { badAdmitRow } from "../enqueue/admit-rows.ts";
 
 /** The number of arguments before the pairs, and the template's position. */
@@ -73,12 +74,12 @@ export function badRepeat(s: Server, args: Bytes[], from: number): Bytes {
     if (letter !== "") {
       shape = `${shape}${letter}`;
       values[values.length] = value;
-      if (letter === "o" && !isObject(s, value)) return "opts";
+      if (letter === ADMIT_LETTER_OPTS && !isObject(s, value)) return "opts";
     } else if (!isOwnValue(s, word, value)) return word;
     if (word === "overlap" && value === "queue") isQueued = true;
     at += 2;
   }
-  if (isQueued && shape.indexOf("g") < 0) return "group";
+  if (isQueued && shape.indexOf(ADMIT_LETTER_LANE) < 0) return "group";
   const row: Bytes[] = [shape, "1", "", args[TEMPLATE_AT]];
   for (const value of values) row[row.length] = value;
   return badAdmitRow(s, row, 0);
