@@ -17,6 +17,7 @@ import type { QueueKeys } from "../command/queue-keys.ts";
 import { readServerNow } from "../command/server-clock.ts";
 import { memberPages } from "../doctor/pages.ts";
 import { readEach, readFields } from "../flow/job-place.ts";
+import { isExclusive } from "../job/stored-options.ts";
 import { NAME_LANE } from "../rate-limit/limits.ts";
 
 /** Which jobs to find. */
@@ -28,7 +29,6 @@ export interface HiddenJobs {
 }
 
 const SCHEDULER_LANE = "repeat:";
-const EXCLUSIVE_MARK = '"exclusive":1';
 const PAGE_JOBS = 100;
 
 /** Lanes at the head of the rotation that are searched for job names whose rate limit was removed. */
@@ -41,7 +41,7 @@ export async function* hiddenJobPages(engine: Engine, keys: QueueKeys, wanted: H
   const isWanted = async (id: string, lane: Bytes): Promise<boolean> => {
     const [due, opts = ""] = await readFields(engine, { id, queueName: keys.queue }, "due", "opts");
     if (Number(due) > (now ?? 0)) return wanted.delayed;
-    return wanted.implicit && (isImplicitName(lane) || opts.includes(EXCLUSIVE_MARK));
+    return wanted.implicit && (isImplicitName(lane) || isExclusive(opts));
   };
   for await (const names of candidateLanes(engine, keys, wanted)) {
     const lanes = names.filter((lane) => !seen.has(lane) && seen.add(lane));

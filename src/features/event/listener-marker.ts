@@ -54,8 +54,13 @@ export class ListenerMarker {
     try {
       await this.#engine.command(["PEXPIRE", ...args, "GT"]);
     } catch (error) {
-      if (!isEchoMQError(error, "refused") || !error.message.includes("wrong number of arguments")) throw error;
+      if (!lacksExpiryOptions(error)) throw error;
       await this.#engine.command(["EVAL", EXTEND_SCRIPT, "1", ...args]);
     }
   }
+}
+
+/** Whether the server rejected the option `GT` of `PEXPIRE`, which Redis has only since 7.0. */
+function lacksExpiryOptions(error: unknown): boolean {
+  return isEchoMQError(error, "refused") && error.message.includes("wrong number of arguments");
 }

@@ -277,7 +277,7 @@ export class FlowWriter {
       if (isTooLarge(error, [this.#rowOf(root), ...children.map(({ row }) => row)])) {
         return await this.#checkBeforeLevels(plan);
       }
-      const id = /^EMQSTATE child exists (.+)$/.exec(isEchoMQError(error, "state") ? error.message : "")?.[1];
+      const id = existingChildOf(error);
       if (id === undefined) rethrowForQueue(root.queue, error);
       const child = root.children.find((one) => this.#options.ids.jobId(one) === id);
       if (child === undefined) throw childExists(id, "");
@@ -462,7 +462,7 @@ export class FlowWriter {
       // After a lost reply it may have finished already, and storing it would rerun it.
       async () => await this.#mustResend(item, links),
     ).catch(async (error: unknown) => {
-      if (!isEchoMQError(error, "state") || !error.message.includes("its own parent")) throw error;
+      if (!isOwnParent(error)) throw error;
       return await this.#failCycle(item, links);
     });
     const place = { id: this.#options.ids.jobId(item), queueName: item.queue };
@@ -626,6 +626,16 @@ function fitsOneCall({ items, root }: FlowPlan): boolean {
     queue === root.queue && [...draft.plan.shape].every((letter) => ATOMIC_LETTERS.includes(letter));
   if (!items.every(isPlain) || root.children.some(({ key }) => key !== "")) return false;
   return items.reduce((bytes, { payload }) => bytes + payload.length, 0) <= FLOW_CALL_BYTES_MAX;
+}
+
+/** Returns the ID of the child that made `FLOW` fail because it already exists; `undefined` for any other error. */
+function existingChildOf(error: unknown): string | undefined {
+  return isEchoMQError(error, "state") ? /^EMQSTATE child exists (.+)$/.exec(error.message)?.[1] : undefined;
+}
+
+/** Whether `CHILD` failed because the job that holds the child's name is one of the child's parents. */
+function isOwnParent(error: unknown): boolean {
+  return isEchoMQError(error, "state") && error.message.includes("its own parent");
 }
 
 /** Whether an argument limit may have caused the error of a `FLOW` call. Servers word that error differently. */

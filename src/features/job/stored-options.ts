@@ -106,6 +106,11 @@ export function hasMailbox(opts: string): boolean {
   return opts.includes("mailbox") && readOverrides(opts).hasMailbox === true;
 }
 
+/** Whether a job is in a lane that its deduplication policy has created. Transitions look for the same text. */
+export function isExclusive(opts: string): boolean {
+  return opts.includes('"exclusive":1');
+}
+
 function occurrenceOf(repeat: unknown, slot: unknown): Occurrence | undefined {
   if (typeof repeat !== "string" || typeof slot !== "number" || !Number.isSafeInteger(slot)) return undefined;
   return { schedulerId: repeat, slotMs: slot };

@@ -170,7 +170,7 @@ export class EventStreamCore implements AsyncDisposable {
   /** Lists the consumer groups and their positions; empty if the stream does not exist. */
   async groups(): Promise<GroupState[]> {
     const states = await groupStates(this.#engine, streamKey(this.queueName, this.name)).catch((error: unknown) => {
-      if (isEchoMQError(error, "refused") && error.message.includes("no such key")) return [];
+      if (isMissingStream(error)) return [];
       throw error;
     });
     return states.map(({ name, ...state }) => ({ group: textOf(name), ...state }));
@@ -272,4 +272,9 @@ function encodedBatch(records: readonly RecordFields[]): Bytes[][] {
       });
     }
   });
+}
+
+/** Whether `XINFO` failed because the stream does not exist. */
+function isMissingStream(error: unknown): boolean {
+  return isEchoMQError(error, "refused") && error.message.includes("no such key");
 }

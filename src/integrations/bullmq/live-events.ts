@@ -68,7 +68,7 @@ export class LiveEvents {
   }
 
   #receive(bytes: Bytes): void {
-    if (bytes.includes('"logged":"1"') || this.count >= BACKLOG_MAX) return;
+    if (isInChangeLog(bytes) || this.count >= BACKLOG_MAX) return;
     const message = (parseOr(bytes, undefined) ?? {}) as Message;
     const ref = message["alias"] ?? message["job"] ?? "";
     for (const [event = "", from = "", value = ""] of changesOf(message)) {
@@ -76,4 +76,9 @@ export class LiveEvents {
     }
     this.#onEvent();
   }
+}
+
+/** Whether an event is also in the change log, from which it is read instead. It avoids parsing the event's JSON. */
+function isInChangeLog(event: Bytes): boolean {
+  return event.includes('"logged":"1"');
 }

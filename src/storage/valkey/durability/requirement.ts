@@ -53,7 +53,7 @@ export async function assertCanConfirm(durability: Durability, runCommand: RunCo
   } catch (error) {
     if (!isEchoMQError(error, "refused")) throw error;
     // The address may lead to a replica for a moment during a failover.
-    if (error.message.includes("replica instances")) return;
+    if (isFromReplica(error)) return;
     const need = durability.fsync ? "fsync needs appendonly yes, on Valkey or Redis 7.2 or later" : "it needs WAIT";
     throw unsuitable(`${need} (${error.message})`);
   }
@@ -61,4 +61,9 @@ export async function assertCanConfirm(durability: Durability, runCommand: RunCo
 
 function unsuitable(reason: string): EchoMQError {
   return new EchoMQError("unsuitable_server", `The server cannot provide the requested durability: ${reason}.`);
+}
+
+/** Whether `WAIT` or `WAITAOF` failed because the server is a replica. */
+function isFromReplica(error: Error): boolean {
+  return error.message.includes("replica instances");
 }

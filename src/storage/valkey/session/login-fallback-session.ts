@@ -64,7 +64,7 @@ export class LoginFallbackSession implements Session {
       if ((password ?? "") === "")
         await runOnSession(duplicate, ["PING"], { clock: this.#ports.clock, timeoutMs: OPEN_MS_MAX });
     } catch (error) {
-      if (error instanceof Error && error.message.includes("NOAUTH")) {
+      if (needsLogin(error)) {
         this.loginRejection = error;
         return duplicate.end("closing");
       }
@@ -90,4 +90,9 @@ export class LoginFallbackSession implements Session {
     this.#client.removeListener("close", this.#onClose);
     this.#events.onEnd(error);
   }
+}
+
+/** Whether the server rejected a command because the connection has not authenticated. */
+function needsLogin(error: unknown): error is Error {
+  return error instanceof Error && error.message.includes("NOAUTH");
 }

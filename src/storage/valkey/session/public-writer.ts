@@ -38,7 +38,7 @@ export class PublicWriter {
     const resolve = (raw: unknown): void => call.resolve(normalReply(raw));
     this.#client.callBuffer(name, argumentsOf(call)).then(resolve, (error: unknown) => {
       // The socket can close a moment before the status changes.
-      if (error instanceof Error && error.message.includes("enableOfflineQueue")) call.isWritten = false;
+      if (wasOffline(error)) call.isWritten = false;
       call.reject(error);
     });
     return true;
@@ -62,4 +62,9 @@ function redacted(parts: readonly Bytes[]): (string | Uint8Array)[] {
     end += length;
     return length === 0 ? "" : new RedactedBuffer(buffer, end - length, length);
   });
+}
+
+/** Whether the client library rejected a command without sending it, because it had no connection. */
+function wasOffline(error: unknown): boolean {
+  return error instanceof Error && error.message.includes("enableOfflineQueue");
 }

@@ -39,8 +39,13 @@ async function replyText(client: LibraryClient, name: string, args: string[]): P
   } catch (cause) {
     const text = rejectionText(cause);
     if (text !== undefined && errorFromReply(text).code !== "server_busy") return text;
-    if (!(cause instanceof Error) || !cause.message.includes("subscriber mode")) throw cause;
+    if (!isInSubscriberMode(cause)) throw cause;
     const message = "The client is subscribed to channels and cannot run commands. Pass a separate client.";
     throw new EchoMQError("invalid_connection", message, { cause });
   }
+}
+
+/** Whether the client library rejected a command because its connection is subscribed to channels. */
+function isInSubscriberMode(error: unknown): boolean {
+  return error instanceof Error && error.message.includes("subscriber mode");
 }
