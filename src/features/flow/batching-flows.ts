@@ -87,7 +87,7 @@ function stepOf({ add }: QueuedAdd): FlowStep {
 }
 
 /**
- * One invalid add, or one whose run has ended, rejects the whole call before any write. It must not fail the others.
+ * One invalid add, or one whose lease is lost, rejects the whole call before any write. It must not fail the others.
  */
 function unlessOneIsToBlame(error: unknown): undefined {
   if (isEchoMQError(error, "lease_lost")) return undefined;

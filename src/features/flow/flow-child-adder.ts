@@ -21,7 +21,7 @@ import { BatchingFlows } from "./batching-flows.ts";
 import { CallFlows } from "./call-flows.ts";
 import { flushFinished } from "./finished-children.ts";
 import { byKey, type Child, placeOf, readChildStates, rereadChildren } from "./flow-children.ts";
-import { type Flows, type KnownChild, POLICY_WORDS } from "./flow-commands.ts";
+import { type KnownChild, POLICY_WORDS } from "./flow-commands.ts";
 import { FlowIds } from "./flow-ids.ts";
 import { waitsFor } from "./flow-parents.ts";
 import { type FlowItem, type FlowPlan, FlowPlanner, type FlowQueue } from "./flow-plan.ts";
@@ -29,6 +29,7 @@ import { warnOfIgnoredFlowOptions } from "./flow-shared-mode.ts";
 import { type AddedFlowJob, childExists, FlowWriter, flowCycle } from "./flow-writer.ts";
 import { LaneEscapes } from "./lane-escapes.ts";
 import { CYCLE_ERROR } from "./stranded-children.ts";
+import { type LeaseEnd, withinLease } from "./within-lease.ts";
 
 /** Dependencies of {@link ChildAdder}. */
 export interface ChildAdderOptions {
@@ -56,6 +57,8 @@ export interface ChildAddition {
   readonly known: ReadonlyMap<string, Child>;
   /** Records new children in the parent, under its fencing token. */
   readonly expect: (children: readonly KnownChild[]) => Promise<void>;
+  /** The writes to the children have no effect after this. */
+  readonly leaseEnd: LeaseEnd;
   /** Whether a full server must accept a child that has no children of its own. */
   readonly ignoresMaxmemory?: boolean;
 }
@@ -78,7 +81,7 @@ export class ChildAdder {
   readonly #options: ChildAdderOptions;
   readonly #planner: FlowPlanner;
   readonly #jobs: Jobs;
-  readonly #flows: Flows;
+  readonly #flows: BatchingFlows;
   readonly #names: NamedQueues;
   readonly #escapes: LaneEscapes;
   readonly #inProgress = new Set<ChildAddition>();
@@ -137,10 +140,10 @@ export class ChildAdder {
   }
 
   /** An earlier try may have adopted a substitute and been interrupted before it checked for a cycle. */
-  async #rejectCycle({ id, queue }: ChildAddition, { known, plan }: Planned): Promise<void> {
+  async #rejectCycle({ id, queue, leaseEnd }: ChildAddition, { known, plan }: Planned): Promise<void> {
     if (known?.substituteId === undefined) return;
     if (!(await waitsFor(this.#options.engine, placeOf(known), { id, queueName: queue }))) return;
-    await this.#flows.fail(queue, { parent: id, child: known.id, policy: "fp", error: CYCLE_ERROR });
+    await this.#flows.forRun(leaseEnd).fail(queue, { parent: id, child: known.id, policy: "fp", error: CYCLE_ERROR });
     throw flowCycle(plan.root.at);
   }
 
@@ -156,7 +159,9 @@ export class ChildAdder {
     const onSubstitute = (substituteId: string) =>
       addition.expect([{ ...knownOf(addition, key, plan.root, progress.ids), substituteId }]);
     const anchor = { id: addition.id, queue: addition.queue, onSubstitute };
-    const flows = addition.ignoresMaxmemory === true && plan.items.length === 1 ? new CallFlows(engine) : this.#flows;
+    const { leaseEnd, ignoresMaxmemory = false } = addition;
+    const isCall = ignoresMaxmemory && plan.items.length === 1;
+    const flows = isCall ? new CallFlows(withinLease(engine, leaseEnd)) : this.#flows.forRun(leaseEnd);
     const dependencies = { engine, jobs: this.#jobs, flows, telemetry, onAdded };
     await new FlowWriter({ ...dependencies, ...progress, anchor, retryUntil: 0 }).write(plan);
   }

@@ -14,7 +14,7 @@ import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
 import { readServerNow } from "../command/server-clock.ts";
 
-/** Returns the earliest client time at which a run's lease can expire. Throws `lease_lost` once the run has ended. */
+/** Returns the earliest client time at which a run's lease can expire. Throws `lease_lost` once it is lost. */
 export type LeaseEnd = () => number;
 
 /** The commands that accept a time limit. */

@@ -135,13 +135,13 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
   /** Called with each job that this worker marks dead for reaching `crashLimit`. It may be async; errors are logged. */
   readonly onPoison?: PoisonHook;
   /**
-   * Whether this worker runs the queue's schedulers. Default true. In shared mode it defaults to false, because the
-   * protocol 3 pump runs them, unless you set `flowRelay: true`.
+   * Whether this worker runs the queue's schedulers. Default true. In shared mode, the other library's clients run
+   * them, so it defaults to false unless you set `flowRelay: true`.
    */
   readonly schedulers?: boolean;
   /**
-   * Whether this worker delivers child results to parents in other queues. Default true, but false when sharing with
-   * protocol 3 clients. Turn their pump off before enabling it, or results can be lost.
+   * Whether this worker delivers child results to parents in other queues. Default true, but false in shared mode,
+   * where the other library's clients deliver them. Turn that off in those clients first, or results can be lost.
    */
   readonly flowRelay?: boolean;
   /** @deprecated Use `flowRelay`. */

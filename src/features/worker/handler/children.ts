@@ -29,6 +29,7 @@ import type { Flows, KnownChild } from "../../flow/flow-commands.ts";
 import { CHILDREN_PER_EXPECT } from "../../flow/flow-commands.ts";
 import type { ChildPolicy, FlowJob } from "../../flow/flow-literal.ts";
 import { retryDeadChildren } from "../../flow/retry-children.ts";
+import { withinLease } from "../../flow/within-lease.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import { ParkedError } from "../../retry/control-error.ts";
 import { isStepChild } from "../../steps/journal/journal.ts";
@@ -36,6 +37,7 @@ import type { Attempt } from "../attempt.ts";
 import { ChildReader, leaseLost } from "./child-reader.ts";
 import { expectChildren } from "./expect-children.ts";
 import type { HandlerCalls } from "./handler-calls.ts";
+import { leaseEndOf } from "./lease-end.ts";
 
 /** Identifies a child job. */
 export interface ChildName {
@@ -189,7 +191,9 @@ export class AttemptChildren implements ChildAccess {
     const keys = Object.keys(children ?? {});
     const known = byKey((await this.#reader.beforeAdding(keys)).filter((child) => !isStepChild(child)));
     const { id, lane } = this.#attempt.claimed;
-    const store = () => adder.add({ id, queue, lane, children, known, expect: (links) => this.#expect(links) });
+    const leaseEnd = leaseEndOf(this.#attempt);
+    const store = () =>
+      adder.add({ id, queue, lane, children, known, leaseEnd, expect: (links) => this.#expect(links) });
     await store();
     if (this.#retriesDead && (await this.#retryDead([...known.values()]))) await store();
     for (const key of keys) this.#added.add(key);
@@ -201,8 +205,8 @@ export class AttemptChildren implements ChildAccess {
   }
 
   #retryDead(children: readonly Child[]): Promise<boolean> {
-    const { engine, queue: queueName } = this.#source;
-    return retryDeadChildren(engine, { id: this.#attempt.id, queueName }, children);
+    const engine = withinLease(this.#source.engine, leaseEndOf(this.#attempt));
+    return retryDeadChildren(engine, { id: this.#attempt.id, queueName: this.#source.queue }, children);
   }
 
   async wait(options: WaitOptions = {}): Promise<void> {

@@ -31,7 +31,7 @@ import type {
   Suspension,
 } from "../../steps/journal/step-commands.ts";
 import { applyOperatorChanges } from "../../steps/operator/operator-changes.ts";
-import { removeSuperseded, supersededChildren } from "../../steps/operator/superseded-children.ts";
+import { supersededChildren } from "../../steps/operator/superseded-children.ts";
 import type { Death, OpenedJournal, StepHost } from "../../steps/step-host.ts";
 import { blockedMarks } from "../../steps/versions/blocking.ts";
 import type { Attempt } from "../attempt.ts";
@@ -257,11 +257,10 @@ export class AttemptSteps implements StepHost {
     const before = isOverride || journal.fields.has(FIELD.retry) ? new Map(journal.entries) : undefined;
     const groups = applyOperatorChanges(journal);
     if (before !== undefined) {
-      const { engine, calls } = this.#source;
       const superseded = supersededChildren(before, journal.entries);
       // The children of a blocked job can still be at work.
       if (isOverride) await readEach(superseded, (child) => this.cancelChildren(child, "its step is being redone"));
-      await calls.retrying(this.#attempt, () => removeSuperseded(engine, superseded));
+      await this.#children.removeSuperseded(superseded);
     }
     await Promise.all(groups.map((changes) => this.save(changes)));
     await this.#source.calls.retrying(this.#attempt, () =>

@@ -1,5 +1,6 @@
 /** Adds, retries and cancels the child jobs of one attempt's steps. */
 
+import type { Engine } from "../../../core/engine/engine.ts";
 import { isServerFull } from "../../../core/support/server-trouble.ts";
 import { bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
@@ -11,17 +12,21 @@ import { type Child, placeOf } from "../../flow/flow-children.ts";
 import { type KnownChild, POLICY_WORDS } from "../../flow/flow-commands.ts";
 import { flushSignals } from "../../flow/flow-delivery.ts";
 import type { FlowJob } from "../../flow/flow-literal.ts";
+import { editFlow } from "../../flow/flow-steps.ts";
 import { readEach, readFields } from "../../flow/job-place.ts";
 import { isOwnChild } from "../../flow/own-child.ts";
 import { retryDeadChildren } from "../../flow/retry-children.ts";
 import { failMissing } from "../../flow/stranded-children.ts";
+import { withinLease } from "../../flow/within-lease.ts";
 import { cleanUpOf } from "../../job/clean-up-state.ts";
 import { entryChange, type StepChild, type StepEntry, stepChildKey } from "../../steps/journal/journal.ts";
 import { FIELD } from "../../steps/journal/journal-fields.ts";
 import { type PollRequest, readOwnChildren } from "../../steps/journal/step-commands.ts";
 import { cancelChild, continueCancel } from "../../steps/operator/cancel-workflow.ts";
+import { removeSuperseded } from "../../steps/operator/superseded-children.ts";
 import type { Attempt } from "../attempt.ts";
 import { expectChildren } from "../handler/expect-children.ts";
+import { leaseEndOf } from "../handler/lease-end.ts";
 import type { AttemptJournal } from "./attempt-journal.ts";
 import type { StepsSource } from "./steps-source.ts";
 
@@ -33,6 +38,7 @@ export class StepChildren {
   readonly #source: StepsSource;
   readonly #attempt: Attempt;
   readonly #journal: AttemptJournal;
+  #limitedEngine: Engine | undefined;
   /** The steps whose dead child this run has retried. Their add is repeated after a codec error. */
   readonly #retriedCalls = new Set<string>();
   #childCount = 0;
@@ -44,9 +50,15 @@ export class StepChildren {
     this.#journal = journal;
   }
 
+  /** The engine for every write to a child. Those writes have no effect after the lease. */
+  get #engine(): Engine {
+    this.#limitedEngine ??= withinLease(this.#source.engine, leaseEndOf(this.#attempt));
+    return this.#limitedEngine;
+  }
+
   /** The entry names the child, so adding one never reads the job's other children. */
   async add(name: string, entry: StepEntry, job: FlowJob): Promise<StepChild> {
-    const { adder, calls, engine, queue } = this.#source;
+    const { adder, calls, queue } = this.#source;
     const { id, claimed } = this.#attempt;
     let { child } = entry;
     // Only a repeated add finds a missing descendant.
@@ -55,7 +67,9 @@ export class StepChildren {
       const dead = child;
       await calls.retrying(this.#attempt, () => this.#expectAgain(dead));
       // Repeated on its own after a lost reply, which would otherwise erase the child's next failure too.
-      await calls.retrying(this.#attempt, () => retryDeadChildren(engine, { id, queueName: queue }, [openChild(dead)]));
+      await calls.retrying(this.#attempt, () =>
+        retryDeadChildren(this.#engine, { id, queueName: queue }, [openChild(dead)]),
+      );
       this.#retriedCalls.add(name);
       await this.#journal.save([entryChange(name, { ...entry, failures: undefined })]);
     }
@@ -75,7 +89,8 @@ export class StepChildren {
     };
     const store = (ignoresMaxmemory: boolean) => {
       const known = new Map(child === undefined ? [] : [[key, openChild(child)]]);
-      return adder.add({ id, queue, lane: claimed.lane, children: { [key]: job }, known, expect, ignoresMaxmemory });
+      const parent = { id, queue, lane: claimed.lane, leaseEnd: leaseEndOf(this.#attempt) };
+      return adder.add({ ...parent, children: { [key]: job }, known, expect, ignoresMaxmemory });
     };
     const add = () =>
       store(false).catch((error: unknown) => {
@@ -93,18 +108,32 @@ export class StepChildren {
    * beside the first. Registering it anew counts it as unfinished, unless it has completed meanwhile.
    */
   async #expectAgain(child: StepChild): Promise<void> {
-    const { engine, queue } = this.#source;
-    const { id } = this.#attempt;
-    const row = new QueueKeys(queue).row(id);
+    const { queue } = this.#source;
     // Its old failure must not arrive after it has been erased.
-    await flushSignals(engine, child.queueName);
-    if ((await engine.command(["HEXISTS", unsuccessfulKey(row), child.id])) === 1) {
-      for (const side of ["children", "unsuccessful"]) await engine.command(["HDEL", jobPartKey(row, side), child.id]);
-    }
+    await flushSignals(this.#engine, child.queueName);
+    await this.#forgetFailure(child.id);
     const childQueue = child.queueName === queue ? "" : bytesOf(child.queueName);
     const { key, substituteId } = child;
     const link = { id: child.id, queue: childQueue, policy: POLICY_WORDS.ignore, key, substituteId };
     await expectChildren(this.#source, this.#attempt, [link]);
+  }
+
+  async #forgetFailure(childId: string): Promise<void> {
+    const { engine, queue } = this.#source;
+    const { id, token } = this.#attempt.claimed;
+    if (engine.outdatedServer === undefined) {
+      await editFlow(this.#engine, queue, ["forget", id, childId, String(token)]);
+      return;
+    }
+    // An outdated server lacks that step, so these writes are not fenced.
+    const row = new QueueKeys(queue).row(id);
+    if ((await engine.command(["HEXISTS", unsuccessfulKey(row), childId])) === 0) return;
+    for (const side of ["children", "unsuccessful"]) await engine.command(["HDEL", jobPartKey(row, side), childId]);
+  }
+
+  /** Removes the finished children of the calls that a retry discards. */
+  async removeSuperseded(children: readonly StepChild[]): Promise<void> {
+    await this.#source.calls.retrying(this.#attempt, () => removeSuperseded(this.#engine, children));
   }
 
   async cancel(child: StepChild | undefined, reason: string): Promise<boolean> {
@@ -119,7 +148,7 @@ export class StepChildren {
       const isAdding = this.#source.adder.isAdding(job.id);
       const left = await readEach(children, (each) => cancelChild(tree, each, reason));
       const isAnyLeft = left.includes(true) || (await this.#continueCancel(undefined));
-      if (isAnyLeft && !isAdding) await failMissing(engine, job, children);
+      if (isAnyLeft && !isAdding) await failMissing(this.#engine, job, children);
       return isAnyLeft;
     });
   }
@@ -144,8 +173,8 @@ export class StepChildren {
   }
 
   #cancelledTree(): CancelledTree {
-    const { engine, queue: queueName } = this.#source;
-    return new CancelledTree(engine, { id: this.#attempt.id, queueName }, (...change) => this.#journal.save([change]));
+    const workflow = { id: this.#attempt.id, queueName: this.#source.queue };
+    return new CancelledTree(this.#engine, workflow, (...change) => this.#journal.save([change]));
   }
 
   async hasFailedCleanUp(child: StepChild): Promise<boolean> {

@@ -23,7 +23,8 @@ function setup() {
     const act = world.engine.act.bind(world.engine);
     world.engine.act = async (sent, keys, args) => {
       if (sent === command && stolen.length < times) {
-        const id = args[idAt] ?? "";
+        // A handler's calls start with a time limit.
+        const id = args[args[0] === "until" ? idAt + 2 : idAt] ?? "";
         stolen.push(id);
         await world.queue("q").add("other", "other", { id, delay: "1d" });
       }
