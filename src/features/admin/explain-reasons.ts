@@ -153,9 +153,14 @@ const EXPIRED_ERROR = "expired";
 function deathOf({ lastError = "", crashes, isCancelled, attempts, deferred }: ExplainState): Reason {
   const isCrash = lastError === CRASHED_ERROR && crashes > 0;
   const isLate = lastError === EXPIRED_ERROR && attempts <= deferred;
-  const stop = lastError.includes(DEADLINE_REASON) ? "deadline" : "cancelled";
+  const stop = mentionsDeadline(lastError) ? "deadline" : "cancelled";
   const cause = isCancelled ? stop : isCrash ? "crashed" : isLate ? "expired" : "failed";
   return { kind: "dead", cause, error: lastError };
+}
+
+/** Whether a job was cancelled by its deadline. A failed clean-up puts its own text around the reason. */
+function mentionsDeadline(lastError: string): boolean {
+  return lastError.includes(DEADLINE_REASON);
 }
 
 /** Returns the reasons why a ready job has not started. */

@@ -7,8 +7,24 @@
 import type { Reply } from "../../core/engine/engine.ts";
 import { arrayOf, type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { assertValidId } from "../../protocol/id.ts";
+import {
+  TURN_ITEM_STEP_JOURNAL,
+  TURN_LETTER_COMPLETE,
+  TURN_LETTER_COMPLETE_WITH_RESULT,
+  TURN_LETTER_DELAY,
+  TURN_LETTER_DELAY_UNTIL,
+  TURN_LETTER_FAIL,
+  TURN_LETTER_KEEP_COUNT,
+  TURN_LETTER_KILL,
+  TURN_LETTER_LIMIT_LANE,
+  TURN_LETTER_LIMIT_QUEUE,
+  TURN_LETTER_REGISTER,
+  TURN_LETTER_REQUEUE,
+  TURN_LETTER_RETENTION,
+} from "../../transition/spec-names.generated.ts";
 import { type Data, dataBytes, decimal } from "./command-arguments.ts";
-import { bytesReply, listOf, numberReply } from "./command-reply.ts";
+import { listOf, numberReply } from "./command-reply.ts";
+import { decodeTurnJobList, decodeTurnReply, type TurnJob as TurnJobRecord } from "./reply/job/turn.generated.ts";
 import type { RetentionPolicy } from "./retention-policy.ts";
 
 /**
@@ -48,16 +64,15 @@ export class TurnJob {
   /** How often it was delayed or requeued. */
   readonly deferred: number;
 
-  /** Reads eight reply elements starting at `at`. */
-  constructor(parts: readonly Reply[], at: number) {
-    this.id = bytesReply(parts[at]);
-    this.token = numberReply(parts[at + 1]);
-    this.bytes = bytesReply(parts[at + 2]);
-    this.name = textReply(parts[at + 3]);
-    this.opts = textReply(parts[at + 4]);
-    this.lane = textReply(parts[at + 5]);
-    this.stalled = countReply(parts[at + 6]);
-    this.deferred = countReply(parts[at + 7]);
+  constructor(record: TurnJobRecord) {
+    this.id = record.id;
+    this.token = record.token;
+    this.bytes = record.payload;
+    this.name = textField(record.name);
+    this.opts = textField(record.opts);
+    this.lane = textField(record.lane);
+    this.stalled = countField(record.stalled);
+    this.deferred = countField(record.deferred);
   }
 
   /** The raw payload. Each access returns a new copy. */
@@ -66,16 +81,16 @@ export class TurnJob {
   }
 }
 
-/** Reply elements per job. */
-const JOB_PARTS = 8;
-
-const PREFETCH_STATES = ["denied", "granted", "blocked", "granted", "blocked"] as const;
-
-/** From this state on, the prefetched jobs have no `active` event yet. */
-const FIRST_UNANNOUNCED_STATE = 3;
-
 /** Whether the server allows prefetch. `blocked` means that it does, but the next job needs a free slot. */
-export type PrefetchState = (typeof PREFETCH_STATES)[number];
+export type PrefetchState = "denied" | "granted" | "blocked";
+
+const PREFETCH_STATES = {
+  denied: "denied",
+  granted: "granted",
+  blocked: "blocked",
+  granted_unannounced: "granted",
+  blocked_unannounced: "blocked",
+} as const;
 
 /** The parsed reply of `TURN`. */
 export interface TurnReply {
@@ -123,17 +138,19 @@ export function presenceArguments({ beatMs, concurrency, names, details }: Prese
   const listed = text.length > NAMES_BYTES_MAX ? "null" : text;
   const detailed = details === undefined ? listed : `${listed},${bytesOf(JSON.stringify(details)).slice(1, -1)}`;
   const entry = detailed.length > NAMES_BYTES_MAX ? listed : detailed;
-  return ["w", "1", decimal(beatMs, "beatMs"), decimal(concurrency, "concurrency"), entry];
+  return [TURN_LETTER_REGISTER, "1", decimal(beatMs, "beatMs"), decimal(concurrency, "concurrency"), entry];
 }
 
 /** Encodes the retention settings for the acknowledgements that follow. */
 export function policyArguments(retention: RetentionPolicy): Bytes[] {
-  return ["t", "1", ...retention.args];
+  return [TURN_LETTER_RETENTION, "1", ...retention.args];
 }
 
 /** Like {@link policyArguments}, if only completions follow. A count alone has a shorter form. */
 export function completionPolicyArguments(retention: RetentionPolicy): Bytes[] {
-  return retention.onlyCount === undefined ? policyArguments(retention) : ["n", "1", retention.onlyCount];
+  return retention.onlyCount === undefined
+    ? policyArguments(retention)
+    : [TURN_LETTER_KEEP_COUNT, "1", retention.onlyCount];
 }
 
 /** Encodes the acknowledgements. */
@@ -159,23 +176,23 @@ export function settlementArguments(settlements: readonly Settlement[]): Bytes[]
 function pushSettlement(args: Bytes[], settlement: Settlement): void {
   args.push(assertValidId(settlement.id), decimal(settlement.token, "token"));
   switch (settlement.op) {
-    case "c":
-    case "b":
+    case TURN_LETTER_COMPLETE:
+    case TURN_LETTER_REQUEUE:
       return;
-    case "r":
+    case TURN_LETTER_COMPLETE_WITH_RESULT:
       args.push(dataBytes(settlement.result));
       return;
-    case "f":
+    case TURN_LETTER_FAIL:
       args.push(decimal(settlement.delayMs, "delayMs"), decimal(settlement.maxAttempts, "maxAttempts"));
       args.push(dataBytes(settlement.error));
       return;
-    case "k":
+    case TURN_LETTER_KILL:
       args.push(dataBytes(settlement.error));
       return;
-    case "d":
-    case "a":
-    case "l":
-    case "g":
+    case TURN_LETTER_DELAY:
+    case TURN_LETTER_DELAY_UNTIL:
+    case TURN_LETTER_LIMIT_QUEUE:
+    case TURN_LETTER_LIMIT_LANE:
       args.push(decimal(settlement.ms, "ms"));
       return;
   }
@@ -183,59 +200,41 @@ function pushSettlement(args: Bytes[], settlement: Settlement): void {
 
 /** Reads the reply of a `TURN`. */
 export function turnReply(reply: Reply): TurnReply {
-  const parts = listOf(reply);
-  const dueMs = numberReply(parts[1]);
+  const { exceptions, dueMs, moved, jobs, worker = "unknown", prefetch, deadlines } = decodeTurnReply(reply);
   const result: { -readonly [Key in keyof TurnReply]: TurnReply[Key] } = {
-    exceptions: exceptionsOf(listOf(parts[0] ?? null)),
+    exceptions: new Map(),
     dueMs: dueMs < 0 ? undefined : dueMs,
-    moved: numberReply(parts[2]),
-    jobs: turnJobs(parts[3] ?? null),
-    isPaused: parts[4] === undefined || parts[4] === -1 ? undefined : parts[4] === 1,
+    moved,
+    jobs: jobs.map(turnJobOf),
+    isPaused: worker === "unknown" ? undefined : worker === "paused",
   };
-  if (parts[5] !== undefined) {
-    const state = numberReply(parts[5]);
-    result.prefetch = PREFETCH_STATES[state];
-    if (state >= FIRST_UNANNOUNCED_STATE) result.isUnannounced = true;
-  }
-  if (parts[6] !== undefined) result.deadlines = deadlinesOf(listOf(parts[6]));
+  for (const { position, verdict } of exceptions) result.exceptions.set(position, verdict);
+  if (prefetch !== undefined) result.prefetch = PREFETCH_STATES[prefetch];
+  if (prefetch === "granted_unannounced" || prefetch === "blocked_unannounced") result.isUnannounced = true;
+  if (deadlines !== undefined) result.deadlines = new Map(deadlines.map(({ id, ...deadline }) => [id, deadline]));
   return result;
 }
 
-/** The reply of `SREAD` for the only claimed job, if a `j` run added it to the reply of a `TURN`. */
+/** The reply of `SREAD` for the only claimed job, if the `TURN` asked for it. */
 export function turnStepJournal(reply: Reply): Reply | undefined {
-  return listOf(reply)[7];
+  return listOf(reply)[TURN_ITEM_STEP_JOURNAL];
 }
 
-/** Reads a flat list of jobs. */
+/** Reads the reply of `OWNED`. */
 export function turnJobs(reply: Reply): TurnJob[] {
-  const parts = listOf(reply);
-  const jobs: TurnJob[] = [];
-  for (let at = 0; at + JOB_PARTS <= parts.length; at += JOB_PARTS) jobs.push(new TurnJob(parts, at));
-  return jobs;
+  return decodeTurnJobList(reply).map(turnJobOf);
 }
 
-function deadlinesOf(parts: readonly Reply[]): TurnReply["deadlines"] {
-  const deadlines = new Map<string, { at: number; leftMs: number }>();
-  for (let at = 0; at + 2 < parts.length; at += 3) {
-    deadlines.set(bytesReply(parts[at]), { at: numberReply(parts[at + 1]), leftMs: numberReply(parts[at + 2]) });
-  }
-  return deadlines;
-}
-
-function exceptionsOf(parts: readonly Reply[]): Map<number, string> {
-  const exceptions = new Map<number, string>();
-  for (let at = 0; at + 1 < parts.length; at += 2) {
-    exceptions.set(numberReply(parts[at]), bytesReply(parts[at + 1]));
-  }
-  return exceptions;
+function turnJobOf(record: TurnJobRecord): TurnJob {
+  return new TurnJob(record);
 }
 
 /** Decodes a text field, with a fast path for empty ones. */
-function textReply(reply: Reply | undefined): string {
-  return reply === "" ? reply : textOf(bytesReply(reply));
+function textField(field: Bytes): string {
+  return field === "" ? field : textOf(field);
 }
 
-/** Decodes a counter, which is absent until first incremented. */
-function countReply(reply: Reply | undefined): number {
-  return reply === "" || reply === null || reply === undefined ? 0 : numberReply(reply);
+/** Decodes a counter, which is empty until first incremented. */
+function countField(field: Bytes): number {
+  return field === "" ? 0 : numberReply(field);
 }

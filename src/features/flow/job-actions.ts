@@ -12,6 +12,9 @@ import { actOrRejection } from "../command/command-call.ts";
 import { numberReply } from "../command/command-reply.ts";
 import type { CleanedState } from "../command/operator-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
+import { decodeCancelReply } from "../command/reply/job/cancel.generated.ts";
+import { decodeReleaseReply } from "../command/reply/job/release.generated.ts";
+import { decodeRescheduleReply } from "../command/reply/operator/reschedule.generated.ts";
 import { flushSignals } from "./flow-delivery.ts";
 import type { JobPlace } from "./job-place.ts";
 
@@ -37,10 +40,9 @@ export async function cancelJob(engine: Engine, job: JobPlace, reason: string, f
   const keys = new QueueKeys(job.queueName);
   const id = assertValidId(job.id);
   const args = [id, bytesOf(reason), FAIL_PARENTS, ...(force ? ["force"] : [])];
-  const reply = await engine.act("CANCEL", [keys.row(id), keys.active, keys.base], args);
-  if (reply !== 2 && reply !== 3) return reply === 1 ? "marked" : "gone";
-  await flushSignals(engine, job.queueName);
-  return reply === 2 ? "removed" : "dead";
+  const outcome = decodeCancelReply(await engine.act("CANCEL", [keys.row(id), keys.active, keys.base], args));
+  if (outcome === "removed" || outcome === "dead") await flushSignals(engine, job.queueName);
+  return outcome;
 }
 
 /** Removes the given jobs (up to 999) that are unlocked and in `state`, and fails the parents that require them. */
@@ -63,7 +65,7 @@ export async function promoteJob(
   engine: Engine,
   { id, queueName }: JobPlace,
 ): Promise<"ok" | "gone" | "not_scheduled"> {
-  return outcomeOf(await release(engine, { id, queueName }, []));
+  return await release(engine, { id, queueName }, []);
 }
 
 /**
@@ -71,13 +73,18 @@ export async function promoteJob(
  * it did.
  */
 export async function endBackoff(engine: Engine, { id, queueName }: JobPlace, token: number): Promise<boolean> {
-  return (await release(engine, { id, queueName }, [String(token)])) === 1;
+  return (await release(engine, { id, queueName }, [String(token)])) === "ok";
 }
 
-function release(engine: Engine, { id, queueName }: JobPlace, more: readonly string[]): Promise<unknown> {
+async function release(
+  engine: Engine,
+  { id, queueName }: JobPlace,
+  more: readonly string[],
+): Promise<"ok" | "gone" | "not_scheduled"> {
   const own = new QueueKeys(queueName);
   const keys = [own.row(assertValidId(id)), own.schedule, own.pending, own.base];
-  return actOrRejection(engine, { command: "RELEASE", keys, args: [id, KEEP_TURN, ...more] }, ["state"]);
+  const reply = await actOrRejection(engine, { command: "RELEASE", keys, args: [id, KEEP_TURN, ...more] }, ["state"]);
+  return reply === "state" ? "not_scheduled" : decodeReleaseReply(reply);
 }
 
 /** Sets a job's delay to `ms` from now. It still waits for its predecessor or its turn in an ordered lane. */
@@ -89,9 +96,6 @@ export async function delayJob(
   const own = new QueueKeys(queueName);
   const keys = [own.row(assertValidId(id)), own.schedule, own.base];
   const args = [id, "in", String(ms), KEEP_TURN];
-  return outcomeOf(await actOrRejection(engine, { command: "RESCHEDULE", keys, args }, ["state"]));
-}
-
-function outcomeOf(reply: unknown): "ok" | "gone" | "not_scheduled" {
-  return reply === "state" ? "not_scheduled" : reply === 1 ? "ok" : "gone";
+  const reply = await actOrRejection(engine, { command: "RESCHEDULE", keys, args }, ["state"]);
+  return reply === "state" ? "not_scheduled" : decodeRescheduleReply(reply);
 }

@@ -111,6 +111,16 @@ export function isExclusive(opts: string): boolean {
   return opts.includes('"exclusive":1');
 }
 
+/** Whether a job has a `deadline`. Workers ask for every job that they claim, so this does not parse the JSON. */
+export function hasDeadline(opts: string): boolean {
+  return opts.includes('"deadline"');
+}
+
+/** Whether an earlier attempt has written output. The server adds this text to `opts` with the first entry. */
+export function hasOutput(opts: string): boolean {
+  return opts.includes('"output":1');
+}
+
 function occurrenceOf(repeat: unknown, slot: unknown): Occurrence | undefined {
   if (typeof repeat !== "string" || typeof slot !== "number" || !Number.isSafeInteger(slot)) return undefined;
   return { schedulerId: repeat, slotMs: slot };

@@ -8,7 +8,8 @@ import type { SignalLike } from "../../core/support/signal.ts";
 import type { ThrottledLog } from "../../core/support/throttled-log.ts";
 import { within } from "../../core/support/with-deadline.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
-import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import { decodePermitReply } from "../command/reply/limiter/permit.generated.ts";
+import { decodePtakeReply } from "../command/reply/limiter/ptake.generated.ts";
 import type { LimiterHost, LocalLimiter } from "../permits/limiter-host.ts";
 import { limiterKeys, parseLine, requestKeys } from "../permits/limiter-keys.ts";
 import { readLimiterStatus } from "../permits/limiter-status.ts";
@@ -117,8 +118,7 @@ export class Permit {
       this.#isListed = true;
       const wait = [String(waitMs), request.isPatient ? "patient" : "bounded"];
       const args = [...caller, rank, usesOffer ? "1" : "0", ...limits, ...wait, ...this.#rates];
-      const reply = listOf(await engine.act("PTAKE", requestKeys(this.line), args));
-      const [outcome, ms] = [bytesReply(reply[0] ?? null), numberReply(reply[1] ?? null)];
+      const { outcome, ms } = decodePtakeReply(await engine.act("PTAKE", requestKeys(this.line), args));
       this.#isListed = outcome === "wait" || (outcome === "granted" && settings.concurrency > 0);
       if (outcome === "later") return ms;
       if (outcome === "granted") {
@@ -224,9 +224,10 @@ export class Permit {
   async #renew(): Promise<void> {
     const { engine, settings, log } = this.source;
     try {
-      const wasHeld = await engine.act("PERMIT", this.#keys, [this.#id, String(settings.leaseMs), "0"]);
+      const reply = await engine.act("PERMIT", this.#keys, [this.#id, String(settings.leaseMs), "0"]);
       const advice = "Raise lease if your code blocks the event loop.";
-      if (wasHeld === 0) log.warn("expired", `a permit expired while in use, so the limit may be exceeded. ${advice}`);
+      if (!decodePermitReply(reply))
+        log.warn("expired", `a permit expired while in use, so the limit may be exceeded. ${advice}`);
     } catch (error) {
       if (engine.state === "closed") return;
       log.warn("renewal", "could not renew a permit.", { error });

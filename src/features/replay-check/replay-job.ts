@@ -40,7 +40,7 @@ export async function readUnfinishedWorkflow(
   const job = { id, queueName: queue };
   const [state, steps, token] = await readFields(engine, job, "state", "steps", "attempts");
   if (!isUnfinished(state) || !hasStartedStep(steps)) return undefined;
-  const [payload, name = "", opts = "", lane = "", ...counts] = await readFields(
+  const [payload, name = "", opts = "", lane = "", stalled = "", deferred = ""] = await readFields(
     engine,
     job,
     "payload",
@@ -52,7 +52,7 @@ export async function readUnfinishedWorkflow(
   );
   return payload === undefined
     ? undefined
-    : new TurnJob([id, Number(token) + 1, payload, name, opts, lane, ...counts.map((count = "0") => Number(count))], 0);
+    : new TurnJob({ id, token: Number(token) + 1, payload, name, opts, lane, stalled, deferred });
 }
 
 /** Returns the version on which a job started, and how the handler differs from its steps, if it does. */

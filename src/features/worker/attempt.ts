@@ -10,6 +10,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import type { EchoMQError } from "../../protocol/errors.ts";
 import type { RetentionPolicy } from "../command/retention-policy.ts";
 import type { TurnJob } from "../command/turn-call.ts";
+import { hasDeadline } from "../job/stored-options.ts";
 import type { OutputHost } from "../output/output-host.ts";
 import { Run } from "./handler/run.ts";
 import { Lease } from "./lease/lease.ts";
@@ -92,7 +93,7 @@ export class Attempt {
   constructor(claimed: TurnJob, receivedAt: number, leaseUntil: number) {
     this.claimed = claimed;
     this.receivedAt = receivedAt;
-    this.hasDeadline = claimed.opts.includes('"deadline"');
+    this.hasDeadline = hasDeadline(claimed.opts);
     this.lease = new Lease(leaseUntil);
   }
 

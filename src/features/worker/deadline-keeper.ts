@@ -9,8 +9,8 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Timer } from "../../core/engine/ports.ts";
 import { type PeriodicOptions, PeriodicService } from "../../core/support/service.ts";
 import { deadlinesKey } from "../../transition/store/keys.ts";
-import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
+import { decodeOverdueReply } from "../command/reply/job/overdue.generated.ts";
 import { type Keep, keepDeadArguments } from "../command/retention-policy.ts";
 import { readEach } from "../flow/job-place.ts";
 import { DEADLINE_REASON } from "../job/job-deadline.ts";
@@ -103,12 +103,11 @@ export class DeadlineKeeper extends PeriodicService {
   /** Checks the given jobs, or else the due ones. Returns those that are cancelled. */
   async #call(ids: readonly string[]): Promise<string[]> {
     const { engine, keys, keepDead, onError } = this.#options;
-    const [list = null, nextInMs] = listOf(
+    const { cancelled, nextInMs } = decodeOverdueReply(
       await engine.act("OVERDUE", [keys.base, deadlinesKey(keys.base)], [...keepDeadArguments(keepDead), ...ids]),
     );
-    this.#expect(numberReply(nextInMs));
+    this.#expect(nextInMs);
     if (nextInMs === 0 && ids.length === 0) this.#options.onDeaths();
-    const cancelled = listOf(list).map((id) => bytesReply(id));
     // A running child can hold the lane or the slot that its parent needs to clean up.
     const stopChildren = (id: string) => cancelChildren(engine, { id, queueName: keys.queue }, DEADLINE_REASON, false);
     readEach(cancelled, stopChildren).catch(onError);

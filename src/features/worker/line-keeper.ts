@@ -13,8 +13,11 @@ import { isServerTrouble } from "../../core/support/server-trouble.ts";
 import { type PeriodicOptions, PeriodicService } from "../../core/support/service.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { linesKey } from "../../transition/store/keys.ts";
-import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import { bytesReply } from "../command/command-reply.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
+import { decodeLinedueReply } from "../command/reply/limiter/linedue.generated.ts";
+import { decodeLinenextReply } from "../command/reply/limiter/linenext.generated.ts";
+import { decodePofferReply } from "../command/reply/limiter/poffer.generated.ts";
 import type { LimiterHost, LimiterLimits, LinePlace, LocalLimiter } from "../permits/limiter-host.ts";
 import { parseLine, requestKeys } from "../permits/limiter-keys.ts";
 import { hasOtherTurns, isOutrankedIn, parseLimiterWait } from "../permits/limiter-lines.ts";
@@ -172,11 +175,10 @@ export class LineKeeper extends PeriodicService {
     const checks = [...woken].map(([line, unused]) => this.#check(line, unused));
     // Workers that know a limiter go first, because they need no handler to check its lines.
     const overdueMs = this.#limiters.size === 0 ? CHECK_MS : 0;
-    const reply = listOf(await engine.act("LINEDUE", [linesKey(keys.base), keys.base], [String(overdueMs)]));
-    const dueMs = numberReply(reply[0] ?? null);
+    const reply = await engine.act("LINEDUE", [linesKey(keys.base), keys.base], [String(overdueMs)]);
+    const { dueMs, lineCount, lines: due } = decodeLinedueReply(reply);
     const dueAt = dueMs < 0 ? NEVER : clock.now() + dueMs;
-    this.#lineCount = numberReply(reply[1] ?? null);
-    const due = listOf(reply[2] ?? null).map(bytesReply);
+    this.#lineCount = lineCount;
     checks.push(...due.filter((line) => !woken.has(line)).map((line) => this.#check(line, 0)));
     this.#nextAt = (await Promise.all(checks)).reduce((first, at) => Math.min(first, at), dueAt);
   }
@@ -256,9 +258,9 @@ export class LineKeeper extends PeriodicService {
       const { nextCost } = state;
       const waiting = Math.ceil(state.length / batchSize);
       const args = [waiting, nextCost, unused, limits.concurrency, this.#checkMs].map(String);
-      const reply = listOf(await engine.act("POFFER", keys, [bytesOf(queue), ...args, ...limits.rates]));
-      const [count = 0, ms = CHECK_MS] = reply.slice(0, 2).map(numberReply);
-      const [, onlyLane] = bytesReply(reply[2] ?? null).split("\0");
+      const offer = decodePofferReply(await engine.act("POFFER", keys, [bytesOf(queue), ...args, ...limits.rates]));
+      const { reserved: count, askAgainMs: ms } = offer;
+      const [, onlyLane] = offer.onlyLane.split("\0");
       if (waiting === 0) return NEVER;
       state = await this.#release(line, count * batchSize, nextCost, ms, onlyLane);
       unused = count - Math.ceil(state.released / batchSize);
@@ -306,14 +308,14 @@ export class LineKeeper extends PeriodicService {
         ...[most, most * cost, batchSize, checkMs].map(String),
         ...(onlyLane === undefined ? [] : [onlyLane]),
       ];
-      const reply = listOf(await engine.act("LINENEXT", [linesKey(keys.base), keys.base], args)).map(numberReply);
-      const [more = 0, length = 0, nextCost = 0, isCutShort] = reply;
+      const reply = await engine.act("LINENEXT", [linesKey(keys.base), keys.base], args);
+      const { released: more, length, nextCost, isCutShort } = decodeLinenextReply(reply);
       released += more;
       if (more === most && released < count) continue;
       if (this.#busy.size >= LINES_MAX) this.#busy.clear();
       if (length > 0) this.#busy.add(line);
       else this.#busy.delete(line);
-      return { released, length, nextCost, isCutShort: isCutShort === 1 };
+      return { released, length, nextCost, isCutShort };
     }
   }
 }

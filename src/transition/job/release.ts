@@ -6,6 +6,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRelease } from "../check/job/release.generated.ts";
 import { isSuccessor } from "../logic/deduplication/successor.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { RELEASE_GONE, RELEASE_OK } from "../spec-names.generated.ts";
 import { beginChange, endChange } from "../store/change.ts";
 import { toReadyWhenDue } from "../store/destination.ts";
 import { clearField, readFields } from "../store/job.ts";
@@ -32,16 +33,16 @@ export function release(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const rejection = checkRelease(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const fields = readFields(s, keys[0], ["state", "group", "priority", "owner", "attempts", "steps"]);
-  if (fields[STATE] === false) return -1;
+  if (fields[STATE] === false) return RELEASE_GONE;
   const isRetry = args.length > 2;
   if (isRetry && (fields[STATE] !== "scheduled" || fields[ATTEMPTS] !== args[2]))
     return s.error("EMQSTATE not scheduled");
   // A delayed job in an ordered lane is already in position; only its due time blocks it.
-  if (fields[STATE] === "pending" && clearField(s, keys[0], "due")) return 1;
+  if (fields[STATE] === "pending" && clearField(s, keys[0], "due")) return RELEASE_OK;
   if (fields[STATE] !== "scheduled") return s.error("EMQSTATE not scheduled");
   if (args.length > 1 && isSuccessor(s, keys[3], args[0])) {
     clearField(s, keys[0], "follow_at");
-    return 1;
+    return RELEASE_OK;
   }
   const change = beginChange(s, keys[3]);
   changeState(s, change, fromSchedule(args[0], fields[GROUP], fields[PRIORITY]), toReadyWhenDue(false), []);
@@ -51,5 +52,5 @@ export function release(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   if (isAtStep && isRetry) endBackoffs(s, keys[0]);
   else if (isAtStep) moveSleeps(s, keys[0], s.now());
   endChange(s, change);
-  return 1;
+  return RELEASE_OK;
 }

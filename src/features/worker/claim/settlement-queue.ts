@@ -6,6 +6,7 @@
 
 import { Ring } from "../../../core/support/ring-buffer.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { TURN_LETTER_RESTORE_TTL } from "../../../transition/spec-names.generated.ts";
 import type { RetentionPolicy } from "../../command/retention-policy.ts";
 import { completionPolicyArguments, policyArguments } from "../../command/turn-call.ts";
 import type { Attempt, SettlementOp } from "../attempt.ts";
@@ -42,7 +43,7 @@ function keepsExpiry({ expiry, run, op }: Attempt): boolean {
 /** Encodes the `x` run, which restores TTLs and must precede the jobs' settlements. */
 function expiryRun(attempts: readonly Attempt[]): Bytes[] {
   const rows = attempts.flatMap(({ claimed, expiry }) => [claimed.id, String(claimed.token), String(expiry?.serverAt)]);
-  return ["x", String(attempts.length), ...rows];
+  return [TURN_LETTER_RESTORE_TTL, String(attempts.length), ...rows];
 }
 
 /** A worker's unsent settlements. */

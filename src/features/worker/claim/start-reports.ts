@@ -7,6 +7,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { TURN_LETTER_ANNOUNCE, TURN_LETTER_START } from "../../../transition/spec-names.generated.ts";
 import type { Attempt } from "../attempt.ts";
 
 /** Maximum rows in each of the two runs. With settlements and claims, this stays below the protocol limit of 1000. */
@@ -56,12 +57,12 @@ export class StartReports {
 
   /** Appends the `s` run to the arguments of a TURN and returns the attempts in it. */
   take(args: Bytes[]): readonly Attempt[] {
-    return takeRun(args, "s", this.#unsent);
+    return takeRun(args, TURN_LETTER_START, this.#unsent);
   }
 
   /** The same for the `e` run. It must precede the settlements, so that `active` is a job's first event. */
   takeAnnouncements(args: Bytes[]): readonly Attempt[] {
-    const attempts = takeRun(args, "e", this.#announcements);
+    const attempts = takeRun(args, TURN_LETTER_ANNOUNCE, this.#announcements);
     for (const attempt of attempts) attempt.isUnannounced = false;
     return attempts;
   }

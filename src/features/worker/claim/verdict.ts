@@ -61,8 +61,9 @@ function failed(isDead: boolean): Judgement {
 }
 
 /** Whether this failure used the job's last attempt. */
-function hasSpentAll(attempt: Attempt): boolean {
-  return attempt.failureNumber >= Number(attempt.values[1]);
+export function hasSpentAll({ failureNumber, values }: Attempt): boolean {
+  const [_delayMs, maxAttempts] = values;
+  return failureNumber >= Number(maxAttempts);
 }
 
 function lost(attempt: Attempt, verdict: string): Judgement {

@@ -4,7 +4,7 @@
  * The server hands each death to one worker, once. A crash or a lost reply after that loses the report, not the job.
  */
 
-import type { Engine, Reply } from "../../../core/engine/engine.ts";
+import type { Engine } from "../../../core/engine/engine.ts";
 import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
 import { errorText } from "../../../core/support/error-text.ts";
 import { within } from "../../../core/support/with-deadline.ts";
@@ -12,7 +12,7 @@ import { type Bytes, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { printable } from "../../../protocol/printable.ts";
 import { quote } from "../../../protocol/quote.ts";
-import { bytesReply, listOf } from "../../command/command-reply.ts";
+import type { SweepDeath } from "../../command/reply/job/sweep.generated.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import { aliasText } from "../../deduplication/dedup-name.ts";
 import { readFields } from "../../flow/job-place.ts";
@@ -79,12 +79,8 @@ export class DeathReporter {
     this.#track(this.#deathOf(attempt, cause).then((death) => this.#emit(subject, death)));
   }
 
-  /** Reports an item of the last list in the reply of `SWEEP`. */
-  reportSwept(report: Reply): void {
-    const [id = "", cause, error = "", name = "", bytes = "", alias = "", lane = "", cleanUp, opts = ""] = listOf(
-      report,
-    ).map((value) => bytesReply(value));
-    const reason = cause as JobDeath["reason"];
+  /** Reports a death that `SWEEP` has returned. */
+  reportSwept({ id, reason, error, name, payload: bytes, alias, lane, cleanUp, opts }: SweepDeath): void {
     const subject = { id, name: textOf(name), lane: textOf(lane), opts: textOf(opts), bytes, jobId: aliasText(alias) };
     if (!this.#options.reporter.events.isHandled("dead")) {
       this.#log(subject, describe(reason, textOf(error)));

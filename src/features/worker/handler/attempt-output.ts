@@ -8,6 +8,7 @@ import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { hasOutput } from "../../job/stored-options.ts";
 import { OutputAppender } from "../../output/output-appender.ts";
 import type { OutputCommands } from "../../output/output-commands.ts";
 import {
@@ -117,7 +118,7 @@ export class AttemptOutput implements PendingOutput {
 
   /** Starts an empty output if the job has none, so that a late watcher still finds the job's outcome. */
   #leaveTrace(): void {
-    if (this.#entries.length > 0 || this.#attempt.claimed.opts.includes('"output":1')) return;
+    if (this.#entries.length > 0 || hasOutput(this.#attempt.claimed.opts)) return;
     void this.#request(() => {
       if (this.#entries.length === 0) this.#add("c", "", "");
     });

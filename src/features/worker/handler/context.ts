@@ -8,6 +8,7 @@
 import { runInCleanContext } from "../../../core/engine/context-ports.ts";
 import type { Signal } from "../../../core/support/signal.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
+import { hasOutput } from "../../job/stored-options.ts";
 import { HandlerOutput } from "../../output/handler-output.ts";
 import type { OutputHost } from "../../output/output-host.ts";
 import { CALLER_RUN, type CallerRun, type LimiterHost } from "../../permits/limiter-host.ts";
@@ -176,7 +177,7 @@ export class JobContext implements Context, AttemptContext {
 
   /** Discards what an earlier run has left unfinished, because this one may end without taking `output`. */
   resumeOutputIfAny(): void {
-    if (this.token > 1 && this.#attempt.claimed.opts.includes('"output":1')) this.#openOutput();
+    if (this.token > 1 && hasOutput(this.#attempt.claimed.opts)) this.#openOutput();
   }
 
   #openOutput(): Context["output"] {

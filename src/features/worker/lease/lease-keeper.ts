@@ -6,13 +6,14 @@
  * on pub/sub.
  */
 
-import type { Engine, Reply } from "../../../core/engine/engine.ts";
+import type { Engine } from "../../../core/engine/engine.ts";
 import { statusOf } from "../../../core/engine/node-status.ts";
 import type { Timer } from "../../../core/engine/ports.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
-import { bytesReply, listOf } from "../../command/command-reply.ts";
+import { listOf } from "../../command/command-reply.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
+import { decodeExtendmReply } from "../../command/reply/job/extendm.generated.ts";
 import type { Attempt } from "../attempt.ts";
 
 /** Maximum leases per command (docs/protocol/calls.md). */
@@ -133,14 +134,14 @@ export class LeaseKeeper extends PeriodicService {
     for (const { claimed } of attempts) args.push(claimed.id, String(claimed.token));
     // A conservative estimate: the server starts the lease later than now.
     const until = engine.ports.clock.now() + leaseMs;
-    const reply = listOf(await engine.act("EXTENDM", [keys.active, keys.base], args));
-    const failed = new Set(idsOf(reply[0]));
+    const reply = decodeExtendmReply(await engine.act("EXTENDM", [keys.active, keys.base], args));
+    const failed = new Set(reply.failed);
     for (const attempt of attempts) {
       if (!failed.has(attempt.id)) attempt.lease.renew(until);
       // A settled attempt learns of a lost lease from its verdict.
       else if (this.#isAtWork(attempt)) this.#options.onLost(attempt, "this worker no longer owns the job");
     }
-    const cancelled = new Set(idsOf(reply[1]));
+    const cancelled = new Set(reply.cancelled);
     if (cancelled.size > 0) await this.#cancel(attempts.filter((attempt) => cancelled.has(attempt.id)));
   }
 
@@ -177,8 +178,4 @@ export class LeaseKeeper extends PeriodicService {
     const isOpen = attempt.phase === "buffered" || attempt.phase === "running";
     return isOpen && this.#options.leasedUnder(attempt.id) === attempt;
   }
-}
-
-function idsOf(reply: Reply | undefined): string[] {
-  return listOf(reply ?? null).map((id) => bytesReply(id));
 }

@@ -8,12 +8,12 @@
  * sends one command per polling interval (claim/poll-pace.ts).
  */
 
-import type { Engine, Reply } from "../../../core/engine/engine.ts";
+import type { Engine } from "../../../core/engine/engine.ts";
 import { statusOf } from "../../../core/engine/node-status.ts";
 import type { Logger } from "../../../core/engine/ports.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
-import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
+import { decodeSweepReply, type SweepDeath } from "../../command/reply/job/sweep.generated.ts";
 import { type Keep, keepDeadArguments } from "../../command/retention-policy.ts";
 import type { PollPace } from "../claim/poll-pace.ts";
 
@@ -56,7 +56,7 @@ export interface StalledJobSweeperOptions extends PeriodicOptions {
   /** Jobs marked dead because they stalled too often or were cancelled. */
   readonly onDead: (ids: readonly string[]) => void;
   /** Receives the report of each job that has died outside a handler. */
-  readonly onDeath: (report: Reply) => void;
+  readonly onDeath: (report: SweepDeath) => void;
 }
 
 /** Recovers the stalled jobs of one queue. */
@@ -138,20 +138,22 @@ export class StalledJobSweeper extends PeriodicService {
     args.push("0", String(horizonMs), "upkeep", "deadlines", "deaths");
     const sentAt = clock.now();
     onSent();
-    const reply = listOf(await engine.act("SWEEP", places, args));
-    if (horizonMs > 0 && reply.length > 9) pace.quietFor(numberReply(reply[9]));
-    onReplied(sentAt, numberReply(reply[4]) > 0);
-    if (reply[7] === 1) this.#options.onSignals();
-    if (reply[10] === 1 || reply[10] === 3) this.#options.onWaiting();
-    if (reply[10] === 2 || reply[10] === 3) this.#options.onImplicitLanes();
-    if (reply[11] === 1) this.#options.onDeadlines();
-    if (reply[12] === 1) this.#options.onLines();
-    this.#options.onRepeatIn(numberReply(reply[8]));
-    const [recovered, dead, dropped] = [listOf(reply[0] ?? null), listOf(reply[1] ?? null), numberReply(reply[3])];
-    if (reply[13] === undefined) this.#logUnreported(dead.length, listOf(reply[5] ?? null).length);
-    else for (const report of listOf(reply[13])) this.#options.onDeath(report);
-    this.#logRecovered(recovered, dead, dropped);
-    return recovered.length + dead.length + dropped + numberReply(reply[2]) + numberReply(reply[6]);
+    const reply = decodeSweepReply(await engine.act("SWEEP", places, args));
+    // The defaults are for the items that only a call without retention arguments lacks.
+    const { recovered, dead, droppedLeases = 0, retainedChecked = 0, ttlChecked = 0, expired = [] } = reply;
+    const { quietMs, upkeep, deaths } = reply;
+    if (horizonMs > 0 && quietMs !== undefined) pace.quietFor(quietMs);
+    onReplied(sentAt, reply.hasWakeSignal === true);
+    if (reply.hasFlowSignals) this.#options.onSignals();
+    if (upkeep === "waiting" || upkeep === "both") this.#options.onWaiting();
+    if (upkeep === "implicit_lanes" || upkeep === "both") this.#options.onImplicitLanes();
+    if (reply.hasDeadlines) this.#options.onDeadlines();
+    if (reply.hasLines) this.#options.onLines();
+    this.#options.onRepeatIn(reply.schedulerInMs ?? -1);
+    if (deaths === undefined) this.#logUnreported(dead.length, expired.length);
+    else for (const death of deaths) this.#options.onDeath(death);
+    this.#logRecovered(recovered, dead, droppedLeases);
+    return recovered.length + dead.length + droppedLeases + retainedChecked + ttlChecked;
   }
 
   /** The `echomq serve` of the previous release sends no reports. */
@@ -161,15 +163,15 @@ export class StalledJobSweeper extends PeriodicService {
     if (expired > 0) logger.warn(`queue ${keys.queue}: ${expired} jobs expired before starting and are now dead`);
   }
 
-  #logRecovered(recovered: readonly Reply[], dead: readonly Reply[], dropped: number): void {
+  #logRecovered(recovered: string[], dead: string[], dropped: number): void {
     const { keys, logger, onRequeued, onDead } = this.#options;
     if (recovered.length > 0) {
       logger.info(`queue ${keys.queue}: requeued stalled jobs`, { jobs: recovered.length });
-      onRequeued(recovered.map((id) => bytesReply(id)));
+      onRequeued(recovered);
     }
     if (dropped > 0) {
       logger.warn(`queue ${keys.queue}: deleted expired leases of missing jobs`, { leases: dropped });
     }
-    if (dead.length > 0) onDead(dead.map((id) => bytesReply(id)));
+    if (dead.length > 0) onDead(dead);
   }
 }

@@ -8,21 +8,33 @@
 import { errorBytes } from "../../../core/support/error-text.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
+import {
+  TURN_LETTER_COMPLETE,
+  TURN_LETTER_COMPLETE_WITH_RESULT,
+  TURN_LETTER_DELAY,
+  TURN_LETTER_DELAY_UNTIL,
+  TURN_LETTER_FAIL,
+  TURN_LETTER_KILL,
+  TURN_LETTER_LIMIT_LANE,
+  TURN_LETTER_LIMIT_QUEUE,
+  TURN_LETTER_REQUEUE,
+  TURN_LETTER_UNCLAIM,
+} from "../../../transition/spec-names.generated.ts";
 import type { PermitWait } from "../../retry/control-error.ts";
 import type { Run } from "../handler/run.ts";
 
 /** The operations that end an attempt, and the letter of each in a `TURN` (docs/protocol/jobs.md). */
 export const SETTLEMENT_LETTERS = {
-  complete: "c",
-  completeWithResult: "r",
-  fail: "f",
-  kill: "k",
-  delay: "d",
-  delayUntil: "a",
-  requeue: "b",
-  limitQueue: "l",
-  limitLane: "g",
-  unclaim: "u",
+  complete: TURN_LETTER_COMPLETE,
+  completeWithResult: TURN_LETTER_COMPLETE_WITH_RESULT,
+  fail: TURN_LETTER_FAIL,
+  kill: TURN_LETTER_KILL,
+  delay: TURN_LETTER_DELAY,
+  delayUntil: TURN_LETTER_DELAY_UNTIL,
+  requeue: TURN_LETTER_REQUEUE,
+  limitQueue: TURN_LETTER_LIMIT_QUEUE,
+  limitLane: TURN_LETTER_LIMIT_LANE,
+  unclaim: TURN_LETTER_UNCLAIM,
 } as const;
 
 export type SettlementOp = keyof typeof SETTLEMENT_LETTERS;

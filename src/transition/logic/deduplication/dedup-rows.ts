@@ -19,6 +19,12 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn, NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import {
+  ADMIT_ALIAS_HELD,
+  ADMIT_DEDUPLICATED,
+  ADMIT_REPLACED_FINISHED,
+  ADMIT_REPLACED_WAITING,
+} from "../../spec-names.generated.ts";
 import { nestedChange } from "../../store/change.ts";
 import { limitTime, typeCheckDeadlines, unlimitTime } from "../../store/deadlines.ts";
 import { toUnlisted } from "../../store/destination.ts";
@@ -371,7 +377,7 @@ function follow(
     return args[at];
   }
   replaceValues(s, admission, named, follower, run, args, at);
-  except(admission, position, [3, follower.id]);
+  except(admission, position, [ADMIT_REPLACED_WAITING, follower.id]);
   return follower.id;
 }
 
@@ -399,7 +405,7 @@ function replace(
   }
   replaceValues(s, admission, named, entry, run, args, at);
   if (modeOf(run, args, at) === "debounce") slot.ms = msOf(run, args, at);
-  except(admission, position, [3, entry.id]);
+  except(admission, position, [ADMIT_REPLACED_WAITING, entry.id]);
 }
 
 /** Whether the alias belongs to the job that this row replaces, and so is no conflict. */
@@ -427,7 +433,7 @@ function passAlias(
   const takesFromFinished = isFinished && run.reusesAlias;
   if (state !== false && !takesFromFinished) {
     if (isUpdatedByRow(slot, action, own.id)) return true;
-    except(admission, position, [1, own.id, state]);
+    except(admission, position, [ADMIT_ALIAS_HELD, own.id, state]);
     return false;
   }
   // A row that will be dropped or rejected must not delete the finished job that has its alias.
@@ -439,7 +445,7 @@ function passAlias(
       named.finished[named.finished.length] = { id: own.id, group: own.fields[LANE], dedup: own.fields[DEDUP] };
     readStoredPlace(s, admission.base, own.fields);
     readNames(s, admission.base, own.id, own.fields[DEDUP], true);
-    if (action === FRESH) except(admission, position, [4, own.id, state]);
+    if (action === FRESH) except(admission, position, [ADMIT_REPLACED_FINISHED, own.id, state]);
   }
   own.id = "";
   own.fields = [false];
@@ -475,7 +481,7 @@ function judgeRow(
     return slot.id;
   }
   if (action === FOLLOW) return follow(s, admission, named, run, args, at, slot, position);
-  except(admission, position, [2, slot.id]);
+  except(admission, position, [ADMIT_DEDUPLICATED, slot.id]);
   if (mode === "extend" || mode === "slide") slot.ms = msOf(run, args, at);
   return "";
 }
@@ -541,7 +547,7 @@ export function judgeNamed(s: Server, admission: Admission, run: Run, args: Byte
   const receipt = run.receipt > 0 ? slotOf(s, admission.base, named, args[at + run.receipt]) : false;
   // The client has resent this row after a lost reply. Applying it again could overwrite newer data from another add.
   if (receipt !== false && receipt.id !== "") {
-    if (receipt.id !== args[at]) except(admission, pos, [3, receipt.id]);
+    if (receipt.id !== args[at]) except(admission, pos, [ADMIT_REPLACED_WAITING, receipt.id]);
     return "";
   }
   if (!noteLimit(s, admission, named, run, args, at)) return SETTINGS_FULL;

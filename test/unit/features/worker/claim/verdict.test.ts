@@ -8,7 +8,8 @@ const STALE = "EMQSTALE retry token mismatch";
 
 /** An attempt whose settlement is decided; its lease holds until 1000. */
 function setup(op: SettlementOp, wasSent: boolean): Attempt {
-  const attempt = new Attempt(new TurnJob(["JOB04s4VynApsZ", 3, "{}", "", "", "", "", ""], 0), 0, LEASE_UNTIL);
+  const unset = { name: "", opts: "", lane: "", stalled: "", deferred: "" };
+  const attempt = new Attempt(new TurnJob({ id: "JOB04s4VynApsZ", token: 3, payload: "{}", ...unset }), 0, LEASE_UNTIL);
   attempt.op = op;
   attempt.wasSent = wasSent;
   attempt.values = op === "fail" ? ["1000", "5", "error"] : [];
