@@ -90,7 +90,7 @@ export type Action = { readonly afterMs?: number } /** The messages are sent wit
       readonly isRepair?: boolean;
     }
   | { readonly do: "crash" | "lose a reply"; readonly queue: QueueName; readonly afterCalls: number }
-  /** After that many more commands, those of a worker of the workflow reach the server only `ms` later. */
+  /** In the workflow's next run, its worker's commands after the first few reach the server only `ms` later. */
   | { readonly do: "stall"; readonly afterCalls: number; readonly ms: number }
   /** The replica catches up with the store. It starts with the added workflow. */
   | { readonly do: "replicate" }

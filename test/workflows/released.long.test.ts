@@ -1,9 +1,10 @@
-/** The checker has teeth: with only the API of 0.3.0, it finds that release's faults by itself, and shrinks them. */
+/** The checker has teeth: it finds the faults of earlier releases by itself, and shrinks them. */
 
 import { expect, it } from "vitest";
 import { memoryTarget } from "../guarantees/target.ts";
 import { releasedBuild } from "../upgrade/release.ts";
 import { check, programFor, type Result, shrunk } from "./checker.ts";
+import { PAUSING, RACING, STALLED } from "./generator.ts";
 import { nodesOf } from "./program.ts";
 
 const FAULTS = {
@@ -29,4 +30,16 @@ it("finds the faults of 0.3.0 in cancellation, clean-up and retries, and shrinks
 
   const { program } = await shrunk(found.get("bulkRetriesSkipRollbacks")!, target, "bulkRetriesSkipRollbacks");
   expect(nodesOf(program.code).length).toBeLessThanOrEqual(4);
+});
+
+it.for([
+  { fault: "pauses that add up to a timeout", choices: PAUSING, rule: "onlyChangedCodeBlocks" },
+  { fault: "a close that decides a race", choices: RACING, rule: "closingWorkersLetRacesGoOn" },
+  { fault: "a late write that adds a child again", choices: STALLED, rule: "removedJobsStayAway" },
+])("finds $fault in 0.5.0", async ({ choices, rule }) => {
+  const target = memoryTarget(await releasedBuild("0.5.0"));
+  const broken = new Set<string>();
+  for (let seed = 1; seed <= 200 && !broken.has(rule); seed++)
+    for (const each of (await check(programFor(target, seed, choices), target)).violations) broken.add(each.rule);
+  expect(broken).toContain(rule);
 });

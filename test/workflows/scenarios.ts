@@ -79,7 +79,7 @@ export const lateWrites: Scenario = (program, { int, ms }) => {
     { kind: "call", name: "call0", body: [{ kind: "run", name: "run0" }] },
   ];
   const rounds = withFirstActions(program, (actions) => [
-    { do: "stall", afterMs: ms(1), afterCalls: int(0, 10), ms: ms(60, 200) },
+    { do: "stall", afterMs: ms(1), afterCalls: int(0, 7), ms: ms(60, 300) },
     ...actions,
   ]);
   return { ...program, code: [...start, ...program.code], rounds, hasTwoWorkers: true };

@@ -32,6 +32,7 @@ export class WorkerFleet {
   /** The workers that have neither crashed nor begun to close. */
   readonly #members = new Set<Member>();
   readonly #exits: Promise<unknown>[] = [];
+  #nextStall: { job: string; afterCalls: number; until: () => Promise<void> } | undefined;
   #deployCount = 0;
   #deploys = Promise.resolve();
 
@@ -75,16 +76,15 @@ export class WorkerFleet {
     this.#memberOf(queue)?.process.loseReplyAfter(afterCalls);
   }
 
-  /** Holds the commands of the worker that ran a job last, from its `afterCalls`th on, until `until` resolves. */
+  /** The next worker to run the job sends `afterCalls` more commands. The others are held until `until` resolves. */
   stall(job: string, afterCalls: number, until: () => Promise<void>): void {
-    const latest = this.#latestWorkerOf(job);
-    const member = [...this.#members].find(({ name }) => name === latest) ?? this.#memberOf("main");
-    member?.process.stallAfter(afterCalls, until);
+    this.#nextStall = { job, afterCalls, until };
   }
 
   /** Lets the other workers take a job further, and then the one with the latest copy of its journal. */
   async takeTurns(job: string, ms: number): Promise<void> {
-    const latest = this.#latestWorkerOf(job);
+    const runs = this.#session.history().events.filter((event) => event.type === "run");
+    const latest = runs.findLast((run) => run.job === job)?.worker;
     for (const isLatest of [true, false]) {
       const away = [...this.#members].filter(({ name, queue }) => queue === "main" && (name === latest) === isLatest);
       for (const { worker } of away) void worker.pause({ waitForActive: false });
@@ -95,6 +95,7 @@ export class WorkerFleet {
 
   /** Forgets the faults that have not struck yet. */
   heal(): void {
+    this.#nextStall = undefined;
     for (const { process } of this.#members) process.heal();
   }
 
@@ -102,11 +103,6 @@ export class WorkerFleet {
     this.heal();
     await Promise.all([...this.#members].map((member) => this.#shutDown(member, 0)));
     await Promise.all(this.#exits);
-  }
-
-  #latestWorkerOf(job: string): string | undefined {
-    const runs = this.#session.history().events.filter((event) => event.type === "run");
-    return runs.findLast((run) => run.job === job)?.worker;
   }
 
   #memberOf(queue: QueueName): Member | undefined {
@@ -119,7 +115,13 @@ export class WorkerFleet {
     const { unitMs, sandbox, versioning, stepCacheBytes } = program;
     const [name, process] = [`w${count("worker")}`, session.newProcess()];
     const { connection } = process;
-    const report = (report: Report) => void (process.isCrashed || session.report(report));
+    const report = (report: Report): void => {
+      if (process.isCrashed) return;
+      session.report(report);
+      if (report.type !== "run" || report.job !== this.#nextStall?.job) return;
+      process.stallAfter(this.#nextStall.afterCalls, this.#nextStall.until);
+      this.#nextStall = undefined;
+    };
     const childQueue = stage.prefix + queueNames.at(-1);
     const settings = { worker: name, version, versioning, unitMs, childQueue, childOptions: session.jobOptions };
     const limiter = JSON.stringify(nodesOf(program.code)).includes("usesLimiter")
