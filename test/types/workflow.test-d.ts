@@ -286,6 +286,7 @@ test("races and shields pass the types on", async () => {
     late: (own: Step) => own.sleep("late", "1d"),
   });
   if (winner === "approved") expectTypeOf(value).toEqualTypeOf<Approval>();
+  expectTypeOf(step.has("approve")).toEqualTypeOf<boolean>();
   expectTypeOf(await step.shield((own) => own.wait("approve"))).toEqualTypeOf<Approval>();
   // @ts-expect-error a Date
   await step.shield((own) => own.run("a", () => new Date()));

@@ -20,8 +20,8 @@ export interface CancelledJob {
   readonly children: readonly JobPlace[];
 }
 
-/** Writes a field of the workflow's journal. */
-type SaveField = (field: Bytes, value: Bytes) => Promise<void>;
+/** Writes a field of the workflow's journal. The caller's `save` checks the prefix against the table of its fields. */
+type SaveField = (field: `${typeof PREFIX}${string}`, value: Bytes) => Promise<void>;
 
 const PREFIX = "w:below:";
 
@@ -67,10 +67,12 @@ export class CancelledTree {
     const known = (await this.read(job))?.children;
     const all = [...new Map([...(known ?? []), ...children].map((child) => [keyOf(child), child])).values()];
     if (all.length > (known?.length ?? 0) || (isRunning && known === undefined)) {
-      await this.#save(PREFIX + job.id, bytesOf(JSON.stringify({ reason, children: all }))).catch((error: unknown) => {
-        // A full server must not keep a job without children from being cancelled.
-        if (all.length > 0 || !isServerFull(error)) throw error;
-      });
+      await this.#save(`${PREFIX}${job.id}`, bytesOf(JSON.stringify({ reason, children: all }))).catch(
+        (error: unknown) => {
+          // A full server must not keep a job without children from being cancelled.
+          if (all.length > 0 || !isServerFull(error)) throw error;
+        },
+      );
     }
     return all;
   }

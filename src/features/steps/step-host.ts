@@ -7,6 +7,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import type { FlowJob } from "../flow/flow-literal.ts";
 import type { Mismatch } from "../job/blocked-state.ts";
 import type { Change, Journal, StepChild, StepEntry } from "./journal/journal.ts";
+import type { JournalField } from "./journal/journal-fields.ts";
 import type { PollRequest, Signals, Suspension } from "./journal/step-commands.ts";
 
 /** What a run needs to start. */
@@ -76,7 +77,7 @@ export interface StepHost {
    * Sets the value that a journal field gets if the run's sandbox dies or times out; `undefined` takes that back. The
    * job is then requeued without using an attempt, so the caller must bound how often it asks.
    */
-  saveOnCrash(field: Bytes, value: Bytes | undefined): void;
+  saveOnCrash(field: JournalField, value: Bytes | undefined): void;
   /** Charges a step's retry to the rate limits of the queue and lane. Returns 0, or the ms until they allow it. */
   chargeRetry(): Promise<number>;
   /** Records that the handler has called a step. */

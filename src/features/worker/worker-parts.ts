@@ -358,7 +358,7 @@ export class WorkerParts {
   }
 
   #createWorkflowRunner(
-    parts: Omit<WorkflowRunnerOptions, "lines" | "warnings" | "poisonRetention" | `on${string}`>,
+    parts: Omit<WorkflowRunnerOptions, "lines" | "warnings" | "poisonRetention" | "slotOf" | `on${string}`>,
   ): WorkflowRunner {
     return new WorkflowRunner({
       ...parts,
@@ -366,6 +366,10 @@ export class WorkerParts {
       warnings: new WorkflowWarnings(this.#ports.clock, this.#settings.logger, this.#reporter.subject),
       poisonRetention: this.poison && new RetentionPolicy({ completed: undefined, dead: this.#keepStalled() }),
       onCancelled: (attempt, reason) => this.runner.cancel(attempt, reason),
+      slotOf: (attempt) => ({
+        leave: (journalBytes) => this.loop.leaveSlot(attempt, journalBytes),
+        retake: () => this.loop.retakeSlot(attempt),
+      }),
       onOpen: () => this.loop.expectSteps(),
       onVersion: () => this.#olderWorkers.noteVersion(),
     });

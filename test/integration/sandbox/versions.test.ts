@@ -62,3 +62,39 @@ export default (job) => appendFileSync(job.data.started, "ran");`);
   deploy(handler("charge"));
   expect(await job.result()).toBe("shipped");
 });
+
+it.each(MODES)("a %s frees a blocked job with step.has, although a parallel branch is slow", async (sandbox) => {
+  const release = (mail: string) => `
+import { setTimeout } from "node:timers/promises";
+export default async (_job, { step }) => {
+  await step.version(1);
+  const name = ${mail};
+  const mailing = setTimeout(20).then(() => step.run(name, () => name));
+  const [sent] = await Promise.all([mailing, step.wait("approve")]);
+  return sent;
+};`;
+  const shared = {
+    connection: `file:${tempFolder({})}/jobs`,
+    logger: { debug() {}, info() {}, warn() {}, error() {} },
+  };
+  const queue = new echomq.Queue("orders", shared);
+  onTestFinished(() => queue.close());
+  const runUntil = async (code: string, isDone: () => Promise<boolean>) => {
+    const worker = new echomq.Worker("orders", writeModule(code), { ...shared, sandbox });
+    onTestFinished(() => worker.close({ timeout: 0 }));
+    await until(isDone);
+    await worker.close();
+  };
+  const job = await queue.add("order", {}, { attempts: 1, keepResult: "1m" });
+
+  await runUntil(release('"mail"'), async () => JSON.stringify(await queue.getSteps(job.id)).includes("completed"));
+  await queue.send(job.id, "approve");
+  await runUntil(
+    `export default (_job, { step }) => step.sleep("other", 1);`,
+    async () => (await queue.getBlockedCount()) === 1,
+  );
+  const repaired = release('step.has("mail") ? "mail" : "receipt"');
+  const worker = new echomq.Worker("orders", writeModule(repaired), { ...shared, sandbox });
+  onTestFinished(() => worker.close());
+  expect(await job.result()).toBe("mail");
+});

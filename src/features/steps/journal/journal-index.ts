@@ -97,7 +97,7 @@ export class JournalIndex {
 
   #headerOf([field, value]: Change): Change[] {
     if (!isEntryField(field)) return [];
-    const copy = PREFIX.header + field;
+    const copy = `${PREFIX.header}${field}` as const;
     const end = value.indexOf("\n");
     const resultBytes = end < 0 ? 0 : value.length - end - 1;
     if (resultBytes < RESULT_BYTES_MIN) return this.#headers.delete(copy) ? [[copy, ""]] : [];

@@ -140,7 +140,7 @@ export interface Message {
 }
 
 /** A journal field and its new value, which is empty to delete it. */
-export type Change = readonly [field: Bytes, value: Bytes];
+export type Change = readonly [field: JournalField, value: Bytes];
 
 /** A journal's content. */
 export interface Journal {

@@ -293,13 +293,13 @@ function apply(journal: Journal, updates: Updates, marks: readonly Change[], sta
     hasStale || fields.has(FIELD.dying) || fields.has(FIELD.wasCancelled) || [...updates.values()].includes(undefined);
   const last = new Map([...(needsEpoch ? raisedEpoch(journal) : []), ...marks]);
   if (hasStale) last.set(...staleMark(journal, staleAfter));
-  const changes = [...last].filter(([field, value]) => value !== "" || fields.has(field as JournalField));
+  const changes = [...last].filter(([field, value]) => value !== "" || fields.has(field));
   const keys = groups.map((group) =>
     group.flatMap(([name, entry]) => (entry === undefined ? [newKey(name, epoch)] : [])),
   );
   for (const [field, value] of [...keys.flat(), ...changes]) {
-    if (value === "") fields.delete(field as JournalField);
-    else fields.set(field as JournalField, value);
+    if (value === "") fields.delete(field);
+    else fields.set(field, value);
   }
   const writes = groups.map((group, at) => [
     ...group.map(([name, entry]) => entryChange(name, entry)),

@@ -326,7 +326,7 @@ export class OpenSteps {
   }
 }
 
-/** Whether it was passed to a `Promise.race` that has no winner yet. */
+/** Whether it was passed to a `Promise.race` with another step, and that race has no winner yet. */
 function isInPromiseRace({ outcome }: StepCall): boolean {
   return outcome.hasRival && !outcome.isAbandoned;
 }

@@ -132,9 +132,9 @@ export class StepLedger {
   }
 
   /** Sets a field, or deletes it if the value is empty. Returns the change to store. */
-  mark(field: Bytes, value: Bytes): Change {
-    if (value === "") this.journal.fields.delete(field as JournalField);
-    else this.journal.fields.set(field as JournalField, value);
+  mark(field: JournalField, value: Bytes): Change {
+    if (value === "") this.journal.fields.delete(field);
+    else this.journal.fields.set(field, value);
     return [field, value];
   }
 

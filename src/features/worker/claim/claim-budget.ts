@@ -2,7 +2,7 @@
  * Decides how many jobs a worker may claim.
  *
  * Running, buffered and requested jobs together never exceed concurrency plus prefetch, or the worker's share of its
- * pool. That also bounds the start buffer and the settlement queue.
+ * pool. That also bounds the start buffer and the settlement queue. A replay that has given up its slot does not count.
  */
 
 import type { PoolMember, SlotUser } from "../../pool/pool-member.ts";
@@ -96,7 +96,7 @@ export class ClaimBudget {
     // The first crash of a prefetched job is not counted, so it would run again although the limit forbids that.
     if (crashLimit === 1) return this.concurrency;
     // Without a backlog, another worker may be idle, and would start a new job sooner.
-    const busy = backlog.mayHaveJobs ? Math.min(leased.running + leased.buffered, this.concurrency) : 0;
+    const busy = backlog.mayHaveJobs ? Math.min(leased.inSlots + leased.buffered, this.concurrency) : 0;
     return this.concurrency + prefetchSizer.size(this.concurrency, busy);
   }
 
@@ -128,6 +128,18 @@ export class ClaimBudget {
     this.#requested -= want + ahead;
   }
 
+  /**
+   * Gives free slots to the replays that have asked for theirs back. They come before buffered and requested jobs,
+   * because a backlog would otherwise keep them waiting forever. In a pool, those jobs already own their slots.
+   */
+  grantSlots(): void {
+    const { leased } = this.#options;
+    while (leased.hasSlotRequests && (this.#pool?.available() ?? this.concurrency - leased.inSlots) > 0) {
+      this.#pool?.take(1);
+      leased.grantSlot();
+    }
+  }
+
   /** Lets the other workers of the pool use the slots that this one no longer needs. */
   notifyPool(): void {
     this.#pool?.changed();
@@ -138,7 +150,7 @@ export class ClaimBudget {
   }
 
   #used(): number {
-    return this.#options.leased.running + this.#options.leased.buffered + this.#requested;
+    return this.#options.leased.inSlots + this.#options.leased.buffered + this.#requested;
   }
 
   #freeSlots(): number {

@@ -62,7 +62,7 @@ export class StartBuffer {
     if (this.#isBetweenBursts) return;
     const { leased, ports, concurrency, onStart } = this.#options;
     let started = 0;
-    while (leased.running < concurrency() && started < BURST_MAX) {
+    while (leased.inSlots < concurrency() && started < BURST_MAX) {
       const attempt = this.#waiting.shift();
       if (attempt === undefined) break;
       // It lost its lease or was requeued while it waited.

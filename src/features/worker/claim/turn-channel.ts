@@ -188,7 +188,7 @@ export class TurnChannel {
     const { presence, state, budget, leased } = this.#options;
     const concurrency = state.isLeaving ? 0 : budget.concurrency;
     const obstacle = state.isPausedLocally ? "pause" : lacksPoolSlot && budget.isPoolFull ? "pool" : undefined;
-    return presence.appendTo(args, concurrency, leased.running, obstacle);
+    return presence.appendTo(args, concurrency, leased.inSlots, obstacle);
   }
 
   /** The letters are those of `spec/job/turn.json`. */

@@ -121,9 +121,10 @@ export class TurnLoop {
       },
     });
     const demand = {
-      isWaiting: () => this.#wantsJobs() && this.#channel.isOpen && !this.#recovery.isNeeded,
+      isWaiting: () =>
+        leased.hasSlotRequests || (this.#wantsJobs() && this.#channel.isOpen && !this.#recovery.isNeeded),
       wake: () => {
-        if (this.#channel.canSend) this.wakeUp();
+        if (this.#channel.canSend || leased.hasSlotRequests) this.wakeUp();
       },
     };
     const canShare = () => wake.isConnected && !options.isBatch;
@@ -322,7 +323,7 @@ export class TurnLoop {
     // The handler has asked the whole queue to back off, so no prefetched job may take its slot.
     if (attempt.op === "limitQueue") this.#buffer.recall();
     if (!isDelayed) ackDelay.cancel();
-    else if (this.#leased.buffered === 0) return;
+    else if (this.#leased.buffered === 0 && !this.#leased.hasSlotRequests) return;
     if (this.#leased.running === 0 || this.#leased.buffered > 0 || engine.kind === "embedded") this.wakeUp();
     // Handlers that finish in the same turn of the event loop share one TURN.
     else inSharedTick(engine.ports, this.#step);
@@ -345,6 +346,18 @@ export class TurnLoop {
     this.#leased.end(attempt);
     this.#options.onAcknowledged(attempt, reply);
     this.wakeUp();
+  }
+
+  /** Lets another job have the slot of a replay that waits for a slow branch. Returns false if too many do. */
+  leaveSlot(attempt: Attempt, journalBytes: number): boolean {
+    this.wakeUp();
+    return this.#leased.leaveSlot(attempt, journalBytes);
+  }
+
+  /** Resolves when such a replay has a slot again. */
+  retakeSlot(attempt: Attempt): Promise<void> {
+    this.wakeUp();
+    return new Promise((resolve) => this.#leased.requestSlot(attempt, resolve));
   }
 
   /** Forgets an attempt whose lease has ended. */
@@ -393,6 +406,7 @@ export class TurnLoop {
 
   readonly #step = (): void => {
     if (this.#state.isStopped) return;
+    this.#budget.grantSlots();
     // Send first, so that the server works while the next handlers run.
     this.#sendIfNeeded();
     this.#buffer.startHandlers();

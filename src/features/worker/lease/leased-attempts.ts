@@ -1,16 +1,21 @@
 /**
  * Tracks attempts until they are acknowledged or lose their lease.
  *
- * Only this class changes phases, which keeps the counts consistent. Concurrency + prefetch bounds its size.
+ * Only this class changes phases, which keeps the counts consistent. Concurrency + prefetch bounds its size,
+ * apart from the replays that wait without a slot, which have their own bound.
  */
 
 import type { Attempt } from "../attempt.ts";
+import { WaitingReplays } from "./waiting-replays.ts";
 
 /** The attempts of one worker. */
 export class LeasedAttempts implements Iterable<Attempt> {
   readonly #byId: Map<string, Attempt> = new Map();
   /** Attempts that are still running after a newer claim of the same job replaced them. */
   readonly #strays: Set<Attempt> = new Set();
+  /** Running attempts that have given up their slot, and those of them that need one again, oldest request first. */
+  readonly #slotless: WaitingReplays<Attempt> = new WaitingReplays();
+  readonly #slotRequests: Map<Attempt, () => void> = new Map();
   #running = 0;
   #buffered = 0;
 
@@ -22,6 +27,15 @@ export class LeasedAttempts implements Iterable<Attempt> {
   /** The number of running handlers, including those of replaced attempts. */
   get running(): number {
     return this.#running;
+  }
+
+  /** The number of running handlers that count toward the worker's concurrency. */
+  get inSlots(): number {
+    return this.#running - this.#slotless.size;
+  }
+
+  get hasSlotRequests(): boolean {
+    return this.#slotRequests.size > 0;
   }
 
   /** The number of attempts that have not started. */
@@ -75,9 +89,33 @@ export class LeasedAttempts implements Iterable<Attempt> {
     if (this.#byId.get(attempt.id) === attempt) this.#byId.delete(attempt.id);
   }
 
+  /** Frees the slot of a running attempt. Returns false if too many are already without one. */
+  leaveSlot(attempt: Attempt, journalBytes: number): boolean {
+    return attempt.phase === "running" && this.#slotless.add(attempt, journalBytes);
+  }
+
+  /** Queues an attempt for a slot. `onGranted` is never called if the attempt ends first. */
+  requestSlot(attempt: Attempt, onGranted: () => void): void {
+    if (attempt.phase === "running") this.#slotRequests.set(attempt, onGranted);
+  }
+
+  /** Gives a slot to the attempt that has waited longest for one. */
+  grantSlot(): void {
+    const [request] = this.#slotRequests;
+    if (request === undefined) return;
+    const [attempt, onGranted] = request;
+    this.#slotRequests.delete(attempt);
+    this.#slotless.delete(attempt);
+    onGranted();
+  }
+
   /** Decrements the counter for the attempt's current phase. */
   #leave(attempt: Attempt): void {
     if (this.#strays.size > 0) this.#strays.delete(attempt);
+    if (this.#slotless.size > 0) {
+      this.#slotless.delete(attempt);
+      this.#slotRequests.delete(attempt);
+    }
     if (attempt.phase === "running") this.#running -= 1;
     else if (attempt.phase === "buffered") this.#buffered -= 1;
   }

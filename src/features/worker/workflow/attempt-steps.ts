@@ -21,7 +21,7 @@ import { assertValidUpdate } from "../../job/job-schema.ts";
 import { warnOfDistantStep } from "../../job/timestamp-warning.ts";
 import { withCodecRetries } from "../../payload/codec-retries.ts";
 import { type Change, counterOf, type StepChild, type StepEntry } from "../../steps/journal/journal.ts";
-import { FIELD } from "../../steps/journal/journal-fields.ts";
+import { FIELD, type JournalField } from "../../steps/journal/journal-fields.ts";
 import { RunningNote } from "../../steps/journal/running-note.ts";
 import type {
   PollRequest,
@@ -53,7 +53,7 @@ export class AttemptSteps implements StepHost {
   readonly #attempt: Attempt;
   readonly #journal: AttemptJournal;
   readonly #children: StepChildren;
-  readonly #crashChanges = new Map<Bytes, Bytes>();
+  readonly #crashChanges = new Map<JournalField, Bytes>();
   #awaitsOwnChildren = false;
 
   constructor(source: StepsSource, attempt: Attempt) {
@@ -117,7 +117,7 @@ export class AttemptSteps implements StepHost {
     return this.#journal.save(changes);
   }
 
-  saveOnCrash(field: Bytes, value: Bytes | undefined): void {
+  saveOnCrash(field: JournalField, value: Bytes | undefined): void {
     // Only a sandbox can die and leave its worker to record that.
     if (!this.#source.isHosted) return;
     const changes = this.#crashChanges;

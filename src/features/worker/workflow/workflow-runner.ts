@@ -9,7 +9,7 @@ import { CLEAN_UP_MS_DEFAULT } from "../../steps/clean-up/run-phases.ts";
 import { hasUsedSteps } from "../../steps/journal/journal.ts";
 import { JournalCache } from "../../steps/journal/journal-cache.ts";
 import { StepRun } from "../../steps/replay/step-run.ts";
-import type { StepHost } from "../../steps/step-host.ts";
+import type { RunSlot, StepHost } from "../../steps/step-host.ts";
 import { DeclinedJobs } from "../../steps/versions/declined-jobs.ts";
 import { errorMismatch } from "../../steps/versions/mismatch.ts";
 import { isVersioned } from "../../steps/versions/workflow-version.ts";
@@ -24,15 +24,18 @@ import type { Workflows } from "./workflows.ts";
 /** Dependencies of {@link WorkflowRunner}. */
 export interface WorkflowRunnerOptions extends Omit<StepsSource, "journals" | "declined" | "extendTimeout"> {
   readonly limits: TimeLimits;
+  readonly slotOf: (attempt: Attempt) => RunSlot;
 }
 
 /** The workflows of one worker. */
 export class WorkflowRunner implements Workflows {
   readonly #source: StepsSource;
   readonly #limits: TimeLimits;
+  readonly #slotOf: WorkflowRunnerOptions["slotOf"];
 
   constructor(options: WorkflowRunnerOptions) {
     this.#limits = options.limits;
+    this.#slotOf = options.slotOf;
     this.#source = {
       ...options,
       journals: new JournalCache(options.settings.stepCacheBytes),
@@ -56,6 +59,7 @@ export class WorkflowRunner implements Workflows {
       id,
       ports: engine.ports,
       host: this.hostOf(attempt),
+      slot: this.#slotOf(attempt),
       beginStep: telemetry && ((step) => telemetry.beginStep?.({ ...step, queue, id })),
       ...hooks,
       onExit: (ending) => {

@@ -174,10 +174,10 @@ describe("a worker that closes", () => {
           signal.addEventListener("abort", () => reject(signal.reason as Error));
         });
       let winner = "render";
-      const stopped = async (own: Step) => {
-        await stop(own);
-        winner = "stop";
-      };
+      const stopped = (own: Step) =>
+        stop(own).then(() => {
+          winner = "stop";
+        });
       await race(step, (own) => own.run("render", render), stopped);
       await step.run("publish", effect(winner));
     });

@@ -14,16 +14,14 @@ export class WaitingReplays<Replay> {
 
   /** Returns false if there is no room. */
   add(replay: Replay, journalBytes: number): boolean {
-    this.delete(replay);
     if (this.size >= REPLAYS_MAX || this.#bytes + journalBytes > JOURNAL_BYTES_MAX) return false;
     this.#bytesOf.set(replay, journalBytes);
     this.#bytes += journalBytes;
     return true;
   }
 
-  /** Returns whether it was waiting. */
-  delete(replay: Replay): boolean {
+  delete(replay: Replay): void {
     this.#bytes -= this.#bytesOf.get(replay) ?? 0;
-    return this.#bytesOf.delete(replay);
+    this.#bytesOf.delete(replay);
   }
 }
