@@ -23,7 +23,7 @@ import { isLive, isNameHandled, SILENT_HEARTBEATS, type WorkerInfo } from "./wor
  * - `paused`: the queue is paused. Only active jobs continue.
  * - `delayed`: it is scheduled. If `inMs` is 0 or less, it is promoted when a worker next polls.
  * - `limiter`: it, or one of its steps, waits for a permit of the `Limiter` called `name`. `status` says who holds the
- *   permits and how many jobs wait. `delayed` follows if a worker of 0.3.0 rescheduled it.
+ *   permits and how many jobs wait. `delayed` follows if its worker rescheduled it instead.
  * - `blocked`: it is a workflow whose handler does not match its stored steps.
  * - `follows`: it runs after job `id`, which has the same deduplication ID.
  * - `lane-paused`, `lane-full`: its lane is paused or at its concurrency limit. In an ordered lane (`isOrdered`), a

@@ -37,7 +37,7 @@ export interface WorkerInfo {
   readonly isPaused: boolean;
   /** Present if its own `pause()` paused it. `queue.resumeWorker` does not undo that. */
   readonly isPausedLocally?: true;
-  /** Handlers running at the last report. Workers of version 0.1.0 omit this and the next two fields. */
+  /** Handlers running at the last report. A worker need not report this and the next two fields. */
   readonly active?: number | undefined;
   /** When the worker started, in ms by its own clock. */
   readonly startedAt?: number | undefined;

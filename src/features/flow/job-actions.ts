@@ -1,7 +1,7 @@
 /**
  * Operator actions on single jobs that respect flows and exclusivity.
  *
- * The released commands release the parent of a removed child and let a successor overtake its predecessor, so these
+ * The released commands release the parent of a removed child and let a follower overtake its predecessor, so these
  * pass the optional arguments that prevent both.
  */
 

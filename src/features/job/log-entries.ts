@@ -6,7 +6,7 @@ import { listOf } from "../command/command-reply.ts";
 import { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 
-/** A log line. Only the newest 1000 lines have `at` and `attempt`, and none that version 0.1.0 wrote. */
+/** A log line. At most the newest 1000 lines have `at` and `attempt`. */
 export interface LogEntry {
   readonly line: string;
   /** Server milliseconds. */

@@ -12,7 +12,7 @@ export interface AwaitedLimiter {
   readonly key: string | undefined;
   /** Its state across all queues. Absent if this connection cannot read it, as without permission for its keys. */
   readonly status: Omit<LimiterStatus, "remaining"> | undefined;
-  /** Absent without a `status`, and until a worker of 0.5.0 or later has reported them. */
+  /** Absent without a `status`, and until a worker has reported them. */
   readonly limits?: ReportedLimits;
 }
 

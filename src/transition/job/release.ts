@@ -4,7 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRelease } from "../check/job/release.generated.ts";
-import { isSuccessor } from "../logic/deduplication/successor.ts";
+import { isFollower } from "../logic/deduplication/follower.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { RELEASE_GONE, RELEASE_OK } from "../spec-names.generated.ts";
 import { beginChange, endChange } from "../store/change.ts";
@@ -40,7 +40,7 @@ export function release(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   // A delayed job in an ordered lane is already in position; only its due time blocks it.
   if (fields[STATE] === "pending" && clearField(s, keys[0], "due")) return RELEASE_OK;
   if (fields[STATE] !== "scheduled") return s.error("EMQSTATE not scheduled");
-  if (args.length > 1 && isSuccessor(s, keys[3], args[0])) {
+  if (args.length > 1 && isFollower(s, keys[3], args[0])) {
     clearField(s, keys[0], "follow_at");
     return RELEASE_OK;
   }

@@ -59,7 +59,10 @@ const TURN_STEP = 1024;
 const POLLS_PER_WAIT = 8;
 const POLL_MS_MIN = 3;
 
-/** Returns the lowest turn that counts. */
+/**
+ * Returns the lowest turn that counts. A queue whose workers are slow falls behind in turns. Without this floor, it
+ * could later take every permit until it had caught up.
+ */
 function lowestTurn(supply: PermitSupply): number {
   let lowest = 0;
   for (const queue of supply.queues.live) lowest = Math.max(lowest, queue.turn - OFFERS_MAX * TURN_STEP);
@@ -170,6 +173,8 @@ export function poffer(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const foundNoJob = own.offers === 0 && (!own.isReady || args[UNUSED] !== "0");
   const first = firstNewcomer(s, keys[LANES], newcomers, own, foundNoJob);
   let member: Bytes = "";
+  // A permit is free, but the backlog has had all that may pass a newcomer. The permit is kept for that job, though only
+  // briefly, so that the backlog can still use it if the job does not come (LM7).
   if (allowed <= 0 && covers(supply, demandOfNext(supply, own, lowest))) {
     const until = s.now() + slackMs(supply.windows, HOLD_MS_MAX);
     for (const newcomer of newcomers.expected) newcomer.expectedUntil = Math.min(newcomer.expectedUntil, until);

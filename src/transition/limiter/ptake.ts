@@ -89,6 +89,7 @@ const LEAD_MAX = 3;
 function addWaitingJobs(supply: PermitSupply, own: WaitingQueue, demand: Demand): void {
   for (const queue of supply.queues.live) {
     addOffers(demand, queue);
+    // A queue whose jobs cannot start, because it is paused for example, must not hold back the others (LM8).
     if (queue.isReady || queue.position === own.position)
       addDemand(demand, Math.min(queue.waitingJobs, RATE_MAX), queue.nextCost);
   }
@@ -113,6 +114,7 @@ function noteRefusal(s: Server, supply: PermitSupply, own: WaitingQueue, cost: n
     own.liveUntil = Math.max(own.liveUntil, s.now() + LAPSE_MS);
   }
   own.waitingJobs += 1;
+  // Started work has taken the permit that was offered to this job. Its queue must not lose a turn for that.
   if (hadOffer) restoreTurn(supply, own);
 }
 
@@ -192,10 +194,13 @@ export function ptake(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const toPass = demandToPass(supply, own, cost);
   const isLineLong = demand.calls > 1 + SPARE_PERMITS;
   const lead = numberIn(s, supply.storedLead, LEAD_MAX, 0);
+  // Suppose that one tenant's backlog is in the line, and many permits are free. Another tenant's only job would be next
+  // anyway, but many permits would go out while it joined the line and came back. So it may pass the line (LM5).
   const passes = !isCovered && isFirstOfLane && isLineLong && lead < LEAD_MAX && covers(supply, toPass);
   const isGranted = (isCovered || passes) && isWithinAllowance(newcomers, lane, rank, offers);
   const knownMs = knownWaitMs(s, supply, demand);
   const waits = !isGranted && waitInPlace(s, limiter, supply, args, place, knownMs);
+  // A caller without a queue is not a job, and will join no line.
   const isRefused = !isGranted && !waits && args[QUEUE] !== "";
 
   if (!waits && place >= 0) leaveLine(s, limiter, args[PERMIT]);

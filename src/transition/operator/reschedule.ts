@@ -8,7 +8,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { checkReschedule } from "../check/operator/reschedule.generated.ts";
-import { isSuccessor } from "../logic/deduplication/successor.ts";
+import { isFollower } from "../logic/deduplication/follower.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { RESCHEDULE_GONE, RESCHEDULE_OK } from "../spec-names.generated.ts";
 import { beginSilentChange, endChange, noteDue } from "../store/change.ts";
@@ -73,7 +73,7 @@ export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   if (keepsTurn && state === "pending" && fields[DUE] !== false) return moveStart(s, base, id, fields, "due", due);
   const before = readDueTime(s, base, id);
   if (state !== "scheduled" || before === false) return s.error("EMQSTATE not scheduled");
-  if (keepsTurn && isSuccessor(s, base, id)) return moveStart(s, base, id, fields, "follow_at", due);
+  if (keepsTurn && isFollower(s, base, id)) return moveStart(s, base, id, fields, "follow_at", due);
   if (expires !== false) typeCheckDeadlines(s, base);
   const lane = fields[LANE];
   const isLimited = fields[LIMITER_WAIT] !== false && lane !== false && isListedAsLimited(s, base, id, lane);

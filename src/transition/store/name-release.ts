@@ -1,5 +1,5 @@
 /**
- * Releases a job's names (deduplication ID and alias) and its successor.
+ * Releases a job's names (deduplication ID and alias) and its follower.
  *
  * Read the names before the first write and release them after the last. The deduplication ID is released when the job
  * finishes. The alias lasts as long as the job hash, so retained jobs can be looked up. A key is deleted only if it
@@ -14,21 +14,21 @@ import { deduplicationKey, jobKey } from "./keys.ts";
 import { readDueTime, scheduleJob } from "./schedule.ts";
 import { typeCheckSignals } from "./wake.ts";
 
-/** The schedule score of a successor. It is never due, until its predecessor finishes or it is promoted. */
+/** The schedule score of a follower. It is never due, until its predecessor finishes or it is promoted. */
 export const PARKED_AT = 9007199254740991;
 
 /** What a finishing job releases. */
 export interface Names {
   /** Keys that point to the job. */
   readonly keys: Bytes[];
-  /** The deduplication key to pass on, and the successor's ID; empty for none. */
+  /** The deduplication key to pass on, and the follower's ID; empty for none. */
   readonly key: Bytes;
   readonly next: Bytes;
-  /** The successor's earliest start time, or `false`. */
+  /** The follower's earliest start time, or `false`. */
   readonly at: Bytes | false;
-  /** The alias key that the successor waits for; empty for none. */
+  /** The alias key that the follower waits for; empty for none. */
   readonly alias: Bytes;
-  /** The job that the successor follows from now on, because this one was still waiting for it; empty for none. */
+  /** The job that the follower follows from now on, because this one was still waiting for it; empty for none. */
   readonly leader: Bytes;
 }
 
@@ -41,7 +41,7 @@ function isFree(owner: Bytes | false, id: Bytes): boolean {
 const OWN_ALIAS = 0;
 const OWN_NEXT = 1;
 
-/** Positions in its successor's fields. */
+/** Positions in its follower's fields. */
 const NEXT_STATE = 0;
 const NEXT_ALIAS = 1;
 const NEXT_FOLLOW_AT = 2;
@@ -67,7 +67,7 @@ function readNamesOf(s: Server, base: Bytes, id: Bytes, dedup: Bytes, rowGoes: b
   const next = own[OWN_NEXT];
   if (next === false) return { keys, key, next: "", at: false, alias: "", leader: "" };
   const fields = readFields(s, jobKey(base, next), ["state", "alias", "follow_at", "dedup"]);
-  // A successor under another name (this job's alias) would never release this one.
+  // A follower under another name (this job's alias) would never release this one.
   if (fields[NEXT_DEDUP] !== dedup) key = "";
   const score = readDueTime(s, base, next);
   if (fields[NEXT_STATE] !== "scheduled" || score === false || s.num(score) !== PARKED_AT) {
@@ -92,7 +92,7 @@ export function readNames(s: Server, base: Bytes, id: Bytes, dedup: Bytes | fals
 }
 
 /**
- * Makes a successor due and passes it the name, unless an earlier job is still ahead of it. Normal promotion moves it,
+ * Makes a follower due and passes it the name, unless an earlier job is still ahead of it. Normal promotion moves it,
  * so this step need not handle lanes.
  *
  * @cold
@@ -116,14 +116,14 @@ function startNext(s: Server, base: Bytes, names: Names): void {
   endChange(s, change);
 }
 
-/** Releases a finished job's names and its successor. */
+/** Releases a finished job's names and its follower. */
 export function releaseNames(s: Server, base: Bytes, names: Names | false): void {
   if (names === false) return;
   if (names.keys.length > 0) s.call("DEL", ...names.keys);
   if (names.next !== "") startNext(s, base, names);
 }
 
-/** Positions in the fields of a successor that may have lost its predecessor. */
+/** Positions in the fields of a follower that may have lost its predecessor. */
 const STRAY_STATE = 0;
 const STRAY_FOLLOWS = 1;
 const STRAY_FOLLOW_AT = 2;
@@ -135,7 +135,7 @@ const LEADER_STATE = 0;
 const LEADER_NEXT = 1;
 
 /**
- * Plans the release of a successor whose predecessor is missing, finished or not linked to it; otherwise `false`. Read
+ * Plans the release of a follower whose predecessor is missing, finished or not linked to it; otherwise `false`. Read
  * before the first write and release after the last.
  */
 export function readStray(s: Server, base: Bytes, id: Bytes): Names | false {

@@ -85,7 +85,7 @@ function finishLinked(s: Server, batch: Batch, run: Finishing, id: Bytes, isDone
   if (run.count > 0) fileFinished(s, base, id, isDone ? "completed" : "dead", batch.now);
   if (next !== false && readField(s, jobKey(base, next), "state") === "scheduled") {
     logChange(batch, "added", refOf(s, base, next), "", orEmpty(readField(s, jobKey(base, next), "name")));
-    // The successor counts as added now: it uses up a number and has no previous state.
+    // The follower counts as added now: it uses up a number and has no previous state.
     addToSetting(s, base, "serial", 1);
     startOrDelay(s, batch, next, "back", true);
   }

@@ -237,7 +237,7 @@ function discardOne(s: Server, batch: Batch, id: Bytes, fields: (Bytes | false)[
 }
 
 /** Removes the duplicate that is held back until `leader` finishes, which would otherwise become a job. @cold */
-function discardSuccessor(s: Server, batch: Batch, leader: Bytes, next: Bytes): void {
+function discardFollower(s: Server, batch: Batch, leader: Bytes, next: Bytes): void {
   const row = jobKey(batch.base, next);
   if (readField(s, row, "follows") !== leader) return;
   const parent = discardOne(s, batch, next, readForRemoval(s, row));
@@ -251,7 +251,7 @@ export function discardJob(s: Server, batch: Batch, first: Bytes, mode: Bytes): 
   while (id !== "") {
     const fields = readForRemoval(s, jobKey(base, id));
     const next = fields[NEXT];
-    if (next !== false) discardSuccessor(s, batch, id, next);
+    if (next !== false) discardFollower(s, batch, id, next);
     if (mode === "logged")
       logChange(batch, "removed", refOf(s, base, id), orEmpty(fields[STATE]), orEmpty(fields[PRIORITY]));
     const parent = discardOne(s, batch, id, fields);

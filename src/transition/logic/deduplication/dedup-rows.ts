@@ -71,7 +71,7 @@ import {
 import type { Run } from "../enqueue/run.ts";
 import { erase } from "../remove/erase.ts";
 import { isUnclean } from "../steps/clean-up.ts";
-import { predecessorOf } from "./successor.ts";
+import { predecessorOf } from "./follower.ts";
 
 /** Fields of a holder's job hash, in the order in which {@link readRow} reads them. */
 const STATE = 0;

@@ -31,9 +31,9 @@ export interface Slot {
   fields: (Bytes | false)[];
   /** That job, if this call writes it. */
   entry: Entry | false;
-  /** Its successor, if this call writes it. */
+  /** Its follower, if this call writes it. */
   follower: Entry | false;
-  /** The stored successor's ID and fields; empty for none. `sought` is set after the lookup. */
+  /** The stored follower's ID and fields; empty for none. `sought` is set after the lookup. */
   nextId: Bytes;
   nextFields: (Bytes | false)[];
   sought: boolean;

@@ -7,7 +7,7 @@ import { hasField, readField, replaceField } from "../../store/job.ts";
 import { noteCancel } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
 import { noteResumed } from "../../store/limits/resumed.ts";
-import { isSuccessor } from "../deduplication/successor.ts";
+import { isFollower } from "../deduplication/follower.ts";
 import { resumeNow } from "../steps/resume.ts";
 
 /**
@@ -22,7 +22,7 @@ export function markCancelled(s: Server, base: Bytes, id: Bytes, state: Bytes, r
   // Its clean-up must not wait for the rate limit that holds back a step's retry.
   if (state === "pending" && hasField(s, row, "retry_wait")) noteResumed(s, base, id, readField(s, row, "group"));
   if (state === "active" || state === "pending") return true;
-  if (isSuccessor(s, base, id)) return false;
+  if (isFollower(s, base, id)) return false;
   resumeNow(s, base, id, open);
   return true;
 }

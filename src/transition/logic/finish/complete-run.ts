@@ -141,7 +141,7 @@ interface Completing {
 }
 
 /**
- * Completes a job that is stalled, awaited, missing or repeated in its run, or has a successor.
+ * Completes a job that is stalled, awaited, missing or repeated in its run, or has a follower.
  *
  * @cold
  */
@@ -158,7 +158,7 @@ function completeAlone(s: Server, base: Bytes, settled: Settled, run: Completing
   if (isLinked || holder[JOB_STATE] !== "active") settled.hasMovedJobs = true;
 }
 
-/** Collects the names that a job releases. Returns false if it has a successor, which takes them over. @cold */
+/** Collects the names that a job releases. Returns false if it has a follower, which takes them over. @cold */
 function gatherNames(
   s: Server,
   base: Bytes,

@@ -15,7 +15,7 @@ import { clearFields, hasField, writeField } from "../../store/job.ts";
 import { hasStarted } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
 import { deleteOutcome } from "../../store/results.ts";
-import { followJob, reclaimExclusivity } from "../deduplication/successor.ts";
+import { followJob, reclaimExclusivity } from "../deduplication/follower.ts";
 import { reclaimAlias } from "../steps/alias-holder.ts";
 import {
   awaitChildren,

@@ -17,26 +17,26 @@ import { readRecordField, recordOf, schedulerSet } from "../../store/schedulers.
 import { changeState } from "../../store/state.ts";
 import { rejoinScheduler } from "../scheduler/unfinished-job.ts";
 
-/** Maximum successors that one retry passes to find its place. */
+/** Maximum followers that one retry passes to find its place. */
 const CHAIN_MAX = 1000;
 
 /** How the options of a scheduler's job start. */
 const OCCURRENCE_PREFIX = '{"repeat":"';
 
 /** Whether a job waits for its predecessor to finish. */
-export function isSuccessor(s: Server, base: Bytes, id: Bytes): boolean {
+export function isFollower(s: Server, base: Bytes, id: Bytes): boolean {
   const score = readDueTime(s, base, id);
   return score !== false && s.int(score, PARKED_AT, PARKED_AT) && hasField(s, jobKey(base, id), "follows");
 }
 
-/** Returns the job that a successor waits for, or an empty string if the job is no successor. */
+/** Returns the job that a follower waits for, or an empty string if the job is no follower. */
 export function predecessorOf(s: Server, base: Bytes, id: Bytes): Bytes {
   const follows = readField(s, jobKey(base, id), "follows");
-  return follows !== false && isSuccessor(s, base, id) ? follows : "";
+  return follows !== false && isFollower(s, base, id) ? follows : "";
 }
 
-/** Returns a job's waiting successor, or an empty string. */
-function successorOf(s: Server, base: Bytes, id: Bytes): Bytes {
+/** Returns a job's waiting follower, or an empty string. */
+function followerOf(s: Server, base: Bytes, id: Bytes): Bytes {
   const next = readField(s, jobKey(base, id), "next");
   return next !== false && readField(s, jobKey(base, next), "follows") === id ? next : "";
 }
@@ -84,22 +84,22 @@ export function reclaimExclusivity(
 }
 
 /**
- * Schedules a job to run after `first` and its successors. `tails` caches the last successor of each job in a call.
+ * Schedules a job to run after `first` and its followers. `tails` caches the last follower of each job in a call.
  *
  * @cold
  */
 export function followJob(s: Server, base: Bytes, id: Bytes, first: Bytes, tails: Record<string, Bytes>): void {
   const cached = tails[`t:${first}`];
   let tail = cached === undefined ? first : cached;
-  let next = successorOf(s, base, tail);
+  let next = followerOf(s, base, tail);
   let steps = 0;
   while (next !== "" && steps < CHAIN_MAX) {
     tail = next;
-    next = successorOf(s, base, tail);
+    next = followerOf(s, base, tail);
     steps += 1;
   }
   tails[`t:${first}`] = id;
-  // Successors are looked up only for jobs that have this field.
+  // Followers are looked up only for jobs that have this field.
   for (const each of [tail, id]) {
     if (!hasField(s, jobKey(base, each), "dedup")) writeField(s, jobKey(base, each), "dedup", "");
   }
