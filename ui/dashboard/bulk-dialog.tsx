@@ -4,16 +4,31 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { ExplainState, Notice } from "../component/surfaces.tsx";
 import { type Input, perform, read } from "./api.ts";
 import { closeDialog, Modal, report } from "./dialog.tsx";
-import { dateTime, number, plural, STATES, WAIT_KINDS } from "./format.ts";
+import { dateTime, number, plural, SHOWN_STATES, WAIT_KINDS } from "./format.ts";
 
-export const CHANGES = {
+const CHANGES = {
   retry: { verb: "Retry", past: "Retried", effect: "They run again with a fresh set of attempts." },
   promote: { verb: "Promote", past: "Promoted", effect: "They skip the rest of their delay." },
   remove: { verb: "Remove", past: "Removed", effect: "They are deleted permanently, with their payloads and logs." },
 };
 
+export type Change = keyof typeof CHANGES;
+
+const RETRY_NOW = {
+  verb: "Retry",
+  past: "Retried",
+  effect: "Their next attempt starts now. No sleep, delay or wait is cut short.",
+};
+
+/** Promoting retrying jobs ends only their backoffs, so it is safe for workflows too. */
+const endsBackoffs = (change: Change, { state, retrying }: Input<"jobs">) =>
+  change === "promote" && (state === "retrying" || retrying === true);
+
+export const wordsFor = (change: Change, filter: Input<"jobs">) =>
+  endsBackoffs(change, filter) ? RETRY_NOW : CHANGES[change];
+
 /** What an action does to suspended workflows, if the operator includes them. */
-const WORKFLOW_EFFECTS: Partial<Record<keyof typeof CHANGES, string>> = {
+const WORKFLOW_EFFECTS: Partial<Record<Change, string>> = {
   promote: "Their sleeps and backoffs end, but not their waits.",
   remove: "Their clean-up steps do not run.",
 };
@@ -46,7 +61,7 @@ function SkipNotice({ skipped }: { skipped: Skipped }) {
 const countOf = (skipped: Skipped) => Object.values(skipped).reduce((sum, count) => sum + count, 0);
 
 /** Without `selected`, the action applies to every match. */
-type Props = Omit<Input<"bulk">, "limit" | "cursor" | "ids" | "suspended"> & {
+type Props = Omit<Input<"bulk">, "limit" | "cursor" | "ids" | "suspended" | "beganAt"> & {
   selected?: readonly { id: string; isSuspended?: true }[];
 };
 
@@ -58,7 +73,8 @@ function useBulk({ change, selected, ...filter }: Props, includesSuspended: bool
     until: filter.until,
     isCounted: ids !== undefined,
   });
-  const total = target.matches - (includesSuspended ? 0 : target.suspended);
+  const spared = endsBackoffs(change, filter) ? 0 : target.suspended;
+  const total = target.matches - (includesSuspended ? 0 : spared);
   const [done, setDone] = useState<number>();
   const [error, setError] = useState<Error>();
   const [skipped, setSkipped] = useState<Skipped>();
@@ -78,6 +94,7 @@ function useBulk({ change, selected, ...filter }: Props, includesSuspended: bool
     let changed = 0;
     const skips: Skipped = {};
     let cursor: string | undefined;
+    let beganAt: number | undefined;
     setDone(0);
     do {
       const page = await perform("bulk", {
@@ -86,10 +103,11 @@ function useBulk({ change, selected, ...filter }: Props, includesSuspended: bool
         ids,
         suspended: includesSuspended || undefined,
         cursor,
+        beganAt,
         until: target.until,
         limit: total - changed,
       });
-      cursor = page.cursor;
+      ({ cursor, beganAt } = page);
       changed += page.count;
       for (const reason of Object.keys(SKIPS) as (keyof Skipped)[])
         skips[reason] = (skips[reason] ?? 0) + (page.skipped?.[reason] ?? 0);
@@ -97,7 +115,8 @@ function useBulk({ change, selected, ...filter }: Props, includesSuspended: bool
     } while (cursor !== undefined && changed < total && isOpen.current);
     if (countOf(skips) > 0) setSkipped(skips);
     else if (isOpen.current) closeDialog();
-    report(`${CHANGES[change].past} ${changed < total ? `${number(changed)} of ` : ""}${plural(total, "job")}.`);
+    const { past } = wordsFor(change, filter);
+    report(`${past} ${changed < total ? `${number(changed)} of ` : ""}${plural(total, "job")}.`);
   }
   useEffect(() => {
     if (ids === undefined) count().catch(setError);
@@ -105,7 +124,7 @@ function useBulk({ change, selected, ...filter }: Props, includesSuspended: bool
       isOpen.current = false;
     };
   }, []);
-  return { ...target, total, done, skipped, error, start: () => void run().catch(setError) };
+  return { ...target, suspended: spared, total, done, skipped, error, start: () => void run().catch(setError) };
 }
 
 /** The filter that selects the jobs. */
@@ -115,7 +134,7 @@ export function Scope(props: Input<"jobs">) {
       <ExplainState
         of={{
           Queue: props.queue,
-          State: props.state ? STATES[props.state] : "All unfinished",
+          State: props.state ? SHOWN_STATES[props.state] : "All unfinished",
           ID: props.id,
           Name: props.name,
           Lane: props.lane,
@@ -138,7 +157,7 @@ export function Scope(props: Input<"jobs">) {
 export function BulkDialog(props: Props) {
   const [includesSuspended, setIncludesSuspended] = useState(false);
   const { total, suspended, isCounted, done, skipped, error, start } = useBulk(props, includesSuspended);
-  const { verb, effect } = CHANGES[props.change];
+  const { verb, effect } = wordsFor(props.change, props);
   const label = `${verb} ${plural(total, "job")}`;
   return (
     <Modal title={isCounted ? `${label}?` : `Counting jobs: ${number(total)} so far`}>

@@ -10,6 +10,18 @@ export const STATES = {
 };
 export type State = keyof typeof STATES;
 
+/** The lists of jobs. A retrying job is also scheduled or pending. */
+export const SHOWN_STATES = {
+  pending: STATES.pending,
+  active: STATES.active,
+  scheduled: STATES.scheduled,
+  retrying: "Retrying",
+  awaiting_children: STATES.awaiting_children,
+  dead: STATES.dead,
+  completed: STATES.completed,
+};
+export type ShownState = keyof typeof SHOWN_STATES;
+
 /** What a scheduled job can wait for. */
 export const WAIT_KINDS = {
   delay: "Delayed",

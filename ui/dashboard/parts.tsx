@@ -55,7 +55,8 @@ export function Time({ at }: { at: number | undefined }) {
   );
 }
 
-export function StateBadge({ state }: { state: string }) {
+export function StateBadge({ state, isRetrying }: { state: string; isRetrying?: boolean }) {
+  if (isRetrying) return <Badge tone="retrying">Retrying</Badge>;
   return Object.hasOwn(STATES, state) ? <Badge tone={state}>{STATES[state as State]}</Badge> : <Badge>{state}</Badge>;
 }
 
@@ -76,6 +77,7 @@ export function JobLink({
   activity,
   cleanUp,
   blocked,
+  isRetrying,
 }: {
   queue: string;
   id: string;
@@ -85,8 +87,9 @@ export function JobLink({
   activity?: string;
   cleanUp?: string;
   blocked?: object;
+  isRetrying?: boolean;
 }) {
-  const tone = cleanUp === "failed" || blocked ? "bad" : state === "active" ? "active" : "scheduled";
+  const tone = cleanUp === "failed" || blocked || isRetrying ? "bad" : state === "active" ? "active" : "scheduled";
   return (
     <a href={href("job", { queue, id })} data-row>
       <strong class="clip">{name || "(unnamed)"}</strong>

@@ -22,6 +22,8 @@ import { untilSignal } from "../terminal/until-signal.ts";
 
 const PASSWORD_VARIABLE = "ECHOMQ_DASHBOARD_PASSWORD";
 
+const DEMO_HINT = "To watch an outage, open Schedulers and run break-mail-service.\n";
+
 const SPEC: ServerCommandSpec = {
   name: "dashboard",
   summary: "serve the web dashboard",
@@ -90,6 +92,7 @@ async function run(options: Options, context: CommandContext): Promise<number> {
     });
     if (options.json === true) writeJson(host, { url: server.url });
     else host.out.write(`Dashboard:  ${server.url}\nPlayground: ${server.url}playground\n`);
+    if (options.demo && !options.json) host.out.write(DEMO_HINT);
     const signal = await untilSignal(host);
     await server.close();
     return signal === "SIGINT" ? EXIT.interrupted : EXIT.ok;

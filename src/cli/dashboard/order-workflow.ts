@@ -1,6 +1,7 @@
 /** The demo's workflow. Its orders wait for a review, sleep, retry a step, call another job or are refunded. */
 
 import { type Engine, type Handler, Queue, UnrecoverableError, Worker } from "../../index.ts";
+import type { MailService } from "./mail-service.ts";
 
 const ORDER_EVERY_MS = 30_000;
 
@@ -13,7 +14,7 @@ interface Order {
 }
 
 /** Starts the worker and its producer. Every wait has a timeout, so the number of jobs is bounded. */
-export async function startOrderWorkflow(connection: Engine): Promise<void> {
+export async function startOrderWorkflow(connection: Engine, mail: MailService): Promise<void> {
   const { clock } = connection.ports;
   const work = (ms: number) => new Promise<void>((resolve) => clock.after(ms, resolve));
   const fulfil: Handler = async (job, { step }) => {
@@ -32,6 +33,7 @@ export async function startOrderWorkflow(connection: Engine): Promise<void> {
       },
       { undo: () => work(2000) },
     );
+    await step.run("send-receipt", () => mail.send(), { attempts: 30 });
     await step.sleep("cool-off", "2m");
     const reply = await step.wait("review", { for: ["approve", "reject"], timeout: "30m" });
     if (reply?.name !== "approve") return await step.run("refund", () => work(2000).then(() => payment));

@@ -12,6 +12,7 @@ import {
   Worker,
   type WorkerJob,
 } from "../../index.ts";
+import { MailService } from "./mail-service.ts";
 import { startOrderWorkflow } from "./order-workflow.ts";
 
 const TENANTS = ["store-berlin", "store-lagos", "store-lima", "store-osaka", "store-oslo"];
@@ -24,6 +25,9 @@ const QUEUES = {
   images: { names: ["thumbnail", "optimize"], rate: 0.2, runMs: 9000, failing: 0.06 },
   reports: { names: [], rate: 0, runMs: 25_000, failing: 0 },
 };
+
+/** Enough to outlast an outage of the mail service. */
+const MAIL_RETRIES = { attempts: 12, backoff: { type: "exponential", delay: "3s", cap: "5m" } } as const;
 
 interface Order {
   readonly order: number;
@@ -45,10 +49,12 @@ function errorFor(queue: string, order: number): Error {
 /** Producers and workers that run for as long as the engine's clock does. */
 export class SampleShop {
   readonly #connection: Engine;
+  readonly #mail: MailService;
   #order = 48_000;
 
   constructor(engine: Engine) {
     this.#connection = engine;
+    this.#mail = new MailService(engine);
   }
 
   async open(): Promise<void> {
@@ -80,7 +86,8 @@ export class SampleShop {
     this.#startBursts();
     this.#startFlows();
     this.#startStream();
-    await startOrderWorkflow(this.#connection);
+    await this.#mail.open();
+    await startOrderWorkflow(this.#connection, this.#mail);
   }
 
   async #startQueue(name: string, { names, rate, runMs, failing }: (typeof QUEUES)["emails"]): Promise<void> {
@@ -97,14 +104,14 @@ export class SampleShop {
         if (steps > 1) await context.progress((100 * step) / steps);
       }
       context.signal.throwIfAborted();
+      if (name === "emails") this.#mail.send();
       if (context.token <= failures) throw errorFor(name, order);
       return { ok: true, reference: `${name}-${order}` };
     };
     const worker = new Worker(name, handle, {
       connection: this.#connection,
       concurrency: 6,
-      attempts: 3,
-      backoff: "30s",
+      ...(name === "emails" ? MAIL_RETRIES : { attempts: 3, backoff: "30s" }),
       heartbeatInterval: "8s",
       removeOnFail: 500,
     });

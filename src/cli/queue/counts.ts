@@ -1,7 +1,7 @@
 /**
  * `echomq counts`: job counts by state.
  *
- * Counting is one atomic operation. The oldest age, the throughput and the waits take further reads, so they are
+ * The oldest age, the throughput and the waits take further reads, so they are
  * opt-in.
  */
 
@@ -9,7 +9,6 @@ import { type Command, Option } from "commander";
 import { THROUGHPUT_MINUTES_MAX } from "../../core/support/defaults.ts";
 import { spanText } from "../../core/support/duration-text.ts";
 import type { MinuteCount } from "../../features/admin/queue-queries.ts";
-import { COUNT_WORDS } from "../../features/command/state-names.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
 import { CONTEXT } from "../../features/queue/queue-context.ts";
 import { SEARCH_BUDGET_MAX } from "../../features/search/search-jobs.ts";
@@ -25,13 +24,14 @@ import {
 } from "../connection/server-command.ts";
 import { type Output, paint } from "../host.ts";
 import { printable } from "../terminal/printable.ts";
+import { readStateCounts, STATE_COLUMNS, type StateCounts } from "./state-counts.ts";
 
 const COUNTS: ServerCommandSpec = {
   name: "counts",
   summary: "count jobs by state",
   description:
-    "Count a queue's jobs by state and show whether it is paused. The completed and failed counters are " +
-    "cumulative; failed includes cancelled jobs and failed clean-ups, which are shown if there are any. The pending count excludes jobs in lanes.",
+    "Count a queue's stored jobs by state, as the dashboard does, and show whether it is paused. A retrying job is " +
+    "also scheduled or pending. In JSON, pending excludes jobs in lanes, and completed and failed are cumulative.",
   example: "counts mail --oldest --minutes 10",
   memory: "blind",
   isReadonly: true,
@@ -58,77 +58,59 @@ export function countsCommand(context: CommandContext): Command {
     .addOption(
       new Option(
         "--overview",
-        "count stored jobs by state, with lanes under pending; fast for any number of lanes",
+        "stay fast for any number of lanes, which takes writes; JSON then has the table's counts",
       ).conflicts(["oldest", "minutes", "waits"]),
     )
     .action(async (queue: string, options: CountsOptions) => {
-      if (options.overview) return await printOverview(context, queue, options);
       const { host } = context;
-      const report = await withQueue({ context, spec: COUNTS, options, queue }, async (core) => ({
-        ...(await readCounts(core, options)),
-        ...(options.waits && { waits: await countWaits(core[CONTEXT], SEARCH_BUDGET_MAX) }),
+      // Keeping the lane index takes writes.
+      const call = { context, spec: { ...COUNTS, isReadonly: options.overview !== true }, options, queue };
+      if (options.json === true) return writeJson(host, await withQueue(call, (core) => readJson(core, options)));
+      const report = await withQueue(call, async (core, engine) => ({
+        ...(await readStateCounts(engine, queue)),
+        ...(await readExtras(core, options)),
       }));
-      if (options.json === true) writeJson(host, report);
-      else host.out.write(countsText(report, COUNT_WORDS, host.out));
+      host.out.write(countsText(queue, report, host.out));
     });
 }
 
-async function printOverview(context: CommandContext, queue: string, options: CountsOptions): Promise<void> {
-  const { host } = context;
-  // Keeping the lane index takes writes.
-  const spec = { ...COUNTS, isReadonly: false };
-  const report = { queue, ...(await withQueue({ context, spec, options, queue }, (core) => core.getOverview())) };
-  if (options.json === true) writeJson(host, report);
-  else host.out.write(countsText(report, Object.keys(report.counts), host.out));
-}
-
-interface CountsReport {
-  readonly queue: string;
-  readonly isPaused: boolean;
-  readonly counts: Readonly<Record<string, number>>;
-  /** Subsets of the jobs that have ever died. */
-  readonly cancelledTotal: number;
-  readonly failedCleanUpTotal: number;
-  /** `null` if no job is waiting; omitted unless requested. */
+/** The parts of a report that are read only on request. */
+interface Extras {
+  /** `null` if no job is waiting. */
   readonly oldestPendingAgeMs?: number | null;
   /** Oldest first, ending with the current minute. */
   readonly minutes?: readonly MinuteCount[];
   readonly waits?: WaitCounts;
 }
 
-async function readCounts(core: QueueCore, { oldest = false, minutes }: CountsOptions): Promise<CountsReport> {
-  const [counts, isPaused, age, ended] = await Promise.all([
-    core.getJobCounts(),
-    core.isPaused(),
-    oldest ? core.oldestPendingAge() : undefined,
-    minutes === undefined ? undefined : core.throughput({ minutes }),
-  ]);
+async function readExtras(core: QueueCore, { oldest, minutes, waits }: CountsOptions): Promise<Extras> {
   return {
-    queue: core.name,
-    isPaused,
-    counts,
-    cancelledTotal: counts.cancelled,
-    failedCleanUpTotal: counts.failed_clean_ups,
-    ...(oldest ? { oldestPendingAgeMs: age ?? null } : {}),
-    ...(ended === undefined ? {} : { minutes: ended }),
+    ...(oldest && { oldestPendingAgeMs: (await core.oldestPendingAge()) ?? null }),
+    ...(minutes !== undefined && { minutes: await core.throughput({ minutes }) }),
+    ...(waits && { waits: await countWaits(core[CONTEXT], SEARCH_BUDGET_MAX) }),
   };
 }
 
-function countsText(
-  { queue, isPaused, counts, cancelledTotal, failedCleanUpTotal, oldestPendingAgeMs, minutes, waits }: CountsReport,
-  words: readonly string[],
-  out: Output,
-): string {
-  const rows: [label: string, value: string][] = words.map((word) => [word, String(counts[word])]);
-  const width = Math.max(...rows.map(([, value]) => value.length));
-  const labelWidth = Math.max(...words.map(({ length }) => length));
-  const lines = rows.map(([label, value]) => `  ${label.padEnd(labelWidth)}  ${value.padStart(width)}`);
+async function readJson(core: QueueCore, options: CountsOptions): Promise<object> {
+  const queue = core.name;
+  if (options.overview) return { queue, ...(await core.getOverview()) };
+  const [counts, isPaused] = await Promise.all([core.getJobCounts(), core.isPaused()]);
+  const totals = { cancelledTotal: counts.cancelled, failedCleanUpTotal: counts.failed_clean_ups };
+  return { queue, isPaused, counts, ...totals, ...(await readExtras(core, options)) };
+}
+
+function countsText(queue: string, report: StateCounts & Extras, out: Output): string {
+  const { isPaused, counts, completedTotal, deadTotal, oldestPendingAgeMs, minutes, waits } = report;
+  const width = Math.max(...STATE_COLUMNS.map((state) => String(counts[state]).length));
+  const labelWidth = Math.max(...STATE_COLUMNS.map(({ length }) => length));
+  const line = (label: string, value: string) => `  ${label.padEnd(labelWidth)}  ${value}`;
+  const lines = STATE_COLUMNS.map((state) => line(state, String(counts[state]).padStart(width)));
   if (waits !== undefined) lines.push(...waitLines(waits));
-  const causes = causeTexts(cancelledTotal, failedCleanUpTotal);
-  if (causes.length > 0) lines.push(`  of all jobs that have died: ${causes.join(", ")}`);
   if (oldestPendingAgeMs !== undefined) {
-    lines.push(`  oldest     ${oldestPendingAgeMs === null ? "none" : `waiting ${spanText(oldestPendingAgeMs)}`}`);
+    lines.push(line("oldest", oldestPendingAgeMs === null ? "none" : `waiting ${spanText(oldestPendingAgeMs)}`));
   }
+  const causes = causesText(report.cancelledTotal, report.failedCleanUpTotal);
+  lines.push(line("all time", `${completedTotal} completed  ${deadTotal} dead${causes}`));
   lines.push(...(minutes ?? []).map(minuteLine));
   const title = paint(out, "strong", printable(queue)) + (isPaused ? paint(out, "note", "  paused") : "");
   return `${title}\n${lines.join("\n")}\n`;
@@ -136,7 +118,7 @@ function countsText(
 
 function waitLines({ delay, message, permit, job, blocked, isPartial }: WaitCounts): string[] {
   const rows = [
-    [delay, "delayed or sleeping"],
+    [delay, "delayed, sleeping or retrying"],
     [message, "waiting for a message"],
     [permit, "waiting for a permit"],
     [job, "waiting for another job"],
@@ -150,15 +132,14 @@ function waitLines({ delay, message, permit, job, blocked, isPartial }: WaitCoun
 }
 
 function minuteLine({ atMs, completed, failed, cancelled, failedCleanUps }: MinuteCount): string {
-  const causes = causeTexts(cancelled, failedCleanUps);
-  const line = `  ${new Date(atMs).toISOString().slice(0, 16)}Z  ${completed} completed  ${failed} failed`;
-  return causes.length === 0 ? line : `${line} (${causes.join(", ")})`;
+  const minute = new Date(atMs).toISOString().slice(0, 16);
+  return `  ${minute}Z  ${completed} completed  ${failed} dead${causesText(cancelled, failedCleanUps)}`;
 }
 
-function causeTexts(cancelled: number, failedCleanUps: number): string[] {
+function causesText(cancelled: number, failedCleanUps: number): string {
   const texts = [
     cancelled > 0 && `${cancelled} cancelled`,
     failedCleanUps > 0 && `${failedCleanUps} with a failed clean-up`,
-  ];
-  return texts.filter((text) => text !== false);
+  ].filter((text) => text !== false);
+  return texts.length === 0 ? "" : ` (${texts.join(", ")})`;
 }

@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import type { Engine } from "../../core/engine/engine.ts";
 import { Jobs } from "../../features/command/job-commands.ts";
 import { readQueueNames } from "../../features/command/queue-names.ts";
-import { COUNT_WORDS, type CountWord } from "../../features/command/state-names.ts";
+import { COUNT_WORDS } from "../../features/command/state-names.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
   type ServerCommandSpec,
@@ -15,6 +15,7 @@ import {
 } from "../connection/server-command.ts";
 import { type Output, paint } from "../host.ts";
 import { printable } from "../terminal/printable.ts";
+import { readStateCounts, STATE_COLUMNS, type StateCounts } from "./state-counts.ts";
 
 const QUEUES: ServerCommandSpec = {
   name: "queues",
@@ -35,13 +36,6 @@ interface QueuesOptions extends ServerOptions {
   readonly counts?: boolean;
 }
 
-/** A queue as JSON. */
-interface QueueReport {
-  readonly queue: string;
-  readonly isPaused?: boolean;
-  readonly counts?: Readonly<Record<CountWord, number>>;
-}
-
 /** Creates the `echomq queues` command. */
 export function queuesCommand(context: CommandContext): Command {
   return serverCommand(QUEUES)
@@ -50,42 +44,51 @@ export function queuesCommand(context: CommandContext): Command {
     .action(async (options: QueuesOptions) => {
       const { host } = context;
       const { scan = false, counts = false } = options;
-      const queues = await withEngine({ context, spec: QUEUES, options }, async (engine) => {
-        const names = await readQueueNames(engine, { scan });
-        return counts ? await countedQueues(engine, names) : names.map((queue): QueueReport => ({ queue }));
-      });
-      if (options.json === true) writeJson(host, { queues });
-      else if (queues.length === 0) host.out.write("no queues found\n");
-      else host.out.write(`${queueLines(queues, host.out).join("\n")}\n`);
+      const call = { context, spec: QUEUES, options };
+      const list = <Report>(read: ((engine: Engine, queue: string) => Promise<Report>) | false) =>
+        withEngine(call, async (engine) => await describeQueues(engine, await readQueueNames(engine, { scan }), read));
+      if (options.json === true) return writeJson(host, { queues: await list(counts && readJsonCounts) });
+      const queues = await list(counts && readStateCounts);
+      host.out.write(queues.length === 0 ? "no queues found\n" : `${queueLines(queues, host.out).join("\n")}\n`);
     });
 }
 
-async function countedQueues(engine: Engine, names: readonly string[]): Promise<QueueReport[]> {
-  const jobs = new Jobs(engine);
-  const reports: QueueReport[] = [];
+async function describeQueues<Report>(
+  engine: Engine,
+  names: readonly string[],
+  read: ((engine: Engine, queue: string) => Promise<Report>) | false,
+): Promise<({ queue: string } & Partial<Report>)[]> {
+  const reports = [];
   for (let at = 0; at < names.length; at += QUEUES_AT_ONCE) {
     const some = names.slice(at, at + QUEUES_AT_ONCE).map(async (queue) => {
-      const [counts, isPaused] = await Promise.all([jobs.getCounts(queue, COUNT_WORDS), jobs.isPaused(queue)]);
-      return { queue, isPaused, counts };
+      const report: Partial<Report> = read ? await read(engine, queue) : {};
+      return { queue, ...report };
     });
     reports.push(...(await Promise.all(some)));
   }
   return reports;
 }
 
+/** JSON has the protocol's counts, in which `pending` leaves out lanes and `completed` is cumulative. */
+async function readJsonCounts(engine: Engine, queue: string) {
+  const jobs = new Jobs(engine);
+  const [counts, isPaused] = await Promise.all([jobs.getCounts(queue, COUNT_WORDS), jobs.isPaused(queue)]);
+  return { isPaused, counts };
+}
+
 /** Formats names and counts in aligned columns. */
-function queueLines(queues: readonly QueueReport[], out: Output): string[] {
+function queueLines(queues: readonly ({ queue: string } & Partial<StateCounts>)[], out: Output): string[] {
   const names = queues.map(({ queue }) => printable(queue));
   if (queues.every(({ counts }) => counts === undefined)) return names;
   const nameWidth = Math.max(...names.map((name) => name.length));
-  const widths = COUNT_WORDS.map((word) =>
+  const widths = STATE_COLUMNS.map((word) =>
     Math.max(word.length, ...queues.map(({ counts }) => String(counts?.[word] ?? "").length)),
   );
   const row = (cells: readonly string[]) => cells.map((cell, at) => `  ${cell.padStart(widths[at] ?? 0)}`).join("");
   const lines = queues.map(({ counts, isPaused }, at) => {
-    const cells = row(COUNT_WORDS.map((word) => String(counts?.[word] ?? "")));
+    const cells = row(STATE_COLUMNS.map((word) => String(counts?.[word] ?? "")));
     const pause = isPaused === true ? paint(out, "note", "  paused") : "";
     return `${paint(out, "strong", (names[at] ?? "").padEnd(nameWidth))}${cells}${pause}`;
   });
-  return [paint(out, "faint", `${" ".repeat(nameWidth)}${row(COUNT_WORDS)}`), ...lines];
+  return [paint(out, "faint", `${" ".repeat(nameWidth)}${row(STATE_COLUMNS)}`), ...lines];
 }

@@ -19,14 +19,14 @@ const STATS: ServerCommandSpec = {
   name: "stats",
   summary: "show throughput, failures and timings",
   description:
-    "Show completed jobs, failed attempts, and wait and run time percentiles by job name. Workers report " +
+    "Show completed jobs, failed attempts of jobs and steps, and wait and run time percentiles by job name. Workers report " +
     "every 10 seconds. --json includes the time series.",
   example: "stats mail --last 7d",
   memory: "blind",
   isReadonly: true,
 };
 
-const HEADINGS = ["completed", "failed", "dead", "wait ms p50/p95/p99", "run ms p50/p95/p99"];
+const HEADINGS = ["completed", "failed attempts", "dead", "wait ms p50/p95/p99", "run ms p50/p95/p99"];
 
 /** Creates the `echomq stats` command. */
 export function statsCommand(context: CommandContext): Command {
@@ -43,8 +43,8 @@ export function statsCommand(context: CommandContext): Command {
     });
 }
 
-function statsLine({ completed, failed, dead, wait, run }: JobStats, name: string): string {
-  const cells = [completed, failed, dead, percentiles(wait), percentiles(run)];
+function statsLine({ completed, failed, steps, dead, wait, run }: JobStats, name: string): string {
+  const cells = [completed, failed + (steps?.failed ?? 0), dead, percentiles(wait), percentiles(run)];
   return [...HEADINGS.map(({ length }, at) => String(cells[at]).padStart(length)), printable(name)].join("  ");
 }
 

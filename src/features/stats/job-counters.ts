@@ -13,6 +13,8 @@ export interface JobStats {
   readonly dead: number;
   /** The part of `dead` in which a cancellation ended the attempt. A missed `deadline` is not counted. */
   readonly cancelled: number;
+  /** The attempts of steps and undos. Present if any has failed. */
+  readonly steps?: { readonly completed: number; readonly failed: number };
   /** From a job's creation plus its delay until its first start. */
   readonly wait: Timing | undefined;
   /** The handler time of completed and failed attempts. */
@@ -26,6 +28,8 @@ export class JobCounters {
   stalled = 0;
   dead = 0;
   cancelled = 0;
+  completedSteps = 0;
+  failedSteps = 0;
   readonly wait = new Histogram();
   readonly run = new Histogram();
 
@@ -36,6 +40,8 @@ export class JobCounters {
     yield ["sta", this.stalled];
     yield ["dea", this.dead];
     yield ["can", this.cancelled];
+    yield ["sco", this.completedSteps];
+    yield ["sfa", this.failedSteps];
     for (const [code, amount] of this.wait.entries()) yield [`w${code}`, amount];
     for (const [code, amount] of this.run.entries()) yield [`r${code}`, amount];
   }
@@ -47,13 +53,16 @@ export class JobCounters {
     else if (code === "sta") this.stalled += amount;
     else if (code === "dea") this.dead += amount;
     else if (code === "can") this.cancelled += amount;
+    else if (code === "sco") this.completedSteps += amount;
+    else if (code === "sfa") this.failedSteps += amount;
     else if (code.startsWith("w")) this.wait.merge(code.slice(1), amount);
     else if (code.startsWith("r")) this.run.merge(code.slice(1), amount);
   }
 
   stats(): JobStats {
     const { completed, failed, stalled, dead, cancelled } = this;
-    return { completed, failed, stalled, dead, cancelled, wait: this.wait.timing(), run: this.run.timing() };
+    const steps = this.failedSteps > 0 && { steps: { completed: this.completedSteps, failed: this.failedSteps } };
+    return { completed, failed, stalled, dead, cancelled, ...steps, wait: this.wait.timing(), run: this.run.timing() };
   }
 }
 

@@ -71,7 +71,11 @@ export async function readStats(engine: Engine, queue: string, options: StatsOpt
   return { stepMs, total: total.stats(), points, names };
 }
 
-function* amountsIn(fields: ReadonlyMap<Bytes, Bytes>, onlyName: string | undefined) {
+/** Yields the counters in the hash of one period. */
+export function* amountsIn(
+  fields: ReadonlyMap<Bytes, Bytes>,
+  onlyName: string | undefined,
+): Generator<{ code: string; name: string; amount: number }> {
   for (const [field, value] of fields) {
     const [name, amount] = [textOf(field.slice(4)), Number(value)];
     if (field[3] === ":" && amount > 0 && name === (onlyName ?? name)) yield { code: field.slice(0, 3), name, amount };

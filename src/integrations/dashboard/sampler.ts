@@ -8,7 +8,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { unlessNodeDown } from "../../core/engine/node-status.ts";
 import { within } from "../../core/support/with-deadline.ts";
 import type { MinuteCount } from "../../features/admin/queue-queries.ts";
-import type { WorkerInfo } from "../../features/admin/worker-registry.ts";
+import { isLive, type WorkerInfo } from "../../features/admin/worker-registry.ts";
 import { readServerNow } from "../../features/command/server-clock.ts";
 import type { QueueOverview } from "../../index.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
@@ -16,6 +16,7 @@ import { causeText } from "../../protocol/cause-text.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { baseKey } from "../../protocol/key.ts";
 import type { QueueDirectory } from "./queue-directory.ts";
+import { type QueueTrouble, readTrouble } from "./queue-trouble.ts";
 
 /** The page's polling interval, and how early a poll may arrive. */
 const POLL_MS = 2000;
@@ -24,6 +25,9 @@ const JITTER_MS = 50;
 const INTERVAL_MS_PER_QUEUE = 5;
 const WAIT_MS_MAX = 50;
 const QUEUES_AT_ONCE = 20;
+
+/** Looking for trouble reads jobs, so it is done on every second poll at most. */
+const TROUBLE_EVERY_MS = 3000;
 
 /** The period of the live chart. */
 export const LIVE_WINDOW_MS = 180_000;
@@ -35,6 +39,7 @@ export const HISTORY_MINUTES = 60;
 export interface QueueSample extends QueueOverview {
   readonly name: string;
   readonly blockedCount: number;
+  readonly trouble: QueueTrouble;
   readonly workers: readonly (Omit<WorkerInfo, "lastSeenAt" | "heartbeatInterval"> & { readonly isSilent: boolean })[];
   /** Only the minutes in which jobs finished. */
   readonly minutes: readonly MinuteCount[];
@@ -83,14 +88,21 @@ export class Sampler {
     if (wait === "all" || (await within(clock, done, WAIT_MS_MAX))) await done;
   }
 
-  /** Reads one queue now. */
-  async read(name: string): Promise<QueueSample> {
+  /** Reads one queue now. `hasChanged` says that an action has just changed it. */
+  async read(name: string, { hasChanged = false } = {}): Promise<QueueSample> {
     const queue = await this.#directory.get(name);
     const [overview, workers, blockedCount] = await Promise.all([
       queue.getOverview(),
       queue.workers(),
       queue.getBlockedCount(),
     ]);
+    const { now } = this;
+    const last = this.samples.get(name)?.trouble;
+    const isCurrent = last !== undefined && !hasChanged && Math.abs(now - last.readAt) < TROUBLE_EVERY_MS;
+    const liveWorkers = workers.filter((worker) => isLive(worker, now));
+    const trouble = isCurrent
+      ? last
+      : await readTrouble(this.#engine, { name, counts: overview.counts, liveWorkers, now }, last);
     const known = this.samples.get(name) ?? { completedTotal: 0, deadTotal: 0, minutes: [] };
     const isUnchanged = known.completedTotal === overview.completedTotal && known.deadTotal === overview.deadTotal;
     const minutes = isUnchanged ? known.minutes : await queue.throughput({ minutes: HISTORY_MINUTES });
@@ -102,12 +114,9 @@ export class Sampler {
       ...overview,
       name,
       blockedCount,
+      trouble,
       minutes: minutes.filter(({ completed, failed }) => completed + failed > 0),
-      // A fully busy worker reports every five heartbeats.
-      workers: workers.map((worker) => ({
-        ...worker,
-        isSilent: this.now - worker.lastSeenAt > 10 * worker.heartbeatInterval,
-      })),
+      workers: workers.map((worker) => ({ ...worker, isSilent: !isLive(worker, now) })),
     };
     this.samples.set(name, sample);
     this.errors.delete(name);

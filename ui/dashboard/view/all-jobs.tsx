@@ -1,41 +1,94 @@
-/** The jobs of all queues in one state. */
+/** The jobs of all queues, in any choice of states, and optionally of one lane. */
 
 import { Card, Empty } from "../../component/surfaces.tsx";
 import { Table } from "../../component/table.tsx";
 import { useRead } from "../api.ts";
-import { STATES, type State } from "../format.ts";
-import { FilterTabs, JobLink, Loaded, Pager, SearchBox, Time } from "../parts.tsx";
-import { href, useView } from "../route.ts";
+import { SHOWN_STATES, type ShownState } from "../format.ts";
+import { JobLink, Loaded, Pager, SearchBox, StateBadge, Time } from "../parts.tsx";
+import { go, href, hrefWith, useView } from "../route.ts";
+
+const ALL = Object.keys(SHOWN_STATES) as ShownState[];
+
+/** Finding a lane's jobs examines those of other lanes too. */
+const LANE_POLL_MS = 10_000;
+
+/** Choosing no state shows all of them. */
+function StateChoice({ chosen }: { chosen: readonly ShownState[] }) {
+  const choose = (states: readonly ShownState[]) => go(hrefWith({ state: states.join() }));
+  return (
+    <div class="row" role="group" aria-label="Job states">
+      <button type="button" aria-pressed={chosen.length === 0} onClick={() => choose([])}>
+        All
+      </button>
+      {ALL.map((state) => (
+        <button
+          key={state}
+          type="button"
+          aria-pressed={chosen.includes(state)}
+          onClick={() => choose(ALL.filter((one) => chosen.includes(one) !== (one === state)))}
+        >
+          {SHOWN_STATES[state]}
+        </button>
+      ))}
+    </div>
+  );
+}
 
 export function AllJobs() {
-  const { state = "active", search, cursor } = useView().params;
+  const { state = "", search, lane, cursor } = useView().params;
+  const chosen = ALL.filter((one) => state.split(",").includes(one));
+  const states = chosen.length > 0 ? chosen : ALL;
+  const tools = (
+    <>
+      <SearchBox key={lane} name="lane" label="Lane" />
+      <SearchBox name="search" label="Queue, name or ID" />
+    </>
+  );
   return (
     <>
-      <FilterTabs name="state" label="Job state" current={state} choices={STATES} />
-      <Card title="All queues" tools={<SearchBox name="search" label="Queue, name or ID" />}>
-        <Loaded of={useRead("allJobs", { state: state as State, search, cursor })}>
+      <StateChoice chosen={chosen} />
+      <Card title={lane === undefined ? "All queues" : `Lane ${lane} in all queues`} tools={tools}>
+        <Loaded of={useRead("allJobs", { states, search, lane, cursor }, lane === undefined ? undefined : LANE_POLL_MS)}>
           {({ rows, cursor: next }) => (
             <>
               <Table
                 rows={rows}
                 keyOf={({ id, queue }) => id + queue}
                 empty={
-                  <Empty title={next === undefined ? "No jobs found" : "No jobs on this page"}>
-                    Open a queue for more filters and bulk actions.
-                  </Empty>
+                  next === undefined ? (
+                    <Empty title="No jobs found">Open a queue for more filters and bulk actions.</Empty>
+                  ) : (
+                    <Empty title="No jobs on this page">Go to the next page to keep searching.</Empty>
+                  )
                 }
                 columns={[
                   ["Job", (job) => <JobLink {...job} />],
                   [
                     "Queue",
-                    ({ queue }) => (
-                      <a class="clip" href={href("jobs", { queue, state })}>
-                        {queue}
+                    (job) => (
+                      <a class="clip" href={href("jobs", { queue: job.queue, state: job.state, lane })}>
+                        {job.queue}
                       </a>
                     ),
                   ],
-                  ["Last error", ({ error }) => error && <span class="clip toned bad">{error}</span>, "fill desktop"],
-                  ["Added", (job) => <Time at={job.createdAt} />, "number"],
+                  states.length > 1 && ["State", (job) => <StateBadge {...job} />],
+                  rows.some((job) => job.lane) && [
+                    "Lane",
+                    (job) =>
+                      job.lane && (
+                        <a class="clip" href={hrefWith({ lane: job.lane })}>
+                          {job.lane}
+                        </a>
+                      ),
+                    "desktop",
+                  ],
+                  [
+                    "Last error",
+                    ({ error, state: own }) =>
+                      error && <span class={own === "completed" ? "clip muted" : "clip toned bad"}>{error}</span>,
+                    "fill desktop",
+                  ],
+                  ["Added", (job) => <Time at={job.createdAt} />, states.length > 1 ? "number desktop" : "number"],
                 ]}
               />
               <Pager next={next} />

@@ -5,10 +5,10 @@ import { useStore } from "../../component/store.ts";
 import { Card, Empty } from "../../component/surfaces.tsx";
 import { type Column, Table } from "../../component/table.tsx";
 import { type Input, type Output, revision, useRead, viewer } from "../api.ts";
-import { BulkDialog, CHANGES } from "../bulk-dialog.tsx";
+import { BulkDialog, type Change, wordsFor } from "../bulk-dialog.tsx";
 import { CancelAction } from "../cancel-dialog.tsx";
 import { Action } from "../dialog.tsx";
-import { number, optionalDuration, STATES, type State } from "../format.ts";
+import { number, optionalDuration, SHOWN_STATES, type ShownState } from "../format.ts";
 import { JobLink, Loaded, Pager, Stat, StateBadge, Time } from "../parts.tsx";
 import { hrefWith, useView } from "../route.ts";
 import { filterOf, JobSearch } from "./job-search.tsx";
@@ -22,19 +22,21 @@ type Filter = Input<"jobs">;
 /** A search skips empty pages by itself until it has examined this many jobs. */
 const SCANNED_MAX = 100_000;
 
-const VIEWS: Record<State, { changes: (keyof typeof CHANGES)[]; time: [string, keyof Job & `${string}At`] }> = {
+const VIEWS: Record<ShownState, { changes: Change[]; time: [string, keyof Job & `${string}At`] }> = {
   pending: { changes: ["remove"], time: ["Added", "createdAt"] },
   active: { changes: [], time: ["Started", "startedAt"] },
   scheduled: { changes: ["promote", "remove"], time: ["Due", "dueAt"] },
+  retrying: { changes: ["promote"], time: ["Next attempt", "dueAt"] },
   awaiting_children: { changes: ["remove"], time: ["Added", "createdAt"] },
   dead: { changes: ["retry", "remove"], time: ["Failed", "finishedAt"] },
   completed: { changes: ["remove"], time: ["Finished", "finishedAt"] },
 };
 
-const MEANINGS: Record<State, string> = {
+const MEANINGS: Record<ShownState, string> = {
   pending: "Pending jobs are ready to run and wait for a worker.",
   active: "Active jobs are running in a worker.",
   scheduled: "Scheduled jobs wait for a delay, a retry, a message, a permit or another job.",
+  retrying: "Retrying jobs have failed an attempt, or that of a step, and wait for the next one.",
   awaiting_children: "A flow's parents wait here until their children finish.",
   dead: "Dead jobs have failed and will not be retried automatically.",
   completed: "Jobs that succeed are listed here if they are kept.",
@@ -67,7 +69,7 @@ function columnsOf({ queue, state }: Filter, jobs: readonly Job[]): (Column<Job>
         </>
       ),
     ],
-    state === undefined && ["State", (job) => <StateBadge state={job.state} />],
+    state === undefined && ["State", (job) => <StateBadge {...job} />],
     hasErrors && [
       "Last error",
       ({ error }) =>
@@ -89,7 +91,7 @@ function columnsOf({ queue, state }: Filter, jobs: readonly Job[]): (Column<Job>
       "desktop",
     ],
     jobs.some((job) => job.priority) && ["Priority", (job) => job.priority, "number desktop"],
-    ["Attempts", (job) => job.attempt, "number desktop"],
+    ["Attempts", (job) => job.retryingStep?.failed ?? job.attempt, "number desktop"],
     jobs.some((job) => job.attempts !== job.attempt) && [
       <span key="runs" title="A job also runs when it resumes after a wait or a crash, which uses no attempt.">
         Runs
@@ -104,7 +106,11 @@ function columnsOf({ queue, state }: Filter, jobs: readonly Job[]): (Column<Job>
     ],
     [
       timeLabel,
-      (job) => (timeField === "dueAt" ? <Due {...job} /> : <Time at={job[timeField]} />),
+      (job) => {
+        if (state === "retrying")
+          return job.state === "pending" ? "Due" : <Time at={job.retryingStep?.dueAt ?? job.dueAt} />;
+        return timeField === "dueAt" ? <Due {...job} /> : <Time at={job[timeField]} />;
+      },
       state === undefined ? "number desktop" : "number",
     ],
   ];
@@ -172,7 +178,7 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
           />
         }
       >
-        {CHANGES[change].verb} {ids ? `${ids.length} selected` : everything}
+        {wordsFor(change, filter).verb} {ids ? `${ids.length} selected` : everything}
       </Action>
     ));
   const hasTools = changes.length > 0 || canCancel;
@@ -190,9 +196,9 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
   ) : (
     <Empty title={state ? "No jobs in this state" : "No jobs"}>{state && MEANINGS[state]}</Empty>
   );
-  const hasWorkflows = state !== "dead" && state !== "completed" && jobs.some((job) => job.isWorkflow);
+  const hasWorkflows = !["dead", "completed", "retrying"].includes(state ?? "") && jobs.some((job) => job.isWorkflow);
   const list = (
-    <Card title={state ? STATES[state] : "All states"} tools={tools}>
+    <Card title={state ? SHOWN_STATES[state] : "All states"} tools={tools}>
       <Loaded of={reading} label={scanned > 0 ? `Searched ${number(scanned)} jobs…` : undefined}>
         {(page) => (
           <>
@@ -219,7 +225,7 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
 export function Jobs({ queue, status }: { queue: string; status: Output<"queue"> }) {
   const { counts } = status;
   const { params } = useView();
-  const states = Object.keys(STATES) as State[];
+  const states = Object.keys(SHOWN_STATES) as ShownState[];
   const [firstBusy] = useState(states.find((one) => counts[one] > 0) ?? "pending");
   const state = states.find((one) => one === (params["state"] ?? firstBusy));
   // Puts the default state into the URL, so that a copied link shows the same list.
@@ -234,7 +240,7 @@ export function Jobs({ queue, status }: { queue: string; status: Output<"queue">
         {states.map((one) => (
           <Stat
             key={one}
-            label={STATES[one]}
+            label={SHOWN_STATES[one]}
             tone={one}
             value={number(counts[one])}
             link={hrefWith({ ...ANY_WAIT, state: one })}

@@ -12,16 +12,21 @@ type Stats = Output<"stats">;
 
 const RANGES = ["1h", "3h", "24h", "7d"] as const;
 
-const failureRate = ({ completed, failed }: Stats["total"]) =>
-  `${number((100 * failed) / Math.max(1, completed + failed))}%`;
+/** These include the attempts of steps, whose failures do not fail the job's own attempt. */
+const failedAttempts = ({ failed, steps }: Stats["total"]) => failed + (steps?.failed ?? 0);
+
+function failureRate(stats: Stats["total"]): string {
+  const failed = failedAttempts(stats);
+  return `${number((100 * failed) / Math.max(1, stats.completed + (stats.steps?.completed ?? 0) + failed))}%`;
+}
 
 function Charts({ total, points: all, stepMs }: Stats) {
-  const points = sinceFirst(all, ({ completed, failed, stalled }) => completed + failed + stalled > 0);
+  const points = sinceFirst(all, (point) => point.completed + failedAttempts(point) + point.stalled > 0);
   return (
     <>
       <div class="stats">
         <Stat label="Completed" tone="good" value={number(total.completed)} />
-        <Stat label="Failed attempts" tone="warn" value={number(total.failed)} />
+        <Stat label="Failed attempts" tone="warn" value={number(failedAttempts(total))} />
         <Stat label="Dead" tone="bad" value={number(total.dead)} />
         <Stat label="Failure rate" tone="warn" value={failureRate(total)} />
         <Stat label="Wait time, p95" tone="pending" value={optionalDuration(total.wait?.p95Ms) ?? "–"} />
@@ -33,7 +38,7 @@ function Charts({ total, points: all, stepMs }: Stats) {
         format={compact}
         series={[
           ["Completed", "good", (point) => point.completed],
-          ["Failed attempts", "warn", (point) => point.failed],
+          ["Failed attempts", "warn", failedAttempts],
           ["Stalled", "pending", (point) => point.stalled],
           ["Dead", "bad", (point) => point.dead],
         ]}

@@ -4,20 +4,32 @@ import { Chart, Sparkline, sinceFirst } from "../../component/chart.tsx";
 import { Badge, Card, Empty, Heading, Notice } from "../../component/surfaces.tsx";
 import { type Column, Table } from "../../component/table.tsx";
 import { type Input, type Output, type Reading, useRead } from "../api.ts";
-import { compact, number, plural, STATES, type State } from "../format.ts";
+import { compact, number, plural, SHOWN_STATES, type ShownState } from "../format.ts";
 import { Loaded, Pager, SearchBox, Stat } from "../parts.tsx";
 import { href, hrefWith, useView } from "../route.ts";
 
 type Data = Output<"overview">;
 type Summary = Data["alerts"][number];
 
-const waiting = ({ counts }: Summary) => `${plural(counts.pending, "job")} waiting`;
+const waiting = ({ counts, dueCount }: Summary) => `${plural(counts.pending + dueCount, "job")} waiting`;
+
+function failingText({ failingAttempts, recentDead }: Summary): string {
+  if (failingAttempts === undefined) return `${plural(recentDead, "job")} died in the last 15 minutes`;
+  const { failed, succeeded, minutes } = failingAttempts;
+  const period = minutes === 1 ? "minute" : `${minutes} minutes`;
+  return `${number(failed)} of ${plural(failed + succeeded, "attempt")} failed in the last ${period}`;
+}
 
 export const CONCERNS = {
   "no-workers": {
     tone: "bad",
     label: "No workers",
     text: (queue: Summary) => `${waiting(queue)}, and no worker is running`,
+  },
+  "no-handler": {
+    tone: "bad",
+    label: "No handler",
+    text: ({ unhandledNames }: Summary) => `No worker handles ${unhandledNames.map((name) => `"${name}"`).join(", ")}`,
   },
   "clean-up": {
     tone: "bad",
@@ -32,7 +44,12 @@ export const CONCERNS = {
   failing: {
     tone: "warn",
     label: "Failing",
-    text: ({ recentDead }: Summary) => `${plural(recentDead, "job")} died in the last 15 minutes`,
+    text: failingText,
+  },
+  retrying: {
+    tone: "warn",
+    label: "Retrying",
+    text: ({ counts }: Summary) => `${plural(counts.retrying, "job")} waiting for a retry`,
   },
   backlog: {
     tone: "warn",
@@ -54,14 +71,15 @@ export function ConcernBadge({ name, concern, counts }: Pick<Summary, "name" | "
   return <Badge tone={CONCERNS[concern].tone}>{CONCERNS[concern].label}</Badge>;
 }
 
-function concernLink({ name: queue, concern }: Summary): string {
+function concernLink({ name: queue, concern, unhandledNames: [name] }: Summary): string {
+  if (concern === "no-handler") return href("jobs", { queue, state: "all", name });
   if (concern === "clean-up") return href("jobs", { queue, state: "dead", cleanUp: "failed" });
   if (concern === "blocked") return href("jobs", { queue, state: "scheduled", blocked: "only" });
-  return href(concern === "failing" ? "failures" : "jobs", { queue });
+  return href(concern === "failing" || concern === "retrying" ? "failures" : "jobs", { queue });
 }
 
 /** A second click returns to the order by name. */
-function SortLink({ state }: { state: State }) {
+function SortLink({ state }: { state: ShownState }) {
   const isCurrent = useView().params["sort"] === state;
   return (
     <a
@@ -70,16 +88,16 @@ function SortLink({ state }: { state: State }) {
       title="Sort, largest first"
       href={hrefWith({ sort: isCurrent ? undefined : state })}
     >
-      {STATES[state]}
+      {SHOWN_STATES[state]}
     </a>
   );
 }
 
-function countColumn(state: State, classes = ""): Column<Summary> {
+function countColumn(state: ShownState, classes = ""): Column<Summary> {
   return [
     <SortLink key={state} state={state} />,
     ({ name, counts }) => (
-      <a class={counts[state] === 0 ? "muted" : ""} href={href("jobs", { queue: name, state })}>
+      <a class={counts[state] === 0 ? "muted" : state === "retrying" ? "toned bad" : ""} href={href("jobs", { queue: name, state })}>
         {number(counts[state])}
       </a>
     ),
@@ -110,6 +128,7 @@ function QueueTable({ queues, nextOffset }: Data) {
           countColumn("pending"),
           countColumn("active", "desktop"),
           countColumn("scheduled", "desktop"),
+          countColumn("retrying"),
           countColumn("dead"),
           ["Workers", ({ workerCount }) => number(workerCount), "number desktop"],
         ]}
@@ -156,12 +175,12 @@ function Attention({ alerts, alertCount, errors }: Data) {
 function Totals(data: Data) {
   return (
     <div class="stats">
-      {(["pending", "active", "scheduled", "awaiting_children", "dead"] as const).map((state) => (
+      {(["pending", "active", "scheduled", "retrying", "awaiting_children", "dead"] as const).map((state) => (
         <Stat
           key={state}
-          label={STATES[state]}
+          label={SHOWN_STATES[state]}
           tone={state}
-          link={href("jobs", { state })}
+          link={state === "retrying" ? href("failures") : href("jobs", { state })}
           value={(data.isPartial ? "~" : "") + number(data.totals[state])}
         />
       ))}
@@ -220,7 +239,7 @@ export function Overview({ overview }: { overview: Reading<Data> }) {
             </div>
             <Card title="Queues" tools={<SearchBox name="search" label="Filter queues" />}>
               {search || sort || cursor ? (
-                <FilteredQueues search={search} sort={sort as State | undefined} offset={Number(cursor ?? 0)} />
+                <FilteredQueues search={search} sort={sort as ShownState | undefined} offset={Number(cursor ?? 0)} />
               ) : (
                 <QueueTable {...data} />
               )}

@@ -1,8 +1,8 @@
 /** Pages through the jobs of all queues: state by state, and within a state by queue name. */
 
 import * as v from "valibot";
-import { LISTED_STATES, type ListedState } from "../../../features/command/state-names.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
+import { SHOWN_STATES, type ShownState, searchShown, shownCounts } from "../shown-states.ts";
 import type { ShownJob } from "../text-redactor.ts";
 import { endpoint, OPTIONAL_TEXT, type Services } from "./endpoint.ts";
 import { samplesOf } from "./overview.ts";
@@ -12,17 +12,25 @@ const PAGE_JOBS = 50;
 /** A request ends after this many reads of a page, even if it has found nothing. */
 const READS_MAX = 20;
 
+/** A lane has few jobs in most queues, so a request for one ends only after it has used this much search budget. */
+const LANE_BUDGET = 10_000;
+
+/** What each read of a lane costs at least. */
+const LANE_READ_COST = 25;
+
 /** Where the next page starts: a state, a queue, and the cursor of that queue's search. */
 const PLACE = v.pipe(
   v.string(),
   v.parseJson(),
-  v.tuple([v.picklist(LISTED_STATES), v.string(), v.nullish(v.string())]),
+  v.tuple([v.picklist(SHOWN_STATES), v.string(), v.nullish(v.string())]),
 );
 
 export type QueuedJob = ShownJob & { readonly queue: string };
 
 interface Scan<Row> {
-  readonly states: readonly [ListedState, ...ListedState[]];
+  readonly states: readonly ShownState[];
+  /** An exact lane name. */
+  readonly lane?: string | undefined;
   /** Text in the queue's name, the job's name or one of its IDs. Ignores case. */
   readonly search?: string | undefined;
   readonly cursor?: string | undefined;
@@ -36,27 +44,30 @@ function placeOf(cursor: string): v.InferOutput<typeof PLACE> {
   throw new EchoMQError("invalid_option", "This page's address is not valid. Go back to the first page.");
 }
 
-export async function scanQueues<Row>(services: Services, { states, search = "", cursor, rowOf }: Scan<Row>) {
+export async function scanQueues<Row>(services: Services, { states, lane, search = "", cursor, rowOf }: Scan<Row>) {
   const [firstState, firstQueue, firstCursor] = cursor === undefined ? [states[0], ""] : placeOf(cursor);
   const samples = (await samplesOf(services, undefined)).sort((a, b) => (a.name < b.name ? -1 : 1));
   const sets = states
-    .slice(states.indexOf(firstState))
-    .flatMap((state) => samples.filter(({ counts }) => counts[state] > 0).map(({ name }) => ({ state, name })))
+    .slice(states.findIndex((state) => state === firstState))
+    .flatMap((state) => samples.filter((sample) => shownCounts(sample)[state] > 0).map(({ name }) => ({ state, name })))
     .filter(({ state, name }) => state !== firstState || name >= firstQueue);
   const text = search.trim().toLowerCase();
   const matches = ({ queue, name, id, jobId = "" }: QueuedJob) =>
     [queue, name, id, jobId].some((field) => field.toLowerCase().includes(text));
   const rows: Row[] = [];
-  let reads = 0;
+  let [reads, scanned] = [0, 0];
   for (const { state, name } of sets) {
-    const from = state === "dead" || state === "completed" ? "last" : "first";
     let next = (state === firstState && name === firstQueue && firstCursor) || undefined;
     do {
-      if (rows.length >= PAGE_JOBS || reads++ === READS_MAX)
-        return { rows, cursor: JSON.stringify([state, name, next]) };
-      const options = { limit: PAGE_JOBS, from, ...(next === undefined ? {} : { cursor: next }) } as const;
-      const page = await (await services.directory.get(name)).searchJobs({ state }, options);
-      const jobs = page.jobs.map((job) => ({ ...services.redactor.summary(job), queue: name })).filter(matches);
+      const isSpent = lane === undefined ? reads === READS_MAX : scanned >= LANE_BUDGET;
+      if (rows.length >= PAGE_JOBS || isSpent) return { rows, cursor: JSON.stringify([state, name, next]) };
+      const filter = { state, ...(lane !== undefined && { lane }) };
+      const page = await searchShown(await services.directory.get(name), filter, { limit: PAGE_JOBS, cursor: next });
+      reads += 1;
+      scanned += Math.max(LANE_READ_COST, page.scanned);
+      // If a retrying job's own state is shown too, it is listed there.
+      const own = page.jobs.filter((job) => state !== "retrying" || !states.includes(job.state));
+      const jobs = own.map((job) => ({ ...services.redactor.summary(job), queue: name })).filter(matches);
       rows.push(...(await Promise.all(jobs.map(rowOf))).filter((row) => row !== undefined));
       next = page.cursor;
     } while (next !== undefined);
@@ -64,8 +75,18 @@ export async function scanQueues<Row>(services: Services, { states, search = "",
   return { rows, cursor: undefined };
 }
 
-/** One page of the jobs in a state. */
+/** One page of the jobs in `state`, or in any of `states`. */
 export const allJobs = endpoint(
-  { state: v.picklist(LISTED_STATES), search: OPTIONAL_TEXT, cursor: OPTIONAL_TEXT },
-  (services, { state, ...input }) => scanQueues(services, { ...input, states: [state], rowOf: async (job) => job }),
+  {
+    state: v.exactOptional(v.picklist(SHOWN_STATES)),
+    states: v.exactOptional(v.array(v.picklist(SHOWN_STATES))),
+    lane: OPTIONAL_TEXT,
+    search: OPTIONAL_TEXT,
+    cursor: OPTIONAL_TEXT,
+  },
+  (services, { state, states = state === undefined ? SHOWN_STATES : [state], ...input }) => {
+    const isCovered = states.includes("pending") && states.includes("scheduled");
+    const chosen = SHOWN_STATES.filter((one) => states.includes(one) && !(one === "retrying" && isCovered));
+    return scanQueues(services, { ...input, states: chosen, rowOf: async (job) => job });
+  },
 );

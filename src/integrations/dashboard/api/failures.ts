@@ -1,35 +1,80 @@
-/** Groups recent dead jobs by cause. */
+/** Groups the jobs that wait for a retry, and recent dead jobs, by cause. */
 
+import type { QueueCore } from "../../../features/queue/queue.ts";
+import { CONTEXT } from "../../../features/queue/queue-context.ts";
+import { type SearchPage, searchRetryIndex } from "../../../features/search/search-jobs.ts";
 import { groupByCause } from "../failure-cause.ts";
-import { endpoint, OPTIONAL_TEXT } from "./endpoint.ts";
+import type { QueueSample } from "../sampler.ts";
+import { endpoint, OPTIONAL_TEXT, type Services } from "./endpoint.ts";
 import { samplesOf } from "./overview.ts";
 
 const QUEUES_MAX = 20;
 const JOBS_MAX = 2000;
 const GROUPS_MAX = 100;
 
-/** Examines the newest dead jobs of the queues that have the most. */
+/** How many job names, steps and error codes a group lists. */
+const LISTED_MAX = 3;
+
+/** One kind of failed job. */
+interface Kind {
+  readonly countOf: (sample: QueueSample) => number;
+  readonly read: (queue: QueueCore, limit: number) => Promise<SearchPage>;
+}
+
+const DEAD: Kind = {
+  countOf: ({ counts }) => counts.dead,
+  read: (queue, limit) => queue.searchJobs({ state: "dead" }, { limit, from: "last" }),
+};
+
+const RETRYING: Kind = {
+  countOf: ({ trouble }) => trouble.retryingCount,
+  read: (queue, limit) => searchRetryIndex(queue[CONTEXT], {}, { limit }),
+};
+
+/** Examines the latest failed jobs of the queues that have the most. */
 export const failures = endpoint({ queue: OPTIONAL_TEXT }, async (services, input) => {
-  const failing = (await samplesOf(services, input.queue))
-    .filter(({ counts }) => counts.dead > 0)
-    .sort((a, b) => b.counts.dead - a.counts.dead);
+  const samples = await samplesOf(services, input.queue);
+  const [dead, retrying] = await Promise.all([groupsOf(services, samples, DEAD), groupsOf(services, samples, RETRYING)]);
+  return { ...dead, retrying };
+});
+
+async function groupsOf({ directory, redactor }: Services, samples: QueueSample[], { countOf, read }: Kind) {
+  const failing = samples.filter((sample) => countOf(sample) > 0).sort((a, b) => countOf(b) - countOf(a));
   const chosen = failing.slice(0, QUEUES_MAX);
   const limit = Math.min(1000, Math.floor(JOBS_MAX / chosen.length));
   const groups = [];
   let examined = 0;
-  for (const { name } of chosen) {
-    const { jobs } = await (await services.directory.get(name)).searchJobs({ state: "dead" }, { limit, from: "last" });
+  let unexamined = failing.slice(QUEUES_MAX).reduce((sum, sample) => sum + countOf(sample), 0);
+  for (const sample of chosen) {
+    const { jobs, cursor } = await read(await directory.get(sample.name), limit);
     examined += jobs.length;
-    for (const [cause, members] of groupByCause(jobs.map((job) => services.redactor.summary(job)))) {
-      const names = [...new Set(members.map((job) => job.name))].slice(0, 3);
+    if (cursor !== undefined) unexamined += Math.max(0, countOf(sample) - jobs.length);
+    // A redacted message already includes its code.
+    const codes = new Map(redactor.isActive ? [] : jobs.map(({ id, errorCode }) => [id, errorCode]));
+    for (const [cause, members] of groupByCause(jobs.map((job) => redactor.summary(job)))) {
       const [latest] = members;
-      if (latest !== undefined) groups.push({ queue: name, cause, count: members.length, names, latest });
+      if (latest === undefined) continue;
+      const dueTimes = members.flatMap(({ retryingStep, dueAt }) => retryingStep?.dueAt ?? dueAt ?? []);
+      groups.push({
+        queue: sample.name,
+        cause,
+        count: members.length,
+        names: distinct(members.map(({ name }) => name)),
+        steps: distinct(members.map(({ retryingStep }) => retryingStep?.name)),
+        codes: distinct(members.map(({ id }) => codes.get(id))),
+        nextAttemptAt: dueTimes.length === 0 ? undefined : Math.min(...dueTimes),
+        latest,
+      });
     }
   }
   return {
     examined,
-    total: failing.reduce((sum, { counts }) => sum + counts.dead, 0),
+    total: examined + unexamined,
     groupCount: groups.length,
     groups: groups.sort((a, b) => b.count - a.count).slice(0, GROUPS_MAX),
   };
-});
+}
+
+function distinct(values: readonly (string | undefined)[]): string[] {
+  return [...new Set(values.filter((value) => value !== undefined))].slice(0, LISTED_MAX);
+}

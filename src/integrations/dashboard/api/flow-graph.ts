@@ -2,6 +2,10 @@
 
 import { readBlockersFirst } from "../../../features/flow/flow-blockers.ts";
 import { type ParentName, readParents } from "../../../features/flow/flow-parents.ts";
+import type { Engine } from "../../../core/engine/engine.ts";
+import { isStepChild } from "../../../features/steps/journal/journal.ts";
+import { readOutline } from "../../../features/steps/journal/journal-reader.ts";
+import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
 import { queueEndpoint, type Services, TEXT } from "./endpoint.ts";
 import { readHead } from "./job-details.ts";
 
@@ -66,6 +70,7 @@ async function readNode({ engine, directory }: Services, place: Place) {
   ]);
   const blockers = total - completed;
   const children = blockers === 0 && completed > COMPLETED_MAX ? (await read(NODES_MAX)).children : few;
+  const stepNames = children.some(isStepChild) ? await readCallNames(engine, place) : undefined;
   return {
     // The parent's record describes a child that has been deleted.
     node: {
@@ -80,9 +85,16 @@ async function readNode({ engine, directory }: Services, place: Place) {
     children: children.map((child) => ({
       ...child,
       id: child.substituteId ?? child.id,
+      key: isStepChild(child) ? stepNames?.get(child.id) : child.key,
       state: CHILD_STATES[child.state],
     })),
     completed,
     isTruncated: blockers > NODES_MAX,
   };
+}
+
+/** The key of a called child is only a number, so a deleted one is labelled with the step that called it. */
+async function readCallNames(engine: Engine, place: Place): Promise<Map<string | undefined, string>> {
+  const read = await readOutline(new StepCommands(engine, place), "headers");
+  return new Map(read === "gone" ? [] : [...read.journal.entries].map(([name, { child }]) => [child?.id, name]));
 }

@@ -8,7 +8,6 @@ import { findId } from "../../../features/command/id-lookup.ts";
 import { CLEANED_STATES } from "../../../features/command/operator-commands.ts";
 import { QueueKeys } from "../../../features/command/queue-keys.ts";
 import { readServerNow } from "../../../features/command/server-clock.ts";
-import { LISTED_STATES } from "../../../features/command/state-names.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import { CONTEXT, type QueueContext } from "../../../features/queue/queue-context.ts";
 import { applyToJobs } from "../../../features/search/bulk-actions.ts";
@@ -21,6 +20,8 @@ import { countWaits } from "../../../features/search/wait-counts.ts";
 import type { RetrySkip, RetrySkipReason } from "../../../features/steps/operator/retry-skips.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { hasCause } from "../failure-cause.ts";
+import { jobFilterOf, SHOWN_STATES, searchShown } from "../shown-states.ts";
+import { withStepFailures } from "../../../features/search/workflow-steps.ts";
 import {
   assertUnredacted,
   type InputOf,
@@ -42,7 +43,7 @@ const STEP_COUNTS_MAX = 20;
 const WAIT_COUNT_JOBS = 2000;
 
 const FILTER = {
-  state: v.exactOptional(v.picklist(LISTED_STATES)),
+  state: v.exactOptional(v.picklist(SHOWN_STATES)),
   id: OPTIONAL_TEXT,
   name: OPTIONAL_TEXT,
   lane: OPTIONAL_TEXT,
@@ -73,8 +74,7 @@ async function search(
   services: Services,
 ) {
   assertSearchable(filter, services);
-  const from = end ?? (filter.state === "dead" || filter.state === "completed" ? "last" : "first");
-  const page = await queue.searchJobs(filter, { limit, from, ...(cursor === undefined ? {} : { cursor }) });
+  const page = await searchShown(queue, filter, { limit, cursor, from: end });
   const shown = page.jobs.map((job) => services.redactor.summary(job));
   return { ...page, jobs: shown.filter((job) => cause === undefined || hasCause(job.error, cause)) };
 }
@@ -101,9 +101,10 @@ export const count = {
   isFresh: true,
   ...queueEndpoint(FILTER, async (queue, input, services) => {
     const until = Math.min(input.until ?? Number.POSITIVE_INFINITY, await readServerNow(services.engine));
-    if (input.state !== undefined && input.state !== "scheduled" && Object.keys(input).length === 1) {
+    const { state } = input;
+    if (state !== undefined && state !== "scheduled" && state !== "retrying" && Object.keys(input).length === 1) {
       const { counts } = await queue.getOverview();
-      return { count: counts[input.state], suspended: 0, cursor: undefined, until };
+      return { count: counts[state], suspended: 0, cursor: undefined, until };
     }
     const { jobs: found, cursor } = await search(queue, { ...input, until, limit: 1000 }, services);
     return { count: found.length, suspended: found.filter((job) => job.isSuspended).length, cursor, until };
@@ -113,30 +114,40 @@ export const count = {
 /**
  * Changes the given jobs, or the next batch of matches. Never changes more than `limit`, and skips workflows
  * in progress unless `suspended` is set. `skipped` counts by reason the jobs that a retry has left alone.
+ *
+ * Retrying jobs can only be promoted. One that fails again may come up in a later batch, and would lose a second
+ * attempt. So the first batch returns `beganAt`, and later ones skip the jobs that have run since.
  */
 export const bulk = queueEndpoint(
   {
     ...FILTER,
-    state: v.picklist(CLEANED_STATES),
+    state: v.picklist([...CLEANED_STATES, "retrying"]),
+    beganAt: v.exactOptional(WHOLE),
     change: v.picklist(["retry", "promote", "remove"]),
     limit: WHOLE,
     suspended: v.exactOptional(v.boolean()),
     ids: v.exactOptional(v.pipe(v.array(TEXT), v.maxLength(BATCH_JOBS))),
   },
-  async (queue, { change, limit, ids, suspended = false, ...input }, services) => {
-    const { cause: _, cursor: __, ...filter } = input;
+  async (queue, { change, limit, ids, suspended = false, beganAt, ...input }, services) => {
+    const { cause: _, cursor: __, ...shown } = input;
+    const isRetrying = shown.state === "retrying";
+    if (isRetrying && change !== "promote") throw new EchoMQError("invalid_option", "Retrying jobs can only be promoted.");
+    const filter = { ...jobFilterOf(shown), state: shown.state === "retrying" ? "scheduled" : shown.state } as const;
+    const began = isRetrying && { beganAt: beganAt ?? (await readServerNow(services.engine)) };
     if (change === "remove") assertValues(input, ["cause"]);
     // An ordered lane is emptied from the back, and filled from the front.
     const end = change === "remove" ? "last" : "first";
     const page = ids === undefined ? await search(queue, { ...input, end, limit: BATCH_JOBS }, services) : undefined;
-    const found = page?.jobs ?? (await readSelected(queue, ids ?? [])).filter(({ state }) => state === filter.state);
+    const found = (page?.jobs ?? (await readSelected(queue, ids ?? []))).filter(
+      ({ state, startedAt = 0 }) => state === filter.state && (beganAt === undefined || startedAt < beganAt),
+    );
     const skipped: Partial<Record<RetrySkipReason, number>> = {};
     const onSkip = ({ reason }: RetrySkip): void => {
       skipped[reason] = (skipped[reason] ?? 0) + 1;
     };
     const request = { filter, found, options: { limit, suspended, ...(change === "retry" && { onSkip }) } };
     const changed = limit === 0 ? 0 : await applyToJobs(contextOf(queue), `${change}Jobs`, request);
-    return { count: changed, ...(Object.keys(skipped).length > 0 && { skipped }), cursor: page?.cursor };
+    return { count: changed, ...(Object.keys(skipped).length > 0 && { skipped }), ...began, cursor: page?.cursor };
   },
 );
 
@@ -148,7 +159,7 @@ export const cancelCount = {
   ...queueEndpoint(CANCEL_FILTER, async (queue, filter, services) => {
     assertSearchable(filter, services);
     const until = Math.min(filter.until ?? Number.POSITIVE_INFINITY, await readServerNow(services.engine));
-    return { count: await queue.cancelJobs({ ...filter, until }, { dryRun: true }), until };
+    return { count: await queue.cancelJobs({ ...jobFilterOf(filter), until }, { dryRun: true }), until };
   }),
 };
 
@@ -159,7 +170,7 @@ export const cancelJobs = queueEndpoint(
     assertSearchable(filter, services);
     let cancelled = 0;
     const selected = ids && (await backToFront(contextOf(queue), await readSelected(queue, ids)));
-    for (const each of selected?.map(({ id }) => ({ id })) ?? [filter])
+    for (const each of selected?.map(({ id }) => ({ id })) ?? [jobFilterOf(filter)])
       cancelled += await queue.cancelJobs(each, { reason: "Cancelled from the dashboard" });
     return { count: cancelled };
   },
@@ -170,7 +181,8 @@ async function readSelected(queue: QueueCore, ids: readonly string[]): Promise<J
   const context = contextOf(queue);
   const keys = new QueueKeys(queue.name);
   const read = async (id: string) => readCandidate(context.engine, keys, await findId(context.jobs, queue.name, id));
-  const found = (await Promise.all(ids.map(read))).flatMap((each) => each?.job ?? []);
+  const stored = (await Promise.all(ids.map(read))).filter((each) => each !== undefined);
+  const found = (await withStepFailures(context, stored)).candidates.map(({ job }) => job);
   return found.sort((a, b) => (a.finishedAt ?? 0) - (b.finishedAt ?? 0) || (a.id < b.id ? -1 : 1));
 }
 

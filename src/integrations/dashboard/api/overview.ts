@@ -1,7 +1,9 @@
 /** Totals, charts and the queues that need attention. */
 
 import * as v from "valibot";
-import { LISTED_STATES, type ListedState } from "../../../features/command/state-names.ts";
+import { failingPeriod } from "../../../features/stats/recent-attempts.ts";
+import { RECENT_MINUTES } from "../queue-trouble.ts";
+import { SHOWN_STATES, type ShownState, shownCounts } from "../shown-states.ts";
 import { HISTORY_MINUTES, LIVE_WINDOW_MS, type QueueSample, type Sampler } from "../sampler.ts";
 import { endpoint, OPTIONAL_TEXT, type Services, WHOLE } from "./endpoint.ts";
 
@@ -9,41 +11,43 @@ const MINUTE_MS = 60_000;
 const PAGE_QUEUES = 50;
 const ALERTS_MAX = 6;
 
-/** A backlog is reported if it exceeds what workers finished in this many minutes. */
-const RECENT_MINUTES = 15;
-
 /** A queue is failing once this many of its recent jobs, or this share of them, have died. */
 const FAILING_JOBS = 10;
 const FAILING_SHARE = 0.02;
 
+/** Some retries are normal. They are reported once they outnumber this share of the recently completed jobs. */
+const RETRYING_SHARE = 0.05;
+
 /** Most urgent first. */
-const CONCERNS = ["no-workers", "clean-up", "blocked", "failing", "backlog", "paused", "none"] as const;
+const CONCERNS = ["no-workers", "no-handler", "clean-up", "blocked", "failing", "retrying", "backlog", "paused", "none"] as const;
 
 /** It reads only the sampler, which viewers already share. */
 export const overview = {
   isFresh: true,
   ...endpoint(
-    { search: OPTIONAL_TEXT, sort: v.exactOptional(v.picklist(LISTED_STATES)), offset: v.exactOptional(WHOLE) },
+    { search: OPTIONAL_TEXT, sort: v.exactOptional(v.picklist(SHOWN_STATES)), offset: v.exactOptional(WHOLE) },
     async ({ sampler }, { search = "", sort, offset = 0 }) => {
       await sampler.refresh("briefly");
       const { now, queueCount, errors } = sampler;
       const samples = [...sampler.samples.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
       const matching = samples.filter(({ name }) => name.toLowerCase().includes(search.toLowerCase()));
-      if (sort !== undefined) matching.sort((a, b) => b.counts[sort] - a.counts[sort]);
+      if (sort !== undefined) matching.sort((a, b) => shownCounts(b)[sort] - shownCounts(a)[sort]);
       const history = historyOf(samples, now);
       const alerts = samples.map((sample) => summaryOf(sample, now)).filter(({ concern }) => concern !== "none");
       alerts.sort(
         (a, b) =>
           CONCERNS.indexOf(a.concern) - CONCERNS.indexOf(b.concern) ||
+          (b.failingAttempts?.failed ?? 0) - (a.failingAttempts?.failed ?? 0) ||
           b.recentDead - a.recentDead ||
           b.counts.pending - a.counts.pending,
       );
-      const totals = LISTED_STATES.map((state) => [state, samples.reduce((sum, { counts }) => sum + counts[state], 0)]);
+      const all = samples.map(shownCounts);
+      const totals = SHOWN_STATES.map((state) => [state, all.reduce((sum, counts) => sum + counts[state], 0)]);
       return {
         now,
         queueCount,
         isPartial: samples.length + errors.size < queueCount,
-        totals: Object.fromEntries(totals) as Record<ListedState, number>,
+        totals: Object.fromEntries(totals) as Record<ShownState, number>,
         live: liveOf(sampler, history),
         history,
         alerts: alerts.slice(0, ALERTS_MAX),
@@ -62,7 +66,11 @@ export const overview = {
 };
 
 /** A queue's counts and its most urgent concern. */
-export function summaryOf({ name, counts, isPaused, workers, minutes, blockedCount }: QueueSample, now: number) {
+export function summaryOf(sample: QueueSample, now: number) {
+  const { name, isPaused, workers, minutes, blockedCount } = sample;
+  const { attempts, dueCount, unhandledNames } = sample.trouble;
+  const counts = shownCounts(sample);
+  const failingAttempts = failingPeriod([...attempts.values()]);
   const recent = minutes.filter(({ atMs }) => atMs > now - RECENT_MINUTES * MINUTE_MS);
   const recentDead = recent.reduce((sum, { failed, cancelled }) => sum + failed - cancelled, 0);
   const failedCleanUps = minutes
@@ -72,10 +80,12 @@ export function summaryOf({ name, counts, isPaused, workers, minutes, blockedCou
   const workerCount = countServing(workers);
   const failingFrom = Math.min(FAILING_JOBS, (recentDead + recentCompleted) * FAILING_SHARE);
   const applies = {
-    "no-workers": !isPaused && counts.pending > 0 && workerCount === 0,
+    "no-workers": !isPaused && counts.pending + dueCount > 0 && workerCount === 0,
+    "no-handler": unhandledNames.length > 0,
     "clean-up": failedCleanUps > 0 && counts.dead > 0,
     blocked: blockedCount > 0,
-    failing: recentDead > 0 && recentDead >= failingFrom && counts.dead > 0,
+    failing: failingAttempts !== undefined || (recentDead > 0 && recentDead >= failingFrom && counts.dead > 0),
+    retrying: counts.retrying > recentCompleted * RETRYING_SHARE,
     backlog: !isPaused && counts.pending > Math.max(100, recentCompleted + recentDead),
     paused: isPaused,
     none: true,
@@ -86,6 +96,10 @@ export function summaryOf({ name, counts, isPaused, workers, minutes, blockedCou
     isPaused,
     workerCount,
     blockedCount,
+    dueCount,
+    unhandledNames,
+    /** The recent period in which most attempts have failed. */
+    failingAttempts,
     recentDead,
     /** In the last hour. */
     failedCleanUps,

@@ -75,7 +75,7 @@ export function createApp(services: Services): Hono<Environment> {
         throw error;
       } finally {
         // Shows the change at once. If this read fails, the next pass reports why.
-        await services.sampler.read(String(input["queue"])).catch(() => {});
+        await services.sampler.read(String(input["queue"]), { hasChanged: true }).catch(() => {});
         cache.clear();
       }
     });
