@@ -129,6 +129,7 @@ interface AddOptions extends ServerOptions, WhenOptions {
 /** Creates the `echomq repeat` command. */
 export function repeatCommand(context: CommandContext): Command {
   const command = new Command("repeat")
+    .alias("schedulers")
     .summary("manage schedulers")
     .description("List, create, remove, pause, resume, run or preview a queue's schedulers.")
     .enablePositionalOptions()

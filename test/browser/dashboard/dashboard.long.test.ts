@@ -193,6 +193,36 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       expect((await queue.listIds("scheduled")).ids).toEqual([late.id]);
     });
 
+    it("leads from the overview to retrying jobs, retries them now, and follows their lane", async () => {
+      const { page, open, see, press, submit, queue, connection, own, count } = await setup();
+      let isDown = true;
+      const send = () => {
+        if (isDown) throw new Error(`down ${HOSTILE}`);
+      };
+      const options = { connection, attempts: 9, backoff: "1h" } as const;
+      own(new Worker(NAME, (job, { step }) => (job.name === "mail" ? send() : step.run(HOSTILE, send)), options));
+      await queue.addBulk(["mail", "flow"].map((name) => ({ name, data: {}, opts: { lane: "acme" } })));
+      await queue.add("later", {}, { delay: "1h" });
+      await eventually(() => queue.getRetryingCount()).toBe(2);
+      const rows = () => page.locator("[data-row] strong").allTextContents();
+      await open("jobs", { queue: "" });
+      await page.getByRole("searchbox", { name: "Lane" }).fill("acme");
+      await page.keyboard.press("Enter");
+      await press("Retrying");
+      await press("Dead");
+      await eventually(async () => (await rows()).sort()).toEqual(["flow", "mail"]);
+      await expectAccessible(page);
+      await open("overview", { queue: "" });
+      await page.locator("a .notice").click();
+      await see(`Error: down ${HOSTILE}`.slice(0, 20));
+      await expectAccessible(page);
+      isDown = false;
+      await press("Retry now");
+      await submit("Retry 2 jobs");
+      await see("No job or step waits for a retry.");
+      await eventually(() => count("scheduled")).toBe(1);
+    });
+
     it("edits limits, lanes and schedulers, and repairs the queue", async () => {
       const { open, see, press, submit, queue, connection, count } = await setup();
       await queue.add("a", {}, { lane: HOSTILE });

@@ -52,7 +52,7 @@ describe("a job on a real server", () => {
     expect((await json(["jobs", queue, "pending"])).json).toMatchObject({ total: 1, next: null, jobs: [{ id }] });
     expect((await human(["jobs", queue, "pending"])).out).toContain("1 of 1 pending jobs");
     expect((await json(["counts", queue])).json).toMatchObject({ isPaused: false, counts: { pending: 1 } });
-    expect((await human(["counts", queue])).out).toContain("pending    1");
+    expect((await human(["counts", queue])).out).toContain("pending            1");
     expect((await json(["logs", queue, id])).json).toMatchObject({ lines: [] });
     expect(await human(["remove", queue, id])).toEqual({ code: 0, out: `ok  ${id} was removed\n`, err: "" });
     expect((await json(["job", queue, id])).code).toBe(1);

@@ -7,13 +7,22 @@ import { setupStore } from "./store.ts";
 const ABSENT = "JOB0Nb1VTbfnu4";
 
 describe("counts", () => {
-  it("use the protocol's state names and report a pause", async () => {
+  it("use the dashboard's state names, and the protocol's in JSON, and report a pause", async () => {
     const { run, runJson, queue, addDead } = setupStore();
     await addDead();
     await queue.add("welcome", {}, { delay: "5m" });
     await queue.pause();
     expect((await run(["counts", "mail"])).out).toBe(
-      "mail  paused\n  pending    0\n  lanes      0\n  active     0\n  schedule   1\n  awaiting   0\n  dead       1\n  completed  0\n  failed     1\n",
+      `mail  paused
+  pending            0
+  active             0
+  scheduled          1
+  retrying           0
+  awaiting_children  0
+  dead               1
+  completed          0
+  all time           0 completed  1 dead
+`,
     );
     const { code, json } = await runJson(["counts", "mail"]);
     expect(code).toBe(0);
@@ -28,7 +37,7 @@ describe("counts", () => {
 
   it("include the oldest waiting job's age and recent throughput on request", async () => {
     const { run, runJson, queue, addDead } = setupStore();
-    expect((await run(["counts", "mail", "--oldest"])).out).toContain("  oldest     none\n");
+    expect((await run(["counts", "mail", "--oldest"])).out).toContain("  oldest             none\n");
     expect((await runJson(["counts", "mail", "--oldest"])).json).toMatchObject({ oldestPendingAgeMs: null });
     await addDead();
     await queue.add("welcome", {}, { lane: "acme" });
@@ -39,8 +48,8 @@ describe("counts", () => {
     // It died in the minute that runs, or in the one that ended since.
     expect(minutes.reduce((sum, { failed }) => sum + failed, 0)).toBe(1);
     const { out } = await run(["counts", "mail", "--oldest", "--minutes", "2"]);
-    expect(out).toMatch(/ {2}oldest {5}waiting \d+\w/);
-    expect(out.match(/ {2}\d{4}-\d\d-\d\dT\d\d:\d\dZ {2}0 completed {2}[01] failed\n/g)).toHaveLength(2);
+    expect(out).toMatch(/ {2}oldest {13}waiting \d+\w/);
+    expect(out.match(/ {2}\d{4}-\d\d-\d\dT\d\d:\d\dZ {2}0 completed {2}[01] dead\n/g)).toHaveLength(2);
     expect((await runJson(["counts", "mail", "--minutes", "241"])).code).toBe(2);
   });
 
@@ -233,8 +242,8 @@ describe("queues", () => {
     await queue.add("welcome", {}, { lane: "acme" });
     await queue.pause();
     expect((await run(["queues", "--counts"])).out).toBe(
-      "      pending  lanes  active  schedule  awaiting  dead  completed  failed\n" +
-        "mail        0      1       0         0         0     1          0       1  paused\n",
+      "      pending  active  scheduled  retrying  awaiting_children  dead  completed\n" +
+        "mail        1       0          0         0                  0     1          0  paused\n",
     );
     const counts = { pending: 0, lanes: 1, active: 0, schedule: 0, awaiting: 0, dead: 1, completed: 0, failed: 1 };
     expect((await runJson(["queues", "--counts"])).json).toEqual({

@@ -83,7 +83,7 @@ describe("flow", () => {
     const { json } = await runJson(["job", "files", fetch ?? ""]);
     expect(json).toMatchObject({ parent: { id, queueName: "mail" } });
     expect((await run(["list", "mail", "awaiting_children"])).out).toContain(id);
-    expect((await run(["counts", "mail"])).out).toContain("  awaiting   1\n");
+    expect((await run(["counts", "mail"])).out).toContain("  awaiting_children  1\n");
   });
 
   it("explains a waiting parent and a child", async () => {

@@ -381,6 +381,7 @@ it.each([
   const sample = {
     counts: { pending: 0, dead: failed },
     workers: [],
+    trouble: { retryingCount: 0, attempts: new Map(), dueCount: 0, unhandledNames: [] },
     minutes: [{ atMs: 0, failed, completed, cancelled: 0, failedCleanUps: 0 }],
   };
   expect(summaryOf(sample as never, 0).concern).toBe(concern);

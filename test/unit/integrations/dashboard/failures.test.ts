@@ -1,0 +1,139 @@
+/** Failures show before any job is dead, and one lane can be followed across queues. */
+
+/* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-assignment, typescript/no-unsafe-call */
+/* oxlint-disable typescript/no-unsafe-member-access, typescript/no-unsafe-return -- responses are untyped JSON */
+
+import { expect, it, onTestFinished } from "vitest";
+import { failingPeriod } from "../../../../src/features/stats/recent-attempts.ts";
+import type { Handler } from "../../../../src/index.ts";
+import { createDashboard, type DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
+import { failing, stepWorld } from "../../features/steps/step-world.ts";
+
+const HANDLERS: Record<string, Handler> = {
+  fine() {},
+  mail: failing("SMTP is down"),
+  other: failing("secret problem"),
+  flow: (_, { step }) => step.run("send", failing("SMTP is down")),
+  sleeper: (_, { step }) => step.sleep("trial", "14d"),
+  parent: async (_, { step }) => {
+    await step.call("send-invoice", { queueName: "invoices", name: "invoice" });
+    await step.sleep("trial", "14d");
+  },
+};
+
+function setup(options: Partial<DashboardOptions> = {}) {
+  const site = stepWorld(HANDLERS, {
+    queue: { defaultJobOptions: { attempts: 50, backoff: "1h" } },
+    worker: { concurrency: 20 },
+  });
+  const { connection } = site.world;
+  const dashboard = createDashboard({ connection, authorize: () => true, onAction() {}, ...options });
+  onTestFinished(() => dashboard.close());
+  const call = async (path: string, init?: RequestInit) =>
+    await (await dashboard.fetch(new Request(`http://localhost/_api/${path}`, init))).json();
+  const headers = { "Content-Type": "application/vnd.echomq+json" };
+  const get = (name: string, input: object = { queue: "q" }) =>
+    call(`${name}?input=${encodeURIComponent(JSON.stringify(input))}`);
+  return {
+    ...site,
+    get,
+    post: (name: string, input: object) => call(name, { method: "POST", headers, body: JSON.stringify(input) }),
+    /** Runs jobs, and waits until the worker has reported their statistics. */
+    async run(...names: string[]) {
+      await site.queue.addBulk(names.map((name) => ({ name, data: {} })));
+      await site.world.clock.advance("11s");
+    },
+  };
+}
+
+const times = (length: number, name: string) => Array.from({ length }, () => name);
+
+it.each(["mail", "flow"])("a queue is failing once most attempts of %s fail, despite earlier successes", async (name) => {
+  const { get, run, world } = setup();
+  await run(...times(30, "fine"));
+  expect(await get("queue")).toMatchObject({ concern: "none" });
+  await world.clock.advance("2m");
+  await run(...times(6, name));
+  expect(await get("queue")).toMatchObject({
+    concern: "failing",
+    counts: { dead: 0, retrying: 6 },
+    failingAttempts: { failed: 6, succeeded: 0 },
+  });
+  // No attempt is recent any more, but the jobs still wait.
+  await world.clock.advance("16m");
+  expect(await get("queue")).toMatchObject({ concern: "retrying" });
+});
+
+it("a few failures among many successes raise no alarm", async () => {
+  const { get, run } = setup();
+  await run("mail", ...times(30, "fine"));
+  expect(await get("queue")).toMatchObject({ concern: "none", counts: { retrying: 1 } });
+  const latest = { succeeded: 0, failed: 4 };
+  expect(failingPeriod([latest, { succeeded: 4, failed: 0 }])).toBeUndefined();
+  expect(failingPeriod([latest, { succeeded: 3, failed: 0 }])).toEqual({ succeeded: 3, failed: 4, minutes: 2 });
+});
+
+it("reports a name without a handler, and due jobs without a worker", async () => {
+  const { get, run, queue, worker, world } = setup();
+  await queue.add("deployed-by-then", {}, { delay: "1m" });
+  await run("fnie");
+  expect(await get("queue")).toMatchObject({ concern: "no-handler", unhandledNames: ["fnie"] });
+  await queue.cancelJobs({ name: "fnie" });
+  await worker.close();
+  await world.clock.advance("1m");
+  expect(await get("queue")).toMatchObject({ concern: "no-workers", dueCount: 1, counts: { pending: 0 } });
+});
+
+it("groups retrying jobs and steps by error, and retries only that group", async () => {
+  const { get, post, run, queue, world } = setup();
+  await run("mail", "mail", "flow", "other", "sleeper");
+  const { retrying, groups } = await get("failures");
+  expect([groups, retrying.total]).toEqual([[], 4]);
+  expect(retrying.groups).toMatchObject([
+    { cause: "Error: SMTP is down", count: 3, steps: ["send"] },
+    { cause: "Error: secret problem", count: 1 },
+  ]);
+  const group = { queue: "q", state: "retrying", cause: "Error: SMTP is down" };
+  expect(await get("count", group)).toMatchObject({ count: 3 });
+  const { count, beganAt } = await post("bulk", { ...group, change: "promote", limit: 3 });
+  await world.clock.advance(10);
+  const runs = (await queue.searchJobs({})).jobs.map(({ name, attempts }) => `${name} ${attempts}`);
+  expect([count, runs.sort()]).toEqual([3, ["flow 2", "mail 2", "mail 2", "other 1", "sleeper 1"]]);
+  // They have failed again, but a later batch of the same action leaves them alone.
+  expect(await post("bulk", { ...group, change: "promote", limit: 3, beganAt })).toMatchObject({ count: 0 });
+  expect(await post("bulk", { ...group, change: "remove", limit: 3 })).toMatchObject({ code: "invalid_option" });
+});
+
+it("redacts the error of a retrying step", async () => {
+  const { get, run } = setup({ redact: true });
+  await run("flow", "other");
+  const pages = [await get("failures"), await get("jobs", { queue: "q", state: "retrying" }), await get("allJobs", {})];
+  expect([pages[0].retrying.total, pages[1].jobs.length, pages[2].rows.length]).toEqual([2, 2, 2]);
+  expect(JSON.stringify(pages)).not.toMatch(/SMTP|secret/);
+});
+
+it("lists one lane across queues, in several states, with each job once", async () => {
+  const { get, queue, world } = setup();
+  const idle = world.queue("idle");
+  for (const lane of ["acme", "other"]) {
+    for (const name of ["fine", "mail", "sleeper"]) await queue.add(name, {}, { lane });
+    await idle.add("report", {}, { lane });
+  }
+  await world.drain();
+  const list = async (...states: string[]) => {
+    const { rows } = await get("allJobs", { lane: "acme", ...(states.length > 0 && { states }) });
+    return rows.map((row: Record<string, string>) => `${row["queue"]} ${row["name"]} ${row["lane"]}`).sort();
+  };
+  expect(await list()).toEqual(["idle report acme", "q fine acme", "q mail acme", "q sleeper acme"]);
+  expect(await list("retrying", "pending")).toEqual(["idle report acme", "q mail acme"]);
+  expect(await list("retrying", "scheduled")).toEqual(["q mail acme", "q sleeper acme"]);
+});
+
+it("the flow graph labels a deleted child with the step that called it", async () => {
+  const { get, queue, world } = setup();
+  world.worker("invoices", () => {}, { removeOnComplete: true });
+  const { id } = await queue.add("parent", {});
+  await world.drain();
+  const { nodes } = await get("flow", { queue: "q", id });
+  expect(nodes.map(({ name }: { name: string }) => name)).toEqual(["parent", "send-invoice"]);
+});
