@@ -19,7 +19,7 @@ import { BASE, isLive, type Output, type Reading, viewer } from "./api.ts";
 import { compact, number } from "./format.ts";
 import { openSwitcher } from "./keyboard.tsx";
 import { href, useView } from "./route.ts";
-import { CONCERNS } from "./view/overview.tsx";
+import { toneOf } from "./view/overview.tsx";
 
 const LINKS = {
   Overview: LayoutDashboard,
@@ -71,10 +71,10 @@ export function Sidebar({ overview: { data, error } }: { overview: Reading<Outpu
           <small class="nav-link">
             Queues<small>Pending</small>
           </small>
-          {data?.queues.map(({ name, concern, counts }) => (
-            <a key={name} class="nav-link" href={href("jobs", { queue: name })} aria-current={name === params["queue"]}>
-              <span class={`clip dot ${CONCERNS[concern].tone}`}>{name}</span>
-              <small>{compact(counts.pending)}</small>
+          {data?.queues.map((queue) => (
+            <a key={queue.name} class="nav-link" href={href("jobs", { queue: queue.name })} aria-current={queue.name === params["queue"]}>
+              <span class={`clip dot ${toneOf(queue)}`}>{queue.name}</span>
+              <small>{compact(queue.counts.pending)}</small>
             </a>
           ))}
           {data?.nextOffset !== undefined && (

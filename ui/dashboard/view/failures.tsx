@@ -6,7 +6,7 @@ import { type Output, useRead } from "../api.ts";
 import { BulkDialog } from "../bulk-dialog.tsx";
 import { Action } from "../dialog.tsx";
 import { number, plural } from "../format.ts";
-import { Loaded, Time } from "../parts.tsx";
+import { Loaded, skewMs, Time } from "../parts.tsx";
 import { href } from "../route.ts";
 
 type Groups = Output<"failures">["retrying"];
@@ -28,7 +28,7 @@ function Entry({ group, state, examined }: { group: Group; state: "retrying" | "
         <p>
           <small>
             {facts.filter(Boolean).join(" · ")} · {state === "dead" ? "last seen" : "next attempt"}{" "}
-            {state === "retrying" && nextAttemptAt === undefined ? (
+            {state === "retrying" && (nextAttemptAt ?? 0) < Date.now() + skewMs.value + 1000 ? (
               "is due"
             ) : (
               <Time at={state === "dead" ? latest.finishedAt : nextAttemptAt} />

@@ -54,6 +54,7 @@ const isBlocked = ({ reasons }: Job): boolean => reasons.some(({ kind }) => kind
 function headlineOf(job: Job): string {
   if (job.cleanUp === "failed") return "This workflow may have left work behind";
   if (job.cleanUp === "running") return "This workflow is cleaning up";
+  if (job.isRetrying) return job.stepError ? "A step has failed and waits for a retry" : "This job waits for a retry";
   if (waitsForPermit(job)) return "This job waits for a permit";
   if (job.waitsForMessage) return "This workflow waits for a message";
   return isSuspended(job) ? "This workflow is suspended" : (HEADLINES[job.state] ?? "Why this job is not running");
@@ -180,6 +181,7 @@ function Explanation({ queue, job }: { queue: string; job: Job }) {
           ))}
         </p>
       ))}
+      {job.stepError && <p class="clip toned bad">{job.stepError}</p>}
       {failedChild && (
         <p>
           The failure began in{" "}
@@ -243,7 +245,7 @@ export function JobPage(place: Place) {
           <>
             <Heading title={job.details?.name || id} tools={job.details && <Actions {...place} job={job} />}>
               {job.details?.jobId && <code class="clip">{job.details.jobId}</code>}
-              <StateBadge state={job.state} />
+              <StateBadge {...job} />
               {isBlocked(job) && <Badge tone="bad">Blocked</Badge>}
               {job.isCancelled && <Badge tone="awaiting_children">Cancelled</Badge>}
               {job.cleanUp && <Badge tone={CLEAN_UPS[job.cleanUp][1]}>{CLEAN_UPS[job.cleanUp][0]}</Badge>}

@@ -20,7 +20,7 @@ function failingText({ failingAttempts, recentDead }: Summary): string {
   return `${number(failed)} of ${plural(failed + succeeded, "attempt")} failed in the last ${period}`;
 }
 
-export const CONCERNS = {
+const CONCERNS = {
   "no-workers": {
     tone: "bad",
     label: "No workers",
@@ -60,15 +60,21 @@ export const CONCERNS = {
   none: { tone: "good", label: "Healthy", text: waiting },
 };
 
+/** A queue whose attempts mostly fail stands out from those in which some jobs die. */
+export function toneOf({ concern, failingAttempts }: Summary): string {
+  return concern === "failing" && failingAttempts !== undefined ? "bad" : CONCERNS[concern].tone;
+}
+
 /** Whether waiting parents are healthy depends on other queues, which the Flows view examines. */
-export function ConcernBadge({ name, concern, counts }: Pick<Summary, "name" | "concern" | "counts">) {
+export function ConcernBadge(queue: Summary) {
+  const { name, concern, counts } = queue;
   if (concern === "none" && counts.awaiting_children > 0)
     return (
       <a href={href("flows", { search: name })}>
         <Badge tone="awaiting_children">Waiting on flows</Badge>
       </a>
     );
-  return <Badge tone={CONCERNS[concern].tone}>{CONCERNS[concern].label}</Badge>;
+  return <Badge tone={toneOf(queue)}>{CONCERNS[concern].label}</Badge>;
 }
 
 function concernLink({ name: queue, concern, unhandledNames: [name] }: Summary): string {
@@ -162,7 +168,7 @@ function Attention({ alerts, alertCount, errors }: Data) {
         ))}
         {alerts.map((queue) => (
           <a key={queue.name} href={concernLink(queue)}>
-            <Notice tone={CONCERNS[queue.concern].tone} title={queue.name}>
+            <Notice tone={toneOf(queue)} title={queue.name}>
               {CONCERNS[queue.concern].text(queue)}
             </Notice>
           </a>

@@ -61,7 +61,7 @@ async function groupsOf({ directory, redactor }: Services, samples: QueueSample[
         count: members.length,
         names: distinct(members.map(({ name }) => name)),
         steps: distinct(members.map(({ retryingStep }) => retryingStep?.name)),
-        codes: distinct(members.map(({ id }) => codes.get(id))),
+        codes: distinct(members.map(({ id }) => codes.get(id)).filter((code) => code !== "step_failed")),
         nextAttemptAt: dueTimes.length === 0 ? undefined : Math.min(...dueTimes),
         latest,
       });

@@ -13,6 +13,7 @@ import { PayloadCodec } from "../../../features/payload/payload-codec.ts";
 import { HEADER_MARK } from "../../../features/payload/payload-header.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import { readCandidate } from "../../../features/search/job-summary.ts";
+import { withStepFailures } from "../../../features/search/workflow-steps.ts";
 import { entryField, parseEntry } from "../../../features/steps/journal/journal.ts";
 import { arrayOf, type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
@@ -91,6 +92,7 @@ export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, services) =
     readFields(engine, { id, queueName: queue.name }, "steps", "cancel", "deadline_at"),
     readCandidate(engine, new QueueKeys(queue.name), id),
   ]);
+  const [summary] = (await withStepFailures({ engine, queue: queue.name }, listed ? [listed] : [])).candidates;
   const logs = entries === "gone" ? [] : entries;
   const isDeadParent = explanation.state === "dead" && childCount > 0;
   const cause = isDeadParent ? await findCause(services, { id, queueName: queue.name }) : undefined;
@@ -114,6 +116,9 @@ export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, services) =
     waitsForMessage: explanation.reasons.some(
       (reason) => reason.kind === "steps" && reason.waiting.some(({ kind }) => kind === "wait"),
     ),
+    isRetrying: summary?.job.isRetrying === true,
+    /** The error of a step that waits for a retry. */
+    stepError: summary?.job.retryingStep && redactor.summary(summary.job).error,
     isCancelled: cancel !== undefined,
     hasChildren: childCount !== 0,
     hasParents,

@@ -11,7 +11,7 @@ const RETRIES = { queue: { defaultJobOptions: { attempts: 5, backoff: "1h" } } }
 const INDEX = "emq:{q}:gindex:retries";
 
 const refused = () => {
-  throw Object.assign(new Error("fetch failed"), { code: "ECONNREFUSED" });
+  throw new Error("fetch failed", { cause: Object.assign(new Error("refused"), { code: "ECONNREFUSED" }) });
 };
 
 /** Fails once, and then asks for a day's delay. */

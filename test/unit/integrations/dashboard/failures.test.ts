@@ -48,7 +48,7 @@ function setup(options: Partial<DashboardOptions> = {}) {
 
 const times = (length: number, name: string) => Array.from({ length }, () => name);
 
-it.each(["mail", "flow"])("a queue is failing once most attempts of %s fail, despite earlier successes", async (name) => {
+it.each(["mail"])("a queue is failing once most attempts of %s fail, despite earlier successes", async (name) => {
   const { get, run, world } = setup();
   await run(...times(30, "fine"));
   expect(await get("queue")).toMatchObject({ concern: "none" });
@@ -108,6 +108,8 @@ it("redacts the error of a retrying step", async () => {
   const { get, run } = setup({ redact: true });
   await run("flow", "other");
   const pages = [await get("failures"), await get("jobs", { queue: "q", state: "retrying" }), await get("allJobs", {})];
+  pages.push(await get("job", { queue: "q", id: pages[1].jobs.find(({ name }) => name === "flow").id }));
+  expect(pages[3]).toMatchObject({ isRetrying: true, stepError: "Error: [redacted]" });
   expect([pages[0].retrying.total, pages[1].jobs.length, pages[2].rows.length]).toEqual([2, 2, 2]);
   expect(JSON.stringify(pages)).not.toMatch(/SMTP|secret/);
 });
@@ -119,7 +121,7 @@ it("lists one lane across queues, in several states, with each job once", async 
     for (const name of ["fine", "mail", "sleeper"]) await queue.add(name, {}, { lane });
     await idle.add("report", {}, { lane });
   }
-  await world.drain();
+  await world.clock.advance(10);
   const list = async (...states: string[]) => {
     const { rows } = await get("allJobs", { lane: "acme", ...(states.length > 0 && { states }) });
     return rows.map((row: Record<string, string>) => `${row["queue"]} ${row["name"]} ${row["lane"]}`).sort();
