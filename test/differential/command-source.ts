@@ -508,7 +508,15 @@ export class CommandSource {
     const worker = () => (this.#chance(0.5) ? ["worker", this.#one(WORKERS)] : []);
     return [
       [6, fenced("SSAVE", () => [String(this.#whole(1, 3)), ...this.#some(3, change).flat(), ...worker()])],
-      [6, fenced("SPARK", () => [this.#one(["0", "0", "1"]), due(), this.#one(["0", "1"]), ...this.#one([[""], ["go\0x"], [""], ["go\0x"], ["", "5000"]])])],
+      [
+        6,
+        fenced("SPARK", () => [
+          this.#one(["0", "0", "1"]),
+          due(),
+          this.#one(["0", "1"]),
+          ...this.#one([[""], ["go\0x"], [""], ["go\0x"], ["", "5000"]]),
+        ]),
+      ],
       [1, fenced("SRESET", () => this.#some(1, () => this.#text()))],
       [1, fenced("SRESUME", () => ["2"])],
       [2, fenced("SCHARGE", () => [])],

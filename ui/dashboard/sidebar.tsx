@@ -72,7 +72,12 @@ export function Sidebar({ overview: { data, error } }: { overview: Reading<Outpu
             Queues<small>Pending</small>
           </small>
           {data?.queues.map((queue) => (
-            <a key={queue.name} class="nav-link" href={href("jobs", { queue: queue.name })} aria-current={queue.name === params["queue"]}>
+            <a
+              key={queue.name}
+              class="nav-link"
+              href={href("jobs", { queue: queue.name })}
+              aria-current={queue.name === params["queue"]}
+            >
               <span class={`clip dot ${toneOf(queue)}`}>{queue.name}</span>
               <small>{compact(queue.counts.pending)}</small>
             </a>

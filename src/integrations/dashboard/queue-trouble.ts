@@ -73,7 +73,9 @@ export async function readTrouble(
 async function readUnhandledNames(engine: Engine, { name: queueName, counts, liveWorkers }: KnownQueue) {
   if (liveWorkers.length === 0 || liveWorkers.some(({ names }) => names === undefined)) return [];
   const keys = new QueueKeys(queueName);
-  const sets = [counts.pending > 0 && keys.pending, counts.scheduled > 0 && keys.schedule].filter((key) => key !== false);
+  const sets = [counts.pending > 0 && keys.pending, counts.scheduled > 0 && keys.schedule].filter(
+    (key) => key !== false,
+  );
   const pages = await Promise.all(sets.map((key) => engine.command(["ZRANGE", key, "0", String(NEXT_JOBS - 1)])));
   const ids = pages.flatMap((page) => listOf(page).map((id) => bytesReply(id))).filter((id) => isValidId(id));
   const names = await readEach(ids, async (id) => {

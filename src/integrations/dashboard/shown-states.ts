@@ -27,7 +27,11 @@ export function jobFilterOf({ state, ...conditions }: ShownFilter): JobFilter {
 export function searchShown(
   queue: QueueCore,
   filter: ShownFilter,
-  options: { readonly limit: number; readonly cursor: string | undefined; readonly from?: "first" | "last" | undefined },
+  options: {
+    readonly limit: number;
+    readonly cursor: string | undefined;
+    readonly from?: "first" | "last" | undefined;
+  },
 ): Promise<SearchPage> {
   const { state } = filter;
   if (state === "retrying") return searchRetryIndex(queue[CONTEXT], jobFilterOf(filter), options);

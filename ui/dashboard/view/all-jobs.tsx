@@ -16,7 +16,7 @@ const LANE_POLL_MS = 10_000;
 function StateChoice({ chosen }: { chosen: readonly ShownState[] }) {
   const choose = (states: readonly ShownState[]) => go(hrefWith({ state: states.join() }));
   return (
-    <div class="row" role="group" aria-label="Job states">
+    <nav class="row" aria-label="Job states">
       <button type="button" aria-pressed={chosen.length === 0} onClick={() => choose([])}>
         All
       </button>
@@ -30,7 +30,7 @@ function StateChoice({ chosen }: { chosen: readonly ShownState[] }) {
           {SHOWN_STATES[state]}
         </button>
       ))}
-    </div>
+    </nav>
   );
 }
 
@@ -48,7 +48,9 @@ export function AllJobs() {
     <>
       <StateChoice chosen={chosen} />
       <Card title={lane === undefined ? "All queues" : `Lane ${lane} in all queues`} tools={tools}>
-        <Loaded of={useRead("allJobs", { states, search, lane, cursor }, lane === undefined ? undefined : LANE_POLL_MS)}>
+        <Loaded
+          of={useRead("allJobs", { states, search, lane, cursor }, lane === undefined ? undefined : LANE_POLL_MS)}
+        >
           {({ rows, cursor: next }) => (
             <>
               <Table

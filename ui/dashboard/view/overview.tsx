@@ -103,7 +103,10 @@ function countColumn(state: ShownState, classes = ""): Column<Summary> {
   return [
     <SortLink key={state} state={state} />,
     ({ name, counts }) => (
-      <a class={counts[state] === 0 ? "muted" : state === "retrying" ? "toned bad" : ""} href={href("jobs", { queue: name, state })}>
+      <a
+        class={counts[state] === 0 ? "muted" : state === "retrying" ? "toned bad" : ""}
+        href={href("jobs", { queue: name, state })}
+      >
         {number(counts[state])}
       </a>
     ),

@@ -19,11 +19,7 @@ const LANE_BUDGET = 10_000;
 const LANE_READ_COST = 25;
 
 /** Where the next page starts: a state, a queue, and the cursor of that queue's search. */
-const PLACE = v.pipe(
-  v.string(),
-  v.parseJson(),
-  v.tuple([v.picklist(SHOWN_STATES), v.string(), v.nullish(v.string())]),
-);
+const PLACE = v.pipe(v.string(), v.parseJson(), v.tuple([v.picklist(SHOWN_STATES), v.string(), v.nullish(v.string())]));
 
 export type QueuedJob = ShownJob & { readonly queue: string };
 
@@ -48,7 +44,7 @@ export async function scanQueues<Row>(services: Services, { states, lane, search
   const [firstState, firstQueue, firstCursor] = cursor === undefined ? [states[0], ""] : placeOf(cursor);
   const samples = (await samplesOf(services, undefined)).sort((a, b) => (a.name < b.name ? -1 : 1));
   const sets = states
-    .slice(states.findIndex((state) => state === firstState))
+    .slice(firstState === undefined ? 0 : states.indexOf(firstState))
     .flatMap((state) => samples.filter((sample) => shownCounts(sample)[state] > 0).map(({ name }) => ({ state, name })))
     .filter(({ state, name }) => state !== firstState || name >= firstQueue);
   const text = search.trim().toLowerCase();

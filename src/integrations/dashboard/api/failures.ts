@@ -34,7 +34,10 @@ const RETRYING: Kind = {
 /** Examines the latest failed jobs of the queues that have the most. */
 export const failures = endpoint({ queue: OPTIONAL_TEXT }, async (services, input) => {
   const samples = await samplesOf(services, input.queue);
-  const [dead, retrying] = await Promise.all([groupsOf(services, samples, DEAD), groupsOf(services, samples, RETRYING)]);
+  const [dead, retrying] = await Promise.all([
+    groupsOf(services, samples, DEAD),
+    groupsOf(services, samples, RETRYING),
+  ]);
   return { ...dead, retrying };
 });
 

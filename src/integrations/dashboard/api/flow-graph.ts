@@ -1,8 +1,8 @@
 /** Reads a flow as a graph. */
 
+import type { Engine } from "../../../core/engine/engine.ts";
 import { readBlockersFirst } from "../../../features/flow/flow-blockers.ts";
 import { type ParentName, readParents } from "../../../features/flow/flow-parents.ts";
-import type { Engine } from "../../../core/engine/engine.ts";
 import { isStepChild } from "../../../features/steps/journal/journal.ts";
 import { readOutline } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";

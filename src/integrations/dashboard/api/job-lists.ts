@@ -17,11 +17,11 @@ import { backToFront } from "../../../features/search/lane-order.ts";
 import { assertValues } from "../../../features/search/missing-values.ts";
 import { countByStep } from "../../../features/search/step-counts.ts";
 import { countWaits } from "../../../features/search/wait-counts.ts";
+import { withStepFailures } from "../../../features/search/workflow-steps.ts";
 import type { RetrySkip, RetrySkipReason } from "../../../features/steps/operator/retry-skips.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { hasCause } from "../failure-cause.ts";
 import { jobFilterOf, SHOWN_STATES, searchShown } from "../shown-states.ts";
-import { withStepFailures } from "../../../features/search/workflow-steps.ts";
 import {
   assertUnredacted,
   type InputOf,
@@ -131,7 +131,8 @@ export const bulk = queueEndpoint(
   async (queue, { change, limit, ids, suspended = false, beganAt, ...input }, services) => {
     const { cause: _, cursor: __, ...shown } = input;
     const isRetrying = shown.state === "retrying";
-    if (isRetrying && change !== "promote") throw new EchoMQError("invalid_option", "Retrying jobs can only be promoted.");
+    if (isRetrying && change !== "promote")
+      throw new EchoMQError("invalid_option", "Retrying jobs can only be promoted.");
     const filter = { ...jobFilterOf(shown), state: shown.state === "retrying" ? "scheduled" : shown.state } as const;
     const began = isRetrying && { beganAt: beganAt ?? (await readServerNow(services.engine)) };
     if (change === "remove") assertValues(input, ["cause"]);

@@ -3,8 +3,8 @@
 import * as v from "valibot";
 import { failingPeriod } from "../../../features/stats/recent-attempts.ts";
 import { RECENT_MINUTES } from "../queue-trouble.ts";
-import { SHOWN_STATES, type ShownState, shownCounts } from "../shown-states.ts";
 import { HISTORY_MINUTES, LIVE_WINDOW_MS, type QueueSample, type Sampler } from "../sampler.ts";
+import { SHOWN_STATES, type ShownState, shownCounts } from "../shown-states.ts";
 import { endpoint, OPTIONAL_TEXT, type Services, WHOLE } from "./endpoint.ts";
 
 const MINUTE_MS = 60_000;
@@ -19,7 +19,17 @@ const FAILING_SHARE = 0.02;
 const RETRYING_SHARE = 0.05;
 
 /** Most urgent first. */
-const CONCERNS = ["no-workers", "no-handler", "clean-up", "blocked", "failing", "retrying", "backlog", "paused", "none"] as const;
+const CONCERNS = [
+  "no-workers",
+  "no-handler",
+  "clean-up",
+  "blocked",
+  "failing",
+  "retrying",
+  "backlog",
+  "paused",
+  "none",
+] as const;
 
 /** It reads only the sampler, which viewers already share. */
 export const overview = {

@@ -148,7 +148,9 @@ it("lists show the jobId, runs apart from attempts, and the kind of wait", async
     /jobId order {2}attempts 1 {2}runs 2.*\none matching/,
   );
   expect((await run(["search", "mail", "--wait-kind", "mesage"])).code).toBe(2);
-  expect(await out("counts", "mail", "--waits")).toMatch(/1 {2}delayed, sleeping or retrying\n +1 {2}waiting for a message\n +0/);
+  expect(await out("counts", "mail", "--waits")).toMatch(
+    /1 {2}delayed, sleeping or retrying\n +1 {2}waiting for a message\n +0/,
+  );
   expect(await out("steps", "mail", id)).toContain('unread messages: "og"');
   expect((await runJson(["job", "mail", id])).json).toMatchObject({ attempts: 2, attempt: 1, waitKind: "message" });
 });
