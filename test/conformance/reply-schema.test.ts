@@ -21,6 +21,9 @@ describe("replyFault", () => {
     ],
     [{ anyOf: [{ type: "array", maxItems: 0 }, pair] }, []],
     [{ anyOf: [{ type: "array", maxItems: 0 }, pair] }, ["a", 3]],
+    [{ ...pair, lengths: [0, 2] }, []],
+    [{ ...pair, rest: { items: { type: "null" } } }, ["a", 1, null, null]],
+    [{ flatItems: pair }, ["a", 1, "b", 2]],
   ];
   it("accepts valid replies", () => {
     for (const [schema, reply] of good) expect(replyFault(schema, reply)).toBeUndefined();
@@ -37,6 +40,9 @@ describe("replyFault", () => {
     [{ type: "array", items: pair }, [["a", 1], "b"], "reply[1] is string, expected array"],
     [{ type: "array", maxItems: 0 }, [1], "reply has 1 items, more than 0"],
     [{ anyOf: [{ const: 1 }, { type: "null" }] }, "x", 'reply is "x", which matches no allowed form'],
+    [{ ...pair, lengths: [0, 2] }, ["a"], "reply has 1 items, not 0 or 2"],
+    [{ ...pair, rest: { items: { type: "null" } } }, ["a", 1, 5], "reply[2…][0] is integer, expected null"],
+    [{ flatItems: pair }, ["a", 1, "b"], "reply[2…] has 1 items, not 2"],
   ];
   for (const [schema, reply, fault] of bad) {
     it(`rejects ${JSON.stringify(reply)}: ${fault}`, () => {
