@@ -20,8 +20,9 @@ export async function keysWith(engine: Engine, prefix: Bytes): Promise<Bytes[]> 
   let cursor = "0";
   do {
     const reply = (await engine.command(["SCAN", cursor, "MATCH", pattern, "COUNT", SCAN_COUNT])) as readonly Reply[];
-    cursor = String(reply[0]);
-    for (const key of reply[1] as readonly Bytes[]) if (key.startsWith(prefix)) found.add(key);
+    const [next, keys] = reply;
+    cursor = String(next);
+    for (const key of keys as readonly Bytes[]) if (key.startsWith(prefix)) found.add(key);
   } while (cursor !== "0");
   return [...found].sort();
 }

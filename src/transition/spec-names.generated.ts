@@ -2,8 +2,8 @@
  * Generated from `spec/` by `npm run generate`. Do not edit: a test fails when this file is stale.
  */
 
-// Reply codes, positions of reply items (`_ITEM_`) and argument letters (`_LETTER_`). docs/reference/verbs.md explains
-// each. They are separate constants so that the Lua build and bundlers can inline them.
+// Reply codes, positions of reply items (`_ITEM_`) and argument letters (`_LETTER_`). They are separate
+// constants so that the Lua build and bundlers can inline them. docs/reference/verbs.md explains each.
 
 export const CHILD_ADDED = 1;
 export const CHILD_DUPLICATE = 0;

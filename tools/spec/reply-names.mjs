@@ -7,8 +7,8 @@ import { HEADER } from "./text.mjs";
 export function namesModule(commands) {
   const groups = commands.map(constantsOf).filter((lines) => lines.length > 0);
   return `${HEADER}
-// Reply codes, positions of reply items (\`_ITEM_\`) and argument letters (\`_LETTER_\`). docs/reference/verbs.md explains
-// each. They are separate constants so that the Lua build and bundlers can inline them.
+// Reply codes, positions of reply items (\`_ITEM_\`) and argument letters (\`_LETTER_\`). They are separate
+// constants so that the Lua build and bundlers can inline them. docs/reference/verbs.md explains each.
 
 ${groups.map((lines) => lines.join("\n")).join("\n\n")}
 `;

@@ -70,13 +70,18 @@ export async function resultReport(result: Promise<unknown>): Promise<ResultRepo
       case "job_removed":
         return { outcome: "gone" };
       case "result_timeout":
-        return { outcome: "unfinished", why: /has not finished yet(\. .*)/s.exec(error.message)?.[1] };
+        return { outcome: "unfinished", why: explanationIn(error) };
       case "result_too_large":
         return { outcome: "too-large" };
       default:
         throw error;
     }
   }
+}
+
+/** Returns the sentences of a `result_timeout` that say why the job has not finished, if it has any. */
+function explanationIn(error: Error): string | undefined {
+  return /has not finished yet(\. .*)/s.exec(error.message)?.[1];
 }
 
 const TEXTS = {

@@ -1,6 +1,7 @@
 /** `EXPLAIN` scenarios: an atomic snapshot of a job's position and what is ahead of it. */
 
 import type { Reply } from "../../core/engine/engine.ts";
+import { EXPLAIN_ITEM_NOW } from "../../transition/spec-names.generated.ts";
 import { holds, same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { LEASE_MS, type Trial } from "../trial.ts";
@@ -64,7 +65,7 @@ export const explainScenarios: readonly ScenarioDraft[] = [
       const reply = await explain(t, id);
       same(reply.slice(4), [1, 1, "1", "mail", "lane-a", "worker-1", "boom", "2", "1", "stop"], "an active job");
       holds(
-        Number(reply[0]) >= before && Number(reply[0]) <= (await t.port.serverNow()),
+        Number(reply[EXPLAIN_ITEM_NOW]) >= before && Number(reply[EXPLAIN_ITEM_NOW]) <= (await t.port.serverNow()),
         "the reported time is not the server time",
       );
     },

@@ -2,6 +2,7 @@
 
 import type { Reply } from "../../core/engine/engine.ts";
 import { listOf, pairsOf } from "../../features/command/command-reply.ts";
+import { TURN_ITEM_DEADLINES, TURN_ITEM_JOBS, TURN_ITEM_STEP_JOURNAL } from "../../transition/spec-names.generated.ts";
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { journalOf, suspended, withStep } from "../step-world.ts";
@@ -72,7 +73,7 @@ export const sreadScenarios: readonly ScenarioDraft[] = [
         const id = await suspended(t);
         await t.act("SSEND", [id, "go", "", ""]);
         const reply = listOf(await t.act("TURN", ["w", "30000", "5", "q", "1", "0", "0", "j", "1", size]));
-        same(listOf(reply[3] ?? null)[0], id, "the claimed job");
+        same(listOf(reply[TURN_ITEM_JOBS] ?? null)[0], id, "the claimed job");
         return { id, reply };
       };
       const { id, reply } = await resume("100");
@@ -80,8 +81,8 @@ export const sreadScenarios: readonly ScenarioDraft[] = [
         const [, cancel, state, fields = []] = listOf(read);
         return [cancel, state, listOf(fields).map(String).sort()];
       };
-      same(reply[6], [], "the deadlines");
-      same(withoutTime(reply[7]), withoutTime(await t.act("SREAD", [id])), "the journal");
+      same(reply[TURN_ITEM_DEADLINES], [], "the deadlines");
+      same(withoutTime(reply[TURN_ITEM_STEP_JOURNAL]), withoutTime(await t.act("SREAD", [id])), "the journal");
       same((await resume("2")).reply.length, 6, "the items of a reply without the longer journal");
     },
   },

@@ -8,6 +8,13 @@
 import { isUncertain } from "../../../core/engine/connection-errors.ts";
 import type { ConnectionStatus, Engine, Reply } from "../../../core/engine/engine.ts";
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
+import {
+  TURN_LETTER_LANE_BATCH,
+  TURN_LETTER_PREFETCH_ANY_NAME,
+  TURN_LETTER_PREFETCH_WITH_DEADLINES,
+  TURN_LETTER_START_WITHIN,
+  TURN_LETTER_STEP_JOURNAL,
+} from "../../../transition/spec-names.generated.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import type { RetentionPolicy } from "../../command/retention-policy.ts";
 import { type TurnReply, turnReply, turnStepJournal } from "../../command/turn-call.ts";
@@ -24,6 +31,7 @@ import type { RequestTimes } from "./request-times.ts";
 import { SettlementQueue } from "./settlement-queue.ts";
 import type { StartBuffer } from "./start-buffer.ts";
 import { StartReports } from "./start-reports.ts";
+import { isStale } from "./verdict.ts";
 import type { WakeKeeper, WakeUps } from "./wake-keeper.ts";
 
 /** With two, the server works on one TURN while the worker runs the jobs of the other. */
@@ -158,7 +166,7 @@ export class TurnChannel {
     this.#appendClaimOptions(args, request);
     // Every TURN needs the run while jobs are prefetched, because a denial recalls them.
     const isExtended = prefetchSizer.isDenied && budget.isPrefetching;
-    if (isExtended) args.push("i", "1", String(START_MS));
+    if (isExtended) args.push(TURN_LETTER_START_WITHIN, "1", String(START_MS));
     const sentAt = times.noteTurnSent();
     const startBy = sentAt + prefetchSizer.windowMs;
     const wakeUps = wake.takeWakeUps();
@@ -191,12 +199,16 @@ export class TurnChannel {
     return presence.appendTo(args, concurrency, leased.inSlots, obstacle);
   }
 
-  /** The letters are those of `spec/job/turn.json`. */
   #appendClaimOptions(args: Bytes[], { want, ahead }: ClaimRequest): void {
     const { names, suspects, laneBatch } = this.#options;
-    args.push(names() === undefined ? "h" : "q", "1", String(ahead), String(suspects.threshold));
-    if (laneBatch > 1) args.push("o", "1", String(laneBatch));
-    if (this.#wantsStepJournals && want > 0) args.push("j", "1", STEP_JOURNAL_FIELDS_MAX);
+    args.push(
+      names() === undefined ? TURN_LETTER_PREFETCH_ANY_NAME : TURN_LETTER_PREFETCH_WITH_DEADLINES,
+      "1",
+      String(ahead),
+      String(suspects.threshold),
+    );
+    if (laneBatch > 1) args.push(TURN_LETTER_LANE_BATCH, "1", String(laneBatch));
+    if (this.#wantsStepJournals && want > 0) args.push(TURN_LETTER_STEP_JOURNAL, "1", STEP_JOURNAL_FIELDS_MAX);
   }
 
   #onReply(turn: SentTurn, reply: Reply): void {
@@ -226,7 +238,7 @@ export class TurnChannel {
       position += 1;
       if (verdict === undefined && schedules(attempt.op)) hasScheduled = true;
       // An earlier TURN, whose reply was lost, has settled this job. It may also have claimed it again for this worker.
-      if (attempt.wasSent && verdict?.startsWith("EMQSTALE") === true) recovery.request();
+      if (attempt.wasSent && verdict !== undefined && isStale(verdict)) recovery.request();
       leased.end(attempt);
       onAcknowledged(attempt, verdict);
     }

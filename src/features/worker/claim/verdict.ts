@@ -18,9 +18,6 @@ export type Judgement =
 /** The verdict of a completion whose job does not exist. */
 export const JOB_GONE = "0";
 
-/** Matches verdicts for a job that is missing, reclaimed or no longer active. */
-const NOT_HELD = /^(?:0$|EMQSTALE|EMQSTATE)/;
-
 const COMPLETED: Judgement = { kind: "completed" };
 
 /**
@@ -36,7 +33,7 @@ export function judgeSettlement(attempt: Attempt, verdict: string | undefined, n
     case "complete":
     case "completeWithResult":
       // A repeated completion finds the job gone or inactive.
-      if (verdict === undefined || (isOurOwn && (verdict === JOB_GONE || verdict.startsWith("EMQSTATE")))) {
+      if (verdict === undefined || (isOurOwn && (verdict === JOB_GONE || isInactive(verdict)))) {
         return COMPLETED;
       }
       return lost(attempt, verdict);
@@ -48,12 +45,26 @@ export function judgeSettlement(attempt: Attempt, verdict: string | undefined, n
       return lost(attempt, verdict);
     default:
       // A handler that snoozed after its lease expired has lost the job like any other.
-      if (attempt.run.context !== undefined && !isOurOwn && verdict !== undefined && NOT_HELD.test(verdict)) {
+      if (attempt.run.context !== undefined && !isOurOwn && verdict !== undefined && isNotHeld(verdict)) {
         return lost(attempt, verdict);
       }
       // Either way, this worker no longer has the lease.
       return { kind: "returned" };
   }
+}
+
+/** Whether a verdict says that the settlement's token is not the job's current one. */
+export function isStale(verdict: string): boolean {
+  return verdict.startsWith("EMQSTALE");
+}
+
+/** Whether a verdict says that the job is no longer active. */
+function isInactive(verdict: string): boolean {
+  return verdict.startsWith("EMQSTATE");
+}
+
+function isNotHeld(verdict: string): boolean {
+  return verdict === JOB_GONE || isStale(verdict) || isInactive(verdict);
 }
 
 function failed(isDead: boolean): Judgement {
