@@ -126,8 +126,9 @@ it("a folder imports only from earlier layers", () => {
 
 it("features do not import an engine implementation", () => {
   const found = importsWhere(({ from, to = from }) => to !== from && ENGINE_USERS[to]?.includes(from) === false);
-  // The names of the keys are the same on every engine.
-  expect(found.filter((place) => !place.endsWith("/transition/store/keys.ts"))).toEqual([]);
+  // The names of keys, codes and letters are the same on every engine.
+  const names = ["/transition/store/keys.ts", "/transition/spec-names.generated.ts"];
+  expect(found.filter((place) => !names.some((file) => place.endsWith(file)))).toEqual([]);
 });
 
 it("the worker's code for plain jobs knows workflows through one interface", () => {
