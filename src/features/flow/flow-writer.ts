@@ -212,8 +212,8 @@ export class FlowWriter {
       await this.#rejectIfFull(plan);
       return false;
     }
-    // A failed add stored the root and this child, and the root has since been removed. The child is no conflict, and it
-    // may still be waiting for children of its own. No root is marked as wanted, so only those are stored.
+    // A failed add stored the root and this child, and the root has since been removed. The child is no conflict, and
+    // it may still be waiting for children of its own. No root is marked as wanted, so only those are stored.
     const isOwn = this.#options.isResumed === true && (await this.#isStoredEarlier(existing));
     if (!isOwn) return await this.#rejectIfChildStillExists(plan, existing, suspects);
     await this.#writeLevels(plan.items);
@@ -281,9 +281,9 @@ export class FlowWriter {
       if (id === undefined) rethrowForQueue(root.queue, error);
       const child = root.children.find((one) => this.#options.ids.jobId(one) === id);
       if (child === undefined) throw childExists(id, "");
-      // After a lost reply, the first try may have stored the flow, whose parent has since finished and been deleted. If
-      // this retained child links to that parent, the add has succeeded. Otherwise an explicit ID is a conflict, and a
-      // generated one is a collision, which the level-by-level path resolves.
+      // After a lost reply, the first try may have stored the flow, whose parent has since finished and been deleted.
+      // If this retained child links to that parent, the add has succeeded. Otherwise an explicit ID is a conflict, and
+      // a generated one is a collision, which the level-by-level path resolves.
       isNew = await this.#isStoredEarlier(child);
       if (!isNew && !hasGeneratedId(child)) return await this.#rejectIfChildStillExists(plan, child);
     }
@@ -331,7 +331,8 @@ export class FlowWriter {
     }
     if (!isNew) {
       // The handler found this job missing, and generated new IDs for its children. Then a delayed write of an earlier
-      // try stored it, with other IDs. Going on would add every child twice, so the handler retries and reads those IDs.
+      // try stored it, with other IDs. Going on would add every child twice, so the handler retries and reads those
+      // IDs.
       if (this.#options.anchor !== undefined && hasGeneratedId(item) && item.children.some(hasGeneratedId)) {
         throw new EchoMQError("server_busy", `An earlier try is still storing the child ${item.at}`);
       }
@@ -485,8 +486,8 @@ export class FlowWriter {
     const { anchor, engine } = this.#options;
     if (anchor === undefined) return;
     if (item.parents.length === 0) await anchor.onSubstitute(substituteId);
-    // The substitute may itself be waiting for the running job, which would deadlock (F1). This is checked after linking:
-    // if two jobs adopt each other at the same moment, a check before it would let both pass.
+    // The substitute may itself be waiting for the running job, which would deadlock (F1). This is checked after
+    // linking: if two jobs adopt each other at the same moment, a check before it would let both pass.
     const running = { id: anchor.id, queueName: anchor.queue };
     if (await waitsFor(engine, { id: substituteId, queueName: item.queue }, running))
       await this.#failCycle(item, links);

@@ -47,8 +47,8 @@ export async function acquireFor(
   };
   let hasSlot: boolean | undefined;
   const takeSlot = async (): Promise<boolean> => {
-    // A job that cannot leave may have taken the worker's last slot meanwhile. Asking again before each sleep makes this
-    // one leave instead (LM12).
+    // A job that cannot leave may have taken the worker's last slot meanwhile. Asking again before each sleep makes
+    // this one leave instead (LM12).
     if (hasSlot === true) run?.host.returnWaitingSlot();
     hasSlot = await run?.host.takeWaitingSlot(request.slotNeed);
     return hasSlot !== false;

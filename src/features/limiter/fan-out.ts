@@ -63,8 +63,8 @@ export class FanOut {
 
   /** Whether the next step goes ahead of the line. `isHolding`: its run holds a permit. */
   async goesAhead(permit: Permit, host: LimiterHost, isHolding: boolean): Promise<boolean> {
-    // The steps have yielded, but a long function still keeps the job from joining the line. Once the others have had as
-    // long as its turn took, it gets an extra turn. Otherwise its steps would starve until that function ends.
+    // The steps have yielded, but a long function still keeps the job from joining the line. Once the others have had
+    // as long as its turn took, it gets an extra turn. Otherwise its steps would starve until that function ends.
     if (this.#yieldedAt !== undefined)
       return this.#msSince(this.#yieldedAt) >= this.#turnMs && (await this.#beginExtraTurn(permit, host));
     // An extra turn lasts until its first permit. After that, any turn goes on while its calls overlap.

@@ -225,8 +225,8 @@ export class JobPermits {
     }
     for (const permit of permits) {
       const { line, source } = permit;
-      // After a parallel step's refusal, the offer's permit is no longer reserved. This step keeps the rank anyway. As a
-      // new job it would lose to the line every time, and the job would be resumed for it forever.
+      // After a parallel step's refusal, the offer's permit is no longer reserved. This step keeps the rank anyway. As
+      // a new job it would lose to the line every time, and the job would be resumed for it forever.
       const hasOffer = this.#unusedOffer(place) === line;
       const usesOffer = hasOffer && !this.#hasReturnedOffer;
       this.#hasUsedOffer ||= hasOffer;
@@ -271,9 +271,9 @@ export class JobPermits {
       if (wouldGetSame && !usesOffer && !permit.isFree) return { ...refusal, lacksSlot: false };
     }
     const waitsForAll = sharesWait(permit) && !usesOffer;
-    // While a sibling step holds a permit of this line, the job stays in its slot anyway, and a refusal would only start
-    // every waiting step again. So this step keeps waiting, unless it holds another permit that others may need. On a
-    // closing worker it does not wait at all (LM25).
+    // While a sibling step holds a permit of this line, the job stays in its slot anyway, and a refusal would only
+    // start every waiting step again. So this step keeps waiting, unless it holds another permit that others may need.
+    // On a closing worker it does not wait at all (LM25).
     const keepsWaiting = () =>
       waitsForAll && request.isFirst && run?.isHandingOver() === false && this.#holdsPermit(permit.line);
     const waitMs = waitsForAll && run?.isHandingOver() === true ? 0 : request.waitMs;
@@ -299,8 +299,8 @@ export class JobPermits {
     if (hasCalledOutsideSteps && run?.kind === "step") warnOfCallOutsideSteps(permits, run);
     const isUnderWay =
       run?.kind === "step" ? wouldRepeatCalls || hasCalledOutsideSteps : run?.kind === "clean-up" || !isFirstOfRun;
-    // A job that waited in the line as started work keeps that rank for one permit. If it kept it for the whole run, all
-    // its later steps would pass the line too. A caller that is not a job has no queue to wait in.
+    // A job that waited in the line as started work keeps that rank for one permit. If it kept it for the whole run,
+    // all its later steps would pass the line too. A caller that is not a job has no queue to wait in.
     const wasStartedInLine = isFirstOfRun && (place?.level ?? 0) > 0;
     const isStartedWork = run === undefined || isUnderWay || wasStartedInLine;
     // Clean-up outside a step would lose its call by leaving, so it too may take the worker's last slot (LM12).

@@ -59,7 +59,8 @@ export async function callWithPermits<Result>(
     // The job left the worker while this call was waiting. Its next run makes the call.
     if (isSuspended) throw new RequeueError();
     wasCalled = true;
-    // An aborted function that ignores its signal is abandoned after a grace period, and must not keep its permit (LM4).
+    // An aborted function that ignores its signal is abandoned after a grace period, and must not keep its permit
+    // (LM4).
     stopWatching = onAbort(run?.signal, () => {
       const ms = run?.graceMs() ?? 0;
       if (ms === 0) void end();

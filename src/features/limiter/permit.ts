@@ -189,8 +189,8 @@ export class Permit {
       if (statusOf(engine, this.#keys[0] ?? "").state === "ready") await within(clock, released, RELEASE_WAIT_MS);
     }
     // A freed permit normally makes the worker check the line at once. Not if this job was released for it and another
-    // limiter then refused the job: its lane gets its turn back only when it joins that other line, so a check now would
-    // give the permit to the wrong lane. The worker's next regular check finds it (LM14).
+    // limiter then refused the job: its lane gets its turn back only when it joins that other line, so a check now
+    // would give the permit to the wrong lane. The worker's next regular check finds it (LM14).
     await onEnd(this, calls.length > 0 && (wasUsed || granted?.usesOffer !== true));
   }
 

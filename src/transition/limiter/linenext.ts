@@ -82,8 +82,8 @@ function isBlocked(s: Server, base: Bytes, lane: Bytes, id: Bytes): boolean {
   if (head.length === 0) return false;
   const wait = readLimiterWait(s, base, head[0]);
   if (wait === false || !wait.isOffered) return false;
-  // The lane's last released job has not been claimed yet. In an ordered lane, the reason may be that this job holds the
-  // lane. Waiting for that claim would then deadlock, so this job is released.
+  // The lane's last released job has not been claimed yet. In an ordered lane, the reason may be that this job holds
+  // the lane. Waiting for that claim would then deadlock, so this job is released.
   if (lane !== "" && keepsLane(s, base, id, lane)) return false;
   return wholeOr(s, readField(s, jobKey(base, head[0]), "ready_at"), 0) + UNCLAIMED_MS < s.now();
 }

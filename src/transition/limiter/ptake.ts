@@ -194,8 +194,8 @@ export function ptake(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const toPass = demandToPass(supply, own, cost);
   const isLineLong = demand.calls > 1 + SPARE_PERMITS;
   const lead = numberIn(s, supply.storedLead, LEAD_MAX, 0);
-  // Suppose that one tenant's backlog is in the line, and many permits are free. Another tenant's only job would be next
-  // anyway, but many permits would go out while it joined the line and came back. So it may pass the line (LM5).
+  // Suppose that one tenant's backlog is in the line, and many permits are free. Another tenant's only job would be
+  // next anyway, but many permits would go out while it joined the line and came back. So it may pass the line (LM5).
   const passes = !isCovered && isFirstOfLane && isLineLong && lead < LEAD_MAX && covers(supply, toPass);
   const isGranted = (isCovered || passes) && isWithinAllowance(newcomers, lane, rank, offers);
   const knownMs = knownWaitMs(s, supply, demand);
