@@ -590,7 +590,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
     lengths: [2, 3],
     prefixItems: [{ type: "integer" }, { type: ["string", "null"] }, { type: "integer" }],
   },
-  SSEND: { enum: ["sent", "duplicate", "finished", "gone"] },
+  SSEND: { enum: ["sent", "kept", "duplicate", "finished", "gone"] },
   SSTART: { enum: ["sent", "duplicate", "added", "id_taken", "queue_full", "lane_full"] },
   SAPPEND: { type: "array", items: { type: "string" } },
   SLEAVE: { enum: [0, 1] },

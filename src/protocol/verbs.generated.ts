@@ -4959,8 +4959,9 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     ],
     optional: [
       { name: "resume", kind: "word", words: ["any"] },
-      { name: "receipt", kind: "name" },
+      { name: "receipt", kind: "name", empty: true },
       { name: "receipt_ms", kind: "integer", min: 1, max: 9007199254740991 },
+      { name: "if_dead", kind: "word", words: ["keep"] },
     ],
     uses: [
       "meta",

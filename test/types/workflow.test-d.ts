@@ -10,6 +10,7 @@ import {
   type Queue,
   type SendArguments,
   type SendOptions,
+  type SendOutcome,
   type Step,
   type WithResult,
   Worker,
@@ -133,6 +134,20 @@ test("options and arguments that are declared without a job map fit every queue"
   await orders.send("id", "stop", 1, value<SendOptions>());
   const forward = <Messages>(...message: SendArguments<Messages>) => carts.send<Messages>("id", ...message);
   await forward<Review>("reject");
+});
+
+test("only a send that may pass ifDead can return kept", async () => {
+  expectTypeOf(await orders.send("id", "stop", 1, { key: "a" })).toEqualTypeOf<SendOutcome>();
+  expectTypeOf<Awaited<ReturnType<Queue["send"]>>>().toEqualTypeOf<SendOutcome>();
+  expectTypeOf(await orders.send("id", "stop", 1, { ifDead: "keep" })).toEqualTypeOf<SendOutcome | "kept">();
+  const perhaps = value<{ key: string; ifDead?: "keep" }>();
+  expectTypeOf(await value<Queue>().send<Review>("id", "reject", undefined, perhaps)).toEqualTypeOf<
+    SendOutcome | "kept"
+  >();
+  // @ts-expect-error the value is misspelled
+  await orders.send("id", "stop", 1, { ifDead: "kept" });
+  // @ts-expect-error the name is misspelled
+  await orders.send("id", "stpo", 1, { ifDead: "keep" });
 });
 
 test("a call is checked against the declared queues", async () => {

@@ -18,7 +18,12 @@ export interface Result {
 
 export function programFor({ build, unitMs }: Target, seed: number, choices: Choices = {}): Program {
   const { version } = build.load("echomq/package.json") as { version: string };
-  return generateProgram(seed, { unitMs, hasUndo: version !== "0.3.0", ...choices });
+  return generateProgram(seed, {
+    unitMs,
+    hasUndo: version !== "0.3.0",
+    keepsMessages: !/^0\.[345]\./.test(version),
+    ...choices,
+  });
 }
 
 export async function check(program: Program, target: Target): Promise<Result> {

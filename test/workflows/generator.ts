@@ -36,6 +36,8 @@ interface Abilities extends Choices {
   readonly unitMs: number;
   /** Whether the build has `undo`, `step.shield`, `step.race`, deadlines and `force`. */
   readonly hasUndo: boolean;
+  /** Whether the build has the `send` option `ifDead`. */
+  readonly keepsMessages?: boolean;
 }
 
 /** Enough children for the child index, and enough lanes for the ring's overflow. */
@@ -174,6 +176,8 @@ class Generator {
     const hasParent = chance(0.15);
     const hasOneQueue = !this.#actions.includes("drain") && chance(0.4);
     const rounds: Round[] = [{ actions: this.#timeline(5) }, ...times(1, 3, () => this.#laterRound(hasParent))];
+    if (this.#abilities.keepsMessages && this.#seed % 3 === 0)
+      rounds[1] = { ...rounds[1]!, whileDead: { name: "a", ifDead: "keep" } };
     if (this.#editRate > 0 && this.#deployCount === 0)
       rounds[0] = { actions: rounds[0]!.actions.toSpliced(int(0, 2), 0, { afterMs: ms(0, 12), ...this.#deploy() }) };
     if (load === "open calls") code.push(this.#besideOpenCalls(code.splice(0)));

@@ -18,6 +18,8 @@ export interface Sighting {
   readonly state: string;
   readonly result?: unknown;
   readonly deathReason?: string | undefined;
+  /** Cancelled by a call, and not by its deadline. */
+  readonly isCancelled?: true;
   readonly lastError?: string | undefined;
   readonly cleanUp?: string | undefined;
   readonly blocked?: { readonly reason: string; readonly expected?: string | undefined };

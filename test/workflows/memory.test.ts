@@ -40,7 +40,7 @@ const VERSIONED_SITUATIONS = [
 ];
 
 it.for([
-  { kind: "random", choices: {}, count: 200, situations: SITUATIONS },
+  { kind: "random", choices: {}, count: 200, situations: [...SITUATIONS, "replied kept"] },
   { kind: "versioned", choices: VERSIONED, count: 80, situations: VERSIONED_SITUATIONS },
   { kind: "repaired", choices: REPAIRED, count: 24, situations: ["blocked for its step", "stored", "not stored"] },
   { kind: "pausing", choices: PAUSING, count: 12, situations: ["completed", "undo"] },
@@ -55,6 +55,7 @@ it.for([
   const programs = randomPrograms(target, count, choices);
   const seen = new Set<string>();
   await checkAll(programs, target, (result) => {
+    for (const event of result.history.events) if (event.type === "reply") seen.add(`replied ${String(event.reply)}`);
     for (const situation of result.history.events.flatMap(situationsIn)) seen.add(situation);
   });
   if (programs.length >= count) expect([...seen]).toEqual(expect.arrayContaining(situations));

@@ -62,7 +62,8 @@ export class Operator {
   send(message: Message): Promise<void> {
     return this.#call({ method: "send", job: this.id, message }, (call) => {
       const data = message.data === "nothing" ? undefined : (message.data ?? call);
-      return this.#main.send(this.id, message.name, data, { key: `call-${call}` });
+      const { name, ifDead } = message;
+      return this.#main.send(this.id, name, data, { key: `call-${call}`, ...(ifDead && { ifDead }) });
     });
   }
 
@@ -170,6 +171,7 @@ export class Operator {
         id,
         state,
         result: returnValue ?? null,
+        ...(job?.deathReason === "cancelled" && { isCancelled: true as const }),
         deathReason: deathReason === "deadline" ? "cancelled" : deathReason,
         lastError,
         cleanUp,

@@ -17,7 +17,12 @@ import {
 } from "./rules/cancellation.ts";
 import { everyJobEnds, objectionsOfReference, removedJobsStayAway, workflowsDoNotVanish } from "./rules/endings.ts";
 import * as ledger from "./rules/ledger.ts";
-import { messagesArriveInOrder, messagesArriveOnce, unreadMessagesAreReported } from "./rules/messages.ts";
+import {
+  deadJobsKeepMessages,
+  messagesArriveInOrder,
+  messagesArriveOnce,
+  unreadMessagesAreReported,
+} from "./rules/messages.ts";
 import * as order from "./rules/order.ts";
 import * as outcomes from "./rules/outcomes.ts";
 import * as replay from "./rules/replay.ts";
@@ -38,6 +43,7 @@ const RULES: Record<string, Rule> = {
   removedJobsStayAway,
   ...outcomes,
   ...order,
+  deadJobsKeepMessages,
   messagesArriveInOrder,
   messagesArriveOnce,
   unreadMessagesAreReported,

@@ -105,6 +105,7 @@ export type Blip = "handler" | "encode" | "decode" | "stalled decode";
 export interface Message {
   readonly name: string;
   readonly data?: "nothing" | "unreadable";
+  readonly ifDead?: "keep";
 }
 
 export type Retry =
@@ -115,6 +116,8 @@ export type Retry =
 /** A round lasts until every job has finished. The first adds the workflow, and the others retry it if it is dead. */
 export interface Round {
   readonly retry?: Retry;
+  /** Sent just before the retry. */
+  readonly whileDead?: Message;
   readonly actions: readonly Action[];
 }
 

@@ -53,10 +53,11 @@ class Runner {
   }
 
   /** Returns whether the workflow is dead, so that another round can retry it. */
-  async play({ retry, actions }: Round): Promise<boolean> {
+  async play({ retry, whileDead, actions }: Round): Promise<boolean> {
     const { stage, report, blips } = this.#session;
     const fromStep = retry?.by === "fromStep" ? this.#pickStep(retry.pick) : undefined;
     report({ type: "round", job: this.#operator.id, retry, fromStep });
+    if (whileDead !== undefined) await this.#operator.send(whileDead);
     if (retry === undefined) this.#fleet.start();
     else await this.#operator.retry(retry, fromStep);
     await stage.onSetUp?.();
@@ -215,7 +216,11 @@ class Runner {
       const isNew = node.alsoFor !== undefined && this.#fleet.version === 2;
       const [name, since] = isNew ? [node.alsoFor, Math.max(round.n, deploy?.n ?? 0)] : [node.for[0]!, round.n];
       const unread = facts.messages.filter(
-        (sent) => sent.n > since && sent.takers.length === 0 && sent.message.data === undefined,
+        (sent) =>
+          sent.n > since &&
+          sent.reply?.reply !== "finished" &&
+          sent.takers.length === 0 &&
+          sent.message.data === undefined,
       );
       if (!unread.some(({ message }) => message.name === name)) names.add(name);
     }

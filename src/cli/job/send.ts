@@ -1,6 +1,6 @@
 /** `echomq send`: sends a message to a job's `step.wait`. */
 
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { durationOption } from "../argument/duration-option.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";
@@ -20,6 +20,7 @@ const SEND: ServerCommandSpec = {
 
 const MEANINGS = {
   sent: { isGood: true, text: "has the message" },
+  kept: { isGood: true, text: "is dead, and keeps the message for its retry" },
   duplicate: { isGood: true, text: "already had a message with this key, so nothing was changed" },
   finished: { isGood: false, text: "is completed or dead, so the message was not sent" },
   gone: GONE,
@@ -30,6 +31,7 @@ type Arguments = [queue: string, id: string, name: string, data: string | undefi
 interface SendOptions extends ServerOptions {
   readonly key?: string;
   readonly keyTtl?: number;
+  readonly ifDead?: "keep";
 }
 
 /** Creates the `echomq send` command. */
@@ -41,13 +43,15 @@ export function sendCommand(context: CommandContext): Command {
     .argument("[data]", "JSON data, or - for stdin (default: none)")
     .option("--key <text>", "identifies the message, so that sending it again has no effect")
     .option("--key-ttl <duration>", "remember the key this long, even if the job ends", durationOption("--key-ttl"))
+    .addOption(new Option("--if-dead <action>", "let a dead job keep the message for its retry").choices(["keep"]))
     .action(async (...[queue, id, name, text, options]: Arguments) => {
       const data = text === undefined ? undefined : await readJsonArgument(text, "the data", context.host);
       await reportOutcome(
         { context, spec: SEND, options, queue },
         {
           id,
-          change: (core) => core.send(id, name, data, { key: options.key, keyTtl: options.keyTtl }),
+          change: (core) =>
+            core.send(id, name, data, { key: options.key, keyTtl: options.keyTtl, ifDead: options.ifDead }),
           meanings: MEANINGS,
         },
       );

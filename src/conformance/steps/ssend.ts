@@ -20,6 +20,28 @@ export const ssendScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "ssend_keeps_for_dead",
+    contract: "With keep, a dead job that was not cancelled buffers a message within its limits, and stays dead.",
+    async run(t) {
+      const keep = (id: string, key: string) => [id, "go", "x", key, "any", key && `receipt-${key}`, "60000", "keep"];
+      const id = await t.dead();
+      await t.takeTokens();
+      same(await t.act("SSEND", keep(id, "k")), "kept", "a dead job");
+      same(await t.act("SSEND", keep(id, "k")), "duplicate", "the same key");
+      same(await t.act("SSEND", keep(t.id(), "k")), "duplicate", "the same receipt");
+      await t.command("HSET", `${t.row(id)}:steps`, "awaits", "go");
+      await t.command("HSET", t.row(id), "cancel", "deadline exceeded");
+      same(await t.act("SSEND", keep(id, "")), "kept", "a job that missed its deadline while it waited");
+      same([await t.field(id, "state"), await t.members("pending"), await t.tokens()], ["dead", [], 0], "the queue");
+      same(await journalOf(t, id, "sent", "buffered"), ["2", "2"], "the counters");
+      await t.command("HSET", `${t.row(id)}:steps`, "buffered", "1000");
+      same(await t.rejectionOf("SSEND", keep(id, "")), "EMQFULL messages of a job", "a full mailbox");
+      await t.command("HSET", t.row(id), "cancel", "by hand");
+      same(await t.act("SSEND", keep(id, "")), "finished", "a cancelled job");
+      same(await t.act("SSEND", keep(await withStep(t), "")), "sent", "an unfinished job");
+    },
+  },
+  {
     name: "ssend_bounds",
     contract: "A finished job takes no message, and a full mailbox takes one again after a delivery.",
     async run(t) {

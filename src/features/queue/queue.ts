@@ -311,10 +311,21 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    * @example
    * await queue.send("order-4711", "approve", { by: "ada" }, { key: "click-1" });
    */
-  async send<Messages = Record<string, unknown>>(
+  send<Messages = Record<string, unknown>>(
     id: string,
     ...message: MessageFor<Payloads, NoInfer<Messages>>
-  ): Promise<SendOutcome> {
+  ): Promise<SendOutcome>;
+  /** With `ifDead: "keep"`, it returns `kept` if a dead job has stored the message for its retry. */
+  send<Messages = Record<string, unknown>>(
+    id: string,
+    ...message: MessageFor<Payloads, NoInfer<Messages>, "keep">
+  ): Promise<SendOutcome | "kept">;
+  /** Repeats the first signature, because `ReturnType` and `Parameters` use the last. */
+  send<Messages = Record<string, unknown>>(
+    id: string,
+    ...message: MessageFor<Payloads, NoInfer<Messages>>
+  ): Promise<SendOutcome>;
+  async send<Messages>(id: string, ...message: MessageFor<Payloads, Messages, "keep">): Promise<SendOutcome | "kept"> {
     const context = this.#context.requireOpen();
     const encode = (data: unknown) => context.codec.encodeResult(data, context.payloadBytesMax);
     const { engine, queue, adder } = context;

@@ -11,7 +11,7 @@ import type { Call } from "./call.ts";
 import { digest, IDEMPOTENCY_TTL } from "./idempotency.ts";
 import { laneKey } from "./lane-key.ts";
 import { Problem, written } from "./problem.ts";
-import type { CANCELLATION, CANCELLED, JOB, SENT } from "./schemas.ts";
+import type { CANCELLATION, CANCELLED, JOB, MESSAGE, SENT } from "./schemas.ts";
 
 export async function readJob(call: Call): Promise<v.InferOutput<typeof JOB>> {
   const { id, job } = await find(call);
@@ -38,13 +38,13 @@ export async function watchJob(call: Call): Promise<Response> {
 
 export async function sendMessage(
   call: Call,
-  { name, data }: { name: string; data?: unknown },
+  { name, data, ifDead }: v.InferOutput<typeof MESSAGE>,
 ): Promise<v.InferOutput<typeof SENT>> {
   const id = await reachableId(call);
   const { queue, idempotencyKey } = call;
   const once =
     idempotencyKey === undefined ? {} : ({ key: digest([idempotencyKey]), keyTtl: IDEMPOTENCY_TTL } as const);
-  const outcome = await written(queue.send(id, name, data, once));
+  const outcome = await written(queue.send(id, name, data, { ...once, ifDead: ifDead ?? undefined }));
   if (outcome === "gone") throw missing();
   if (outcome === "finished") throw new Problem(409, "state", "The job has finished");
   return { outcome };

@@ -59,7 +59,14 @@ export type NewJob = v.InferOutput<typeof NEW_JOB>;
 
 export const NEW_JOBS = v.strictObject({ jobs: v.pipe(v.array(NEW_JOB), v.maxLength(BULK_JOBS_MAX)) });
 
-export const MESSAGE = v.strictObject({ name: NAME, data: VALUE });
+export const MESSAGE = v.strictObject({
+  name: NAME,
+  data: VALUE,
+  ifDead: described(
+    v.nullish(v.picklist(["keep"])),
+    "With keep, a dead job that was not cancelled keeps the message for its retry.",
+  ),
+});
 
 export const CANCELLATION = fields({ reason: v.nullish(v.pipe(v.string(), v.maxLength(1024))) });
 
@@ -70,7 +77,9 @@ export const ADDED_JOB = v.object({
 
 export const ADDED_JOBS = v.object({ jobs: v.array(ADDED_JOB) });
 
-export const SENT = v.object({ outcome: v.picklist(["sent", "duplicate"]) });
+export const SENT = v.object({
+  outcome: described(v.picklist(["sent", "duplicate", "kept"]), "kept occurs only with ifDead."),
+});
 
 export const CANCELLED = v.object({ outcome: v.picklist(["marked", "removed"]) });
 

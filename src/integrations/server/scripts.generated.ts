@@ -123,8 +123,8 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["d4beae4e11c4f0f8d1aa7edd71021c9dc199775d", "SRESUME"],
   ["8a097963532284f5270cd68f83ea138f44eda394", "SREWIND"],
   ["5cf18761bb0415b81583981434e3520a650f528f", "SSAVE"],
-  ["fea96b3dc53526f95d7127371d58dee00f463321", "SSEND"],
-  ["5e9f57ec76714bebe811a2bde92ac845ca48ac5e", "SSTART"],
+  ["3f4b616d1a4e1b255d707747443e1c8690879db6", "SSEND"],
+  ["3cce77bcabf6c9313e5bce2c5ff043ac17595c48", "SSTART"],
   ["2e0de6cb78137a2eb98b314450865caa1e5dad0c", "SAPPEND"],
   ["28d934cf570f0c2e2bae3f6eff01f7caf26a30a2", "SLEAVE"],
 ]);

@@ -15,14 +15,25 @@ import type { Server, TransitionReply } from "../server.ts";
 import { assignNameFor } from "../store/names.ts";
 
 /**
- * Keys: row, base. Arguments: id, name, data, key, optionally `any`, receipt and receipt_ms. Returns `sent`,
- * `duplicate`, `finished` or `gone`.
+ * Keys: row, base. Arguments: id, name, data, key, optionally `any`, receipt, receipt_ms and `keep`. Returns `sent`,
+ * `kept`, `duplicate`, `finished` or `gone`.
  */
 export function ssend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSsend(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const receipt = args.length > 6 ? args[5] : "";
-  const outcome = bufferMessage(s, keys[1], args[0], args[1], args[2], args[3], receipt, args.length > 4);
-  if (outcome === "sent" && receipt !== "") assignNameFor(s, keys[1], receipt, args[0], s.num(args[6]));
+  const outcome = bufferMessage(
+    s,
+    keys[1],
+    args[0],
+    args[1],
+    args[2],
+    args[3],
+    receipt,
+    args.length > 4,
+    args.length > 7,
+  );
+  if ((outcome === "sent" || outcome === "kept") && receipt !== "")
+    assignNameFor(s, keys[1], receipt, args[0], s.num(args[6]));
   return outcome === MAILBOX_FULL ? s.error(outcome) : outcome;
 }

@@ -32,6 +32,7 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
   // One entry per changed rule, named by a sentence that states it.
   "A promotion can end only a backoff": ({ command, args }) => command === "RELEASE" && args.length > 2,
   "A suspension can list its job as retrying": ({ command, args }) => command === "SPARK" && args.length > 6,
+  "A dead job can keep a message": ({ command, args }) => command === "SSEND" && args.length > 7,
   "A job that misses its deadline keeps its last error as the cause": ({ stored }) =>
     stored.some(({ current }) => String(current["last_error"]).startsWith("deadline exceeded\ncaused by ")),
   "A job's history abbreviates a long error that `last_error` holds": ({ outcomes, stored }) =>

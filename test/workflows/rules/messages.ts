@@ -40,6 +40,22 @@ export const unreadMessagesAreReported: Rule = function* (facts) {
   }
 };
 
+/** A dead job keeps a message unless it was cancelled, and no wait that its retry starts times out without it. */
+export const deadJobsKeepMessages: Rule = function* (facts) {
+  const { before, round, root, program } = facts;
+  const sent = facts.messages.find(({ n, message }) => n > round.n && message.ifDead === "keep");
+  if (before === undefined || sent === undefined || program.hasReplica) return;
+  const expected = before.root.sighting.isCancelled ? "finished" : "kept";
+  if (sent.reply!.reply !== expected)
+    yield `message ${sent.call} was ${String(sent.reply!.reply)} instead of ${expected}`;
+  for (const step of root.steps) {
+    const [got] = step.gots;
+    const hasTimedOut = got !== undefined && "value" in got.outcome && got.outcome.value === null;
+    if (hasTimedOut && step.asks[0]!.n > sent.n && unclaimedBy(facts, step, got).includes(sent))
+      yield `${nameOf(step)} timed out although message ${sent.call} was kept`;
+  }
+};
+
 /** The messages that the wait accepts, and that no other wait can have taken before the decision. */
 export function unclaimedBy(facts: Facts, step: Step, decision: Got): Sent[] {
   if (step.job !== facts.root || step.node.kind !== "wait") return [];
@@ -53,7 +69,7 @@ export function unclaimedBy(facts: Facts, step: Step, decision: Got): Sent[] {
 
 /** An unreadable message may be skipped. */
 function isStored({ reply, message }: Sent): boolean {
-  return (reply?.reply === "sent" || reply?.reply === "duplicate") && message.data !== "unreadable";
+  return ["sent", "kept", "duplicate"].includes(String(reply?.reply)) && message.data !== "unreadable";
 }
 
 /** Whether a wait that the handler left behind can have taken it without the handler's knowledge. */

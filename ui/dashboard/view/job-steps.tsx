@@ -201,10 +201,11 @@ function StepMoment({ end, axis, ...props }: StepProps & { end: number | undefin
   );
 }
 
-function Mailbox({ messages, messageCount }: Page) {
+function Mailbox({ messages, messageCount, state }: Page) {
   return (
     <div class="card-foot">
       <strong>{plural(messageCount, "unread message")}</strong>
+      {state === "dead" && <p class="muted">Kept for a retry of this job, and deleted with it.</p>}
       {messages.map(({ number: key, name, sentAt }) => (
         <p key={key} class="row spread">
           <code class="clip">{name}</code>

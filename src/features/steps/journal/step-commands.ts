@@ -120,7 +120,11 @@ export interface SentMessage {
   readonly key: string;
   /** The name and lifetime in ms of a key that outlasts the job. */
   readonly receipt?: readonly [name: Bytes, ms: Bytes] | undefined;
+  readonly ifDead?: "keep" | undefined;
 }
+
+/** Stands in for the receipt of `SSEND` when a later argument follows. */
+const NO_RECEIPT = ["", "1"];
 
 /** The result of `send`. `finished` means that the job is completed or dead, and `gone` that it does not exist. */
 export type SendOutcome = "sent" | "duplicate" | "finished" | "gone";
@@ -225,16 +229,18 @@ export class StepCommands {
     await this.#engine.act("SRESUME", [this.#row, this.#base], [this.#id, String(token), String(calls)]);
   }
 
-  async send(message: SentMessage): Promise<SendOutcome> {
+  async send(message: SentMessage): Promise<SendOutcome | "kept"> {
     const args = [
       this.#id,
       bytesOf(message.name),
       message.data,
       bytesOf(message.key),
       "any",
-      ...(message.receipt ?? []),
+      ...(message.ifDead === undefined
+        ? (message.receipt ?? [])
+        : [...(message.receipt ?? NO_RECEIPT), message.ifDead]),
     ];
-    return (await this.#engine.act("SSEND", [this.#row, this.#base], args)) as SendOutcome;
+    return (await this.#engine.act("SSEND", [this.#row, this.#base], args)) as SendOutcome | "kept";
   }
 
   /** Marks where the next retry continues. An empty `step` removes the mark. */

@@ -7,6 +7,7 @@ import { type Duration, durationMs } from "../../../core/support/duration.ts";
 import { assertKnownOptions, assertName } from "../../../core/support/option-check.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { badOption } from "../../admin/list-key.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { messageKeyName } from "../../deduplication/dedup-name.ts";
 import type { JobPlace } from "../../flow/job-place.ts";
@@ -16,8 +17,11 @@ import { type SendOutcome, type SentMessage, StepCommands } from "../journal/ste
 import type { IfWorkflow, MessagesOf } from "../workflow-types.ts";
 import { type AddTarget, type JobToAdd, prepareAdd, sendAndAdd } from "./send-and-add.ts";
 
-/** Options of `send`. `Job` is what `add` accepts. The default has no `add`, so that it fits every queue. */
-export interface SendOptions<Job = never> {
+/**
+ * Options of `send`. `Job` is what `add` accepts, and `IfDead` what `ifDead` does. The defaults have neither, so that
+ * they fit every queue and never return `kept`.
+ */
+export interface SendOptions<Job = never, IfDead extends "keep" = never> {
   /** Identifies the message, so that sending it again has no effect. A job remembers its latest 10,000 keys. */
   readonly key?: string | undefined;
   /**
@@ -30,6 +34,11 @@ export interface SendOptions<Job = never> {
    * or dies with unread messages, it is added again and holds them.
    */
   readonly add?: Job | undefined;
+  /**
+   * With `"keep"`, a dead job that was not cancelled keeps the message for its retry, and `send` returns `kept`. It has
+   * no effect with `add`, which starts a new job instead. Default: `send` returns `finished`, and stores nothing.
+   */
+  readonly ifDead?: IfDead | undefined;
 }
 
 /** The name, data and options of a message. The data may be omitted if its type allows `undefined`. */
@@ -47,10 +56,10 @@ type TypedJobToAdd<Payloads> = {
 }[keyof Payloads & string];
 
 /** The arguments of `send` after the ID: a message of the job map's workflows or, without any, of `Messages`. */
-export type MessageFor<Payloads, Messages> = IfWorkflow<
+export type MessageFor<Payloads, Messages, IfDead extends "keep" = never> = IfWorkflow<
   Payloads[keyof Payloads],
-  SendArguments<MessagesOf<Payloads[keyof Payloads]>, SendOptions<TypedJobToAdd<Payloads>>>,
-  SendArguments<Messages, SendOptions<TypedJobToAdd<Payloads>>>
+  SendArguments<MessagesOf<Payloads[keyof Payloads]>, SendOptions<TypedJobToAdd<Payloads>, IfDead>>,
+  SendArguments<Messages, SendOptions<TypedJobToAdd<Payloads>, IfDead>>
 >;
 
 /** Where a message goes, and how its data is encoded. */
@@ -67,7 +76,7 @@ export interface MessageTarget {
 
 const SEND_TABLE = {
   owner: "send",
-  known: ["key", "keyTtl", "add"],
+  known: ["key", "keyTtl", "add", "ifDead"],
   foreign: { id: "use key", idempotencyKey: "use key" },
 };
 
@@ -88,12 +97,14 @@ export class MessageSender {
   /** Validates and sends a message. */
   async send(
     target: MessageTarget,
-    [name, value, options = {}]: SendArguments<Record<string, unknown>, SendOptions<JobToAdd>>,
-  ): Promise<SendOutcome> {
+    [name, value, options = {}]: SendArguments<Record<string, unknown>, SendOptions<JobToAdd, "keep">>,
+  ): Promise<SendOutcome | "kept"> {
     const { engine, locate, encode, addTarget } = target;
     assertName(name, "message name", { mayBeEmpty: false });
     assertKnownOptions(options, SEND_TABLE);
     if (options.key !== undefined) assertName(options.key, "message key", { mayBeEmpty: false });
+    const { ifDead } = options;
+    if (ifDead !== undefined && ifDead !== "keep") throw badOption("ifDead", ifDead, 'must be "keep"');
     const receipt = receiptOf(target.id, options);
     const schema = this.#schemas?.[name];
     const encoding = Promise.all([value === undefined ? "" : encode(value), schema && validated(schema, value)]);
@@ -104,6 +115,7 @@ export class MessageSender {
       data: (await encoding)[0],
       key: options.key ?? "",
       receipt,
+      ifDead,
     });
     if (options.add !== undefined && addTarget !== undefined)
       return await this.#sendAndAdd(addTarget, options.add, encoded());
@@ -147,7 +159,7 @@ export class MessageSender {
   }
 }
 
-function receiptOf(id: string, { key, keyTtl }: SendOptions<JobToAdd>): SentMessage["receipt"] {
+function receiptOf(id: string, { key, keyTtl }: SendOptions<JobToAdd, "keep">): SentMessage["receipt"] {
   if (keyTtl === undefined) return undefined;
   const invalid = (why: string) =>
     new EchoMQError("invalid_option", `keyTtl ${why}`, { details: { option: "keyTtl" } });
@@ -160,11 +172,11 @@ function receiptOf(id: string, { key, keyTtl }: SendOptions<JobToAdd>): SentMess
 }
 
 /** Follows a command that has just been sent. */
-async function deliver(
+async function deliver<Outcome>(
   engine: Engine,
   { id, queueName }: JobPlace,
-  outcome: Promise<SendOutcome>,
-): Promise<SendOutcome> {
+  outcome: Promise<Outcome>,
+): Promise<Outcome> {
   try {
     claimAfterAdd(engine, new QueueKeys(queueName).wake);
     return await outcome;

@@ -39,6 +39,7 @@ export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   HOLD: withoutTimeLimit,
   RELEASE: (args) => (args.length > 2 ? undefined : args),
   SPARK: (args) => args.slice(0, 6),
+  SSEND: (args) => (args.length > 7 ? undefined : args),
 };
 
 function withoutTimeLimit(args: readonly Bytes[]): readonly Bytes[] {

@@ -22,6 +22,7 @@ import { isOpen } from "../../store/settings.ts";
 import { isRepeat } from "./message-keys.ts";
 import { setRepeatAside } from "./reopened-keys.ts";
 import { resumeNow, resumeSoon, resumeSteps, SOON_MS } from "./resume.ts";
+import { isCancelled } from "./unread-messages.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -49,8 +50,9 @@ export function fitsMailbox(count: number, bytes: number, name: Bytes, data: Byt
 }
 
 /**
- * Buffers a message, and resumes the job if it waits for that name or, with `resumesAny`, soon. Returns `sent`,
- * `duplicate`, `finished`, `gone` or {@link MAILBOX_FULL}.
+ * Buffers a message, and resumes the job if it waits for that name or, with `resumesAny`, soon. With `keepsIfDead`, a
+ * dead job that was not cancelled buffers it for its retry. Returns `sent`, `kept`, `duplicate`, `finished`, `gone` or
+ * {@link MAILBOX_FULL}.
  *
  * @cold
  */
@@ -63,6 +65,7 @@ export function bufferMessage(
   key: Bytes,
   receipt: Bytes,
   resumesAny: boolean,
+  keepsIfDead: boolean,
 ): Bytes {
   const row = jobKey(base, id);
   const fields = readFields(s, row, ["state", "steps", "group"]);
@@ -73,16 +76,36 @@ export function bufferMessage(
   if (key !== "" && isRepeat(s, base, id, key, receipt))
     return isFirst || isFinished || setRepeatAside(s, row, key, message) ? "duplicate" : MAILBOX_FULL;
   if (state === false) return "gone";
-  if (isFinished) return "finished";
+  const isKept = keepsIfDead && state === "dead" && !isCancelled(s, row);
+  if (isFinished && !isKept) return "finished";
+  if (!storeMessage(s, base, id, fields, name, key, message, resumesAny)) return MAILBOX_FULL;
+  return isKept ? "kept" : "sent";
+}
+
+/** Appends a message to the mailbox of a job with these `fields`, and resumes it. Returns false if there is no room. */
+function storeMessage(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  fields: (Bytes | false)[],
+  name: Bytes,
+  key: Bytes,
+  message: Bytes,
+  resumesAny: boolean,
+): boolean {
+  const row = jobKey(base, id);
+  const state = fields[STATE];
+  const isFirst = fields[STEPS] === false;
   const journal: (Bytes | false)[] = isFirst
     ? [false, false, false, false, false, false, false]
     : readJournalFields(s, row, ["sent", "buffered", "buffered_bytes", "version", "awaits", "retry", CALLS_NOTE]);
   const buffered = wholeOr(s, journal[BUFFERED], 0) + 1;
   const bytes = wholeOr(s, journal[BUFFERED_BYTES], 0) + message.length;
-  if (buffered > MESSAGES_MAX || bytes > MESSAGE_BYTES_MAX) return MAILBOX_FULL;
+  if (buffered > MESSAGES_MAX || bytes > MESSAGE_BYTES_MAX) return false;
   const open = isOpen(s, base);
   const awaits = journal[AWAITS];
-  const isAwaited = awaits !== false && `\0${awaits}\0`.indexOf(`\0${name}\0`) >= 0;
+  // A job that died while it was suspended still lists the names that it waited for.
+  const isAwaited = state !== "dead" && awaits !== false && `\0${awaits}\0`.indexOf(`\0${name}\0`) >= 0;
   // After a manual retry the job waits for its children before it may run at all.
   const resumesParent =
     resumesAny && state === "awaiting_children" && hasStarted(fields[STEPS]) && journal[RETRY] === false;
@@ -113,5 +136,5 @@ export function bufferMessage(
   if (resumesParent) resumeNow(s, base, id, open);
   else if (isAwaited) resumeSteps(s, base, id, open);
   else if (resumesAny && state === "scheduled") resumeSoon(s, base, id, SOON_MS);
-  return "sent";
+  return true;
 }

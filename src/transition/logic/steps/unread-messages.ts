@@ -25,7 +25,8 @@ function readCounters(s: Server, row: Bytes): (Bytes | false)[] {
   return readJournalFields(s, row, ["sent", "buffered", "next_from"]);
 }
 
-function isCancelled(s: Server, row: Bytes): boolean {
+/** Whether a job was cancelled, other than by its deadline. */
+export function isCancelled(s: Server, row: Bytes): boolean {
   const reason = readField(s, row, "cancel");
   return reason !== false && reason !== DEADLINE_REASON;
 }

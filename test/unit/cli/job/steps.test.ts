@@ -155,6 +155,30 @@ it("lists show the jobId, runs apart from attempts, and the kind of wait", async
   expect((await runJson(["job", "mail", id])).json).toMatchObject({ attempts: 2, attempt: 1, waitKind: "message" });
 });
 
+it("shows the cause of a dead workflow, which keeps a message through an export and import", async () => {
+  const cause = Object.assign(new Error("connect"), { code: "ECONNREFUSED" });
+  const { run, queue, id } = await workflow("go", async (_, { step }) => {
+    await step.wait("go");
+    await step.run("charge", () => Promise.reject(new TypeError("fetch failed", { cause })), { attempts: 1 });
+  });
+  await queue.send(id, "go");
+  await until(async () => (await queue.getState(id)) === "dead");
+  expect((await run(["job", "mail", id])).out).toMatch(/fetch failed\n +caused by Error: connect\n/);
+  expect((await run(["steps", "mail", id, "--full"])).out).toContain("caused by Error: connect (ECONNREFUSED)");
+
+  expect((await run(["send", "mail", id, "paid"])).code).toBe(1);
+  expect((await run(["send", "mail", id, "paid", "--if-dead", "drop"])).code).toBe(2);
+  expect(await run(["send", "mail", id, "paid", "--if-dead", "keep"])).toMatchObject({
+    code: 0,
+    out: `kept  ${id} is dead, and keeps the message for its retry\n`,
+  });
+  const file = writeModule((await run(["export", "mail"])).out);
+  await queue.obliterate({ force: true });
+  expect((await run(["import", file])).code).toBe(0);
+  expect((await run(["steps", "mail", id])).out).toContain('unread messages: "paid"');
+  expect((await run(["doctor", "mail"])).code).toBe(0);
+});
+
 it("job shows a deadline as a date, and no bookkeeping of a job that send added or that is watched", async () => {
   const { run, queue } = await workflow("review", async (_, { step }) => await step.wait("review"));
   const add = { name: "cart", data: { customer: "ada" }, opts: { deadline: "2h", delay: "1h" } } as const;

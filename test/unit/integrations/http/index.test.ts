@@ -63,6 +63,7 @@ it("adds, reads, sends, watches and cancels", async () => {
   ]);
   expect(await call("jobs/bad")).toMatchObject({ state: "dead", error: "Error: no" });
   expect(await call("jobs/bad/messages", { name: "go" })).toMatchObject({ status: 409 });
+  expect(await call("jobs/bad/messages", { name: "go", ifDead: "keep" })).toMatchObject({ outcome: "kept" });
 });
 
 it.each<[number, string, ...Parameters<ReturnType<typeof setup>["call"]>]>([
