@@ -7,7 +7,6 @@
  */
 
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
-import { isEchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { jobKey, laneKey } from "../../transition/store/keys.ts";
 import { type HiddenJobs, hiddenJobPages } from "../admin/hidden-jobs.ts";
@@ -97,13 +96,8 @@ export class BulkScan {
     const { lane } = this.#filter;
     if (lane === undefined) return undefined;
     const { active, base } = this.#keys;
-    try {
-      const ids = await this.#source.engine.act("LANEJOBS", [active, base], [bytesOf(lane), String(SNAPSHOT_JOBS_MAX)]);
-      return ids === -1 ? undefined : listOf(ids).map((id) => bytesReply(id));
-    } catch (error) {
-      if (isEchoMQError(error, "unsupported")) return undefined;
-      throw error;
-    }
+    const ids = await this.#source.engine.act("LANEJOBS", [active, base], [bytesOf(lane), String(SNAPSHOT_JOBS_MAX)]);
+    return ids === -1 ? undefined : listOf(ids).map((id) => bytesReply(id));
   }
 
   async #onlyId(): Promise<string | undefined> {
