@@ -10,10 +10,11 @@ import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { jobKey, laneKey } from "../../transition/store/keys.ts";
 import { type HiddenJobs, hiddenJobPages } from "../admin/hidden-jobs.ts";
-import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import { numberReply } from "../command/command-reply.ts";
 import { findId } from "../command/id-lookup.ts";
 import { keyPages } from "../command/key-pages.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
+import { decodeLanejobsReply } from "../command/reply/lane/lanejobs.generated.ts";
 import type { ListedState } from "../command/state-names.ts";
 import { CONDITIONS, type JobFilter } from "./job-filter.ts";
 import { JobScan, type ScanSource } from "./job-scan.ts";
@@ -96,8 +97,9 @@ export class BulkScan {
     const { lane } = this.#filter;
     if (lane === undefined) return undefined;
     const { active, base } = this.#keys;
-    const ids = await this.#source.engine.act("LANEJOBS", [active, base], [bytesOf(lane), String(SNAPSHOT_JOBS_MAX)]);
-    return ids === -1 ? undefined : listOf(ids).map((id) => bytesReply(id));
+    const reply = await this.#source.engine.act("LANEJOBS", [active, base], [bytesOf(lane), String(SNAPSHOT_JOBS_MAX)]);
+    const ids = decodeLanejobsReply(reply);
+    return ids === "too_many" ? undefined : ids;
   }
 
   async #onlyId(): Promise<string | undefined> {

@@ -7,8 +7,13 @@ import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { assertValidId } from "../../../protocol/id.ts";
 import { stepsKey } from "../../../transition/store/keys.ts";
 import { actOrRejection } from "../../command/command-call.ts";
-import { bytesReply, listOf, numberReply, pairsOf } from "../../command/command-reply.ts";
+import { bytesReply, listOf } from "../../command/command-reply.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
+import { decodeSparkReply } from "../../command/reply/steps/spark.generated.ts";
+import { decodeSpollReply, type SpollItems } from "../../command/reply/steps/spoll.generated.ts";
+import { decodeSreadItems, decodeSreadReply, type SreadItems } from "../../command/reply/steps/sread.generated.ts";
+import { decodeSresetReply } from "../../command/reply/steps/sreset.generated.ts";
+import { decodeSsaveReply } from "../../command/reply/steps/ssave.generated.ts";
 import { readChildrenIn } from "../../flow/child-pages.ts";
 import type { Child } from "../../flow/flow-children.ts";
 import type { JobPlace } from "../../flow/job-place.ts";
@@ -153,7 +158,8 @@ export class StepCommands {
       [this.#row, this.#base],
       size === undefined ? [this.#id] : [this.#id, size],
     );
-    return reply === -1 ? "gone" : storedJournalOf(reply);
+    const read = decodeSreadReply(reply);
+    return read === "gone" ? read : journalOf(read);
   }
 
   async save(
@@ -164,31 +170,29 @@ export class StepCommands {
     const changes = [...write.changes.flat(), "unread", ""];
     const args = [this.#id, String(token), String(write.number), ...changes, "worker", worker];
     const reply = await actOrRejection(this.#engine, { command: "SSAVE", keys: [this.#row, this.#base], args }, LOST);
-    return typeof reply === "string" ? "lost" : { ...statusOf(reply), unread: Number(listOf(reply)[2] ?? 0) };
+    if (typeof reply === "string") return "lost";
+    const saved = decodeSsaveReply(reply);
+    return { ...statusOf(saved), unread: saved.unread ?? 0 };
   }
 
   /** The version is read first, so a child that finishes during a later page still prevents a suspension. */
   async poll({ seen, childIds, wantsTimes, wantsOwnChildren }: PollRequest): Promise<Signals | "gone"> {
     const children = new Map<string, ChildOutcome>();
-    let first: Reply | undefined;
+    let first: SpollItems | undefined;
     let [length, largestBytes, hasChanged] = [FIRST_CHILDREN, 0, false];
     for (let at = 0; first === undefined || at < childIds.length; ) {
       const args = [this.#id, String(at === 0 ? seen : NO_MESSAGES), ...childIds.slice(at, at + length)];
-      const reply = await this.#engine.act("SPOLL", [this.#row, this.#base], args);
-      if (reply === -1) return "gone";
-      first ??= reply;
-      const [, , pageVersion, , list = []] = listOf(reply);
-      hasChanged ||= pageVersion !== listOf(first)[2];
-      const outcomes = listOf(list);
-      for (let i = 0; i < outcomes.length; i += 3) {
-        const value = bytesReply(outcomes[i + 2]);
-        children.set(bytesReply(outcomes[i]), { isDone: outcomes[i + 1] === "done", value });
+      const page = decodeSpollReply(await this.#engine.act("SPOLL", [this.#row, this.#base], args));
+      if (page === "gone") return page;
+      first ??= page;
+      hasChanged ||= page.version !== first.version;
+      for (const { id, outcome, value } of page.children) {
+        children.set(id, { isDone: outcome === "done", value });
         largestBytes = Math.max(largestBytes, value.length);
       }
       at += length;
       length = pageLength(length * PAGE_GROWTH, largestBytes);
     }
-    const [, , version, messages = []] = listOf(first);
     const status = statusOf(first);
     if (wantsTimes || status.cancel !== undefined) await this.#addTimes(children);
     // A child that finished between the pages must not overtake one that an earlier page just missed.
@@ -197,8 +201,8 @@ export class StepCommands {
       ...status,
       ownChildren: wantsOwnChildren ? await this.#readOwnChildren() : undefined,
       cancelPlace: status.cancel === undefined ? undefined : await this.#readCancelPlace(),
-      version: numberReply(version),
-      messages: parseJournal(pairsOf(messages)).messages,
+      version: first.version,
+      messages: parseJournal(first.messages).messages,
       children,
     };
   }
@@ -318,7 +322,8 @@ export class StepCommands {
   async #release(command: "SPARK" | "SRESET", args: readonly Bytes[]): Promise<boolean | "lost"> {
     const call = { command, keys: [this.#row, this.#base], args: [this.#id, ...args] };
     const reply = await actOrRejection(this.#engine, call, LOST);
-    return typeof reply === "string" ? "lost" : reply === 1;
+    if (typeof reply === "string") return "lost";
+    return command === "SPARK" ? decodeSparkReply(reply) : decodeSresetReply(reply);
   }
 }
 
@@ -329,13 +334,15 @@ export async function readOwnChildren(engine: Engine, job: JobPlace, ...states: 
 
 /** Parses the reply of `SREAD` for a job that exists. */
 export function storedJournalOf(reply: Reply): StoredJournal {
-  const [, , state, fields = []] = listOf(reply);
-  return { ...statusOf(reply), state: bytesReply(state), journal: parseJournal(pairsOf(fields)) };
+  return journalOf(decodeSreadItems(reply));
+}
+
+function journalOf(read: SreadItems): StoredJournal {
+  return { ...statusOf(read), state: read.state, journal: parseJournal(read.fields) };
 }
 
 const LOST = ["gone", "stale", "state"] as const;
 
-function statusOf(reply: Reply): Status {
-  const [now, cancel] = listOf(reply);
-  return { now: numberReply(now), cancel: typeof cancel === "string" ? textOf(cancel) : undefined };
+function statusOf({ now, cancelReason }: Pick<SreadItems, "now" | "cancelReason">): Status {
+  return { now, cancel: cancelReason === undefined ? undefined : textOf(cancelReason) };
 }
