@@ -220,7 +220,7 @@ class World {
     for (const { queue, id } of this.nodes) await this.jobs.removeJob(queue, id);
     for (const queue of QUEUES) {
       const keys = (await this.engine.command(["KEYS", `emq:{${queue}}:*`])) as string[];
-      const kept = ["meta", "metrics:completed", "metrics:failed", "tokens", "wake"];
+      const kept = ["gindex:retries", "meta", "metrics:completed", "metrics:failed", "tokens", "wake"];
       const strange = keys
         .map((key) => key.slice(`emq:{${queue}}:`.length))
         .filter((suffix) => !kept.includes(suffix) && !suffix.endsWith(":minutes"));

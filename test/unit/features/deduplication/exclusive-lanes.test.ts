@@ -15,7 +15,8 @@ function setup() {
     if (name === "broken" || (name === "flaky" && runs.length === 1)) throw new Error("no");
   };
   const work = () => world.worker("q", handler, { concurrency: 5, attempts: 2, backoff: 500 });
-  const laneKeys = () => world.engine.store.command(["KEYS", "emq:{q}:g*"]);
+  const laneKeys = async () =>
+    ((await world.engine.store.command(["KEYS", "emq:{q}:g*"])) as string[]).filter((key) => !key.endsWith(":retries"));
   return { world, queue, runs, work, laneKeys };
 }
 
