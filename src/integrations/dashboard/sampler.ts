@@ -26,6 +26,9 @@ const INTERVAL_MS_PER_QUEUE = 5;
 const WAIT_MS_MAX = 50;
 const QUEUES_AT_ONCE = 20;
 
+/** A few queues are read side by side, so a shorter wait for their first pass would only show an empty page. */
+const FIRST_WAIT_MS_MAX = 1000;
+
 /** Looking for trouble reads jobs, so it is done on every second poll at most. */
 const TROUBLE_EVERY_MS = 3000;
 
@@ -85,7 +88,8 @@ export class Sampler {
     }
     const { listed, done } = this.#pass;
     await listed;
-    if (wait === "all" || (await within(clock, done, WAIT_MS_MAX))) await done;
+    const isFirstOfFew = this.#lastPassAt === 0 && this.queueCount <= QUEUES_AT_ONCE;
+    if (wait === "all" || (await within(clock, done, isFirstOfFew ? FIRST_WAIT_MS_MAX : WAIT_MS_MAX))) await done;
   }
 
   /** Reads one queue now. `hasChanged` says that an action has just changed it. */

@@ -23,7 +23,9 @@ export class TenantWorld extends WorkerWorld {
   /** The suffixes of the keys that hold something for single lanes. */
   async laneKeys(): Promise<string[]> {
     const keys = (await this.engine.store.command(["KEYS", "*"])) as string[];
-    return keys.map((key) => key.replace(`emq:{${QUEUE}}:`, "")).filter((key) => /^(?:g(?!index:retries)|ring|rest|rate)/.test(key));
+    return keys
+      .map((key) => key.replace(`emq:{${QUEUE}}:`, ""))
+      .filter((key) => /^(?:g(?!index:retries)|ring|rest|rate)/.test(key));
   }
 }
 
