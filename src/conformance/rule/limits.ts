@@ -444,4 +444,19 @@ export const limitScenarios: readonly ScenarioDraft[] = [
       }
     },
   },
+  {
+    name: "rate_unhandled_name",
+    contract: "A claim or prefetch is not charged for a job whose name the worker's registration does not list.",
+    async run(t) {
+      const register = ["w", "1", "1000", "5", '["mail"]'];
+      const usage = async () => await t.command("HGET", t.key("rate"), "l");
+      await t.jobs.setLimits(t.queue, { rate: { max: 10_000, duration: LONG_MS, way: "bucket" } });
+      const ids = [...(await admitFive(t, { name: "old" })), ...(await admitFive(t, { name: "mail" }))];
+      await t.act("TURN", ["w", String(LEASE_MS), "2", ...register]);
+      same(await usage(), null, "the usage after claiming two such jobs");
+      await t.act("TURN", ["w", String(LEASE_MS), "0", "q", "1", "4", "0", "i", "1", "1000"]);
+      same(await t.command("ZCARD", t.key("pending")), ids.length - 6, "the waiting jobs");
+      same(await usage(), String(LONG_MS), "the usage after prefetching three such jobs and one other");
+    },
+  },
 ];

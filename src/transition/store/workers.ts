@@ -116,6 +116,23 @@ export function findWorkerEntry(s: Server, base: Bytes, worker: Bytes): Bytes | 
   return s.holds(key) === "hash" ? s.call("HGET", key, worker) : false;
 }
 
+/** Returns a registry entry that lists names, or the empty string if its worker handles all names. */
+export function namesIn(entry: Bytes): Bytes {
+  return entry.indexOf('"names":[') < 0 ? "" : entry;
+}
+
+/** Whether a JSON string is an element of the list of names in an entry. */
+export function listsName(entry: Bytes, quoted: Bytes): boolean {
+  if (entry.indexOf(`[${quoted},`) >= 0 || entry.indexOf(`[${quoted}]`) >= 0) return true;
+  return entry.indexOf(`,${quoted},`) >= 0 || entry.indexOf(`,${quoted}]`) >= 0;
+}
+
+/** Returns a worker's entry if it lists names, or the empty string if the worker handles all or is not listed. */
+export function findWorkerNames(s: Server, base: Bytes, worker: Bytes): Bytes {
+  const entry = findWorkerEntry(s, base, worker);
+  return entry === false ? "" : namesIn(entry);
+}
+
 /** Returns alternating worker IDs and entries. The `pruned` field is among them, and counts as a silent worker. */
 export function listWorkerEntries(s: Server, base: Bytes): Bytes[] {
   return s.call("HGETALL", workersKey(base));

@@ -49,7 +49,7 @@ export interface Claim {
   isLeaving: boolean;
   /** The fewest jobs in one turn of a lane, for a worker that batches by lane; otherwise 0. */
   laneBatch: number;
-  /** Whether the worker's names must be looked up, to skip the lanes whose next job is for others. */
+  /** Whether the worker's names must be looked up, for lanes and rate limits to pass over the jobs of other names. */
   needsRouting: boolean;
   /** Whether the lane being served is known to be ordered. */
   isLaneOrdered: boolean;
@@ -86,6 +86,8 @@ export interface Effects {
   readonly cooldowns: Bytes[];
   /** ID, deadline and remaining ms of each claimed job that had a TTL. */
   readonly deadlines: (Bytes | number)[];
+  /** The registry entry with the worker's job names, once a rate limit has needed it; otherwise empty. */
+  workerNames: Bytes;
 }
 
 export function startClaim(base: Bytes, features: Features, worker: Bytes, leaseMs: number): Claim {
@@ -125,6 +127,7 @@ export function effectsOf(claim: Claim): Effects {
     stalled: [],
     cooldowns: [],
     deadlines: [],
+    workerNames: "",
   };
   claim.effects = effects;
   return effects;

@@ -55,7 +55,7 @@ function prefetchBeside(s: Server, claim: Claim, pending: Bytes, ahead: number, 
   claim.head = head;
   // The last job waits for a free slot, so that no undo can follow the `drained` event.
   const count = reserveJobs(s, claim, pending, hasListeners ? head.length - 1 : most);
-  chargePrefetched(claim, count);
+  chargePrefetched(s, claim, count);
   const state = count < ahead && claim.hasMore ? PREFETCH_BLOCKED : PREFETCH_GRANTED;
   return hasListeners ? state + UNANNOUNCED : state;
 }

@@ -14,7 +14,7 @@ import { readField, scoreOf } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { headOfLane } from "../../store/lanes/lane-jobs.ts";
 import { moveToLanes, readPlace, stopWaiting } from "../../store/ready.ts";
-import { findWorkerEntry, isPausedEntry, isSilent, listWorkerEntries } from "../../store/workers.ts";
+import { findWorkerNames, isPausedEntry, isSilent, listsName, listWorkerEntries, namesIn } from "../../store/workers.ts";
 import { requeue } from "../retry/requeue.ts";
 
 /** One operation's cache of the worker registry. */
@@ -28,24 +28,13 @@ export interface Routing {
   readonly handled: Record<Bytes, boolean>;
 }
 
-/** Returns a registry entry that lists names, or the empty string if its worker handles all names. */
-function namesIn(entry: Bytes): Bytes {
-  return entry.indexOf('"names":[') < 0 ? "" : entry;
-}
-
-/** Whether a JSON string is an element of the list of names in an entry. */
-function listsName(entry: Bytes, quoted: Bytes): boolean {
-  if (entry.indexOf(`[${quoted},`) >= 0 || entry.indexOf(`[${quoted}]`) >= 0) return true;
-  return entry.indexOf(`,${quoted},`) >= 0 || entry.indexOf(`,${quoted}]`) >= 0;
-}
-
 /**
  * Reads which names a worker handles; `false` if it handles all or is not listed. Never raises, so it may follow a
  * write.
  */
 export function startRouting(s: Server, base: Bytes, worker: Bytes): Routing | false {
-  const entry = findWorkerEntry(s, base, worker);
-  if (entry === false || namesIn(entry) === "") return false;
+  const entry = findWorkerNames(s, base, worker);
+  if (entry === "") return false;
   const routing: Routing = { base, own: entry, listed: [], handled: {} };
   return routing;
 }

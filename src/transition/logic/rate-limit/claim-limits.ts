@@ -16,8 +16,10 @@ import {
   META_RATE_MAX,
   WAITING_ATTEMPTS,
   WAITING_COST,
+  WAITING_NAME,
 } from "../claim/features.generated.ts";
 import { isContinued } from "./continued-job.ts";
+import { isUnhandled } from "./unhandled-job.ts";
 
 /** Positions in `Features.rates`, whose first three fields hold the queue's usage. */
 const ANY_USAGE = 0;
@@ -69,6 +71,7 @@ export function chargeJob(s: Server, claim: Claim, id: Bytes, job: (Bytes | fals
     unlistResumed(s, claim.base, id);
     return true;
   }
+  if (claim.needsRouting && isUnhandled(s, claim, job[WAITING_NAME])) return true;
   const cost = job[WAITING_COST];
   const ofLane = claim.laneRate;
   const ofQueue = claim.queueRate;

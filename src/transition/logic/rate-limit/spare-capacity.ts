@@ -5,16 +5,21 @@
  * starts, and an undo does not refund a rate. Prefetch therefore uses only the first half of each limit.
  */
 
+import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { countActive } from "../../store/leases.ts";
 import { FIXED_WINDOW, type Rate } from "../../store/limits/rate-arithmetic.ts";
-import type { Claim } from "../claim/claim-state.ts";
+import { CLAIMED_WIDTH, type Claim } from "../claim/claim-state.ts";
 import { type Features, META_CONCURRENCY, META_RATE_MAX } from "../claim/features.generated.ts";
 import { RATE_LIMITED_NAMES, roomUnderRate } from "./claim-limits.ts";
+import { isUnhandled } from "./unhandled-job.ts";
 
 /** In place of a number of jobs: a limit is so tight that jobs which were prefetched earlier must not start either. */
 export const NO_PREFETCH = -1;
+
+/** The position of the name among a job's items in `Claim.jobs`. */
+const CLAIMED_NAME = 3;
 
 /** Whether the queue's own rate or concurrency limit is all that restricts its claims. @cold */
 export function isOnlyLimited(features: Features): boolean {
@@ -55,10 +60,16 @@ export function spareUnderLimits(s: Server, claim: Claim, ahead: number, startMs
   return rate === false ? spare : Math.min(spare, spareUnderRate(s, rate, startMs));
 }
 
-/** Charges prefetched jobs to the queue's rate limit. None of them has a `cost`. */
-export function chargePrefetched(claim: Claim, count: number): void {
+/** Charges the last `count` claimed jobs, which are prefetched, to the queue's rate limit. None of them has a `cost`. */
+export function chargePrefetched(s: Server, claim: Claim, count: number): void {
   const rate = claim.queueRate;
   if (rate === false) return;
-  rate.left -= count;
-  rate.spent += count;
+  const jobs = claim.jobs;
+  const stop = jobs.length;
+  let charged = count;
+  for (let at = stop - count * CLAIMED_WIDTH; at < stop && claim.needsRouting; at += CLAIMED_WIDTH) {
+    if (isUnhandled(s, claim, jobs[at + CLAIMED_NAME] as Bytes)) charged -= 1;
+  }
+  rate.left -= charged;
+  rate.spent += charged;
 }
