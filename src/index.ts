@@ -199,6 +199,8 @@ export type { TailOptions, TailSignal } from "./features/stream/stream-tail.ts";
 export type { AppendVerdict } from "./features/stream/stream-writer.ts";
 export type { BatchContext, BatchReport, BatchVerdict, BatchVerdicts } from "./features/worker/batch/batch-gatherer.ts";
 export type { BatchHandler } from "./features/worker/batch/batch-worker.ts";
+export type { AttemptFailure } from "./features/retry/attempt-failure.ts";
+export type { WarningCode } from "./features/steps/warning-codes.ts";
 export type { DeadJob, JobDeath } from "./features/worker/death/dead-job.ts";
 export type {
   ChildFailure,

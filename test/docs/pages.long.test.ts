@@ -88,6 +88,16 @@ it("the types guide shows the compiler's real error", { timeout: 120_000 }, () =
   expect(errors.replace(/^.*mistake\.mts\(\d+,\d+\): /, "")).toBe(shown![1]);
 });
 
+/** The pages with a sample in which an attempt fails, and the lines that its worker logs about that. */
+const FAILS_ON_PURPOSE = new Set([
+  "docs/guide/retries-and-backoff.md",
+  "docs/guide/steps.md",
+  "docs/guide/undo.md",
+  "docs/recipes/ordered-events.md",
+  "docs/recipes/webhooks.md",
+]);
+const FAILURE_LINE = /^echomq warn: .*(?:, attempt \d+, and will| failed in the last minute; ).*\n/gm;
+
 describe("a runnable sample", () => {
   const marked = blocks.filter(({ isRun }) => isRun);
   const named = marked.map((block) => [`${block.page}:${block.line}`, block] as const);
@@ -104,7 +114,7 @@ describe("a runnable sample", () => {
       const url = block.needsServer ? urlOf(block) : "memory:";
       const env = { ...process.env, ECHOMQ_URL: url, NODE_OPTIONS: "", NODE_ENV: "test" };
       const { stdout, stderr } = await run(process.execPath, [file], { timeout: BLOCK_MS_MAX, env, cwd: folder });
-      expect(stderr).toBe("");
+      expect(FAILS_ON_PURPOSE.has(block.page) ? stderr.replace(FAILURE_LINE, "") : stderr).toBe("");
       expect(stdout.trimEnd().split("\n")).toEqual(block.output.length === 0 ? [""] : block.output);
     },
   );

@@ -2,7 +2,7 @@
  * Every example runs as it is printed, on the built package, and says what it should.
  */
 
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -60,7 +60,10 @@ const files = readdirSync(folder).filter((file) => file.endsWith(".mjs"));
 
 describe("examples", () => {
   it.each(files)("%s prints the expected output and exits", { timeout: 120_000 }, (file) => {
-    const out = execFileSync(process.execPath, [join(folder, file)], { encoding: "utf8", timeout: 60_000 });
+    const options = { encoding: "utf8", timeout: 60_000 } as const;
+    const { status, stdout: out, stderr } = spawnSync(process.execPath, [join(folder, file)], options);
+    expect(status, stderr).toBe(0);
+    expect(stderr, "a warning about a likely mistake").not.toContain("silenceWarnings");
     // Lines of jobs that run at the same time come in any order.
     expect(out.trimEnd().split("\n").sort()).toEqual([...(OUTPUT[file] ?? [])].sort());
   });

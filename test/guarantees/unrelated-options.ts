@@ -2,7 +2,7 @@
 
 export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
   "only reports what happens": `*.logger *.telemetry *.onProgress *.onSkip *.onBatch *.onPoison *.warnAfter QueueEventsOptions.*
-    JobOptions.keepLogs`,
+    JobOptions.keepLogs *.silenceWarnings`,
   "belongs to workflows, and test/workflows/generator.ts sets it":
     "StepCallOptions.* CancelOptions.force RetryOptions.cleanUp SendOptions.ifDead",
   "only reads": `PageOptions.* LanePageOptions.* TopLanesOptions.* SchedulerPageOptions.* SearchOptions.* StatsOptions.* TailOptions.* WatchOptions.*

@@ -1,9 +1,9 @@
 /** Calls a function under permits, and ends them with the function or with its run. */
 
-import { createContextSlot } from "../../core/engine/context-ports.ts";
 import type { Timer } from "../../core/engine/ports.ts";
 import { tolerateRejection } from "../../core/engine/rejection-ports.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
+import { enclosingPermits, runInsidePermits } from "../permits/enclosing-permits.ts";
 import { CALLER_RUN, type CallerRun } from "../permits/limiter-host.ts";
 import { RequeueError } from "../retry/control-error.ts";
 import type { Caller } from "./acquire-for.ts";
@@ -11,9 +11,6 @@ import { type Grant, isBatchContext, JobPermits } from "./job-permits.ts";
 import { onAbort } from "./on-abort.ts";
 import type { Permit } from "./permit.ts";
 import { createTicket } from "./request-order.ts";
-
-/** The permits under a concurrency limit whose functions the current code runs in. */
-const enclosingPermits = createContextSlot<readonly Permit[]>();
 
 /** @throws EchoMQError `invalid_option` unless these are a handler's context and a function. */
 export function callerOf(context: unknown, action: unknown): Caller {
@@ -38,7 +35,8 @@ export async function callWithPermits<Result>(
   const job = JobPermits.of(context);
   const outer = job.takeOuter(permits);
   const ticket = outer?.ticket ?? createTicket();
-  const enclosing = enclosingPermits.getStore()?.filter(({ hasEnded }) => !hasEnded) ?? [];
+  // Only this function puts permits there.
+  const enclosing = enclosingPermits() as Permit[];
   let grant: Grant | undefined;
   let wasCalled = false;
   let isSuspended = false;
@@ -67,7 +65,7 @@ export async function callWithPermits<Result>(
       else grace = permits[0].source.engine.ports.clock.after(ms, () => void end(), { background: true });
     });
     const held = permits.filter(({ source }) => source.settings.concurrency > 0);
-    const nested = () => enclosingPermits.run([...enclosing, ...held], action);
+    const nested = () => runInsidePermits([...enclosing, ...held], action);
     return await job.open(grant, held.length === 0 ? action : nested);
   } catch (error) {
     failure = error;

@@ -88,6 +88,7 @@ export function readOnlyStepHost(
     warn: ignore,
     saveOnCrash: ignore,
     noteUse: ignore,
+    noteFailure: ignore,
     noteEmptied: ignore,
     extendTimeout: onProgress,
     noteFunction: ignore,
@@ -99,6 +100,7 @@ export function readOnlyStepHost(
     backoffMs: unreachable,
     addChild: unreachable,
     die: unreachable,
+    runAlone: unreachable,
   };
 }
 

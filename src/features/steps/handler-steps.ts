@@ -6,6 +6,7 @@
 
 import { assertName } from "../../core/support/option-check.ts";
 import { runRollback } from "./clean-up/step-rollback.ts";
+import type { HandlerCall } from "./replay/likely-mistakes.ts";
 import { StepPromise } from "./replay/step-promise.ts";
 import { assertBranches, runRace } from "./replay/step-race.ts";
 import type { StepRun } from "./replay/step-run.ts";
@@ -21,26 +22,31 @@ export interface StepAccess {
   onSuspend(listener: () => unknown): () => void;
 }
 
+type Action = (run: StepRun, scope: Scope) => Promise<unknown>;
+
 /** Returns the step methods of a scope. They do not use `this`, so handlers can destructure them. */
 export function handlerSteps(access: StepAccess, bound?: Scope): Step {
   /** Every error becomes a rejection, and none is unhandled: a handler may start a step and await it later. */
-  const guarded = (action: (run: StepRun, scope: Scope) => Promise<unknown>): Promise<never> => {
+  const guarded = (call: HandlerCall, action: Action): Promise<never> => {
+    let run: StepRun | undefined;
     let outcome: Promise<unknown>;
     try {
-      const run = access.run();
+      run = access.run();
       outcome = action(run, (bound ?? run.root).current);
     } catch (error) {
       outcome = rejected(error);
     }
-    return StepPromise.following(outcome) as Promise<unknown> as Promise<never>;
+    const promise = StepPromise.following(outcome);
+    run?.mistakes.noteCall(promise, call);
+    return promise as Promise<unknown> as Promise<never>;
   };
-  const named = (name: string, action: Parameters<typeof guarded>[0]): Promise<never> =>
-    guarded((run, scope) => {
+  const named = (name: string, action: Action): Promise<never> =>
+    guarded({ name }, (run, scope) => {
       assertName(name, "step name", { mayBeEmpty: false });
       return action(run, scope);
     });
   return {
-    version: (current) => guarded((run) => run.declareVersion(current)),
+    version: (current) => guarded({ method: "version" }, (run) => run.declareVersion(current)),
     has(name) {
       assertName(name, "step name", { mayBeEmpty: false });
       return access.run().has(name);
@@ -66,11 +72,11 @@ export function handlerSteps(access: StepAccess, bound?: Scope): Step {
         return runRollback(run, name, scope);
       }),
     shield: (work) =>
-      guarded((run, scope) => {
+      guarded({ method: "shield" }, (run, scope) => {
         assertFunction(work, "step.shield takes a function");
         return run.shield(scope, (own) => work(handlerSteps(access, own)));
       }),
-    restart: (data) => guarded((run, scope) => run.callInternal("", { kind: "restart", data }, scope)),
+    restart: (data) => guarded({ method: "restart" }, (run, scope) => run.callInternal("", { kind: "restart", data }, scope)),
     onSuspend(listener) {
       assertFunction(listener, "step.onSuspend takes a function");
       return access.onSuspend(listener);

@@ -6,6 +6,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { FlowJob } from "../flow/flow-literal.ts";
 import type { Mismatch } from "../job/blocked-state.ts";
+import type { AttemptFailure } from "../retry/attempt-failure.ts";
 import type { Change, Journal, StepChild, StepEntry } from "./journal/journal.ts";
 import type { JournalField } from "./journal/journal-fields.ts";
 import type { PollRequest, Signals, Suspension } from "./journal/step-commands.ts";
@@ -80,6 +81,10 @@ export interface StepHost {
   saveOnCrash(field: JournalField, value: Bytes | undefined): void;
   /** Charges a step's retry to the rate limits of the queue and lane. Returns 0, or the ms until they allow it. */
   chargeRetry(): Promise<number>;
+  /** Resolves when the worker runs no other job, and starts none for a while, or when this run has been aborted. */
+  runAlone(): Promise<void>;
+  /** Reports a failed attempt of a step's function or an undo. */
+  noteFailure(failure: AttemptFailure): void;
   /** Records that the handler has called a step. */
   noteUse(): void;
   /** Reports that storing a step's result dropped the data of an instance of this class. */

@@ -3,6 +3,7 @@
  */
 
 import type { RequiredResult } from "../job/result-types.ts";
+import type { AttemptFailure } from "../retry/attempt-failure.ts";
 import type { WorkflowStep } from "../steps/workflow-step.ts";
 import type { IfWorkflow } from "../steps/workflow-types.ts";
 import type { DeadJob, JobDeath } from "./death/dead-job.ts";
@@ -58,8 +59,13 @@ type NamedHandler<Payload, Name extends string, Result> = {
 export interface WorkerEvents<Payloads = Record<string, unknown>, Result = unknown> {
   /** A job completed successfully. */
   completed: [job: JobOf<Payloads>, result: Awaited<Result>];
-  /** An attempt failed. The job is either `scheduled` for a retry or `dead`. */
+  /** A run of a job failed. The job is either `scheduled` for a retry or `dead`. */
   failed: [job: JobOf<Payloads>, error: unknown, outcome: "scheduled" | "dead"];
+  /**
+   * An attempt of a handler, a step or an undo failed. Without a listener, the worker logs the first failure of each
+   * kind, and a summary once a minute.
+   */
+  "attempt-failed": [job: JobOf<Payloads>, failure: AttemptFailure];
   /** A job is dead, for any reason, even if no handler ran. One worker emits it. Logged if there is no listener. */
   dead: [job: DeadJobOf<Payloads>, death: JobDeath];
   /** A job's handler is starting. */
@@ -89,6 +95,7 @@ export type WorkerListener<Payloads, Result, Name extends keyof WorkerEvents> = 
 export const WORKER_EVENT_NAMES = [
   "completed",
   "failed",
+  "attempt-failed",
   "dead",
   "active",
   "error",

@@ -56,6 +56,7 @@ import {
   type CheckedBackoff,
   checkedBackoff,
 } from "../retry/backoff.ts";
+import { isWarningCode, WARNING_CODES, type WarningCode } from "../steps/warning-codes.ts";
 import { idleIntervalMs } from "./claim/poll-pace.ts";
 import type { PoisonHook } from "./lease/poison-reporter.ts";
 
@@ -153,6 +154,8 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
   readonly telemetry?: Telemetry;
   /** Receives warnings, and errors that have no listener. Default: one line each on stderr. */
   readonly logger?: Logger;
+  /** The warnings about likely mistakes in a workflow that the worker must not log, by their code. Default: none. */
+  readonly silenceWarnings?: readonly WarningCode[];
 }
 
 /** Validated options; every duration in ms. */
@@ -189,6 +192,7 @@ export interface WorkerSettings {
   readonly relaysChildResults: boolean;
   readonly telemetry: Telemetry | undefined;
   readonly logger: Logger;
+  readonly silencedWarnings: readonly WarningCode[];
 }
 
 const WORKER_TABLE = {
@@ -223,6 +227,7 @@ const WORKER_TABLE = {
     "flowRelay",
     "telemetry",
     "logger",
+    "silenceWarnings",
   ],
   deprecated: releasedNames("heartbeatInterval", "prefetch", "flowRelay"),
   foreign: {
@@ -322,6 +327,7 @@ export function workerSettings(
     relaysChildResults,
     telemetry: checkedTelemetry(options.telemetry, engine),
     logger,
+    silencedWarnings: checkedWarningCodes(options),
   };
 }
 
@@ -359,6 +365,15 @@ function checkedHook(hook: PoisonHook | undefined): PoisonHook | undefined {
   if (hook === undefined) return undefined;
   if (typeof hook !== "function") throw invalidOption("onPoison", "a function", hook);
   return (job, details) => runInCleanContext(hook, job, details);
+}
+
+function checkedWarningCodes({ silenceWarnings = [] }: WorkerOptions): WarningCode[] {
+  const expected = `an array of the codes ${WARNING_CODES.join(", ")}`;
+  if (!Array.isArray(silenceWarnings)) throw invalidOption("silenceWarnings", expected, silenceWarnings);
+  return Array.from(silenceWarnings, (code: unknown) => {
+    if (!isWarningCode(code)) throw invalidOption("silenceWarnings", expected, code);
+    return code;
+  });
 }
 
 function boundedMs(value: Duration, name: string, range: { readonly min: number; readonly max: number }): number {

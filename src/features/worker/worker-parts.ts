@@ -358,18 +358,20 @@ export class WorkerParts {
   }
 
   #createWorkflowRunner(
-    parts: Omit<WorkflowRunnerOptions, "lines" | "warnings" | "poisonRetention" | "slotOf" | `on${string}`>,
+    parts: Omit<WorkflowRunnerOptions, "lines" | "warnings" | "poisonRetention" | "runAlone" | "slotOf" | `on${string}`>,
   ): WorkflowRunner {
     return new WorkflowRunner({
       ...parts,
       lines: this.lines,
-      warnings: new WorkflowWarnings(this.#ports.clock, this.#settings.logger, this.#reporter.subject),
+      warnings: new WorkflowWarnings(this.#ports.clock, this.#settings, this.#reporter.subject),
       poisonRetention: this.poison && new RetentionPolicy({ completed: undefined, dead: this.#keepStalled() }),
       onCancelled: (attempt, reason) => this.runner.cancel(attempt, reason),
       slotOf: (attempt) => ({
         leave: (journalBytes) => this.loop.leaveSlot(attempt, journalBytes),
         retake: () => this.loop.retakeSlot(attempt),
       }),
+      runAlone: (attempt) => this.loop.runAlone(attempt),
+      onFailure: (attempt, failure) => this.#reporter.stepFailed(attempt, failure),
       onOpen: () => this.loop.expectSteps(),
       onVersion: () => this.#olderWorkers.noteVersion(),
     });

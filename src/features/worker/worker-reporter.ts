@@ -6,13 +6,16 @@ import type { Logger, Ports } from "../../core/engine/ports.ts";
 import { Emitter } from "../../core/support/emitter.ts";
 import { ThrottledLog } from "../../core/support/throttled-log.ts";
 import { causeText } from "../../protocol/cause-text.ts";
-import { EchoMQError } from "../../protocol/errors.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import type { AttemptFailure } from "../retry/attempt-failure.ts";
 import type { StatsRecorder } from "../stats/stats-recorder.ts";
 import type { Attempt } from "./attempt.ts";
 import { judgeSettlement } from "./claim/verdict.ts";
 import type { DeathCause } from "./death/dead-job.ts";
 import type { UnknownJob } from "./handler/runner-options.ts";
+import type { WorkerJob } from "./handler/worker-job.ts";
+import { FailureLog } from "./failure-log.ts";
 import { LostLeaseLog } from "./lease/lost-lease-log.ts";
 import { RunningListeners } from "./shutdown/running-listeners.ts";
 import { WORKER_EVENT_NAMES, type WorkerEvents } from "./worker-events.ts";
@@ -38,6 +41,7 @@ export class WorkerReporter {
   readonly log: ThrottledLog;
   readonly #ports: Ports;
   readonly #lostLog: LostLeaseLog;
+  readonly #failureLog: FailureLog;
   #serviceLineAt = Number.NEGATIVE_INFINITY;
   /** Names already reported; at most {@link UNKNOWN_NAMES_MAX}. */
   readonly #unknownNames = new Set<string>();
@@ -59,11 +63,13 @@ export class WorkerReporter {
     this.log = new ThrottledLog(ports.clock, logger, subject);
     this.#ports = ports;
     this.#lostLog = new LostLeaseLog({ clock: ports.clock, logger, subject });
+    this.#failureLog = new FailureLog(ports.clock, logger, subject);
   }
 
-  /** Logs the summary of lost leases, if one is pending. */
+  /** Logs the pending summaries of lost leases and failed attempts. */
   stop(): void {
     this.#lostLog.stop();
+    this.#failureLog.stop();
   }
 
   /** Reports how a job ended, once the server has replied. */
@@ -82,6 +88,7 @@ export class WorkerReporter {
       case "failed": {
         const error = settlement !== undefined && "error" in settlement ? settlement.error : undefined;
         stats.record({ job, runMs, abortReason }, judgement.outcome);
+        this.#handlerFailed(attempt, error, judgement.outcome === "scheduled");
         if (judgement.outcome === "dead") this.#died(attempt, { error, isByChild: false }, deaths);
         else if (job !== undefined) this.events.emit("failed", job, error, "scheduled");
         return;
@@ -92,6 +99,24 @@ export class WorkerReporter {
         if (!attempt.lease.isLost) this.leaseLost(attempt, judgement.why);
         return;
     }
+  }
+
+  /** Reports a failed attempt of a step or an undo. */
+  stepFailed({ run: { job } }: Attempt, failure: AttemptFailure): void {
+    if (job !== undefined) this.#attemptFailed(job, failure, false);
+  }
+
+  #handlerFailed({ run: { job }, abortReason, failureNumber }: Attempt, error: unknown, willRetry: boolean): void {
+    const isCancelled = !willRetry && (abortReason?.code === "cancelled" || isEchoMQError(error, "cancelled"));
+    if (job === undefined || isCancelled) return;
+    // A `failed` listener receives the same error, and a job that is dead gets its own line.
+    const isReported = !willRetry || this.events.isHandled("failed");
+    this.#attemptFailed(job, { error, attempt: failureNumber, willRetry, step: undefined, isUndo: false }, isReported);
+  }
+
+  #attemptFailed(job: WorkerJob, failure: AttemptFailure, isReported: boolean): void {
+    if (!isReported && !this.events.isHandled("attempt-failed")) this.#failureLog.note(job, failure);
+    this.events.emit("attempt-failed", job, failure);
   }
 
   /** Reports a job that died because a required child failed. */

@@ -1,5 +1,6 @@
 /** Serves the step calls of one sandbox with the {@link StepHost} of each run. */
 
+import type { AttemptFailure } from "../../features/retry/attempt-failure.ts";
 import type { StepHost } from "../../features/steps/step-host.ts";
 import type { HostedRun } from "../../features/worker/handler/handler-host.ts";
 import type { Call } from "./messages.ts";
@@ -21,6 +22,10 @@ export class SandboxSteps {
     if (hosted === undefined) return undefined;
     const host = this.#hostOf(run, hosted);
     if (method === "backoffMs") return host.backoffMs(args[0] as number, unpackError(args[1] as PackedError));
+    if (method === "noteFailure") {
+      const failure = args[0] as AttemptFailure;
+      return Promise.resolve(host.noteFailure({ ...failure, error: unpackError(failure.error as PackedError) }));
+    }
     return Promise.resolve(Reflect.apply(Reflect.get(host, method) as () => unknown, host, args));
   }
 

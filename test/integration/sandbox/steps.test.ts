@@ -122,3 +122,21 @@ it.each(MODES)("an error keeps its cause on its way out of a %s, with and withou
   await fail("stepping");
   expect((await queue.searchJobs({ state: "dead", error: "ECONNREFUSED" })).jobs).toHaveLength(2);
 });
+
+it("a sandbox reports the failed attempts of steps and undos, and likely mistakes", async () => {
+  const source = `
+    const fail = () => { throw new TypeError("fetch failed", { cause: Object.assign(new Error("refused"), { code: "E" }) }); };
+    export default (job, { step }) => step.run("charge", fail, { attempts: 2, undo: fail, undoAttempts: 1 });`;
+  const { worker, logs, fail } = sandboxed(writeModule(source), { sandbox: "thread", backoff: 1 });
+  const failures: unknown[] = [];
+  worker.on("attempt-failed", (_, failure) => failures.push(failure));
+  await fail("order");
+  const error = { name: "TypeError", cause: { code: "E" } };
+  expect(failures).toMatchObject([
+    { step: "charge", isUndo: false, attempt: 1, willRetry: true, error },
+    { step: "charge", isUndo: false, attempt: 2, willRetry: false, error },
+    { step: "charge", isUndo: true, attempt: 1, willRetry: false, error },
+    { step: undefined, willRetry: false },
+  ]);
+  expect(logs).toEqual([expect.stringContaining("unversioned_workflow")]);
+});

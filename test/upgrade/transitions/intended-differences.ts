@@ -25,11 +25,16 @@ export interface Difference extends Operation {
   /** Which of `reply`, `messages` and `atMaxmemory` differ. */
   readonly outcomes: readonly string[];
   readonly stored: readonly KeyDifference[];
+  /** The worker registry after the call, if any key differs. */
+  readonly workers: Entries;
 }
 
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
+  "A rate limit is not charged for a job whose name its worker has not registered": ({ args, stored, workers }) =>
+    args.some((worker) => String(workers[String(worker)]).includes('"names":[')) &&
+    stored.some(({ name }) => /^(?:rate|g:.*:usage)$/s.test(name)),
   "A promotion can end only a backoff": ({ command, args }) => command === "RELEASE" && args.length > 2,
   "A suspension can list its job as retrying": ({ command, args }) => command === "SPARK" && args.length > 6,
   "A dead job can keep a message": ({ command, args }) => command === "SSEND" && args.length > 7,

@@ -50,6 +50,8 @@ export async function judgeAttempt(
 }> {
   const entry = { ...before, limiter: undefined, line: undefined, postponed: undefined };
   const failedWith = (error: unknown) => withFailure(entry, { startedAt, finishedAt, error: storedError(error) });
+  const report = (error: unknown, willRetry: boolean) =>
+    host.noteFailure({ error, attempt: (entry.failed ?? 0) + 1, willRetry, step: name, isUndo: request.kind === "undo" });
   if ("value" in ending) {
     try {
       const result = ending.value === undefined ? undefined : await values.encode(ending.value);
@@ -59,6 +61,7 @@ export async function judgeAttempt(
       return { entry: completed, value };
     } catch (error) {
       // The work is done, so a result that cannot be stored must not make it run again.
+      report(error, false);
       return { entry: { ...failedWith(error), state: "failed" } };
     }
   }
@@ -78,9 +81,9 @@ export async function judgeAttempt(
   if (isServerTrouble(error)) return { entry, deadline: { inMs: TROUBLE_DELAY_MS } };
   const next = failedWith(error);
   const { failed = 1 } = next;
-  if (control !== undefined || finalStepError(error) !== undefined || failed >= (request.attempts ?? attempts)) {
-    return { entry: { ...next, state: "failed" } };
-  }
+  const willRetry = control === undefined && finalStepError(error) === undefined && failed < (request.attempts ?? attempts);
+  report(error, willRetry);
+  if (!willRetry) return { entry: { ...next, state: "failed" } };
   const { backoff } = request;
   const inMs = backoff === undefined ? await host.backoffMs(failed, error) : backoffDelayMs(backoff, failed, random);
   return { entry: next, deadline: { inMs } };

@@ -74,6 +74,10 @@ export class StepTasks {
   /** The abandoned attempts of the steps with an undo. */
   readonly #abandoned = new Map<StepCall, RunningStep[]>();
   #hasCountedCrash = false;
+  /** How many undos wait to run alone. That wait does not count toward the job's timeout. */
+  #isolating = 0;
+  /** The undos that have finished that wait, and have not started yet. */
+  readonly #isolated = new Set<StepCall>();
   /** Set while the value of a wait that has ended is decoded. A function that ends meanwhile must not overtake it. */
   #decodingWait: Promise<void> | undefined;
   /** Spans start in the context of the run. One that the handler has open would never end after a suspension. */
@@ -276,6 +280,7 @@ export class StepTasks {
   }
 
   #remainingMs(): number {
+    if (this.#isolating > 0) return Number.POSITIVE_INFINITY;
     let ms = 0;
     for (const step of this.#running.values()) {
       ms = Math.max(ms, step.remainingMs);
@@ -326,16 +331,42 @@ export class StepTasks {
    * first undo that this one starts. The crashes of sandboxes are already stored.
    */
   async #startUndo(call: StepCall): Promise<boolean> {
-    const isCharged = !this.#hasCountedCrash && this.#owner.opened.hasCrashed;
+    const { opened, host } = this.#owner;
+    const isCharged = !this.#hasCountedCrash && opened.hasCrashed && call.entry.isolating !== true;
     this.#hasCountedCrash = true;
     const crashes = (call.entry.crashes ?? 0) + Number(isCharged);
-    const mayRun = crashes < UNDO_CRASHES_MAX;
-    const error = new Error(`Its worker or sandbox crashed ${crashes} times`);
-    await this.record(
-      call,
-      mayRun ? { ...call.entry, crashes: crashes || undefined } : this.#failed(call.entry, error),
-    );
-    return mayRun;
+    if (crashes >= UNDO_CRASHES_MAX) {
+      const error = new Error(`Its worker or sandbox crashed ${crashes} times`);
+      const attempt = (call.entry.failed ?? 0) + 1;
+      host.noteFailure({ error, attempt, willRetry: false, step: publicName(call.name), isUndo: true });
+      await this.record(call, this.#failed(call.entry, error));
+      return false;
+    }
+    if (crashes === UNDO_CRASHES_MAX - 1 && !this.#isolated.delete(call)) {
+      await this.#isolate(call, crashes);
+      return false;
+    }
+    await this.record(call, { ...call.entry, crashes: crashes || undefined, isolating: undefined });
+    return true;
+  }
+
+  /**
+   * Waits until an undo has the worker to itself, and hands it back to the loop, which starts it unless the worker has
+   * begun to close meanwhile.
+   *
+   * Any job can crash a worker, so a slow refund could be given up because of three unrelated ones (rule C2). Its last
+   * start therefore runs alone. Another job may also crash the worker during this wait. The entry's mark tells the next
+   * run that the undo had not started then.
+   */
+  async #isolate(call: StepCall, crashes: number): Promise<void> {
+    if (call.entry.isolating !== true) await this.record(call, { ...call.entry, crashes, isolating: true });
+    this.#isolating += 1;
+    this.extendTimeout();
+    await this.#owner.host.runAlone();
+    this.#isolating -= 1;
+    this.extendTimeout();
+    this.#isolated.add(call);
+    this.#owner.onIdle(call);
   }
 
   /** Undos run in the reverse order of their steps' latest starts. */

@@ -103,6 +103,8 @@ export interface StepEntry {
   readonly optional?: true | undefined;
   /** How often an undo's worker has crashed. */
   readonly crashes?: number | undefined;
+  /** An undo waits for its worker's other jobs to end, so a crash now is not its own. */
+  readonly isolating?: true | undefined;
   /** The innermost branch of a race that it is in. */
   readonly branch?: string | undefined;
   /** It is inside a shield, so a cancellation spares its children. */

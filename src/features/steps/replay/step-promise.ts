@@ -58,6 +58,11 @@ export class StepPromise<Value = unknown> extends Promise<Value> {
     return StepPromise.of((resolve, reject) => void promise.then(resolve, reject), undefined);
   }
 
+  /** Whether anything has awaited it, or called its `then`. */
+  get hasSubscribers(): boolean {
+    return this.#awaits + this.#groups.length + this.#derived.length > 0;
+  }
+
   /** Whether it has subscribers, and all of them are groups that have settled without it. */
   get isAbandoned(): boolean {
     return (

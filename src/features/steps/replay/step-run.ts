@@ -33,6 +33,7 @@ import { WorkflowVersion } from "../versions/workflow-version.ts";
 import { createParts } from "./create-parts.ts";
 import { deliverOutcome, type OutcomeReceiver } from "./deliver-outcome.ts";
 import { FailureCauses } from "./failure-causes.ts";
+import { LikelyMistakes } from "./likely-mistakes.ts";
 import type { RunParts } from "./run-parts.ts";
 import { SideCalls } from "./side-calls.ts";
 import { OutcomeQueue, type StepCall } from "./step-call.ts";
@@ -72,6 +73,7 @@ export interface StepRunSource {
 export class StepRun {
   readonly root: Scope = new Scope();
   readonly causes: FailureCauses = new FailureCauses();
+  readonly mistakes: LikelyMistakes;
   /** Resolves once the journal has been read. Stays pending if that fails. */
   readonly parts: Promise<RunParts>;
   /** Resolves once the journal has been read, or that has failed. */
@@ -122,6 +124,7 @@ export class StepRun {
 
   constructor(source: StepRunSource) {
     this.#source = source;
+    this.mistakes = new LikelyMistakes(source.host);
     this.#version = new WorkflowVersion(source.purpose);
     this.#waiting = new WaitingSteps(source.ports.clock);
     const opening = source.host.open().then((opened) => this.#open(opened));
@@ -341,6 +344,7 @@ export class StepRun {
   end(ending: Ending): void {
     if (this.#handlerEnding !== undefined) return;
     this.#handlerEnding = ending;
+    if ("value" in ending) this.mistakes.noteReturn();
     this.#noteActivity();
     void this.parts.then(async (parts) => {
       if (parts.state.phase !== "forward" || this.#stop !== undefined) return;
@@ -518,7 +522,10 @@ export class StepRun {
         this.#driver?.catchUp.noteProgress();
         this.#noteReplayed();
       }
-      const { state, failed, child } = call.entry;
+      const { kind, state, failed, child } = call.entry;
+      // The handler's own wait for `context.children` does not make it a workflow.
+      if (!call.isStored && kind !== "children" && this.#version.mode === "unversioned")
+        this.mistakes.noteUnversioned(publicName(call.name));
       guesses?.noteCalled(call);
       undos.declare(call);
       this.causes.noteCalled(call);

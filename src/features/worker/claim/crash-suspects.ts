@@ -4,6 +4,9 @@
  * The server reserves the claim of such a job: a crash does not count against it while it waits here. The worker stops
  * claiming, lets its other jobs finish, reports the start of one suspect and runs it once that is acknowledged.
  * Suspects occupy concurrency slots while they wait, which bounds their number.
+ *
+ * An undo counts its crashes in the journal, which the claim does not show. So a job that is already running can also
+ * become a suspect, and then waits for its turn in the same way.
  */
 
 import type { Clock } from "../../../core/engine/ports.ts";
@@ -33,7 +36,11 @@ export class CrashSuspects {
   readonly threshold: number;
   readonly #options: CrashSuspectsOptions;
   readonly #waiting: Set<Attempt> = new Set();
+  /** The suspects that are already running, each with the functions that let it go on. */
+  readonly #held: Map<Attempt, (() => void)[]> = new Map();
   #current: Attempt | undefined;
+  /** When the current suspect was let go on, if it was already running. */
+  #releasedAt: number | undefined;
 
   constructor(options: CrashSuspectsOptions) {
     this.#options = options;
@@ -41,12 +48,12 @@ export class CrashSuspects {
   }
 
   get isEmpty(): boolean {
-    return this.#current === undefined && this.#waiting.size === 0;
+    return this.#current === undefined && this.#waiting.size + this.#held.size === 0;
   }
 
   /** Whether the worker must not claim more jobs now. */
   get blocksClaims(): boolean {
-    return this.#current === undefined ? this.#waiting.size > 0 : !this.#isLongRunning(this.#current);
+    return this.#current === undefined ? this.#waiting.size + this.#held.size > 0 : !this.#isLongRunning(this.#current);
   }
 
   /** Whether a job must run alone. Jobs without a local handler are exempt, because they are only requeued. */
@@ -59,21 +66,47 @@ export class CrashSuspects {
     this.#waiting.add(attempt);
   }
 
-  /** Returns the next suspect that may start, at most once each. Call it only while no claim is in flight. */
+  /** Resolves when a running attempt has the worker to itself, or has been aborted. */
+  hold(attempt: Attempt): Promise<void> {
+    if (attempt === this.#current) this.#current = undefined;
+    return new Promise((resolve) => this.#held.set(attempt, [...(this.#held.get(attempt) ?? []), resolve]));
+  }
+
+  /**
+   * Lets the next held suspect go on, or else returns the next one that may start, at most once each. Call it only
+   * while no claim is in flight.
+   */
   next(): Attempt | undefined {
     if (this.isEmpty) return undefined;
+    for (const attempt of this.#held.keys()) {
+      if (attempt.phase !== "running" || attempt.run.stopReason !== undefined) this.#release(attempt);
+    }
     if (this.#current !== undefined && this.#current.phase !== "over" && !this.#current.lease.isLost) return undefined;
     this.#current = undefined;
+    this.#releasedAt = undefined;
     for (const attempt of this.#waiting) if (attempt.phase !== "buffered") this.#waiting.delete(attempt);
     for (const other of this.#options.leased) {
-      if (!this.#waiting.has(other) && !this.#isLongRunning(other)) return undefined;
+      if (!this.#waiting.has(other) && !this.#held.has(other) && !this.#isLongRunning(other)) return undefined;
+    }
+    // Held suspects go first, because they may occupy the slots that the others need to start.
+    [this.#current] = this.#held.keys();
+    if (this.#current !== undefined) {
+      this.#releasedAt = this.#options.clock.now();
+      this.#release(this.#current);
+      return undefined;
     }
     [this.#current] = this.#waiting;
     if (this.#current !== undefined) this.#waiting.delete(this.#current);
     return this.#current;
   }
 
-  #isLongRunning({ phase, startedAt }: Attempt): boolean {
-    return phase === "running" && Math.abs(this.#options.clock.now() - startedAt) >= ISOLATION_MS_MAX;
+  #release(attempt: Attempt): void {
+    for (const resolve of this.#held.get(attempt) ?? []) resolve();
+    this.#held.delete(attempt);
+  }
+
+  #isLongRunning(attempt: Attempt): boolean {
+    const since = attempt === this.#current ? (this.#releasedAt ?? attempt.startedAt) : attempt.startedAt;
+    return attempt.phase === "running" && Math.abs(this.#options.clock.now() - since) >= ISOLATION_MS_MAX;
   }
 }

@@ -360,6 +360,12 @@ export class TurnLoop {
     return new Promise((resolve) => this.#leased.requestSlot(attempt, resolve));
   }
 
+  /** Stops claiming, and resolves when a running attempt has the worker to itself. */
+  runAlone(attempt: Attempt): Promise<void> {
+    this.wakeUp();
+    return this.#suspects.hold(attempt);
+  }
+
   /** Forgets an attempt whose lease has ended. */
   drop(attempt: Attempt): void {
     // A recovery may find this job again under the fencing token that its handler has used. That includes a suspended

@@ -19,6 +19,7 @@ import type { Mismatch } from "../../job/blocked-state.ts";
 import { isCrashError } from "../../job/clean-up-state.ts";
 import { assertValidUpdate } from "../../job/job-schema.ts";
 import { warnOfDistantStep } from "../../job/timestamp-warning.ts";
+import type { AttemptFailure } from "../../retry/attempt-failure.ts";
 import { withCodecRetries } from "../../payload/codec-retries.ts";
 import { type Change, counterOf, type StepChild, type StepEntry } from "../../steps/journal/journal.ts";
 import { FIELD, type JournalField } from "../../steps/journal/journal-fields.ts";
@@ -201,6 +202,14 @@ export class AttemptSteps implements StepHost {
     return await releaseLease(this.#source, this.#attempt, () =>
       this.#journal.commands.restart(claimed.token, payload),
     );
+  }
+
+  runAlone(): Promise<void> {
+    return this.#source.runAlone(this.#attempt);
+  }
+
+  noteFailure(failure: AttemptFailure): void {
+    this.#source.onFailure(this.#attempt, failure);
   }
 
   noteEmptied(step: string, className: string): void {

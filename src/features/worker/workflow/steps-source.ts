@@ -10,6 +10,7 @@ import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import type { CheckedSchemas } from "../../payload/schema.ts";
 import type { JournalCache } from "../../steps/journal/journal-cache.ts";
 import type { DeclinedJobs } from "../../steps/versions/declined-jobs.ts";
+import type { AttemptFailure } from "../../retry/attempt-failure.ts";
 import type { Attempt } from "../attempt.ts";
 import type { EmptiedResults } from "../handler/emptied-results.ts";
 import type { HandlerCalls } from "../handler/handler-calls.ts";
@@ -42,6 +43,10 @@ export interface StepsSource {
   readonly journals: JournalCache;
   readonly warnings: WorkflowWarnings;
   readonly extendTimeout: (attempt: Attempt, stepsMs: number) => void;
+  /** Resolves when the attempt has the worker to itself. */
+  readonly runAlone: (attempt: Attempt) => Promise<void>;
+  /** Called for each failed attempt of a step or an undo. */
+  readonly onFailure: (attempt: Attempt, failure: AttemptFailure) => void;
   /** Called when the reply to a step's command says that the job was cancelled. */
   readonly onCancelled: (attempt: Attempt, reason: EchoMQError) => void;
   /** Called when a handler starts to use steps. */

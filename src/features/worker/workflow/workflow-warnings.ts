@@ -1,4 +1,4 @@
-/** A worker's log lines about workflows that do not match their code. */
+/** A worker's log lines about workflows that do not match their code, or likely contain a mistake. */
 
 import type { Clock, Logger } from "../../../core/engine/ports.ts";
 import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
@@ -6,6 +6,8 @@ import { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import { quote } from "../../../protocol/quote.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import type { Mismatch } from "../../job/blocked-state.ts";
+import { isWarningCode } from "../../steps/warning-codes.ts";
+import type { WorkerSettings } from "../worker-options.ts";
 
 /** How many pairs of a job name and a topic are reported. */
 const WARNINGS_MAX = 1000;
@@ -14,10 +16,12 @@ const WARNINGS_MAX = 1000;
 export class WorkflowWarnings {
   readonly #logger: Logger;
   readonly #subject: string;
+  readonly #silenced: readonly string[];
   readonly #blocked: ThrottledLog<Mismatch["reason"]>;
   readonly #given = new Set<string>();
 
-  constructor(clock: Clock, logger: Logger, subject: string) {
+  constructor(clock: Clock, { logger, silencedWarnings }: WorkerSettings, subject: string) {
+    this.#silenced = silencedWarnings;
     this.#logger = logger;
     this.#subject = subject;
     this.#blocked = new ThrottledLog(clock, logger, subject);
@@ -30,12 +34,14 @@ export class WorkflowWarnings {
     this.#blocked.warn(fields.reason, text, { id: job.id, ...fields });
   }
 
-  /** Logs once for each job name and topic. */
+  /** Logs once for each job name and topic. A topic that is a warning code can be silenced. */
   once(job: TurnJob, topic: string, problem: string): void {
     const key = `${topic} ${job.name}`;
-    if (this.#given.has(key) || this.#given.size >= WARNINGS_MAX) return;
+    if (this.#given.has(key) || this.#given.size >= WARNINGS_MAX || this.#silenced.includes(topic)) return;
     this.#given.add(key);
-    this.#logger.warn(`${this.#subject}: ${labelOf(job)} ${problem}`, { id: job.id });
+    const text = `${this.#subject}: ${labelOf(job)} ${problem}`;
+    if (!isWarningCode(topic)) this.#logger.warn(text, { id: job.id });
+    else this.#logger.warn(`${text} If this is intended, add "${topic}" to silenceWarnings.`, { id: job.id, code: topic });
   }
 }
 

@@ -24,9 +24,9 @@ async function afterOutage(failing: "open" | "credit" = "credit", wait: { timeou
         await step.run(`end-${i}`, work("credit", ")"));
       }
     },
-    { worker: { concurrency: 5, logger }, queue: { logger } },
+    { worker: { concurrency: 5, logger, silenceWarnings: ["unversioned_workflow"] }, queue: { logger } },
   );
-  site.worker.on("dead", () => {});
+  site.worker.on("dead", () => {}).on("attempt-failed", () => {});
   const add = { name: "flow", opts: { attempts: 1 } };
   const send = (n: number) => site.queue.send("ada", "credit", n, { add, key: String(n) });
   for (const n of [1, 2, 3]) {

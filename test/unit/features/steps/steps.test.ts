@@ -312,6 +312,7 @@ it("skipping a workflow's idle days delays no scheduler, expiry or timer", async
     ["daily", 30],
   ]);
   expect(world.logger.lines.filter(({ level }) => level !== "debug")).toMatchObject([
+    { fields: { code: "unversioned_workflow" } },
     { message: expect.stringContaining("expired") },
   ]);
 });

@@ -221,7 +221,10 @@ describe("a deploy", () => {
     await t.queue.send(other.id, "packed");
     await t.pack();
     expect(t.warnings()).toEqual([
-      expect.stringContaining('started step "bill"'),
+      // One for each of the two workers.
+      expect.stringContaining('started step "charge" without a version'),
+      expect.stringContaining('started step "bill" without a version'),
+      expect.stringContaining('when it started step "bill"'),
       expect.stringContaining('its stored step "charge"'),
     ]);
   });

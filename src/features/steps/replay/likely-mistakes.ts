@@ -1,0 +1,66 @@
+/**
+ * Notices three ways of using steps that work in a first test and go wrong later (rule S31). Each can be intended, so
+ * they only cause a warning.
+ */
+
+import { quote } from "../../../protocol/quote.ts";
+import { enclosingPermits } from "../../permits/enclosing-permits.ts";
+import type { StepHost } from "../step-host.ts";
+import type { WarningCode } from "../warning-codes.ts";
+import type { StepPromise } from "./step-promise.ts";
+
+/** A call of a step method: the name of its step, or the method if that takes none. */
+export type HandlerCall = { readonly name: string } | { readonly method: string };
+
+/** The likely mistakes of one run. */
+export class LikelyMistakes {
+  readonly #host: StepHost;
+  readonly #reported = new Set<WarningCode>();
+  /** The calls that may still lack a subscriber. */
+  readonly #calls: { readonly promise: StepPromise; readonly call: HandlerCall }[] = [];
+
+  constructor(host: StepHost) {
+    this.#host = host;
+  }
+
+  /** The handler has made a call and received `promise`. */
+  noteCall(promise: StepPromise, call: HandlerCall): void {
+    // Awaited promises are dropped at once, so that a long workflow does not keep all of its results.
+    while (this.#calls.at(-1)?.promise.hasSubscribers === true) this.#calls.pop();
+    this.#calls.push({ promise, call });
+    const limiter = "name" in call ? enclosingPermits().at(-1)?.source.settings.name : undefined;
+    if (limiter === undefined) return;
+    this.#report(
+      "step_inside_permit",
+      `started ${labelOf(call)} inside a permit of the limiter ${quote(limiter)}. That is no lock: the permit is released ` +
+        "whenever the job waits or retries a step. Call the limiter inside the step, or use an ordered lane as a lock.",
+    );
+  }
+
+  /** A step starts for the first time, and the handler has declared no version. */
+  noteUnversioned(name: string): void {
+    if (this.#reported.has("unversioned_workflow")) return;
+    this.#report(
+      "unversioned_workflow",
+      `started step ${quote(name)} without a version, so a deploy that changes its steps can repeat or skip work. ` +
+        "Begin its handler with await step.version(1).",
+    );
+  }
+
+  noteReturn(): void {
+    const ignored = this.#calls.find(({ promise }) => !promise.hasSubscribers);
+    if (ignored === undefined) return;
+    this.#report("unawaited_step", `returned without awaiting ${labelOf(ignored.call)}. Add the missing await.`);
+  }
+
+  /** The worker logs each code once per job name. Reporting it once per run saves a sandbox its calls. */
+  #report(code: WarningCode, problem: string): void {
+    if (this.#reported.has(code)) return;
+    this.#reported.add(code);
+    this.#host.warn(code, problem);
+  }
+}
+
+function labelOf(call: HandlerCall): string {
+  return "name" in call ? `step ${quote(call.name)}` : `step.${call.method}`;
+}

@@ -1,0 +1,16 @@
+/** The warnings about likely mistakes in a workflow, which the worker option `silenceWarnings` turns off. */
+
+export const WARNING_CODES = ["unversioned_workflow", "unawaited_step", "step_inside_permit"] as const;
+
+/**
+ * A likely mistake in a workflow.
+ *
+ * - `unversioned_workflow`: a step starts, and the handler has not called `step.version`.
+ * - `unawaited_step`: a handler returns, and nothing has awaited one of its steps or `step.version`.
+ * - `step_inside_permit`: a step starts inside a `Limiter`'s concurrency permit, which is not held across steps.
+ */
+export type WarningCode = (typeof WARNING_CODES)[number];
+
+export function isWarningCode(value: unknown): value is WarningCode {
+  return WARNING_CODES.includes(value as WarningCode);
+}
