@@ -124,6 +124,7 @@ export {
   type ReplayReport,
 } from "./features/replay-check/check-replay.ts";
 export type { QueueRetention, RetentionChange } from "./features/retention/queue-retention.ts";
+export type { AttemptFailure } from "./features/retry/attempt-failure.ts";
 export type { Backoff, BackoffFunction, BackoffPolicy, JobBackoff } from "./features/retry/backoff.ts";
 export {
   DelayedError,
@@ -185,6 +186,7 @@ export type {
   Undo,
   UndoContext,
 } from "./features/steps/step.ts";
+export type { WarningCode } from "./features/steps/warning-codes.ts";
 export type { WorkflowStep } from "./features/steps/workflow-step.ts";
 export type { Workflow, WorkflowTag } from "./features/steps/workflow-types.ts";
 export type {
@@ -199,8 +201,6 @@ export type { TailOptions, TailSignal } from "./features/stream/stream-tail.ts";
 export type { AppendVerdict } from "./features/stream/stream-writer.ts";
 export type { BatchContext, BatchReport, BatchVerdict, BatchVerdicts } from "./features/worker/batch/batch-gatherer.ts";
 export type { BatchHandler } from "./features/worker/batch/batch-worker.ts";
-export type { AttemptFailure } from "./features/retry/attempt-failure.ts";
-export type { WarningCode } from "./features/steps/warning-codes.ts";
 export type { DeadJob, JobDeath } from "./features/worker/death/dead-job.ts";
 export type {
   ChildFailure,

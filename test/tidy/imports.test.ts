@@ -80,8 +80,6 @@ const WORKFLOW_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     "../workflow/children-beside-steps.ts",
     "../workflow/context-steps.ts",
   ],
-  "handler/children.ts": ["../../steps/journal/journal.ts"],
-  "handler/result-encoder.ts": ["../../steps/journal/journal.ts"],
 };
 
 const groupOf = (folder: string) => Object.keys(GROUPS).find((name) => GROUPS[name]?.flat().includes(folder)) ?? folder;

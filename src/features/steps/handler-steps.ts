@@ -76,7 +76,8 @@ export function handlerSteps(access: StepAccess, bound?: Scope): Step {
         assertFunction(work, "step.shield takes a function");
         return run.shield(scope, (own) => work(handlerSteps(access, own)));
       }),
-    restart: (data) => guarded({ method: "restart" }, (run, scope) => run.callInternal("", { kind: "restart", data }, scope)),
+    restart: (data) =>
+      guarded({ method: "restart" }, (run, scope) => run.callInternal("", { kind: "restart", data }, scope)),
     onSuspend(listener) {
       assertFunction(listener, "step.onSuspend takes a function");
       return access.onSuspend(listener);

@@ -68,7 +68,9 @@ export class FailureLog {
     }
     this.#lines += 1;
     const next = willRetry ? "will be retried" : "will not be retried";
-    this.#logger.warn(`${this.#subject}: job ${id} (${quote(name)}) failed${place}, attempt ${attempt}, and ${next}: ${error}`);
+    this.#logger.warn(
+      `${this.#subject}: job ${id} (${quote(name)}) failed${place}, attempt ${attempt}, and ${next}: ${error}`,
+    );
   }
 
   /** Logs the summary, if one is pending. */
@@ -90,7 +92,8 @@ export class FailureLog {
       .slice(0, SUMMARY_KINDS_MAX)
       .map(({ example, unlogged }) => `; ${unlogged} like ${example}`);
     const total = this.#unlogged === 1 ? "1 more attempt" : `${this.#unlogged} more attempts`;
-    if (this.#unlogged > 0) this.#logger.warn(`${this.#subject}: ${total} failed in the last minute${commonest.join("")}`);
+    if (this.#unlogged > 0)
+      this.#logger.warn(`${this.#subject}: ${total} failed in the last minute${commonest.join("")}`);
     for (const [key, kind] of this.#kinds) {
       if (!kind.isRecent) this.#kinds.delete(key);
       kind.unlogged = 0;

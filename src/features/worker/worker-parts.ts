@@ -358,7 +358,10 @@ export class WorkerParts {
   }
 
   #createWorkflowRunner(
-    parts: Omit<WorkflowRunnerOptions, "lines" | "warnings" | "poisonRetention" | "runAlone" | "slotOf" | `on${string}`>,
+    parts: Omit<
+      WorkflowRunnerOptions,
+      "lines" | "warnings" | "poisonRetention" | "runAlone" | "slotOf" | `on${string}`
+    >,
   ): WorkflowRunner {
     return new WorkflowRunner({
       ...parts,

@@ -51,7 +51,13 @@ export async function judgeAttempt(
   const entry = { ...before, limiter: undefined, line: undefined, postponed: undefined };
   const failedWith = (error: unknown) => withFailure(entry, { startedAt, finishedAt, error: storedError(error) });
   const report = (error: unknown, willRetry: boolean) =>
-    host.noteFailure({ error, attempt: (entry.failed ?? 0) + 1, willRetry, step: name, isUndo: request.kind === "undo" });
+    host.noteFailure({
+      error,
+      attempt: (entry.failed ?? 0) + 1,
+      willRetry,
+      step: name,
+      isUndo: request.kind === "undo",
+    });
   if ("value" in ending) {
     try {
       const result = ending.value === undefined ? undefined : await values.encode(ending.value);
@@ -81,7 +87,8 @@ export async function judgeAttempt(
   if (isServerTrouble(error)) return { entry, deadline: { inMs: TROUBLE_DELAY_MS } };
   const next = failedWith(error);
   const { failed = 1 } = next;
-  const willRetry = control === undefined && finalStepError(error) === undefined && failed < (request.attempts ?? attempts);
+  const willRetry =
+    control === undefined && finalStepError(error) === undefined && failed < (request.attempts ?? attempts);
   report(error, willRetry);
   if (!willRetry) return { entry: { ...next, state: "failed" } };
   const { backoff } = request;

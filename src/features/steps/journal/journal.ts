@@ -47,16 +47,6 @@ export interface StepChild {
   readonly substituteId?: string | undefined;
 }
 
-/** The key of a call's child, which is the `count`th that the run with this token added. */
-export function stepChildKey(token: number, count: number): string {
-  return `step:${token}:${count}`;
-}
-
-/** Whether a child belongs to a call. */
-export function isStepChild({ key, policy }: { readonly key: string | undefined; readonly policy: string }): boolean {
-  return policy === "ignore" && /^step:\d+:\d+$/.test(key ?? "");
-}
-
 /** One step of a journal. */
 export interface StepEntry {
   readonly kind: StepKind;

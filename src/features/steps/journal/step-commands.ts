@@ -17,16 +17,9 @@ import { decodeSsaveReply } from "../../command/reply/steps/ssave.generated.ts";
 import { readChildrenIn } from "../../flow/child-pages.ts";
 import type { Child } from "../../flow/flow-children.ts";
 import type { JobPlace } from "../../flow/job-place.ts";
+import { isStepChild } from "../../flow/step-child.ts";
 import type { PermitWait } from "../../retry/control-error.ts";
-import {
-  type Change,
-  FROM_CLEAN_UP,
-  isStepChild,
-  type Journal,
-  type Message,
-  parseJournal,
-  type StepChild,
-} from "./journal.ts";
+import { type Change, FROM_CLEAN_UP, type Journal, type Message, parseJournal, type StepChild } from "./journal.ts";
 import { FIELD, PREFIX } from "./journal-fields.ts";
 import { PAGE_FIELDS, PAGE_GROWTH, pageLength } from "./page-size.ts";
 

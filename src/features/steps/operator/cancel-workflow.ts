@@ -13,7 +13,7 @@ import { hasWaitingParent, readLinks } from "../../flow/flow-parents.ts";
 import { type CancelOutcome, cancelJob } from "../../flow/job-actions.ts";
 import { isUnfinished, type JobPlace, keyOf, readEach, readFields } from "../../flow/job-place.ts";
 import { isOwnChild } from "../../flow/own-child.ts";
-import { isStepChild } from "../journal/journal.ts";
+import { isStepChild } from "../../flow/step-child.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import { readEntries } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";

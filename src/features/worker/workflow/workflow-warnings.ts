@@ -41,7 +41,8 @@ export class WorkflowWarnings {
     this.#given.add(key);
     const text = `${this.#subject}: ${labelOf(job)} ${problem}`;
     if (!isWarningCode(topic)) this.#logger.warn(text, { id: job.id });
-    else this.#logger.warn(`${text} If this is intended, add "${topic}" to silenceWarnings.`, { id: job.id, code: topic });
+    else
+      this.#logger.warn(`${text} If this is intended, add "${topic}" to silenceWarnings.`, { id: job.id, code: topic });
   }
 }
 

@@ -3,7 +3,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { readBlockersFirst } from "../../../features/flow/flow-blockers.ts";
 import { type ParentName, readParents } from "../../../features/flow/flow-parents.ts";
-import { isStepChild } from "../../../features/steps/journal/journal.ts";
+import { isStepChild } from "../../../features/flow/step-child.ts";
 import { readOutline } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
 import { queueEndpoint, type Services, TEXT } from "./endpoint.ts";

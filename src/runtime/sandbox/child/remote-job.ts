@@ -123,7 +123,8 @@ function remoteStepHost(run: number, forward: Forward): StepHost {
     hasFailedCleanUp: remote("hasFailedCleanUp"),
     die: remote("die"),
     runAlone: remote("runAlone"),
-    noteFailure: (failure) => void remote("noteFailure")({ ...failure, error: packError(failure.error) }).catch(() => {}),
+    noteFailure: (failure) =>
+      void remote("noteFailure")({ ...failure, error: packError(failure.error) }).catch(() => {}),
     saveOnCrash: (field, value) => void remote("saveOnCrash")(field, value).catch(() => {}),
     noteEmptied: (step, className) => void remote("noteEmptied")(step, className).catch(() => {}),
     noteUse: () => void remote("noteUse")().catch(() => {}),

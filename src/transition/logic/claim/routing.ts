@@ -14,7 +14,14 @@ import { readField, scoreOf } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { headOfLane } from "../../store/lanes/lane-jobs.ts";
 import { moveToLanes, readPlace, stopWaiting } from "../../store/ready.ts";
-import { findWorkerNames, isPausedEntry, isSilent, listsName, listWorkerEntries, namesIn } from "../../store/workers.ts";
+import {
+  findWorkerNames,
+  isPausedEntry,
+  isSilent,
+  listsName,
+  listWorkerEntries,
+  namesIn,
+} from "../../store/workers.ts";
 import { requeue } from "../retry/requeue.ts";
 
 /** One operation's cache of the worker registry. */

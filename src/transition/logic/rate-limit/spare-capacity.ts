@@ -60,7 +60,9 @@ export function spareUnderLimits(s: Server, claim: Claim, ahead: number, startMs
   return rate === false ? spare : Math.min(spare, spareUnderRate(s, rate, startMs));
 }
 
-/** Charges the last `count` claimed jobs, which are prefetched, to the queue's rate limit. None of them has a `cost`. */
+/**
+ * Charges the last `count` claimed jobs, which are prefetched, to the queue's rate limit. None of them has a `cost`.
+ */
 export function chargePrefetched(s: Server, claim: Claim, count: number): void {
   const rate = claim.queueRate;
   if (rate === false) return;

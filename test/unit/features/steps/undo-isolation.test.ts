@@ -1,9 +1,9 @@
 /** An undo that is one crash short of its limit runs alone, so that the crashes of other jobs cannot cost a refund. */
 
 import { expect, it, onTestFinished } from "vitest";
+import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { UnrecoverableError } from "../../../../src/features/retry/control-error.ts";
 import type { Handlers } from "../../../../src/features/worker/worker-events.ts";
-import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { QUEUE, WorkerWorld } from "../worker/worker-world.ts";
 
 const REFUND_MS = 3000;

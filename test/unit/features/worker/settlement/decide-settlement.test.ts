@@ -1,8 +1,8 @@
 /** Endings that the server cannot tell apart still have their own reasons. */
 
 import { expect, test } from "vitest";
-import { Attempt } from "../../../../../src/features/worker/attempt.ts";
 import { limiterDelay, RequeueError, snooze } from "../../../../../src/features/retry/control-error.ts";
+import { Attempt } from "../../../../../src/features/worker/attempt.ts";
 import { permitOf } from "../../../../../src/features/worker/permit-state.ts";
 import { decideSettlement } from "../../../../../src/features/worker/settlement/decide-settlement.ts";
 import { opOf, type Settlement } from "../../../../../src/features/worker/settlement/settlement.ts";
