@@ -291,10 +291,7 @@ export function workerSettings(
   assertBoolean(runsSchedulers, "schedulers");
   assertBoolean(relaysChildResults, flowRelayName);
   const leaseMs = boundedMs(lease, "lease", { min: LEASE_MS_MIN, max: LEASE_MS_MAX });
-  const heartbeatMs = boundedMs(heartbeat === undefined ? HEARTBEAT_MS_DEFAULT : heartbeat, heartbeatName, {
-    min: HEARTBEAT_MS_MIN,
-    max: HEARTBEAT_MS_MAX,
-  });
+  const heartbeatMs = checkedHeartbeat(heartbeat, heartbeatName);
   // Protocol 3 producers send no wake tokens.
   const slowsDown = heartbeat === undefined && !isSharedMode(engine);
   const codec = new PayloadCodec(options.codec);
@@ -339,6 +336,11 @@ function defaultKeepDead(engine: Pick<Engine, "wireVersion">): Keep {
 /** Throws `invalid_option` for an invalid concurrency. */
 export function assertConcurrency(value: unknown): void {
   assertWhole(value, "concurrency", { min: 1, max: CONCURRENCY_MAX });
+}
+
+function checkedHeartbeat(heartbeat: Duration | undefined, name: string): number {
+  if (heartbeat === undefined) return HEARTBEAT_MS_DEFAULT;
+  return boundedMs(heartbeat, name, { min: HEARTBEAT_MS_MIN, max: HEARTBEAT_MS_MAX });
 }
 
 function checkedWorkerBackoff(backoff: Backoff | undefined): CheckedBackoff | BackoffFunction {

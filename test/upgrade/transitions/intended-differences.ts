@@ -33,7 +33,7 @@ export interface Difference extends Operation {
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
   "A rate limit is not charged for a job whose name its worker has not registered": ({ args, stored, workers }) =>
-    args.some((worker) => String(workers[String(worker)]).includes('"names":[')) &&
+    args.some((worker) => String(workers[worker]).includes('"names":[')) &&
     stored.some(({ name }) => /^(?:rate|g:.*:usage)$/s.test(name)),
   "A promotion can end only a backoff": ({ command, args }) => command === "RELEASE" && args.length > 2,
   "A suspension can list its job as retrying": ({ command, args }) => command === "SPARK" && args.length > 6,

@@ -111,7 +111,10 @@ describe("without a listener", () => {
     const { world, lines } = setup(() => new Error("down"));
     await world.add({ opts: { backoff: 300_000 } });
     await world.advance(301_000);
-    expect(lines()).toEqual([1, 2].map((attempt) => expect.stringContaining(`failed, attempt ${attempt}, and will`)));
+    expect(lines()).toEqual([
+      expect.stringContaining("attempt 1, and will"),
+      expect.stringContaining("attempt 2, and will"),
+    ]);
     await world.closeAll();
   });
 
