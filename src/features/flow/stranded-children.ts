@@ -14,7 +14,7 @@ import { bytesReply, listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readFirstChildren } from "./child-pages.ts";
 import { type Child, openChildren, placeOf, rereadChildren } from "./flow-children.ts";
-import { Flows } from "./flow-commands.ts";
+import { Flows, POLICY_WORDS } from "./flow-commands.ts";
 import { flushSignals } from "./flow-delivery.ts";
 import { readParents, waitsFor } from "./flow-parents.ts";
 import { editFlow } from "./flow-steps.ts";
@@ -134,6 +134,23 @@ export async function failMissing(engine: Engine, parent: JobPlace, children: re
     ({ child }) =>
       flows.fail(parent.queueName, { parent: parent.id, child: child.id, policy: "fp", error: MISSING_ERROR }),
   );
+}
+
+/**
+ * Like {@link failMissing}, for the child of one `step.call`. It reads none of the parent's other children.
+ *
+ * A run registers a child in its parent before it stores the child. If it crashes or loses its lease in between, the
+ * next run normally stores it. If that run cancels or discards the call instead, the parent would count an unfinished
+ * child forever, and a later `children.run` would never return.
+ */
+export async function failIfNeverStored(engine: Engine, parent: JobPlace, child: Child): Promise<void> {
+  const isOpen = async () => (await rereadChildren(engine, parent, [child.id]))[0]?.state === "open";
+  const [state] = await readFields(engine, placeOf(child), "state");
+  if (state !== undefined || !(await isOpen())) return;
+  // It may have ended and been deleted, with its outcome still on the way.
+  await flushSignals(engine, child.queueName);
+  const signal = { parent: parent.id, child: child.id, policy: POLICY_WORDS.ignore, error: MISSING_ERROR };
+  if (await isOpen()) await new Flows(engine).fail(parent.queueName, signal);
 }
 
 async function suspicionOf(engine: Engine, parent: JobPlace, child: Child): Promise<StrandedChild[]> {

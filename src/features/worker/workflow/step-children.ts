@@ -17,7 +17,7 @@ import { readEach, readFields } from "../../flow/job-place.ts";
 import { isOwnChild } from "../../flow/own-child.ts";
 import { retryDeadChildren } from "../../flow/retry-children.ts";
 import { stepChildKey } from "../../flow/step-child.ts";
-import { failMissing } from "../../flow/stranded-children.ts";
+import { failIfNeverStored, failMissing } from "../../flow/stranded-children.ts";
 import { withinLease } from "../../flow/within-lease.ts";
 import { cleanUpOf } from "../../job/clean-up-state.ts";
 import { entryChange, type StepChild, type StepEntry } from "../../steps/journal/journal.ts";
@@ -134,7 +134,11 @@ export class StepChildren {
 
   /** Removes the finished children of the calls that a retry discards. */
   async removeSuperseded(children: readonly StepChild[]): Promise<void> {
-    await this.#source.calls.retrying(this.#attempt, () => removeSuperseded(this.#engine, children));
+    const job = { id: this.#attempt.id, queueName: this.#source.queue };
+    await this.#source.calls.retrying(this.#attempt, async () => {
+      await readEach(children, (child) => failIfNeverStored(this.#engine, job, openChild(child)));
+      await removeSuperseded(this.#engine, children);
+    });
   }
 
   async cancel(child: StepChild | undefined, reason: string): Promise<boolean> {
@@ -143,7 +147,11 @@ export class StepChildren {
     if (child !== undefined) this.#journal.openCalls.set(child, "unsure");
     return await calls.retrying(this.#attempt, async () => {
       const tree = this.#cancelledTree();
-      if (child !== undefined) return await cancelChild(tree, openChild(child), reason);
+      if (child !== undefined) {
+        const isLeft = await cancelChild(tree, openChild(child), reason);
+        await failIfNeverStored(this.#engine, job, openChild(child));
+        return isLeft;
+      }
       const children = await readOwnChildren(engine, job, "open");
       // A child that is being added looks missing. Its own step stops it afterwards.
       const isAdding = this.#source.adder.isAdding(job.id);
