@@ -200,7 +200,10 @@ it.for([false, true])("a call whose child was never stored holds up no later chi
         { kind: "call", name: "call3", body },
         { kind: "children", name: "children4", count: 1, body: [{ kind: "run", name: "run5" }] },
       ],
-      rounds: [{ actions: [stall, { do: "cancel", afterMs: 300, force }] }, { retry: { by: "fromStep", pick: 0 }, actions: [] }],
+      rounds: [
+        { actions: [stall, { do: "cancel", afterMs: 300, force }] },
+        { retry: { by: "fromStep", pick: 0 }, actions: [] },
+      ],
       versioning: { declares: [1, 1] },
       hasTwoWorkers: true,
     };

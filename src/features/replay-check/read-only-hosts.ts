@@ -72,7 +72,7 @@ export function readOnlyStepHost(
   { onBlock, onProgress }: { readonly onBlock: (mismatch: Mismatch) => void; readonly onProgress: () => void },
 ): StepHost {
   const { attempts, stopGraceMs, resultBytesMax } = source.settings;
-  // This mark would make a mismatch wait a minute for the handler.
+  // With this mark, a replay that is behind would wait a minute for the handler instead of five seconds.
   stored.journal.fields.delete(FIELD.busy);
   return {
     open: async () => ({ ...stored, attempts, stopGraceMs, timeoutMs: 0, isLastAttempt: true, hasCrashed: false }),

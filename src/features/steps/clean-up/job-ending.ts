@@ -77,7 +77,8 @@ export async function endBehind(run: RunParts, ending: Ending | undefined): Prom
   // that refund.
   if (!isRejected && !(version.isMet && version.mode === "versioned" && !position.lacksUndo))
     return await block(run, ending);
-  // Nothing tells whether a shield would have run, so that part is reported, and left for a retry of the clean-up.
+  // The handler may have a shield in a `finally` block that this replay cannot reach. The clean-up therefore counts as
+  // failed, so that an operator repeats it once matching code is back.
   await tasks.save([ledger.mark(FIELD.cleanUpProblem, errorBytes(MISSED_PLACE))]);
   return await dieCancelled(run, [mismatchOf(run, ending).message]);
 }
@@ -113,7 +114,8 @@ async function collectUndos(run: RunParts, handlerEnding: () => Ending | undefin
   const { ledger, opened, conditions, host } = run;
   const { position } = run.state;
   // The code after the last stored outcome may be what has crashed the job, and would crash every replay before an undo
-  // runs. After a crash, the replay therefore leaves that outcome out. Its step has declared its undo by then (rule C3).
+  // runs. After a crash, the replay therefore leaves that outcome out. Its step has declared its undo by then (rule
+  // C3).
   const hasSandboxCrashed = ledger.journal.fields.has(FIELD.collectingCrashed);
   const spare = Number(
     hasSandboxCrashed || (ledger.journal.fields.get(FIELD.dying) === "stalled" && opened.hasCrashed),
@@ -142,7 +144,8 @@ async function collectUndos(run: RunParts, handlerEnding: () => Ending | undefin
  */
 function failureToReopen({ ledger: { journal }, state }: RunParts, escaped: string | undefined): number | undefined {
   if (escaped === undefined) {
-    // A parallel failure can end the handler before a reopened step has run at all.
+    // The retry has got no further. That includes one in which another branch rethrew an old failure before the
+    // reopened step could run. The stale steps are still there then, because only a new outcome discards them.
     const isStuck = mayReopenCaught(journal) || (hasStale(journal) && journal.fields.has(FIELD.caught));
     return isStuck && state.guesses?.hasAhead("outcome") !== true ? Math.max(...state.endCauses) : undefined;
   }

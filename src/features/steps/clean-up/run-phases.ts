@@ -29,7 +29,8 @@ export function isQuiet({ outcomes, tasks, waiting, open }: RunParts): boolean {
  */
 export async function enterPhase(run: RunParts, phase: "ending" | "undoing"): Promise<void> {
   const { state, conditions, sideCalls } = run;
-  // A replay that stopped short of its last outcome must not deliver it after all.
+  // A replay that collects undos can leave outcomes undelivered, because the code after them may crash or no longer
+  // match. Only the outcomes of undos are delivered from here on, so that the handler does not go on beside them.
   if (state.phase === "collecting" || state.phase === "stopped")
     run.outcomes.keepOnly(({ entry }) => entry.kind === "undo");
   Object.assign(state, { phase, endCauses: run.causes.chain() });

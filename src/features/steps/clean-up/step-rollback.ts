@@ -25,7 +25,8 @@ export async function runRollback(run: StepRun, name: string, scope: Scope): Pro
     if (covered.some(isUncalled))
       await conditions.untilReplayed(() => !covered.some(isUncalled), CLEAN_UP_MS_DEFAULT / 2);
     const failures = await undos.run(undos.named(covered), name);
-    // Parallel rollbacks end with the same undo, but the code after each reacts to its own failure.
+    // Two parallel `catch` blocks may each call a rollback, and both end with the same undo. The code after each must
+    // count as a reaction to its own branch's failure, so each resumes in a turn of its own and restores that cause.
     await conditions.ownTurn();
     if (failures.length === 0) run.causes.current = cause;
     const left = covered.filter((step) => owesUndo(journal, step));

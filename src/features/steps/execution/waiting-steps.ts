@@ -235,7 +235,11 @@ export class WaitingSteps {
     return call.request.kind === "wait" ? this.#inbox.find(call.request.names, dueAtOf(call)) : undefined;
   }
 
-  /** When a wait's end counts for this run, whose functions started as much later as the run is late. */
+  /**
+   * When a wait's end counts for this run. Suppose that a backlog resumes a job an hour late, and that a function races
+   * against a timeout that fell due meanwhile. The function starts an hour late too, so the timeout is moved by that
+   * hour, and the function gets the time that it would have had (rule S15).
+   */
   #dueInRun({ call, at, message }: EndedWait): number {
     return call.isTimedFromRun === true && message === undefined ? at : at + this.#lagMs;
   }
@@ -259,7 +263,8 @@ export class WaitingSteps {
     // A child that completed has had its effect, so the handler must hear of it, as of a function that returned.
     const isExempt = call.isStopping === true || ended?.message !== undefined || isCompletedCall(ended);
     if (ended === undefined || cancel === undefined || isExempt) return ended;
-    // In the same millisecond, the cancellation is what ended the children.
+    // Only what happened before the cancellation ends a wait. A child that ended in the same millisecond was most
+    // likely ended by that cancellation, so its step must throw `cancelled` rather than report the child's failure.
     return ended.at < cancel.at || (ended.at === cancel.at && !hasChildren(call)) ? ended : undefined;
   }
 

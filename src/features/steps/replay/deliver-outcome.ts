@@ -35,7 +35,8 @@ export async function deliverOutcome(run: RunParts, call: StepCall, handler: Out
   try {
     if (isValue) data = (call.decoded ?? { value: await tasks.values.decode(entry) }).value;
   } catch (error) {
-    // No later run can read it, so the undos that have been declared so far must run now.
+    // The result cannot be decoded, and this dying job has no attempt left. The step therefore throws, which ends the
+    // replay, so that at least the undos of the earlier steps run (rule C3).
     if (state.phase === "collecting" && opened.isLastAttempt) return handler.reject(call, error);
     handler.onUnreadable();
     throw error;
@@ -72,7 +73,8 @@ function deliverCancelled(
   const { lostTo, order = 0 } = call.entry;
   if (lostTo !== undefined) return handler.reject(call, lostRace(lostTo));
   if (cancel.reason !== undefined) {
-    // A step that a deploy has added can hold up the branch that received it first.
+    // Several parallel steps can have thrown the cancellation. A step that a deploy has added may delay the branch with
+    // the earliest of them, so the cancellation's place comes from the journal, not from the first one delivered.
     cancel.order ??= Math.min(order, cancelOrderOf(journal));
     handler.onCancel(cancel.error);
   } else if (call.request !== ALL_CHILDREN) {

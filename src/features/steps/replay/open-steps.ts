@@ -220,8 +220,8 @@ export class OpenSteps {
   #start(call: StepCall): void {
     const { tasks, waiting, state } = this.#source;
     const { request, entry } = call;
-    // A cancelled job adds no children, except to clean up. Once the handler has ended, a call without a child gets here
-    // only as the reaction of a parallel branch to a failure, such as a refund, so it counts as clean-up.
+    // A cancelled job adds no children, except to clean up. Once the handler has ended, a call without a child gets
+    // here only as the reaction of a parallel branch to a failure, such as a refund, so it counts as clean-up.
     const isCleanUp = state.phase === "ending" && request.kind === "call" && entry.child === undefined;
     const mayAdd = !state.cancel.isPending || isCleanUp || call.scope.isShielded;
     call.hasStarted = true;

@@ -62,8 +62,9 @@ export class ReplayPosition {
     for (const [name, entry] of journal.entries) {
       const { kind, order } = entry;
       if (entry.staggered === true) this.#staggered.add(entry.after);
-      // A race stays decided when a retry reopens a step of its winner. The replay calls the race and its undos only once
-      // that step has run again. If they were expected before, the step could never start, and the job would be blocked.
+      // A race stays decided when a retry reopens a step of its winner. The replay calls the race and its undos only
+      // once that step has run again. If they were expected before, the step could never start, and the job would be
+      // blocked.
       const mayFollowRetry = entry.after >= reopenedAt && (kind === "race" || entry.lostTo !== undefined);
       if (!mayFollowRetry && isAlwaysReplayed(journal, name, entry)) this.#noteSuccessor(name, entry);
       this.#noteBranch(name, entry);

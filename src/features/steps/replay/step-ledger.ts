@@ -68,7 +68,10 @@ export class StepLedger {
     this.#isCleaningUp = true;
   }
 
-  /** What parallel branches do from now on gets a retry no further. */
+  /**
+   * Notes that the handler has returned or thrown. A parallel branch can still store a step afterwards, but that does
+   * not count as progress of a retry, which would keep the caught failure from being reopened (rule C14).
+   */
   noteHandlerEnded(): void {
     this.#mayReopen = undefined;
   }

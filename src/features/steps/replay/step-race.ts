@@ -79,13 +79,15 @@ export async function runRace(run: StepRun, { name, scope, branches }: Race): Pr
   for (const runner of runners) runner.scope.isContending = false;
   const winner = runners.find((runner) => runner.key === key);
   if (winner === undefined && state.version.mode !== "unversioned") {
-    // The stored race stays expected, which blocks the job.
+    // A deploy has removed or renamed the branch that won. The handler could catch an error and go on without it, so
+    // the race never returns, and stays expected. That blocks the job (rule V4).
     state.position.expect(name);
     scope.count("steps", 1);
     return await conditions.until(() => false);
   }
   if (winner === undefined) throw invalidStep(name, `was won by the branch ${quote(key)}, which it no longer has`);
-  // If the job's cancellation has ended every branch, or a step was skipped, a retry must find the race open.
+  // A branch that ended first only because the job was cancelled, or because a step returned a placeholder, has not
+  // really won. If it were stored as the winner, a later retry would skip the race and take that branch (rule X10).
   const staysOpen = stored === undefined && ((run.hasThrownCancel && !wasCancelled) || run.placeholders > placeholders);
   if (staysOpen || state.phase === "stopped") return { winner: key, value: await winner.result };
   const losers = runners.filter((runner) => runner !== winner).map((runner) => runner.scope);
@@ -100,7 +102,8 @@ export async function runRace(run: StepRun, { name, scope, branches }: Race): Pr
     return [...(await undos.run(undos.within(losers), name)), ...missing];
   });
   if (error !== undefined) throw error as Error;
-  // The code that follows reacts to the winner, not to the losers that ended after it.
+  // The losers have thrown since the winner ended. The code after the race must not count as a reaction to their
+  // failures, because such code is treated as clean-up and keeps running after the handler has ended.
   run.causes.current = cause;
   return { winner: key, value: await winner.result };
 }

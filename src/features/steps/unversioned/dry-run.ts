@@ -56,7 +56,9 @@ export async function dryRun(
   let findings: [StepCall, Finding][] = [];
   if (end === "outcome" || end === "place") {
     const isCertain = !wasSlow || (skips === chain.length && inSequence.some((call) => call === chain[0]));
-    // If a completed step was passed over, one of them may be that step under a new name.
+    // The unknown steps lead to a stored one, so a deploy has added them, and their functions may run. But if the
+    // handler has passed a completed step without calling it, one of them may be that step renamed, and must not run
+    // again.
     findings = findingsOnTheWay(chain, isCertain && (end === "outcome" || !hasOutcome), tries);
   } else if (hasOutcome ? tries + 1 >= PLACEHOLDERS : end === "returned" || tries > 0) {
     // The last placeholder passes most checks of the handler's, so it is used only to reach a completed step. If the

@@ -87,7 +87,8 @@ export class StepsAhead {
   #roleOf(entry: StepEntry): Role | undefined {
     if (entry.lost === true || !isCalledByHandler(this.#journal, entry)) return undefined;
     const { after, order = 0 } = entry;
-    // Only a parallel branch gets further than a step that waits, and it has not passed the steps before that one.
+    // The handler has called a later step while the one at which the job waited is still uncalled. That later step must
+    // be in a parallel branch, so it does not show that the steps before the waiting one were removed.
     const isInOtherBranch = ([name, { after: place }]: [string, StepEntry]) =>
       order <= place && place < this.#passed && this.#position.uncalled.has(name);
     const isAhead = isPlace(entry) || order > this.#passed || this.#places.some(isInOtherBranch);
