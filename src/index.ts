@@ -51,6 +51,19 @@ export type {
   DedupPolicy,
   UniqueOptions,
 } from "./features/deduplication/dedup-options.ts";
+export { defineQueue, typed } from "./features/definition/define-queue.ts";
+export type {
+  DefinedHandlers,
+  HandlerMap,
+  JobDefinition,
+  JobsOf,
+  JobTypes,
+  QueueConfig,
+  QueueDefinition,
+  WorkflowDefinition,
+} from "./features/definition/definition-types.ts";
+export { isFailure } from "./features/definition/is-failure.ts";
+export type { Middleware, PlainContext, RunEnd } from "./features/definition/middleware.ts";
 export type { DoctorReport } from "./features/doctor/doctor.ts";
 export {
   FINDINGS,
@@ -66,6 +79,7 @@ export type {
   AnyQueues,
   BatchCallback,
   ChildPolicy,
+  DefinedJob,
   FlowBatch,
   FlowDependency,
   FlowGraph,
@@ -81,6 +95,7 @@ export type { FlowTree, FlowTreeOptions } from "./features/flow/flow-tree.ts";
 export type { CancelOutcome } from "./features/flow/job-actions.ts";
 export type { BlockedState, Mismatch } from "./features/job/blocked-state.ts";
 export type { CleanUpState } from "./features/job/clean-up-state.ts";
+export type { DefinedQueue, QueueSource } from "./features/job/definition.ts";
 export { AddedJob, type AddOutcome, type ExistingJob, Job, StoredJob } from "./features/job/job.ts";
 export type {
   CancelOptions,
@@ -94,6 +109,7 @@ export type { JobError } from "./features/job/job-error.ts";
 export type { JobAttempt } from "./features/job/job-history.ts";
 export type { JobOptions, SharedJobOptions } from "./features/job/job-options.ts";
 export type { AddAndWaitOptions } from "./features/job/job-results.ts";
+export type { JobRules, LaneOf } from "./features/job/job-rules.ts";
 export type { LogEntry } from "./features/job/log-entries.ts";
 export type { ResultOf, ResultTag, WithResult } from "./features/job/result-types.ts";
 export type { ResultOptions } from "./features/job/result-value.ts";

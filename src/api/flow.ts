@@ -3,6 +3,7 @@
 import type { AnyQueues } from "../features/flow/flow-literal.ts";
 import { FlowRelayCore, type FlowRelayOptions as FlowRelayCoreOptions } from "../features/flow/flow-relay.ts";
 import type { AddedFlowJob } from "../features/flow/flow-writer.ts";
+import { type QueueSource, queueNamesOf } from "../features/job/definition.ts";
 import {
   FlowProducerCore,
   type FlowProducerOptions as FlowProducerCoreOptions,
@@ -56,9 +57,9 @@ export class FlowProducer<Queues = AnyQueues> extends FlowProducerCore<Queues> {
  */
 export class FlowRelay extends FlowRelayCore {
   /** @throws EchoMQError `invalid_queue`, `invalid_connection`, `unknown_option`, `invalid_option`, `unsupported`. */
-  constructor(queueNames: readonly string[], options: FlowRelayOptions = {}) {
+  constructor(queues: readonly QueueSource[], options: FlowRelayOptions = {}) {
     const { lease, keep } = constructorLease(options);
-    super(queueNames, lease, options);
+    super(queueNamesOf(queues), lease, options);
     keep();
   }
 }

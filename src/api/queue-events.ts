@@ -1,6 +1,7 @@
 /** The public `QueueEvents` class, bound to a connection. */
 
 import { QueueEventsCore, type QueueEventsOptions as QueueEventsCoreOptions } from "../features/event/queue-events.ts";
+import { type QueueSource, queueNameOf } from "../features/job/definition.ts";
 import type { Connected } from "./connected.ts";
 import { constructorLease } from "./constructor-lease.ts";
 
@@ -20,9 +21,9 @@ export type QueueEventsOptions = QueueEventsCoreOptions & Connected;
  */
 export class QueueEvents extends QueueEventsCore {
   /** @throws EchoMQError `invalid_queue`, `invalid_connection`, `unknown_option`, `invalid_option`, `unsupported`. */
-  constructor(name: string, options: QueueEventsOptions = {}) {
+  constructor(queue: QueueSource, options: QueueEventsOptions = {}) {
     const { lease, keep } = constructorLease(options);
-    super(name, lease, options);
+    super(queueNameOf(queue), lease, options);
     keep();
   }
 }

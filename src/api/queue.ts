@@ -1,11 +1,12 @@
 /** The public `Queue` class, bound to a connection and to the diagnostics channels. */
 
+import type { QueueSource } from "../features/job/definition.ts";
 import type { AddedJob } from "../features/job/job.ts";
 import type { JobOptions } from "../features/job/job-options.ts";
 import type { ObliterateOptions } from "../features/queue/operator.ts";
 import { QueueCore } from "../features/queue/queue.ts";
 import type { PayloadMap, QueueOptions as QueueCoreOptions } from "../features/queue/queue-options.ts";
-import type { AddedJobOf, BulkItem, NameWithOptionalData } from "../features/queue/queue-types.ts";
+import type { AddArguments, AddedJobOf, BulkItem } from "../features/queue/queue-types.ts";
 import type { DrainOptions } from "../features/search/drain-jobs.ts";
 import type { Durable } from "../runtime/connection/connection-input.ts";
 import { publishAdded, publishDrain, publishQueueAction } from "../runtime/telemetry/node-diagnostics.ts";
@@ -29,12 +30,12 @@ export type QueueOptions<Payloads extends PayloadMap<Payloads> = Record<string, 
  */
 export class Queue<Payloads extends PayloadMap<Payloads> = Record<string, unknown>> extends QueueCore<Payloads> {
   /** @throws EchoMQError `invalid_queue`, `invalid_connection`, `unknown_option`, `invalid_option`, `unsupported`. */
-  constructor(name: string, options: QueueOptions<Payloads> = {}) {
+  constructor(queue: QueueSource<Payloads>, options: QueueOptions<Payloads> = {}) {
     const { lease, keep } = constructorLease(options, options?.durability);
-    super(name, lease, options);
+    super(queue, lease, options);
     keep();
-    publishQueueAction(name, "open");
-    this.on("closed", () => publishQueueAction(name, "close"));
+    publishQueueAction(this.name, "open");
+    this.on("closed", () => publishQueueAction(this.name, "close"));
   }
 
   override async pause(): Promise<void> {
@@ -58,22 +59,16 @@ export class Queue<Payloads extends PayloadMap<Payloads> = Record<string, unknow
     publishQueueAction(this.name, "obliterate");
   }
 
-  override add<Name extends NameWithOptionalData<Payloads>>(
+  override add<Name extends keyof Payloads & string>(
+    name: Name,
+    ...rest: AddArguments<Payloads, Name>
+  ): Promise<AddedJob<Payloads[Name], Name>>;
+  override add<Name extends keyof Payloads & string>(
     name: Name,
     data?: Payloads[Name],
     options?: JobOptions,
-  ): Promise<AddedJob<Payloads[Name], Name>>;
-  override add<Name extends keyof Payloads & string>(
-    name: Name,
-    data: Payloads[Name],
-    options?: JobOptions,
-  ): Promise<AddedJob<Payloads[Name], Name>>;
-  override add<Name extends keyof Payloads & string>(
-    name: Name,
-    data: Payloads[Name],
-    options?: JobOptions,
   ): Promise<AddedJob<Payloads[Name], Name>> {
-    return publishAdded(this.name, super.add(name, data, options));
+    return publishAdded(this.name, super.add(name, data as Payloads[Name], options));
   }
 
   override addBulk(items: readonly BulkItem<Payloads>[]): Promise<AddedJobOf<Payloads>[]> {

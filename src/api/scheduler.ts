@@ -1,5 +1,6 @@
 /** The public `Scheduler` class, bound to a connection. */
 
+import { type QueueSource, queueNamesOf } from "../features/job/definition.ts";
 import { SchedulerCore, type SchedulerOptions as SchedulerCoreOptions } from "../features/scheduler/scheduler.ts";
 import type { Connected } from "./connected.ts";
 import { constructorLease } from "./constructor-lease.ts";
@@ -18,9 +19,9 @@ export type SchedulerOptions = SchedulerCoreOptions & Connected;
  */
 export class Scheduler extends SchedulerCore {
   /** @throws EchoMQError `invalid_queue`, `invalid_connection`, `unknown_option`, `invalid_option`, `unsupported`. */
-  constructor(queueNames: readonly string[], options: SchedulerOptions = {}) {
+  constructor(queues: readonly QueueSource[], options: SchedulerOptions = {}) {
     const { lease, keep } = constructorLease(options);
-    super(queueNames, lease, options);
+    super(queueNamesOf(queues), lease, options);
     keep();
   }
 }

@@ -1,6 +1,7 @@
 /** The public worker classes, bound to a connection and to the diagnostics channels. */
 
 import type { AddedFlowJob } from "../features/flow/flow-writer.ts";
+import type { QueueSource } from "../features/job/definition.ts";
 import type { RequiredResult } from "../features/job/result-types.ts";
 import {
   type BatchHandler,
@@ -44,7 +45,7 @@ export class Worker<Payloads = Record<string, unknown>, Result = RequiredResult<
    *   `unsupported`.
    */
   constructor(
-    name: string,
+    queue: QueueSource<unknown, Payloads>,
     handler: Handler<Payloads, Result> | Handlers<NoInfer<Payloads>, Result> | HandlerModule,
     options: WorkerOptions<Payloads> = {},
   ) {
@@ -53,7 +54,7 @@ export class Worker<Payloads = Record<string, unknown>, Result = RequiredResult<
     const handlers = host ?? (handler as Handler<Payloads, Result>);
     const coreOptions = host === undefined ? options : { ...options, sandbox: undefined };
     const { lease, keep } = constructorLease(options);
-    super(name, handlers, lease, coreOptions);
+    super(queue, handlers, lease, coreOptions);
     keep();
     warnInNextDev(options?.logger ?? lease.engine.ports.logger);
     publishWorkerEvents(this, lease.engine.ports.clock);
@@ -88,9 +89,13 @@ export class BatchWorker<Payloads = Record<string, unknown>, Result = RequiredRe
    * @throws EchoMQError `invalid_queue`, `invalid_handler`, `invalid_connection`, `unknown_option`, `invalid_option`,
    *   `unsupported`.
    */
-  constructor(name: string, handler: BatchHandler<Payloads, Result>, options: BatchWorkerOptions<Payloads> = {}) {
+  constructor(
+    queue: QueueSource<unknown, Payloads>,
+    handler: BatchHandler<Payloads, Result>,
+    options: BatchWorkerOptions<Payloads> = {},
+  ) {
     const { lease, keep } = constructorLease(options);
-    super(name, handler, lease, options);
+    super(queue, handler, lease, options);
     keep();
     warnInNextDev(options?.logger ?? lease.engine.ports.logger);
     publishWorkerEvents(this, lease.engine.ports.clock);

@@ -18,6 +18,9 @@ import { printableLines } from "./terminal/printable.ts";
 /** Library error codes that mean invalid input and count as usage errors. */
 const USAGE_CODES = /^(?:invalid|unknown)_|^(?:kind|end_before_start|never_occurs)$/;
 
+/** How long a user's module may keep the process alive after its command, in ms. */
+const END_MS = 1000;
+
 /** Runs one command line and returns its exit code. Never rejects. */
 export async function runCli(
   args: readonly string[],
@@ -26,19 +29,24 @@ export async function runCli(
 ): Promise<number> {
   const isJson = wantsJson(args);
   let exitCode: number = EXIT.ok;
+  let hasUserCode = false;
   const context: CommandContext = {
     host,
     openEngine,
     setExitCode: (code) => {
       exitCode = code;
     },
+    noteUserCode: () => {
+      hasUserCode = true;
+    },
   };
   try {
     await createProgram(context, { isJson }).parseAsync([...args], { from: "user" });
-    return exitCode;
   } catch (error) {
-    return reportFailure(error, host, isJson);
+    exitCode = reportFailure(error, host, isJson);
   }
+  if (hasUserCode) host.abandonAfter(END_MS, exitCode);
+  return exitCode;
 }
 
 /** Detected before parsing, because parse errors must be JSON too. */

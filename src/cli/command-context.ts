@@ -12,4 +12,6 @@ export interface CommandContext {
   readonly openEngine: OpenEngine;
   /** Sets the exit code to use when the command returns. Default 0. */
   setExitCode(code: number): void;
+  /** Notes that a user's module is loaded. If it keeps the process alive after the command, an exit is forced. */
+  noteUserCode(): void;
 }

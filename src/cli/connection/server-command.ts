@@ -11,6 +11,7 @@ import { unlessNodeDown } from "../../core/engine/node-status.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
 import { assertQueueExists } from "../../features/command/queue-names.ts";
+import type { UntypedQueue } from "../../features/job/definition.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
 import { VERSION_KEY } from "../../protocol/key-names.ts";
 import { readConnectionText } from "../../runtime/connection/connection-text.ts";
@@ -59,6 +60,8 @@ export interface ServerCall {
 /** A {@link ServerCall} about one queue. */
 export interface QueueCall extends ServerCall {
   readonly queue: string;
+  /** The queue's definition, if the command has one. Default: its name. */
+  readonly source?: string | UntypedQueue;
 }
 
 /** Time allowed for in-flight adds at exit, in ms. */
@@ -113,7 +116,7 @@ export async function withQueue<Result>(
   work: (queue: QueueCore, engine: Engine) => Promise<Result>,
 ): Promise<Result> {
   return await withEngine(call, async (engine) => {
-    const queue = new QueueCore(call.queue, borrowed(engine));
+    const queue = new QueueCore(call.source ?? call.queue, borrowed(engine));
     try {
       await assertPresent(call, engine);
       return await work(queue, engine);

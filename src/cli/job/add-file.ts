@@ -6,14 +6,18 @@
  */
 
 import { borrowed } from "../../core/support/engine-lease.ts";
+import { type Definition, definitionOf } from "../../features/job/definition.ts";
+import { Drafter } from "../../features/job/job-draft.ts";
 import type { JobOptions } from "../../features/job/job-options.ts";
-import { bytes } from "../../features/payload/payload-codec.ts";
+import { bytes, PayloadCodec } from "../../features/payload/payload-codec.ts";
+import { checkedSchemas } from "../../features/payload/schema.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
+import { causeText } from "../../protocol/cause-text.ts";
 import { CLOSE_MS_MAX, firstContact, type QueueCall, withEngine, writeJson } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { paint } from "../host.ts";
 import { type JobFile, readJobFile } from "../input/job-file.ts";
-import type { JobRecord } from "../input/job-record.ts";
+import { badRecord, type JobRecord } from "../input/job-record.ts";
 import { canReread } from "../input/text-input.ts";
 import { watchInterrupt } from "../terminal/interrupt-watch.ts";
 import { printable } from "../terminal/printable.ts";
@@ -37,7 +41,9 @@ export async function addFile(call: QueueCall, { name, options, file }: FileRequ
     if (!warned.has(text)) host.error.write(`warning: ${printable(text)}\n`);
     warned.add(text);
   };
-  const records = () => readJobFile(file, host, warn);
+  const definition = definitionOf(call.source);
+  const read = () => readJobFile(file, host, warn);
+  const records = definition === undefined ? read : () => validRecords(read(), definition, { name, options });
   const watch = watchInterrupt(host);
   const { signal } = watch;
   let added = 0;
@@ -46,13 +52,19 @@ export async function addFile(call: QueueCall, { name, options, file }: FileRequ
     const total = canReread(file.path) ? await countOf(records(), signal) : undefined;
     display = isJson ? undefined : new ProgressDisplay(host, () => progressOf(added, total));
     await withEngine(call, async (engine) => {
-      const core = new QueueCore(queue, borrowed(engine), { codec: bytes });
+      // Without a definition, the JSON of the records is stored as it is.
+      const core = new QueueCore(
+        call.source ?? queue,
+        borrowed(engine),
+        definition === undefined ? { codec: bytes } : {},
+      );
+      const dataOf = definition === undefined ? ({ payload }: JobRecord) => payload : parsedRecord;
       const onAdded = (jobs: number) => {
         added += jobs;
       };
       try {
         await firstContact(engine);
-        await bulkAdd(records(), { queue: core, name, options, host, signal, onAdded });
+        await bulkAdd(records(), { queue: core, dataOf, name, options, host, signal, onAdded });
       } finally {
         await core.close({ timeout: CLOSE_MS_MAX });
       }
@@ -68,6 +80,29 @@ export async function addFile(call: QueueCall, { name, options, file }: FileRequ
   else if (isInterrupted) host.out.write(`interrupted: ${added} jobs were added\n`);
   else host.out.write(`${paint(host.out, "good", "added")}  ${added} jobs to ${printable(queue)}\n`);
   context.setExitCode(isInterrupted ? EXIT.interrupted : EXIT.ok);
+}
+
+/** Checks each record as `add` would, so that an error names its place in the file. */
+async function* validRecords(
+  records: AsyncIterable<JobRecord>,
+  { store }: Definition,
+  { name, options }: Omit<FileRequest, "file">,
+): AsyncGenerator<JobRecord> {
+  const drafter = new Drafter(store, new PayloadCodec(undefined));
+  const schema = checkedSchemas(store.schemas)?.[name];
+  const draft = drafter.draft(name, {}, options);
+  for await (const record of records) {
+    try {
+      await drafter.check({ ...draft, data: parsedRecord(record) }, schema);
+    } catch (cause) {
+      throw badRecord(printable(`${record.unit} ${record.position}: ${causeText(cause)}`), cause);
+    }
+    yield record;
+  }
+}
+
+function parsedRecord({ payload }: JobRecord): unknown {
+  return JSON.parse(new TextDecoder().decode(payload));
 }
 
 function noJobsText({ path, fromLine = 1 }: JobFile): string {

@@ -22,6 +22,7 @@ import {
   writeJson,
 } from "../connection/server-command.ts";
 import { type Host, paint } from "../host.ts";
+import { type DefinitionsFlag, definitionsOption, loadDefinitions, queueIn } from "../input/definition-module.ts";
 import { readJsonArgument } from "../input/json-document.ts";
 import { addFile } from "./add-file.ts";
 import { FILE_OPTIONS, type FileFlags, fileOptions } from "./file-options.ts";
@@ -44,7 +45,7 @@ const ADD_HELP = `  echomq add mail welcome --file addresses.ndjson --url valkey
 
 If the job ID already exists, nothing is added. The command reports duplicate and succeeds.`;
 
-interface AddOptions extends ServerOptions, FileFlags {
+interface AddOptions extends ServerOptions, FileFlags, DefinitionsFlag {
   readonly file?: string;
   readonly delay?: number;
   readonly expireIn?: number;
@@ -95,9 +96,11 @@ export function addCommand(context: CommandContext): Command {
     )
     .option("--deadline <duration>", "end the job if it has not finished after this long", durationOption("--deadline"))
     .option("--timeout <duration>", "how long to wait, such as 30s or 5m (default: 1m)", durationOption("--timeout"))
+    .addOption(definitionsOption())
     .addHelpText("after", ADD_HELP)
     .action(async (queue: string, name: string, data: string | undefined, options: AddOptions) => {
-      const call = { context, spec: ADD, options, queue };
+      const source = queueIn(await loadDefinitions(options, context), queue);
+      const call = { context, spec: ADD, options, queue, source };
       // Validate before reading stdin, so the user does not type a payload in vain.
       serverUrl(call);
       assertConsistent({ name, data, options });

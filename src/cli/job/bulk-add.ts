@@ -22,8 +22,9 @@ const RETRY_DELAY_MS = 1000;
 
 /** Bulk add options. */
 export interface BulkAddOptions {
-  /** It must store payloads as they are. */
   readonly queue: QueueCore;
+  /** Returns a record's data in the form that the queue's codec takes. */
+  readonly dataOf: (record: JobRecord) => unknown;
   /** Name and options of every job. */
   readonly name: string;
   readonly options: JobOptions;
@@ -73,8 +74,13 @@ async function addSlice(slice: readonly JobRecord[], bulk: BulkAddOptions): Prom
   for (let retries = 0; ; retries++) {
     try {
       await bulk.queue.addBulk(
-        open.map(({ payload, id }) => {
-          return { name: bulk.name, data: payload, opts: id === undefined ? bulk.options : { ...bulk.options, id } };
+        open.map((record) => {
+          const { id } = record;
+          return {
+            name: bulk.name,
+            data: bulk.dataOf(record),
+            opts: id === undefined ? bulk.options : { ...bulk.options, id },
+          };
         }),
       );
       return bulk.onAdded(slice.length);

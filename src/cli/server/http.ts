@@ -20,6 +20,7 @@ import {
   writeJson,
 } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
+import { type DefinitionsFlag, definitionsOption, loadDefinitions, queueIn } from "../input/definition-module.ts";
 import { readPassword } from "../input/password-file.ts";
 import { hostLogger } from "../terminal/host-logger.ts";
 import { untilSignal } from "../terminal/until-signal.ts";
@@ -35,8 +36,8 @@ const SPEC: ServerCommandSpec = {
   isReadonly: false,
 };
 
-interface Options extends ServerOptions {
-  readonly queue: string[];
+interface Options extends ServerOptions, DefinitionsFlag {
+  readonly queue?: string[];
   readonly port: number;
   readonly host: string;
   readonly tokenFile?: string;
@@ -46,7 +47,8 @@ interface Options extends ServerOptions {
 /** Creates the `echomq http` command. */
 export function httpCommand(context: CommandContext): Command {
   return serverCommand(SPEC)
-    .requiredOption("--queue <names...>", "queues to serve")
+    .option("--queue <names...>", "queues to serve (default: all of --definitions)")
+    .addOption(definitionsOption())
     .option("--port <n>", "port to listen on; 0 picks a free one", wholeNumber({ min: 0, max: 65_535 }), 4200)
     .option("--host <address>", "address to listen on", listenHost, "127.0.0.1")
     .option("--token-file <path>", "file whose first line is the token", givenText("the path of a file"))
@@ -61,6 +63,9 @@ export function httpCommand(context: CommandContext): Command {
 
 async function run(options: Options, context: CommandContext): Promise<number> {
   const { host } = context;
+  const definitions = await loadDefinitions(options, context);
+  const served = options.queue?.map((name) => queueIn(definitions, name)) ?? definitions;
+  if (served === undefined) throw new CliError("usage", "--queue or --definitions is required");
   const token = await readPassword(options.tokenFile, TOKEN_VARIABLE, host);
   if (token === undefined)
     throw new CliError("usage", `a token is required: set ${TOKEN_VARIABLE} or pass --token-file`);
@@ -69,7 +74,7 @@ async function run(options: Options, context: CommandContext): Promise<number> {
   const engine = openCallEngine({ context, options, logger, spec: SPEC });
   const queues: Queue[] = [];
   try {
-    for (const name of new Set(options.queue)) queues.push(new Queue(name, { connection: engine, logger }));
+    for (const source of new Set(served)) queues.push(new Queue(source, { connection: engine, logger }));
     const api = createHttpApi({ queues, token, bodyLimit: options.bodyLimit, logger });
     await firstContactOrWarn(engine, logger);
     const { server, url } = await listenHttp(api.node, options);

@@ -3,6 +3,7 @@
 import type { Command } from "commander";
 import { borrowed } from "../../core/support/engine-lease.ts";
 import { importChunks } from "../../features/admin/transfer/import-queues.ts";
+import type { UntypedQueue } from "../../features/job/definition.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
 import { checkReplay, type ReplayReport } from "../../features/replay-check/check-replay.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
@@ -17,10 +18,11 @@ import {
 } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { type Host, paint } from "../host.ts";
+import { type DefinitionsFlag, definitionsOption, loadDefinitions, queueIn } from "../input/definition-module.ts";
 import { withinHeap } from "../input/heap-limit.ts";
 import { textChunks } from "../input/text-input.ts";
 import { jobCount, printable } from "../terminal/printable.ts";
-import { loadHandler, type ModuleHandlers } from "./handler-module.ts";
+import { loadHandler } from "./handler-module.ts";
 
 const CHECK_REPLAY: ServerCommandSpec = {
   name: "check-replay",
@@ -34,9 +36,6 @@ const CHECK_REPLAY: ServerCommandSpec = {
   isReadonly: true,
 };
 
-/** How long the module may keep the process alive after the check, in ms. */
-const END_MS = 1000;
-
 /** How many mismatches the text lists. */
 const LISTED_MAX = 20;
 
@@ -46,35 +45,40 @@ export function checkReplayCommand(context: CommandContext): Command {
     .argument("<queue>", "queue name")
     .argument("<module>", "path of the module")
     .option("--export <file>", "read the queue from a file that echomq export wrote, instead of a server")
-    .action(async (queue: string, module: string, options: ServerOptions & { readonly export?: string }) => {
-      const { host } = context;
-      const handler = await loadHandler(module);
-      let code: number = EXIT.failed;
-      try {
+    .addOption(definitionsOption())
+    .action(
+      async (
+        queue: string,
+        module: string,
+        options: ServerOptions & DefinitionsFlag & { readonly export?: string },
+      ) => {
+        const { host } = context;
+        context.noteUserCode();
+        const queues = await loadDefinitions(options, context);
+        const source = queueIn(queues, queue);
+        const handler = await loadHandler(module);
+        const check = (core: QueueCore) => checkReplay(core, handler, { queues: queues ?? [] });
         const report =
           options.export === undefined
-            ? await withQueue({ context, spec: CHECK_REPLAY, options, queue }, (core) => checkReplay(core, handler))
-            : await checkExport(withinHeap(textChunks(options.export, host)), queue, handler);
+            ? await withQueue({ context, spec: CHECK_REPLAY, options, queue, source }, check)
+            : await checkExport(withinHeap(textChunks(options.export, host)), source, check);
         if (options.json === true) writeJson(host, { queue, ...report });
         else host.out.write(reportText(report, host));
-        if (report.blockedCount === 0) code = EXIT.ok;
-        context.setExitCode(code);
-      } finally {
-        host.abandonAfter(END_MS, code);
-      }
-    });
+        context.setExitCode(report.blockedCount === 0 ? EXIT.ok : EXIT.failed);
+      },
+    );
 }
 
 async function checkExport(
   chunks: AsyncIterable<Uint8Array>,
-  name: string,
-  handler: ModuleHandlers,
+  source: string | UntypedQueue,
+  check: (queue: QueueCore) => Promise<ReplayReport>,
 ): Promise<ReplayReport> {
   const engine = new EmbeddedEngine({ ports: nodePorts() });
-  const queue = new QueueCore(name, borrowed(engine));
+  const queue = new QueueCore(source, borrowed(engine));
   try {
-    await importChunks(engine, chunks, { queues: [name] });
-    return await checkReplay(queue, handler);
+    await importChunks(engine, chunks, { queues: [queue.name] });
+    return await check(queue);
   } finally {
     await queue.close();
     await engine.close();

@@ -8,6 +8,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
+import type { UntypedQueue } from "../../features/job/definition.ts";
 import { HandlerHost } from "../../features/worker/handler/handler-host.ts";
 import { WorkerCore } from "../../features/worker/worker.ts";
 import type { WorkerHealth } from "../../features/worker/worker-health.ts";
@@ -34,7 +35,9 @@ export interface WorkTally {
 
 /** Dependencies and options of a {@link WorkRun}. */
 export interface WorkRunOptions {
-  readonly queue: string;
+  readonly queue: string | UntypedQueue;
+  /** The definitions of the queues in which handlers may add jobs. */
+  readonly definitions?: readonly UntypedQueue[] | undefined;
   readonly handler: ModuleHandlers | HandlerHost;
   readonly engine: Engine;
   readonly host: Host;
@@ -54,9 +57,9 @@ export class WorkRun {
 
   /** Does not claim jobs yet. Throws EchoMQError for an invalid queue name or option. */
   constructor(options: WorkRunOptions) {
-    const { queue, handler, engine, concurrency, logger } = options;
+    const { queue, definitions: queues = [], handler, engine, concurrency, logger } = options;
     this.#options = options;
-    this.#worker = new WorkerCore(queue, handler, borrowed(engine), { concurrency, logger, autorun: false });
+    this.#worker = new WorkerCore(queue, handler, borrowed(engine), { queues, concurrency, logger, autorun: false });
     publishConnectionState(engine);
     publishWorkerEvents(this.#worker, engine.ports.clock);
     this.#worker.on("completed", () => this.tally.completed++);

@@ -24,9 +24,11 @@ import {
 } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { type Host, paint } from "../host.ts";
+import { type DefinitionsFlag, definitionsOption, loadDefinitions, queueIn } from "../input/definition-module.ts";
+import { moduleFile } from "../input/user-module.ts";
 import { hostLogger } from "../terminal/host-logger.ts";
 import { printable } from "../terminal/printable.ts";
-import { loadHandler, moduleFile } from "./handler-module.ts";
+import { loadHandler } from "./handler-module.ts";
 import { type HealthAddress, HealthServer, healthAddress } from "./health-server.ts";
 import { queueMetrics } from "./queue-metrics.ts";
 import { WorkRun, type WorkSignal, type WorkTally } from "./work-run.ts";
@@ -50,9 +52,6 @@ GET /healthz returns 200 while the worker is consuming, otherwise 503 with the r
 when a restart would help, never for a server outage. GET /metrics returns Prometheus metrics if prom-client is
 installed.`;
 
-/** How long the module may keep the process alive after the worker closes, in ms. */
-const END_MS = 1000;
-
 /** Losing stdout counts as a failure, so that a supervisor restarts the worker. */
 const EXIT_OF: Readonly<Record<WorkSignal, number>> = {
   SIGTERM: EXIT.ok,
@@ -63,7 +62,7 @@ const EXIT_OF: Readonly<Record<WorkSignal, number>> = {
 /** Interval for printing changed counts, in ms. */
 const NUMBERS_EVERY_MS = 10_000;
 
-interface WorkOptions extends ServerOptions {
+interface WorkOptions extends ServerOptions, DefinitionsFlag {
   readonly concurrency: number;
   readonly health?: HealthAddress;
   readonly sandbox?: SandboxMode;
@@ -97,6 +96,7 @@ export function workCommand(context: CommandContext): Command {
         .argParser(readMode)
         .preset("process"),
     )
+    .addOption(definitionsOption())
     .addHelpText("after", WORK_HELP)
     .action(async (queue: string, module: string, options: WorkOptions) => {
       await work({ context, spec: WORK, options, queue }, module, options);
@@ -121,6 +121,9 @@ async function work(call: QueueCall, module: string, options: WorkOptions): Prom
   const { context, queue } = call;
   const { host } = context;
   serverUrl(call);
+  context.noteUserCode();
+  const definitions = await loadDefinitions(options, context);
+  const source = queueIn(definitions, queue);
   const handler =
     options.sandbox === undefined ? await loadHandler(module) : new SandboxHost(moduleFile(module), options.sandbox);
   const logger = hostLogger(host);
@@ -135,7 +138,8 @@ async function work(call: QueueCall, module: string, options: WorkOptions): Prom
     try {
       if (health !== undefined) metrics = queueMetrics(engine, queue);
       run = new WorkRun({
-        queue,
+        queue: source,
+        definitions,
         handler,
         engine,
         host,
@@ -151,13 +155,9 @@ async function work(call: QueueCall, module: string, options: WorkOptions): Prom
       if (isJson) writeJson(host, { queue, signal, ...run.tally });
       else print(`closed  ${tallyText(run.tally)}`);
       context.setExitCode(EXIT_OF[signal]);
-      host.abandonAfter(END_MS, EXIT_OF[signal]);
     } finally {
       await engine.close();
     }
-  } catch (error) {
-    host.abandonAfter(END_MS, EXIT.failed);
-    throw error;
   } finally {
     await health?.close();
     if (typeof metrics === "object") metrics.stop();

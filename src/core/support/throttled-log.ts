@@ -15,7 +15,8 @@ type WorkerTopic =
   | "options"
   | "output"
   | "skipped-call"
-  | "unread-messages";
+  | "unread-messages"
+  | "wrong-lane";
 
 /** The throttled warnings of one worker or consumer. */
 export class ThrottledLog<Topic extends string = WorkerTopic> {

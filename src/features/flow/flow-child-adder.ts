@@ -24,7 +24,7 @@ import { byKey, type Child, placeOf, readChildStates, rereadChildren } from "./f
 import { type KnownChild, POLICY_WORDS } from "./flow-commands.ts";
 import { FlowIds } from "./flow-ids.ts";
 import { waitsFor } from "./flow-parents.ts";
-import { type FlowItem, type FlowPlan, FlowPlanner, type FlowQueue } from "./flow-plan.ts";
+import { type FlowItem, type FlowPlan, FlowPlanner, type FlowPlannerOptions } from "./flow-plan.ts";
 import { warnOfIgnoredFlowOptions } from "./flow-shared-mode.ts";
 import { type AddedFlowJob, childExists, FlowWriter, flowCycle } from "./flow-writer.ts";
 import { LaneEscapes } from "./lane-escapes.ts";
@@ -34,7 +34,7 @@ import { type LeaseEnd, withinLease } from "./within-lease.ts";
 /** Dependencies of {@link ChildAdder}. */
 export interface ChildAdderOptions {
   readonly engine: Engine;
-  readonly queueOf: (name: string) => FlowQueue;
+  readonly queueOf: FlowPlannerOptions["queueOf"];
   /** Defaults to the engine's logger. */
   readonly logger?: Logger;
   readonly maxDepth: number;

@@ -60,6 +60,27 @@ export type FlowNodeLiteral<Queues = AnyQueues> = {
   }[keyof Queues[Queue] & string];
 }[keyof Queues & string];
 
+declare const RESULT: unique symbol;
+
+/** Exists only in types: lets `step.call` and `children.run` infer the result of a {@link DefinedJob}. */
+export interface Returning<Result> {
+  readonly [RESULT]?: () => Result;
+}
+
+/** A job from `definition.job()`. It is a node of a flow that also knows its definition and its result type. */
+export interface DefinedJob<
+  Result = unknown,
+  Queue extends string = string,
+  Name extends string = string,
+  Data = unknown,
+> {
+  readonly queueName: Queue;
+  readonly name: Name;
+  readonly data: Data;
+  readonly opts?: FlowJobOptions;
+  readonly [RESULT]: () => Result;
+}
+
 /** A job and its children. */
 export type FlowJob<Queues = AnyQueues> = FlowNodeLiteral<Queues> & {
   readonly children?: readonly FlowJob<Queues>[];

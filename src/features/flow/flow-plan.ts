@@ -33,7 +33,7 @@ import {
 import type { Draft, Drafter } from "../job/job-draft.ts";
 import type { BatchEnd } from "../job/stored-options.ts";
 import { withStoredOptions } from "../job/with-stored-options.ts";
-import { type CheckedSchemas, validated } from "../payload/schema.ts";
+import type { CheckedSchemas } from "../payload/schema.ts";
 import {
   BATCH_CALLBACKS,
   type BatchCallback,
@@ -43,6 +43,7 @@ import {
   splitOptions,
 } from "./flow-literal.ts";
 import { type Inheritance, inheritanceFrom, inheritLane } from "./inherited-lane.ts";
+import { APPLIED } from "./portable-job.ts";
 
 /** Validation and encoding settings for one queue. */
 export interface FlowQueue {
@@ -52,7 +53,8 @@ export interface FlowQueue {
 
 /** Dependencies of {@link FlowPlanner}. */
 export interface FlowPlannerOptions {
-  readonly queueOf: (name: string) => FlowQueue;
+  /** Returns the settings for a job of this queue. */
+  readonly queueOf: (name: string, job: object) => FlowQueue;
   /** Maximum flow depth. */
   readonly maxDepth: number;
 }
@@ -93,9 +95,10 @@ interface OpenItem {
   readonly at: string;
   readonly key: string;
   readonly queue: string;
-  readonly draft: Draft;
+  draft: Draft;
   readonly policy: ChildPolicy | undefined;
-  readonly validated: Promise<void> | undefined;
+  /** Validates the data, and returns the draft with its lane. */
+  readonly check: (draft: Draft) => Draft | Promise<Draft>;
   readonly parents: { parent: OpenItem; policy: ChildPolicy }[];
   readonly children: OpenItem[];
   /** A callback counts as a parent even without children. */
@@ -173,6 +176,8 @@ const FOREIGN = {
 const JOB_TABLE = {
   owner: "a flow job",
   known: ["name", "queueName", "data", "opts", "children"],
+  // Accepted, but never suggested.
+  deprecated: [APPLIED],
   foreign: { ...FOREIGN, deps: "use addDAG({ nodes, deps }) for a job with several parents" },
   example: "{ name, queueName, data, opts, children }",
 };
@@ -331,15 +336,13 @@ export class FlowPlanner {
     const { name, queueName, data = {}, opts } = literal;
     try {
       assertQueueName(queueName);
-      const { drafter, schemas } = this.#options.queueOf(queueName);
+      const { drafter, schemas } = this.#options.queueOf(queueName, literal);
       const { options, policy } = splitOptions(opts);
       const draft = drafter.draft(name, data, options);
-      const schema = schemas?.[draft.name];
-      const judged = schema === undefined ? undefined : validated(schema, data).then(() => {});
-      // Awaited after the whole definition is validated.
-      judged?.catch(() => {});
+      const check = (complete: Draft) => drafter.check(complete, schemas?.[draft.name]);
+      // Awaited after the whole flow is validated.
       if (typeof draft.payload !== "string") draft.payload.catch(() => {});
-      return { at, key, queue: queueName, draft, policy, validated: judged, parents: [], children: [], payload: "" };
+      return { at, key, queue: queueName, draft, policy, check, parents: [], children: [], payload: "" };
     } catch (cause) {
       throw placed(cause, at);
     }
@@ -438,11 +441,17 @@ function cycleOf(left: readonly OpenItem[]): EchoMQError {
  */
 async function closed(items: readonly OpenItem[], hasParent: boolean): Promise<FlowPlan> {
   assertUnlike(items);
-  for (const item of items) {
+  // All validators start now, so that asynchronous ones run together. Their errors are thrown in the jobs' order.
+  const checks = items.map(async (item) => {
+    item.draft = await item.check(item.draft);
+    if (item.draft.plan.shape.includes(ADMIT_LETTER_LANE)) item.lostLane = undefined;
+  });
+  for (const check of checks) check.catch(() => {});
+  for (const [index, item] of items.entries()) {
     try {
       assertLetters(item, hasParent);
       assertParents(item);
-      await item.validated;
+      await checks[index];
       item.payload = await item.draft.payload;
     } catch (cause) {
       throw placed(cause, item.at);

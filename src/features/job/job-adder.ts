@@ -19,7 +19,7 @@ import { NamedQueues } from "../command/queue-names.ts";
 import { COLLISIONS_MAX, idCollision, isOtherJob } from "../id/id-collision.ts";
 import { generateIds, generateThroughOutage, type IdGeneratorSource, openIdGenerator } from "../id/id-source.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
-import { type CheckedSchemas, checkedSchemas, type StandardSchema, validated } from "../payload/schema.ts";
+import { type CheckedSchemas, checkedSchemas } from "../payload/schema.ts";
 import { AddBatcher, type WaitingAdd } from "./add-batcher.ts";
 import { AddSequence } from "./add-sequence.ts";
 import type { AddedJob, JobActions } from "./job.ts";
@@ -35,15 +35,15 @@ import {
   type ReadyDraft,
   WAIT_MS,
 } from "./job-draft.ts";
-import { type JobOptions, JobPlanner, type SharedJobOptions } from "./job-options.ts";
+import type { JobOptions } from "./job-options.ts";
+import type { JobRules } from "./job-rules.ts";
 import { assertValidUpdate } from "./job-schema.ts";
 import { ResultMarks } from "./result-marks.ts";
 import { type AddSpan, beginAdd, checkedTelemetry, type Telemetry, tracedAdd, tracedDraft } from "./telemetry.ts";
 import { withReceipt } from "./with-receipt.ts";
 
 /** The queue options that apply to adds. `QueueOptions` documents them. */
-interface AddSettings {
-  readonly defaultJobOptions?: SharedJobOptions | undefined;
+interface AddSettings extends JobRules {
   readonly retryOnDisconnect?: boolean | Duration | undefined;
   readonly schemas?: Parameters<typeof checkedSchemas>[0];
   readonly maxPending?: number | undefined;
@@ -97,13 +97,10 @@ export class JobAdder {
   /** @throws EchoMQError if the default job options are invalid. */
   constructor(options: JobAdderOptions) {
     const { engine, jobs, queue, codec, onError } = options;
-    const { defaultJobOptions, retryOnDisconnect, schemas, maxPending, node } = options.options;
+    const { retryOnDisconnect, schemas, maxPending, node } = options.options;
     this.#options = options;
     this.#sequence = new AddSequence(engine.ports);
-    this.#drafter = new Drafter(
-      new JobPlanner(defaultJobOptions, retryOnDisconnect, { engine, logger: options.logger }),
-      codec,
-    );
+    this.#drafter = new Drafter(options.options, codec, { engine, logger: options.logger, retryOnDisconnect });
     this.#schemas = checkedSchemas(schemas);
     this.#telemetry = checkedTelemetry(options.options.telemetry, engine);
     const pendingMax = maxPending ?? PENDING_ADDS_MAX_DEFAULT;
@@ -140,15 +137,15 @@ export class JobAdder {
   /** Sends a validated job. Rejects instead of throwing. */
   #send(draft: Draft): Promise<AddedJob> {
     try {
-      const schema = this.#schemas?.[draft.name];
+      const checked = this.#check(draft);
       // Generate the ID now, so that async codecs and validators do not reorder jobs.
       const id = draft.plan.id ?? this.#idSource.tryGenerateId("JOB");
       const { payload } = draft;
       const retryUntil = draft.plan.retryMs === 0 ? 0 : retryUntilOf(draft, this.#options.engine.ports.clock.now());
-      if (id === undefined || schema !== undefined || typeof payload !== "string" || !this.#sequence.isEmpty) {
-        return this.#addLater(draft, schema, { id, retryUntil });
+      if (id === undefined || checked instanceof Promise || typeof payload !== "string" || !this.#sequence.isEmpty) {
+        return this.#addLater(checked, { id, payload, retryUntil });
       }
-      return this.#admit(draft, { id, payload, retryUntil });
+      return this.#admit(checked, { id, payload, retryUntil });
     } catch (error) {
       return Promise.reject(error instanceof Error ? error : new EchoMQError("internal", causeText(error)));
     }
@@ -205,16 +202,12 @@ export class JobAdder {
 
   /** The slow path: waits for the ID, codec, validator and earlier adds. */
   async #addLater(
-    draft: Draft,
-    schema: StandardSchema | undefined,
-    { id, retryUntil }: { readonly id: string | undefined; readonly retryUntil: number },
+    checked: Draft | Promise<Draft>,
+    own: Pick<Draft, "payload"> & { readonly id: string | undefined; readonly retryUntil: number },
   ): Promise<AddedJob> {
-    const [payload, itsId] = await this.#sequence.inTurn(
-      Promise.all([
-        draft.payload,
-        id ?? this.#generateLater(retryUntil),
-        schema === undefined ? undefined : validated(schema, draft.data),
-      ]),
+    const { id, retryUntil } = own;
+    const [payload, itsId, draft] = await this.#sequence.inTurn(
+      Promise.all([own.payload, id ?? this.#generateLater(retryUntil), checked]),
     );
     this.#batcher.assertRoom(1);
     return await this.#admit(draft, { id: itsId, payload, retryUntil });
@@ -226,8 +219,7 @@ export class JobAdder {
     const drafts: ReadyDraft[] = [];
     for (let index = 0; index < items.length; index++) {
       const draft = this.#bulkDraft(items[index], index);
-      const schema = this.#schemas?.[draft.name];
-      drafts.push(schema === undefined && isReady(draft) ? draft : await this.#draftLater(draft, schema, index));
+      drafts.push(!(draft instanceof Promise) && isReady(draft) ? draft : await this.#draftLater(draft, index));
     }
     const ids: string[] = [];
     for (const draft of drafts) {
@@ -237,23 +229,24 @@ export class JobAdder {
     return { drafts, ids, calledAt };
   }
 
-  #bulkDraft(item: UncheckedItem | undefined, index: number): Draft {
+  #bulkDraft(item: UncheckedItem | undefined, index: number): Draft | Promise<Draft> {
     try {
       if (item === undefined) throw new EchoMQError("invalid_option", "Each addBulk item must be an object");
       assertKnownOptions(item, BULK_TABLE);
-      return this.#drafter.draft(item.name, item.data, item.opts);
+      return this.#check(this.#drafter.draft(item.name, item.data, item.opts));
     } catch (cause) {
       throw badItem(cause, index);
     }
   }
 
-  async #draftLater(draft: Draft, schema: StandardSchema | undefined, index: number): Promise<ReadyDraft> {
+  #check(draft: Draft, hasOwnLane = false): Draft | Promise<Draft> {
+    return this.#drafter.check(draft, this.#schemas?.[draft.name], hasOwnLane);
+  }
+
+  async #draftLater(checked: Draft | Promise<Draft>, index: number): Promise<ReadyDraft> {
     try {
-      const [payload] = await Promise.all([
-        draft.payload,
-        schema === undefined ? undefined : validated(schema, draft.data),
-      ]);
-      return { ...draft, payload };
+      const draft = await checked;
+      return { ...draft, payload: await draft.payload };
     } catch (cause) {
       throw badItem(cause, index);
     }
@@ -299,13 +292,10 @@ export class JobAdder {
     name: string,
     data: unknown,
     options: JobOptions | undefined,
+    { hasOwnLane = false }: { readonly hasOwnLane?: boolean } = {},
   ): Promise<{ readonly draft: Draft; readonly payload: Bytes }> {
-    const draft = this.#drafter.draft(name, data, options);
-    const schema = this.#schemas?.[draft.name];
-    const [payload] = await Promise.all([
-      draft.payload,
-      schema === undefined ? undefined : validated(schema, draft.data),
-    ]);
+    const draft = await this.#check(this.#drafter.draft(name, data, options), hasOwnLane);
+    const payload = await draft.payload;
     this.#names.note(this.#options.queue);
     return { draft, payload };
   }

@@ -3,14 +3,31 @@
  */
 
 import { NAME_DEFAULT } from "../../core/support/defaults.ts";
+import type { Duration } from "../../core/support/duration.ts";
 import { assertName } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { ADMIT_LETTER_RESULT_WAIT } from "../../transition/spec-names.generated.ts";
 import type { AdmitBytesRow, AdmitOutcome } from "../command/admit-rows.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
+import { type StandardSchema, whenValid } from "../payload/schema.ts";
 import type { WaitingAdd } from "./add-batcher.ts";
 import { AddedJob, type JobActions } from "./job.ts";
-import type { JobOptions, JobPlan, JobPlanner } from "./job-options.ts";
+import {
+  assertDefaultsOf,
+  type JobOptions,
+  type JobPlan,
+  JobPlanner,
+  overridingOptions,
+  type PlannerContext,
+} from "./job-options.ts";
+import {
+  checkedLaneOf,
+  type JobRules,
+  jobOptionEntries,
+  KnownNames,
+  type LaneOf,
+  withImpliedLane,
+} from "./job-rules.ts";
 
 /** A validated job without an ID. */
 export interface Draft {
@@ -25,20 +42,39 @@ export interface Draft {
   readonly payload: Bytes | Promise<Bytes>;
 }
 
+/** What a {@link Drafter} takes besides the rules of its queue. */
+interface DrafterContext extends PlannerContext {
+  readonly retryOnDisconnect?: boolean | Duration | undefined;
+}
+
 /** Checks and encodes the jobs of one queue. Writes nothing. */
 export class Drafter {
+  readonly #names: KnownNames;
   readonly #planner: JobPlanner;
+  /** The planners of the job names that have default options of their own. */
+  readonly #planners = new Map<string, JobPlanner>();
+  readonly #laneOf: LaneOf | undefined;
   readonly #codec: PayloadCodec;
   /** Caches the last validated name, because most queues use few names. */
-  #name = NAME_DEFAULT;
+  #name: string | undefined;
+  #namePlanner: JobPlanner;
   #nameBytes: Bytes = "";
   #nameValues: readonly Bytes[] = [];
   /** Caches the plan of the last awaited job. */
   #awaited: { readonly plain: JobPlan; readonly waitMs: number; readonly plan: JobPlan } | undefined;
 
-  /** @throws EchoMQError if the default job options are invalid. */
-  constructor(planner: JobPlanner, codec: PayloadCodec) {
-    this.#planner = planner;
+  /** @throws EchoMQError if the rules are invalid. */
+  constructor(rules: JobRules, codec: PayloadCodec, context: DrafterContext = {}) {
+    const { defaultJobOptions = {}, jobOptions } = rules;
+    this.#names = new KnownNames("job", rules.jobNames);
+    this.#planner = new JobPlanner(defaultJobOptions, context.retryOnDisconnect, context);
+    this.#namePlanner = this.#planner;
+    for (const [name, options = {}] of jobOptionEntries(jobOptions)) {
+      assertDefaultsOf(name, options);
+      const defaults = overridingOptions(defaultJobOptions, options);
+      this.#planners.set(name, new JobPlanner(defaults, context.retryOnDisconnect, context));
+    }
+    this.#laneOf = checkedLaneOf(rules.laneOf);
     this.#codec = codec;
   }
 
@@ -47,17 +83,36 @@ export class Drafter {
    * @throws EchoMQError `invalid_name`, `invalid_payload`, `payload_too_large`, and what the planner throws.
    */
   draft(name: string, given: unknown, options: JobOptions | undefined, waitMs = 0): Draft {
-    if (name !== this.#name) {
+    if (this.#name === undefined || name !== this.#name) {
       assertName(name, "job name", { mayBeEmpty: true });
-      this.#name = name === "" ? NAME_DEFAULT : name;
+      this.#names.assert(name || NAME_DEFAULT);
+      this.#name = name || NAME_DEFAULT;
+      this.#namePlanner = this.#planners.get(this.#name) ?? this.#planner;
       this.#nameBytes = this.#name === NAME_DEFAULT ? "" : bytesOf(name);
       this.#nameValues = [this.#nameBytes];
     }
-    const plain = this.#planner.plan(options);
+    const plain = this.#namePlanner.plan(options);
     const plan = waitMs === 0 ? plain : this.#awaitedPlan(plain, waitMs);
     const data = given === undefined ? this.#codec.defaultData() : given;
     const payload = this.#codec.encode(data, plan.payloadBytesMax);
     return { name: this.#name, nameBytes: this.#nameBytes, nameValues: this.#nameValues, data, plan, payload };
+  }
+
+  /**
+   * Validates a draft's data, and gives it the lane that the validated data implies. It is synchronous if the schema
+   * is.
+   *
+   * @param hasOwnLane whether the caller puts the job in a lane that EchoMQ manages.
+   * @throws EchoMQError `invalid_payload`, `invalid_lane`.
+   */
+  check(draft: Draft, schema: StandardSchema | undefined, hasOwnLane = false): Draft | Promise<Draft> {
+    const laneOf = hasOwnLane ? undefined : this.#laneOf;
+    if (schema === undefined && laneOf === undefined) return draft;
+    // If the validation fails first, nothing else handles a failure of the codec.
+    if (typeof draft.payload !== "string") draft.payload.catch(ignore);
+    return whenValid(schema, draft.data, (data) =>
+      laneOf === undefined ? draft : { ...draft, plan: withImpliedLane(draft.plan, laneOf, data) },
+    );
   }
 
   #awaitedPlan(plain: JobPlan, waitMs: number): JobPlan {

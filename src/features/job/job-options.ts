@@ -43,7 +43,7 @@ import { type UniqueOptions, uniquenessPlan } from "../deduplication/dedup-optio
 import { warnOfBareAge } from "../retention/bare-age-warning.ts";
 import { checkedBackoff, type JobBackoff, storedBackoff } from "../retry/backoff.ts";
 import { deadlineMs } from "./job-deadline.ts";
-import { checkedCount, keepResultMs } from "./stored-options.ts";
+import { checkedCount, type JobOverrides, keepResultMs, readOverrides } from "./stored-options.ts";
 import { warnOfTimestamp } from "./timestamp-warning.ts";
 
 /** Job options that can also be queue defaults. */
@@ -231,7 +231,7 @@ const DEFAULTS_TABLE = {
 };
 
 /** The engine that a {@link JobPlanner} plans for, and where its warnings go. */
-interface PlannerContext {
+export interface PlannerContext {
   readonly engine?: Pick<Engine, "wireVersion">;
   readonly logger?: Logger;
 }
@@ -283,15 +283,30 @@ export class JobPlanner {
   #planAnew(options: JobOptions): JobPlan {
     assertKnownOptions(options, JOB_TABLE);
     assertKeptByAll(this.#engine, options);
-    const merged: Record<string, unknown> = { ...this.#defaults };
-    // These are aliases, so either one overrides both defaults.
-    if (options.expireIn !== undefined || options.ttl !== undefined) {
-      delete merged.expireIn;
-      delete merged.ttl;
-    }
-    for (const [name, value] of Object.entries(options)) if (value !== undefined) merged[name] = value;
-    return planOf(merged);
+    return planOf(overridingOptions(this.#defaults, options));
   }
+}
+
+/** Returns `options` merged over `defaults`. */
+export function overridingOptions<Options extends SharedJobOptions>(defaults: Options, options: Options): Options {
+  const merged = { ...defaults } as Record<string, unknown>;
+  // These are aliases, so either one overrides both defaults.
+  if (options.expireIn !== undefined || options.ttl !== undefined) {
+    delete merged.expireIn;
+    delete merged.ttl;
+  }
+  for (const [name, value] of Object.entries(options)) if (value !== undefined) merged[name] = value;
+  return merged as Options;
+}
+
+/** Validates the names of the default options of one job name. Throws `unknown_option` or `invalid_option`. */
+export function assertDefaultsOf(name: string, options: SharedJobOptions): void {
+  assertKnownOptions(options, { ...DEFAULTS_TABLE, owner: `the job ${quote(name)}` });
+}
+
+/** Validates options, and returns them as a worker would read them from a stored job. */
+export function overridesOf(options: SharedJobOptions): JobOverrides {
+  return readOverrides(storedOverrides(options, 0, false));
 }
 
 interface RememberedPlan {

@@ -12,7 +12,8 @@ import { isJobId, resultAliasName } from "../deduplication/dedup-name.ts";
 import type { AddedJob } from "./job.ts";
 import type { JobAdder } from "./job-adder.ts";
 import { type AwaitedJobOptions, WAIT_MS } from "./job-draft.ts";
-import type { JobOptions, SharedJobOptions } from "./job-options.ts";
+import type { JobOptions } from "./job-options.ts";
+import type { JobRules } from "./job-rules.ts";
 import {
   checkedTimeoutMs,
   type ResultOptions,
@@ -41,6 +42,8 @@ const ADD_AND_WAIT_TABLE = {
   foreign: { ttl: "use timeout", attempts: "put job options in opts" },
 };
 
+const AWAITED_DEFAULTS: JobOptions = { keepResult: RESULT_KEPT_MS_DEFAULT };
+
 interface JobResultsOptions extends ValueReader {
   readonly engine: Engine;
   readonly jobs: Jobs;
@@ -48,20 +51,17 @@ interface JobResultsOptions extends ValueReader {
   readonly adder: JobAdder;
   readonly logger: Logger;
   readonly unfinished: { causeOf(id: string): Promise<TimeoutCause | undefined> };
-  readonly defaults: SharedJobOptions | undefined;
+  readonly rules: JobRules;
 }
 
 /** Returns the results of one queue's jobs. `Queue` documents the methods. */
 export class JobResults {
   readonly #options: JobResultsOptions;
   readonly #waits: ResultWaits;
-  /** Default job options for `addAndWait`. */
-  readonly #awaited: JobOptions;
 
   constructor(options: JobResultsOptions) {
     this.#options = options;
     this.#waits = new ResultWaits(options);
-    this.#awaited = options.defaults?.keepResult === undefined ? { keepResult: RESULT_KEPT_MS_DEFAULT } : {};
   }
 
   async result(id: string, options: ResultOptions | undefined): Promise<unknown> {
@@ -75,11 +75,16 @@ export class JobResults {
     return await resultValue(id, outcome, this.#options);
   }
 
-  async addAndWait(add: (opts: AwaitedJobOptions) => Promise<AddedJob>, options: ObservedAddOptions): Promise<unknown> {
-    const { engine, logger } = this.#options;
+  async addAndWait(
+    name: string,
+    add: (opts: AwaitedJobOptions) => Promise<AddedJob>,
+    options: ObservedAddOptions,
+  ): Promise<unknown> {
+    const { engine, logger, rules } = this.#options;
     assertKnownOptions(options, ADD_AND_WAIT_TABLE);
     const timeoutMs = checkedTimeoutMs(options.timeout);
-    const opts = withDefaults(options.opts, this.#awaited);
+    const keepResult = rules.jobOptions?.[name]?.keepResult ?? rules.defaultJobOptions?.keepResult;
+    const opts = withDefaults(options.opts, keepResult === undefined ? AWAITED_DEFAULTS : {});
     warnIfShared(engine, logger, "addAndWait() and result()");
     const { id, outcome } = await this.#waits.waitForAdd((waitMs) => add(withWait(opts, waitMs)), timeoutMs);
     options[ON_JOB_ID]?.(id);

@@ -41,10 +41,15 @@ export async function validated<Output>(schema: StandardSchema<unknown, Output>,
   return outputOf(await schema["~standard"].validate(value));
 }
 
-/** Like {@link validated}, but synchronous if the validator is. */
-export function validatedEagerly(schema: StandardSchema, value: unknown): unknown {
+/** Passes the validator's output to `use`, synchronously if the validator is. Throws like {@link validated}. */
+export function whenValid<Result>(
+  schema: StandardSchema | undefined,
+  value: unknown,
+  use: (output: unknown) => Result,
+): Result | Promise<Result> {
+  if (schema === undefined) return use(value);
   const result = schema["~standard"].validate(value);
-  return "then" in result ? result.then(outputOf) : outputOf(result);
+  return "then" in result ? Promise.resolve(result).then((later) => use(outputOf(later))) : use(outputOf(result));
 }
 
 function outputOf<Output>(result: SchemaResult<Output>): Output {

@@ -33,9 +33,9 @@ import type {
   FlowJob,
   FlowNodeLiteral,
 } from "../flow/flow-literal.ts";
-import { type FlowItem, type FlowPlan, FlowPlanner, type FlowQueue, withIds } from "../flow/flow-plan.ts";
+import { type FlowItem, type FlowPlan, FlowPlanner, withIds } from "../flow/flow-plan.ts";
 import { type FlowProgress, readProgress } from "../flow/flow-progress.ts";
-import { configuredQueue, type FlowQueueOptions } from "../flow/flow-queues.ts";
+import { type ConfiguredQueue, FlowQueues, type QueuesOption } from "../flow/flow-queues.ts";
 import { type FlowRemoval, removeFlow } from "../flow/flow-removal.ts";
 import { type FlowRetry, retryFlow } from "../flow/flow-retry.ts";
 import { warnOfIgnoredFlowOptions } from "../flow/flow-shared-mode.ts";
@@ -51,8 +51,11 @@ import { QueueCore } from "./queue.ts";
 
 /** Options of a flow producer. */
 export interface FlowProducerOptions {
-  /** Job options by queue name. Default: the `Queue` defaults. */
-  readonly queues?: Readonly<Record<string, FlowQueueOptions>>;
+  /**
+   * Job options by queue name, or a list of definitions. A job from `definition.job()` needs neither. Default: the
+   * `Queue` defaults.
+   */
+  readonly queues?: QueuesOption;
   /** Maximum flow depth, 1 to 1000. Default 8. */
   readonly maxDepth?: number;
   /** A fixed node number for generated IDs, 0 to 1023. Default: IDs are reserved on the server. */
@@ -113,7 +116,9 @@ const FLOWS_AT_ONCE = 16;
 /** Every `details.flow` handed out. Any other flow with the same IDs may be meant as a new run. */
 const resumableFlows = new WeakSet<object>();
 
-interface OpenQueue extends FlowQueue, FlowReader<QueueCore> {}
+interface OpenQueue extends FlowReader<QueueCore> {
+  readonly settings: ConfiguredQueue;
+}
 
 /** Adds flows through an engine. */
 export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
@@ -127,8 +132,10 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
   readonly #idSource: IdGeneratorSource;
   readonly #telemetry: Telemetry | undefined;
   readonly #names: NamedQueues;
+  readonly #settings: FlowQueues;
   /** One entry per queue used, so bounded by the application's queue count. */
   readonly #queues = new Map<string, OpenQueue>();
+  readonly #replaced: OpenQueue[] = [];
   /** Flows in flight, which `close` waits for. */
   readonly #running = new Set<Promise<unknown>>();
   #closing: Promise<void> | undefined;
@@ -139,7 +146,7 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
    */
   constructor(lease: EngineLease, options: FlowProducerOptions = {}) {
     assertKnownOptions(options, PRODUCER_TABLE);
-    const { maxDepth = FLOW_DEPTH_DEFAULT, node, queues = {}, retryOnDisconnect = false } = options;
+    const { maxDepth = FLOW_DEPTH_DEFAULT, node, queues, retryOnDisconnect = false } = options;
     assertWhole(maxDepth, "maxDepth", { min: 1, max: FLOW_DEPTH_MAX });
     if (node !== undefined) assertWhole(node, "node", { min: 0, max: NODE_MAX });
     const { engine } = lease;
@@ -151,9 +158,8 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
     this.#jobs = new Jobs(engine);
     this.#flows = new BatchingFlows(engine);
     this.#names = new NamedQueues(engine);
-    this.#planner = new FlowPlanner({ queueOf: (name) => this.#queueOf(name), maxDepth });
-    assertKnownOptions(queues, { owner: "queues of FlowProducer", known: Object.keys(queues) });
-    for (const name of Object.keys(queues)) this.#queueOf(name);
+    this.#settings = new FlowQueues(queues, new PayloadCodec(undefined), this.#logger);
+    this.#planner = new FlowPlanner({ queueOf: (name, job) => this.#settings.forJob(name, job), maxDepth });
     this.#idSource = openIdGenerator(engine, node, (error) =>
       this.#logger.warn("Could not reserve new IDs", { error }),
     );
@@ -354,7 +360,7 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
 
   async #close(): Promise<void> {
     await Promise.allSettled(this.#running);
-    await Promise.all([...this.#queues.values()].map(({ core }) => core.close()));
+    await Promise.all([...this.#queues.values(), ...this.#replaced].map(({ core }) => core.close()));
     await this.#idSource.release();
     await this.#lease.release();
   }
@@ -446,19 +452,17 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
 
   #queueOf(name: string): OpenQueue {
     const known = this.#queues.get(name);
-    if (known !== undefined) return known;
-    const { queues = {}, node, logger } = this.#options;
-    const options = Object.hasOwn(queues, name) ? queues[name] : undefined;
-    const configured = configuredQueue(options, new PayloadCodec(undefined), this.#logger);
-    const { defaultJobOptions, schemas, codec } = options ?? {};
+    const settings = this.#settings.forReading(name);
+    if (known?.settings === settings) return known;
+    // A job has brought a definition since the queue was opened. Jobs that were returned earlier still use the old one.
+    if (known !== undefined) this.#replaced.push(known);
+    const { node, logger } = this.#options;
     const core = new QueueCore(name, borrowed(this.#lease.engine), {
-      ...(defaultJobOptions === undefined ? {} : { defaultJobOptions }),
-      ...(schemas === undefined ? {} : { schemas }),
-      ...(codec === undefined ? {} : { codec }),
+      ...settings.options,
       ...(node === undefined ? {} : { node }),
       ...(logger === undefined ? {} : { logger }),
     });
-    const open = { core, ...configured };
+    const open = { core, settings, codec: settings.codec };
     this.#queues.set(name, open);
     return open;
   }

@@ -6,20 +6,23 @@ import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../core/support/defaults.ts";
 import { checkedLogger } from "../../core/support/option-check.ts";
 import { within } from "../../core/support/with-deadline.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
 import { QueueQueries } from "../admin/queue-queries.ts";
 import { findId } from "../command/id-lookup.ts";
 import { Jobs } from "../command/job-commands.ts";
 import { Lanes } from "../command/lane-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import type { JobPlace } from "../flow/job-place.ts";
+import type { Definition } from "../job/definition.ts";
 import type { JobActions } from "../job/job.ts";
 import { JobAdder } from "../job/job-adder.ts";
 import { JobResults } from "../job/job-results.ts";
+import { KnownNames } from "../job/job-rules.ts";
 import { JobWatches } from "../output/job-watches.ts";
 import { PayloadCodec } from "../payload/payload-codec.ts";
-import { checkedSchemas } from "../payload/schema.ts";
 import type { LimitsPlace } from "../rate-limit/limits.ts";
 import { JobSchedulers } from "../scheduler/scheduler-registry.ts";
+import type { JobFilter } from "../search/job-filter.ts";
 import type { ScanSource } from "../search/job-scan.ts";
 import { UnfinishedJobs } from "../search/unfinished-jobs.ts";
 import { MessageSender } from "../steps/messages/send-message.ts";
@@ -37,6 +40,7 @@ interface ContextParts {
   /** The queue object, to which the methods of a returned job delegate. */
   readonly actions: JobActions;
   readonly options: QueueOptions;
+  readonly definition: Definition | undefined;
 }
 
 /** Feature functions take this object directly, each through an interface with the fields that it needs. */
@@ -44,6 +48,8 @@ export class QueueContext implements ScanSource, LimitsPlace {
   readonly engine: Engine;
   /** The queue's name. */
   readonly queue: string;
+  /** Where its options came from, if from a definition. */
+  readonly definition: Definition | undefined;
   readonly keys: QueueKeys;
   readonly actions: JobActions;
   readonly logger: Logger;
@@ -60,15 +66,19 @@ export class QueueContext implements ScanSource, LimitsPlace {
   readonly watches: JobWatches;
   readonly schedulers: JobSchedulers;
   readonly messages: MessageSender;
+  readonly jobNames: KnownNames;
+  readonly derivesLanes: boolean;
+  #lastUnknownName: string | undefined;
   #isClosed = false;
 
-  constructor({ engine, queue, actions, options }: ContextParts) {
+  constructor({ engine, queue, actions, options, definition }: ContextParts) {
     const logger = checkedLogger(options.logger, engine.ports.logger);
     const codec = new PayloadCodec(options.codec);
     const payloadBytesMax = options.defaultJobOptions?.sizeLimit ?? PAYLOAD_BYTES_MAX_DEFAULT;
     const jobs = new Jobs(engine);
     this.engine = engine;
     this.queue = queue;
+    this.definition = definition;
     this.keys = new QueueKeys(queue);
     this.actions = actions;
     this.logger = logger;
@@ -76,7 +86,9 @@ export class QueueContext implements ScanSource, LimitsPlace {
     this.codecOption = options.codec;
     this.payloadBytesMax = payloadBytesMax;
     this.reporter = new QueueReporter(queue, engine.ports.clock, logger);
-    this.messages = new MessageSender(checkedSchemas(options.messageSchemas, "messageSchemas"));
+    this.messages = new MessageSender(options);
+    this.jobNames = new KnownNames("job", options.jobNames);
+    this.derivesLanes = options.laneOf !== undefined;
     this.jobs = jobs;
     this.lanes = new Lanes(engine);
     this.queries = new QueueQueries(engine, jobs, queue);
@@ -85,7 +97,7 @@ export class QueueContext implements ScanSource, LimitsPlace {
     this.adder = new JobAdder({ queue, engine, jobs, actions, logger, options, codec, onError });
     const parts = { engine, queue, adder: this.adder, codec, payloadBytesMax, logger };
     const unfinished = new UnfinishedJobs(engine, queue);
-    this.results = new JobResults({ ...parts, jobs, unfinished, defaults: options.defaultJobOptions });
+    this.results = new JobResults({ ...parts, jobs, unfinished, rules: options });
     this.watches = new JobWatches({ engine, jobs, queue, codec, payloadBytesMax });
     this.schedulers = new JobSchedulers(parts);
   }
@@ -107,6 +119,17 @@ export class QueueContext implements ScanSource, LimitsPlace {
 
   closedError(): EchoMQError {
     return new EchoMQError("closed", `The queue ${this.queue} was closed: create a new one`);
+  }
+
+  /**
+   * It is no error, because a job that was removed from the code may still be stored. Pages of one search warn once.
+   */
+  warnOfUnknownName(filter: JobFilter | undefined): void {
+    const name = filter?.name;
+    const problem = typeof name === "string" && name !== this.#lastUnknownName && this.jobNames.problemOf(name);
+    if (!problem) return;
+    this.#lastUnknownName = name;
+    this.logger.warn(`queue ${quote(this.queue)}: the filter can match only old jobs. ${problem}`);
   }
 
   /** Resolves an ID or custom `jobId` to an ID. */

@@ -8,10 +8,11 @@ import type { Duration } from "../../core/support/duration.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { NODE_MAX } from "../../protocol/id-generator.ts";
 import { checkedEventsOption, type EventsOption } from "../event/event-storage.ts";
-import type { SharedJobOptions } from "../job/job-options.ts";
+import { JOB_RULE_NAMES, type JobRules } from "../job/job-rules.ts";
 import type { Telemetry } from "../job/telemetry.ts";
 import type { CodecOption } from "../payload/payload-codec.ts";
 import type { StandardSchema } from "../payload/schema.ts";
+import type { MessageRules } from "../steps/messages/send-message.ts";
 
 /** Maps job names to payload types. Shared by a queue and its workers. */
 export type PayloadMap<Payloads> = { [Name in keyof Payloads]: unknown };
@@ -22,16 +23,14 @@ export type PayloadMap<Payloads> = { [Name in keyof Payloads]: unknown };
 export type JudgingSchema<Payload> = StandardSchema<Payload, unknown> | StandardSchema;
 
 /** Options of a queue. */
-export interface QueueOptions<Payloads extends PayloadMap<Payloads> = Record<string, unknown>> {
-  /** Default options for every job. Options passed to `add` override them. */
-  readonly defaultJobOptions?: SharedJobOptions;
+export interface QueueOptions<Payloads extends PayloadMap<Payloads> = Record<string, unknown>>
+  extends JobRules,
+    MessageRules {
   /**
    * Standard Schema validators by job name. They do not transform the stored data. Payload types are inferred from them
    * unless you pass a payload map.
    */
   readonly schemas?: { readonly [Name in keyof Payloads]?: JudgingSchema<Payloads[Name]> };
-  /** Standard Schema validators by message name, which `send` applies. They do not transform the stored data. */
-  readonly messageSchemas?: Readonly<Record<string, StandardSchema>>;
   /**
    * The payload codec, from `echomq/codec` or your own. In an array, the first encodes and all decode. Default JSON.
    * Workers need the same codec.
@@ -67,9 +66,11 @@ const QUEUE_TABLE = {
   owner: "Queue",
   known: [
     "connection",
-    "defaultJobOptions",
+    ...JOB_RULE_NAMES,
     "schemas",
     "messageSchemas",
+    "messageNames",
+    "defaultSendOptions",
     "codec",
     "node",
     "maxPending",

@@ -14,8 +14,17 @@ export type BulkItem<Payloads extends PayloadMap<Payloads>> = {
   };
 }[keyof Payloads & string];
 
+/**
+ * The arguments of `add` after the name. With overloads instead, the compiler would blame the name for wrong data. The
+ * forms are looked up by a key, because code that is generic in its job map could not pass a conditional type.
+ */
+export type AddArguments<Payloads, Name extends keyof Payloads> = {
+  required: [data: Payloads[Name], options?: JobOptions | undefined];
+  optional: [data?: Payloads[Name] | undefined, options?: JobOptions | undefined];
+}[[Name] extends [NameWithOptionalData<Payloads>] ? "optional" : "required"];
+
 /** The job names whose data may be omitted, because their type accepts the default `{}`. */
-export type NameWithOptionalData<Payloads> = keyof Payloads &
+type NameWithOptionalData<Payloads> = keyof Payloads &
   string &
   {
     [Name in keyof Payloads]: Record<string, never> extends Payloads[Name] ? Name : never;

@@ -40,6 +40,7 @@ import { checkedEventsOption, type EventKeeping, readEventKeeping, setEventKeepi
 import { removeJob } from "../flow/flow-removal.ts";
 import { type FlowRetry, retryFlow } from "../flow/flow-retry.ts";
 import { type CancelOutcome, delayJob, promoteJob } from "../flow/job-actions.ts";
+import { definitionOf, type QueueSource, queueNameOf, withDefinition } from "../job/definition.ts";
 import { type AddedJob, type JobActions, storedJob } from "../job/job.ts";
 import type { UncheckedItem } from "../job/job-adder.ts";
 import {
@@ -96,7 +97,7 @@ import { type SearchOptions, type SearchPage, searchJobs } from "../search/searc
 import { type QueueOverview, readOverview } from "../stats/queue-overview.ts";
 import { type QueueStats, readStats, type StatsOptions } from "../stats/queue-stats.ts";
 import type { SendOutcome } from "../steps/journal/step-commands.ts";
-import type { MessageFor } from "../steps/messages/send-message.ts";
+import type { DefaultSendOutcome, MessageFor } from "../steps/messages/send-message.ts";
 import { countBlockedJobs } from "../steps/operator/blocked-jobs.ts";
 import { cancelWorkflow } from "../steps/operator/cancel-workflow.ts";
 import { readSteps, type StepInfo } from "../steps/operator/read-steps.ts";
@@ -105,7 +106,7 @@ import type { ObliterateOptions } from "./operator.ts";
 import { CONTEXT, QueueContext } from "./queue-context.ts";
 import { checkQueueOptions, type PayloadMap, type QueueOptions } from "./queue-options.ts";
 import type { LocalQueueEvents } from "./queue-reporter.ts";
-import type { AddedJobOf, BulkItem, NameWithOptionalData, StoredJobOf } from "./queue-types.ts";
+import type { AddArguments, AddedJobOf, BulkItem, StoredJobOf } from "./queue-types.ts";
 
 /** The producer API of a queue. */
 export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, unknown>>
@@ -120,10 +121,13 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    * @param lease released by `close`. If the constructor throws, the caller must release it.
    * @throws EchoMQError `invalid_queue`, `unknown_option`, `invalid_option`.
    */
-  constructor(name: string, lease: EngineLease, options: QueueOptions<Payloads> = {}) {
+  constructor(source: QueueSource<Payloads>, lease: EngineLease, given: QueueOptions<Payloads> = {}) {
+    const name = queueNameOf(source);
     assertQueueName(name);
-    checkQueueOptions(options);
-    const context = new QueueContext({ engine: lease.engine, queue: name, actions: this, options });
+    const definition = definitionOf(source);
+    checkQueueOptions(given);
+    const options = withDefinition(definition, "queue", given);
+    const context = new QueueContext({ engine: lease.engine, queue: name, actions: this, options, definition });
     this.name = name;
     this.#lease = lease;
     this.#context = context;
@@ -151,20 +155,13 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    *   `invalid_id`, `kind`, `overloaded`, `closed`. Server and connection errors carry `details.id`. Retrying with that
    *   ID adds no duplicate while the job exists, but reruns a job that has completed meanwhile.
    */
-  add<Name extends NameWithOptionalData<Payloads>>(
+  add<Name extends keyof Payloads & string>(
+    name: Name,
+    ...rest: AddArguments<Payloads, Name>
+  ): Promise<AddedJob<Payloads[Name], Name>>;
+  add<Name extends keyof Payloads & string>(
     name: Name,
     data?: Payloads[Name],
-    options?: JobOptions,
-  ): Promise<AddedJob<Payloads[Name], Name>>;
-  /** Adds a job whose type requires data. Resolves once it is stored. */
-  add<Name extends keyof Payloads & string>(
-    name: Name,
-    data: Payloads[Name],
-    options?: JobOptions,
-  ): Promise<AddedJob<Payloads[Name], Name>>;
-  add<Name extends keyof Payloads & string>(
-    name: Name,
-    data: Payloads[Name],
     options?: JobOptions,
   ): Promise<AddedJob<Payloads[Name], Name>> {
     const context = this.#context;
@@ -212,7 +209,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
     options: AddAndWaitOptions = {},
   ): Promise<unknown> {
     const context = this.#context.requireOpen();
-    return await context.results.addAndWait((opts) => this.add(name, data, opts), options);
+    return await context.results.addAndWait(name, (opts) => this.add(name, data, opts), options);
   }
 
   /**
@@ -314,7 +311,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   send<Messages = Record<string, unknown>>(
     id: string,
     ...message: MessageFor<Payloads, NoInfer<Messages>>
-  ): Promise<SendOutcome>;
+  ): Promise<DefaultSendOutcome<Payloads>>;
   /** With `ifDead: "keep"`, it returns `kept` if a dead job has stored the message for its retry. */
   send<Messages = Record<string, unknown>>(
     id: string,
@@ -324,7 +321,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   send<Messages = Record<string, unknown>>(
     id: string,
     ...message: MessageFor<Payloads, NoInfer<Messages>>
-  ): Promise<SendOutcome>;
+  ): Promise<DefaultSendOutcome<Payloads>>;
   async send<Messages>(id: string, ...message: MessageFor<Payloads, Messages, "keep">): Promise<SendOutcome | "kept"> {
     const context = this.#context.requireOpen();
     const encode = (data: unknown) => context.codec.encodeResult(data, context.payloadBytesMax);
@@ -485,6 +482,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   /** Lists matching jobs from all lanes, without their data. Continue until the cursor is `undefined`. */
   async searchJobs(filter: JobFilter = {}, options: SearchOptions = {}): Promise<SearchPage> {
     const context = this.#context.requireOpen();
+    context.warnOfUnknownName(filter);
     return await searchJobs(context, filter, options);
   }
 
@@ -697,6 +695,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    */
   async retryJobs(filter: JobFilter, options: RetryJobsOptions = {}): Promise<number> {
     const context = this.#context.requireOpen();
+    context.warnOfUnknownName(filter);
     return await applyToJobs(context, "retryJobs", { filter, options });
   }
 
@@ -712,6 +711,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   /** Makes the scheduled jobs that match a filter ready and returns the count. */
   async promoteJobs(filter: JobFilter, options: BulkOptions = {}): Promise<number> {
     const context = this.#context.requireOpen();
+    context.warnOfUnknownName(filter);
     return await applyToJobs(context, "promoteJobs", { filter, options });
   }
 
@@ -726,6 +726,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    */
   async cancelJobs(filter: JobFilter, options: CancelJobsOptions = {}): Promise<number> {
     const context = this.#context.requireOpen();
+    context.warnOfUnknownName(filter);
     return await cancelJobs(context, filter, options);
   }
 
@@ -736,6 +737,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    */
   async removeJobs(filter: JobFilter, options: BulkOptions = {}): Promise<number> {
     const context = this.#context.requireOpen();
+    context.warnOfUnknownName(filter);
     return await applyToJobs(context, "removeJobs", { filter, options });
   }
 

@@ -66,13 +66,20 @@ export interface LimitsPlace {
   readonly queue: string;
 }
 
+/** What decides whether a limit by name could apply to any job. */
+interface NameRules {
+  readonly jobNames: { assert(name: string): void };
+  readonly derivesLanes: boolean;
+}
+
 /**
  * Validates all changes, then applies them one at a time.
  *
  * @throws EchoMQError `invalid_limit`, `invalid_rate`, `invalid_lane` for an invalid name,
  *   `unknown_option`, `invalid_option`, `shared_mode`, `full`.
  */
-export async function setQueueLimits({ engine, jobs, lanes, queue }: LimitsPlace, change: LimitsChange): Promise<void> {
+export async function setQueueLimits(place: LimitsPlace & NameRules, change: LimitsChange): Promise<void> {
+  const { engine, jobs, lanes, queue } = place;
   assertKnownOptions(change, {
     owner: "setLimits",
     known: ["concurrency", "rate", "names", "lanes", "maxWaiting", "fairness"],
@@ -88,6 +95,8 @@ export async function setQueueLimits({ engine, jobs, lanes, queue }: LimitsPlace
   const rates = Object.entries(checkedNames(names)).filter(([, named]) => named !== undefined);
   if (rate !== undefined) rateArguments(rate);
   for (const [, named] of rates) rateArguments(named);
+  // Any limit can be removed, even that of a job which the queue no longer has.
+  for (const [name, named] of rates) if (named !== null) assertLimitable(name, place);
   const tenancy = tenantArguments(change);
   assertOwnWire(engine, "Limits");
   if (tenancy !== undefined) await setTenantLimits(engine, new QueueKeys(queue), tenancy);
@@ -159,6 +168,13 @@ async function readNameRates(engine: Engine, keys: QueueKeys): Promise<Record<st
     }
   }
   return Object.fromEntries(rates.sort(([left], [right]) => (left < right ? -1 : 1)));
+}
+
+function assertLimitable(name: string, { jobNames, derivesLanes }: NameRules): void {
+  jobNames.assert(name);
+  if (!derivesLanes) return;
+  const message = "Limits by name skip jobs that have a lane, and this queue derives one. Limit its lanes instead.";
+  throw new EchoMQError("invalid_limit", message, { details: { option: "names", value: name } });
 }
 
 function checkedNames(names: unknown): Readonly<Record<string, Rate | null>> {

@@ -8,6 +8,7 @@ import { isValidId } from "../../protocol/id.ts";
 import { jobKey } from "../../transition/store/keys.ts";
 import { keyPages } from "../command/key-pages.ts";
 import type { Mismatch } from "../job/blocked-state.ts";
+import { definitionFor, withDefinition } from "../job/definition.ts";
 import type { QueueCore } from "../queue/queue.ts";
 import { CONTEXT, type QueueContext } from "../queue/queue-context.ts";
 import type { PayloadMap } from "../queue/queue-options.ts";
@@ -24,7 +25,10 @@ const JOBS_AT_ONCE = 50;
 
 const TIMEOUT_MS_DEFAULT = 30_000;
 
-/** Options of {@link checkReplay}. Pass the worker's `schemas` and `queues` if it has any. The codec is the queue's. */
+/**
+ * Options of {@link checkReplay}. Pass the worker's `schemas` and `queues` if it has any. The codec and the definition
+ * are the queue's.
+ */
 export interface CheckReplayOptions extends Pick<WorkerOptions, "schemas" | "queues"> {
   /** How long a replay may take from one step to the next. Default: 30 seconds. */
   readonly timeout?: Duration | undefined;
@@ -61,19 +65,27 @@ export interface ReplayReport {
  */
 export async function checkReplay<Payloads extends PayloadMap<Payloads>>(
   queue: QueueCore<Payloads>,
-  handler: Handler<Payloads, unknown> | Handlers<Payloads, unknown>,
+  handler: Handler<Payloads, unknown> | Handlers<Payloads, unknown> | { readonly "~defined": true },
   options: CheckReplayOptions = {},
 ): Promise<ReplayReport> {
   const context = queue?.[CONTEXT]?.requireOpen();
   if (context === undefined) throw new EchoMQError("invalid_option", "checkReplay takes a Queue and a handler");
   assertKnownOptions(options, { owner: "checkReplay", known: ["schemas", "queues", "timeout"] });
   const { engine, codecOption: codec } = context;
+  const ofHandlers = definitionFor(context.queue, handler);
+  const definition = context.definition ?? ofHandlers;
   const { timeout = TIMEOUT_MS_DEFAULT } = options;
   const settings = workerSettings(
-    { ...options, timeout, ...(codec !== undefined && { codec }), sizeLimit: PAYLOAD_BYTES_MAX },
+    {
+      ...withDefinition(definition, "worker", options),
+      timeout,
+      ...(codec !== undefined && { codec }),
+      sizeLimit: PAYLOAD_BYTES_MAX,
+    },
     engine,
   );
-  const source = { engine, queue: context.queue, settings, handlers: new HandlerTable(handler) };
+  const handlers = new HandlerTable(definition?.handlersOf(handler) ?? handler);
+  const source = { engine, queue: context.queue, settings, handlers };
   const blocked: ReplayMismatch[] = [];
   const counts = new Map<string, ReplayReport["versions"][number]>();
   const unhandledNames = new Set<string>();

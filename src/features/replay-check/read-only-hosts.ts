@@ -134,12 +134,14 @@ function readOnlyChildren(source: ReplaySource, id: string): ChildAccess {
       const resultOf = new Map((await results()).map(({ key, result }) => [key, result]));
       return Object.fromEntries(keys.map((key) => [key, resultOf.get(key)]));
     },
-    add: drop,
+    async add(children) {
+      for (const child of Object.values(children ?? {})) settings.queues.note(child);
+    },
     wait: unreachable,
     wouldDeadlock: unreachable,
   };
 }
 
 function codecOf({ settings }: ReplaySource, queue: string | undefined): PayloadCodec {
-  return (queue === undefined ? undefined : settings.queues.get(queue)?.codec) ?? settings.codec;
+  return queue === undefined ? settings.codec : settings.queues.forReading(queue).codec;
 }

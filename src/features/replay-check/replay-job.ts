@@ -112,6 +112,7 @@ async function replay(
           host: readOnlyStepHost(source, stored, { onBlock: resolve, onProgress }),
           slot,
           purpose: "check",
+          onCall: (child) => settings.queues.note(child),
           beginStep: undefined,
           onExit: (ending) => resolve("error" in ending ? errorMismatch(ending.error) : undefined),
         }),

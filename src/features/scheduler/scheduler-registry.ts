@@ -141,7 +141,9 @@ export class JobSchedulers implements SchedulerActions {
     warnOfSeconds(repeat, this.#options.logger);
     assertKnownOptions(template, TEMPLATE_TABLE);
     const { name = id, data = {}, opts } = template;
-    const { draft, payload } = await adder.template(name, data, jobOptions(opts));
+    const { draft, payload } = await adder.template(name, data, jobOptions(opts), {
+      hasOwnLane: plan.overlap === "queue",
+    });
     const lane = laneOf(id, plan.overlap, draft);
     const nowMs = await readServerNow(engine);
     const firstAtMs = plan.isImmediate ? nowMs : (plan.recurrence.next(nowMs) ?? ENDED_AT);

@@ -4,7 +4,7 @@
 
 import type { Duration } from "../../core/support/duration.ts";
 import type { Signal } from "../../core/support/signal.ts";
-import type { FlowJob } from "../flow/flow-literal.ts";
+import type { FlowJob, Returning } from "../flow/flow-literal.ts";
 import type { JobBackoff } from "../retry/backoff.ts";
 
 /** The argument of a step's function. */
@@ -134,7 +134,11 @@ export interface Step {
    *
    * @throws EchoMQError `step_failed` if the child is invalid, dies, is removed or misses its deadline.
    */
-  call<Result = unknown>(name: string, job: FlowJob, options?: StepCallOptions<Result>): Promise<Result>;
+  call<Result = unknown>(
+    name: string,
+    job: FlowJob & Returning<Result>,
+    options?: StepCallOptions<Result>,
+  ): Promise<Result>;
   /**
    * Runs the branches together, and stores which one returns or throws first. The steps of the others throw
    * `cancelled`, their children are cancelled, and their undos run before the race ends.

@@ -6,7 +6,7 @@
  */
 
 import type { Duration } from "../../core/support/duration.ts";
-import type { DataPart, FlowJob, FlowJobOptions } from "../flow/flow-literal.ts";
+import type { DataPart, FlowJob, FlowJobOptions, Returning } from "../flow/flow-literal.ts";
 import type { ResultOf } from "../job/result-types.ts";
 import type { StorableReturn } from "../payload/storable.ts";
 import type {
@@ -42,17 +42,17 @@ export interface WorkflowStep<Data> extends Omit<Step, "run" | "wait" | "call" |
     name: Name | ([For] extends [never] ? never : string),
     options?: { readonly for?: For | readonly For[]; readonly timeout?: Timeout },
   ): Promise<Reply<MessagesOf<Data>, NoInfer<[For] extends [never] ? Name : For>, Timeout>>;
-  /** See {@link Step.call}. The child must be in the workflow's `queues`, which also gives its result type. */
-  call<Queue extends keyof QueuesOf<Data> & string, Name extends keyof QueuesOf<Data>[Queue] & string>(
+  /** See {@link Step.call}. The child must come from `definition.job()`, or be in the workflow's `queues`. */
+  call<Queue extends keyof QueuesOf<Data> & string, Name extends keyof QueuesOf<Data>[Queue] & string, Result = never>(
     name: string,
-    job: Child<QueuesOf<Data>, Queue, Name>,
-  ): Promise<ResultOf<QueuesOf<Data>[Queue][Name]>>;
+    job: Child<QueuesOf<Data>, Queue, Name> | DefinedChild<Result>,
+  ): Promise<NoInfer<Called<Result, QueuesOf<Data>[Queue][Name]>>>;
   /** The same, with an `undo` or a `deadline`. */
-  call<Queue extends keyof QueuesOf<Data> & string, Name extends keyof QueuesOf<Data>[Queue] & string>(
+  call<Queue extends keyof QueuesOf<Data> & string, Name extends keyof QueuesOf<Data>[Queue] & string, Result = never>(
     name: string,
-    job: Child<QueuesOf<Data>, Queue, Name>,
-    options: NoInfer<StepCallOptions<ResultOf<QueuesOf<Data>[Queue][Name]>>> | undefined,
-  ): Promise<ResultOf<QueuesOf<Data>[Queue][Name]>>;
+    job: Child<QueuesOf<Data>, Queue, Name> | DefinedChild<Result>,
+    options: NoInfer<StepCallOptions<Called<Result, QueuesOf<Data>[Queue][Name]>>> | undefined,
+  ): Promise<NoInfer<Called<Result, QueuesOf<Data>[Queue][Name]>>>;
   /** See {@link Step.race}. */
   race<Branches extends RaceBranches<WorkflowStep<Data>>>(
     name: string,
@@ -70,6 +70,12 @@ type Child<Queues, Queue extends keyof Queues, Name extends keyof Queues[Queue]>
   readonly opts?: FlowJobOptions;
   readonly children?: readonly FlowJob<Queues>[];
 } & NoInfer<DataPart<Queues[Queue][Name]>>;
+
+/** It leaves out `data`, which would otherwise let unknown properties pass in the data of a literal child. */
+type DefinedChild<Result> = Pick<FlowJob, "queueName" | "name" | "children"> & Required<Returning<Result>>;
+
+/** The result of a defined child, or else the one that the child's entry in `queues` declares. */
+type Called<Result, Data> = [Result] extends [never] ? ResultOf<Data> : Result;
 
 type Reply<Messages, Name extends keyof Messages, Timeout> =
   | StepMessage<Pick<Messages, Name>>

@@ -43,7 +43,10 @@ import {
   type Keep,
   type Retention,
 } from "../command/retention-policy.ts";
-import { type ConfiguredQueue, configuredQueues, type FlowQueueOptions } from "../flow/flow-queues.ts";
+import { FlowQueues, type QueuesOption } from "../flow/flow-queues.ts";
+import { overridesOf, type SharedJobOptions } from "../job/job-options.ts";
+import { checkedLaneOf, jobOptionEntries, type LaneOf } from "../job/job-rules.ts";
+import type { JobOverrides } from "../job/stored-options.ts";
 import { checkedTelemetry, type Telemetry } from "../job/telemetry.ts";
 import { KEEP_OUTPUT_MS_DEFAULT, KEEP_OUTPUT_MS_MAX, KEEP_OUTPUT_MS_MIN } from "../output/output-entry.ts";
 import { type CodecOption, PayloadCodec } from "../payload/payload-codec.ts";
@@ -59,6 +62,22 @@ import {
 import { isWarningCode, WARNING_CODES, type WarningCode } from "../steps/warning-codes.ts";
 import { idleIntervalMs } from "./claim/poll-pace.ts";
 import type { PoisonHook } from "./lease/poison-reporter.ts";
+
+/** The job options that a worker applies, as opposed to those that decide when a job runs. */
+export const RUN_OPTIONS: readonly string[] = [
+  "attempts",
+  "backoff",
+  "timeout",
+  "keepLogs",
+  "removeOnComplete",
+  "removeOnFail",
+  "keepResult",
+];
+
+type RunOptions = Pick<
+  SharedJobOptions,
+  "attempts" | "backoff" | "timeout" | "keepLogs" | "removeOnComplete" | "removeOnFail" | "keepResult"
+>;
 
 /** Worker options. `Payloads` maps job names to the data that handlers receive. */
 export interface WorkerOptions<Payloads = Record<string, unknown>> {
@@ -87,6 +106,10 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
   readonly timeout?: Duration;
   /** Overrides `timeout` for up to 1000 job names: `{ report: "10m", mail: "30s" }`. 0 means no limit. */
   readonly timeouts?: { readonly [Name in keyof Payloads]?: Duration };
+  /** Defaults by job name. They override the worker's other options, and a job's own options override them. */
+  readonly jobOptions?: Readonly<Record<string, RunOptions>>;
+  /** Returns the lane in which a job with this data belongs. The worker warns of a job that is not there. */
+  readonly laneOf?: LaneOf;
   /** How long a timed-out or cancelled handler keeps its slot, 0 ms to 1 hour. Default 5 s. */
   readonly stopGrace?: Duration;
   /**
@@ -106,10 +129,11 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
   /** Validators by job name. The handler receives their output. A job with invalid data is dead at once. */
   readonly schemas?: { readonly [Name in keyof Payloads]?: StandardSchema<unknown, Payloads[Name]> };
   /**
-   * Default job options, schemas and codec for the children that handlers add, by queue name. Default: the `Queue`
-   * defaults and this worker's codec, and its `schemas` in its own queue.
+   * Default job options, schemas and codec for the children that handlers add, by queue name or as a list of
+   * definitions. A child from `definition.job()` needs neither. Default: the `Queue` defaults and this worker's codec,
+   * and its `schemas` in its own queue.
    */
-  readonly queues?: Readonly<Record<string, FlowQueueOptions>>;
+  readonly queues?: QueuesOption;
   /**
    * Decodes payloads and encodes results; use the queue's codec. Default JSON. Every codec except the bytes codec also
    * reads plain JSON.
@@ -173,13 +197,16 @@ export interface WorkerSettings {
   readonly timeoutMs: number;
   /** By name; `undefined` for none. */
   readonly timeoutsMs: ReadonlyMap<string, number> | undefined;
+  /** By name; `undefined` for none. */
+  readonly jobOptions: ReadonlyMap<string, JobOverrides> | undefined;
+  readonly laneOf: LaneOf | undefined;
   readonly stopGraceMs: number;
   /** 0 disables the warning. */
   readonly warnAfterMs: number;
   readonly prefetchMax: number;
   readonly autorun: boolean;
   readonly schemas: CheckedSchemas | undefined;
-  readonly queues: ReadonlyMap<string, ConfiguredQueue>;
+  readonly queues: FlowQueues;
   readonly codec: PayloadCodec;
   readonly resultBytesMax: number;
   /** If `undefined`, the queue's stored setting applies. Without one, no job is kept. */
@@ -210,6 +237,8 @@ const WORKER_TABLE = {
     "backoff",
     "timeout",
     "timeouts",
+    "jobOptions",
+    "laneOf",
     "stopGrace",
     "warnAfter",
     "prefetch",
@@ -272,10 +301,7 @@ export function workerSettings(
     sizeLimit: resultBytesMax = PAYLOAD_BYTES_MAX_DEFAULT,
     autorun = true,
     lease = LEASE_MS_DEFAULT,
-    timeout = 0,
     keepOutput = KEEP_OUTPUT_MS_DEFAULT,
-    stopGrace = STOP_GRACE_MS_DEFAULT,
-    warnAfter = WARN_AFTER_MS_DEFAULT,
   } = options;
   const [prefetchMax = joinPool === undefined ? PREFETCH_MAX : 0, prefetchName] = renamedOption(options, "prefetch");
   const [heartbeat = engine.ports.beatMs, heartbeatName] = renamedOption(options, "heartbeatInterval");
@@ -307,13 +333,12 @@ export function workerSettings(
     leaseMs,
     heartbeatMs,
     idleMs: slowsDown ? idleIntervalMs(heartbeatMs, leaseMs) : heartbeatMs,
-    timeoutMs: durationMs(timeout, "timeout"),
-    timeoutsMs: checkedTimeouts(options.timeouts),
-    stopGraceMs: boundedMs(stopGrace, "stopGrace", { min: 0, max: STOP_GRACE_MS_MAX }),
-    warnAfterMs: durationMs(warnAfter, "warnAfter"),
+    ...timeLimits(options),
+    jobOptions: checkedJobOptions(options, engine),
+    laneOf: checkedLaneOf(options.laneOf),
     backoff: checkedWorkerBackoff(options.backoff),
     schemas: checkedSchemas(options.schemas),
-    queues: configuredQueues(options.queues, codec, logger),
+    queues: new FlowQueues(options.queues, codec, logger),
     codec,
     keepCompleted: checkedRetention(options.removeOnComplete, "removeOnComplete"),
     keepDead: checkedRetention(options.removeOnFail, "removeOnFail") ?? defaultKeepDead(engine),
@@ -325,6 +350,18 @@ export function workerSettings(
     telemetry: checkedTelemetry(options.telemetry, engine),
     logger,
     silencedWarnings: checkedWarningCodes(options),
+  };
+}
+
+function timeLimits(
+  options: WorkerOptions,
+): Pick<WorkerSettings, "timeoutMs" | "timeoutsMs" | "stopGraceMs" | "warnAfterMs"> {
+  const { timeout = 0, stopGrace = STOP_GRACE_MS_DEFAULT, warnAfter = WARN_AFTER_MS_DEFAULT } = options;
+  return {
+    timeoutMs: durationMs(timeout, "timeout"),
+    timeoutsMs: checkedTimeouts(options.timeouts),
+    stopGraceMs: boundedMs(stopGrace, "stopGrace", { min: 0, max: STOP_GRACE_MS_MAX }),
+    warnAfterMs: durationMs(warnAfter, "warnAfter"),
   };
 }
 
@@ -361,6 +398,20 @@ function checkedTimeouts(timeouts: unknown): ReadonlyMap<string, number> | undef
     if (timeout !== undefined) ms.set(name, durationMs(timeout, `timeouts.${name}`));
   }
   return ms;
+}
+
+function checkedJobOptions(
+  { jobOptions }: WorkerOptions,
+  engine: Pick<Engine, "wireVersion">,
+): WorkerSettings["jobOptions"] {
+  const byName = new Map<string, JobOverrides>();
+  for (const [name, options = {}] of jobOptionEntries(jobOptions)) {
+    assertKnownOptions(options, { owner: `jobOptions.${name}`, known: RUN_OPTIONS });
+    assertKeptByAll(engine, options);
+    const overrides = overridesOf(options);
+    if (Object.keys(overrides).length > 0) byName.set(name, overrides);
+  }
+  return byName.size === 0 ? undefined : byName;
 }
 
 function checkedHook(hook: PoisonHook | undefined): PoisonHook | undefined {

@@ -21,10 +21,10 @@ import { BatchingFlows } from "../flow/batching-flows.ts";
 import { ChildResultRelay } from "../flow/child-result-relay.ts";
 import { ChildAdder } from "../flow/flow-child-adder.ts";
 import { isBatchDone } from "../flow/flow-progress.ts";
-import { configuredQueue } from "../flow/flow-queues.ts";
 import { FlowWatch, type FlowWatchOptions } from "../flow/flow-watch.ts";
 import type { AddedFlowJob } from "../flow/flow-writer.ts";
 import { ImplicitLaneCleaner } from "../flow/implicit-lanes.ts";
+import type { Definition } from "../job/definition.ts";
 import { schemasForWrites } from "../job/job-schema.ts";
 import { OutputCommands } from "../output/output-commands.ts";
 import type { CheckedSchemas } from "../payload/schema.ts";
@@ -74,6 +74,7 @@ interface WorkerPartsOptions {
   readonly workerId: string;
   readonly engine: Engine;
   readonly settings: WorkerSettings;
+  readonly definition: Definition | undefined;
   readonly handlers: HandlerTable;
   readonly reporter: WorkerReporter;
   readonly isClosing: () => boolean;
@@ -245,6 +246,7 @@ export class WorkerParts {
     const { stopGraceMs, logger, codec, telemetry } = this.#settings;
     this.host?.attach({
       queue: this.#options.queue,
+      definition: this.#options.definition,
       stopGraceMs,
       logger,
       track: this.tracker.track,
@@ -317,7 +319,9 @@ export class WorkerParts {
         stepsOf: (attempt, hooks) => workflows.stepsOf(attempt, hooks),
         workflowNames: isSharedMode(this.#engine) || shared.isHosted ? undefined : new Set(),
         onListenerError: (id, error) =>
-          this.#settings.logger.error(`job ${id}: an onSuspend listener failed`, { error }),
+          this.#settings.logger.error(`job ${id}: an onSuspend listener or a middleware failed after its run`, {
+            error,
+          }),
       },
       track: this.tracker.track,
       isStopped: () => this.#options.isClosing() || this.#options.isPaused() || this.loop.isPausedRemotely,
@@ -331,7 +335,7 @@ export class WorkerParts {
   }
 
   #createChildrenSource(ender: () => AttemptEnder): ChildrenSource {
-    const { codec, resultBytesMax } = this.#settings;
+    const { resultBytesMax } = this.#settings;
     const calls = new HandlerCalls({
       engine: this.#engine,
       status: this.status,
@@ -346,7 +350,7 @@ export class WorkerParts {
       queue: this.#options.queue,
       worker: bytesOf(this.#options.workerId),
       adder: this.adder,
-      codecOf: (queue) => this.#settings.queues.get(queue)?.codec ?? codec,
+      codecOf: (queue) => this.#settings.queues.forReading(queue).codec,
       resultBytesMax,
       retention: new RetentionPolicy({ completed: this.#settings.keepCompleted, dead: this.#settings.keepDead }),
       onWaiting: (attempt, suspend) => ender().suspendAfterHandler(attempt, suspend),
@@ -420,12 +424,11 @@ export class WorkerParts {
 
   /** The worker's schemas apply to children in its own queue, unless `queues` has others. */
   #createChildAdder(schemas: CheckedSchemas | undefined): ChildAdder {
-    const { codec, queues, telemetry, logger } = this.#settings;
-    const plain = configuredQueue(undefined, codec, logger);
+    const { queues, telemetry, logger } = this.#settings;
     return new ChildAdder({
       engine: this.#engine,
-      queueOf: (name) => {
-        const queue = queues.get(name) ?? plain;
+      queueOf: (name, job) => {
+        const queue = queues.forJob(name, job);
         return name === this.#options.queue ? { ...queue, schemas: queue.schemas ?? schemas } : queue;
       },
       logger,

@@ -14,9 +14,10 @@ import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { assertBoolean, assertKnownOptions } from "../../core/support/option-check.ts";
 import { assertQueueName } from "../../protocol/key.ts";
 import type { AddedFlowJob } from "../flow/flow-writer.ts";
+import { definitionFor, type QueueSource, queueNameOf, withDefinition } from "../job/definition.ts";
 import { warnOfBareAge } from "../retention/bare-age-warning.ts";
 import { assertLeaseOutlastsConfirmation } from "./claim/claim-recovery.ts";
-import type { HandlerHost } from "./handler/handler-host.ts";
+import { HandlerHost } from "./handler/handler-host.ts";
 import { HandlerTable } from "./handler/handler-table.ts";
 import type { RunningListeners } from "./shutdown/running-listeners.ts";
 import { WorkerLifecycle } from "./shutdown/worker-lifecycle.ts";
@@ -43,16 +44,20 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
    * @throws EchoMQError `invalid_queue`, `invalid_handler`, `unknown_option`, `invalid_option`, `unsupported`.
    */
   constructor(
-    name: string,
+    source: QueueSource<unknown, Payloads>,
     handler: Handler<Payloads, Result> | Handlers<NoInfer<Payloads>, Result> | HandlerHost,
     lease: EngineLease,
     options: WorkerOptions<Payloads> = {},
   ) {
+    const name = queueNameOf(source);
     assertQueueName(name);
-    const handlers = new HandlerTable(handler);
+    const definition = definitionFor(source, handler);
+    const isHosted = handler instanceof HandlerHost;
+    const handlers = new HandlerTable(definition === undefined || isHosted ? handler : definition.handlersOf(handler));
     const { engine } = lease;
     const { ports } = engine;
-    const settings = workerSettings(options, engine);
+    const settings = workerSettings(withDefinition(definition, "worker", options), engine);
+    if (definition !== undefined) settings.queues.define(definition);
     assertLeaseOutlastsConfirmation(engine, settings.leaseMs);
     warnOfBareAge(options, settings.logger);
     this.name = name;
@@ -67,6 +72,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
       workerId: this.id,
       engine,
       settings,
+      definition,
       handlers,
       reporter,
       isClosing: () => this.#life.isClosing,

@@ -2,6 +2,7 @@
 
 import type { Connected } from "../../api/connected.ts";
 import { assertBoolean, assertKnownOptions } from "../../core/support/option-check.ts";
+import { definitionOf, type QueueSource, queueNamesOf, type UntypedQueue } from "../../features/job/definition.ts";
 import type { CodecOption } from "../../features/payload/payload-codec.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { assertQueueName } from "../../protocol/key.ts";
@@ -25,8 +26,11 @@ export interface DashboardOptions<Native = unknown> extends Connected {
   readonly redact?: boolean | readonly string[] | undefined;
   /** Hides error messages and log lines, or rewrites each with a function. Default `true` if `redact` is set. */
   readonly redactText?: boolean | ((text: string) => string) | undefined;
-  /** The only queues to show. Default: all registered queues. */
-  readonly queues?: readonly string[] | undefined;
+  /**
+   * The only queues to show, as names or definitions. A definition supplies the codec, and applies to the jobs and
+   * messages that you add or edit. Default: all registered queues.
+   */
+  readonly queues?: readonly QueueSource[] | undefined;
   /** Returns a queue's codec, so that compressed or encrypted payloads can be read. */
   readonly codec?: ((queue: string) => CodecOption | undefined) | undefined;
   /** Receives every attempted change. Default: one line in the log. */
@@ -62,10 +66,15 @@ export function checkOptions(options: DashboardOptions): void {
     "allowedHosts",
     "an array of host names",
   );
-  demand(isTextList(queues), "queues", "an array of queue names");
-  for (const name of queues) assertQueueName(name);
+  demand(isTextList(queueNamesOf(queues)), "queues", "an array of queue names or definitions");
+  for (const name of queueNamesOf(queues)) assertQueueName(name);
   for (const hook of ["codec", "onAction"] as const)
     demand(["function", "undefined"].includes(typeof options[hook]), hook, "a function");
+}
+
+/** Returns a queue's definition, if the options have one. */
+export function definedQueue({ queues }: DashboardOptions, name: string): UntypedQueue | undefined {
+  return queues?.find((queue): queue is UntypedQueue => definitionOf(queue)?.name === name);
 }
 
 /** The lower-case name in `host`, `host:port` or a URL. Empty if invalid. */

@@ -67,12 +67,16 @@ export async function encodeText(
 ): Promise<Bytes> {
   const error = syntaxErrorOf(text);
   if (error !== undefined) throw new EchoMQError("invalid_payload", `The payload is not valid JSON: ${error}`);
-  const tokens = tokensOf(text);
-  if (codec.isPlain) return bytesOf(tokens.join(""));
-  const rounded = tokens.find((token) => /^-?\d{16,}$/.test(token) && String(Number(token)) !== token);
+  if (codec.isPlain) return bytesOf(tokensOf(text).join(""));
+  return await codec[method](parseExactly(text), PAYLOAD_BYTES_MAX);
+}
+
+/** Parses valid JSON text. Throws `invalid_payload` for a whole number that JavaScript would round. */
+export function parseExactly(text: string): unknown {
+  const rounded = tokensOf(text).find((token) => /^-?\d{16,}$/.test(token) && String(Number(token)) !== token);
   if (rounded !== undefined)
-    throw new EchoMQError("invalid_payload", `This queue's codec would round ${rounded}. Write it as a string.`);
-  return await codec[method](JSON.parse(text), PAYLOAD_BYTES_MAX);
+    throw new EchoMQError("invalid_payload", `This queue would round ${rounded}. Write it as a string.`);
+  return JSON.parse(text);
 }
 
 function syntaxErrorOf(text: string): string | undefined {

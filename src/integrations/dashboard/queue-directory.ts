@@ -4,11 +4,12 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { isNodeDown } from "../../core/engine/node-status.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
 import { readQueueNames } from "../../features/command/queue-names.ts";
+import { queueNamesOf } from "../../features/job/definition.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { QUEUES_KEY } from "../../protocol/key-names.ts";
 import { quote } from "../../protocol/quote.ts";
-import type { DashboardOptions } from "./options.ts";
+import { type DashboardOptions, definedQueue } from "./options.ts";
 import { ReadCache } from "./read-cache.ts";
 
 /** The minimum time between two scans of the whole keyspace. */
@@ -20,18 +21,20 @@ export class QueueDirectory {
   readonly scans: ReadCache;
   readonly #engine: Engine;
   readonly #options: DashboardOptions;
+  readonly #shown: readonly string[] | undefined;
   readonly #open = new Map<string, QueueCore>();
   #names = new Set<string>();
 
   constructor(engine: Engine, options: DashboardOptions) {
     this.#engine = engine;
     this.#options = options;
+    this.#shown = options.queues && queueNamesOf(options.queues);
     this.scans = new ReadCache(engine.ports.clock, SCAN_INTERVAL_MS);
   }
 
   /** Reads the registry, or scans if it is empty. Closes queues that no longer exist. */
   async discover(): Promise<ReadonlySet<string>> {
-    this.#names = new Set(this.#options.queues ?? (await this.#readNames()));
+    this.#names = new Set(this.#shown ?? (await this.#readNames()));
     for (const [name, queue] of this.#open) {
       if (this.#names.has(name)) continue;
       this.#open.delete(name);
@@ -41,7 +44,7 @@ export class QueueDirectory {
   }
 
   isShown(name: string): boolean {
-    return this.#options.queues?.includes(name) ?? true;
+    return this.#shown?.includes(name) ?? true;
   }
 
   /** @throws EchoMQError `queue_absent` for a queue that is unknown or not shown. */
@@ -56,8 +59,9 @@ export class QueueDirectory {
   open(name: string): QueueCore {
     let queue = this.#open.get(name);
     if (queue === undefined) {
-      const codec = this.#options.codec?.(name);
-      queue = new QueueCore(name, borrowed(this.#engine), codec === undefined ? {} : { codec });
+      const defined = definedQueue(this.#options, name);
+      const codec = defined === undefined ? this.#options.codec?.(name) : undefined;
+      queue = new QueueCore(defined ?? name, borrowed(this.#engine), codec === undefined ? {} : { codec });
       this.#open.set(name, queue);
     }
     return queue;

@@ -2,12 +2,19 @@
 
 import type { Logger } from "../../core/engine/ports.ts";
 import { assertKnownOptions, checkedLogger } from "../../core/support/option-check.ts";
-import { isThenable } from "../../core/support/thenable.ts";
+import {
+  definitionOf,
+  type QueueSource,
+  queueNameOf,
+  STORE_OPTION_NAMES,
+  withDefinition,
+} from "../../features/job/definition.ts";
 import { type Draft, Drafter } from "../../features/job/job-draft.ts";
-import { type JobOptions, JobPlanner } from "../../features/job/job-options.ts";
+import type { JobOptions } from "../../features/job/job-options.ts";
+import type { JobRules } from "../../features/job/job-rules.ts";
 import { beginAdd, checkedTelemetry, type Telemetry, tracedDraft, unlessThrown } from "../../features/job/telemetry.ts";
 import { PayloadCodec } from "../../features/payload/payload-codec.ts";
-import { type CheckedSchemas, checkedSchemas, validatedEagerly } from "../../features/payload/schema.ts";
+import { type CheckedSchemas, checkedSchemas } from "../../features/payload/schema.ts";
 import type { PayloadMap, QueueOptions } from "../../features/queue/queue-options.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
@@ -28,7 +35,7 @@ import { isOutsideTransaction, tagOf } from "./transaction-handle.ts";
 /** Options of an {@link Outbox}. All but `databaseSchema` mean the same as on a `Queue`. */
 export type OutboxOptions<Payloads extends PayloadMap<Payloads> = Record<string, unknown>> = Pick<
   QueueOptions<Payloads>,
-  "defaultJobOptions" | "schemas" | "codec" | "telemetry" | "logger"
+  keyof JobRules | "schemas" | "codec" | "telemetry" | "logger"
 > &
   DatabaseSchemaOption;
 
@@ -37,7 +44,7 @@ export type OutboxJobOptions = Omit<JobOptions, "id" | "retryOnDisconnect">;
 
 const OPTIONS = {
   owner: "Outbox",
-  known: ["defaultJobOptions", "schemas", "codec", "telemetry", "logger", "databaseSchema"],
+  known: [...STORE_OPTION_NAMES, "telemetry", "logger", "databaseSchema"],
   foreign: {
     connection: "pass it to OutboxRelay",
     database: "pass your transaction to add",
@@ -62,15 +69,14 @@ export class Outbox<Payloads extends PayloadMap<Payloads> = Record<string, unkno
   #hasWarned = false;
 
   /** @throws EchoMQError `invalid_queue`, `unknown_option`, `invalid_option`. */
-  constructor(name: string, options: OutboxOptions<Payloads> = {}) {
+  constructor(queue: QueueSource<Payloads>, given: OutboxOptions<Payloads> = {}) {
+    const name = queueNameOf(queue);
     assertQueueName(name);
-    assertKnownOptions(options, OPTIONS);
+    assertKnownOptions(given, OPTIONS);
+    const options = withDefinition(definitionOf(queue), "store", given);
     this.name = name;
     this.#logger = checkedLogger(options.logger, nodePorts().logger);
-    this.#drafter = new Drafter(
-      new JobPlanner(options.defaultJobOptions, false, { logger: this.#logger }),
-      new PayloadCodec(options.codec),
-    );
+    this.#drafter = new Drafter(options, new PayloadCodec(options.codec), { logger: this.#logger });
     this.#schemas = checkedSchemas(options.schemas);
     this.#telemetry = checkedTelemetry(options.telemetry, {});
     this.#inserter = new RowInserter(name, schemaPrefix(options.databaseSchema));
@@ -128,12 +134,9 @@ export class Outbox<Payloads extends PayloadMap<Payloads> = Record<string, unkno
     }
     const draft = this.#drafter.draft(name, data, options);
     const { payload } = draft;
-    // If validation throws first, nothing else handles a codec failure.
-    if (typeof payload !== "string") payload.catch(() => undefined);
-    const schema = this.#schemas?.[draft.name];
-    const check = schema === undefined ? undefined : validatedEagerly(schema, data);
-    if (typeof payload === "string" && !isThenable(check)) return this.#columns(draft, payload);
-    return Promise.all([payload, check]).then(([bytes]) => this.#columns(draft, bytes));
+    const checked = this.#drafter.check(draft, this.#schemas?.[draft.name]);
+    if (typeof payload === "string" && !(checked instanceof Promise)) return this.#columns(checked, payload);
+    return Promise.all([checked, payload]).then(([valid, bytes]) => this.#columns(valid, bytes));
   }
 
   /** The span only links the handler to the caller's trace: the job has no ID or outcome yet. */

@@ -10,6 +10,7 @@ import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
 import { assertBoolean, assertKnownOptions, assertWhole, nearestName } from "../../core/support/option-check.ts";
 import { LISTED_STATES, type ListedState } from "../../features/command/state-names.ts";
+import { type DefinedQueue, definitionOf, type QueueSource } from "../../features/job/definition.ts";
 import type { AddedJob, StoredJob } from "../../features/job/job.ts";
 import type { JobOptions } from "../../features/job/job-options.ts";
 import type { RequiredResult } from "../../features/job/result-types.ts";
@@ -125,7 +126,12 @@ type Manual = Pick<Worker, "pause" | "resume" | "run">;
 type QueueOrName = string | { readonly name: string };
 
 /** Infers a queue's job names and data types. */
-type PayloadsOf<Target> = Target extends QueueCore<infer Payloads> ? Payloads : Record<string, unknown>;
+type PayloadsOf<Target> =
+  Target extends QueueCore<infer Payloads>
+    ? Payloads
+    : Target extends DefinedQueue<infer Inputs>
+      ? Inputs
+      : Record<string, unknown>;
 
 /** The union of record types for a queue's job names. */
 export type AddedRecordOf<Payloads> = {
@@ -165,6 +171,8 @@ export class TestWorld implements AsyncDisposable {
   readonly #time: WorldTime;
   readonly #quiet: QuietTime;
   readonly #codec: PayloadCodec;
+  /** The codecs of the definitions that this world has been given, by queue name. */
+  readonly #codecs = new Map<string, PayloadCodec>();
   readonly #isInline: boolean;
   readonly #closables: { close(options?: { readonly timeout?: Duration }): Promise<void> }[] = [];
   /** Workers that run only in {@link TestWorld.drain}. */
@@ -213,9 +221,10 @@ export class TestWorld implements AsyncDisposable {
 
   /** Creates a queue that closes with the world. Accepts `Queue` options. */
   queue<Payloads extends PayloadMap<Payloads> = Record<string, unknown>>(
-    name: string,
+    name: QueueSource<Payloads>,
     options: Omit<QueueOptions<Payloads>, "connection"> = {},
   ): Queue<Payloads> {
+    this.#noteCodec(name);
     const own = { ...options, connection: this.connection };
     const queue = this.#isInline
       ? new InlineQueue<Payloads>(name, own, (id) => this.#failed.findLast((run) => run.id === id))
@@ -229,10 +238,11 @@ export class TestWorld implements AsyncDisposable {
    * on the world's connection. With `autorun: false`, it runs only during {@link TestWorld.drain}.
    */
   worker<Payloads = Record<string, unknown>, Result = RequiredResult<Payloads>>(
-    name: string,
+    name: QueueSource<unknown, Payloads>,
     handler: Handler<Payloads, Result> | Handlers<NoInfer<Payloads>, Result>,
     options: Omit<WorkerOptions<Payloads>, "connection"> = {},
   ): Worker<Payloads, Result> {
+    this.#noteCodec(name);
     const worker = new Worker<Payloads, Result>(name, handler, { ...options, connection: this.connection });
     worker.on("completed", () => void this.#completedCount++);
     worker.on("failed", ({ id, name: jobName }, error, outcome) =>
@@ -242,6 +252,11 @@ export class TestWorld implements AsyncDisposable {
     this.#closables.unshift(worker);
     if (options.autorun === false) this.#manual.push(worker);
     return worker;
+  }
+
+  #noteCodec(queue: unknown): void {
+    const definition = definitionOf(queue);
+    if (definition !== undefined) this.#codecs.set(definition.name, new PayloadCodec(definition.store.codec));
   }
 
   /**
@@ -380,7 +395,9 @@ export class TestWorld implements AsyncDisposable {
   async #added(queue: QueueOrName | undefined): Promise<AddedJobRecord[]> {
     const rows = await this.#engine.book.added();
     const wanted = queue === undefined ? rows : rows.filter((row) => row.queue === nameOf(queue));
-    return await Promise.all(wanted.map((row) => readAdded(row, this.#inspector(row.queue), this.#codec)));
+    return await Promise.all(
+      wanted.map((row) => readAdded(row, this.#inspector(row.queue), this.#codecs.get(row.queue) ?? this.#codec)),
+    );
   }
 
   /** Advances time until the promise settles, and returns its result. */
@@ -437,7 +454,11 @@ export class TestWorld implements AsyncDisposable {
 class InlineQueue<Payloads extends PayloadMap<Payloads>> extends Queue<Payloads> {
   readonly #failureOf: (id: string) => FailedRun | undefined;
 
-  constructor(name: string, options: QueueOptions<Payloads>, failureOf: (id: string) => FailedRun | undefined) {
+  constructor(
+    name: QueueSource<Payloads>,
+    options: QueueOptions<Payloads>,
+    failureOf: (id: string) => FailedRun | undefined,
+  ) {
     super(name, options);
     this.#failureOf = failureOf;
   }

@@ -12,6 +12,14 @@ export interface Load {
   readonly url: string;
   readonly writesJson: boolean;
   readonly recycleAboveMb: number | undefined;
+  readonly queue: ServedQueue;
+}
+
+/** The queue that a handler module must fit. */
+export interface ServedQueue {
+  readonly name: string;
+  /** The names in the worker's definition; `undefined` if it has none. */
+  readonly defined: { readonly jobNames: readonly string[]; readonly hasWorkflows: boolean } | undefined;
 }
 
 /** Starts a handler. `run` counts the jobs of one sandbox. */

@@ -77,7 +77,12 @@ export class Sandbox {
     this.exited = new Promise((resolve) => {
       this.#onExited = resolve;
     });
-    this.#child.send({ emq: "load", url: owner.url, recycleAboveMb, writesJson: owner.worker.writesJson });
+    const { writesJson, queue: name, definition } = owner.worker;
+    const defined = definition && {
+      jobNames: definition.store.jobNames ?? [],
+      hasWorkflows: definition.workflowNames.length > 0,
+    };
+    this.#child.send({ emq: "load", url: owner.url, recycleAboveMb, writesJson, queue: { name, defined } });
     this.#killAfter(startTimeoutMs, `exceeded its startTimeout of ${startTimeoutMs} ms`);
   }
 

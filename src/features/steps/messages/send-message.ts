@@ -11,10 +11,11 @@ import { badOption } from "../../admin/list-key.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { messageKeyName } from "../../deduplication/dedup-name.ts";
 import type { JobPlace } from "../../flow/job-place.ts";
+import { KnownNames } from "../../job/job-rules.ts";
 import { claimAfterAdd } from "../../job/local-workers.ts";
-import { type CheckedSchemas, validated } from "../../payload/schema.ts";
+import { type CheckedSchemas, checkedSchemas, type StandardSchema, validated } from "../../payload/schema.ts";
 import { type SendOutcome, type SentMessage, StepCommands } from "../journal/step-commands.ts";
-import type { IfWorkflow, MessagesOf } from "../workflow-types.ts";
+import type { IfKeepsMessages, IfWorkflow, MessagesOf } from "../workflow-types.ts";
 import { type AddTarget, type JobToAdd, prepareAdd, sendAndAdd } from "./send-and-add.ts";
 
 /**
@@ -62,6 +63,22 @@ export type MessageFor<Payloads, Messages, IfDead extends "keep" = never> = IfWo
   SendArguments<Messages, SendOptions<TypedJobToAdd<Payloads>, IfDead>>
 >;
 
+/** What `send` returns without `ifDead`. A definition's workflows keep messages by default. */
+export type DefaultSendOutcome<Payloads> = SendOutcome | IfKeepsMessages<Payloads[keyof Payloads], "kept">;
+
+/** The options of a queue that apply to its messages. */
+export interface MessageRules {
+  /** Standard Schema validators by message name, which `send` applies. They do not transform the stored data. */
+  readonly messageSchemas?: Readonly<Record<string, StandardSchema>>;
+  /** The only message names that can be sent. Others throw `invalid_name`. Default: any name. */
+  readonly messageNames?: readonly string[];
+  /**
+   * Defaults for `send`. This `keyTtl` applies only to a message with both `key` and `add`, whose late repeat would
+   * start a new job. With `ifDead`, every `send` can return `kept`.
+   */
+  readonly defaultSendOptions?: Pick<SendOptions<never, "keep">, "ifDead" | "keyTtl">;
+}
+
 /** Where a message goes, and how its data is encoded. */
 export interface MessageTarget {
   readonly engine: Engine;
@@ -89,9 +106,18 @@ export class MessageSender {
   /** By job ID: resolves when its latest message has been handed to the engine, or has failed. */
   readonly #lines = new Map<string, Promise<unknown>>();
   readonly #schemas: CheckedSchemas | undefined;
+  readonly #names: KnownNames;
+  readonly #defaults: NonNullable<MessageRules["defaultSendOptions"]>;
 
-  constructor(schemas?: CheckedSchemas) {
-    this.#schemas = schemas;
+  /** @throws EchoMQError `invalid_option`. */
+  constructor(rules: MessageRules = {}) {
+    this.#schemas = checkedSchemas(rules.messageSchemas, "messageSchemas");
+    this.#names = new KnownNames("message", rules.messageNames);
+    const { defaultSendOptions: defaults = {} } = rules;
+    assertKnownOptions(defaults, { owner: "defaultSendOptions", known: ["ifDead", "keyTtl"] });
+    assertIfDead(defaults.ifDead);
+    receiptOf("id", { key: "key", keyTtl: defaults.keyTtl });
+    this.#defaults = defaults;
   }
 
   /** Validates and sends a message. */
@@ -101,11 +127,13 @@ export class MessageSender {
   ): Promise<SendOutcome | "kept"> {
     const { engine, locate, encode, addTarget } = target;
     assertName(name, "message name", { mayBeEmpty: false });
+    this.#names.assert(name);
     assertKnownOptions(options, SEND_TABLE);
     if (options.key !== undefined) assertName(options.key, "message key", { mayBeEmpty: false });
-    const { ifDead } = options;
-    if (ifDead !== undefined && ifDead !== "keep") throw badOption("ifDead", ifDead, 'must be "keep"');
-    const receipt = receiptOf(target.id, options);
+    const { key, add, ifDead = this.#defaults.ifDead } = options;
+    const { keyTtl = key === undefined || add === undefined ? undefined : this.#defaults.keyTtl } = options;
+    assertIfDead(ifDead);
+    const receipt = receiptOf(target.id, { key, keyTtl });
     const schema = this.#schemas?.[name];
     const encoding = Promise.all([value === undefined ? "" : encode(value), schema && validated(schema, value)]);
     // Its failure is reported when the message has its turn.
@@ -125,7 +153,13 @@ export class MessageSender {
       const job = found.value;
       const handedOver = this.#inTurn(job.id, async () => {
         const message = await encoded();
-        return { reply: deliver(engine, job, new StepCommands(engine, job).send(message)) };
+        const commands = new StepCommands(engine, job);
+        const sending = commands.send(message).catch((error: unknown) => {
+          // An older `echomq serve` cannot keep messages. A mere default must not make every `send` fail there.
+          if (ifDead === options.ifDead || !isEchoMQError(error, "unsupported")) throw error;
+          return commands.send({ ...message, ifDead: undefined });
+        });
+        return { reply: deliver(engine, job, sending) };
       });
       return { handedOver };
     });
@@ -157,6 +191,10 @@ export class MessageSender {
     this.#lines.set(id, last);
     return result;
   }
+}
+
+function assertIfDead(ifDead: unknown): void {
+  if (ifDead !== undefined && ifDead !== "keep") throw badOption("ifDead", ifDead, 'must be "keep"');
 }
 
 function receiptOf(id: string, { key, keyTtl }: SendOptions<JobToAdd, "keep">): SentMessage["receipt"] {

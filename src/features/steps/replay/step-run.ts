@@ -12,6 +12,7 @@ import type { Ports } from "../../../core/engine/ports.ts";
 import { tolerateRejection } from "../../../core/engine/rejection-ports.ts";
 import { assertWhole } from "../../../core/support/option-check.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import type { FlowJob } from "../../flow/flow-literal.ts";
 import { ParkedError } from "../../retry/control-error.ts";
 import { Cancellation } from "../clean-up/cancellation.ts";
 import { endBehind, endJob, resumeCleanUp } from "../clean-up/job-ending.ts";
@@ -57,6 +58,8 @@ export interface StepRunSource {
   readonly purpose?: "work" | "check";
   /** Lets the run wait for a slow branch without a worker slot. */
   readonly slot?: RunSlot | undefined;
+  /** The handler has passed this job to `step.call`, in a replay too. */
+  readonly onCall?: (job: FlowJob) => void;
   /** Whether the worker is closing, and another one can take the job. */
   readonly isHandingOver: () => boolean;
   /** The handler has reached its job's cancellation, so its signal must be aborted. */
@@ -105,6 +108,7 @@ export class StepRun {
   /** Why the loop must end. */
   #stop: Ending | undefined;
   #onStop: (() => void) | undefined;
+  #beforeExit: ((ending: Ending) => Promise<Ending>) | undefined;
   /** How many steps the handler had called when the job was suspended. */
   #suspendedAt: number | undefined;
   #wake: (() => void) | undefined;
@@ -200,6 +204,25 @@ export class StepRun {
     if (this.#names.has(name)) throw invalidStep(name, "was called twice. Give each step its own name.");
   }
 
+  /**
+   * Makes the run a versioned one from its start. The handler can still declare its own version before its first step,
+   * which otherwise declares this one.
+   */
+  assumeVersion(version: number): void {
+    this.#version.assumed = version;
+    this.#source.host.noteUse();
+  }
+
+  /** Passes the run's ending through `hook` before the worker gets it. The hook must not reject. */
+  beforeExit(hook: (ending: Ending) => Promise<Ending>): void {
+    this.#beforeExit = hook;
+  }
+
+  #declareAssumedVersion(): void {
+    const { assumed, declared } = this.#version;
+    if (assumed !== undefined && declared === undefined) void this.declareVersion(assumed);
+  }
+
   /** Implements `step.version`. Throws `invalid_step` and `invalid_option`. */
   declareVersion(current: number): Promise<number> {
     const isFirst = this.#version.declared === undefined && this.#names.size === 0;
@@ -230,6 +253,8 @@ export class StepRun {
   call(name: string, request: StepRequest, scope: Scope, lostTo?: string): Promise<unknown> {
     const state = this.#parts?.state;
     const isCleanUp = request === ALL_CHILDREN || request.kind === "rollback";
+    if (request !== ALL_CHILDREN) this.#declareAssumedVersion();
+    if (request.kind === "call") this.#source.onCall?.(request.job);
     const mayRefuse = state !== undefined && !isCleanUp && !state.position.uncalled.has(name);
     if (mayRefuse && isRefused(scope, this.lastOrder, state)) return this.#refuse(name, scope);
     this.assertCallable(name);
@@ -345,6 +370,8 @@ export class StepRun {
     if (this.#handlerEnding !== undefined) return;
     this.#handlerEnding = ending;
     if ("value" in ending) this.mistakes.noteReturn();
+    // A handler that has returned will declare no other version. One that has thrown might have.
+    if ("value" in ending && this.#version.assumed !== undefined) this.#version.declared ??= this.#version.assumed;
     this.#noteActivity();
     void this.parts.then(async (parts) => {
       if (parts.state.phase !== "forward" || this.#stop !== undefined) return;
@@ -375,7 +402,7 @@ export class StepRun {
     const mustWait = (): boolean => "error" in stop && ((this.#parts?.tasks.count ?? 0) > 0 || isBusy(stop.error));
     while (mustWait()) await this.#idle(NEVER);
     if (this.#handlerEnding === undefined || this.root.steps > 0) this.#source.onAbandon();
-    this.#source.onExit(stop);
+    this.#source.onExit(this.#beforeExit === undefined ? stop : await this.#beforeExit(stop));
   }
 
   /** A timeout, or a stored result that cannot be decoded, fails a replay without ending its handler. */

@@ -52,7 +52,8 @@ export function mismatchOf({ state: { version, position }, open }: RunParts, end
   if (!version.isMet && ending !== undefined && "value" in ending) return RETURNED_WITHOUT_VERSION;
   const [name, entry] = position.nextExpected ?? [];
   const expected = name && publicName(name);
-  const goal = version.isMet ? entry && label(entry.kind, expected ?? "") : "step.version";
+  const goal =
+    version.isMet || version.assumed !== undefined ? entry && label(entry.kind, expected ?? "") : "step.version";
   const versions = `The job started on version ${version.startedOn}, and the handler declares ${has}.`;
   if (ending !== undefined && "error" in ending) {
     const { message } = errorMismatch(ending.error, goal);

@@ -24,6 +24,8 @@ export type RunMode = "unversioned" | "version-0" | "versioned" | "check";
 export class WorkflowVersion {
   /** `undefined` until the handler calls `step.version`, and 0 if that call was invalid. */
   declared: number | undefined;
+  /** The version that the first step declares if the handler has not. */
+  assumed: number | undefined;
   startedOn = 0;
   /** The lowest version that may run the job. */
   lowest = 0;
@@ -36,7 +38,7 @@ export class WorkflowVersion {
   /** It can change until the handler has received the result of `step.version`. */
   get mode(): RunMode {
     if (this.#purpose === "check") return "check";
-    if (this.declared === undefined && this.lowest === 0) return "unversioned";
+    if (this.declared === undefined && this.assumed === undefined && this.lowest === 0) return "unversioned";
     return this.startedOn > 0 ? "versioned" : "version-0";
   }
 

@@ -12,6 +12,7 @@ import type { EngineLease } from "../../../core/support/engine-lease.ts";
 import { assertBoolean, assertKnownOptions, assertWhole } from "../../../core/support/option-check.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
+import { definitionOf, type QueueSource, queueNameOf } from "../../job/definition.ts";
 import type { RequiredResult } from "../../job/result-types.ts";
 import { checkedPool, type JoinPool } from "../../pool/worker-pool.ts";
 import { WorkerCore } from "../worker.ts";
@@ -77,7 +78,7 @@ export class BatchWorkerCore<Payloads = Record<string, unknown>, Result = unknow
    * @throws EchoMQError the same errors as a worker, and `invalid_option` for inconsistent sizes.
    */
   constructor(
-    name: string,
+    source: QueueSource<unknown, Payloads>,
     handler: BatchHandler<Payloads, Result>,
     lease: EngineLease,
     options: BatchWorkerOptions<Payloads> = {},
@@ -85,6 +86,13 @@ export class BatchWorkerCore<Payloads = Record<string, unknown>, Result = unknow
     if (typeof handler !== "function") {
       throw new EchoMQError("invalid_handler", `The handler must be a function (jobs, context), not ${quote(handler)}`);
     }
+    const [workflow] = definitionOf(source)?.workflowNames ?? [];
+    if (workflow !== undefined)
+      throw new EchoMQError(
+        "invalid_handler",
+        `A BatchWorker cannot run the workflow ${quote(workflow)}. Use a Worker.`,
+      );
+    const name = queueNameOf(source);
     const { batch, worker } = split(options);
     const { ports } = lease.engine;
     const logger = worker.logger ?? ports.logger;
@@ -104,7 +112,7 @@ export class BatchWorkerCore<Payloads = Record<string, unknown>, Result = unknow
           );
       },
     });
-    super(name, gatherer, lease, worker);
+    super(source, gatherer, lease, worker);
     this.#gatherer = gatherer;
     this.#maxSize = batch.maxSize;
     this.on("completed", (job) => gatherer.settled(job as never, "completed"));

@@ -27,7 +27,7 @@ import type { ChildAdder } from "../../flow/flow-child-adder.ts";
 import { byKey, type Child, childResult, openChildren, placeOf } from "../../flow/flow-children.ts";
 import type { Flows, KnownChild } from "../../flow/flow-commands.ts";
 import { CHILDREN_PER_EXPECT } from "../../flow/flow-commands.ts";
-import type { ChildPolicy, FlowJob } from "../../flow/flow-literal.ts";
+import type { ChildPolicy, FlowJob, Returning } from "../../flow/flow-literal.ts";
 import { retryDeadChildren } from "../../flow/retry-children.ts";
 import { isStepChild } from "../../flow/step-child.ts";
 import { withinLease } from "../../flow/within-lease.ts";
@@ -103,7 +103,7 @@ export interface Children {
    * });
    */
   run<Results extends Readonly<Record<string, unknown>> = Record<string, unknown>>(
-    children: { readonly [Key in keyof Results]: FlowJob },
+    children: { readonly [Key in keyof Results]: FlowJob & Returning<Results[Key]> },
     options?: WaitOptions,
   ): Promise<{ readonly [Key in keyof Results]: Results[Key] | undefined }>;
 }

@@ -16,7 +16,13 @@ import type { StepRun } from "../../steps/replay/step-run.ts";
 import type { Step } from "../../steps/step.ts";
 import type { Attempt } from "../attempt.ts";
 import { childrenBesideSteps } from "../workflow/children-beside-steps.ts";
-import { ContextSteps, mayHaveSteps, type StepParts } from "../workflow/context-steps.ts";
+import {
+  ContextSteps,
+  mayHaveSteps,
+  START_WORKFLOW,
+  type StartsWorkflow,
+  type StepParts,
+} from "../workflow/context-steps.ts";
 import type { ChildAccess, Children } from "./children.ts";
 import type { AttemptContext } from "./run.ts";
 import type { WorkerJob } from "./worker-job.ts";
@@ -53,12 +59,12 @@ export interface ContextParts extends StepParts {
   childrenOf(attempt: Attempt): ChildAccess;
   outputOf(attempt: Attempt): OutputHost;
   limiterHostOf(attempt: Attempt): LimiterHost;
-  /** Reports an error of an `onSuspend` listener. */
+  /** Reports an error of an `onSuspend` listener, or of middleware after a suspension. */
   readonly onListenerError: (id: string, error: unknown) => void;
 }
 
 /** The context of one attempt. */
-export class JobContext implements Context, AttemptContext {
+export class JobContext implements Context, AttemptContext, StartsWorkflow {
   readonly token: number;
   readonly #job: WorkerJob;
   #controller: { readonly signal: Signal; abort(reason: unknown): void } | undefined;
@@ -100,6 +106,15 @@ export class JobContext implements Context, AttemptContext {
       onSuspend: (listener) => this.#onSuspend(listener),
     };
     return this.#steps?.callerOf(handler) ?? { ...handler, signal: this.signal };
+  }
+
+  [START_WORKFLOW](version: number): ReturnType<StartsWorkflow[typeof START_WORKFLOW]> {
+    const run = this.#openSteps().start();
+    run.assumeVersion(version);
+    return {
+      beforeExit: (hook) => run.beforeExit(hook),
+      report: (error) => this.#parts.onListenerError(this.#job.id, error),
+    };
   }
 
   get children(): Children {

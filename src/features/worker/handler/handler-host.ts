@@ -2,6 +2,7 @@
 
 import type { Logger } from "../../../core/engine/ports.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
+import type { Definition } from "../../job/definition.ts";
 import type { OutputHost } from "../../output/output-host.ts";
 import type { LimiterHost } from "../../permits/limiter-host.ts";
 import type { Workflows } from "../workflow/workflows.ts";
@@ -12,6 +13,7 @@ import type { WorkerJob } from "./worker-job.ts";
 /** The worker details that a handler host needs. */
 export interface HostedWorker {
   readonly queue: string;
+  readonly definition: Definition | undefined;
   readonly concurrency: () => number;
   readonly stopGraceMs: number;
   readonly writesJson: boolean;

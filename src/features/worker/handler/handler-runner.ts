@@ -22,6 +22,7 @@ import type { HandlerRunnerOptions } from "./runner-options.ts";
 import { tracedRun } from "./traced-run.ts";
 import { withinTimeout } from "./within-timeout.ts";
 import { WorkerJob } from "./worker-job.ts";
+import { warnOfWrongLane } from "./wrong-lane.ts";
 
 /** Delay for a callback job whose batch outcome could not be read. */
 const BATCH_REREAD_MS = 1000;
@@ -60,7 +61,7 @@ export class HandlerRunner {
 
   readonly #start = (attempt: Attempt): void => {
     const { settings } = this.#options;
-    const parsed = this.#parsed.read(attempt.claimed.opts, settings);
+    const parsed = this.#parsed.read(attempt.claimed, settings);
     const { attempts = settings.attempts, runsIf } = parsed.overrides;
     attempt.run.setOptions(parsed, attempt.failureNumber >= attempts);
     if (runsIf === undefined) this.#decode(attempt);
@@ -168,6 +169,7 @@ export class HandlerRunner {
       ender.settle(attempt, requeued(attempt, "not_started"));
       return;
     }
+    if (settings.laneOf !== undefined) warnOfWrongLane(attempt.claimed, job.data, settings.laneOf, this.#options.log);
     const context = new JobContext(job, attempt, this.#options.contextParts);
     run.setContext(context, limits.timeoutOf(attempt));
     const handler = handlers.host === undefined ? handlers : hostedHandler(handlers.host, attempt, this.#options);

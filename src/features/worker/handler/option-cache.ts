@@ -1,19 +1,23 @@
 /** Remembers the last job's parsed options, because `defaultJobOptions` give most jobs of a queue the same ones. */
 
+import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
 import { RetentionPolicy } from "../../command/retention-policy.ts";
+import type { TurnJob } from "../../command/turn-call.ts";
 import { type JobOverrides, readOverrides } from "../../job/stored-options.ts";
 import type { WorkerSettings } from "../worker-options.ts";
 
 /** A raw `opts` field and its parsed values for one worker. */
 interface ParsedOptions {
   readonly opts: string;
+  /** The worker's defaults for the job's name. */
+  readonly defaults: JobOverrides | undefined;
   readonly overrides: JobOverrides;
   readonly retention: RetentionPolicy | undefined;
 }
 
 /** The one-entry cache of a worker. */
 export class OptionCache {
-  #last: ParsedOptions = { opts: "", overrides: {}, retention: undefined };
+  #last: ParsedOptions = { opts: "", defaults: undefined, overrides: {}, retention: undefined };
   readonly #onInvalid: (error: unknown) => void;
 
   /** @param onInvalid receives the error of each option that is ignored. */
@@ -22,10 +26,14 @@ export class OptionCache {
   }
 
   /** `settings` must be the same in every call. */
-  read(opts: string, settings: Pick<WorkerSettings, "keepCompleted" | "keepDead">): ParsedOptions {
-    if (opts !== this.#last.opts) {
-      const overrides = readOverrides(opts, this.#onInvalid);
-      this.#last = { opts, overrides, retention: retentionFor(overrides, settings) };
+  read(
+    { opts, name }: Pick<TurnJob, "opts" | "name">,
+    settings: Pick<WorkerSettings, "keepCompleted" | "keepDead" | "jobOptions">,
+  ): ParsedOptions {
+    const defaults = settings.jobOptions?.get(name || NAME_DEFAULT);
+    if (opts !== this.#last.opts || defaults !== this.#last.defaults) {
+      const overrides = { ...defaults, ...readOverrides(opts, this.#onInvalid) };
+      this.#last = { opts, defaults, overrides, retention: retentionFor(overrides, settings) };
     }
     return this.#last;
   }

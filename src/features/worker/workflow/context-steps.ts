@@ -29,6 +29,20 @@ export interface StepParts {
   readonly workflowNames: Set<string> | undefined;
 }
 
+/**
+ * The key of {@link StartsWorkflow}'s method. It is registered, so that handlers can come from another package copy.
+ */
+export const START_WORKFLOW: unique symbol = Symbol.for("echomq.startWorkflow");
+
+/** A context, as the wrapper around a workflow's handler uses it. */
+export interface StartsWorkflow {
+  /** Starts the steps before the handler, with the version that applies unless the handler declares one. */
+  [START_WORKFLOW](version: number): Pick<StepRun, "beforeExit"> & {
+    /** Logs an error of middleware that can no longer affect the job. */
+    report(error: unknown): void;
+  };
+}
+
 /** The context that a {@link ContextSteps} belongs to. */
 interface StepOwner {
   readonly job: WorkerJob;

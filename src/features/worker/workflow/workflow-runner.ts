@@ -61,6 +61,7 @@ export class WorkflowRunner implements Workflows {
       host: this.hostOf(attempt),
       slot: this.#slotOf(attempt),
       beginStep: telemetry && ((step) => telemetry.beginStep?.({ ...step, queue, id })),
+      onCall: (job) => settings.queues.note(job),
       ...hooks,
       onExit: (ending) => {
         if ("value" in ending) return ender.returned(attempt, ending.value);

@@ -8,12 +8,14 @@ import { cleanUpOf } from "../../../features/job/clean-up-state.ts";
 import type { JobOptions } from "../../../features/job/job-options.ts";
 import { bytes } from "../../../features/payload/payload-codec.ts";
 import { QueueCore } from "../../../features/queue/queue.ts";
+import { CONTEXT } from "../../../features/queue/queue-context.ts";
 import { readEntries } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
 import { listSteps } from "../../../features/steps/operator/read-steps.ts";
 import { arrayOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
-import { encodeText } from "../payload-text.ts";
+import { definedQueue } from "../options.ts";
+import { encodeText, parseExactly } from "../payload-text.ts";
 import { assertApplied, assertUnredacted, DURATION, OPTIONAL_TEXT, queueEndpoint, TEXT, WHOLE } from "./endpoint.ts";
 import { codecOf } from "./job-details.ts";
 
@@ -31,12 +33,13 @@ export const addJob = queueEndpoint(
   async (queue, { name, payload, ...options }, services) => {
     const codec = codecOf(services, queue.name);
     const stored = await encodeText(payload, codec);
-    // Plain JSON is added as bytes, because parsing it would round large integers.
-    const raw = codec.isPlain ? new QueueCore(queue.name, borrowed(services.engine), { codec: bytes }) : undefined;
+    // Plain JSON is added as bytes, because parsing it would round large integers. A definition needs it parsed.
+    const isRaw = codec.isPlain && definedQueue(services.options, queue.name) === undefined;
+    const raw = isRaw ? new QueueCore(queue.name, borrowed(services.engine), { codec: bytes }) : undefined;
     try {
       const { id, outcome } = await (raw ?? queue).add(
         name,
-        raw ? arrayOf(stored) : JSON.parse(payload),
+        raw ? arrayOf(stored) : parseExactly(payload),
         options as JobOptions,
       );
       if (outcome !== "added")
@@ -63,6 +66,7 @@ export const editJob = queueEndpoint(
   async (queue, { id, payload, retry, fromStep, keepResults = false }, services) => {
     assertUnredacted(services, "Editing");
     const stored = await encodeText(payload, codecOf(services, queue.name));
+    await queue[CONTEXT].adder.assertValidUpdate(id, JSON.parse(payload));
     const state = await queue.getState(id);
     if (state === "active") assertApplied("locked");
     if (retry && state !== "dead") assertApplied("not_dead");

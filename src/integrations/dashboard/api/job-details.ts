@@ -8,6 +8,7 @@ import { listOf } from "../../../features/command/command-reply.ts";
 import { QueueKeys } from "../../../features/command/queue-keys.ts";
 import type { ParentName } from "../../../features/flow/flow-parents.ts";
 import { readFields } from "../../../features/flow/job-place.ts";
+import { definitionOf } from "../../../features/job/definition.ts";
 import { StoredJob } from "../../../features/job/job.ts";
 import { PayloadCodec } from "../../../features/payload/payload-codec.ts";
 import { HEADER_MARK } from "../../../features/payload/payload-header.ts";
@@ -19,6 +20,7 @@ import { arrayOf, type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { jobKey } from "../../../protocol/key.ts";
 import { childrenKey, stepsKey } from "../../../transition/store/keys.ts";
+import { definedQueue } from "../options.ts";
 import { decodeText, type Preview, previewOf } from "../payload-text.ts";
 import {
   assertUnredacted,
@@ -44,7 +46,8 @@ const FIELD = { id: TEXT, field: v.picklist(LARGE_FIELDS), step: OPTIONAL_TEXT }
 
 /** The codec that the options give a queue. */
 export function codecOf({ options }: Services, queue: string): PayloadCodec {
-  return new PayloadCodec(options.codec?.(queue));
+  const definition = definitionOf(definedQueue(options, queue));
+  return new PayloadCodec(definition === undefined ? options.codec?.(queue) : definition.store.codec);
 }
 
 /** Reads a job without its payload, result and progress. */

@@ -2,11 +2,11 @@
 
 import * as v from "valibot";
 import type { PayloadCodec } from "../../../features/payload/payload-codec.ts";
+import { CONTEXT } from "../../../features/queue/queue-context.ts";
 import { entryField, parseEntry, type StepError } from "../../../features/steps/journal/journal.ts";
 import { FIELD } from "../../../features/steps/journal/journal-fields.ts";
 import { readOutline } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
-import { MessageSender } from "../../../features/steps/messages/send-message.ts";
 import { listSteps } from "../../../features/steps/operator/read-steps.ts";
 import { type LiveStep, readRunning, withRunning } from "../../../features/steps/operator/running-steps.ts";
 import type { JobError } from "../../../index.ts";
@@ -94,14 +94,16 @@ export const steps = queueEndpoint(
 /** Sends JSON text, or a message without data. Repeating a `key` has no effect. */
 export const sendMessage = queueEndpoint(
   { id: TEXT, name: TEXT, payload: v.exactOptional(v.string()), key: OPTIONAL_TEXT },
-  async ({ name: queueName }, { id, name, payload, key }, services) => {
-    const encode = () => encodeText(payload ?? "", codecOf(services, queueName), "encodeResult");
-    const outcome = await new MessageSender().send(
-      { engine: services.engine, id, locate: () => ({ id, queueName }), encode },
-      [name, payload, { key }],
+  async (queue, { id, name, payload, key }, services) => {
+    const queueName = queue.name;
+    // The text is stored as it is. Only the queue's schemas see it parsed.
+    const stored = payload === undefined ? "" : await encodeText(payload, codecOf(services, queueName), "encodeResult");
+    const outcome = await queue[CONTEXT].messages.send(
+      { engine: services.engine, id, locate: () => ({ id, queueName }), encode: () => stored },
+      [name, payload === undefined ? undefined : JSON.parse(payload), { key }],
     );
     if (outcome === "duplicate") throw new EchoMQError("state", "This message was already sent.");
-    assertApplied(outcome);
+    if (outcome !== "kept") assertApplied(outcome);
   },
 );
 

@@ -5,8 +5,11 @@ import { createRequire } from "node:module";
 import { extname } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { runInNewContext } from "node:vm";
+import { definitionFor } from "../../../features/job/definition.ts";
 import { defaultExport } from "../../../features/worker/handler/default-export.ts";
 import { HandlerTable } from "../../../features/worker/handler/handler-table.ts";
+import { quote } from "../../../protocol/quote.ts";
+import type { ServedQueue } from "../messages.ts";
 
 /** The first file and line in a stack. The async frames are this file's own. */
 const LOCATION = /^(?: +at (?!async )(?:.*? \()?)?((?:file:|\/|[A-Z]:\\).*?:\d+)(?::\d+)?\)?$/m;
@@ -18,7 +21,7 @@ interface HandlerExports {
 }
 
 /** Rejects with the reason why the module is unusable. */
-export async function loadHandlers(url: string): Promise<HandlerExports> {
+export async function loadHandlers(url: string, queue: ServedQueue): Promise<HandlerExports> {
   const given = fileURLToPath(url);
   // TypeScript programs refer to a module by its compiled name, even when a loader runs the source.
   const path = [given, given.replace(/\.([cm]?)js$/, ".$1ts")].find((file) => existsSync(file));
@@ -26,7 +29,20 @@ export async function loadHandlers(url: string): Promise<HandlerExports> {
   const module = await importModule(path === given ? url : pathToFileURL(path).href, path).catch(throwWithLocation);
   const exported = defaultExport(module);
   if (exported === undefined) throw new Error("it has no default export. Add export default async (job) => { … }");
-  return { handlers: new HandlerTable(exported), onExit: exitHookOf(module) };
+  const handlers = new HandlerTable(exported);
+  assertFits(queue, exported, handlers);
+  return { handlers, onExit: exitHookOf(module) };
+}
+
+/** The worker validates data, and the module gives workflows their version, so both need the definition. */
+function assertFits({ name, defined }: ServedQueue, exported: unknown, handlers: HandlerTable): void {
+  const isDefined = definitionFor(name, exported) !== undefined;
+  if (isDefined && defined === undefined)
+    throw new Error("its handlers come from a definition. Give the worker that definition in place of the name");
+  if (!isDefined && defined?.hasWorkflows === true)
+    throw new Error("the queue's definition has workflows. Write export default definition.handlers({ … })");
+  const missing = defined?.jobNames.find((job) => !handlers.has(job));
+  if (missing !== undefined) throw new Error(`it has no handler for the job ${quote(missing)}`);
 }
 
 /** Node.js cannot see every named export of a CommonJS module, but has them all in `default`. */

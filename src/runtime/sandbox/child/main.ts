@@ -49,7 +49,7 @@ function reportFatal(error: unknown): void {
 }
 
 async function load(message: Load): Promise<void> {
-  const exports = await loadHandlers(message.url);
+  const exports = await loadHandlers(message.url, message.queue);
   onExit = exports.onExit;
   runner = new JobRunner(exports.handlers, message, send);
   // Lets an unhandled rejection in the module surface first.

@@ -1,5 +1,6 @@
 /** The job and context inside a sandbox: the ordinary classes, with their server calls forwarded to the worker. */
 
+import { portableJob } from "../../../features/flow/portable-job.ts";
 import { readOverrides } from "../../../features/job/stored-options.ts";
 import type { OutputHost } from "../../../features/output/output-host.ts";
 import type { LimiterHost, LinePlace } from "../../../features/permits/limiter-host.ts";
@@ -46,7 +47,8 @@ export function remoteJob(
     limiterHostOf: () => remoteLimiterHost({ run, queue, stopGraceMs }, job, forward),
     stepsOf: (_, hooks) => new StepRun({ ...steps, ...hooks, id: claimed.id, host: remoteStepHost(run, forward) }),
     workflowNames: steps.workflowNames,
-    onListenerError: (id, error) => steps.ports.logger.error(`job ${id}: an onSuspend listener failed`, { error }),
+    onListenerError: (id, error) =>
+      steps.ports.logger.error(`job ${id}: an onSuspend listener or a middleware failed after its run`, { error }),
   });
   attempt.run.setContext(context);
   attempt.phase = "running";
@@ -62,11 +64,20 @@ function remoteChildren(run: number, forward: Forward): ChildAccess {
     results: remote("results"),
     failures: remote("failures"),
     pending: remote("pending"),
-    add: remote("add"),
+    add: async (children) => await remote("add")(await portableChildren(children)),
     wait: remote("wait"),
     resultsByKey: remote("resultsByKey"),
     wouldDeadlock: remote("wouldDeadlock"),
   };
+}
+
+/** Anything but an object is left for the worker to reject. */
+async function portableChildren(children: unknown): Promise<unknown> {
+  if (typeof children !== "object" || children === null || Array.isArray(children)) return children;
+  const entries = Object.entries(children).map(
+    async ([key, job]: [string, unknown]) => [key, await portableJob(job)] as const,
+  );
+  return Object.fromEntries(await Promise.all(entries));
 }
 
 function remoteOutput(run: number, forward: Forward): OutputHost {
@@ -118,7 +129,7 @@ function remoteStepHost(run: number, forward: Forward): StepHost {
     encode: remote("encode"),
     decode: remote("decode"),
     backoffMs: (failures, error) => remote("backoffMs")(failures, packError(error)),
-    addChild: remote("addChild"),
+    addChild: async (name, entry, job) => await remote("addChild")(name, entry, await portableJob(job)),
     cancelChildren: remote("cancelChildren"),
     hasFailedCleanUp: remote("hasFailedCleanUp"),
     die: remote("die"),

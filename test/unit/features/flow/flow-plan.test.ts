@@ -4,7 +4,6 @@ import { describe, expect, it } from "vitest";
 import { FLOW_JOBS_MAX } from "../../../../src/core/support/defaults.ts";
 import { type FlowPlan, FlowPlanner } from "../../../../src/features/flow/flow-plan.ts";
 import { Drafter } from "../../../../src/features/job/job-draft.ts";
-import { JobPlanner } from "../../../../src/features/job/job-options.ts";
 import { PayloadCodec } from "../../../../src/features/payload/payload-codec.ts";
 import { checkedSchemas } from "../../../../src/features/payload/schema.ts";
 import type { EchoMQError } from "../../../../src/protocol/errors.ts";
@@ -16,7 +15,7 @@ const failing = {
 };
 
 function planner(maxDepth = 8): FlowPlanner {
-  const drafter = new Drafter(new JobPlanner(), new PayloadCodec());
+  const drafter = new Drafter({}, new PayloadCodec());
   const schemas = checkedSchemas({ judged: failing });
   return new FlowPlanner({ queueOf: () => ({ drafter, schemas }), maxDepth });
 }

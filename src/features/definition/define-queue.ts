@@ -1,0 +1,197 @@
+/**
+ * Turns a queue's definition into the ordinary options of the classes that accept it.
+ *
+ * All the defaults that a definition changes are chosen here. No other code asks whether a queue is defined.
+ */
+
+import { assertKnownOptions, assertName, invalidOption } from "../../core/support/option-check.ts";
+import { withDefaults } from "../../core/support/with-defaults.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { assertQueueName } from "../../protocol/key.ts";
+import { quote } from "../../protocol/quote.ts";
+import type { FlowJobOptions } from "../flow/flow-literal.ts";
+import { DEFINITION, type Definition, definitionOf, type StoreOptions } from "../job/definition.ts";
+import { Drafter } from "../job/job-draft.ts";
+import { overridingOptions, SHARED_OPTIONS, type SharedJobOptions } from "../job/job-options.ts";
+import { checkedLaneOf, KnownNames } from "../job/job-rules.ts";
+import { PayloadCodec } from "../payload/payload-codec.ts";
+import { isStandardSchema, type StandardSchema } from "../payload/schema.ts";
+import type { QueueOptions } from "../queue/queue-options.ts";
+import { RUN_OPTIONS, type WorkerOptions } from "../worker/worker-options.ts";
+import { definedHandlers } from "./defined-handlers.ts";
+import type {
+  JobDefinition,
+  QueueConfig,
+  QueueDefinition,
+  TypesOfNamed,
+  WorkflowDefinition,
+} from "./definition-types.ts";
+
+/**
+ * Ten attempts over 21 to 43 minutes, which ends within the hour that a parent gives a cancelled child. It is a default
+ * of the worker, because storing it would make every waiting job a third larger.
+ */
+const RETRY_DEFAULTS: WorkerOptions = { attempts: 10, backoff: { type: "exponential", delay: "5s", jitter: 0.5 } };
+
+/** Three days cover the retries of common webhook senders. */
+const SEND_DEFAULTS: QueueOptions = { defaultSendOptions: { ifDead: "keep", keyTtl: "3d" } };
+
+const RESULT_DEFAULTS: SharedJobOptions = { keepResult: "1m" };
+
+/** One object for all types, so that two workflows can each declare the same message with `typed()`. */
+const ACCEPT_ALL: StandardSchema = { "~standard": { version: 1, vendor: "echomq", validate: (value) => ({ value }) } };
+
+const CONFIG_TABLE = {
+  owner: "defineQueue",
+  known: ["jobs", "workflows", "lane", "defaultJobOptions", "codec", "codecKeeps"],
+  example: 'defineQueue("mail", { jobs: { send: { data: schema } } })',
+  foreign: {
+    connection: "pass it to the Queue and the Worker",
+    concurrency: "pass it to the Worker",
+    laneOf: "it is called lane",
+    schemas: "give each job its own: jobs: { name: { data: schema } }",
+    messages: "list them in their workflow",
+    limits: "call queue.setLimits in a deploy script",
+    schedulers: "create them in a deploy script",
+    use: "pass it to handlers",
+    ...Object.fromEntries(SHARED_OPTIONS.map((name) => [name, "put it in defaultJobOptions"])),
+  },
+};
+
+const JOB_FOREIGN = {
+  ...Object.fromEntries(SHARED_OPTIONS.map((name) => [name, "put it in opts"])),
+  options: "it is called opts",
+  schema: "it is called data",
+  handler: "pass it to handlers",
+  messages: "only a workflow has messages",
+  version: "declare it in the handler, with step.version",
+};
+
+/**
+ * Defines a queue's jobs, schemas and options once, for producers and workers. Pass the result in place of the name.
+ *
+ * @throws EchoMQError `invalid_queue`, `invalid_name`, `invalid_option`, `unknown_option`.
+ * @example
+ * const mail = defineQueue("mail", { jobs: { send: { data: mailSchema } }, lane: (data) => data.tenantId });
+ * await new Queue(mail).add("send", { tenantId: "acme", to: "ada@example.com" });
+ */
+export function defineQueue<
+  Name extends string,
+  Plain extends { readonly [Job in keyof Plain]: JobDefinition } = object,
+  Flows extends { readonly [Job in keyof Flows]: WorkflowDefinition } = object,
+  Kept = never,
+>(
+  name: Name,
+  config: QueueConfig<Plain, Flows, Kept>,
+): QueueDefinition<{ [Job in keyof Plain | keyof Flows]: TypesOfNamed<Plain, Flows, Kept, Job> }, Name>;
+export function defineQueue(name: string, config: QueueConfig = {}): object {
+  assertQueueName(name);
+  assertKnownOptions(config, CONFIG_TABLE);
+  const workflows = checkedJobs(config.workflows, "workflows");
+  const jobs = [...checkedJobs(config.jobs, "jobs"), ...workflows];
+  const store = storeOptions(config, jobs);
+  const names = new KnownNames("job", store.jobNames);
+  const definition: Definition = {
+    name,
+    workflowNames: workflows.map(([each]) => each),
+    store,
+    queue: { ...store, ...messageOptions(workflows) },
+    worker: workerOptions(store),
+    defaults: { queue: SEND_DEFAULTS, worker: RETRY_DEFAULTS },
+    handlersOf: (handlers) =>
+      definitionOf(handlers) === definition ? (handlers as object) : definedHandlers(definition, handlers),
+  };
+  return Object.freeze({
+    name,
+    [DEFINITION]: definition,
+    // The symbol is enumerable, so that `{ ...mail.job(…), children }` keeps the definition.
+    job(job: string, data: unknown, opts?: FlowJobOptions) {
+      assertName(job, "job name", { mayBeEmpty: false });
+      names.assert(job);
+      return { queueName: name, name: job, data, ...(opts !== undefined && { opts }), [DEFINITION]: definition };
+    },
+    handlers: definedHandlers.bind(undefined, definition),
+  });
+}
+
+/**
+ * A schema that only declares a type, and accepts every value.
+ *
+ * @example
+ * defineQueue("images", { jobs: { resize: { data: typed<{ path: string }>(), result: typed<number>() } } });
+ */
+export function typed<Value>(): StandardSchema<Value> {
+  return ACCEPT_ALL as StandardSchema<Value>;
+}
+
+type NamedJob = readonly [name: string, job: WorkflowDefinition];
+
+function checkedJobs(jobs: Readonly<Record<string, WorkflowDefinition>> = {}, group: "jobs" | "workflows"): NamedJob[] {
+  assertKnownOptions(jobs, { owner: group, known: Object.keys(jobs ?? {}), example: "{ name: { data: schema } }" });
+  const known = ["data", "result", "opts", ...(group === "workflows" ? ["messages"] : [])];
+  return Object.entries(jobs).map(([name, job]) => {
+    const owner = `${group}.${name}`;
+    if (job === undefined || isStandardSchema(job)) throw invalidOption(owner, "{ data: schema }, or {}", job);
+    assertKnownOptions(job, { owner, known, foreign: JOB_FOREIGN });
+    const { messages = {} } = job;
+    assertKnownOptions(messages, { owner: `${owner}.messages`, known: Object.keys(messages ?? {}) });
+    // A member that is present but `undefined` is usually a schema from a circular import.
+    for (const key of ["data", "result"] as const) if (key in job) assertSchema(job[key], `${owner}.${key}`);
+    for (const [message, schema] of Object.entries(messages)) assertSchema(schema, `${owner}.messages.${message}`);
+    return [name, job];
+  });
+}
+
+function assertSchema(schema: unknown, option: string): void {
+  if (!isStandardSchema(schema)) throw invalidOption(option, "a Standard Schema, or typed()", schema);
+}
+
+function storeOptions(config: QueueConfig, jobs: readonly NamedJob[]): StoreOptions {
+  const { defaultJobOptions = {}, codec } = config;
+  const jobNames = jobs.map(([name]) => name);
+  if (jobNames.length === 0) throw new EchoMQError("invalid_option", "defineQueue needs at least one job or workflow");
+  const twice = jobNames.find((name, at) => jobNames.indexOf(name) < at);
+  if (twice !== undefined) throw new EchoMQError("invalid_option", `${quote(twice)} is both a job and a workflow`);
+  const laneOf = checkedLaneOf(config.lane, "lane");
+  const optionsOf = ({ result, opts }: JobDefinition) =>
+    withDefaults(opts, result === undefined || defaultJobOptions?.keepResult !== undefined ? {} : RESULT_DEFAULTS);
+  const store: StoreOptions = {
+    jobNames,
+    defaultJobOptions,
+    jobOptions: Object.fromEntries(jobs.map(([name, job]) => [name, optionsOf(job)])),
+    schemas: Object.fromEntries(jobs.flatMap(([name, { data }]) => (data === undefined ? [] : [[name, data]]))),
+    ...(laneOf !== undefined && { laneOf }),
+    ...(codec !== undefined && { codec }),
+  };
+  // Invalid options must throw where they are written, and not at the first use of the definition.
+  void new Drafter(store, new PayloadCodec(codec));
+  return store;
+}
+
+function messageOptions(workflows: readonly NamedJob[]): QueueOptions {
+  const schemas = new Map<string, StandardSchema>();
+  for (const [name, schema] of workflows.flatMap(([, { messages = {} }]) => Object.entries(messages))) {
+    // `send` knows only a job's ID, so it cannot choose between the schemas of two workflows.
+    if (schemas.has(name) && schemas.get(name) !== schema) {
+      const message = `Two workflows have different schemas for the message ${quote(name)}. Share one, or rename it.`;
+      throw new EchoMQError("invalid_option", message);
+    }
+    schemas.set(name, schema);
+  }
+  return { messageNames: [...schemas.keys()], messageSchemas: Object.fromEntries(schemas) };
+}
+
+/** The worker also gets the job options, so that they hold for a job that was added without the definition. */
+function workerOptions({
+  jobOptions = {},
+  defaultJobOptions = {},
+  jobNames: _,
+  ...shared
+}: StoreOptions): WorkerOptions {
+  const forRun = (options: SharedJobOptions) =>
+    Object.fromEntries(Object.entries(options).filter(([option]) => RUN_OPTIONS.includes(option)));
+  const byName = Object.entries(jobOptions).map(
+    ([name, options]) => [name, forRun(overridingOptions(defaultJobOptions, options))] as const,
+  );
+  return { ...shared, jobOptions: Object.fromEntries(byName) };
+}

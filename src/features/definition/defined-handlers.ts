@@ -1,0 +1,132 @@
+/**
+ * Implements `definition.handlers()`.
+ *
+ * The result is an ordinary object of handlers, each wrapped on its own, so a worker, a sandbox and `checkReplay` all
+ * run the same middleware with the same default version. A plain job without middleware is not wrapped at all.
+ */
+
+import { assertKnownOptions, invalidOption } from "../../core/support/option-check.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { DEFINITION, type Definition, definitionFor } from "../job/definition.ts";
+import { KnownNames } from "../job/job-rules.ts";
+import { ParkedError } from "../retry/control-error.ts";
+import type { Ending } from "../steps/execution/running-step.ts";
+import { isInterruption } from "../steps/step-errors.ts";
+import type { Context } from "../worker/handler/context.ts";
+import { type AnyHandler, HandlerTable } from "../worker/handler/handler-table.ts";
+import type { WorkerJob } from "../worker/handler/worker-job.ts";
+import { START_WORKFLOW, type StartsWorkflow } from "../worker/workflow/context-steps.ts";
+import { type AnyMiddleware, runMiddleware } from "./middleware.ts";
+
+/** The version of a workflow whose handler declares none. */
+const VERSION_DEFAULT = 1;
+
+const HANDLERS_TABLE = { owner: "handlers", known: ["use"], foreign: { middleware: "it is called use" } };
+
+/**
+ * Checks and wraps the handlers of a definition. One function can serve all its jobs.
+ *
+ * @throws EchoMQError `invalid_handler`, `invalid_option`, `unknown_option`.
+ */
+export function definedHandlers(
+  definition: Definition,
+  handlers: unknown,
+  options: { readonly use?: readonly AnyMiddleware[] } = {},
+): object {
+  assertKnownOptions(options, HANDLERS_TABLE);
+  const { use = [] } = options;
+  if (!Array.isArray(use) || use.some((each) => typeof each !== "function"))
+    throw invalidOption("use", "an array of middleware functions", use);
+  definitionFor(definition.name, handlers);
+  const { jobNames = [] } = definition.store;
+  assertComplete(definition.name, jobNames, new HandlerTable(handlers));
+  const middleware: readonly AnyMiddleware[] = [...(use as readonly AnyMiddleware[])];
+  const wrapped = jobNames.map((name): [string, AnyHandler] => {
+    const handler = (typeof handlers === "function" ? handlers : Reflect.get(handlers as object, name)) as AnyHandler;
+    if (definition.workflowNames.includes(name))
+      return [name, (job, context) => runWorkflow(handler, middleware, { job, context })];
+    return [name, middleware.length === 0 ? handler : (job, context) => runJob(handler, middleware, { job, context })];
+  });
+  return Object.defineProperty(Object.fromEntries(wrapped), DEFINITION, { value: definition });
+}
+
+function assertComplete(queue: string, jobNames: readonly string[], table: HandlerTable): void {
+  const known = new KnownNames("job", jobNames);
+  for (const name of table.names ?? []) {
+    const problem = known.problemOf(name);
+    if (problem !== undefined) throw new EchoMQError("invalid_handler", problem, { details: { name } });
+  }
+  const name = jobNames.find((each) => !table.has(each));
+  if (name === undefined) return;
+  const message = `The queue ${quote(queue)} needs a handler for the job ${quote(name)}`;
+  throw new EchoMQError("invalid_handler", message, { details: { name } });
+}
+
+/** A handler's arguments. */
+interface Call {
+  readonly job: WorkerJob;
+  readonly context: Context;
+}
+
+async function runJob(handler: AnyHandler, use: readonly AnyMiddleware[], call: Call): Promise<unknown> {
+  return unwrap(await runMiddleware(use, { ...call, run: () => endingOf(handler, call) }));
+}
+
+function unwrap(ending: Ending | undefined): unknown {
+  if (ending !== undefined && "error" in ending) throw ending.error;
+  return ending?.value;
+}
+
+/**
+ * A workflow's run does not end with its handler: undos may follow it, and at a suspension the handler never returns.
+ * So the worker gets the handler's outcome as usual, while the middleware waits for the end of the whole run.
+ */
+function runWorkflow(handler: AnyHandler, use: readonly AnyMiddleware[], call: Call): unknown {
+  const workflow = (call.context as Partial<StartsWorkflow>)[START_WORKFLOW]?.(VERSION_DEFAULT);
+  // A unit test may call a handler with a context of its own.
+  if (workflow === undefined) return runJob(handler, use, call);
+  if (use.length === 0) return handler(call.job, call.context);
+  return new Promise<Ending>((settle) => {
+    let handlerEnding: Ending | undefined;
+    let isCalled = false;
+    let hasExited = false;
+    let exit: (ending: Ending | undefined) => void = () => {};
+    const exited = new Promise<Ending | undefined>((done) => {
+      exit = done;
+    });
+    const run = (): Promise<Ending | undefined> => {
+      // The run can end while middleware is still preparing it, for example by a timeout.
+      isCalled = !hasExited;
+      if (isCalled)
+        void endingOf(handler, call).then((ending) => {
+          handlerEnding = ending;
+          settle(ending);
+        });
+      return exited;
+    };
+    const outer = runMiddleware(use, { ...call, run });
+    // An error from before the handler's end, such as one from before `next`, ends the run in the handler's place.
+    void outer.then((ending) => ending !== undefined && (!hasExited || !isCalled) && settle(ending));
+    workflow.beforeExit(async (ending) => {
+      hasExited = true;
+      const isSuspended = "error" in ending ? ending.error instanceof ParkedError : handlerEnding === undefined;
+      exit(isSuspended ? undefined : ending);
+      if (!isSuspended && !("error" in ending && isInterruption(ending.error))) return (await outer) ?? ending;
+      // The job is back in its queue, or on its way there. Another run may start, so this one cannot wait or fail.
+      void outer.then((last) => {
+        if (last !== undefined && "error" in last && !("error" in ending && last.error === ending.error))
+          workflow.report(last.error);
+      });
+      return ending;
+    });
+  }).then(unwrap);
+}
+
+async function endingOf(handler: AnyHandler, { job, context }: Call): Promise<Ending> {
+  try {
+    return { value: await handler(job, context) };
+  } catch (error) {
+    return { error };
+  }
+}

@@ -1,0 +1,183 @@
+/**
+ * The types of a queue definition.
+ *
+ * A definition's types become an ordinary job map, with the tags of `WithResult` and `Workflow`, so every class is
+ * typed as it is for a queue by name. Schemas are reduced to plain types at once, so that compiler errors do not print
+ * them.
+ */
+
+import type { DefinedJob, FlowJobOptions } from "../flow/flow-literal.ts";
+import type { DefinedQueue } from "../job/definition.ts";
+import type { SharedJobOptions } from "../job/job-options.ts";
+import type { Tagged, WithResult } from "../job/result-types.ts";
+import type { CodecOption } from "../payload/payload-codec.ts";
+import type { StandardSchema } from "../payload/schema.ts";
+import type { NotJson, Storable } from "../payload/storable.ts";
+import type { WorkflowStep } from "../steps/workflow-step.ts";
+import type { WorkflowTag } from "../steps/workflow-types.ts";
+import type { WorkerJob } from "../worker/handler/worker-job.ts";
+import type { Handlers } from "../worker/worker-events.ts";
+import type { AddedBy, Middleware, PlainContext } from "./middleware.ts";
+
+/** A job in `defineQueue`. Every member is optional. */
+export interface JobDefinition {
+  /** Validates the data. Producers pass the schema's input, and handlers receive its output. */
+  readonly data?: StandardSchema;
+  /** The type of the result, which can then be read for a minute after the job ends. It is not validated. */
+  readonly result?: StandardSchema;
+  /** Default options for this job. They override `defaultJobOptions`. */
+  readonly opts?: SharedJobOptions;
+}
+
+/** A workflow in `defineQueue`: a job whose handler gets `step`. */
+export interface WorkflowDefinition extends JobDefinition {
+  /** The messages that it waits for, with their schemas. */
+  readonly messages?: Readonly<Record<string, StandardSchema>>;
+}
+
+type JobDefinitions = Readonly<Record<string, JobDefinition>>;
+type WorkflowDefinitions = Readonly<Record<string, WorkflowDefinition>>;
+
+/** The second argument of `defineQueue`. */
+export interface QueueConfig<Plain = JobDefinitions, Flows = WorkflowDefinitions, Kept = unknown> {
+  /** The plain jobs, by name. */
+  readonly jobs?: Plain & NoInfer<Faults<Plain, keyof JobDefinition, Kept>>;
+  /** The workflows, by name. */
+  readonly workflows?: Flows & NoInfer<Faults<Flows, keyof WorkflowDefinition, Kept>>;
+  /** Returns a job's lane, such as its tenant, from its validated data. */
+  readonly lane?: (data: NoInfer<DataIn<Plain> | DataIn<Flows>>) => string | undefined;
+  /** Default options for every job. */
+  readonly defaultJobOptions?: SharedJobOptions;
+  /** The codec of data, messages and results. Default JSON. */
+  readonly codec?: CodecOption;
+  /** The types that the codec preserves and JSON does not, such as `typed<Date>()`. Only the compiler reads it. */
+  readonly codecKeeps?: StandardSchema<Kept>;
+}
+
+type Input<Schema> = Schema extends StandardSchema ? NonNullable<Schema["~standard"]["types"]>["input"] : unknown;
+type Output<Schema> = Schema extends StandardSchema ? NonNullable<Schema["~standard"]["types"]>["output"] : unknown;
+type Member<Job, Key> = Key extends keyof Job ? Job[Key] : undefined;
+type DataIn<Jobs> = { [Name in keyof Jobs]: Output<Member<Jobs[Name], "data">> }[keyof Jobs];
+type MessagesIn<Job, Messages = Member<Job, "messages">> = Messages extends object
+  ? { -readonly [Name in keyof Messages]: Input<Messages[Name]> }
+  : object;
+
+/** Makes the compiler reject unknown members, and values that would not come back from storage as they went in. */
+type Faults<Jobs, Known, Kept> = {
+  [Name in keyof Jobs]: {
+    [Key in keyof Jobs[Name]]: Key extends Known
+      ? Key extends "opts"
+        ? {
+            [Option in Exclude<
+              keyof Jobs[Name][Key],
+              keyof SharedJobOptions
+            >]: Misplaced<"this is not a default job option">;
+          }
+        : IfStorable<Key extends "messages" ? MessagesIn<Jobs[Name]> : Input<Jobs[Name][Key]>, Kept>
+      : Misplaced<"a job takes data, result and opts; a workflow also messages">;
+  };
+};
+
+/** Stands in a compiler error for an unknown member. No value has this type. */
+interface Misplaced<Advice extends string> {
+  readonly misplaced: Advice;
+}
+
+type IfStorable<Value, Kept> = [Value] extends [Storable<Value, Kept>]
+  ? unknown
+  : NotJson<"it has a Date or another value that JSON would change">;
+
+/** What the compiler knows of one defined job. */
+export interface JobTypes {
+  /** The data that producers pass. */
+  readonly input: unknown;
+  /** The data that the handler receives. */
+  readonly data: unknown;
+  readonly result: unknown;
+  /** `undefined` for a plain job. */
+  readonly workflow: object | undefined;
+}
+
+/** The {@link JobTypes} of one job or workflow in a {@link QueueConfig}. */
+export type TypesOfNamed<Plain, Flows, Kept, Name> = Name extends keyof Flows
+  ? TypesOfJob<Flows[Name], { messages: MessagesIn<Flows[Name]>; codecKeeps: Kept; ifDead: "keep" }>
+  : TypesOfJob<Member<Plain, Name>, undefined>;
+
+type TypesOfJob<Job, Workflow> = {
+  input: Input<Member<Job, "data">>;
+  data: Output<Member<Job, "data">>;
+  result: Output<Member<Job, "result">>;
+  workflow: Workflow;
+} & {};
+
+type AnyJobs<Jobs> = { [Name in keyof Jobs]: JobTypes };
+
+/** One entry of a job map. */
+type Entry<Job extends JobTypes, Data> = WithDeclaredResult<
+  Job["workflow"] extends undefined ? Unabsorbing<Data> : Tagged<Data, WorkflowTag<Job["workflow"]>>,
+  Job["result"]
+>;
+
+/** `unknown` would absorb the other jobs' tags in a union, and with them the names of their messages. */
+type Unabsorbing<Data> = unknown extends Data ? NonNullable<unknown> | null | undefined : Data;
+
+type WithDeclaredResult<Data, Result> = unknown extends Result ? Data : WithResult<Data, Result>;
+
+type InputMap<Jobs extends AnyJobs<Jobs>> = { [Name in keyof Jobs]: Entry<Jobs[Name], Jobs[Name]["input"]> } & {};
+type OutputMap<Jobs extends AnyJobs<Jobs>> = { [Name in keyof Jobs]: Entry<Jobs[Name], Jobs[Name]["data"]> } & {};
+
+/**
+ * The job map of a definition's producers.
+ *
+ * @example
+ * const enqueue = (queue: Queue<JobsOf<typeof mail>>) => queue.add("send", { to: "ada@example.com" });
+ */
+export type JobsOf<Queue extends DefinedQueue> = Queue["~types"]["inputs"];
+
+/** The handlers that `definition.handlers()` takes. `Added` is what middleware adds to their context. */
+export type HandlerMap<Jobs extends AnyJobs<Jobs>, Added = unknown> = {
+  readonly [Name in keyof Jobs & string]: Jobs[Name]["workflow"] extends undefined
+    ? (
+        job: WorkerJob<Jobs[Name]["data"], Name>,
+        context: PlainContext & Added,
+      ) => Jobs[Name]["result"] | Promise<Jobs[Name]["result"]>
+    : // With a union as the result, the compiler would widen the "paid" of `async () => "paid"` to a string.
+      (
+        job: WorkerJob<Jobs[Name]["data"], Name>,
+        context: PlainContext & { readonly step: WorkflowStep<Entry<Jobs[Name], Jobs[Name]["input"]>> } & Added,
+      ) => Promise<Jobs[Name]["result"]>;
+};
+
+/** What `definition.handlers()` returns: ordinary handlers by job name, which also know their definition. */
+export type DefinedHandlers<Payloads = unknown> = Handlers<Payloads> & { readonly "~defined": true };
+
+/** A queue's name, jobs and options. Pass it to a class in place of the name. It has no connection. */
+export interface QueueDefinition<Jobs extends AnyJobs<Jobs> = Record<string, JobTypes>, Queue extends string = string>
+  extends DefinedQueue<InputMap<Jobs>, OutputMap<Jobs>> {
+  readonly name: Queue;
+  /**
+   * Describes a job for `step.call`, `step.add`, `children.run` or a flow. Whatever stores it applies this definition.
+   *
+   * @throws EchoMQError `invalid_name`.
+   */
+  job<Name extends keyof Jobs & string>(
+    name: Name,
+    data: Jobs[Name]["input"],
+    opts?: FlowJobOptions,
+  ): DefinedJob<Jobs[Name]["result"], Queue, Name, Jobs[Name]["input"]>;
+  /**
+   * Returns the handlers for a worker, a sandbox module or `checkReplay`. Every job needs one. The middleware in `use`
+   * wraps each run, the first outermost.
+   *
+   * @throws EchoMQError `invalid_handler`, `invalid_option`, `unknown_option`.
+   */
+  handlers<
+    const Use extends readonly Middleware<object | void, Jobs[keyof Jobs]["data"]>[] = readonly Middleware<
+      object | void,
+      Jobs[keyof Jobs]["data"]
+    >[],
+  >(
+    handlers: NoInfer<HandlerMap<Jobs, AddedBy<Use[number]>>>,
+    options?: { readonly use?: Use },
+  ): DefinedHandlers<OutputMap<Jobs>>;
+}

@@ -1,0 +1,16 @@
+/** Tells the errors that are worth reporting from those that only control a job. */
+
+import { isEchoMQError } from "../../protocol/errors.ts";
+import { findError, isInterruption } from "../steps/step-errors.ts";
+
+/**
+ * Whether a run that threw this has failed. It is `false` for a snooze, a rate limit, a requeue, a wait for children, a
+ * cancellation, a lost lease, and a shutdown or outage that makes the job run again.
+ *
+ * @example
+ * if (isFailure(error)) Sentry.captureException(error);
+ */
+export function isFailure(error: unknown): boolean {
+  if (isEchoMQError(error, "clean_up_failed")) return true;
+  return !isInterruption(error) && findError(error, ["cancelled", "lease_lost"]) === undefined;
+}

@@ -1,0 +1,113 @@
+/** The options that say how a queue's jobs are validated and stored. Everything that adds jobs accepts them. */
+
+import { assertLane, assertName, invalidOption, nearestName } from "../../core/support/option-check.ts";
+import { bytesOf, textOf } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import {
+  ADMIT_LETTER_LANE,
+  ADMIT_LETTER_LANE_LIMIT,
+  ADMIT_LETTER_NAME,
+  ADMIT_LETTER_PRIORITY,
+} from "../../transition/spec-names.generated.ts";
+import type { JobPlan, SharedJobOptions } from "./job-options.ts";
+
+/** Returns the lane of a job with this data, or `undefined` if it needs none. Declared as a method to be bivariant. */
+export type LaneOf<Data = unknown> = { of(data: Data): string | undefined }["of"];
+
+/** Options that apply to the jobs of one queue, whatever adds them. */
+export interface JobRules {
+  /** Default options for every job. `jobOptions` and the options passed to `add` override them. */
+  readonly defaultJobOptions?: SharedJobOptions;
+  /** Default options by job name. The options passed to `add` override them. */
+  readonly jobOptions?: Readonly<Record<string, SharedJobOptions>>;
+  /** The only job names that can be added. Others throw `invalid_name`. Default: any name. */
+  readonly jobNames?: readonly string[];
+  /**
+   * Returns a job's lane, from its data or the output of its schema. A job that names another lane throws
+   * `invalid_lane`. Default: a job has only the lane in its options.
+   */
+  readonly laneOf?: LaneOf;
+}
+
+/** The names of {@link JobRules}. */
+export const JOB_RULE_NAMES = ["defaultJobOptions", "jobOptions", "jobNames", "laneOf"] as const;
+
+/** How many known names an error lists. */
+const NAMES_SHOWN = 10;
+
+/** The job names or message names that a queue accepts. */
+export class KnownNames {
+  readonly #kind: "job" | "message";
+  readonly #names: ReadonlySet<string> | undefined;
+
+  /** `undefined` accepts every name. Throws `invalid_option` and `invalid_name`. */
+  constructor(kind: "job" | "message", names: readonly string[] | undefined) {
+    if (names !== undefined && !Array.isArray(names)) throw invalidOption(`${kind}Names`, "an array of names", names);
+    for (const name of names ?? []) assertName(name, `${kind} name`, { mayBeEmpty: false });
+    this.#kind = kind;
+    this.#names = names && new Set(names);
+  }
+
+  /** Says why a name is not accepted, or returns `undefined` if it is. */
+  problemOf(name: string): string | undefined {
+    if (this.#names === undefined || this.#names.has(name)) return undefined;
+    const names = [...this.#names];
+    const nearest = nearestName(name, names);
+    const list = names.slice(0, NAMES_SHOWN).map(quote).join(", ") + (names.length > NAMES_SHOWN ? " and more" : "");
+    const advice = nearest === undefined ? `It has ${list || "none"}.` : `Did you mean ${quote(nearest)}?`;
+    return `The queue has no ${this.#kind} named ${quote(name)}. ${advice}`;
+  }
+
+  /** @throws EchoMQError `invalid_name`. */
+  assert(name: string): void {
+    const problem = this.problemOf(name);
+    if (problem !== undefined) throw new EchoMQError("invalid_name", problem, { details: { value: name } });
+  }
+}
+
+/** Validates the `laneOf` option. Throws `invalid_option`. */
+export function checkedLaneOf(laneOf: LaneOf | undefined, option = "laneOf"): LaneOf | undefined {
+  if (laneOf === undefined || typeof laneOf === "function") return laneOf;
+  throw invalidOption(option, "a function that returns a job's lane", laneOf);
+}
+
+/** Returns the entries of the `jobOptions` option. Their values are validated where they are used. */
+export function jobOptionEntries<Options>(option: Readonly<Record<string, Options>> = {}): [string, Options][] {
+  if (typeof option === "object" && option !== null && !Array.isArray(option)) return Object.entries(option);
+  throw invalidOption("jobOptions", "an object of job options by job name", option);
+}
+
+/**
+ * Returns the plan with the lane that the job's data implies.
+ *
+ * @throws EchoMQError `invalid_lane` if `laneOf` fails, or the job's options name another lane.
+ */
+export function withImpliedLane(plan: JobPlan, laneOf: LaneOf, data: unknown): JobPlan {
+  // The policies `singleton` and `stately` work through a lane of their own, and a job can have only one.
+  if (plan.shape.includes(ADMIT_LETTER_LANE_LIMIT)) return plan;
+  const lane = impliedLane(laneOf, data);
+  if (lane === undefined) return plan;
+  const given = plan.values[plan.shape.indexOf(ADMIT_LETTER_LANE)];
+  if (given === bytesOf(lane)) return plan;
+  if (given !== undefined) {
+    const message = `The job's data belongs in the lane ${quote(lane)}, not in ${quote(textOf(given))}`;
+    throw new EchoMQError("invalid_lane", message, { details: { value: textOf(given) } });
+  }
+  // The letter goes where the option `lane` would have put it, so that the server treats both jobs alike.
+  const at = plan.shape.startsWith(ADMIT_LETTER_PRIORITY) ? 1 : 0;
+  const shape = plan.shape.slice(0, at) + ADMIT_LETTER_LANE + plan.shape.slice(at);
+  return { ...plan, shape, namedShape: ADMIT_LETTER_NAME + shape, values: plan.values.toSpliced(at, 0, bytesOf(lane)) };
+}
+
+/** Calls `laneOf` and validates what it returns. Throws `invalid_lane`. */
+export function impliedLane(laneOf: LaneOf, data: unknown): string | undefined {
+  let lane: string | undefined;
+  try {
+    lane = laneOf(data);
+  } catch (cause) {
+    throw new EchoMQError("invalid_lane", "The lane function threw for the job's data", { cause });
+  }
+  if (lane !== undefined) assertLane(lane);
+  return lane;
+}

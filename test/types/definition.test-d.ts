@@ -1,0 +1,125 @@
+/** Queue definitions: what the compiler infers from them. test/package has the messages for mistakes. */
+
+import * as v from "valibot";
+import { expectTypeOf, test } from "vitest";
+import { z } from "zod";
+import {
+  BatchWorker,
+  checkReplay,
+  defineQueue,
+  FlowProducer,
+  type JobsOf,
+  type Middleware,
+  Queue,
+  QueueEvents,
+  type Step,
+  typed,
+  Worker,
+} from "../../src/index.ts";
+import { Outbox } from "../../src/integrations/outbox/index.ts";
+import { createTestWorld } from "../../src/integrations/testing/index.ts";
+
+const mail = defineQueue("mail", {
+  jobs: {
+    send: { data: z.object({ tenantId: z.string(), locale: z.string().default("en") }) },
+    size: {
+      data: v.object({
+        tenantId: v.string(),
+        at: v.pipe(
+          v.string(),
+          v.transform((text) => new Date(text)),
+        ),
+      }),
+      result: typed<number>(),
+    },
+  },
+  lane: (data) => data.tenantId,
+});
+const billing = defineQueue("billing", {
+  jobs: { tick: {} },
+  workflows: {
+    trial: {
+      data: z.object({ tenantId: z.string() }),
+      result: typed<"paid" | "expired">(),
+      messages: { paid: z.object({ cents: z.number() }) },
+    },
+  },
+});
+const size = { tenantId: "acme", at: "2030-01-01" };
+const withPlan: Middleware<{ plan: string }, { tenantId: string }> = (job, _context, next) =>
+  next({ plan: job.data.tenantId });
+const passing: Middleware = (_job, _context, next) => next();
+
+test("producers pass a schema's input, and get the declared result", async () => {
+  const queue: Queue<JobsOf<typeof mail>> = new Queue(mail);
+  await queue.add("send", { tenantId: "acme" });
+  expectTypeOf(await queue.addAndWait("size", size)).toEqualTypeOf<number>();
+  expectTypeOf(await new Queue(billing).addAndWait("trial", size)).toEqualTypeOf<"paid" | "expired">();
+  await new Queue(billing).add("tick");
+  await new Queue(billing).send("id", "paid", { cents: 1 }, { add: { name: "trial", data: { tenantId: "acme" } } });
+  // @ts-expect-error The producer passes the string, which the schema turns into a Date.
+  await queue.add("size", { tenantId: "acme", at: new Date() });
+  // @ts-expect-error There is no such message.
+  await new Queue(billing).send("id", "payed", { cents: 1 });
+});
+
+test("handlers get a schema's output, and what their middleware adds", () => {
+  const handlers = mail.handlers(
+    {
+      send: (job, { plan }) => expectTypeOf([job.data.locale, plan]).toEqualTypeOf<string[]>(),
+      size: (job) => job.data.at.getTime(),
+    },
+    { use: [passing, withPlan] },
+  );
+  new Worker(mail, handlers).on("completed", (job) => job.name === "size" && job.data.at.getTime());
+  void checkReplay(new Queue(mail), handlers);
+  void new Worker(mail, { send: (job) => job.data.locale.length, size: (job) => job.data.at.getTime() });
+  void new Worker(mail, new URL("file:///handlers.js"), { sandbox: "process" });
+  void new BatchWorker(mail, (jobs) => void jobs.map((job) => job.data.tenantId));
+  mail.handlers({ send: (job) => job.data.locale, size: () => 1 }, { use: [(_job, _context, next) => next()] });
+});
+
+test("a workflow's steps know its messages, and the results of the jobs that it calls", () => {
+  billing.handlers({
+    async tick(_job, { children }) {
+      const results = await children.run({ first: mail.job("size", size) });
+      expectTypeOf(results.first).toEqualTypeOf<number | undefined>();
+    },
+    async trial(job, { step }) {
+      expectTypeOf(await step.call("size", mail.job("size", size))).toEqualTypeOf<number>();
+      await step.call("undone", mail.job("size", size), { undo: ({ result }) => result?.toFixed() });
+      await step.call("tree", { ...mail.job("size", size), children: [mail.job("send", job.data)] });
+      expectTypeOf(await step.call("again", billing.job("trial", job.data))).toEqualTypeOf<"paid" | "expired">();
+      const plain: Step = step;
+      expectTypeOf(await plain.call("plain", mail.job("size", size))).toEqualTypeOf<number>();
+      expectTypeOf((await step.wait("paid")).data).toEqualTypeOf<{ cents: number }>();
+      return "paid";
+    },
+  });
+  billing.handlers({ tick() {}, trial: async () => "paid" });
+});
+
+test("every class accepts a definition in place of a name", async () => {
+  void new QueueEvents(mail);
+  await new FlowProducer({ queues: [mail] }).add({ ...billing.job("trial", size), children: [mail.job("size", size)] });
+  expectTypeOf(new Outbox(mail)).toEqualTypeOf<Outbox<JobsOf<typeof mail>>>();
+  const world = createTestWorld();
+  expectTypeOf(world.queue(mail)).toEqualTypeOf<Queue<JobsOf<typeof mail>>>();
+  world.worker(billing, billing.handlers({ tick() {}, trial: async () => "paid" }));
+  // @ts-expect-error A queue is not a definition.
+  void new Worker(new Queue(mail), () => {});
+});
+
+test("data must survive JSON, unless the codec keeps it", () => {
+  const data = z.object({ at: z.date() });
+  // @ts-expect-error A Date would come back as a string.
+  defineQueue("dates", { jobs: { at: { data } } });
+  // @ts-expect-error So would a result.
+  defineQueue("dates", { jobs: { at: { result: typed<Date>() } } });
+  // @ts-expect-error And a message.
+  defineQueue("dates", { workflows: { at: { messages: { data } } } });
+  defineQueue("dates", {
+    jobs: { at: { data, opts: { timeout: "1s", backoff: { type: "fixed" } } } },
+    codecKeeps: typed<Date>(),
+  });
+});

@@ -1,0 +1,173 @@
+/** What `defineQueue` accepts, and how each way of storing a job applies a definition. */
+
+import { describe, expect, it } from "vitest";
+import { z } from "zod";
+import { BatchWorker, checkReplay, defineQueue, FlowProducer, QueueEvents, typed } from "../../../../src/index.ts";
+import { json, withEncryption } from "../../../../src/integrations/codec/index.ts";
+import { ACME, billing, mail, openWorld } from "./defined-world.ts";
+
+const thrown = (code: string, text: string) =>
+  expect.objectContaining({ code, message: expect.stringContaining(text) as unknown }) as Error;
+
+describe("defineQueue", () => {
+  it.each([
+    [{}, "invalid_option", "at least one job"],
+    [{ jobs: { a: {} }, workflows: { a: {} } }, "invalid_option", "both a job and a workflow"],
+    [{ jobs: { a: z.string() } }, "invalid_option", "jobs.a must be { data: schema }"],
+    [{ jobs: { a: { data: undefined } } }, "invalid_option", "jobs.a.data must be a Standard Schema"],
+    [{ jobs: { a: { attempts: 3 } } }, "unknown_option", "put it in opts"],
+    [{ jobs: { a: { messages: {} } } }, "unknown_option", "only a workflow"],
+    [{ jobs: { a: { opts: { jobId: "x" } } } }, "unknown_option", "pass it to add"],
+    [{ jobs: { a: { opts: { timeout: "soon" } } } }, "invalid_option", "timeout"],
+    [{ jobs: { "a{}": {} } }, "invalid_name", "job name"],
+    [{ jobs: { a: {} }, lane: "acme" }, "invalid_option", "lane must be a function"],
+    [{ jobs: { a: {} }, attempts: 3 }, "unknown_option", "put it in defaultJobOptions"],
+    [
+      { workflows: { a: { messages: { m: z.string() } }, b: { messages: { m: z.number() } } } },
+      "invalid_option",
+      '"m"',
+    ],
+  ])("rejects a bad definition (%#)", (config, code, text) => {
+    expect(() => defineQueue("q", config as never)).toThrow(thrown(code, text));
+  });
+
+  it("is frozen, and its options cannot be restated", () => {
+    const world = openWorld();
+    expect(Object.isFrozen(mail)).toBe(true);
+    expect(() => world.queue(mail, { codec: json })).toThrow(thrown("invalid_option", "decides codec"));
+    expect(() => world.worker(mail, () => 1, { schemas: {} })).toThrow(thrown("invalid_option", "decides schemas"));
+  });
+
+  it("needs exactly its own handlers", () => {
+    const world = openWorld();
+    const own = mail.handlers({ send() {}, count: () => 1 });
+    expect(() => world.worker(mail, { send() {} })).toThrow(thrown("invalid_handler", 'for the job "count"'));
+    expect(() => mail.handlers({ ...own, sned() {} } as never)).toThrow(thrown("invalid_handler", 'mean "send"'));
+    expect(() => world.worker("other", own)).toThrow(thrown("invalid_handler", 'belong to the queue "mail"'));
+    expect(() => new BatchWorker(billing, () => {}, { connection: world.connection })).toThrow(
+      thrown("invalid_handler", "cannot run the workflow"),
+    );
+  });
+});
+
+describe("storing a job", () => {
+  it("stores the original data with the options and the lane of its validated data", async () => {
+    const world = openWorld();
+    const queue = world.queue(mail);
+    const one = await queue.add("send", { tenantId: "ACME" });
+    const [other] = await queue.addBulk([{ name: "count", data: ACME, opts: { timeout: "1s" } }]);
+    expect(await queue.getJob(one.id)).toMatchObject({ lane: "acme", data: { tenantId: "ACME" } });
+    expect((await queue.getJob(one.id))?.options).toEqual({ timeoutMs: 30_000 });
+    expect(await queue.getJob(other!.id)).toMatchObject({
+      lane: "acme",
+      priority: 3,
+      options: { attempts: 2, timeoutMs: 1000, keepResultMs: 60_000 },
+    });
+  });
+
+  it("refuses unknown names, invalid data and another lane, and stores nothing", async () => {
+    const world = openWorld();
+    const queue = world.queue(mail);
+    await expect(queue.add("sned" as never, ACME as never)).rejects.toThrow(thrown("invalid_name", 'mean "send"'));
+    await expect(queue.add("send", {} as never)).rejects.toThrow(thrown("invalid_payload", "tenantId"));
+    await expect(queue.add("send", ACME, { lane: "globex" })).rejects.toThrow(thrown("invalid_lane", '"acme"'));
+    await expect(queue.add("send", { tenantId: "" })).rejects.toThrow(thrown("invalid_lane", "1 to 256"));
+    await expect(queue.upsertJobScheduler("nightly", { every: "1d" })).rejects.toThrow(
+      thrown("invalid_name", "nightly"),
+    );
+    await expect(world.queue(billing).send("id", "payed" as never, 1 as never)).rejects.toThrow(
+      thrown("invalid_name", 'mean "paid"'),
+    );
+    expect(() => mail.job("sned" as never, ACME as never)).toThrow(thrown("invalid_name", "sned"));
+    expect(await queue.count()).toBe(0);
+  });
+
+  it("derives the lane behind an asynchronous schema, and keeps the order of the adds", async () => {
+    const data = z.object({ n: z.number() }).transform(async ({ n }) => ({ n, lane: `lane-${n % 1}` }));
+    const slow = defineQueue("slow", { jobs: { go: { data } }, lane: ({ lane }) => lane });
+    const world = openWorld();
+    const queue = world.queue(slow);
+    await Promise.all([queue.add("go", { n: 1 }), queue.addBulk([{ name: "go", data: { n: 2 } }])]);
+    const seen: unknown[] = [];
+    world.worker(slow, (job) => seen.push([job.data.n, job.lane]));
+    await world.drain();
+    expect(seen).toEqual([
+      [1, "lane-0"],
+      [2, "lane-0"],
+    ]);
+  });
+
+  it("applies to schedulers, and leaves the lanes of policies and ordered schedulers alone", async () => {
+    const world = openWorld();
+    const queue = world.queue(mail);
+    const lanes = new Set<string | undefined>();
+    world.worker(mail, { send: (job) => void lanes.add(job.lane), count: () => 1 });
+    await queue.add("send", ACME, { deduplication: { id: "only", policy: "singleton" } });
+    await queue.upsertJobScheduler("a", { every: "1h", limit: 1 }, { name: "send", data: ACME });
+    await queue.upsertJobScheduler("b", { every: "1h", limit: 1, overlap: "queue" }, { name: "send", data: ACME });
+    await world.clock.advance("2h");
+    expect(lanes).toEqual(new Set(["only", "acme", "repeat:b"]));
+    expect(world.logger.messages("warn")).toEqual([]);
+  });
+
+  it("applies to each job of a flow, and to literals of a listed definition", async () => {
+    const world = openWorld();
+    const flows = new FlowProducer({ connection: world.connection });
+    const listed = new FlowProducer({ connection: world.connection, queues: [mail] });
+    const { children } = await flows.add({ ...billing.job("trial", {}), children: [mail.job("count", ACME)] });
+    const { job } = await listed.add({ queueName: "mail", name: "count", data: ACME });
+    for (const { id } of [children[0]!.job, job])
+      expect(await world.queue(mail).getJob(id)).toMatchObject({ lane: "acme", options: { attempts: 2 } });
+    await expect(flows.add(mail.job("send", {} as never))).rejects.toThrow(thrown("invalid_payload", "tenantId"));
+    await Promise.all([flows.close(), listed.close()]);
+  });
+
+  it("gives a called job its own queue's codec, also in a worker and a check that did not add it", async () => {
+    const codec = withEncryption(json, { keys: [{ id: "k", key: new Uint8Array(32) }] });
+    const vault = defineQueue("vault", { jobs: { open: { data: typed<string>(), result: typed<string>() } }, codec });
+    const world = openWorld();
+    const results: string[] = [];
+    const handlers = billing.handlers({
+      async trial(_job, { step }) {
+        const opened = await step.call("open", vault.job("open", "secret"));
+        await step.wait("paid");
+        results.push(opened);
+      },
+    });
+    world.worker(vault, { open: (job) => job.data.toUpperCase() });
+    const first = world.worker(billing, handlers);
+    const queue = world.queue(billing);
+    const { id } = await queue.add("trial");
+    await world.drain();
+    await first.close();
+    expect(await checkReplay(queue, handlers)).toMatchObject({ checked: 1, blockedCount: 0 });
+    world.worker(billing, handlers);
+    await queue.send(id, "paid", { cents: 1 });
+    await world.drain();
+    expect(results).toEqual(["SECRET"]);
+  });
+
+  it("warns of a job that was added without its lane, and runs it with the definition's options", async () => {
+    const world = openWorld();
+    const seen: unknown[] = [];
+    world.worker(mail, { send() {}, count: (job) => Promise.reject(new Error(String(seen.push(job.isLastAttempt)))) });
+    await world.queue("mail").add("count", ACME);
+    await world.drain({ scheduled: true });
+    expect(seen).toEqual([false, true]);
+    expect(world.logger.messages("warn")[0]).toContain('without a lane, so the limits of its lane "acme"');
+  });
+
+  it("reaches listeners and batch workers", async () => {
+    const world = openWorld();
+    const { connection } = world;
+    const events = new QueueEvents(mail, { connection });
+    const completed = new Promise((resolve) => events.on("completed", ({ id }) => resolve(id)));
+    await events.waitUntilReady();
+    const seen: unknown[] = [];
+    const worker = new BatchWorker(mail, (jobs) => void seen.push(...jobs.map((job) => job.data)), { connection });
+    const { id } = await world.queue(mail).add("send", ACME);
+    await world.drain();
+    expect([await completed, seen]).toEqual([id, [{ tenantId: "acme", locale: "en" }]]);
+    await Promise.all([worker.close(), events.close()]);
+  });
+});

@@ -1,0 +1,209 @@
+/** Middleware around jobs and workflows. */
+
+import { AsyncLocalStorage } from "node:async_hooks";
+import { describe, expect, it } from "vitest";
+import {
+  checkReplay,
+  EchoMQError,
+  isFailure,
+  type Middleware,
+  RateLimitError,
+  snooze,
+  UnrecoverableError,
+} from "../../../../src/index.ts";
+import { ACME, billing, mail, openWorld } from "./defined-world.ts";
+
+/** Records when a run enters and how it leaves. */
+function tracing(trace: string[], label = "run"): Middleware {
+  return async (_job, _context, next) => {
+    trace.push(`${label} in`);
+    try {
+      const end = await next();
+      trace.push(`${label} ${end.isSuspended ? "suspended" : "returned"}`);
+      return end;
+    } catch (error) {
+      trace.push(`${label} ${isFailure(error) ? "failed" : "stopped"}`);
+      throw error;
+    }
+  };
+}
+
+describe("around a job", () => {
+  async function run(use: readonly Middleware<object | void>[], count: () => number = () => 7) {
+    const world = openWorld();
+    world.worker(mail, mail.handlers({ send() {}, count }, { use }));
+    const queue = world.queue(mail);
+    const { id } = await queue.add("count", ACME, { attempts: 1, removeOnComplete: false });
+    await world.drain();
+    const job = await queue.getJob(id);
+    return job?.state === "completed" ? job.returnValue : job?.lastError;
+  }
+
+  it("the first is outermost, sees validated data, and can add lazy members", async () => {
+    const world = openWorld();
+    const trace: string[] = [];
+    const withLocale: Middleware<{ locale: string; unused: never }> = (job, _context, next) =>
+      next({
+        locale: JSON.stringify(job.data),
+        get unused(): never {
+          throw new Error("read too early");
+        },
+      });
+    const use = [tracing(trace, "outer"), withLocale, tracing(trace, "inner")] as const;
+    const handlers = mail.handlers(
+      { send: (_job, { locale, signal }) => trace.push(`${locale} ${signal.aborted}`), count: () => 1 },
+      { use },
+    );
+    world.worker(mail, handlers);
+    await world.queue(mail).add("send", ACME);
+    await world.drain();
+    expect(trace).toEqual([
+      "outer in",
+      "inner in",
+      '{"tenantId":"acme","locale":"en"} false',
+      "inner returned",
+      "outer returned",
+    ]);
+  });
+
+  it("cannot change the result or swallow an error, but can throw another", async () => {
+    const fail = (): never => {
+      throw new Error("down");
+    };
+    const swallow: Middleware = (_job, _context, next) =>
+      next().then(
+        () => 1 as never,
+        () => 1 as never,
+      );
+    const convert: Middleware = (_job, _context, next) =>
+      next().catch(() => Promise.reject(new UnrecoverableError("gone")));
+    expect(await run([swallow])).toBe(7);
+    expect(await run([swallow], fail)).toContain("down");
+    expect(await run([convert], fail)).toContain("gone");
+  });
+
+  it.each<[string, Middleware<object | void>]>([
+    ["returned without calling next", async () => undefined as never],
+    ["must call next once", (_job, _context, next) => Promise.race([next(), next()])],
+    ["cannot replace context.log", (_job, _context, next) => next({ log: 1 })],
+  ])("fails the job if it %s", async (text, middleware) => {
+    expect(await run([middleware])).toContain(text);
+  });
+});
+
+describe("around a workflow", () => {
+  it("leaves at each suspension, and encloses steps and undos in its context", async () => {
+    const world = openWorld();
+    const trace: string[] = [];
+    const tenant = new AsyncLocalStorage<string>();
+    const inTenant: Middleware = (_job, _context, next) => tenant.run("acme", () => next());
+    const note = (text: string) => () => void trace.push(`${text} ${tenant.getStore()}`);
+    const handlers = billing.handlers(
+      {
+        async trial(_job, { step }) {
+          await step.run("charge", note("charge"), { undo: note("refund") });
+          await step.sleep("pause", "1h");
+          throw new UnrecoverableError("no stock");
+        },
+      },
+      { use: [tracing(trace), inTenant] },
+    );
+    world.worker(billing, handlers);
+    await world.waitForState((await world.queue(billing).add("trial")).id, "dead");
+    expect(trace).toEqual(["run in", "charge acme", "run suspended", "run in", "refund acme", "run failed"]);
+  });
+
+  it("runs in checkReplay, and sees a cancellation as no failure", async () => {
+    const world = openWorld();
+    const trace: string[] = [];
+    const withName: Middleware<{ name: "paid" }> = (_job, _context, next) => next({ name: "paid" });
+    const handlers = billing.handlers(
+      { trial: (_job, { step, name }) => step.wait(name) },
+      { use: [tracing(trace), withName] },
+    );
+    world.worker(billing, handlers);
+    const queue = world.queue(billing);
+    const { id } = await queue.add("trial");
+    await world.drain();
+    expect(await checkReplay(queue, handlers)).toMatchObject({ checked: 1, blockedCount: 0 });
+    await queue.cancel(id);
+    await world.waitForState(id, "dead");
+    expect(trace).toEqual(["run in", "run suspended", "run in", "run suspended", "run in", "run stopped"]);
+  });
+
+  it("an error after the handler counts as its failure, and one after a suspension is only logged", async () => {
+    const world = openWorld();
+    let [flushes, charges] = [0, 0];
+    const flush: Middleware = (_job, _context, next) =>
+      next().finally(() => {
+        if (++flushes <= 2) throw new Error("flush failed");
+      });
+    const handlers = billing.handlers(
+      {
+        async trial(_job, { step }) {
+          await step.run("charge", () => ++charges);
+          await step.sleep("pause", "1h");
+        },
+      },
+      { use: [flush] },
+    );
+    world.worker(billing, handlers);
+    await world.queue(billing).add("trial");
+    const { completed, failed } = await world.drain({ scheduled: true });
+    expect([completed, failed.length, flushes, charges]).toEqual([1, 1, 3, 1]);
+    expect(world.logger.messages("error")).toEqual([expect.stringContaining("failed after its run")]);
+  });
+
+  it("an error after the handler's last attempt still runs the undos", async () => {
+    const world = openWorld();
+    let refunds = 0;
+    const flush: Middleware = (_job, _context, next) =>
+      next().finally(() => {
+        throw new Error("flush failed");
+      });
+    const handlers = billing.handlers(
+      { trial: (_job, { step }) => step.run("charge", () => 1, { undo: () => ++refunds }) },
+      { use: [flush] },
+    );
+    world.worker(billing, handlers);
+    await world.waitForState((await world.queue(billing).add("trial", {}, { attempts: 1 })).id, "dead");
+    expect(refunds).toBe(1);
+  });
+
+  it("one that throws on every replay blocks the refund until it stops", async () => {
+    const world = openWorld();
+    let [isDeleted, refunds] = [false, 0];
+    const load: Middleware = (_job, _context, next) => (isDeleted ? Promise.reject(new Error("no tenant")) : next());
+    const handlers = billing.handlers(
+      {
+        async trial(_job, { step }) {
+          await step.run("charge", () => 1, { undo: () => ++refunds });
+          await step.wait("paid");
+        },
+      },
+      { use: [load] },
+    );
+    world.worker(billing, handlers);
+    const queue = world.queue(billing);
+    const { id } = await queue.add("trial");
+    await world.drain();
+    isDeleted = true;
+    await queue.cancel(id);
+    await world.clock.advance("3h");
+    expect([await queue.getBlockedCount(), refunds]).toEqual([1, 0]);
+    isDeleted = false;
+    await world.waitForState(id, "dead");
+    expect(refunds).toBe(1);
+  });
+});
+
+it("isFailure is false for errors that only control a job", () => {
+  const controls = [
+    snooze("1s"),
+    new RateLimitError("1s"),
+    new EchoMQError("closing", ""),
+    new EchoMQError("cancelled", ""),
+  ];
+  const failures = [new Error("down"), new UnrecoverableError(), new EchoMQError("job_timeout", ""), "text", undefined];
+  expect([controls.some(isFailure), failures.every(isFailure)]).toEqual([false, true]);
+});
