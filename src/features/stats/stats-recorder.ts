@@ -81,6 +81,14 @@ export class StatsRecorder {
     counters.run.record(run.runMs);
   }
 
+  /** Counts an attempt of a step's function or an undo. */
+  recordStep({ job }: Pick<MeasuredRun, "job">, outcome: "completed" | "failed"): void {
+    if (job === undefined || this.#isStopped) return;
+    const counters = this.#countersFor(job.name);
+    if (outcome === "completed") counters.completedSteps++;
+    else counters.failedSteps++;
+  }
+
   /** Counts how long a job has waited, if this is its first run. However that run ends, the job has one sample. */
   recordStart(job: StartedJob): void {
     if (job.token !== 1) return;

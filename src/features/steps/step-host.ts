@@ -93,7 +93,10 @@ export interface StepHost {
   extendTimeout(ms: number): void;
   /**
    * Records that a step's function starts or, without `startedAt`, has ended. It also extends the timeout, which saves
-   * a sandbox a message.
+   * a sandbox a message. `hasReturned`: it has ended without an error.
    */
-  noteFunction(name: string, change: { readonly startedAt?: number; readonly remainingMs: number }): void;
+  noteFunction(
+    name: string,
+    change: { readonly startedAt?: number; readonly hasReturned?: boolean; readonly remainingMs: number },
+  ): void;
 }

@@ -364,7 +364,7 @@ export class WorkerParts {
   #createWorkflowRunner(
     parts: Omit<
       WorkflowRunnerOptions,
-      "lines" | "warnings" | "poisonRetention" | "runAlone" | "slotOf" | `on${string}`
+      "lines" | "warnings" | "poisonRetention" | "runAlone" | "slotOf" | "stats" | `on${string}`
     >,
   ): WorkflowRunner {
     return new WorkflowRunner({
@@ -378,6 +378,7 @@ export class WorkerParts {
         retake: () => this.loop.retakeSlot(attempt),
       }),
       runAlone: (attempt) => this.loop.runAlone(attempt),
+      stats: this.stats,
       onFailure: (attempt, failure) => this.#reporter.stepFailed(attempt, failure),
       onOpen: () => this.loop.expectSteps(),
       onVersion: () => this.#olderWorkers.noteVersion(),

@@ -60,6 +60,19 @@ describe("counts", () => {
     expect((await run(["counts", "mail", "--overview"])).out).toContain("  pending            2\n");
   });
 
+  it("tell a retry from a delay, as do search and a wait that times out", async () => {
+    const { run, runJson, queue, jobs } = setupStore();
+    await queue.add("later", {}, { delay: "5m" });
+    const { id } = await queue.add("welcome", {});
+    await jobs.claim("mail", 30_000);
+    await jobs.retry("mail", id, 1, { delayMs: 3_600_000, maxAttempts: 2, error: "SMTP is down" });
+    expect((await run(["counts", "mail"])).out).toMatch(/scheduled +2\n {2}retrying +1\n/);
+    expect((await run(["search", "mail", "--retrying"])).out).toMatch(/waits to retry until \S+ {2}SMTP is down\none /);
+    const wait = ["result", "mail", id, "--wait", "--timeout", "1ms"];
+    expect((await run(wait)).err).toMatch(/has not finished\. No live worker .* Its last error: SMTP is down\n$/);
+    expect((await runJson(wait)).json).toEqual({ queue: "mail", id, outcome: "unfinished" });
+  });
+
   it("are zero for an empty queue", async () => {
     const { runJson } = setupStore();
     const { code, json } = await runJson(["counts", "mail"]);

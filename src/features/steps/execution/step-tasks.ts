@@ -179,7 +179,7 @@ export class StepTasks {
     if (isUndo) host.saveOnCrash(entryField(call.name), undefined);
     this.#running.delete(call);
     if (!step.hasEnded && entry.undo === true) this.#abandoned.set(call, [...(this.#abandoned.get(call) ?? []), step]);
-    host.noteFunction(call.name, { remainingMs: this.#remainingMs() });
+    host.noteFunction(call.name, { hasReturned: "value" in ending, remainingMs: this.#remainingMs() });
     // An attempt that failed because it was told to stop does not count.
     if ("error" in ending && step.stopReason !== undefined && step.stopReason.code !== "job_timeout") {
       // The entry keeps the step's key through a retry from one of its siblings.

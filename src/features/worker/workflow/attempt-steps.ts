@@ -209,6 +209,7 @@ export class AttemptSteps implements StepHost {
   }
 
   noteFailure(failure: AttemptFailure): void {
+    this.#source.stats.recordStep(this.#attempt.run, "failed");
     this.#source.onFailure(this.#attempt, failure);
   }
 
@@ -245,12 +246,13 @@ export class AttemptSteps implements StepHost {
     return this.#children.hasFailedCleanUp(child);
   }
 
-  noteFunction(name: string, { startedAt, remainingMs }: Parameters<StepHost["noteFunction"]>[1]): void {
+  noteFunction(name: string, { startedAt, hasReturned, remainingMs }: Parameters<StepHost["noteFunction"]>[1]): void {
     const note = workflowOf(this.#attempt).runningNote(
       () => new RunningNote(this.#journal.commands, this.#attempt.claimed.token, this.#source.engine.ports.clock),
     );
     if (startedAt === undefined) note.end(name);
     else note.start(name, startedAt);
+    if (hasReturned === true) this.#source.stats.recordStep(this.#attempt.run, "completed");
     this.extendTimeout(remainingMs);
   }
 

@@ -9,6 +9,7 @@ import type { Flows } from "../../flow/flow-commands.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import type { CheckedSchemas } from "../../payload/schema.ts";
 import type { AttemptFailure } from "../../retry/attempt-failure.ts";
+import type { StatsRecorder } from "../../stats/stats-recorder.ts";
 import type { JournalCache } from "../../steps/journal/journal-cache.ts";
 import type { DeclinedJobs } from "../../steps/versions/declined-jobs.ts";
 import type { Attempt } from "../attempt.ts";
@@ -45,6 +46,7 @@ export interface StepsSource {
   readonly extendTimeout: (attempt: Attempt, stepsMs: number) => void;
   /** Resolves when the attempt has the worker to itself. */
   readonly runAlone: (attempt: Attempt) => Promise<void>;
+  readonly stats: Pick<StatsRecorder, "recordStep">;
   /** Called for each failed attempt of a step or an undo. */
   readonly onFailure: (attempt: Attempt, failure: AttemptFailure) => void;
   /** Called when the reply to a step's command says that the job was cancelled. */

@@ -5,6 +5,7 @@ import { CONTEXT } from "../../../../src/features/queue/queue-context.ts";
 import { applyToJobs } from "../../../../src/features/search/bulk-actions.ts";
 import { searchRetryIndex } from "../../../../src/features/search/search-jobs.ts";
 import { DelayedError, type Handler, type Queue } from "../../../../src/index.ts";
+import { prometheusMetrics } from "../../../../src/runtime/telemetry/prometheus.ts";
 import { effectLog, failing, stepWorld } from "../steps/step-world.ts";
 
 const RETRIES = { queue: { defaultJobOptions: { attempts: 5, backoff: "1h" } } } as const;
@@ -50,7 +51,8 @@ it("a failed job, step or undo is retrying, and one that has gone on to sleep or
 
   expect(await names(queue, true)).toEqual(["job", "step", "undo"]);
   expect(await names(queue, false)).toHaveLength(4);
-  expect(await queue.getRetryingCount()).toBe(3);
+  const metrics = prometheusMetrics({ queues: [queue] });
+  expect(await metrics.text().finally(() => metrics.stop())).toContain('echomq_queue_retrying_jobs{queue="q"} 3');
   expect((await queue.searchJobs({ error: "ECONNREFUSED" })).jobs).toHaveLength(3);
   expect((await queue.searchJobs({ name: "step" })).jobs).toMatchObject([
     {

@@ -14,6 +14,11 @@ const HANDLERS: Record<string, Handler> = {
   mail: failing("SMTP is down"),
   other: failing("secret problem"),
   flow: (_, { step }) => step.run("send", failing("SMTP is down")),
+  async agent(_, { step }) {
+    for (const name of ["a", "b", "c"]) await step.run(name, () => {});
+    await step.run("flaky", ({ attempt }) => attempt === 1 && failing("once")(), { backoff: 0 });
+    await step.sleep("rest", "1d");
+  },
   sleeper: (_, { step }) => step.sleep("trial", "14d"),
   parent: async (_, { step }) => {
     await step.call("send-invoice", { queueName: "invoices", name: "invoice" });
@@ -48,21 +53,24 @@ function setup(options: Partial<DashboardOptions> = {}) {
 
 const times = (length: number, name: string) => Array.from({ length }, () => name);
 
-it.each(["mail"])("a queue is failing once most attempts of %s fail, despite earlier successes", async (name) => {
-  const { get, run, world } = setup();
-  await run(...times(30, "fine"));
-  expect(await get("queue")).toMatchObject({ concern: "none" });
-  await world.clock.advance("2m");
-  await run(...times(6, name));
-  expect(await get("queue")).toMatchObject({
-    concern: "failing",
-    counts: { dead: 0, retrying: 6 },
-    failingAttempts: { failed: 6, succeeded: 0 },
-  });
-  // No attempt is recent any more, but the jobs still wait.
-  await world.clock.advance("16m");
-  expect(await get("queue")).toMatchObject({ concern: "retrying" });
-});
+it.each(["mail", "flow"])(
+  "a queue is failing once most attempts of %s fail, despite earlier successes",
+  async (name) => {
+    const { get, run, world } = setup();
+    await run(...times(30, "fine"));
+    expect(await get("queue")).toMatchObject({ concern: "none" });
+    await world.clock.advance("2m");
+    await run(...times(6, name));
+    expect(await get("queue")).toMatchObject({
+      concern: "failing",
+      counts: { dead: 0, retrying: 6 },
+      failingAttempts: { failed: 6, succeeded: 0 },
+    });
+    // No attempt is recent any more, but the jobs still wait.
+    await world.clock.advance("16m");
+    expect(await get("queue")).toMatchObject({ concern: "retrying" });
+  },
+);
 
 it("a few failures among many successes raise no alarm", async () => {
   const { get, run } = setup();
@@ -71,6 +79,13 @@ it("a few failures among many successes raise no alarm", async () => {
   const latest = { succeeded: 0, failed: 4 };
   expect(failingPeriod([latest, { succeeded: 4, failed: 0 }])).toBeUndefined();
   expect(failingPeriod([latest, { succeeded: 3, failed: 0 }])).toEqual({ succeeded: 3, failed: 4, minutes: 2 });
+});
+
+it("steps that succeed count too, although their workflow has not finished", async () => {
+  const { get, run, queue } = setup();
+  await run("agent");
+  expect((await queue.getStats()).total).toMatchObject({ completed: 0, failed: 0, steps: { completed: 4, failed: 1 } });
+  expect(await get("queue")).toMatchObject({ concern: "none" });
 });
 
 it("reports a name without a handler, and due jobs without a worker", async () => {
