@@ -18,7 +18,7 @@ interface Reading {
   readonly share: BodyShare;
 }
 
-/** A request without a body counts as `{}`. */
+/** A request without a body counts as `{}`. So does `null`, which generated Go clients send for an unset body. */
 export async function readJsonBody(request: Request, reading: Reading): Promise<unknown> {
   const { headers } = request;
   const isJson = JSON_TYPE.test(headers.get("content-type") ?? "");
@@ -36,7 +36,7 @@ export async function readJsonBody(request: Request, reading: Reading): Promise<
     const exceeded = exceededJsonLimit(bytes);
     if (exceeded !== undefined) throw new Problem(422, "invalid_payload", `The body ${exceeded}`);
     await reading.share.waitToParse(bytes.length);
-    return JSON.parse(UTF8.decode(bytes));
+    return JSON.parse(UTF8.decode(bytes)) ?? {};
   } catch (error) {
     throw error instanceof Problem ? error : invalid(`cannot be read as JSON in UTF-8: ${causeText(error)}`);
   }

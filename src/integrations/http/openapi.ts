@@ -62,5 +62,13 @@ function parametersOf(route: Route): object[] {
 
 /** Throws for a rule that JSON Schema cannot express. The `output` mode skips the array check before an object. */
 function jsonSchemaOf(schema: v.GenericSchema): object {
-  return { ...toJsonSchema(schema, { target: "draft-2020-12", typeMode: "output" }), $schema: undefined };
+  return withFormats({ ...toJsonSchema(schema, { target: "draft-2020-12", typeMode: "output" }), $schema: undefined });
+}
+
+/** Without a format, generators for Go and Java choose 32 bits, which round a duration and cannot hold a `jobId`. */
+function withFormats(schema: object): object {
+  return JSON.parse(JSON.stringify(schema), (_, part: { type?: unknown; maximum?: number } | null) => {
+    if (part?.type === "number") return { ...part, format: "double" };
+    return part?.type === "integer" && (part.maximum ?? 0) >= 2 ** 31 ? { ...part, format: "int64" } : part;
+  }) as object;
 }

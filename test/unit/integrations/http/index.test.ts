@@ -96,7 +96,7 @@ it("accepts nulls, a numeric jobId, any duration, a trailing slash and a cancel 
   await call("jobs/", { name: "echo", data: { kept: null }, opts: null });
   await call("jobs", echo(2, { jobId: null, delay: -0.5, deduplication: { id: "d", ttl: null } }));
   expect(ran).toEqual([{ kept: null }, 2]);
-  for (const [body, headers] of [["", { "content-type": "" }], [{ reason: null }]] as const) {
+  for (const [body, headers] of [["", { "content-type": "" }], [{ reason: null }], ["null"]] as const) {
     await call("jobs?lane=a", echo(3, { jobId: 7, delay: "1h30m", deduplication: null }));
     expect(await call("jobs/7/cancel?lane=a", body, headers)).toMatchObject({ outcome: "removed" });
   }
@@ -123,6 +123,14 @@ it("answers HEAD like GET, without a body", async () => {
     [200, "text/event-stream; charset=utf-8", null],
     [405, "application/problem+json", null],
   ]);
+});
+
+it("tells client generators that durations and numeric jobIds need 64 bits", async () => {
+  const { text } = await setup().call("/openapi.json");
+  const numbers = text.match(/\{"type":"(?:number|integer)","?[^{}]*\}|\{"type":"number"\}/g) ?? [];
+  const wide = numbers.filter((schema) => /"number"|9007199254740991/.test(schema));
+  const formats = wide.map((schema) => (JSON.parse(schema) as { format?: string }).format);
+  expect(new Set(formats)).toEqual(new Set(["double", "int64"]));
 });
 
 it("logs a CORS preflight that no middleware has answered", async () => {
