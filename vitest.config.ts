@@ -34,6 +34,9 @@ const REPEATS = [
 ].map((name) => `test/${name}.long.test.ts`);
 const repeats = process.env["ECHOMQ_REPEATS"];
 
+/** The slow tests of outside packages, which only `npm run test:newest` runs. */
+const NEWEST_ONLY = process.env["ECHOMQ_NEWEST"] === "1" ? [] : ["test/newest/**"];
+
 /**
  * The files that take minutes, in the order in which they start. The longest come first. Those that mostly wait are
  * spread among those that compute, to keep both cores busy. So are those that build a release, to build it only once.
@@ -123,7 +126,7 @@ export default defineConfig({
     server: { deps: { external: [/\/dist\//] } },
     include: long && !all ? (repeats === "only" ? REPEATS : LONG) : ["test/**/*.test.ts"],
     // The long suite installs libraries below test/, and some ship their own tests.
-    exclude: ["**/node_modules/**", ...(long ? [] : LONG), ...(repeats === "skip" ? REPEATS : [])],
+    exclude: ["**/node_modules/**", ...(long ? [] : LONG), ...(repeats === "skip" ? REPEATS : []), ...NEWEST_ONLY],
     pool: long ? "forks" : "threads",
     isolate: long,
     sequence: { sequencer: SlowFirst },

@@ -38,7 +38,7 @@ jobs:
       - run: npm run release -- --repository "$REPOSITORY" ${TAG:+--tag "$TAG"}
         env:
           TAG: ${{ github.event_name == 'push' && github.ref_name || '' }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: packages-${{ matrix.arch }}
           path: ${{ matrix.files }}
@@ -59,11 +59,11 @@ jobs:
         with:
           node-version: "24"
       - id: pages
-        uses: actions/configure-pages@v5
+        uses: actions/configure-pages@v6
       - run: npm run docs:build -- --repository "$REPOSITORY" --base "$BASE/"
         env:
           BASE: ${{ steps.pages.outputs.base_path }}
-      - uses: actions/upload-pages-artifact@v4
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: site/dist
 
@@ -79,20 +79,20 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: "24"
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           pattern: packages-*
           merge-multiple: true
-      - name: Publish the packages that an earlier attempt has not
-        env:
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+      - name: Publish, as a trusted publisher, the packages that an earlier attempt has not
         run: |
-          registry=$(npm config get registry)
-          if [ -n "$NPM_TOKEN" ]; then npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"; fi
           for file in ./*.tgz; do
-            package=$(tar -xzOf "$file" package/package.json | jq -r '.name + "@" + .version')
-            if [ -z "$(npm view "$package" version 2>/dev/null)" ]; then
-              npm publish "$file" --provenance --access public
+            manifest=$(tar -xzOf "$file" package/package.json)
+            name=$(jq -r .name <<<"$manifest")
+            version=$(jq -r .version <<<"$manifest")
+            if [ -n "$(npm view "$name@$version" version 2>/dev/null)" ]; then continue; fi
+            if ! npm publish "$file" --provenance --access public; then
+              echo "::error::Could not publish $name. For a new package, see 'The first release' in CONTRIBUTING.md."
+              exit 1
             fi
           done
 
@@ -104,7 +104,7 @@ jobs:
     permissions:
       id-token: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           name: packages-x64
       - run: mkdir dist && mv ./*.whl ./*.tar.gz dist
@@ -121,4 +121,4 @@ jobs:
       id-token: write
       pages: write
     steps:
-      - uses: actions/deploy-pages@v4
+      - uses: actions/deploy-pages@v5

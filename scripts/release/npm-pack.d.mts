@@ -1,1 +1,3 @@
+/** The types of npm-pack.mjs. */
+
 export function packedOf(output: string): { filename: string; files: { path: string }[] };

@@ -19,8 +19,29 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   "OpenTelemetry ioredis instrumentation": ["@opentelemetry/instrumentation-ioredis"],
 };
 
+const WEB = "test/web/frameworks/package.json";
+const AI = "test/ai/packages/package.json";
+
+/** The package of each framework, and the manifests that pin it. */
+const FRAMEWORKS: Readonly<Record<string, readonly [name: string, ...manifests: string[]]>> = {
+  Express: ["express", WEB],
+  Fastify: ["fastify", WEB],
+  Hono: ["hono", WEB],
+  NestJS: ["@nestjs/core", WEB],
+  "AI SDK": ["ai", "examples/assistant/package.json", AI],
+  "`@ai-sdk/openai`": ["@ai-sdk/openai", AI],
+  "`@ai-sdk/anthropic`": ["@ai-sdk/anthropic", AI],
+  "`@ai-sdk/google`": ["@ai-sdk/google", AI],
+};
+
 /** The test of each row, by the first pattern that matches `section: row`. */
 const TESTS: readonly (readonly [RegExp, string])[] = [
+  [/^Frameworks and clients: \| (?:Express|Fastify|Hono) /, "test/web/frameworks.long.test.ts"],
+  [/^Frameworks and clients: \| Next\.js /, "test/package/toolchains.long.test.ts"],
+  [/^Frameworks and clients: \| NestJS /, "test/web/recipes.long.test.ts"],
+  [/^Frameworks and clients: \| (?:AI SDK|`@ai-sdk)/, "test/ai/providers.long.test.ts"],
+  [/^Frameworks and clients: \| openapi-/, "test/newest/clients.long.test.ts"],
+  [/^Frameworks and clients: \| npm /, "test/newest/npm.long.test.ts"],
   [/^Runtimes and tools: \| Node\.js/, "test/package/installed.long.test.ts"],
   [/^Runtimes and tools:/, "test/package/toolchains.long.test.ts"],
   [/^Outbox:/, "test/outbox/recipes.long.test.ts"],
@@ -50,14 +71,19 @@ it("every row has a test file", () => {
   expect(rows.filter(({ files }) => files.length === 0 || files.some((file) => !tracked.has(file)))).toEqual([]);
 });
 
+const dependenciesOf = (manifest: string) =>
+  (readJson(manifest) as { dependencies: Record<string, string> }).dependencies;
+
 /** The exact versions of a tool that a test file installs. */
 function installedVersions(name: string, file: string): string[] {
+  const [framework, ...pinnedIn] = FRAMEWORKS[name] ?? [];
+  if (framework !== undefined) return pinnedIn.flatMap((manifest) => dependenciesOf(manifest)[framework] ?? []);
   const text = readText(file);
   const manifests = MANIFESTS[file];
   if (manifests !== undefined) {
     expect(text).toMatch(new RegExp(`"${name}(?:",| on )`));
     return manifests.flatMap((manifest) => {
-      const { dependencies } = readJson(manifest) as { dependencies: Record<string, string> };
+      const dependencies = dependenciesOf(manifest);
       return (PACKAGES[name] ?? [name.toLowerCase()]).flatMap((known) => dependencies[known] ?? []);
     });
   }
@@ -67,9 +93,19 @@ function installedVersions(name: string, file: string): string[] {
   return servers.filter(({ kind }) => name.toLowerCase().startsWith(kind)).map(({ version }) => version);
 }
 
-it.for(rows)("$name is tested in the listed version: $version", ({ name, version, files }) => {
-  const listed = version.replaceAll(/\(.*?\)/g, "").match(/\d[\d.]*/g) ?? [];
-  const installed = files.flatMap((file) => installedVersions(name, file));
-  const shortened = installed.map((exact, at) => exact.split(".", listed[at]?.split(".").length).join("."));
-  expect(shortened).toEqual(listed);
+/** These tests install the newest release, so the table has the version of their last recorded run. */
+const isUnpinned = ({ files }: (typeof rows)[number]) => files[0]?.startsWith("test/newest/") === true;
+
+it.for(rows.filter(isUnpinned))("$name is tested at its newest release", ({ name, files }) => {
+  expect(readText(files[0]!)).toContain(name);
 });
+
+it.for(rows.filter((row) => !isUnpinned(row)))(
+  "$name is tested in the listed version: $version",
+  ({ name, version, files }) => {
+    const listed = version.replaceAll(/\(.*?\)/g, "").match(/\d[\d.]*/g) ?? [];
+    const installed = files.flatMap((file) => installedVersions(name, file));
+    const shortened = installed.map((exact, at) => exact.split(".", listed[at]?.split(".").length).join("."));
+    expect(shortened).toEqual(listed);
+  },
+);

@@ -7,13 +7,13 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { packedOf } from "../../scripts/release/npm-pack.mjs";
 import { useServer } from "../server/use-server.ts";
 import { suiteFolder, uniqueFolder } from "../support/temp-folder.ts";
-import { readJson, readText, root, trackedFiles } from "../tidy/repository.ts";
+import { readJson, readText, root } from "../tidy/repository.ts";
 import { ConsumerProject } from "./consumer-project.ts";
+import { gitUrl, installFromGit } from "./git-install.ts";
 
 const node = process.execPath;
 
@@ -51,17 +51,6 @@ beforeAll(async () => {
   await full.run("npm", "install", "--no-save", tarball);
 }, 600_000);
 
-/** Commits this checkout to a new repository, and returns the URL of that commit. */
-async function gitUrl(project: ConsumerProject): Promise<string> {
-  const repository = uniqueFolder(folder);
-  for (const path of trackedFiles()) cpSync(join(root, path), join(repository, path));
-  const settings = ["user.name=test", "user.email=test@example.com", "commit.gpgsign=false"];
-  const git = (...args: string[]) =>
-    project.run("git", "-C", repository, ...settings.flatMap((setting) => ["-c", setting]), ...args);
-  for (const args of [["init"], ["add", "."], ["commit", "-qm", "Snapshot"]]) await git(...args);
-  return `git+${pathToFileURL(repository).href}#${(await git("rev-parse", "HEAD")).trim()}`;
-}
-
 describe("npm", () => {
   it.for(["app.mjs", "app.cjs"])("runs %s", async (file) => {
     expect(await bare.json(node, "--no-experimental-require-module", file)).toEqual(RESULTS);
@@ -74,7 +63,7 @@ describe("npm", () => {
 
   it("installs from a git URL", async () => {
     const project = emptyProject();
-    await project.run("npm", "install", await gitUrl(project));
+    await installFromGit(project, await gitUrl(project, folder));
     expect(await project.json(node, "app.cjs")).toEqual(RESULTS);
   });
 });
@@ -89,7 +78,7 @@ describe("pnpm", () => {
 
   it("installs from a git URL with the allow-list entry in the guide", async () => {
     const project = emptyProject();
-    const url = await gitUrl(project);
+    const url = await gitUrl(project, folder);
     const [, settings] = /^```yaml\n([^`]+)/m.exec(readText("docs/operate/compatibility.md"))!;
     project.write("pnpm-workspace.yaml", settings!.replace("git+URL#COMMIT", url));
     await project.run(full.bin("pnpm"), "add", `--store-dir=${join(folder, "store")}`, url);
@@ -220,6 +209,8 @@ describe("Fastify", () => {
 
 describe("Next.js", () => {
   it("runs a route's jobs on workers started in instrumentation", async () => {
+    // `agentUpgrade` would check for updates.
+    full.write("next/next.config.mjs", "export default { experimental: { agentUpgrade: false } };");
     await full.run(full.bin("next"), "build", "next");
     const args = ["start", "next", "--hostname=127.0.0.1", "--port=0"];
     const child = spawn(full.bin("next"), args, {

@@ -15,7 +15,7 @@ runs:
       with:
         toolchain: "1.95"
         components: clippy, rustfmt
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none
     - shell: bash

@@ -3,6 +3,7 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
 import { getRequestListener } from "@hono/node-server";
 import { RESPONSE_ALREADY_SENT } from "@hono/node-server/utils/response";
+import { bytesOf } from "../../protocol/bytes.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
 
 /** A complete response. Node.js can write it without the cost of a `Response`. */
@@ -55,7 +56,7 @@ export function nodeListener(handle: RequestHandler): (request: IncomingMessage,
     const reply = await handle(withHeaders(request, incoming.headers), { native: incoming, incoming });
     if (reply.status >= 400) await discardBody(incoming);
     if ("body" in reply) return reply;
-    reply.headers["content-length"] = String(Buffer.byteLength(reply.text));
+    reply.headers["content-length"] = String(bytesOf(reply.text).length);
     outgoing.writeHead(reply.status, reply.headers).end(reply.text);
     return RESPONSE_ALREADY_SENT;
   }, LISTENER_OPTIONS);

@@ -1,0 +1,37 @@
+/**
+ * `npm run test:newest`: runs the host recipes, the generated clients, the AI tests and the release scripts against the
+ * newest release of each outside package, and of npm. Arguments replace the list of test files.
+ *
+ * It needs Node.js 24, Chromium, Python, Go, Java and Maven. The release test also needs `npm run build:native`.
+ */
+
+import { execFileSync } from "node:child_process";
+import { delimiter, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { runVitest } from "./test/vitest.mjs";
+
+const root = fileURLToPath(new URL("..", import.meta.url));
+
+const FILES = [
+  "test/newest/",
+  "test/ai/",
+  "test/web/examples",
+  "test/web/frameworks",
+  "test/web/recipes",
+  "test/web/send-watch",
+  "test/package/release",
+];
+
+const prefix = join(root, "node_modules/.cache/echomq/newest-npm");
+const flags = ["--no-save", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-online"];
+execFileSync("npm", ["install", `--prefix=${prefix}`, ...flags, "npm@latest"], { stdio: "inherit" });
+const env = { ECHOMQ_NEWEST: "1", PATH: join(prefix, "node_modules/.bin") + delimiter + process.env.PATH };
+const version = execFileSync("npm", ["--version"], { env: { ...process.env, ...env }, encoding: "utf8" });
+console.log(`Node.js ${process.version}, npm ${version}`);
+
+const filters = process.argv.length > 2 ? process.argv.slice(2) : FILES;
+const { passed, failed, skipped, failures, skips } = await runVitest({ root, isLong: true, filters, env });
+for (const line of [...skips.map((name) => `skip ${name}`), ...failures.map((name) => `FAIL ${name}`)])
+  console.log(line);
+console.log(`${passed} passed, ${failed} failed, ${skipped} skipped`);
+process.exitCode = failed === 0 && passed > 0 ? 0 : 1;
