@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "0312b6f8800be408";
+export const REVISION: string = "ab71e1e5ef5e1c65";
