@@ -68,9 +68,12 @@ export function hasSignal(s: Server, base: Bytes): boolean {
   return s.call("EXISTS", wakeKey(base)) === 1;
 }
 
-/** Deletes the signal, because the caller's own worker is about to claim. */
+/**
+ * Deletes the signal, because the caller's own worker is about to claim. It trims the list to an empty range, since a
+ * worker's ACL user may not `DEL` this key.
+ */
 export function takeSignal(s: Server, wake: Bytes): void {
-  s.call("DEL", wake);
+  s.call("LTRIM", wake, 1, 0);
 }
 
 /**
