@@ -85,7 +85,10 @@ function sentence(words: string, sections: readonly string[], test: (admin: Queu
     await server().command("ACL", "LOG", "RESET");
     const admin = queueOf("default");
     await admin.lane("ordered").ordered(true);
-    const failure = await test(admin).then(() => undefined, (error: unknown) => error);
+    const failure = await test(admin).then(
+      () => undefined,
+      (error: Error) => error,
+    );
     // The log names what is missing, so it comes first.
     expect(await denials(), String(failure)).toEqual([]);
     if (failure !== undefined) throw failure;
@@ -95,15 +98,21 @@ function sentence(words: string, sections: readonly string[], test: (admin: Queu
 const untested = new Set(accessHeadings());
 
 describe("a producer", () => {
-  sentence("adds jobs (also with `jobId` or `deduplication`), updates their data and writes their logs", ["Producer"], async () => {
-    const producer = queueOf("producer");
-    for (const [at, place] of PLACES.entries()) {
-      const job = await producer.add("done", 1, { ...place, jobId: `order-${at}` });
-      await producer.addBulk([{ name: "done", data: 1, opts: { ...place, delay: "1h", deduplication: { id: "d" } } }]);
-      expect(await producer.updateData(job.id, 2)).toBe("ok");
-      expect(await producer.log(`order-${at}`, "a line", 1)).toBe(1);
-    }
-  });
+  sentence(
+    "adds jobs (also with `jobId` or `deduplication`), updates their data and writes their logs",
+    ["Producer"],
+    async () => {
+      const producer = queueOf("producer");
+      for (const [at, place] of PLACES.entries()) {
+        const job = await producer.add("done", 1, { ...place, jobId: `order-${at}` });
+        await producer.addBulk([
+          { name: "done", data: 1, opts: { ...place, delay: "1h", deduplication: { id: "d" } } },
+        ]);
+        expect(await producer.updateData(job.id, 2)).toBe("ok");
+        expect(await producer.log(`order-${at}`, "a line", 1)).toBe(1);
+      }
+    },
+  );
 
   sentence("Deduplication that replaces, debounces or keeps the last job", ["Replacing jobs"], async (admin) => {
     const producer = queueOf("producer");
@@ -114,8 +123,13 @@ describe("a producer", () => {
       const replaced = await producer.add("done", 2, replacing);
       expect(replaced.outcome).toBe("replaced");
       await reaches(admin, replaced.id, "completed");
-      const debounced = { ...place, delay: "1h", deduplication: { id: `d${at}`, ttl: "1h", extend: true, replace: true } } as const;
-      for (const outcome of ["added", "replaced"]) expect(await producer.add("done", 1, debounced)).toMatchObject({ outcome });
+      const debounced = {
+        ...place,
+        delay: "1h",
+        deduplication: { id: `d${at}`, ttl: "1h", extend: true, replace: true },
+      } as const;
+      for (const outcome of ["added", "replaced"])
+        expect(await producer.add("done", 1, debounced)).toMatchObject({ outcome });
       await admin.cancelJobs({ name: "done" });
       const last = { ...place, deduplication: { id: `k${at}`, keepLastIfActive: true } } as const;
       await reaches(admin, (await producer.add("runs", 1, last)).id, "active");
@@ -127,8 +141,16 @@ describe("a producer", () => {
     const producer = queueOf("producer");
     workerOf("default");
     for (const place of PLACES) {
-      for (const [name, state] of [["done", "completed"], ["fails", "dead"], ["done", "completed"]] as const) {
-        await reaches(admin, (await producer.add(name, 1, { ...place, jobId: "report", replaceFinished: true })).id, state);
+      for (const [name, state] of [
+        ["done", "completed"],
+        ["fails", "dead"],
+        ["done", "completed"],
+      ] as const) {
+        await reaches(
+          admin,
+          (await producer.add(name, 1, { ...place, jobId: "report", replaceFinished: true })).id,
+          state,
+        );
       }
     }
   });
@@ -165,7 +187,8 @@ describe("a producer", () => {
     let added = 0;
     await events.on("added", () => added++).waitUntilReady();
     const producer = queueOf("producer");
-    for (const place of PLACES) await producer.add("done", 1, { ...place, delay: 1, deduplication: { id: `${place.lane}` } });
+    for (const place of PLACES)
+      await producer.add("done", 1, { ...place, delay: 1, deduplication: { id: `${place.lane}` } });
     await producer.add("done", 1, { deduplication: { id: "free" } });
     await until(() => added === PLACES.length);
   });
@@ -191,16 +214,22 @@ describe("a worker", () => {
     await reaches(admin, (await admin.add("done", 1)).id, "completed");
   });
 
-  sentence("The policies `singleton` and `stately` set a lane limit, which workers delete", ["Singleton jobs"], async (admin) => {
-    workerOf("worker");
-    for (const policy of ["singleton", "stately"] as const) {
-      const { id } = await queueOf("producer").add("done", 1, { deduplication: { id: policy, policy } });
-      await reaches(admin, id, "completed");
-    }
-  });
+  sentence(
+    "The policies `singleton` and `stately` set a lane limit, which workers delete",
+    ["Singleton jobs"],
+    async (admin) => {
+      workerOf("worker");
+      for (const policy of ["singleton", "stately"] as const) {
+        const { id } = await queueOf("producer").add("done", 1, { deduplication: { id: policy, policy } });
+        await reaches(admin, id, "completed");
+      }
+    },
+  );
 
   sentence("For the limiter `stripe` and its keys", ["Limiters"], async (admin) => {
-    const limiter = closing(new Limiter("stripe", { ...as("worker"), concurrency: 1, rate: { max: 9, duration: "1h" } }));
+    const limiter = closing(
+      new Limiter("stripe", { ...as("worker"), concurrency: 1, rate: { max: 9, duration: "1h" } }),
+    );
     const limited: Handler = (_, context) => limiter.run(context, () => untilAborted(context.signal), { key: "acme" });
     workerOf("worker", { concurrency: 2 }, "mail", { limited });
     const holder = await reaches(admin, (await admin.add("limited", 1)).id, "active");
@@ -266,7 +295,11 @@ describe("with steps", () => {
 
   sentence("`step.call` needs the rules for flows", ["Flows"], async (admin) => {
     const calls: Handler = (job, { step }) =>
-      step.call("child", { queueName: "files", name: String(job.data), opts: { attempts: 2, backoff: "1h" } }, { deadline: 300 });
+      step.call(
+        "child",
+        { queueName: "files", name: String(job.data), opts: { attempts: 2, backoff: "1h" } },
+        { deadline: 300 },
+      );
     workerOf("worker", {}, "mail", { calls });
     workerOf("worker", {}, "files");
     await reaches(admin, (await admin.add("calls", "done")).id, "completed");
@@ -303,7 +336,8 @@ async function fill(admin: Queue) {
 }
 
 async function readEverything(queue: Queue, ids: readonly string[]): Promise<void> {
-  for (const id of ids) await Promise.all([queue.getJob(id), queue.explain(id), queue.getSteps(id), queue.getLogEntries(id)]);
+  for (const id of ids)
+    await Promise.all([queue.getJob(id), queue.explain(id), queue.getSteps(id), queue.getLogEntries(id)]);
   expect((await queue.searchJobs({ payload: "1" })).jobs).toHaveLength(ids.length);
   await Promise.all([queue.searchJobs({ retrying: true }), queue.searchJobs({ blocked: true }), queue.getJobs("dead")]);
   await Promise.all([queue.getOverview(), queue.getJobCounts(), queue.getRunnableCount(), queue.oldestPendingAge()]);
@@ -371,7 +405,9 @@ describe("streams", () => {
   sentence("To append and consume", ["Streams"], async () => {
     let deliveries = 0;
     const options = { ...as("worker"), group: "g", from: "start", maxDeliveries: 1 } as const;
-    const consumer = closing(new StreamConsumer("mail", "paid", () => Promise.reject(new Error(`${++deliveries}`)), options));
+    const consumer = closing(
+      new StreamConsumer("mail", "paid", () => Promise.reject(new Error(`${++deliveries}`)), options),
+    );
     await streamOf("producer").append({ order: "1" });
     await until(async () => (await server().command("XLEN", "emq:{mail}:stream:paid.dead")) === 1);
     await consumer.close();
@@ -379,17 +415,22 @@ describe("streams", () => {
 
   sentence("To read without a consumer group", ["Streams"], async () => {
     await streamOf("default").append({ order: "1" });
-    for await (const { fields } of streamOf("reader").tail({ from: "start" })) return expect(fields).toEqual({ order: "1" });
+    for await (const { fields } of streamOf("reader").tail({ from: "start" }))
+      return expect(fields).toEqual({ order: "1" });
   });
 
-  sentence("Only the operator can turn storage on, with `keepEvents` or the queue option `events`", ["Stored events"], async (admin) => {
-    const operator = closing(new Queue("mail", { ...as("operator"), events: { stream: true } }));
-    await operator.waitUntilReady();
-    await operator.keepEvents({});
-    workerOf("worker");
-    await operator.remove(await reaches(admin, (await queueOf("producer").add("fails", 1)).id, "dead"));
-    expect(await server().command("XLEN", "emq:{mail}:stream:events")).toBeGreaterThan(3);
-  });
+  sentence(
+    "Only the operator can turn storage on, with `keepEvents` or the queue option `events`",
+    ["Stored events"],
+    async (admin) => {
+      const operator = closing(new Queue("mail", { ...as("operator"), events: { stream: true } }));
+      await operator.waitUntilReady();
+      await operator.keepEvents({});
+      workerOf("worker");
+      await operator.remove(await reaches(admin, (await queueOf("producer").add("fails", 1)).id, "dead"));
+      expect(await server().command("XLEN", "emq:{mail}:stream:events")).toBeGreaterThan(3);
+    },
+  );
 });
 
 describe("a worker does without an optional command", () => {

@@ -24,8 +24,18 @@ const RETRY_NOW = {
 const endsBackoffs = (change: Change, { state, retrying }: Input<"jobs">) =>
   change === "promote" && (state === "retrying" || retrying === true);
 
-export const wordsFor = (change: Change, filter: Input<"jobs">) =>
-  endsBackoffs(change, filter) ? RETRY_NOW : CHANGES[change];
+const TRY_NOW = {
+  ...RETRY_NOW,
+  effect: "Those that are still blocked are tried with the deployed code. No sleep is cut short.",
+};
+
+/** Promoting blocked workflows only tries them again, which is safe too. */
+const triesBlocked = (change: Change, { blocked }: Input<"jobs">) => change === "promote" && blocked === true;
+
+export function wordsFor(change: Change, filter: Input<"jobs">) {
+  if (triesBlocked(change, filter)) return TRY_NOW;
+  return endsBackoffs(change, filter) ? RETRY_NOW : CHANGES[change];
+}
 
 /** What an action does to suspended workflows, if the operator includes them. */
 const WORKFLOW_EFFECTS: Partial<Record<Change, string>> = {
@@ -73,7 +83,7 @@ function useBulk({ change, selected, ...filter }: Props, includesSuspended: bool
     until: filter.until,
     isCounted: ids !== undefined,
   });
-  const spared = endsBackoffs(change, filter) ? 0 : target.suspended;
+  const spared = endsBackoffs(change, filter) || triesBlocked(change, filter) ? 0 : target.suspended;
   const total = target.matches - (includesSuspended ? 0 : spared);
   const [done, setDone] = useState<number>();
   const [error, setError] = useState<Error>();

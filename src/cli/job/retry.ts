@@ -3,7 +3,10 @@
  */
 
 import { type Command, Option } from "commander";
+import type { Engine } from "../../core/engine/engine.ts";
 import type { RetryFlowOptions } from "../../features/job/job-arguments.ts";
+import type { QueueCore } from "../../features/queue/queue.ts";
+import { readRedoneSteps } from "../../features/steps/operator/redone-steps.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -17,7 +20,7 @@ import {
 } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { paint } from "../host.ts";
-import { jobCount } from "../terminal/printable.ts";
+import { jobCount, printable } from "../terminal/printable.ts";
 import { inSlices } from "../terminal/sliced-work.ts";
 import { GONE, reportOutcome } from "./outcome.ts";
 import { SkipReport } from "./skip-report.ts";
@@ -32,10 +35,13 @@ const RETRY: ServerCommandSpec = {
   isReadonly: false,
 };
 
+const PREVIEW: ServerCommandSpec = { ...RETRY, isReadonly: true };
+
 interface RetryOptions extends ServerOptions {
   readonly all?: boolean;
   readonly flow?: boolean;
   readonly fromStep?: string;
+  readonly dryRun?: boolean;
   readonly cleanUp?: boolean;
   readonly skipFailedChildren?: boolean;
 }
@@ -60,6 +66,7 @@ export function retryCommand(context: CommandContext): Command {
         "flow",
       ]),
     )
+    .option("--dry-run", "with --from-step, only name the steps that would run again")
     .addOption(
       new Option("--clean-up", "repeat only what failed in the job's clean-up").conflicts(["all", "flow", "fromStep"]),
     )
@@ -70,6 +77,8 @@ export function retryCommand(context: CommandContext): Command {
     .action(async (queue: string, id: string | undefined, options: RetryOptions) => {
       const call = { context, spec: RETRY, options, queue };
       const how = { skipFailedChildren: options.skipFailedChildren === true };
+      if (options.dryRun === true && options.fromStep === undefined)
+        throw new CliError("usage", "--dry-run requires --from-step");
       if (options.flow === true && id === undefined)
         throw new CliError("usage", "--flow needs the ID of a job in the flow");
       if (id === undefined && options.all === true) return await retryAll(call, how);
@@ -77,14 +86,48 @@ export function retryCommand(context: CommandContext): Command {
       if (options.all === true) throw new CliError("usage", "specify an ID or --all, not both");
       if (options.flow === true) return await retryFlow(call, id, how);
       const { fromStep, cleanUp = false } = options;
+      if (fromStep !== undefined && options.dryRun === true) return await previewFromStep(call, id, fromStep);
       const ok = cleanUp ? { isGood: true, text: "was requeued to repeat its clean-up" } : MEANINGS.ok;
       const meanings = { ...MEANINGS, ok, not_completed: MEANINGS.not_dead };
       await reportOutcome(call, {
         id,
-        change: (core) => core.retry(id, { ...how, fromStep, cleanUp }).catch(withFlagNames),
+        async change(core, engine) {
+          const steps =
+            fromStep === undefined || options.json === true
+              ? undefined
+              : await redoneSteps(core, engine, { id, fromStep });
+          if (steps !== undefined) context.host.out.write(redoneText(steps, "will"));
+          return await core.retry(id, { ...how, fromStep, cleanUp }).catch(withFlagNames);
+        },
         meanings,
       });
     });
+}
+
+/** Returns `undefined` unless the job is dead or blocked, which are the jobs that this command retries. */
+async function redoneSteps(
+  core: QueueCore,
+  engine: Engine,
+  { id, fromStep }: { readonly id: string; readonly fromStep: string },
+): Promise<string[] | undefined> {
+  const job = await core.getJob(id);
+  if (job === undefined || job.state === "completed") return undefined;
+  return await readRedoneSteps(engine, { id: job.id, queueName: core.name }, fromStep);
+}
+
+function redoneText(steps: readonly string[], verb: "will" | "would"): string {
+  const lines = steps.map((name) => `  ${printable(name)}\n`);
+  return `These steps ${verb} run again, and may repeat their effects:\n${lines.join("")}`;
+}
+
+async function previewFromStep(call: QueueCall, id: string, fromStep: string): Promise<void> {
+  const { context, options, queue } = call;
+  const steps = await withQueue({ ...call, spec: PREVIEW }, (core, engine) =>
+    redoneSteps(core, engine, { id, fromStep }),
+  );
+  if (steps === undefined) throw new CliError("failed", `${printable(id)} is neither dead nor blocked`);
+  if (options.json === true) writeJson(context.host, { queue, id, steps });
+  else context.host.out.write(redoneText(steps, "would"));
 }
 
 /** The library's advice names its options. */

@@ -22,7 +22,7 @@ import {
 import { EXIT } from "../exit-codes.ts";
 import { type Host, type Output, paint } from "../host.ts";
 import { isConfirmed } from "../terminal/confirm.ts";
-import { printable } from "../terminal/printable.ts";
+import { jobCount, printable, shellWord } from "../terminal/printable.ts";
 import { memoryAdvice } from "./memory-advice.ts";
 
 const INSPECTION: ServerCommandSpec = {
@@ -112,11 +112,15 @@ function joined(first: DoctorReport, second: DoctorReport): DoctorReport {
 }
 
 function reportText(report: DoctorReport, out: Output): string {
-  const { queue, findings, omitted, unchecked, scanned, isClean } = report;
+  const { queue, findings, omitted, unchecked, scanned, isClean, blockedCount } = report;
   const lines = [paint(out, "strong", printable(queue)), ""];
   lines.push(...findings.map((finding) => findingText(finding, out).trimEnd()));
   if (omitted > 0) lines.push(paint(out, "note", `and ${omitted} more; raise --limit to list them`));
   lines.push(...unchecked.map((what) => paint(out, "note", `not checked: ${printable(what)}`)));
+  if (blockedCount !== undefined) {
+    const advice = `the deployed code does not match their steps. List them: echomq search ${shellWord(queue)} --blocked`;
+    lines.push(paint(out, "note", printable(`${jobCount(blockedCount, "blocked")}: ${advice}`)));
+  }
   if (lines.length > 2) lines.push("");
   const size = `${scanned.keys} keys, ${scanned.lanes} lanes`;
   lines.push(isClean ? paint(out, "good", `clean  ${size}`) : paint(out, "bad", `${leftText(report)}  ${size}`));

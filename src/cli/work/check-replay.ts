@@ -29,8 +29,8 @@ const CHECK_REPLAY: ServerCommandSpec = {
   summary: "check new code against running workflows",
   description:
     "Replay a queue's unfinished workflows against a handler module, as echomq work loads it. List those that would " +
-    "be blocked, exit with 1 if there are any, and count jobs by version. The code between steps runs, but no step's " +
-    "function does, and nothing is written. Steps that a job has not reached are not checked.",
+    "be blocked, and count jobs by version. Exits with 1 if any would be blocked, or if the module handles none of them. " +
+    "The code between steps runs, but no step's function does, and nothing is written. Steps that a job has not reached are not checked.",
   example: "check-replay orders ./order.mjs",
   memory: "blind",
   isReadonly: true,
@@ -39,19 +39,21 @@ const CHECK_REPLAY: ServerCommandSpec = {
 /** How many mismatches the text lists. */
 const LISTED_MAX = 20;
 
+interface CheckOptions extends ServerOptions, DefinitionsFlag {
+  readonly export?: string;
+  readonly strict?: boolean;
+}
+
 /** Creates the `echomq check-replay` command. */
 export function checkReplayCommand(context: CommandContext): Command {
   return serverCommand(CHECK_REPLAY)
     .argument("<queue>", "queue name")
     .argument("<module>", "path of the module")
     .option("--export <file>", "read the queue from a file that echomq export wrote, instead of a server")
+    .option("--strict", "also exit with 1 if the module has no handler for some workflow")
     .addOption(definitionsOption())
     .action(
-      async (
-        queue: string,
-        module: string,
-        options: ServerOptions & DefinitionsFlag & { readonly export?: string },
-      ) => {
+      async (queue: string, module: string, options: CheckOptions) => {
         const { host } = context;
         context.noteUserCode();
         const queues = await loadDefinitions(options, context);
@@ -62,9 +64,11 @@ export function checkReplayCommand(context: CommandContext): Command {
           options.export === undefined
             ? await withQueue({ context, spec: CHECK_REPLAY, options, queue, source }, check)
             : await checkExport(withinHeap(textChunks(options.export, host)), source, check);
+        const isIncomplete = report.unhandledNames.length > 0 && (report.checked === 0 || options.strict === true);
+        const hasPassed = report.blockedCount === 0 && !isIncomplete;
         if (options.json === true) writeJson(host, { queue, ...report });
-        else host.out.write(reportText(report, host));
-        context.setExitCode(report.blockedCount === 0 ? EXIT.ok : EXIT.failed);
+        else host.out.write(reportText(report, host, { hasPassed }));
+        context.setExitCode(hasPassed ? EXIT.ok : EXIT.failed);
       },
     );
 }
@@ -85,7 +89,11 @@ async function checkExport(
   }
 }
 
-function reportText({ checked, blockedCount, blocked, versions, unhandledNames }: ReplayReport, { out }: Host): string {
+function reportText(
+  { checked, blockedCount, blocked, versions, unhandledNames }: ReplayReport,
+  { out }: Host,
+  { hasPassed }: { readonly hasPassed: boolean },
+): string {
   const lines = [
     ...versions.map(({ name, version, count }) => `${name}  version ${version}  ${jobCount(count)}`),
     ...unhandledNames.map((name) => `${name}  not checked: the module has no handler for it`),
@@ -94,8 +102,8 @@ function reportText({ checked, blockedCount, blocked, versions, unhandledNames }
   ];
   const verdict = paint(
     out,
-    blockedCount === 0 ? "good" : "bad",
-    `checked ${jobCount(checked)}: ${blockedCount} would be blocked`,
+    hasPassed ? "good" : "bad",
+    `checked ${jobCount(checked)}: ${blockedCount} would be blocked${unhandledNames.length > 0 ? ", and others were not checked" : ""}`,
   );
   return `${[...lines.map((line) => printable(line)), verdict].join("\n")}\n`;
 }

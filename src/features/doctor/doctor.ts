@@ -53,6 +53,8 @@ export interface DoctorReport {
   readonly omitted: number;
   /** Descriptions of anything that could not be checked. */
   readonly unchecked: readonly string[];
+  /** How many workflows are blocked, if any. Their keys are consistent, so the queue can still be clean. */
+  readonly blockedCount?: number;
   /** Items checked in the last pass. A job is checked both as a hash and as a set member. */
   readonly scanned: { readonly keys: number; readonly jobs: number; readonly lanes: number };
   /** @deprecated Use `scanned`. */

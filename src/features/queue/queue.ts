@@ -785,7 +785,10 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    */
   async doctor(options: DoctorOptions = {}): Promise<DoctorReport> {
     const context = this.#context.requireOpen();
-    return await inspectQueue(context.engine, context.queue, inspectOptions(options));
+    const report = await inspectQueue(context.engine, context.queue, inspectOptions(options));
+    // Counting would fail on a key of the wrong type.
+    const blockedCount = report.counts["key-type"] === undefined ? await this.getBlockedCount() : 0;
+    return blockedCount > 0 ? { ...report, blockedCount } : report;
   }
 
   // Settings that the server stores: limits, retention, events and order.

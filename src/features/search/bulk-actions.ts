@@ -11,6 +11,7 @@ import { badOption } from "../admin/list-key.ts";
 import { CLEANED_STATES, type CleanedState } from "../command/operator-commands.ts";
 import { discardJobs, endBackoff, promoteJob } from "../flow/job-actions.ts";
 import { isUnfinished } from "../flow/job-place.ts";
+import { tryBlockedJob } from "../steps/operator/blocked-jobs.ts";
 import { BulkRetry, type BulkRetryOptions } from "../steps/operator/bulk-retry.ts";
 import { BulkScan, type MatchPages } from "./bulk-scan.ts";
 import { checkFilter, type JobFilter } from "./job-filter.ts";
@@ -25,7 +26,7 @@ export interface BulkOptions extends SliceOptions {
   readonly limit?: number | undefined;
   /**
    * Also removes unfinished jobs that have started a step, or promotes those that sleep or wait at one; default false,
-   * unless the filter has an `id`. Promoting with `retrying: true` ends only backoffs, and does not need this.
+   * unless the filter has an `id`. Promoting with `retrying: true` or `blocked: true` ends no sleep, and ignores this.
    */
   readonly suspended?: boolean | undefined;
   /** Counts the matches and changes nothing; default false. */
@@ -62,6 +63,8 @@ interface Run {
   readonly suspended: boolean;
   /** Whether the filter selects only jobs that wait for a retry. */
   readonly isRetrying: boolean;
+  /** Whether it selects only blocked workflows. */
+  readonly isBlocked: boolean;
   readonly dryRun: boolean;
   readonly report: (done: number) => void;
   readonly retryOptions: BulkRetryOptions;
@@ -105,7 +108,11 @@ export async function applyToJobs(
   }
   const pages = found === undefined ? (select ?? matches)(new BulkScan(source, filter)) : [found];
   const run = { source, states, pages, limit, suspended, dryRun, report, retryOptions: options };
-  return await ACTIONS[name].apply({ ...run, isRetrying: filter.retrying === true });
+  return await ACTIONS[name].apply({
+    ...run,
+    isRetrying: filter.retrying === true,
+    isBlocked: filter.blocked === true,
+  });
 }
 
 /** Requeues all dead jobs and returns the count. */
@@ -156,11 +163,12 @@ async function retryAll(run: Run): Promise<number> {
 
 /**
  * Promoting a suspended workflow would cut its sleeps short, so that needs `suspended`. With the condition `retrying`,
- * only backoffs end, which is safe for workflows too.
+ * only backoffs end, and with `blocked`, a job is only tried again. Both are safe for workflows too.
  */
 async function promoteAll(run: Run): Promise<number> {
   const { engine, queue: queueName } = run.source;
-  const promote = async ({ id, attempts: token, isSuspended, isRetrying }: JobSummary): Promise<boolean> => {
+  const promote = async ({ id, attempts: token, isSuspended, isRetrying, blocked }: JobSummary): Promise<boolean> => {
+    if (run.isBlocked) return blocked !== undefined && (run.dryRun || (await tryBlockedJob(engine, { id, queueName })));
     if (run.isRetrying ? !isRetrying : isSuspended && !run.suspended) return false;
     if (run.dryRun) return true;
     // An outdated server cannot end only a backoff.

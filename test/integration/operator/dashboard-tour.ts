@@ -57,6 +57,7 @@ export async function tourDashboard(connection: string): Promise<void> {
     content: [{ id, field: "payload" }, { preview: { kind: "json", bytes: 7 } }],
     progress: [{ id, field: "progress" }],
     steps: [{ queue: "c", id: napping }, { rows: [{ name: "nap" }, { name: "go" }] }],
+    redoneSteps: [{ queue: "c", id: done, step: "only" }, { names: ["only"] }],
     stepCounts: [{ queue: "c" }, { rows: some({ step: "go" }) }],
     waitCounts: [{ queue: "c" }, { message: 1 }],
     limiters: [{}, []],

@@ -6,11 +6,12 @@ import { type Output, perform, type Reading, read } from "../api.ts";
 import { Action, FormDialog } from "../dialog.tsx";
 import { plural } from "../format.ts";
 import { Loaded } from "../parts.tsx";
+import { href } from "../route.ts";
 
 type Report = Output<"doctor">;
 
 function Findings({ report, onRepair }: { report: Report; onRepair: (report: Report) => void }) {
-  const { queue, findings, scanned, omitted, unchecked } = report;
+  const { queue, findings, scanned, omitted, unchecked, blockedCount } = report;
   const open = findings.filter(({ outcome }) => outcome === "left");
   const problems = plural(open.length + omitted, "problem");
   const destructive = open.filter(({ destroys }) => destroys).length;
@@ -34,6 +35,14 @@ function Findings({ report, onRepair }: { report: Report; onRepair: (report: Rep
   const isClean = open.length + omitted === 0;
   return (
     <>
+      {blockedCount !== undefined && (
+        <div class="entry">
+          <Notice tone="warn" title={plural(blockedCount, "blocked workflow")}>
+            The deployed code does not match their stored steps, which a repair cannot change.{" "}
+            <a href={href("jobs", { queue, state: "scheduled", blocked: "only" })}>View all blocked</a>
+          </Notice>
+        </div>
+      )}
       <div class="entry">
         <Notice
           tone={isClean ? "good" : "warn"}

@@ -1,8 +1,10 @@
 /** The forms that add a job and edit its payload. */
 
+import { useState } from "preact/hooks";
 import { perform, useRead } from "../api.ts";
 import { Field, FormDialog } from "../dialog.tsx";
 import { go, href, type Params } from "../route.ts";
+import { RedoneSteps } from "./step-forms.tsx";
 
 const optionalNumber = (text: string | undefined) => (text === undefined ? undefined : Number(text));
 
@@ -47,12 +49,13 @@ const KEEP = "{keep}";
 /** Asks what becomes of a workflow's stored results. Step names cannot have braces, so `KEEP` is not one. */
 function ResultsField({ retry, ...job }: { queue: string; id: string; retry: boolean }) {
   const rows = useRead("steps", { ...job, offset: 0 }, 0).data?.rows ?? [];
+  const [chosen, setChosen] = useState("");
   const steps = retry ? rows.filter(({ kind }) => kind !== "undo" && kind !== "children" && kind !== "restart") : [];
   return (
     <>
       <label class="field full">
         Stored step results
-        <select name="results" required>
+        <select name="results" required onChange={(event) => setChosen(event.currentTarget.value)}>
           <option value="">Choose…</option>
           {steps.map(({ name }) => (
             <option key={name} value={name}>
@@ -62,6 +65,7 @@ function ResultsField({ retry, ...job }: { queue: string; id: string; retry: boo
           <option value={KEEP}>Keep them, although they came from the old payload</option>
         </select>
       </label>
+      {chosen !== "" && chosen !== KEEP && <RedoneSteps {...job} step={chosen} />}
       {retry && (
         <p class="full muted">
           The chosen step and those that started after it ended run again, so their side effects are repeated. Earlier

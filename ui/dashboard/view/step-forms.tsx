@@ -1,7 +1,7 @@
 /** The dialogs that act on a job's steps. */
 
 import { useState } from "preact/hooks";
-import { type Input, perform } from "../api.ts";
+import { type Input, perform, useRead } from "../api.ts";
 import { Field, FormDialog } from "../dialog.tsx";
 
 /** `names` are the messages that the job waits for. */
@@ -52,6 +52,24 @@ export function EndSleepForm({ label, ...input }: Input<"endSleep"> & { label: s
   );
 }
 
+/** Names the steps that a retry from `step` runs again. */
+export function RedoneSteps({ queue, id, step }: Input<"redoneSteps">) {
+  const { data, error } = useRead("redoneSteps", { queue, id, step }, 0);
+  if (data === undefined) return <p class="full muted">{error?.message ?? "Finding the steps that will run again…"}</p>;
+  const more = data.count - data.names.length;
+  return (
+    <div class="full">
+      <strong>These steps will run again</strong>
+      {data.names.map((name) => (
+        <p key={name}>
+          <code>{name}</code>
+        </p>
+      ))}
+      {more > 0 && <p class="muted">and {more} more</p>}
+    </div>
+  );
+}
+
 export function RetryFromStepForm(input: Input<"retryFromStep">) {
   return (
     <FormDialog
@@ -61,8 +79,11 @@ export function RetryFromStepForm(input: Input<"retryFromStep">) {
       done="The job was requeued."
       run={() => perform("retryFromStep", input)}
     >
-      This step and those that started after it ended lose their results. They run again with new idempotency keys, so
-      their side effects are repeated. A wait needs a new message.
+      <RedoneSteps {...input} />
+      <p class="full muted">
+        They lose their results and get new idempotency keys, so their side effects are repeated. A wait needs a new
+        message.
+      </p>
     </FormDialog>
   );
 }

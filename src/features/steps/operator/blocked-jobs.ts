@@ -34,7 +34,10 @@ export async function readBlocked(engine: Engine, job: JobPlace): Promise<Blocke
   return blockedOf(state, blocked);
 }
 
-/** Makes a job ready if it is blocked, and returns whether it is. Unlike a promotion, this never ends a sleep. */
+/**
+ * Makes a job ready if it is blocked, and returns whether it is. The server resumes only the suspension that blocked
+ * it, so a job that matching code has freed meanwhile is left asleep, where a promotion would end that sleep.
+ */
 export async function tryBlockedJob(engine: Engine, job: JobPlace): Promise<boolean> {
   const [state, blocked, token] = await readFields(engine, job, "state", "blocked", "attempts");
   if (blockedOf(state, blocked) === undefined) return false;

@@ -81,6 +81,7 @@ export function queueEndpoint<Entries extends v.ObjectEntries, Output>(
 const CONFLICTS: Readonly<Record<string, string>> = {
   gone: "It no longer exists.",
   locked: "The job is running. Cancel it first.",
+  not_blocked: "The job is no longer blocked, or is being tried already.",
   not_dead: "The job is no longer dead.",
   child_missing: "A child job that it requires no longer exists. Use Retry alone to run it without that child.",
   not_completed: "The job is no longer completed.",

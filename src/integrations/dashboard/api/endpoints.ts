@@ -14,7 +14,7 @@ import { output } from "./output.ts";
 import { overview } from "./overview.ts";
 import { changeQueue, doctor, keepCompleted, queue, repair, stats } from "./queues.ts";
 import { changeScheduler, schedulers } from "./schedulers.ts";
-import { endSleep, retryFromStep, sendMessage, steps } from "./steps.ts";
+import { endSleep, redoneSteps, retryFromStep, sendMessage, steps } from "./steps.ts";
 import { streams } from "./streams.ts";
 import { changeWorker, workers } from "./workers.ts";
 
@@ -35,6 +35,8 @@ export const READS = {
   content: { ...content, isFresh: true },
   progress: content,
   steps,
+  // An operator decides on this, so it must not be a cached value.
+  redoneSteps: { ...redoneSteps, isFresh: true },
   // Each poll of a running job must show its latest chunks.
   output: { ...output, isFresh: true },
   stepCounts,

@@ -103,6 +103,7 @@ const CHANGES = [
   "retryCleanUp",
   "rerun",
   "promote",
+  "tryBlocked",
   "cancel",
   "forceCancel",
   "remove",
@@ -116,6 +117,8 @@ export const changeJob = queueEndpoint({ id: TEXT, change: v.picklist(CHANGES) }
   else if (change === "retryFlow") assertApplied((await queue.retryFlow(id)).outcome);
   else if (change === "retryAlone") assertApplied(await queue.retry(id, { skipFailedChildren: true }));
   else if (change === "retryCleanUp") assertApplied(await queue.retry(id, { cleanUp: true }));
+  else if (change === "tryBlocked")
+    assertApplied((await queue.promoteJobs({ id, blocked: true })) > 0 ? "ok" : "not_blocked");
   else if (change === "cancel" || change === "forceCancel")
     assertApplied(await queue.cancel(id, "Cancelled from the dashboard", { force: change === "forceCancel" }));
   else assertApplied(await queue[change](id));

@@ -8,6 +8,7 @@ import { FIELD } from "../../../features/steps/journal/journal-fields.ts";
 import { readOutline } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
 import { listSteps } from "../../../features/steps/operator/read-steps.ts";
+import { readRedoneSteps } from "../../../features/steps/operator/redone-steps.ts";
 import { type LiveStep, readRunning, withRunning } from "../../../features/steps/operator/running-steps.ts";
 import type { JobError } from "../../../index.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -18,7 +19,7 @@ import { codecOf } from "./job-details.ts";
 
 const PAGE_STEPS = 25;
 
-/** The most buffered messages, and the most message names of a wait, that are listed. */
+/** The most buffered messages, message names of a wait, and steps of a retry that are listed. */
 const NAMES_MAX = 20;
 
 /** A page decodes results up to this stored size, and shows this many characters of each. */
@@ -116,6 +117,15 @@ export const endSleep = queueEndpoint({ id: TEXT, step: TEXT }, async (queue, { 
     throw new EchoMQError("state", "Only a sleep or a backoff can be ended.");
   assertApplied(await queue.promote(id));
 });
+
+/** The first of the steps that a retry from `step` would run again, and how many there are. */
+export const redoneSteps = queueEndpoint(
+  { id: TEXT, step: TEXT },
+  async ({ name: queueName }, { id, step }, { engine }) => {
+    const names = (await readRedoneSteps(engine, { id, queueName }, step)) ?? [];
+    return { names: names.slice(0, NAMES_MAX), count: names.length };
+  },
+);
 
 /** Reruns a step of a finished job, and the steps that started after it ended. */
 export const retryFromStep = queueEndpoint(

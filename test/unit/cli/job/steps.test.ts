@@ -89,7 +89,13 @@ it("retry --from-step reruns that step", async () => {
   const unknown = await run(["retry", "mail", "order", "--from-step", "cuont"]);
   expect([unknown.code, unknown.err]).toEqual([2, expect.stringContaining('"cuont" is not a step')]);
   expect((await run(["retry", "mail", "--all", "--from-step", "count"])).code).toBe(2);
-  expect((await run(["retry", "mail", "order", "--from-step", "count"])).code).toBe(0);
+  const named = "run again, and may repeat their effects:\n  count\n  check\n";
+  expect((await run(["retry", "mail", "order", "--from-step", "count", "--dry-run"])).out).toContain(named);
+  expect([await queue.getState(id), (await run(["retry", "mail", "order", "--dry-run"])).code]).toEqual(["dead", 2]);
+  expect(await run(["retry", "mail", "order", "--from-step", "count"])).toMatchObject({
+    code: 0,
+    out: expect.stringContaining(`${named}ok`),
+  });
   expect(await queue.result(id)).toBe(2);
 });
 
@@ -272,12 +278,25 @@ it("check-replay fails for code that would block a job, on a server and on an ex
   }
 });
 
+it("check-replay fails if it skipped every workflow, and with --strict if it skipped any", async () => {
+  const { run, queue } = await workflow("go", (_, { step }) => step.wait("go"));
+  const { id } = await queue.add("other", {});
+  await until(async () => (await queue.getState(id)) === "scheduled");
+  const codeFor = async (names: string[], ...flags: string[]) => {
+    const handlers = names.map((name) => `${name}: (_, { step }) => step.wait("go")`);
+    return (await run(["check-replay", "mail", writeModule(`export default { ${handlers.join()} };`), ...flags])).code;
+  };
+  expect([await codeFor(["unrelated"]), await codeFor(["flow"])]).toEqual([1, 0]);
+  expect([await codeFor(["flow"], "--strict"), await codeFor(["flow", "other"], "--strict")]).toEqual([1, 0]);
+});
+
 it("search, job and steps say why a job is blocked", async () => {
   let name = "review";
   const { run, queue, id } = await workflow("review", (_, { step }) => step.version(1).then(() => step.wait(name)));
   name = "check";
   await queue.send(id, "review");
   await until(async () => (await queue.getBlockedCount()) === 1);
+  expect(await run(["doctor", "mail"])).toMatchObject({ code: 0, out: expect.stringContaining("one blocked job") });
   for (const command of [
     ["search", "mail", "--blocked"],
     ["job", "mail", id],
