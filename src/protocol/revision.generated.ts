@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "ab71e1e5ef5e1c65";
+export const REVISION: string = "28f9233fad8078b9";

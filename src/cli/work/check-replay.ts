@@ -52,25 +52,23 @@ export function checkReplayCommand(context: CommandContext): Command {
     .option("--export <file>", "read the queue from a file that echomq export wrote, instead of a server")
     .option("--strict", "also exit with 1 if the module has no handler for some workflow")
     .addOption(definitionsOption())
-    .action(
-      async (queue: string, module: string, options: CheckOptions) => {
-        const { host } = context;
-        context.noteUserCode();
-        const queues = await loadDefinitions(options, context);
-        const source = queueIn(queues, queue);
-        const handler = await loadHandler(module);
-        const check = (core: QueueCore) => checkReplay(core, handler, { queues: queues ?? [] });
-        const report =
-          options.export === undefined
-            ? await withQueue({ context, spec: CHECK_REPLAY, options, queue, source }, check)
-            : await checkExport(withinHeap(textChunks(options.export, host)), source, check);
-        const isIncomplete = report.unhandledNames.length > 0 && (report.checked === 0 || options.strict === true);
-        const hasPassed = report.blockedCount === 0 && !isIncomplete;
-        if (options.json === true) writeJson(host, { queue, ...report });
-        else host.out.write(reportText(report, host, { hasPassed }));
-        context.setExitCode(hasPassed ? EXIT.ok : EXIT.failed);
-      },
-    );
+    .action(async (queue: string, module: string, options: CheckOptions) => {
+      const { host } = context;
+      context.noteUserCode();
+      const queues = await loadDefinitions(options, context);
+      const source = queueIn(queues, queue);
+      const handler = await loadHandler(module);
+      const check = (core: QueueCore) => checkReplay(core, handler, { queues: queues ?? [] });
+      const report =
+        options.export === undefined
+          ? await withQueue({ context, spec: CHECK_REPLAY, options, queue, source }, check)
+          : await checkExport(withinHeap(textChunks(options.export, host)), source, check);
+      const isIncomplete = report.unhandledNames.length > 0 && (report.checked === 0 || options.strict === true);
+      const hasPassed = report.blockedCount === 0 && !isIncomplete;
+      if (options.json === true) writeJson(host, { queue, ...report });
+      else host.out.write(reportText(report, host, { hasPassed }));
+      context.setExitCode(hasPassed ? EXIT.ok : EXIT.failed);
+    });
 }
 
 async function checkExport(

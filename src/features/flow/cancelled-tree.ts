@@ -18,6 +18,8 @@ import { isOwnChild } from "./own-child.ts";
 export interface CancelledJob {
   readonly reason: string;
   readonly children: readonly JobPlace[];
+  /** The last error of a job that a deadline has cancelled. That deletes a waiting job, and its error with it. */
+  readonly lastError?: string | undefined;
 }
 
 /** Writes a field of the workflow's journal. The caller's `save` checks the prefix against the table of its fields. */
@@ -63,16 +65,19 @@ export class CancelledTree {
   }
 
   /** Adds to a job's record, and returns all its children. A running job may still add some, so it always gets one. */
-  async add(job: JobPlace, { reason, children }: CancelledJob, isRunning: boolean): Promise<JobPlace[]> {
-    const known = (await this.read(job))?.children;
+  async add(job: JobPlace, { reason, children, lastError }: CancelledJob, isRunning: boolean): Promise<JobPlace[]> {
+    const record = await this.read(job);
+    const known = record?.children;
+    const error = lastError ?? record?.lastError;
     const all = [...new Map([...(known ?? []), ...children].map((child) => [keyOf(child), child])).values()];
-    if (all.length > (known?.length ?? 0) || (isRunning && known === undefined)) {
-      await this.#save(`${PREFIX}${job.id}`, bytesOf(JSON.stringify({ reason, children: all }))).catch(
-        (error: unknown) => {
-          // A full server must not keep a job without children from being cancelled.
-          if (all.length > 0 || !isServerFull(error)) throw error;
-        },
-      );
+    if (all.length > (known?.length ?? 0) || (isRunning && known === undefined) || error !== record?.lastError) {
+      await this.#save(
+        `${PREFIX}${job.id}`,
+        bytesOf(JSON.stringify({ reason, children: all, lastError: error })),
+      ).catch((error: unknown) => {
+        // A full server must not keep a job without children from being cancelled.
+        if (all.length > 0 || !isServerFull(error)) throw error;
+      });
     }
     return all;
   }

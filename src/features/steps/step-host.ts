@@ -71,6 +71,8 @@ export interface StepHost {
    * whether any of them or their descendants has yet to end.
    */
   cancelChildren(child: StepChild | undefined, reason: string): Promise<boolean>;
+  /** The last error of a child without steps that a deadline has cancelled, if it had one. */
+  readChildError(child: StepChild): Promise<string | undefined>;
   hasFailedCleanUp(child: StepChild): Promise<boolean>;
   /** Makes the error with which the run ends next the job's death. */
   die(death: Death): Promise<void>;

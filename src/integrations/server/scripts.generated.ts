@@ -18,7 +18,7 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["ad96af4de94a9d538442e6fa1adb56e37a1e4b90", "HOLD"],
   ["045ef2efe714eee107e82f3e04841b88fe687350", "PARK"],
   ["65497bde58d4c954aeb28bab684607109fc2cabb", "ACK"],
-  ["8dd4ad691fedd4274a5cedc07708d5564201098f", "ADMIT"],
+  ["7598faf5af2aa03d01ffa8295558b3cc00f9ca51", "ADMIT"],
   ["6831da1c82082d716444dd19fe5fed79ff0ca5ae", "BCLAIM"],
   ["d91692ecbc297e2a5d3039f8140ee0535359aeab", "CANCEL"],
   ["6638881089a268674a8eadc519d0bafe8d4462b7", "CLAIM"],

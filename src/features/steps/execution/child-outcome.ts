@@ -16,26 +16,26 @@ export function endedCall(entry: StepEntry, { isDone, value }: ChildOutcome, now
     ...withFailure(entry, { startedAt: entry.startedAt, finishedAt: now, error }),
     state: "failed",
   });
-  if (!isDone) return failed(parseError(textOf(value)));
+  if (!isDone) return failed(parseChildError(textOf(value)));
   if (!value.startsWith(DROPPED_RESULT)) {
     return { ...entry, state: "completed", result: meansNothing(value) ? undefined : value };
   }
-  const { code, message } = parseError(textOf(value.slice(DROPPED_RESULT.length)));
+  const { code, message } = parseChildError(textOf(value.slice(DROPPED_RESULT.length)));
   const known = code === "payload_too_large" || code === "job_timeout" ? code : "invalid_payload";
   const error = new EchoMQError(known, `The child job completed, but its result could not be stored: ${message}`);
   return { ...failed({ ...storedError(error), stack: undefined }), childCompleted: true };
 }
 
 /**
- * Returns the entry of a call whose child was cancelled. The child may be deleted, so the entry keeps its last error.
+ * Returns the entry of a call whose child was cancelled. A child that has died reports its last error as the cause.
  */
 export function stoppedCall(entry: StepEntry, outcome: ChildOutcome | undefined): StepEntry {
-  const childError = outcome && parseError(textOf(outcome.value)).cause;
+  const childError = outcome && parseChildError(textOf(outcome.value)).cause;
   return childError === undefined ? entry : { ...entry, childError };
 }
 
 /** Reads back the text that `errorText` wrote. */
-function parseError(text: string): StepError {
+export function parseChildError(text: string): StepError {
   const parsed = parseJobError(text);
   const headline =
     parsed.name === undefined ? parsed.message : `${parsed.name}${parsed.message && `: ${parsed.message}`}`;

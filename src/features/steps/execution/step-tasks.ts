@@ -8,6 +8,7 @@ import { captureContext } from "../../../core/engine/context-ports.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
 import { within } from "../../../core/support/with-deadline.ts";
 import { type EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { isDeadlineReason } from "../../../transition/logic/retry/deadline-error.ts";
 import { isCodecError, withCodecRetries } from "../../payload/codec-retries.ts";
 import { type Change, entryChange, entryField, publicName, type StepEntry } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
@@ -17,6 +18,7 @@ import type { StepLedger } from "../replay/step-ledger.ts";
 import { isInterruption, storedError, withFailure } from "../step-errors.ts";
 import type { OpenedJournal } from "../step-host.ts";
 import { type CallRequest, type ChildrenRequest, type Deadline, type RunRequest, undoOf } from "../step-request.ts";
+import { parseChildError } from "./child-outcome.ts";
 import { type ChargeOwner, RetryCharges } from "./retry-charges.ts";
 import { RunningStep } from "./running-step.ts";
 import { judgeAttempt } from "./step-attempt.ts";
@@ -234,6 +236,9 @@ export class StepTasks {
     if (call.entry.stopBy === undefined && (await host.cancelChildren(call.entry.child, reason))) {
       await this.record(call, { ...call.entry, stopBy: Math.ceil(waiting.now) + CHILD_STOP_MS_MAX });
     }
+    const { child } = call.entry;
+    const error = child !== undefined && isDeadlineReason(reason) ? await host.readChildError(child) : undefined;
+    if (error !== undefined) call.entry = { ...call.entry, childError: parseChildError(error) };
     call.isStopping = true;
     this.watchChildren(call, undefined);
   }

@@ -5,6 +5,8 @@
  */
 
 import type { Engine } from "../../../core/engine/engine.ts";
+import { textOf } from "../../../protocol/bytes.ts";
+import { isDeadlineReason } from "../../../transition/logic/retry/deadline-error.ts";
 import { CancelledTree, readAddedChildren } from "../../flow/cancelled-tree.ts";
 import { readChildrenIn } from "../../flow/child-pages.ts";
 import { type Child, placeOf } from "../../flow/flow-children.ts";
@@ -90,13 +92,14 @@ async function cancelOne(
   reason: string,
 ): Promise<{ isLeft: boolean; children: JobPlace[] }> {
   const { engine } = tree;
-  const [state, steps, cancel] = await readFields(engine, job, "state", "steps", "cancel");
+  const [state, steps, cancel, error] = await readFields(engine, job, "state", "steps", "cancel", "last_error");
   if (hasStarted(steps)) {
     if (!isUnfinished(state)) return { isLeft: false, children: [] };
     return { isLeft: cancel !== undefined || (await cancelWorkflow(engine, job, reason)) === "marked", children: [] };
   }
   const isRunning = state === "active";
-  const known = await tree.add(job, { reason, children: await readAddedChildren(engine, job) }, isRunning);
+  const lastError = error !== undefined && isUnfinished(state) && isDeadlineReason(reason) ? textOf(error) : undefined;
+  const known = await tree.add(job, { reason, lastError, children: await readAddedChildren(engine, job) }, isRunning);
   if (!isUnfinished(state) || (isRunning && cancel !== undefined)) return { isLeft: isRunning, children: known };
   // It may have run meanwhile, so its list is read again in the round trip that deletes it.
   const [latest, outcome] = await Promise.all([readAddedChildren(engine, job), cancelWorkflow(engine, job, reason)]);

@@ -242,6 +242,10 @@ export class AttemptSteps implements StepHost {
     return this.#children.cancel(child, reason);
   }
 
+  readChildError(child: StepChild): Promise<string | undefined> {
+    return this.#children.readError(child);
+  }
+
   hasFailedCleanUp(child: StepChild): Promise<boolean> {
     return this.#children.hasFailedCleanUp(child);
   }

@@ -186,6 +186,11 @@ export class StepChildren {
     return new CancelledTree(this.#engine, workflow, (...change) => this.#journal.save([change]));
   }
 
+  async readError(child: StepChild): Promise<string | undefined> {
+    const read = () => this.#cancelledTree().read(placeOf(openChild(child)));
+    return (await this.#source.calls.retrying(this.#attempt, read))?.lastError;
+  }
+
   async hasFailedCleanUp(child: StepChild): Promise<boolean> {
     const { engine, calls } = this.#source;
     return await calls.retrying(this.#attempt, async () => {

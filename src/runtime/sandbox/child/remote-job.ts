@@ -131,6 +131,7 @@ function remoteStepHost(run: number, forward: Forward): StepHost {
     backoffMs: (failures, error) => remote("backoffMs")(failures, packError(error)),
     addChild: async (name, entry, job) => await remote("addChild")(name, entry, await portableJob(job)),
     cancelChildren: remote("cancelChildren"),
+    readChildError: remote("readChildError"),
     hasFailedCleanUp: remote("hasFailedCleanUp"),
     die: remote("die"),
     runAlone: remote("runAlone"),

@@ -32,6 +32,15 @@ describe("a dead job has the innermost cause", () => {
     ["of a called workflow's step", (_, { step }) => step.call("mail", child("stepping"))],
     ["of a step seven calls away", (_, { step }) => step.call("mail", { ...child("nested"), data: { depth: 5 } })],
     [
+      "of a called job that timed out",
+      (_, { step }) => step.call("mail", child("plain", SLOW_RETRIES), { deadline: "1m" }),
+    ],
+    [
+      "after a deadline between a child's attempts",
+      (_, { step }) => step.call("mail", child("plain", SLOW_RETRIES)),
+      { deadline: "5m" },
+    ],
+    [
       "of a called workflow that timed out",
       (_, { step }) => step.call("mail", child("stepping", SLOW_RETRIES), { deadline: "1m" }),
     ],
