@@ -124,6 +124,17 @@ describe.each(["memory", "valkey"])("on %s", (engine) => {
     expect((await queue.getStats()).total).toMatchObject({ completed: 1, failed: 4, dead: 2, wait: { count: 3 } });
   });
 
+  it("a job that has failed on a BullMQ worker counts as retrying", async () => {
+    const { app, queue } = open("retrying");
+    await app.queue.add("later", {}, { delay: 3_600_000 });
+    await app.queue.add("bad", {}, { attempts: 2, backoff: 3_600_000 });
+    await emitted(
+      app.worker(() => Promise.reject(new Error("no"))),
+      "failed",
+    );
+    expect(await queue.getRetryingCount()).toBe(1);
+  });
+
   it("a BullMQ worker counts stalled jobs in getStats", async () => {
     const { app, queue } = open("stalls");
     await app.queue.add("slow", {});
