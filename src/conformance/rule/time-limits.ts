@@ -15,7 +15,7 @@ export const timeLimitScenarios: readonly ScenarioDraft[] = [
     name: "time_limit",
     contract: "A call that arrives after its time limit changes nothing. One that arrives in time runs as usual.",
     async run(t) {
-      const [parent, first, second] = t.ids(3);
+      const [parent, first, second, third] = t.ids(4);
       const calls: [Verb, Bytes[], unknown][] = [
         ["HOLD", ["1", "", parent, "work", "", "", "", "c", second, "", "id", ""], 1],
         ["EXPECT", [parent, "", first, "", "id", "", ""], [first]],
@@ -25,6 +25,8 @@ export const timeLimitScenarios: readonly ScenarioDraft[] = [
         ["FFAIL", [first, "boom", "id", parent], 1],
         ["CANCEL", [first, "stop"], 2],
         ["CLEAN", ["pending", second], 1],
+        ["ADMIT", ["", "1", third, "work"], []],
+        ["SSEND", [third, "paid", "", ""], "sent"],
       ];
       for (const [command, args, reply] of calls) {
         const keys = callKeys(command, args, { base: t.base });

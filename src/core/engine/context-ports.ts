@@ -13,6 +13,7 @@ interface Scope {
     self: undefined,
     ...args: Args
   ): Result;
+  emitDestroy(): unknown;
 }
 
 /** A value that follows a call through its callbacks and promises: the part of `AsyncLocalStorage` that is used. */
@@ -90,5 +91,8 @@ function createRoot(): Scope | undefined {
   for (const symbol of Object.getOwnPropertySymbols(scope)) {
     if (STORE_SYMBOLS.has(symbol.description)) Reflect.set(scope, symbol, undefined);
   }
+  // This resource is never collected, so tools such as `jest --detectOpenHandles` would report it as a leak. It can
+  // still be entered afterwards.
+  scope.emitDestroy();
   return scope;
 }

@@ -18,7 +18,7 @@ import { readServerNow } from "../command/server-clock.ts";
 export type LeaseEnd = () => number;
 
 /** The commands that accept a time limit. */
-const LIMITED: ReadonlySet<Verb> = new Set(["CANCEL", "CHILD", "CLEAN", "EXPECT", "FADD", "FEDIT", "FFAIL", "HOLD"]);
+const LIMITED: ReadonlySet<Verb> = new Set(["ADMIT", "CANCEL", "CHILD", "CLEAN", "EXPECT", "FADD", "FEDIT", "FFAIL", "HOLD", "SSEND"]);
 
 /** The server's clock is read again after this long, because either clock may drift or be set. */
 const READING_MS = 60_000;
@@ -67,7 +67,7 @@ async function actInTime(
     if (arrivedAt === undefined) throw error;
     // This cluster node's clock may be ahead of the one that was read. Without its time, every retry would be late too.
     readings.set(engine, { at: clock.now(), aheadMs: Promise.resolve(arrivedAt - clock.now()) });
-    throw new EchoMQError("server_busy", "A write to a child job reached the server too late", { cause: error });
+    throw new EchoMQError("server_busy", "A write to another job reached the server too late", { cause: error });
   }
 }
 

@@ -7,6 +7,7 @@ import { checkAdmit } from "../check/job/admit.generated.ts";
 import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
 import { hasFreeNames } from "../logic/enqueue/free-names.ts";
 import { plainAdmit } from "../logic/plain/plain-admit.ts";
+import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { takeSignal } from "../store/wake.ts";
 
@@ -30,8 +31,9 @@ export function generalAdmit(s: Server, keys: Bytes[], args: Bytes[]): Transitio
  * With the wake key, the caller takes the signal. Blocked clients are served only after the call, so none of them
  * wakes.
  */
-export function admit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const rejection = checkAdmit(s, keys, args);
+export function admit(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply {
+  const args = withoutTimeLimit(s, given);
+  const rejection = rejectIfLate(s, given, checkAdmit(s, keys, args));
   if (rejection !== "") return s.error(rejection);
   if (!plainAdmit(s, keys[0], keys[1], args)) return generalAdmit(s, keys, args);
   if (keys.length > 2) takeSignal(s, keys[2]);

@@ -100,7 +100,10 @@ function nextAfterChange(
   const hasSameEnd = before[UNTIL_AT] === until && before[LIMIT_AT] === limit;
   const isKept = isSameRule(before, args) && (hasSameEnd || args[1] === "amend");
   const old = score !== false && s.int(score, 0, ENDED_AT) ? s.num(score) : ENDED_AT;
-  const next = isKept && old < ENDED_AT ? old : first;
+  // A deploy changes the schedule while no worker runs, just after an occurrence fell due. That occurrence must still
+  // fire, unless it would use up the new schedule's limit. A score of 0 is no occurrence: it has been lost.
+  const isOwed = args[1] === "amend" && old > 0 && old <= s.now() && limit === false && before[PAUSED_AT] === false;
+  const next = (isKept || isOwed) && old < ENDED_AT ? old : first;
   if (limit !== false && fired >= s.num(limit)) return ENDED_AT;
   return until !== false && next > s.num(until) ? ENDED_AT : next;
 }

@@ -11,6 +11,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSsend } from "../check/steps/ssend.generated.ts";
 import { bufferMessage, MAILBOX_FULL } from "../logic/steps/mailbox.ts";
+import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { assignNameFor } from "../store/names.ts";
 
@@ -18,8 +19,9 @@ import { assignNameFor } from "../store/names.ts";
  * Keys: row, base. Arguments: id, name, data, key, optionally `any`, receipt, receipt_ms and `keep`. Returns `sent`,
  * `kept`, `duplicate`, `finished` or `gone`.
  */
-export function ssend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const rejection = checkSsend(s, keys, args);
+export function ssend(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply {
+  const args = withoutTimeLimit(s, given);
+  const rejection = rejectIfLate(s, given, checkSsend(s, keys, args));
   if (rejection !== "") return s.error(rejection);
   const receipt = args.length > 6 ? args[5] : "";
   const outcome = bufferMessage(

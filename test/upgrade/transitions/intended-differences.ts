@@ -37,6 +37,12 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     stored.some(({ name }) => /^(?:rate|g:.*:usage)$/s.test(name)),
   "A promotion can end only a backoff": ({ command, args }) => command === "RELEASE" && args.length > 2,
   "A suspension can list its job as retrying": ({ command, args }) => command === "SPARK" && args.length > 6,
+  "A new schedule keeps an occurrence that is already due": ({ command, args, stored }) =>
+    command === "REPEAT" &&
+    args[1] === "amend" &&
+    // The released side has moved the occurrence. Nothing else that is stored may differ.
+    stored.length === 1 &&
+    stored.every(({ name }) => name === "cron" || name === "repeat"),
   "A dead job can keep a message": ({ command, args }) => command === "SSEND" && args.length > 7,
   "A job that misses its deadline keeps its last error as the cause": ({ stored }) =>
     stored.some(({ current }) => String(current["last_error"]).startsWith("deadline exceeded\ncaused by ")),

@@ -29,6 +29,7 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 /** How to turn each changed command into its released form. */
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
+  ADMIT: withoutTimeLimit,
   CANCEL: withoutTimeLimit,
   CHILD: withoutTimeLimit,
   CLEAN: withoutTimeLimit,
@@ -39,7 +40,7 @@ export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   HOLD: withoutTimeLimit,
   RELEASE: (args) => (args.length > 2 ? undefined : args),
   SPARK: (args) => args.slice(0, 6),
-  SSEND: (args) => (args.length > 7 ? undefined : args),
+  SSEND: (args) => (withoutTimeLimit(args).length > 7 ? undefined : withoutTimeLimit(args)),
 };
 
 function withoutTimeLimit(args: readonly Bytes[]): readonly Bytes[] {
