@@ -159,6 +159,7 @@ export {
   type UpsertOutcome,
 } from "./features/scheduler/job-scheduler.ts";
 export type { DstRule } from "./features/scheduler/recurrence.ts";
+export type { SchedulerEntry, SchedulerEntryOf, SchedulerSync } from "./features/scheduler/scheduler-group.ts";
 export type {
   Instant,
   MissedPolicy,
@@ -198,6 +199,7 @@ export type {
   StepContext,
   StepMessage,
   StepRunOptions,
+  StepSendOptions,
   StepWaitOptions,
   Undo,
   UndoContext,

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "28f9233fad8078b9";
+export const REVISION: string = "901f00feac5c75ab";

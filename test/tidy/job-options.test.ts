@@ -138,9 +138,9 @@ it("JSON_GETTERS in src/features/job/job.ts lists every getter of a stored job",
     .flatMap((prototype) => Object.entries(Object.getOwnPropertyDescriptors(prototype)))
     .flatMap(([name, member]) => ("get" in member ? [name] : []));
   const json = job.toJSON();
-  // `scheduledAt` appears as `slotAt`, `payload` as `data`, and the other two are protected.
+  // `payload` appears as `data`, and the other two are protected.
   expectMissing(
     [...new Set(getters)].filter((name) => !(name in json)),
-    "scheduledAt payload keepLogs occurrence",
+    "payload keepLogs occurrence",
   );
 });

@@ -123,3 +123,27 @@ test("data must survive JSON, unless the codec keeps it", () => {
     codecKeeps: typed<Date>(),
   });
 });
+
+test("step.add, step.send and syncJobSchedulers are checked against definitions", () => {
+  billing.handlers({
+    tick() {},
+    async trial(_job, { step }) {
+      expectTypeOf(await step.add("mail", mail.job("send", { tenantId: "acme" }))).toEqualTypeOf<string>();
+      // @ts-expect-error The workflow declares no queue by name.
+      await step.add("literal", { queueName: "mial", name: "send", data: {} });
+      await step.send("tell", billing, "trial-1", "paid", { cents: 900 }, { ifDead: "keep" });
+      // @ts-expect-error Wrong data.
+      await step.send("tell", billing, "trial-1", "paid", { cents: "900" });
+      // @ts-expect-error Unknown message.
+      await step.send("tell", billing, "trial-1", "payed", { cents: 900 });
+      const plain: Step = step;
+      await plain.add("literal", { queueName: "any", name: "send" });
+      await plain.send("by name", "any", "order-1", "anything");
+      return "paid";
+    },
+  });
+  const queue = new Queue(mail);
+  void queue.syncJobSchedulers("app", [{ id: "a", repeat: { every: "1h" }, name: "send", data: { tenantId: "acme" } }]);
+  // @ts-expect-error The data belongs to no job.
+  void queue.syncJobSchedulers("app", [{ id: "a", repeat: { every: "1h" }, name: "send", data: { tenant: "acme" } }]);
+});

@@ -16,7 +16,7 @@ import {
   type Version,
   type Versioning,
 } from "./program.ts";
-import { closeInRace, forgottenGuard, lateWrites, pauses, type Scenario } from "./scenarios.ts";
+import { closeInRace, emitting, forgottenGuard, lateWrites, pauses, type Scenario } from "./scenarios.ts";
 
 export interface Choices {
   readonly sandbox?: "thread" | "process";
@@ -71,6 +71,7 @@ const SAFELY_DEPLOYED: Choices = { versionings: [{ declares: [1, 2], isGuarded: 
 export const REPAIRED: Choices = { versionings: [{ declares: [1, 2] }], scenario: forgottenGuard };
 export const PAUSING: Choices = { ...SAFELY_DEPLOYED, scenario: pauses };
 export const RACING: Choices = { ...SAFELY_DEPLOYED, scenario: closeInRace };
+export const EMITTING: Choices = { ...SAFELY_DEPLOYED, scenario: emitting };
 export const STALLED: Choices = { ...SAFELY_DEPLOYED, scenario: lateWrites };
 
 /** Unchanged code without a version that uses `step.rollback` and `undoAttempts`. */

@@ -22,6 +22,8 @@ export interface Host {
   readonly unitMs: number;
   readonly childQueue: string;
   readonly childOptions: Api.JobOptions;
+  /** The queue that gets the jobs of `step.add`. Its job `inbox` gets the messages of `step.send`. */
+  readonly sinkQueue: string;
   readonly limiter?: Api.Limiter;
   readonly report: (report: Report) => void;
   /** Adds one to a counter that all workers share, and returns it. */
@@ -153,6 +155,7 @@ class Run {
     const { name } = node;
     switch (node.kind) {
       case "run": {
+        if (node.emits !== undefined) return this.#emit(name, node, step);
         const work = (context: Api.StepContext) => this.#execute(name, node, context, node.returns);
         return step.run(name, work, { ...this.#optionsOf(node), ...this.#undoOf(node) });
       }
@@ -238,6 +241,18 @@ class Run {
     await this.#job.updateProgress({ line });
   }
 
+  /** The job or message says which step it comes from. A deduplicated add has a new ID in each run. */
+  async #emit(name: string, { emits }: Script, step: Api.Step): Promise<string> {
+    const { sinkQueue: queueName, report } = this.#host;
+    const source = `${name} of ${this.#job.id} in generation ${this.#job.data.generation}`;
+    const opts = emits === "deduplicated add" ? { deduplication: { id: `${source} ${this.#run}` } } : {};
+    const result = await (emits === "send"
+      ? step.send(name, queueName, "inbox", "effect", source)
+      : step.add(name, { queueName, name: "effect", data: source, opts }));
+    report({ type: "emitted", source, result });
+    return result;
+  }
+
   #childOf(node: NodeOf<"call" | "children">, options: Api.JobOptions = {}): Api.FlowJob {
     const origin = { job: this.#job.id, generation: this.#job.data.generation, step: node.name };
     const data: JobData = {
@@ -257,7 +272,11 @@ class Run {
   #undoOf({ name, undo }: NodeOf<"run" | "call">): { undo?: Api.Undo; undoAttempts?: number } {
     if (undo === undefined || !this.#has(undo)) return {};
     return {
-      undo: (context: Api.UndoContext) => this.#execute(name, undo, context),
+      undo: (context: Api.UndoContext) => {
+        const execute = () => this.#execute(name, undo, context);
+        if (undo.emits === undefined) return execute();
+        return this.#emit(`undo-${name}`, undo, this.#context.step).then(execute);
+      },
       ...(undo.attempts && { undoAttempts: undo.attempts }),
     };
   }

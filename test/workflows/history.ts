@@ -68,6 +68,10 @@ export type Report =
     }
   /** The operator has deleted a completed child, as its retention would, just before stalled commands arrive. */
   | { readonly type: "removed"; readonly job: string }
+  /** `step.add` or `step.send` has returned, in a replay too. */
+  | { readonly type: "emitted"; readonly source: string; readonly result: string }
+  /** What has arrived from those steps in this round. The result is the job's ID, or `sent`. */
+  | { readonly type: "arrived"; readonly source: string; readonly result: string }
   | { readonly type: "start"; readonly worker: string; readonly version: Version }
   | { readonly type: "closing"; readonly worker: string }
   | { readonly type: "ask"; readonly run: string; readonly step: string }

@@ -7,6 +7,7 @@ import { checkAll } from "./checker.ts";
 import { randomPrograms } from "./current-build.ts";
 import {
   BACKLOGGED,
+  EMITTING,
   FAILED_OVER,
   OVERRIDDEN,
   PAUSING,
@@ -46,6 +47,12 @@ it.for([
   { kind: "pausing", choices: PAUSING, count: 12, situations: ["completed", "undo"] },
   { kind: "racing", choices: RACING, count: 12, situations: ["won a race", "closed"] },
   { kind: "stalled", choices: STALLED, count: 16, situations: ["lease lost", "removed"] },
+  {
+    kind: "emitting",
+    choices: EMITTING,
+    count: 20,
+    situations: ["job arrived", "message arrived", "lease lost", "crash", "undo"],
+  },
   { kind: "overridden", choices: OVERRIDDEN, count: 20, situations: ["fromStep"] },
   { kind: "failed-over", choices: FAILED_OVER, count: 32, situations: ["fail over", "retry", "compared"] },
   { kind: "backlogged", choices: BACKLOGGED, count: 20, situations: ["send", "retry"] },
@@ -56,6 +63,8 @@ it.for([
   const seen = new Set<string>();
   await checkAll(programs, target, (result) => {
     for (const event of result.history.events) if (event.type === "reply") seen.add(`replied ${String(event.reply)}`);
+    for (const event of result.history.events)
+      if (event.type === "arrived") seen.add(event.result === "sent" ? "message arrived" : "job arrived");
     for (const situation of result.history.events.flatMap(situationsIn)) seen.add(situation);
   });
   if (programs.length >= count) expect([...seen]).toEqual(expect.arrayContaining(situations));

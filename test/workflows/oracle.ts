@@ -15,6 +15,7 @@ import {
   shieldsHold,
   startedJobsAreNotRemoved,
 } from "./rules/cancellation.ts";
+import * as emissions from "./rules/emissions.ts";
 import { everyJobEnds, objectionsOfReference, removedJobsStayAway, workflowsDoNotVanish } from "./rules/endings.ts";
 import * as ledger from "./rules/ledger.ts";
 import {
@@ -41,6 +42,7 @@ const RULES: Record<string, Rule> = {
   everyJobEnds,
   workflowsDoNotVanish,
   removedJobsStayAway,
+  ...emissions,
   ...outcomes,
   ...order,
   deadJobsKeepMessages,
@@ -78,6 +80,9 @@ const RULES_AFTER_OVERRIDE = new Set<Rule>([
 /** A failover makes finished work run again, so from its round on, the store is the judge instead of the history. */
 const RULES_AFTER_FAILOVER = new Set<Rule>([everyJobEnds, ...Object.values(store)]);
 
+/** The function of `step.add` and `step.send` is EchoMQ's, so the rules that follow executions cannot see it. */
+const RULES_WITH_SINK = new Set<Rule>([everyJobEnds, workflowsDoNotVanish, ...Object.values(emissions)]);
+
 export function violationsOf(program: Program, history: History): Violation[] {
   const ends = history.events.flatMap(({ type }, at) => (type === "rest" ? [at + 1] : []));
   let facts: Facts | undefined;
@@ -85,7 +90,13 @@ export function violationsOf(program: Program, history: History): Violation[] {
     const now = new Facts(program, { ...history, events: history.events.slice(0, end) }, facts);
     facts = now;
     const isOverridden = now.calls.some(({ method, reply }) => method === "fromStep" && reply?.reply === "ok");
-    const only = now.hasFailedOver ? RULES_AFTER_FAILOVER : isOverridden ? RULES_AFTER_OVERRIDE : undefined;
+    const only = now.hasFailedOver
+      ? RULES_AFTER_FAILOVER
+      : isOverridden
+        ? RULES_AFTER_OVERRIDE
+        : program.hasSink
+          ? RULES_WITH_SINK
+          : undefined;
     const rules = Object.entries(RULES).filter(([, check]) => only?.has(check) ?? true);
     const broken = rules.flatMap(([rule, check]) => [...check(now)].map((text) => [rule, text] as const));
     return [...broken, ...(only ? [] : objectionsOfReference(now))].map(([rule, text]) => ({

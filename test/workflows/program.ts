@@ -30,6 +30,8 @@ export interface Script {
   readonly usesLimiter?: boolean;
   /** The only version of an unversioned program that has it. */
   readonly only?: Version;
+  /** The step is a `step.add` or `step.send` to the sink instead. An undo calls it before its other work. */
+  readonly emits?: "add" | "deduplicated add" | "send";
 }
 
 /** A value other than the usual text. No codec here can store a `bigint`. */
@@ -141,6 +143,8 @@ export interface Program {
   readonly timeout?: number;
   /** The `deadline` of the workflow. */
   readonly deadline?: number;
+  /** Some of its steps and undos have `emits`. */
+  readonly hasSink?: boolean;
   readonly hasTwoWorkers?: boolean;
   /** The children run in the workflow's own queue. */
   readonly hasOneQueue?: boolean;

@@ -8,6 +8,7 @@ import { Operator } from "./operator.ts";
 import type { Action, Program, Round } from "./program.ts";
 import { failOver, replicate } from "./replica.ts";
 import { Session } from "./session.ts";
+import { Sink } from "./sink.ts";
 import { WorkerFleet } from "./worker-fleet.ts";
 
 const POLL_UNITS = 5;
@@ -18,17 +19,20 @@ const FREEING_DEPLOYS_MAX = 6;
 export async function runProgram(program: Program, target: Target): Promise<History> {
   const session = new Session(program, target);
   const [operator, fleet] = [new Operator(session), new WorkerFleet(session)];
+  const sink = program.hasSink ? new Sink(session) : undefined;
   let history: History | undefined;
   const run = async () => {
     try {
+      await sink?.open();
       await operator.add();
       if (program.hasReplica) replicate(session.store);
-      const runner = new Runner(session, operator, fleet);
+      const runner = new Runner(session, { operator, fleet, sink });
       for (const round of program.rounds) if (!(await runner.play(round))) break;
       history = { ...session.history(), events: [...session.history().events] };
     } finally {
       await fleet.close();
       await operator.close();
+      await sink?.close();
       session.sandboxes?.remove();
     }
   };
@@ -40,13 +44,18 @@ class Runner {
   readonly #session: Session;
   readonly #operator: Operator;
   readonly #fleet: WorkerFleet;
+  readonly #sink: Sink | undefined;
   /** The length of the history when the fleet last had one version. */
   #deployedAt = 0;
   #deploysLeft = 0;
   /** Whether a worker's commands are being held. */
   #isStalled = false;
 
-  constructor(session: Session, operator: Operator, fleet: WorkerFleet) {
+  constructor(
+    session: Session,
+    { operator, fleet, sink }: { operator: Operator; fleet: WorkerFleet; sink: Sink | undefined },
+  ) {
+    this.#sink = sink;
     this.#session = session;
     this.#operator = operator;
     this.#fleet = fleet;
@@ -74,6 +83,7 @@ class Runner {
     this.#fleet.heal();
     blips.clear();
     const jobs = await Promise.all(this.#jobIds().map((id) => this.#operator.look(id)));
+    await this.#sink?.reportArrivals();
     report({ type: "rest", jobs });
     return isIdle && jobs[0]?.state === "dead";
   }

@@ -12,7 +12,10 @@ const HANDLER = fileURLToPath(new URL("handler.ts", import.meta.url));
 
 const { code } = await transformWithOxc(readFileSync(HANDLER, "utf8"), HANDLER);
 
-export type HostSettings = Pick<Host, "worker" | "version" | "versioning" | "unitMs" | "childQueue" | "childOptions">;
+export type HostSettings = Pick<
+  Host,
+  "worker" | "version" | "versioning" | "unitMs" | "childQueue" | "childOptions" | "sinkQueue"
+>;
 
 export class SandboxModules {
   readonly #folder = mkdtempSync(join(tmpdir(), "echomq-workflows-"));

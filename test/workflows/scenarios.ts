@@ -85,6 +85,32 @@ export const lateWrites: Scenario = (program, { int, ms }) => {
   return { ...program, code: [...start, ...program.code], rounds, hasTwoWorkers: true };
 };
 
+/**
+ * Many steps and undos add a job or send a message. The workflow starts with two of them, and a fault is aimed there:
+ * the write is applied, or held up, and its run never stores the step.
+ */
+export const emitting: Scenario = (program, { chance, int, ms, oneOf }) => {
+  const emits = () => oneOf("add", "deduplicated add", "send", "send");
+  const code = mapNodes(program.code, (node) => {
+    if (node.kind !== "run") return node;
+    if (node.undo !== undefined) return { ...node, undo: { ...node.undo, emits: emits() } };
+    return chance() ? { ...node, emits: emits() } : node;
+  });
+  const start: Code = [
+    { kind: "sleep", name: "sleep0", ms: ms(2) },
+    { kind: "run", name: "run0", emits: emits() },
+    { kind: "run", name: "run00", emits: emits() },
+  ];
+  const when = { afterMs: ms(1), afterCalls: int(1, 12) };
+  const fault = oneOf<Action>(
+    { do: "stall", ms: ms(60, 300), ...when },
+    { do: "crash", queue: "main", ...when },
+    { do: "lose a reply", queue: "main", ...when },
+  );
+  const rounds = withFirstActions(program, (actions) => [fault, ...actions]);
+  return { ...program, code: [...start, ...code], rounds, hasTwoWorkers: true, hasSink: true };
+};
+
 function withFirstActions(
   { rounds: [first, ...later] }: Program,
   change: (actions: readonly Action[]) => Action[],

@@ -39,6 +39,10 @@ export class Session {
     return (this.stage.engine as EmbeddedEngine).adapter;
   }
 
+  get sinkQueue(): string {
+    return `${this.stage.prefix}sink`;
+  }
+
   history(): History {
     const fromSandboxes = this.sandboxes?.takeEvents() ?? [];
     this.#events.push(...fromSandboxes);

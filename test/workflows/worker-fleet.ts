@@ -123,7 +123,15 @@ export class WorkerFleet {
       this.#nextStall = undefined;
     };
     const childQueue = stage.prefix + queueNames.at(-1);
-    const settings = { worker: name, version, versioning, unitMs, childQueue, childOptions: session.jobOptions };
+    const settings = {
+      worker: name,
+      version,
+      versioning,
+      unitMs,
+      childQueue,
+      childOptions: session.jobOptions,
+      sinkQueue: session.sinkQueue,
+    };
     const limiter = JSON.stringify(nodesOf(program.code)).includes("usesLimiter")
       ? new api.Limiter(`${stage.prefix}provider`, { concurrency: 1000, connection, logger: SILENT })
       : undefined;

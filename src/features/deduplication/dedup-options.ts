@@ -128,7 +128,7 @@ const NOTHING: UniquenessPlan = Object.freeze({ letters: [] });
  * @throws EchoMQError `invalid_deduplication`, `invalid_job_id`, `invalid_lane`, `invalid_option`, `unknown_option`.
  */
 export function uniquenessPlan(
-  options: UniqueOptions & { readonly delay?: Duration; readonly lane?: string },
+  options: UniqueOptions & { readonly delay?: Duration | Date; readonly lane?: string },
 ): UniquenessPlan {
   const { deduplication, debounce, jobId, replaceFinished, idempotencyKey, idempotencyKeyTTL, concurrencyKey } =
     options;
@@ -147,7 +147,9 @@ export function uniquenessPlan(
   return { ...plan, ...(lane === undefined ? {} : { lane }), letters: [...first, ...alias, ...limit] };
 }
 
-function dedupPlan(options: UniqueOptions & { readonly delay?: Duration; readonly lane?: string }): UniquenessPlan {
+function dedupPlan(
+  options: UniqueOptions & { readonly delay?: Duration | Date; readonly lane?: string },
+): UniquenessPlan {
   const { deduplication, debounce, idempotencyKey, idempotencyKeyTTL, delay, lane, concurrencyKey } = options;
   if (idempotencyKey === undefined && idempotencyKeyTTL !== undefined) {
     throw bad("idempotencyKeyTTL", "requires idempotencyKey");
@@ -175,7 +177,7 @@ function aliasLetters({ jobId, replaceFinished }: UniqueOptions): (readonly [str
   return [[replaceFinished === true ? ADMIT_LETTER_REPLACING_ALIAS : ADMIT_LETTER_ALIAS, aliasName(jobId)]];
 }
 
-function debouncePlan(options: DebounceOptions, delay: Duration | undefined): UniquenessPlan {
+function debouncePlan(options: DebounceOptions, delay: Duration | Date | undefined): UniquenessPlan {
   assertKnownOptions(options, DEBOUNCE_TABLE);
   const { id, wait, maxWait } = options;
   if (delay !== undefined) throw bad("debounce", "cannot be combined with delay: use debounce.wait");

@@ -52,7 +52,7 @@ const CONFIG_TABLE = {
     schemas: "give each job its own: jobs: { name: { data: schema } }",
     messages: "list them in their workflow",
     limits: "call queue.setLimits in a deploy script",
-    schedulers: "create them in a deploy script",
+    schedulers: "call queue.syncJobSchedulers in a deploy script",
     use: "pass it to handlers",
     ...Object.fromEntries(SHARED_OPTIONS.map((name) => [name, "put it in defaultJobOptions"])),
   },

@@ -156,7 +156,7 @@ const CHILD_LETTERS = [
 
 /** Option names by shape letter, for error messages. */
 const OPTION_OF_LETTER: Readonly<Record<string, string>> = {
-  [ADMIT_LETTER_DELAY]: "delay",
+  [ADMIT_LETTER_DUE_AT]: "delay",
   [ADMIT_LETTER_DEDUP]: "deduplication",
   [ADMIT_LETTER_DEDUP_MODE]: "deduplication",
   [ADMIT_LETTER_MAX_WAIT]: "deduplication",
@@ -165,6 +165,9 @@ const OPTION_OF_LETTER: Readonly<Record<string, string>> = {
   [ADMIT_LETTER_REPLACING_ALIAS]: "replaceFinished",
   [ADMIT_LETTER_LANE_LIMIT]: "deduplication.policy",
 };
+
+const CHILD_ADVICE =
+  "A child takes only jobId, or deduplication: { id } without a ttl; idempotencyKey, debounce and the other modes can leave no job to wait for. In a workflow, step.add takes them all.";
 
 const FOREIGN = {
   prefix: "the key prefix is always emq:; use another database or queue name",
@@ -474,8 +477,9 @@ function assertLetters({ draft, parents, children, isCallback = false }: OpenIte
   for (const letter of draft.plan.shape) {
     if (known.includes(letter)) continue;
     const option = OPTION_OF_LETTER[letter] ?? "an option";
-    const who = isParent ? "a parent job" : "a child job";
-    const message = `${option} is not supported on ${who}${isParent ? "" : " in this form"}`;
+    const message = isParent
+      ? `${letter === ADMIT_LETTER_DUE_AT ? "A Date as delay" : option} is not supported on a parent job`
+      : `${option} is not supported on a child job in this form. ${CHILD_ADVICE}`;
     throw new EchoMQError("invalid_option", message, { details: { option } });
   }
 }

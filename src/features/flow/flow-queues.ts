@@ -29,6 +29,8 @@ export interface ConfiguredQueue extends FlowQueue {
   readonly codec: PayloadCodec;
   /** The options from which it was made. */
   readonly options: FlowQueueOptions;
+  /** The definition from which those came, if any. */
+  readonly definition?: Definition;
 }
 
 const QUEUE_TABLE = { owner: "an entry of queues", known: STORE_OPTION_NAMES };
@@ -116,7 +118,10 @@ export class FlowQueues {
 
   /** A definition without a codec means JSON, whatever codec the worker has for its own queue. */
   #defined(definition: Definition): ConfiguredQueue {
-    const queue = this.#byDefinition.get(definition) ?? this.#configure(definition.store, new PayloadCodec(undefined));
+    const queue = this.#byDefinition.get(definition) ?? {
+      ...this.#configure(definition.store, new PayloadCodec(undefined)),
+      definition,
+    };
     this.#byDefinition.set(definition, queue);
     return queue;
   }

@@ -5,7 +5,7 @@
  * along with the job.
  */
 
-import { definitionOf } from "../job/definition.ts";
+import { type Definition, definitionOf } from "../job/definition.ts";
 import { overridingOptions, type SharedJobOptions } from "../job/job-options.ts";
 import { impliedLane } from "../job/job-rules.ts";
 import { whenValid } from "../payload/schema.ts";
@@ -44,4 +44,10 @@ export async function portableJob<Job>(job: Job, ancestors: readonly unknown[] =
     } satisfies AppliedDefinition;
   }
   return Object.keys(copy).length === 0 ? job : { ...job, ...copy };
+}
+
+/** Returns a validated message with what the worker needs to choose the codec of its queue. */
+export function portableMessage<Message extends object>(message: Message, { store }: Definition): Message {
+  const applied: AppliedDefinition = { defaultJobOptions: {}, lane: undefined, hasCodec: store.codec !== undefined };
+  return { ...message, [APPLIED]: applied };
 }

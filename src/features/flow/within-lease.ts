@@ -18,7 +18,18 @@ import { readServerNow } from "../command/server-clock.ts";
 export type LeaseEnd = () => number;
 
 /** The commands that accept a time limit. */
-const LIMITED: ReadonlySet<Verb> = new Set(["ADMIT", "CANCEL", "CHILD", "CLEAN", "EXPECT", "FADD", "FEDIT", "FFAIL", "HOLD", "SSEND"]);
+const LIMITED: ReadonlySet<Verb> = new Set([
+  "ADMIT",
+  "CANCEL",
+  "CHILD",
+  "CLEAN",
+  "EXPECT",
+  "FADD",
+  "FEDIT",
+  "FFAIL",
+  "HOLD",
+  "SSEND",
+]);
 
 /** The server's clock is read again after this long, because either clock may drift or be set. */
 const READING_MS = 60_000;

@@ -29,6 +29,7 @@ import {
   ADMIT_LETTER_COST,
   ADMIT_LETTER_DEADLINE,
   ADMIT_LETTER_DELAY,
+  ADMIT_LETTER_DUE_AT,
   ADMIT_LETTER_EXPIRE_IN,
   ADMIT_LETTER_LANE,
   ADMIT_LETTER_LANE_LIMIT,
@@ -52,8 +53,8 @@ export interface SharedJobOptions {
   readonly priority?: number;
   /** Places the job before all waiting jobs of its priority when it first becomes ready. Default `false`. */
   readonly lifo?: boolean;
-  /** Delay before the job may run. A negative number means now. Default 0. */
-  readonly delay?: Duration;
+  /** How long until the job may run, or when, by the server's clock. A negative number means now. Default 0. */
+  readonly delay?: Duration | Date;
   /** Number of failures after which the job is dead, at least 1. Default 3. */
   readonly attempts?: number;
   /** Wait between a failure and the next attempt. Default: fixed, 1 s. */
@@ -188,7 +189,7 @@ const FOREIGN: Readonly<Record<string, string>> = {
   ordering: "use lane: name, and set queue.lane(name).ordered(true) or .limit(n)",
   retries: "use attempts, which counts the first run too",
   retryDelay: "use backoff",
-  runAt: "use delay, counted by the server's clock",
+  runAt: "use delay, which also takes a Date",
   inheritLane: "it applies only to a job with one parent, and not to addDAG; set lane instead",
   singletonKey: "use deduplication: { id, policy }",
   singletonSeconds: "use deduplication: { id, ttl }",
@@ -348,7 +349,8 @@ function planOf(options: JobOptions): JobPlan {
   if (lane !== undefined) assertLane(lane);
   const same = uniquenessPlan(options);
   const itsLane = same.lane ?? lane;
-  const dueInMs = same.delayMs ?? checkedDelayMs(delay, "delay");
+  const dueAtMs = same.delayMs === undefined ? dateMs(delay) : undefined;
+  const dueInMs = same.delayMs ?? (dueAtMs === undefined ? checkedDelayMs(delay as Duration, "delay") : 0);
   const overrides = storedOverrides(
     options,
     dueInMs,
@@ -357,6 +359,7 @@ function planOf(options: JobOptions): JobPlan {
   if (priority !== 0) add(ADMIT_LETTER_PRIORITY, String(priority));
   if (itsLane !== undefined) add(ADMIT_LETTER_LANE, bytesOf(itsLane));
   if (overrides !== "") add(ADMIT_LETTER_OPTS, bytesOf(overrides));
+  if (dueAtMs !== undefined) add(ADMIT_LETTER_DUE_AT, String(dueAtMs));
   if (dueInMs !== 0) add(ADMIT_LETTER_DELAY, String(dueInMs));
   for (const [letter, value] of same.letters) add(letter, value);
   const expireMs = expireInMs(options);
@@ -366,6 +369,14 @@ function planOf(options: JobOptions): JobPlan {
   if (options.deadline !== undefined) add(ADMIT_LETTER_DEADLINE, String(deadlineMs(options.deadline)));
   const retryMs = retryMsOf(options.retryOnDisconnect);
   return { id, shape, namedShape: ADMIT_LETTER_NAME + shape, values, payloadBytesMax: sizeLimit, retryMs };
+}
+
+/** Returns the time of a `delay` that is a `Date`, which may come from another realm; otherwise `undefined`. */
+function dateMs(delay: Duration | Date): number | undefined {
+  if (typeof delay !== "object" || typeof delay?.getTime !== "function") return undefined;
+  const ms = delay.getTime();
+  if (Number.isSafeInteger(ms)) return Math.max(0, ms);
+  throw new EchoMQError("invalid_option", "delay is an invalid Date", { details: { option: "delay" } });
 }
 
 /** Returns the maximum wait before a job starts, in ms; 0 for no limit. */

@@ -267,6 +267,7 @@ const JSON_GETTERS = [
   "crashes",
   "interruptions",
   "schedulerId",
+  "scheduledAt",
   "slotAt",
 ] as const;
 

@@ -8,7 +8,6 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import type { AddedJob } from "./job.ts";
 import type { Draft } from "./job-draft.ts";
 import { boundedCarrier, type TraceCarrier } from "./trace-carrier.ts";
 import { withStoredOptions } from "./with-stored-options.ts";
@@ -32,6 +31,8 @@ export interface TracedAddEnd {
   /** The error, if the add failed. */
   readonly error: unknown;
 }
+
+type TracedJob = TracedAddEnd["jobs"][number];
 
 /** The span of an add. */
 export interface AddSpan {
@@ -147,14 +148,14 @@ export function tracedDraft(draft: Draft, carrier: TraceCarrier | undefined): Dr
  *
  * @param isEmitted whether an error is also emitted, so that its rejection need not be handled.
  */
-export function tracedAdd<Added extends AddedJob | readonly AddedJob[]>(
+export function tracedAdd<Added extends TracedJob | readonly TracedJob[]>(
   span: AddSpan,
   added: Promise<Added>,
   isEmitted: (error: unknown) => boolean,
 ): Promise<Added> {
   const traced = added.then(
     (result) => {
-      const jobs: readonly AddedJob[] = Array.isArray(result) ? result : [result];
+      const jobs: readonly TracedJob[] = Array.isArray(result) ? result : [result];
       unlessThrown(() => span.end({ jobs, error: undefined }));
       return result;
     },

@@ -13,7 +13,7 @@ const warned = new WeakSet<Logger>();
 
 /** Warns, once per logger, if a validated time limit looks like a timestamp. Released programs may pass one. */
 export function warnOfTimestamp(
-  options: { readonly [Name in (typeof LIMITS)[number]]?: Duration | undefined },
+  options: { readonly [Name in (typeof LIMITS)[number]]?: Duration | Date | undefined },
   logger: Logger | undefined,
 ): void {
   for (const option of LIMITS) {
@@ -21,7 +21,7 @@ export function warnOfTimestamp(
     if (!lacksUnit(value) || Number(value) < TIMESTAMP_MS_MIN || logger === undefined || warned.has(logger)) continue;
     warned.add(logger);
     logger.warn(
-      `${option} is ${value}, which looks like a timestamp. It is a duration, so it ends in over 30 years. Write "5s", or subtract Date.now().`,
+      `${option} is ${String(value)}, which looks like a timestamp. It is a duration, so it ends in over 30 years. Write "5s", or subtract Date.now().`,
       { option, value },
     );
   }

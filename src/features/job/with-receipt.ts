@@ -1,19 +1,37 @@
 /**
- * Makes it safe to resend an add that can replace a waiting job.
+ * Makes it safe to resend an add that its own ID does not identify.
  *
- * Such an add may run under the other job's ID, so its own ID does not identify a resend. The server keeps a receipt
- * for it instead, which must outlast the job (docs/protocol/jobs.md, Receipts).
+ * A step that runs again generates a new ID. An add that replaces a waiting job may run under the other job's ID. The
+ * server keeps a receipt for such an add, which must outlast the job (docs/protocol/jobs.md, Receipts).
  */
 
 import type { Ports } from "../../core/engine/ports.ts";
 import {
+  ADMIT_LETTER_DEDUP,
   ADMIT_LETTER_DEDUP_MODE,
+  ADMIT_LETTER_DEDUP_TTL,
+  ADMIT_LETTER_DELAY,
+  ADMIT_LETTER_DUE_AT,
+  ADMIT_LETTER_LANE,
+  ADMIT_LETTER_NAME,
+  ADMIT_LETTER_OPTS,
+  ADMIT_LETTER_PRIORITY,
   ADMIT_LETTER_RECEIPT,
   ADMIT_LETTER_RECEIPT_TTL,
 } from "../../transition/spec-names.generated.ts";
 import type { Draft } from "./job-draft.ts";
+import type { JobPlan } from "./job-options.ts";
 
 const REPLACING_MODES: ReadonlySet<string | undefined> = new Set(["replace", "debounce", "follow", "latest"]);
+
+/** The letters that precede the deduplication ID in a shape. */
+const BEFORE_DEDUP: readonly string[] = [
+  ADMIT_LETTER_PRIORITY,
+  ADMIT_LETTER_LANE,
+  ADMIT_LETTER_OPTS,
+  ADMIT_LETTER_DUE_AT,
+  ADMIT_LETTER_DELAY,
+];
 
 /** How long a receipt outlasts the retry window, for a last try that a slow server executes late. */
 const RECEIPT_MARGIN_MS = 60_000;
@@ -29,7 +47,24 @@ export function withReceipt<Given extends Draft>(draft: Given, id: string, retry
   if (retryMs === 0 || !REPLACING_MODES.has(plan.values[plan.shape.indexOf(ADMIT_LETTER_DEDUP_MODE)])) return draft;
   // The random part tells adds apart whose IDs collide, or whose caller reuses an ID.
   const name = `%rq:${id}${Math.floor(ports.random() * 2 ** 32).toString(36)}`;
-  const values = [...plan.values, name, String(receiptLifetimeMs(retryMs))];
-  const letters = ADMIT_LETTER_RECEIPT + ADMIT_LETTER_RECEIPT_TTL;
-  return { ...draft, plan: { ...plan, shape: plan.shape + letters, namedShape: plan.namedShape + letters, values } };
+  return { ...draft, plan: planWithReceipt(plan, name, receiptLifetimeMs(retryMs)) };
+}
+
+/** Returns the draft with a receipt, whatever its options. For `ms`, another add with this `key` changes nothing. */
+export function withLastingReceipt(draft: Draft, key: string, ms: number): Draft {
+  const name = `%rq:${key}`;
+  const { plan } = draft;
+  if (plan.shape.includes(ADMIT_LETTER_DEDUP)) return { ...draft, plan: planWithReceipt(plan, name, ms) };
+  // The server takes a receipt only beside a deduplication ID. A throttle under the receipt's own name is the same key,
+  // and leaves no trace in the job.
+  const at = [...plan.shape].filter((letter) => BEFORE_DEDUP.includes(letter)).length;
+  const throttle = ADMIT_LETTER_DEDUP + ADMIT_LETTER_DEDUP_MODE + ADMIT_LETTER_DEDUP_TTL;
+  const shape = plan.shape.slice(0, at) + throttle + plan.shape.slice(at);
+  const values = plan.values.toSpliced(at, 0, name, "throttle", String(ms));
+  return { ...draft, plan: planWithReceipt({ ...plan, shape, values }, name, ms) };
+}
+
+function planWithReceipt(plan: JobPlan, name: string, ms: number): JobPlan {
+  const shape = plan.shape + ADMIT_LETTER_RECEIPT + ADMIT_LETTER_RECEIPT_TTL;
+  return { ...plan, shape, namedShape: ADMIT_LETTER_NAME + shape, values: [...plan.values, name, String(ms)] };
 }

@@ -79,6 +79,7 @@ import {
   setQueueRetention,
 } from "../retention/queue-retention.ts";
 import type { JobScheduler, RunNowResult } from "../scheduler/job-scheduler.ts";
+import type { SchedulerEntryOf, SchedulerSync } from "../scheduler/scheduler-group.ts";
 import type { RepeatOptions, SchedulerTemplate } from "../scheduler/scheduler-options.ts";
 import type { SchedulerPage, SchedulerPageOptions } from "../scheduler/scheduler-registry.ts";
 import {
@@ -905,6 +906,21 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   ): Promise<JobScheduler> {
     const context = this.#context.requireOpen();
     return await context.schedulers.upsert(id, repeat, template);
+  }
+
+  /**
+   * Makes a named group of schedulers exactly this list: it upserts each one, and removes the group's others.
+   * Schedulers outside the group are left alone, unless the list adopts one by its ID. Call it once per deploy, from a
+   * script: an old process that restarts would bring its old list back.
+   *
+   * @throws EchoMQError the errors of {@link upsertJobScheduler}, and `invalid_option` for an ID that is listed twice
+   *   or belongs to another group; nothing is written. After any other error, call it again.
+   * @example
+   * await queue.syncJobSchedulers("app", [{ id: "daily", repeat: { pattern: "0 6 * * *" }, name: "report" }]);
+   */
+  async syncJobSchedulers(group: string, schedulers: readonly SchedulerEntryOf<Payloads>[]): Promise<SchedulerSync> {
+    const context = this.#context.requireOpen();
+    return await context.schedulers.sync(group, schedulers);
   }
 
   /** Returns a scheduler, or `undefined` if it does not exist. */

@@ -99,6 +99,7 @@ export function readOnlyStepHost(
     restart: unreachable,
     encode: unreachable,
     backoffMs: unreachable,
+    sendOut: unreachable,
     addChild: unreachable,
     die: unreachable,
     runAlone: unreachable,

@@ -23,6 +23,8 @@ export interface FiringPolicy {
   readonly missed?: "skip" | { readonly all: number };
   /** Maximum random delay in ms. */
   readonly jitter?: number;
+  /** The scheduler's group, which has no effect on firing; see scheduler-group.ts. */
+  readonly group?: string;
 }
 
 /** The action to take for a due occurrence. */

@@ -61,6 +61,12 @@ export function storedInfo(
   };
 }
 
+/** The group that `syncJobSchedulers` has put a scheduler in, if any. */
+export function storedGroup(record: ReadonlyMap<string, Bytes>): string | undefined {
+  const { group } = jsonOr(textOf(record.get("policy") ?? "{}")) as FiringPolicy;
+  return typeof group === "string" ? group : undefined;
+}
+
 /** Builds the public fields of a newly created scheduler. */
 export function freshInfo(
   id: string,

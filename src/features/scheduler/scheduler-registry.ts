@@ -10,7 +10,7 @@ import type { Logger } from "../../core/engine/ports.ts";
 import { assertOwnWire } from "../../core/engine/shared-mode.ts";
 import { assertKnownOptions, assertName, assertWhole } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
-import { EchoMQError } from "../../protocol/errors.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import {
   ADMIT_LETTER_COST,
@@ -19,6 +19,7 @@ import {
   ADMIT_LETTER_DEDUP_MODE,
   ADMIT_LETTER_DEDUP_TTL,
   ADMIT_LETTER_DELAY,
+  ADMIT_LETTER_DUE_AT,
   ADMIT_LETTER_EXPIRE_IN,
   ADMIT_LETTER_LANE,
   ADMIT_LETTER_LANE_LIMIT,
@@ -38,11 +39,13 @@ import { OccurrenceIds } from "./occurrence-ids.ts";
 import { type Recurrence, recurrenceOf } from "./recurrence.ts";
 import { ENDED_AT, Repeats, type ShownRepeat, wholeOf } from "./repeat-commands.ts";
 import { scheduleDateMs, warnOfSeconds } from "./schedule-date.ts";
+import { assertGroupList, readUnlisted, type SchedulerEntry, type SchedulerSync } from "./scheduler-group.ts";
 import { freshInfo, storedInfo } from "./scheduler-info.ts";
 import {
   type Instant,
   type OverlapPolicy,
   type RepeatOptions,
+  type RepeatPlan,
   repeatPairs,
   repeatPlan,
   type SchedulerTemplate,
@@ -81,6 +84,15 @@ export interface JobSchedulersOptions {
   readonly codec: PayloadCodec;
   readonly payloadBytesMax: number;
   readonly logger: Logger;
+}
+
+/** A scheduler that has been validated and encoded. */
+interface PreparedScheduler {
+  readonly id: string;
+  readonly plan: RepeatPlan;
+  readonly draft: Draft;
+  readonly payload: Bytes;
+  readonly lane: Bytes | undefined;
 }
 
 const TEMPLATE_TABLE = {
@@ -134,17 +146,52 @@ export class JobSchedulers implements SchedulerActions {
 
   /** Creates or updates a scheduler. */
   async upsert(id: string, repeat: RepeatOptions, template: SchedulerTemplate = {}): Promise<JobScheduler> {
-    const { engine, queue, adder } = this.#options;
-    assertOwnWire(engine, "Schedulers");
+    assertOwnWire(this.#options.engine, "Schedulers");
+    return await this.#put(await this.#prepare(id, repeat, template));
+  }
+
+  /** Makes a group exactly these schedulers. Nothing is written until all of them have been validated. */
+  async sync(group: string, entries: readonly SchedulerEntry[]): Promise<SchedulerSync> {
+    assertOwnWire(this.#options.engine, "Schedulers");
+    assertGroupList(group, entries);
+    const prepared: PreparedScheduler[] = [];
+    for (const { id, repeat, ...template } of entries) {
+      const one = await this.#prepare(id, repeat, template).catch((cause: unknown) => {
+        if (!isEchoMQError(cause)) throw cause;
+        const message = `The scheduler ${quote(id)} is invalid, so nothing was changed: ${cause.message}`;
+        throw new EchoMQError(cause.code, message, { cause, details: { ...cause.details, id } });
+      });
+      prepared.push({ ...one, plan: { ...one.plan, policy: { ...one.plan.policy, group } } });
+    }
+    const unlisted = await readUnlisted(this.#options, group, new Set(entries.map(({ id }) => id)));
+    const report: SchedulerSync = { added: [], replaced: [], unchanged: [], removed: [] };
+    try {
+      // Removals come last, so that an interruption cannot leave a renamed scheduler without either ID.
+      for (const one of prepared) report[(await this.#put(one)).outcome ?? "unchanged"].push(one.id);
+      for (const id of unlisted) if (await this.removeJobScheduler(id)) report.removed.push(id);
+    } catch (cause) {
+      throw partlySent(cause);
+    }
+    return report;
+  }
+
+  async #prepare(id: string, repeat: RepeatOptions, template: SchedulerTemplate): Promise<PreparedScheduler> {
     assertSchedulerId(id);
     const plan = repeatPlan(repeat);
     warnOfSeconds(repeat, this.#options.logger);
     assertKnownOptions(template, TEMPLATE_TABLE);
     const { name = id, data = {}, opts } = template;
-    const { draft, payload } = await adder.template(name, data, jobOptions(opts), {
-      hasOwnLane: plan.overlap === "queue",
-    });
-    const lane = laneOf(id, plan.overlap, draft);
+    const hasOwnLane = plan.overlap === "queue";
+    const { draft, payload } = await this.#options.adder.template(name, data, jobOptions(opts), { hasOwnLane });
+    if (draft.plan.shape.includes(ADMIT_LETTER_DUE_AT)) {
+      const message = "The delay of a scheduler's jobs must be a duration. To start at a Date, use startDate.";
+      throw new EchoMQError("invalid_option", message, { details: { option: "delay" } });
+    }
+    return { id, plan, draft, payload, lane: laneOf(id, plan.overlap, draft) };
+  }
+
+  async #put({ id, plan, draft, payload, lane }: PreparedScheduler): Promise<JobScheduler> {
+    const { engine, queue } = this.#options;
     const nowMs = await readServerNow(engine);
     const firstAtMs = plan.isImmediate ? nowMs : (plan.recurrence.next(nowMs) ?? ENDED_AT);
     const outcome = await this.#repeats.put(queue, id, {

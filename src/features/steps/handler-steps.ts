@@ -6,6 +6,8 @@
 
 import { assertName } from "../../core/support/option-check.ts";
 import { runRollback } from "./clean-up/step-rollback.ts";
+import { outgoingJob, outgoingMessage } from "./outgoing/outgoing.ts";
+import { runOutgoing } from "./outgoing/outgoing-step.ts";
 import type { HandlerCall } from "./replay/likely-mistakes.ts";
 import { StepPromise } from "./replay/step-promise.ts";
 import { assertBranches, runRace } from "./replay/step-race.ts";
@@ -57,6 +59,9 @@ export function handlerSteps(access: StepAccess, bound?: Scope): Step {
     wait: (name, options) => named(name, (run, scope) => run.call(name, waitRequest(name, options), scope)),
     call: (name, job, options) =>
       named(name, (run, scope) => run.call(name, callRequest(job, options as never), scope)),
+    add: (name, job) => named(name, (run, scope) => runOutgoing(run, { name, scope }, outgoingJob(job))),
+    send: (name, queue, id, ...message) =>
+      named(name, (run, scope) => runOutgoing(run, { name, scope }, outgoingMessage(queue, id, message))),
     race: (name, branches) =>
       named(name, (run, scope) => {
         assertBranches(branches);

@@ -10,6 +10,7 @@ import type { AttemptFailure } from "../retry/attempt-failure.ts";
 import type { Change, Journal, StepChild, StepEntry } from "./journal/journal.ts";
 import type { JournalField } from "./journal/journal-fields.ts";
 import type { PollRequest, Signals, Suspension } from "./journal/step-commands.ts";
+import type { Outgoing } from "./outgoing/outgoing.ts";
 
 /** What a run needs to start. */
 export interface OpenedJournal {
@@ -64,6 +65,8 @@ export interface StepHost {
   decode(bytes: Bytes, queue: string | undefined): Promise<unknown>;
   /** The job's retry delay after this many failures. */
   backoffMs(failures: number, error: unknown): Promise<number>;
+  /** Adds a job or sends a message, unless that has been done under `key`. Returns the job's ID, or the outcome. */
+  sendOut(key: string, outgoing: Outgoing): Promise<string>;
   /** Records a call's child in its entry, then stores the child unless that has happened. */
   addChild(name: string, entry: StepEntry, job: FlowJob): Promise<StepChild>;
   /**

@@ -29,6 +29,8 @@ export interface RetryOptions {
 export interface RunRequest extends RetryOptions {
   readonly kind: "run" | "undo";
   readonly work: (context: StepContext) => unknown;
+  /** Identifies further errors that fail the step without a retry. */
+  readonly isFinal?: (error: unknown) => boolean;
   readonly undo?: Undo | undefined;
   readonly undoAttempts?: number | undefined;
 }

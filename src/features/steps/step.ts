@@ -4,8 +4,11 @@
 
 import type { Duration } from "../../core/support/duration.ts";
 import type { Signal } from "../../core/support/signal.ts";
-import type { FlowJob, Returning } from "../flow/flow-literal.ts";
+import type { FlowJob, FlowNodeLiteral, Returning } from "../flow/flow-literal.ts";
+import type { DefinedQueue, QueueSource } from "../job/definition.ts";
 import type { JobBackoff } from "../retry/backoff.ts";
+import type { SendArguments } from "./messages/send-message.ts";
+import type { MessagesOf } from "./workflow-types.ts";
 
 /** The argument of a step's function. */
 export interface StepContext {
@@ -53,6 +56,16 @@ export interface StepCallOptions<Result = unknown> {
   /** How long the child may take, or until when. It is then cancelled, and the step throws. Default: no limit. */
   readonly deadline?: Duration | Date | undefined;
 }
+
+/** Options of {@link Step.send}. */
+export interface StepSendOptions {
+  /** With `"keep"`, a dead job keeps the message for its retry. That is the default if the queue is a definition. */
+  readonly ifDead?: "keep" | undefined;
+}
+
+/** The messages that a definition declares. A queue by name accepts any. */
+type MessagesFor<Queue> =
+  Queue extends DefinedQueue<infer Jobs> ? MessagesOf<Jobs[keyof Jobs]> : Record<string, unknown>;
 
 /** The branches of {@link Step.race} by name. */
 export type RaceBranches<Steps = Step> = Readonly<Record<string, (step: Steps) => unknown>>;
@@ -139,6 +152,30 @@ export interface Step {
     job: FlowJob & Returning<Result>,
     options?: StepCallOptions<Result>,
   ): Promise<Result>;
+  /**
+   * Adds a job once, and returns its ID without waiting for it. The job is no child, so a cancellation does not reach
+   * it. An undo can call this too.
+   *
+   * @throws EchoMQError `step_failed` at once if the job is invalid, and otherwise when the step has used its attempts.
+   * @example
+   * await step.add("welcome", mail.job("send", { to: "ada@example.com" }));
+   */
+  add(name: string, job: FlowNodeLiteral): Promise<string>;
+  /**
+   * Sends a message once to the job with this ID or `jobId`. The outcomes are those of `queue.send`. An undo can call
+   * this too.
+   *
+   * @throws EchoMQError `step_failed` at once if the message is invalid, and otherwise when the step has used its
+   *   attempts.
+   * @example
+   * await step.send("tell", orders, "order-7", "paid", { cents: 900 });
+   */
+  send<Queue extends QueueSource>(
+    name: string,
+    queue: Queue,
+    id: string,
+    ...message: SendArguments<MessagesFor<Queue>, StepSendOptions>
+  ): Promise<"sent" | "kept" | "finished" | "gone">;
   /**
    * Runs the branches together, and stores which one returns or throws first. The steps of the others throw
    * `cancelled`, their children are cancelled, and their undos run before the race ends.

@@ -6,7 +6,14 @@
  */
 
 import type { Duration } from "../../core/support/duration.ts";
-import type { DataPart, FlowJob, FlowJobOptions, Returning } from "../flow/flow-literal.ts";
+import type {
+  DataPart,
+  DefinedJob,
+  FlowJob,
+  FlowJobOptions,
+  FlowNodeLiteral,
+  Returning,
+} from "../flow/flow-literal.ts";
 import type { ResultOf } from "../job/result-types.ts";
 import type { StorableReturn } from "../payload/storable.ts";
 import type {
@@ -26,7 +33,8 @@ import type { KeptBy, MessagesOf, QueuesOf } from "./workflow-types.ts";
  * @example
  * const review = (step: WorkflowStep<Orders["order"]>) => step.wait("approve");
  */
-export interface WorkflowStep<Data> extends Omit<Step, "run" | "wait" | "call" | "race" | "shield" | "restart"> {
+export interface WorkflowStep<Data>
+  extends Omit<Step, "run" | "wait" | "call" | "add" | "race" | "shield" | "restart"> {
   /** See {@link Step.run}. The result must be plain JSON data, or among the workflow's `codecKeeps`. */
   run<Result>(
     name: string,
@@ -53,6 +61,8 @@ export interface WorkflowStep<Data> extends Omit<Step, "run" | "wait" | "call" |
     job: Child<QueuesOf<Data>, Queue, Name> | DefinedChild<Result>,
     options: NoInfer<StepCallOptions<Called<Result, QueuesOf<Data>[Queue][Name]>>> | undefined,
   ): Promise<NoInfer<Called<Result, QueuesOf<Data>[Queue][Name]>>>;
+  /** See {@link Step.add}. The job must come from `definition.job()`, or be in the workflow's `queues`. */
+  add(name: string, job: DefinedJob | FlowNodeLiteral<QueuesOf<Data>>): Promise<string>;
   /** See {@link Step.race}. */
   race<Branches extends RaceBranches<WorkflowStep<Data>>>(
     name: string,

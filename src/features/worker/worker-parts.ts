@@ -380,6 +380,7 @@ export class WorkerParts {
       runAlone: (attempt) => this.loop.runAlone(attempt),
       stats: this.stats,
       onFailure: (attempt, failure) => this.#reporter.stepFailed(attempt, failure),
+      onAdded: this.#options.onAdded,
       onOpen: () => this.loop.expectSteps(),
       onVersion: () => this.#olderWorkers.noteVersion(),
     });

@@ -70,6 +70,14 @@ export class RunningStep {
     return this.#options.name;
   }
 
+  get key(): string {
+    return this.#options.key;
+  }
+
+  get isUndo(): boolean {
+    return this.journalName !== this.name;
+  }
+
   get refusedLine(): Bytes | undefined {
     return this.#options.refusedLine;
   }

@@ -87,8 +87,8 @@ export async function judgeAttempt(
   if (isServerTrouble(error)) return { entry, deadline: { inMs: TROUBLE_DELAY_MS } };
   const next = failedWith(error);
   const { failed = 1 } = next;
-  const willRetry =
-    control === undefined && finalStepError(error) === undefined && failed < (request.attempts ?? attempts);
+  const isFinal = control !== undefined || finalStepError(error) !== undefined || request.isFinal?.(error) === true;
+  const willRetry = !isFinal && failed < (request.attempts ?? attempts);
   report(error, willRetry);
   if (!willRetry) return { entry: { ...next, state: "failed" } };
   const { backoff } = request;

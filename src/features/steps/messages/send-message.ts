@@ -120,6 +120,13 @@ export class MessageSender {
     this.#defaults = defaults;
   }
 
+  /** Checks a message against the queue's names and schemas. Throws `invalid_name` and `invalid_payload`. */
+  async validate(name: string, value: unknown): Promise<void> {
+    this.#names.assert(name);
+    const schema = this.#schemas?.[name];
+    if (schema !== undefined) await validated(schema, value);
+  }
+
   /** Validates and sends a message. */
   async send(
     target: MessageTarget,

@@ -33,6 +33,7 @@ import type {
 } from "../../steps/journal/step-commands.ts";
 import { applyOperatorChanges } from "../../steps/operator/operator-changes.ts";
 import { supersededChildren } from "../../steps/operator/superseded-children.ts";
+import type { Outgoing } from "../../steps/outgoing/outgoing.ts";
 import type { Death, OpenedJournal, StepHost } from "../../steps/step-host.ts";
 import { blockedMarks } from "../../steps/versions/blocking.ts";
 import type { Attempt } from "../attempt.ts";
@@ -232,6 +233,10 @@ export class AttemptSteps implements StepHost {
     const delay = retryDelayMs(this.#attempt, { failureNumber, error }, { settings, ports: engine.ports });
     if (typeof delay === "number") return delay;
     return (await within(engine.ports.clock, delay, BACKOFF_RESULT_MS_MAX)) ? await delay : BACKOFF_MS_DEFAULT;
+  }
+
+  sendOut(key: string, outgoing: Outgoing): Promise<string> {
+    return this.#source.outgoing.write(this.#attempt, key, outgoing);
   }
 
   addChild(name: string, entry: StepEntry, job: FlowJob): Promise<StepChild> {

@@ -133,7 +133,7 @@ export class ContextSteps {
     const { host } = handler;
     const isCleaningUp = run?.hasThrownCancel === true && this.#owner.stopReason() === undefined;
     const step = run && RunningStep.enclosing(run);
-    const isUndoing = run?.isDying === true || step?.journalName !== step?.name;
+    const isUndoing = run?.isDying === true || step?.isUndo === true;
     return {
       ...handler,
       host: step === undefined ? host : { ...host, noteRefusal: (_, wait) => step.noteRefusal(wait) },

@@ -6,11 +6,13 @@ import type { EchoMQError } from "../../../protocol/errors.ts";
 import type { RetentionPolicy } from "../../command/retention-policy.ts";
 import type { ChildAdder } from "../../flow/flow-child-adder.ts";
 import type { Flows } from "../../flow/flow-commands.ts";
+import type { AddedFlowJob } from "../../flow/flow-writer.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import type { CheckedSchemas } from "../../payload/schema.ts";
 import type { AttemptFailure } from "../../retry/attempt-failure.ts";
 import type { StatsRecorder } from "../../stats/stats-recorder.ts";
 import type { JournalCache } from "../../steps/journal/journal-cache.ts";
+import type { Outgoing } from "../../steps/outgoing/outgoing.ts";
 import type { DeclinedJobs } from "../../steps/versions/declined-jobs.ts";
 import type { Attempt } from "../attempt.ts";
 import type { EmptiedResults } from "../handler/emptied-results.ts";
@@ -31,6 +33,7 @@ export interface StepsSource {
   readonly calls: HandlerCalls;
   readonly flows: Flows;
   readonly adder: ChildAdder;
+  readonly outgoing: { write(attempt: Attempt, key: string, outgoing: Outgoing): Promise<string> };
   /** The codec of a child's queue. */
   readonly codecOf: (queue: string) => PayloadCodec;
   /** Whether handlers run in a sandbox or a batch. */
@@ -51,6 +54,8 @@ export interface StepsSource {
   readonly onFailure: (attempt: Attempt, failure: AttemptFailure) => void;
   /** Called when the reply to a step's command says that the job was cancelled. */
   readonly onCancelled: (attempt: Attempt, reason: EchoMQError) => void;
+  /** Called with the job of a `step.add`. */
+  readonly onAdded: (jobs: readonly AddedFlowJob[]) => void;
   /** Called when a handler starts to use steps. */
   readonly onOpen: () => void;
   /** Called when a versioned job starts or resumes. */

@@ -17,12 +17,14 @@ import type { Attempt } from "../attempt.ts";
 import type { TimeLimits } from "../handler/time-limits.ts";
 import { AttemptSteps } from "./attempt-steps.ts";
 import type { StepHooks } from "./context-steps.ts";
+import { OutgoingWriter } from "./outgoing-writer.ts";
 import type { StepsSource } from "./steps-source.ts";
 import { workflowOf } from "./workflow-state.ts";
 import type { Workflows } from "./workflows.ts";
 
 /** Dependencies of {@link WorkflowRunner}. */
-export interface WorkflowRunnerOptions extends Omit<StepsSource, "journals" | "declined" | "extendTimeout"> {
+export interface WorkflowRunnerOptions
+  extends Omit<StepsSource, "journals" | "declined" | "outgoing" | "extendTimeout"> {
   readonly limits: TimeLimits;
   readonly slotOf: (attempt: Attempt) => RunSlot;
 }
@@ -39,6 +41,7 @@ export class WorkflowRunner implements Workflows {
     this.#source = {
       ...options,
       journals: new JournalCache(options.settings.stepCacheBytes),
+      outgoing: new OutgoingWriter(options),
       declined: new DeclinedJobs(),
       extendTimeout: (attempt, stepsMs) => this.#extendTimeout(attempt, stepsMs),
     };

@@ -4,6 +4,7 @@ import { portableJob } from "../../../features/flow/portable-job.ts";
 import { readOverrides } from "../../../features/job/stored-options.ts";
 import type { OutputHost } from "../../../features/output/output-host.ts";
 import type { LimiterHost, LinePlace } from "../../../features/permits/limiter-host.ts";
+import { portableOutgoing } from "../../../features/steps/outgoing/outgoing.ts";
 import { StepRun, type StepRunSource } from "../../../features/steps/replay/step-run.ts";
 import type { StepHost } from "../../../features/steps/step-host.ts";
 import { Attempt } from "../../../features/worker/attempt.ts";
@@ -129,6 +130,7 @@ function remoteStepHost(run: number, forward: Forward): StepHost {
     encode: remote("encode"),
     decode: remote("decode"),
     backoffMs: (failures, error) => remote("backoffMs")(failures, packError(error)),
+    sendOut: async (key, outgoing) => await remote("sendOut")(key, await portableOutgoing(outgoing)),
     addChild: async (name, entry, job) => await remote("addChild")(name, entry, await portableJob(job)),
     cancelChildren: remote("cancelChildren"),
     readChildError: remote("readChildError"),

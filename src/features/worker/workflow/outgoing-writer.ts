@@ -1,0 +1,112 @@
+/**
+ * Stores the jobs of `step.add` and the messages of `step.send`, for every attempt of one worker.
+ *
+ * Each write leaves a receipt, so that repeating it changes nothing. It is sent once: after a lost reply, the step
+ * runs again by its own rules, and so cannot act after it has failed or lost a race.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { bytesOf } from "../../../protocol/bytes.ts";
+import { UnorderedDigest } from "../../admin/transfer/text-hash.ts";
+import { findId } from "../../command/id-lookup.ts";
+import { Jobs } from "../../command/job-commands.ts";
+import { NamedQueues } from "../../command/queue-names.ts";
+import type { FlowNodeLiteral } from "../../flow/flow-literal.ts";
+import type { AddedFlowJob } from "../../flow/flow-writer.ts";
+import { withinLease } from "../../flow/within-lease.ts";
+import { COLLISIONS_MAX, idCollision } from "../../id/id-collision.ts";
+import { type Draft, rowOf } from "../../job/job-draft.ts";
+import { beginAdd, tracedAdd, tracedDraft } from "../../job/telemetry.ts";
+import { withLastingReceipt } from "../../job/with-receipt.ts";
+import { MessageSender } from "../../steps/messages/send-message.ts";
+import { messageRulesOf, type Outgoing, type OutgoingMessage } from "../../steps/outgoing/outgoing.ts";
+import type { Attempt } from "../attempt.ts";
+import { leaseLost } from "../handler/child-reader.ts";
+import { leaseEndOf } from "../handler/lease-end.ts";
+import type { StepsSource } from "./steps-source.ts";
+
+/** How long a write is recognised. It covers the time until another worker takes over after a crash or an outage. */
+const RECEIPT_MS = 24 * 60 * 60 * 1000;
+
+type WriterSource = Pick<StepsSource, "engine" | "queue" | "settings" | "schemas" | "calls" | "adder" | "onAdded">;
+
+/** One worker's writes for `step.add` and `step.send`. */
+export class OutgoingWriter {
+  readonly #source: WriterSource;
+  readonly #names: NamedQueues;
+
+  constructor(source: WriterSource) {
+    this.#source = source;
+    this.#names = new NamedQueues(source.engine);
+  }
+
+  /** Implements `StepHost.sendOut`. */
+  async write(attempt: Attempt, key: string, outgoing: Outgoing): Promise<string> {
+    const { queue, calls } = this.#source;
+    const leaseEnd = leaseEndOf(attempt);
+    const engine = withinLease(this.#source.engine, () => {
+      // A slow codec or validator can outlast the run.
+      if (attempt.phase !== "running") throw leaseLost();
+      return leaseEnd();
+    });
+    // A step's key can be longer than a receipt's name, and a job's ID is unique only in its own queue.
+    const digest = new UnorderedDigest();
+    digest.add([bytesOf(queue), bytesOf(key)]);
+    const receipt = attempt.id + digest.text;
+    const write = async () => ({
+      // Wrapped, because a bare `gone` would be taken to mean that the attempt's own job is gone.
+      result: await (outgoing.kind === "add"
+        ? this.#add(engine, receipt, outgoing.job)
+        : this.#send(engine, receipt, outgoing)),
+    });
+    return (await calls.retrying(attempt, write, () => true)).result;
+  }
+
+  async #add(engine: Engine, receipt: string, job: FlowNodeLiteral): Promise<string> {
+    const { settings, queue: ownQueue, schemas: ownSchemas } = this.#source;
+    const { queueName } = job;
+    const { drafter, schemas = queueName === ownQueue ? ownSchemas : undefined } = settings.queues.forJob(
+      queueName,
+      job,
+    );
+    const unchecked = drafter.draft(job.name, job.data, job.opts);
+    const draft = withLastingReceipt(await drafter.check(unchecked, schemas?.[unchecked.name]), receipt, RECEIPT_MS);
+    this.#names.note(queueName);
+    const span = beginAdd(settings.telemetry, queueName, [draft]);
+    const adding = this.#admit(engine, queueName, tracedDraft(draft, span?.carrier));
+    const added = await (span === undefined ? adding : tracedAdd(span, adding, () => false));
+    this.#source.onAdded([added]);
+    return added.id;
+  }
+
+  async #admit(engine: Engine, queue: string, draft: Draft): Promise<AddedFlowJob> {
+    const payload = await draft.payload;
+    for (let collisions = 1; ; collisions++) {
+      const id = draft.plan.id ?? (await this.#source.adder.generateId());
+      const [reply] = await new Jobs(engine).admitBytes(queue, [rowOf(draft, id, payload)]);
+      const { outcome = "added", id: other = id, state } = reply ?? {};
+      const isCollision = outcome === "duplicate" && other === id && draft.plan.id === undefined;
+      // The reply names the job that stands for this one, unless it is a finished job that has been replaced.
+      const isNew = outcome === "replaced" && state !== undefined;
+      if (!isCollision) return { queue, id: isNew ? id : other, name: draft.name, outcome };
+      if (collisions > COLLISIONS_MAX) throw idCollision(id);
+    }
+  }
+
+  async #send(engine: Engine, receipt: string, message: OutgoingMessage): Promise<string> {
+    const { queues, resultBytesMax } = this.#source.settings;
+    const { queueName, id, name, data, ifDead } = message;
+    const { codec, definition } = queues.forJob(queueName, message);
+    const outcome = await new MessageSender(messageRulesOf(definition)).send(
+      {
+        engine,
+        // This only goes into the receipt's name, for which a long `jobId` would leave no room.
+        id: "",
+        locate: async () => ({ id: await findId(new Jobs(engine), queueName, id), queueName }),
+        encode: (value) => codec.encodeResult(value, resultBytesMax),
+      },
+      [name, data, { key: receipt, keyTtl: RECEIPT_MS, ifDead }],
+    );
+    return outcome === "duplicate" ? "sent" : outcome;
+  }
+}

@@ -1,0 +1,86 @@
+/** `syncJobSchedulers`, and what a deploy does to an occurrence that is due. */
+
+import { expect, it } from "vitest";
+import { ACME, mail, openWorld } from "../definition/defined-world.ts";
+
+const HOURLY = { every: "1h" } as const;
+const entries = (...ids: string[]) => ids.map((id) => ({ id, repeat: HOURLY }));
+
+function setup() {
+  const world = openWorld();
+  const queue = world.queue("q");
+  const ids = async () => (await queue.getJobSchedulers()).schedulers.map(({ id }) => id).sort();
+  return { world, queue, ids };
+}
+
+it("makes a group exactly the list, and leaves other schedulers alone", async () => {
+  const { queue, ids } = setup();
+  await queue.upsertJobScheduler("user", HOURLY);
+  await queue.syncJobSchedulers("ops", entries("backup"));
+  await queue.syncJobSchedulers("app", entries("kept", "edited", "deleted"));
+  const list = [...entries("kept", "new"), { id: "edited", repeat: { every: "2h" } as const }];
+  expect(await queue.syncJobSchedulers("app", list)).toEqual({
+    added: ["new"],
+    replaced: ["edited"],
+    unchanged: ["kept"],
+    removed: ["deleted"],
+  });
+  await queue.syncJobSchedulers("app", []);
+  expect(await ids()).toEqual(["backup", "user"]);
+});
+
+it("changes nothing for the same list, and adopts a scheduler with its next run and its pause", async () => {
+  const { world, queue } = setup();
+  await queue.upsertJobScheduler("old", HOURLY);
+  await queue.skipJobScheduler("old");
+  await (await queue.upsertJobScheduler("paused", HOURLY)).pause();
+  const read = async () => JSON.stringify((await queue.getJobSchedulers()).schedulers);
+  const before = await read();
+  await queue.syncJobSchedulers("app", entries("old", "paused"));
+  await world.clock.advance("1m");
+  expect((await queue.syncJobSchedulers("app", entries("old", "paused"))).unchanged).toEqual(["old", "paused"]);
+  expect(await read()).toBe(before);
+  expect((await queue.syncJobSchedulers("app", entries("old"))).removed).toEqual(["paused"]);
+});
+
+it.for([
+  [[...entries("new"), { id: "bad", repeat: { pattern: "61 * * * *" } }], "invalid_pattern", /"bad" is invalid/],
+  [entries("new", "new"), "invalid_option", /listed twice/],
+  [entries("new", "backup"), "invalid_option", /belongs to the group "ops"/],
+  [[{ id: "new", every: "1h" }], "unknown_option", /put it in repeat/],
+  [[{ id: "new", repeat: HOURLY, opts: { delay: new Date(0) } }], "invalid_option", /startDate/],
+  [undefined, "invalid_option", /an array/],
+] as const)("writes nothing for the invalid list %j", async ([list, code, message]) => {
+  const { queue, ids } = setup();
+  await queue.syncJobSchedulers("ops", entries("backup"));
+  await queue.syncJobSchedulers("app", entries("old"));
+  await expect(queue.syncJobSchedulers("app", list as never)).rejects.toMatchObject({
+    code,
+    message: expect.stringMatching(message) as string,
+  });
+  expect(await ids()).toEqual(["backup", "old"]);
+});
+
+it("applies the queue's definition", async () => {
+  const world = openWorld();
+  const queue = world.queue(mail);
+  const entry = { id: "digest", repeat: HOURLY, name: "count" } as const;
+  await expect(queue.syncJobSchedulers("app", [entry])).rejects.toMatchObject({ code: "invalid_payload" });
+  await queue.syncJobSchedulers("app", [{ ...entry, data: ACME }]);
+  const lanes: unknown[] = [];
+  world.worker("mail", (job) => void lanes.push(job.lane));
+  await world.clock.advance("61m");
+  expect(lanes).toEqual(["acme"]);
+});
+
+it("fires the occurrence that fell due before a deploy changed the time zone", async () => {
+  const { world, queue } = setup();
+  const { nextAt } = await queue.upsertJobScheduler("daily", { pattern: "0 6 * * *" });
+  await world.clock.advance(nextAt!.getTime() + 5000 - world.clock.now());
+  await queue.upsertJobScheduler("daily", { pattern: "0 6 * * *", tz: "Asia/Tokyo" });
+  const slots: unknown[] = [];
+  world.worker("q", (job) => void slots.push(job.scheduledAt));
+  await world.clock.advance("1m");
+  expect(slots).toEqual([nextAt]);
+  expect((await queue.getJobScheduler("daily"))?.nextAt?.getUTCHours()).toBe(21);
+});
