@@ -181,7 +181,7 @@ function Explanation({ queue, job }: { queue: string; job: Job }) {
           ))}
         </p>
       ))}
-      {job.stepError && <p class="toned bad">{job.stepError}</p>}
+      {job.stepError && <p class="wrap toned bad">{job.stepError}</p>}
       {failedChild && (
         <p>
           The failure began in{" "}
