@@ -9,7 +9,7 @@ import { combinedErrorBytes, ERROR_MARKS, errorBytes, errorText } from "../../..
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
-import { isDeadlineReason } from "../../../transition/logic/retry/deadline-error.ts";
+import { isDeadlineReason } from "../../job/job-deadline.ts";
 import { controlOf } from "../../retry/control-error.ts";
 import type { Ending } from "../execution/running-step.ts";
 import { type Change, counterOf, hasUndos, publicName } from "../journal/journal.ts";

@@ -8,7 +8,7 @@ import { captureContext } from "../../../core/engine/context-ports.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
 import { within } from "../../../core/support/with-deadline.ts";
 import { type EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
-import { isDeadlineReason } from "../../../transition/logic/retry/deadline-error.ts";
+import { isDeadlineReason } from "../../job/job-deadline.ts";
 import { isCodecError, withCodecRetries } from "../../payload/codec-retries.ts";
 import { type Change, entryChange, entryField, publicName, type StepEntry } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";

@@ -7,7 +7,6 @@ import { type Duration, durationMs } from "../../../core/support/duration.ts";
 import { assertKnownOptions, assertName } from "../../../core/support/option-check.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
-import { badOption } from "../../admin/list-key.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { messageKeyName } from "../../deduplication/dedup-name.ts";
 import type { JobPlace } from "../../flow/job-place.ts";
@@ -201,7 +200,8 @@ export class MessageSender {
 }
 
 function assertIfDead(ifDead: unknown): void {
-  if (ifDead !== undefined && ifDead !== "keep") throw badOption("ifDead", ifDead, 'must be "keep"');
+  if (ifDead !== undefined && ifDead !== "keep")
+    throw new EchoMQError("invalid_option", 'ifDead must be "keep"', { details: { option: "ifDead" } });
 }
 
 function receiptOf(id: string, { key, keyTtl }: SendOptions<JobToAdd, "keep">): SentMessage["receipt"] {

@@ -6,7 +6,6 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { textOf } from "../../../protocol/bytes.ts";
-import { isDeadlineReason } from "../../../transition/logic/retry/deadline-error.ts";
 import { CancelledTree, readAddedChildren } from "../../flow/cancelled-tree.ts";
 import { readChildrenIn } from "../../flow/child-pages.ts";
 import { type Child, placeOf } from "../../flow/flow-children.ts";
@@ -16,6 +15,7 @@ import { type CancelOutcome, cancelJob } from "../../flow/job-actions.ts";
 import { isUnfinished, type JobPlace, keyOf, readEach, readFields } from "../../flow/job-place.ts";
 import { isOwnChild } from "../../flow/own-child.ts";
 import { isStepChild } from "../../flow/step-child.ts";
+import { isDeadlineReason } from "../../job/job-deadline.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import { readEntries } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";

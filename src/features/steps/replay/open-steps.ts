@@ -6,7 +6,7 @@
 import { MS_MAX } from "../../../core/support/defaults.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
-import { CALL_DEADLINE_REASON } from "../../../transition/logic/retry/deadline-error.ts";
+import { CALL_DEADLINE_REASON } from "../../job/job-deadline.ts";
 import type { StepTasks } from "../execution/step-tasks.ts";
 import type { EndedWait, WaitingSteps } from "../execution/waiting-steps.ts";
 import type { Change, StepEntry } from "../journal/journal.ts";

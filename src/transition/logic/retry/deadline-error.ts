@@ -9,7 +9,7 @@ import { DEADLINE_REASON } from "../../store/counters.ts";
 import { orEmpty, readField } from "../../store/job.ts";
 
 /** The reason with which a call step that has missed its deadline cancels its child. */
-export const CALL_DEADLINE_REASON = "its deadline has passed";
+const CALL_DEADLINE_REASON = "its deadline has passed";
 
 /** Whether a cancellation has this reason because time ran out. */
 export function isDeadlineReason(reason: Bytes): boolean {
