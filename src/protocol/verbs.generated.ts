@@ -4653,6 +4653,8 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "result", kind: "bytes" },
       { name: "max_attempts", kind: "integer", min: 0, max: 2147483648 },
       { name: "delay_ms", kind: "integer", min: 0, max: 9007199254740991 },
+      { name: "history_n", kind: "integer", min: 1, max: 9007199254740991 },
+      { name: "history_ms", kind: "integer", min: 0, max: 9007199254740991 },
     ],
     uses: [
       "meta",
@@ -4676,6 +4678,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "flow:outbox",
       "g:<group>:pending",
       "gactive",
+      "gindex:<part>",
       "gordered",
       "job:<id>",
       "job:<id>:children",
@@ -4711,7 +4714,6 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "gheld",
       "g:<group>:away",
       "gimplicit",
-      "gindex:<part>",
     ],
   },
   SNOTE: {

@@ -55,6 +55,7 @@ const MEMBER_SOURCES = [
   "rest",
   "gindex:names",
   "gindex:ages",
+  "gindex:history",
   "ginherited",
   "repeat",
   "cron",
@@ -77,7 +78,7 @@ const REPEAT_FIELDS: ReadonlySet<string> = new Set(["group", "dedup", "last"]);
 
 /** The counters, the event streams and the parts of the indexes, which are named in the keys of all queues alike. */
 const COUNT_NAMES = ["completed", "failed", "cancelled", "failed_clean_ups"];
-const COMMON_NAMES = [...COUNT_NAMES, "events", "changes", "depths", "names", "ages", "places", "checks", "retries"];
+const COMMON_NAMES = [...COUNT_NAMES, "events", "changes", "depths", "names", "ages", "places", "checks", "retries", "history"];
 
 /** The values available to one transition that may become part of a key. */
 class Watch {

@@ -529,6 +529,7 @@ export class CommandSource {
       [0.5, () => this.#act("SREWIND", [this.#id(), "dead", "", "clean_up"])],
       [2, () => this.#act("SSTART", ["go", this.#text(), this.#one(["", "k"]), ...this.#run(this.#one(["j", "gje"]))])],
       [3, fenced("SFINISH", () => [this.#chance(0.8) ? this.#id() : "", this.#one(["", "5"]), "0", "0", "r"])],
+      [2, fenced("SFINISH", () => [this.#id(), "", "0", "0", this.#one(["", "r"]), "0", "0", "2", this.#one(["0", "600000"])])],
       [2, fenced("SFINISH", () => [this.#id(), this.#one(["", "0"]), "0", "0", "e", this.#one(["0", "3"]), "5"])],
       [2, () => this.#act("ADMIT", this.#run(this.#one(["e", "ge", "gie", "de"])))],
       [2, () => this.#act("OVERDUE", [this.#one(["0", "3"]), "0", ...(this.#chance(0.5) ? this.#someIds() : [])])],

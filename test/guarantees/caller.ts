@@ -90,13 +90,19 @@ export class Caller {
     return await this.#record(step, invoke, picked);
   }
 
+  /** A definition finds the lane in the data. With a policy, the lane stays, so that the add is refused as without one. */
+  #withoutDerivedLane(opts: Api.JobOptions): Api.JobOptions {
+    const { lane: _, ...others } = opts;
+    return this.#session.program.isDefined && opts.deduplication?.policy === undefined ? others : opts;
+  }
+
   async #add(step: AddStep, call: number): Promise<unknown> {
     const { queues, stage, report } = this.#session;
     const [first] = step.jobs as [JobSpec];
     const queue = queues[first.queue];
     const items = step.jobs
       .map((job) => flowJobOf(job, stage.prefix))
-      .map(({ name, data, opts = {} }) => ({ name, data, opts }));
+      .map(({ name, data, opts = {} }) => ({ name, data, opts: this.#withoutDerivedLane(opts) }));
     const { name, data, opts } = items[0]!;
     if (step.do === "addAndWait") return await queue.addAndWait(name, data, { opts, timeout: RESULT_WAIT_MS });
     if (step.do === "send") return await this.#sendAll(first, step, { name, data, opts });

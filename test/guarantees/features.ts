@@ -36,7 +36,7 @@ export interface Feature {
   readonly needs?: readonly string[];
   readonly needsRealTime?: boolean;
   /** Changes the whole program. */
-  readonly program?: (tools: Tools) => Pick<Program, "queueOptions" | "latencyMs" | "limiter" | "pool">;
+  readonly program?: (tools: Tools) => Pick<Program, "isDefined" | "queueOptions" | "latencyMs" | "limiter" | "pool">;
   /** Runs for each queue before the first step. */
   readonly setup?: (tools: Tools) => Action[];
   /** Changes some of the jobs with one of these `roles` (default: all). */
@@ -226,6 +226,11 @@ const QUEUE_SETTINGS: Record<string, Feature> = {
   "default options": {
     covers: "QueueOptions.defaultJobOptions FlowQueueOptions.defaultJobOptions",
     program: () => ({ queueOptions: { defaultJobOptions: { attempts: 1 } } }),
+  },
+  definition: {
+    since: "0.6.0",
+    covers: "*.jobOptions *.jobNames QueueOptions.laneOf QueueOptions.messageNames QueueOptions.defaultSendOptions",
+    program: () => ({ isDefined: true }),
   },
   "child schema": {
     since: "0.3.0",

@@ -126,6 +126,11 @@ export interface Program {
   readonly unitMs: number;
   /** Options of both queues. `schemas: true` stands for a schema that rejects invalid jobs. */
   readonly queueOptions?: Options;
+  /**
+   * The caller's queues come from definitions, which derive each job's lane from its data. So do the workers that
+   * handle all jobs in their own thread.
+   */
+  readonly isDefined?: boolean;
   /** Options of the limiter that all workers share. Sandboxes run without it. */
   readonly limiter?: Options;
   /** Options of a pool that all workers with a `weight` share. */

@@ -44,7 +44,7 @@ export class Session {
     if (options["messageSchemas"]) options["messageSchemas"] = { go: SCHEMA };
     const { schemas, defaultJobOptions, retryOnDisconnect } = options;
     const { connection } = this.caller;
-    this.queues = this.#openQueues({ ...options, connection });
+    this.queues = program.isDefined ? this.#openDefined({ ...options, connection }) : this.#openQueues({ ...options, connection });
     this.observers = this.#openQueues({ connection: this.stage.engine });
     const shared = { schemas, defaultJobOptions } as Api.FlowQueueOptions;
     this.flowQueues = Object.fromEntries(QUEUES.map((queue) => [this.stage.prefix + queue, shared]));
@@ -89,6 +89,21 @@ export class Session {
   async close(): Promise<void> {
     const all = [this.flows, ...Object.values(this.queues), ...Object.values(this.observers)];
     await Promise.all(all.map((each) => each.close({ timeout: 0 })));
+  }
+
+  /** The definition for workers. It has no workflow, so that batch workers can use it too. */
+  definitionOf(queue: QueueName, more: Options = {}): Api.QueueDefinition {
+    const job = this.program.queueOptions?.["schemas"] ? { data: SCHEMA } : {};
+    const jobs = Object.fromEntries(JOB_NAMES.map((name) => [name, job]));
+    const lane = (data: unknown) => (data as JobData).opts?.["lane"] as string | undefined;
+    return this.api.defineQueue(this.stage.prefix + queue, { jobs, lane, ...more }) as never;
+  }
+
+  #openDefined({ schemas: _, messageSchemas, defaultJobOptions = {}, ...options }: Options): Record<QueueName, Api.Queue> {
+    const workflows = { unused: { messages: { go: messageSchemas ? SCHEMA : this.api.typed() } } };
+    const open = (queue: QueueName) =>
+      new this.api.Queue(this.definitionOf(queue, { workflows, defaultJobOptions }), { ...options, logger: SILENT }) as Api.Queue;
+    return { a: open("a"), b: open("b") };
   }
 
   #openQueues(options: Api.QueueOptions): Record<QueueName, Api.Queue> {

@@ -52,8 +52,12 @@ export class WorkerFleet {
     if (program.features?.includes("child schema")) Object.assign(options, { queues: flowQueues });
     if ("weight" in options) options.pool = this.#pool ??= new api.WorkerPool({ concurrency: 1, ...program.pool });
     const handler = this.#handlerOf(step, process) as never;
+    const isDefined = program.isDefined && step.names === undefined && !("sandbox" in options);
+    const queue = (isDefined ? this.#session.definitionOf(step.queue) : name) as string;
+    // A definition's ten attempts would make programs long, and the rules expect the ordinary three.
+    const all = isDefined ? { attempts: 3, ...options } : options;
     const worker = (
-      step.isBatch ? new api.BatchWorker(name, handler, options) : new api.Worker(name, handler, options)
+      step.isBatch ? new api.BatchWorker(queue, handler, all) : new api.Worker(queue, handler, all)
     ) as Api.Worker;
     this.#members.set(step.worker, { step, worker, process, isGone: false });
     const report = (report: Report) => process.isCrashed || this.#session.report(report);

@@ -74,6 +74,14 @@ export const RACING: Choices = { ...SAFELY_DEPLOYED, scenario: closeInRace };
 export const EMITTING: Choices = { ...SAFELY_DEPLOYED, scenario: emitting };
 export const STALLED: Choices = { ...SAFELY_DEPLOYED, scenario: lateWrites };
 
+export const DEFINED: Choices = {
+  versionings: [
+    { declares: [1, 2], isGuarded: true, isDefined: true },
+    { declares: [1, 2], isDefined: true },
+    { declares: [1, 1], isDefined: true },
+  ],
+};
+
 /** Unchanged code without a version that uses `step.rollback` and `undoAttempts`. */
 export const UNDECLARED: Choices = { versionings: [{ declares: [0, 0] }] };
 

@@ -81,7 +81,8 @@ class Run {
       // Release 0.3.0 lacks it.
       step.onSuspend?.(() => report({ type: "suspend", run }));
       const declared = this.#host.versioning?.declares[version - 1];
-      if (declared) await this.#declare(declared);
+      const isImplied = declared === 1 && this.#host.versioning?.isDefined;
+      if (declared && !isImplied) await this.#declare(declared);
       const values = await this.#sequence(code, step);
       const value = returns === undefined ? values : ODD_VALUES[returns];
       report({ type: "end", run, outcome: valueOutcome(value) });

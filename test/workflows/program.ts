@@ -13,6 +13,8 @@ export interface Versioning {
   readonly declares: readonly [number, number, number?];
   /** The second version applies its edits only to the jobs that started on it. */
   readonly isGuarded?: boolean;
+  /** The workers have a queue definition with middleware. Code that declares 1 leaves that to the definition. */
+  readonly isDefined?: boolean;
   /** The errors that the code itself throws are `UnrecoverableError`s. */
   readonly rejects?: boolean;
 }

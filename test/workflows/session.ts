@@ -29,7 +29,9 @@ export class Session {
     this.stage = target.open(program.seed);
     this.api = target.build.api;
     const { unitMs, timeout = 0 } = program;
-    this.jobOptions = { attempts: JOB_ATTEMPTS, backoff: unitMs, timeout, removeOnComplete: false };
+    // A definition keeps completed workflows by default.
+    const kept = program.versioning?.isDefined ? {} : { removeOnComplete: false };
+    this.jobOptions = { attempts: JOB_ATTEMPTS, backoff: unitMs, timeout, ...kept };
     this.queueNames = program.hasOneQueue ? ["main"] : ["main", "side"];
     this.sandboxes = program.sandbox && new SandboxModules();
     this.#witness = program.hasReplica ? new StoreWitness(this.store) : undefined;

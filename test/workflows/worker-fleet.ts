@@ -26,6 +26,12 @@ interface Member extends Role {
 /** In the program's units of time. A function that ignores its signal ends within `stopGrace`. */
 const WORKER_UNITS = { lease: 40, beat: 10, stopGrace: 20 };
 
+/** Takes a turn before and after each run, as real middleware does. */
+const passThrough: Api.Middleware = async (_job, _context, next) => {
+  await Promise.resolve();
+  return await next();
+};
+
 export class WorkerFleet {
   version: Version;
   readonly #session: Session;
@@ -158,9 +164,15 @@ export class WorkerFleet {
         text: text.replace(/.* is blocked\. /, "").split(" Put ")[0]!,
       });
     };
-    const worker = new api.Worker(stage.prefix + queue, handler as never, {
+    const codec = session.codecOption("worker");
+    const definition = versioning?.isDefined
+      ? api.defineQueue(stage.prefix + queue, { workflows: { workflow: {}, child: {} }, ...codec })
+      : undefined;
+    const handlers = definition?.handlers(handler as never, { use: [passThrough] }) ?? handler;
+    const worker = new api.Worker((definition ?? stage.prefix + queue) as string, handlers as never, {
       ...Object.fromEntries(Object.entries(WORKER_UNITS).map(([option, units]) => [option, units * unitMs])),
-      ...session.codecOption("worker"),
+      // The definition of one queue does not know the codec of the other.
+      ...(definition === undefined ? codec : { queues: { [childQueue]: codec } }),
       ...(sandbox && { sandbox }),
       ...(stepCacheBytes !== undefined && { stepCacheBytes }),
       concurrency: sandbox ? 2 : 20,

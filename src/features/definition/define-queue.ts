@@ -36,6 +36,8 @@ const RETRY_DEFAULTS: WorkerOptions = { attempts: 10, backoff: { type: "exponent
 /** Three days cover the retries of common webhook senders. */
 const SEND_DEFAULTS: QueueOptions = { defaultSendOptions: { ifDead: "keep", keyTtl: "3d" } };
 
+const HISTORY_DEFAULTS: WorkerOptions = { workflowHistory: { count: 1000, age: "7d" } };
+
 const RESULT_DEFAULTS: SharedJobOptions = { keepResult: "1m" };
 
 /** One object for all types, so that two workflows can each declare the same message with `typed()`. */
@@ -97,7 +99,7 @@ export function defineQueue(name: string, config: QueueConfig = {}): object {
     store,
     queue: { ...store, ...messageOptions(workflows) },
     worker: workerOptions(store),
-    defaults: { queue: SEND_DEFAULTS, worker: RETRY_DEFAULTS },
+    defaults: { queue: SEND_DEFAULTS, worker: { ...RETRY_DEFAULTS, ...HISTORY_DEFAULTS } },
     handlersOf: (handlers) =>
       definitionOf(handlers) === definition ? (handlers as object) : definedHandlers(definition, handlers),
   };

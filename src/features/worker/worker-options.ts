@@ -150,6 +150,11 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
   readonly removeOnComplete?: Retention;
   /** Like `removeOnComplete`, for dead jobs. Default 10,000. */
   readonly removeOnFail?: Retention;
+  /**
+   * Keeps completed workflows that no `removeOnComplete` applies to, only to be looked at: they give up their `jobId`, and
+   * the count trims no other job. It takes the values of `removeOnComplete`'s object form, or `false`. Default `false`.
+   */
+  readonly workflowHistory?: false | { readonly count?: number; readonly age?: Duration };
   /** How long a job's output stays after the job ends, 1 s to 30 days. Default 10 min. */
   readonly keepOutput?: Duration;
   /**
@@ -212,6 +217,8 @@ export interface WorkerSettings {
   /** If `undefined`, the queue's stored setting applies. Without one, no job is kept. */
   readonly keepCompleted: Keep | undefined;
   readonly keepDead: Keep;
+  /** `undefined` if no history is kept. */
+  readonly history: Keep | undefined;
   readonly keepOutputMs: number;
   readonly stepCacheBytes: number;
   readonly onPoison: PoisonHook | undefined;
@@ -249,6 +256,7 @@ const WORKER_TABLE = {
     "sizeLimit",
     "removeOnComplete",
     "removeOnFail",
+    "workflowHistory",
     "keepOutput",
     "stepCacheBytes",
     "onPoison",
@@ -342,6 +350,7 @@ export function workerSettings(
     codec,
     keepCompleted: checkedRetention(options.removeOnComplete, "removeOnComplete"),
     keepDead: checkedRetention(options.removeOnFail, "removeOnFail") ?? defaultKeepDead(engine),
+    history: checkedHistory(options),
     stepCacheBytes: checkedStepCache(options),
     keepOutputMs: boundedMs(keepOutput, "keepOutput", { min: KEEP_OUTPUT_MS_MIN, max: KEEP_OUTPUT_MS_MAX }),
     onPoison: checkedHook(options.onPoison),
@@ -412,6 +421,13 @@ function checkedJobOptions(
     if (Object.keys(overrides).length > 0) byName.set(name, overrides);
   }
   return byName.size === 0 ? undefined : byName;
+}
+
+function checkedHistory({ workflowHistory = false, removeOnComplete }: WorkerOptions): Keep | undefined {
+  if (workflowHistory === false) return undefined;
+  if (typeof workflowHistory !== "object") throw invalidOption("workflowHistory", "{ count, age } or false", workflowHistory);
+  const history = checkedRetention(workflowHistory, "workflowHistory");
+  return removeOnComplete === undefined && history?.count !== 0 ? history : undefined;
 }
 
 function checkedHook(hook: PoisonHook | undefined): PoisonHook | undefined {

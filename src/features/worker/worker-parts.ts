@@ -396,10 +396,11 @@ export class WorkerParts {
   }
 
   #settle(attempt: Attempt): void {
+    // That command reports unread messages itself.
+    if (mayEndMailbox(attempt, this.#settings.history)) return this.#settleMailbox(attempt);
     if (attempt.workflow?.mayHaveUnread === true)
       warnOfUnread(this.#engine, this.#options.queue, attempt, this.#reporter.log);
-    if (mayEndMailbox(attempt)) this.#settleMailbox(attempt);
-    else this.loop.settle(attempt);
+    this.loop.settle(attempt);
   }
 
   #settleMailbox(attempt: Attempt): void {
@@ -408,6 +409,7 @@ export class WorkerParts {
       keys: new QueueKeys(this.#options.queue),
       log: this.#reporter.log,
       retention: new RetentionPolicy({ completed: this.#settings.keepCompleted, dead: this.#settings.keepDead }),
+      history: this.#settings.history,
       generateId: () => this.adder.generateId(),
       hasStopped: () => !this.leases.isRunning,
     };

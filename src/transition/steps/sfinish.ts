@@ -12,7 +12,7 @@ import { NUMBER_MAX } from "../bound.ts";
 import { checkSfinish } from "../check/steps/sfinish.generated.ts";
 import { completeWith } from "../job/complete.ts";
 import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
-import { completedPolicy, deadPolicy } from "../logic/finish/retention.ts";
+import { completedPolicy, deadPolicy, type RetentionPolicy } from "../logic/finish/retention.ts";
 import { integerMember } from "../logic/options/json-member.ts";
 import { fail } from "../logic/retry/requeue.ts";
 import { holderOf, noteSuccessor, passNewest, recipientOf, returnAlias } from "../logic/steps/alias-holder.ts";
@@ -35,8 +35,12 @@ import {
 } from "../store/job.ts";
 import { jobKey } from "../store/keys.ts";
 import { type Mailbox, moveMailbox } from "../store/mailbox-move.ts";
-import { freeName } from "../store/names.ts";
+import { ALL, dropOldest, type Leavers } from "../store/finished.ts";
+import { findHistoryExcess, listHistory } from "../store/history-index.ts";
+import { aliasesOf } from "../store/name-release.ts";
+import { freeName, heldDedup } from "../store/names.ts";
 import { waitingKey } from "../store/ready.ts";
+import { readSettings } from "../store/settings.ts";
 
 /** The columns of an `ADMIT` run (docs/protocol/jobs.md). */
 const NAME_COLUMN = "n";
@@ -66,6 +70,12 @@ const RETENTION_AT = 3;
 const OUTCOME = 6;
 const MAX_ATTEMPTS = 7;
 const DELAY_MS = 8;
+const HISTORY_COUNT = 9;
+const HISTORY_MS = 10;
+
+function isFailure(args: Bytes[]): boolean {
+  return args.length > MAX_ATTEMPTS && args.length <= HISTORY_COUNT;
+}
 
 /** Adds a column to a run of one job, unless the job has no value for it. @cold */
 function addColumn(run: Bytes[], column: Bytes, value: Bytes | false): void {
@@ -91,15 +101,49 @@ function successorRun(s: Server, base: Bytes, id: Bytes, next: Bytes, payload: B
   return run;
 }
 
+/** Positions in the queue's retention settings. */
+const KEEP_COUNT = 0;
+const KEEP_MS = 1;
+
+/** Whether the queue has its own retention of completed jobs. An age of 0 and invalid values count as none. @cold */
+function hasQueueRetention(s: Server, base: Bytes): boolean {
+  const settings = readSettings(s, base, ["keep_n", "keep_ms"]);
+  return s.int(orEmpty(settings[KEEP_COUNT]), 0, ALL) || s.int(orEmpty(settings[KEEP_MS]), 1, ALL);
+}
+
+/**
+ * Completes a job that would otherwise be deleted, and keeps it only to be looked at. It gives up its alias as a deleted
+ * job would, and pushes out only other history jobs.
+ *
+ * @cold
+ */
+function completeAsHistory(s: Server, base: Bytes, row: Bytes, args: Bytes[], completion: Bytes[], policy: RetentionPolicy): void {
+  const id = args[0];
+  const excess = findHistoryExcess(s, base, s.num(args[HISTORY_COUNT]));
+  const leavers: Leavers = { ids: excess.ids, aliases: aliasesOf(s, base, excess.ids) };
+  policy.doneCount = ALL;
+  policy.doneMs = args.length > HISTORY_MS ? s.num(args[HISTORY_MS]) : 0;
+  const alias = readField(s, row, "alias");
+  const isOwner = heldDedup(s, base, alias, id) !== "";
+  completeWith(s, base, row, completion, policy);
+  // The completion may have passed the alias on to a job that waited for it.
+  if (isOwner && heldDedup(s, base, alias, id) !== "") freeName(s, base, orEmpty(alias));
+  dropOldest(s, base, "completed", leavers);
+  listHistory(s, base, id, policy.doneMs, excess);
+}
+
 /** Ends the attempt. Returns `completed`, or the reply of {@link fail}. */
 function endAttempt(s: Server, base: Bytes, row: Bytes, args: Bytes[], leavesMessages: boolean): Bytes {
-  const isCompletion = args.length <= MAX_ATTEMPTS;
+  const isCompletion = !isFailure(args);
   const policy = isCompletion ? completedPolicy(s, args, RETENTION_AT) : deadPolicy(s, args, RETENTION_AT);
   if (leavesMessages) policy.deletion = ONLY_JOURNAL_KEPT;
   if (isCompletion) {
     const completion: Bytes[] = [args[0], args[1]];
-    if (args.length > OUTCOME) completion[2] = args[OUTCOME];
-    completeWith(s, base, row, completion, policy);
+    const wantsHistory = args.length > HISTORY_COUNT;
+    if (args.length > OUTCOME && (!wantsHistory || args[OUTCOME] !== "")) completion[2] = args[OUTCOME];
+    if (wantsHistory && policy.doneCount < 0 && !hasQueueRetention(s, base))
+      completeAsHistory(s, base, row, args, completion, policy);
+    else completeWith(s, base, row, completion, policy);
     return "completed";
   }
   const delay = args.length > DELAY_MS ? s.num(args[DELAY_MS]) : 0;
@@ -132,7 +176,7 @@ function passOn(s: Server, base: Bytes, row: Bytes, alias: Bytes | false, run: B
 
 /**
  * Keys: row, base. Arguments: id, token, the successor's ID or empty, keep_n, keep_ms, result_ms, optionally the result
- * or error, max_attempts and delay_ms. The spec describes the reply.
+ * or error, max_attempts, delay_ms, history_n and history_ms. The spec describes the reply.
  */
 export function sfinish(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSfinish(s, keys, args);
@@ -145,7 +189,7 @@ export function sfinish(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const job = readFields(s, row, ["steps", "first_payload", "inherited", "next", "alias", "successor"]);
   const isUnread = job[STEPS] !== false && hasUnread(s, row);
   const mark = isUnread ? mailboxMark(s, row) : "";
-  const isStuck = job[INHERITED] === mark || (args.length > MAX_ATTEMPTS && mark === FIRST_MARK);
+  const isStuck = job[INHERITED] === mark || (isFailure(args) && mark === FIRST_MARK);
   const mailbox =
     isUnread && (!isStuck || job[FOLLOWER] !== false) && job[FIRST_PAYLOAD] !== false
       ? readLeftMessages(s, row)

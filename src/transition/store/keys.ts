@@ -54,6 +54,11 @@ export function blockedKey(base: Bytes): Bytes {
   return `${base}blocked`;
 }
 
+/** The completed jobs that are kept only as history. The name is chosen like that of the retry index. */
+export function historyIndexKey(base: Bytes): Bytes {
+  return `${base}gindex:history`;
+}
+
 /** Jobs that wait for a retry. The name fits a key type that the doctor and export of older releases accept. */
 export function retryIndexKey(base: Bytes): Bytes {
   return `${base}gindex:retries`;

@@ -36,6 +36,7 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     args.some((worker) => String(workers[worker]).includes('"names":[')) &&
     stored.some(({ name }) => /^(?:rate|g:.*:usage)$/s.test(name)),
   "A promotion can end only a backoff": ({ command, args }) => command === "RELEASE" && args.length > 2,
+  "A completion can keep its job as history": ({ command, args }) => command === "SFINISH" && args.length > 9,
   "A suspension can list its job as retrying": ({ command, args }) => command === "SPARK" && args.length > 6,
   "A new schedule keeps an occurrence that is already due": ({ command, args, stored }) =>
     command === "REPEAT" &&

@@ -1,7 +1,8 @@
 /**
  * Completes or fails a job that `send` has added, with the command that passes its unread messages to a successor.
  *
- * Other settlements travel in a `TURN`, which therefore needs no code for mailboxes.
+ * The same command completes a workflow that is kept as history. Other settlements travel in a `TURN`, which therefore
+ * needs no code for either.
  */
 
 import type { Engine } from "../../../core/engine/engine.ts";
@@ -13,7 +14,7 @@ import { isEchoMQError } from "../../../protocol/errors.ts";
 import { createIdGenerator, NODE_MAX } from "../../../protocol/id-generator.ts";
 import { actOrRejection } from "../../command/command-call.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
-import type { RetentionPolicy } from "../../command/retention-policy.ts";
+import { type Keep, keepArguments, type RetentionPolicy } from "../../command/retention-policy.ts";
 import { hasMailbox } from "../../job/stored-options.ts";
 import type { Attempt } from "../attempt.ts";
 import { OUTAGE_DELAY_MS_MAX, OUTAGE_DELAY_MS_MIN } from "../claim/outage.ts";
@@ -26,6 +27,7 @@ export interface MailboxSettlement {
   readonly log: ThrottledLog;
   /** The worker's retention. */
   readonly retention: RetentionPolicy;
+  readonly history: Keep | undefined;
   readonly generateId: () => Promise<string>;
   /** Whether the worker has closed, so that an outage is not worth waiting for. */
   readonly hasStopped: () => boolean;
@@ -39,11 +41,16 @@ const VERDICTS: Readonly<Record<string, string>> = {
   clean_up: "clean_up",
 };
 
-/** Whether an attempt completes or fails a job that `send` has added. */
-export function mayEndMailbox({ op, claimed }: Attempt): boolean {
-  return (
-    (op === "complete" || op === "completeWithResult" || op === "fail" || op === "kill") && hasMailbox(claimed.opts)
-  );
+/** Whether an attempt completes or fails a job that `send` has added, or completes a workflow as history. */
+export function mayEndMailbox(attempt: Attempt, history: Keep | undefined): boolean {
+  const { op, claimed } = attempt;
+  if (op !== "complete" && op !== "completeWithResult" && op !== "fail" && op !== "kill") return false;
+  return hasMailbox(claimed.opts) || isHistory(attempt, history);
+}
+
+function isHistory({ op, workflow, run }: Attempt, history: Keep | undefined): history is Keep {
+  const isWanted = history !== undefined && workflow?.usesSteps === true && run.overrides.keepCompleted === undefined;
+  return isWanted && (op === "complete" || op === "completeWithResult");
 }
 
 /** Resolves to the settlement's verdict, and waits out an outage. Never rejects: the job then stalls and runs again. */
@@ -67,7 +74,7 @@ export async function settleWithMailbox(source: MailboxSettlement, attempt: Atte
 /** Generates an ID only once the server asks for one, because most jobs need no successor. */
 async function send(source: MailboxSettlement, attempt: Attempt): Promise<string> {
   const { engine, keys, retention } = source;
-  const rest = outcomeArguments(attempt, attempt.retention ?? retention);
+  const rest = outcomeArguments(attempt, attempt.retention ?? retention, source.history);
   for (let next = ""; ; next = await successorId(source)) {
     const args = [attempt.id, String(attempt.claimed.token), next, ...rest];
     const call = { command: "SFINISH", keys: [keys.row(attempt.id), keys.base], args } as const;
@@ -88,8 +95,11 @@ async function successorId({ engine: { ports }, generateId }: MailboxSettlement)
 }
 
 /** The arguments of `SFINISH` from the retention on. */
-function outcomeArguments({ op, values }: Attempt, retention: RetentionPolicy): Bytes[] {
+function outcomeArguments(attempt: Attempt, retention: RetentionPolicy, history: Keep | undefined): Bytes[] {
+  const { op, values } = attempt;
   const [keepCount = "", keepMs = "0", deadCount = "", deadMs = "0", resultMs = "0"] = retention.args;
+  if (isHistory(attempt, history))
+    return [keepCount, keepMs, resultMs, values[0] ?? "", "0", "0", ...keepArguments(history)];
   if (op === "complete" || op === "completeWithResult") return [keepCount, keepMs, resultMs, ...values];
   const [delayMs = "0", attempts = "0", error = ""] = op === "fail" ? values : ["0", "0", ...values];
   return [deadCount, deadMs, resultMs, error, attempts, delayMs];

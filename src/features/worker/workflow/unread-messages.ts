@@ -7,14 +7,13 @@ import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import { StepCommands } from "../../steps/journal/step-commands.ts";
 import type { Attempt } from "../attempt.ts";
 import { hasSpentAll } from "../claim/verdict.ts";
-import { mayEndMailbox } from "../settlement/mailbox-settlement.ts";
 
 /** Call it before the settlement is sent, which may delete the messages. It does not delay that. */
 export function warnOfUnread(engine: Engine, queueName: string, attempt: Attempt, log: ThrottledLog): void {
   const { id, op } = attempt;
   const isLast =
     op === "complete" || op === "completeWithResult" || op === "kill" || (op === "fail" && hasSpentAll(attempt));
-  if (!isLast || mayEndMailbox(attempt)) return;
+  if (!isLast) return;
   const warn = (count: number): void => {
     if (count > 0) log.warn("unread-messages", `job ${id} ended with ${count} unread message(s).`, { id, count });
   };

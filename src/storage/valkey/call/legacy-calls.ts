@@ -39,6 +39,8 @@ export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   FFAIL: withoutTimeLimit,
   HOLD: withoutTimeLimit,
   RELEASE: (args) => (args.length > 2 ? undefined : args),
+  // The released server keeps no history, so it deletes the job.
+  SFINISH: (args) => (args.length > 9 ? args.slice(0, args[6] === "" ? 6 : 7) : args),
   SPARK: (args) => args.slice(0, 6),
   SSEND: (args) => (withoutTimeLimit(args).length > 7 ? undefined : withoutTimeLimit(args)),
 };

@@ -1,7 +1,8 @@
 /** The defaults that a definition chooses. */
 
 import { describe, expect, it } from "vitest";
-import { checkReplay, type Step } from "../../../../src/index.ts";
+import { checkInvariants } from "../../../../src/integrations/testing/index.ts";
+import { checkReplay, defineQueue, type JobOptions, type JobsOf, type Queue, type Step, typed, type WorkerOptions } from "../../../../src/index.ts";
 import { ACME, billing, mail, openWorld } from "./defined-world.ts";
 
 const MINUTE = 60_000;
@@ -54,6 +55,90 @@ it("a declared result can be read for a minute after its job is deleted", async 
   const { id } = await queue.add("count", ACME, { jobId: "monthly" });
   await world.clock.advance("59s");
   expect([await queue.getState(id), await queue.result("monthly")]).toEqual(["absent", 7]);
+});
+
+describe("completed workflows", () => {
+  const both = defineQueue("both", { jobs: { plain: {} }, workflows: { flow: { result: typed<number>() } } });
+
+  function start(options: Pick<WorkerOptions, "workflowHistory" | "removeOnComplete"> = {}) {
+    const world = openWorld();
+    let runs = 0;
+    world.worker(both, { plain() {}, flow: (_job, { step }) => step.run("count", () => ++runs) }, options);
+    const queue = world.queue(both);
+    const complete = async (name: "plain" | "flow", opts: JobOptions = {}) => {
+      const { id } = await queue.add(name, {}, opts);
+      await world.clock.advance("1s");
+      return id;
+    };
+    const states = (...ids: string[]) => Promise.all(ids.map((id) => queue.getState(id)));
+    return { world, queue, complete, states };
+  }
+
+  it("stay for seven days with their steps, and plain jobs do not", async () => {
+    const { world, queue, complete, states } = start();
+    const ids = [await complete("flow"), await complete("plain")];
+    expect([await states(...ids), await queue.getSteps(ids[0]!)]).toMatchObject([["completed", "absent"], [{ name: "count" }]]);
+    expect(await checkInvariants(world.connection, "both")).toEqual([]);
+    await world.clock.shift(7 * 24 * 60 * MINUTE - 10 * MINUTE);
+    await world.clock.advance("5m");
+    expect(await states(ids[0]!)).toEqual(["completed"]);
+    await world.clock.advance("15m");
+    expect(await states(ids[0]!)).toEqual(["absent"]);
+  });
+
+  it("push out only each other", async () => {
+    const { complete, states } = start({ workflowHistory: { count: 2 } });
+    const kept = [await complete("plain", { removeOnComplete: false }), await complete("flow", { removeOnComplete: false })];
+    const history = [await complete("flow"), await complete("flow"), await complete("flow")];
+    expect(await states(...kept, ...history)).toEqual(["completed", "completed", "absent", "completed", "completed"]);
+  });
+
+  it("hold back no job with the same jobId", async () => {
+    const { queue } = start();
+    const run = () => queue.addAndWait("flow", {}, { opts: { jobId: "monthly" } });
+    expect([await run(), await run(), (await queue.getJobCounts()).completed]).toEqual([1, 2, 2]);
+  });
+
+  it("give way to the retention of the job, the worker and the queue", async () => {
+    const [ofWorker, ofQueue] = [start({ removeOnComplete: true }), start()];
+    expect(await ofWorker.states(await ofWorker.complete("flow"))).toEqual(["absent"]);
+    expect(await ofQueue.states(await ofQueue.complete("flow", { removeOnComplete: true }))).toEqual(["absent"]);
+    await ofQueue.queue.setRetention({ removeOnComplete: 1 });
+    const ids = [await ofQueue.complete("flow"), await ofQueue.complete("flow", { jobId: "last" })];
+    expect(await ofQueue.states(...ids, "last")).toEqual(["absent", "completed", "completed"]);
+  });
+});
+
+describe("send", () => {
+  const add = { name: "trial" } as const;
+
+  it("keeps a message for the retry of a dead workflow", async () => {
+    const world = openWorld();
+    let isDown = true;
+    world.worker(billing, { trial: (_job, { step }) => (isDown ? Promise.reject(new Error("down")) : step.wait("paid")) });
+    const queue = world.queue(billing);
+    const { id } = await queue.add("trial", {}, { attempts: 1 });
+    await world.waitForState(id, "dead");
+    isDown = false;
+    expect([await queue.send(id, "paid", { cents: 5 }), await queue.retry(id)]).toEqual(["kept", "ok"]);
+    await world.drain();
+    expect((await queue.getJob(id))?.returnValue).toMatchObject({ data: { cents: 5 } });
+  });
+
+  it("drops a late repeat that would add a job, for as long as keyTtl and no longer", async () => {
+    const world = openWorld();
+    world.worker(billing, { trial: (_job, { step }) => step.wait("paid") });
+    const send = async (queue: Queue<JobsOf<typeof billing>>, key: string) => {
+      const outcome = await queue.send("acme", "paid", { cents: 5 }, { key, add });
+      await world.drain();
+      return outcome;
+    };
+    const [byDefault, without] = [world.queue(billing), world.queue(billing, { defaultSendOptions: {} })];
+    expect([await send(byDefault, "a"), await send(byDefault, "a")]).toEqual(["sent", "duplicate"]);
+    expect([await send(without, "b"), await send(without, "b")]).toEqual(["sent", "sent"]);
+    await world.clock.shift(3 * 24 * 60 * MINUTE + 1);
+    expect(await send(byDefault, "a")).toBe("sent");
+  });
 });
 
 describe("versions", () => {

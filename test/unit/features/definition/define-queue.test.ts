@@ -82,6 +82,16 @@ describe("storing a job", () => {
     expect(await queue.count()).toBe(0);
   });
 
+  it("refuses limits that no job could meet, and warns of a filter for an unknown name", async () => {
+    const world = openWorld();
+    const [queue, rate] = [world.queue(mail), { max: 1, duration: 1000 }];
+    await expect(queue.setLimits({ names: { sned: rate } })).rejects.toThrow(thrown("invalid_name", 'mean "send"'));
+    await expect(queue.setLimits({ names: { send: rate } })).rejects.toThrow(thrown("invalid_limit", "have a lane"));
+    await queue.setLimits({ names: { sned: null } });
+    for (const name of ["send", "sned", "sned"]) await queue.searchJobs({ name });
+    expect(world.logger.messages("warn")).toEqual([expect.stringContaining('no job named "sned"')]);
+  });
+
   it("derives the lane behind an asynchronous schema, and keeps the order of the adds", async () => {
     const data = z.object({ n: z.number() }).transform(async ({ n }) => ({ n, lane: `lane-${n % 1}` }));
     const slow = defineQueue("slow", { jobs: { go: { data } }, lane: ({ lane }) => lane });
