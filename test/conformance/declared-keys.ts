@@ -78,7 +78,18 @@ const REPEAT_FIELDS: ReadonlySet<string> = new Set(["group", "dedup", "last"]);
 
 /** The counters, the event streams and the parts of the indexes, which are named in the keys of all queues alike. */
 const COUNT_NAMES = ["completed", "failed", "cancelled", "failed_clean_ups"];
-const COMMON_NAMES = [...COUNT_NAMES, "events", "changes", "depths", "names", "ages", "places", "checks", "retries", "history"];
+const COMMON_NAMES = [
+  ...COUNT_NAMES,
+  "events",
+  "changes",
+  "depths",
+  "names",
+  "ages",
+  "places",
+  "checks",
+  "retries",
+  "history",
+];
 
 /** The values available to one transition that may become part of a key. */
 class Watch {

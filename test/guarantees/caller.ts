@@ -90,10 +90,12 @@ export class Caller {
     return await this.#record(step, invoke, picked);
   }
 
-  /** A definition finds the lane in the data. With a policy, the lane stays, so that the add is refused as without one. */
+  /**
+   * A definition finds the lane in the data. With a policy, the lane stays, so that the add is refused as without one.
+   */
   #withoutDerivedLane(opts: Api.JobOptions): Api.JobOptions {
     const { lane: _, ...others } = opts;
-    return this.#session.program.isDefined && opts.deduplication?.policy === undefined ? others : opts;
+    return this.#session.derivesLanes && opts.deduplication?.policy === undefined ? others : opts;
   }
 
   async #add(step: AddStep, call: number): Promise<unknown> {

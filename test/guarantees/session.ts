@@ -44,7 +44,9 @@ export class Session {
     if (options["messageSchemas"]) options["messageSchemas"] = { go: SCHEMA };
     const { schemas, defaultJobOptions, retryOnDisconnect } = options;
     const { connection } = this.caller;
-    this.queues = program.isDefined ? this.#openDefined({ ...options, connection }) : this.#openQueues({ ...options, connection });
+    this.queues = program.isDefined
+      ? this.#openDefined({ ...options, connection })
+      : this.#openQueues({ ...options, connection });
     this.observers = this.#openQueues({ connection: this.stage.engine });
     const shared = { schemas, defaultJobOptions } as Api.FlowQueueOptions;
     this.flowQueues = Object.fromEntries(QUEUES.map((queue) => [this.stage.prefix + queue, shared]));
@@ -60,6 +62,11 @@ export class Session {
   /** Whether calls take a known time, so that deadlines can be checked. */
   get hasExactTiming(): boolean {
     return this.target.isVirtual && !this.isDisrupted;
+  }
+
+  /** Whether its definitions have a lane function. With one, they would refuse limits by name. */
+  get derivesLanes(): boolean {
+    return this.program.isDefined === true && !JSON.stringify(this.program.setup).includes('"names"');
   }
 
   newProcess(): SimulatedProcess {
@@ -96,13 +103,22 @@ export class Session {
     const job = this.program.queueOptions?.["schemas"] ? { data: SCHEMA } : {};
     const jobs = Object.fromEntries(JOB_NAMES.map((name) => [name, job]));
     const lane = (data: unknown) => (data as JobData).opts?.["lane"] as string | undefined;
-    return this.api.defineQueue(this.stage.prefix + queue, { jobs, lane, ...more }) as never;
+    const lanes = this.derivesLanes ? { lane } : {};
+    return this.api.defineQueue(this.stage.prefix + queue, { jobs, ...lanes, ...more }) as never;
   }
 
-  #openDefined({ schemas: _, messageSchemas, defaultJobOptions = {}, ...options }: Options): Record<QueueName, Api.Queue> {
+  #openDefined({
+    schemas: _,
+    messageSchemas,
+    defaultJobOptions = {},
+    ...options
+  }: Options): Record<QueueName, Api.Queue> {
     const workflows = { unused: { messages: { go: messageSchemas ? SCHEMA : this.api.typed() } } };
     const open = (queue: QueueName) =>
-      new this.api.Queue(this.definitionOf(queue, { workflows, defaultJobOptions }), { ...options, logger: SILENT }) as Api.Queue;
+      new this.api.Queue(this.definitionOf(queue, { workflows, defaultJobOptions }), {
+        ...options,
+        logger: SILENT,
+      }) as Api.Queue;
     return { a: open("a"), b: open("b") };
   }
 

@@ -54,8 +54,8 @@ export class WorkerFleet {
     const handler = this.#handlerOf(step, process) as never;
     const isDefined = program.isDefined && step.names === undefined && !("sandbox" in options);
     const queue = (isDefined ? this.#session.definitionOf(step.queue) : name) as string;
-    // A definition's ten attempts would make programs long, and the rules expect the ordinary three.
-    const all = isDefined ? { attempts: 3, ...options } : options;
+    // A definition's ten attempts would make programs long, and the rules expect three and no history.
+    const all = isDefined ? { attempts: 3, workflowHistory: false as const, ...options } : options;
     const worker = (
       step.isBatch ? new api.BatchWorker(queue, handler, all) : new api.Worker(queue, handler, all)
     ) as Api.Worker;

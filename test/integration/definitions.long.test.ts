@@ -25,7 +25,7 @@ export const mail = defineQueue("mail", {
 });
 export const billing = defineQueue("billing", {
   workflows: { trial: { data: z.object({ tenantId: z.string().default("acme") }), messages: { paid: typed() } } },
-  codec: withCompression(json, { threshold: 0 }),
+  codec: withCompression(json, { above: 0 }),
 });`;
 
 const HANDLERS = `
@@ -51,7 +51,10 @@ async function project() {
     "bad.ndjson": '{"tenantId":"acme"}\n{}\n',
   };
   const folder = tempFolder(files, join(root, "coverage"));
-  const queues = (await import(pathToFileURL(join(folder, "queues.mjs")).href)) as Record<"mail" | "billing", Package.QueueDefinition>;
+  const queues = (await import(pathToFileURL(join(folder, "queues.mjs")).href)) as Record<
+    "mail" | "billing",
+    Package.QueueDefinition
+  >;
   const options = { connection: url() };
   const closing = <Opened extends Package.Closable>(opened: Opened): Opened => {
     onTestFinished(async () => void (await opened.close()));
@@ -66,7 +69,9 @@ async function project() {
     /** Runs a command to its end. */
     run: (line: string) =>
       new Promise<{ code: unknown; text: string }>((resolve) => {
-        execFile(process.execPath, args(line), { cwd: folder }, (error, stdout, stderr) => resolve({ code: error?.code ?? 0, text: stdout + stderr }));
+        execFile(process.execPath, args(line), { cwd: folder }, (error, stdout, stderr) =>
+          resolve({ code: error?.code ?? 0, text: stdout + stderr }),
+        );
       }),
     /** Starts a command that runs until the test ends, and returns its first output. */
     async start(line: string): Promise<string> {
@@ -92,7 +97,9 @@ it.each(MODES)("a %s sandbox runs middleware, and applies the definitions of the
 it("a sandbox module and its worker must agree on the definition", async () => {
   const { billing, folder, options, closing } = await project();
   const ready = (queue: string | Package.QueueDefinition, file: string) =>
-    closing(new echomq.Worker(queue, join(folder, file), { ...options, sandbox: "thread", autorun: false })).waitUntilReady();
+    closing(
+      new echomq.Worker(queue, join(folder, file), { ...options, sandbox: "thread", autorun: false }),
+    ).waitUntilReady();
   await expect(ready(billing, "plain.mjs")).rejects.toThrow("export default definition.handlers");
   await expect(ready("billing", "handlers.mjs")).rejects.toThrow("in place of the name");
 });
@@ -100,8 +107,14 @@ it("a sandbox module and its worker must agree on the definition", async () => {
 it("add, http, work and check-replay load a module of definitions", { timeout: 120_000 }, async () => {
   const { mail, billing, options, closing, run, start, startMailWorker } = await project();
   const [mails, trials] = [mail, billing].map((each) => closing(new echomq.Queue(each, options)) as Package.Queue);
-  expect(await run("add mail send --file bad.ndjson")).toEqual({ code: 2, text: expect.stringContaining("line 2: ") as unknown });
-  expect(await run("add mails send")).toEqual({ code: 2, text: expect.stringContaining("they have billing, mail") as unknown });
+  expect(await run("add mail send --file bad.ndjson")).toEqual({
+    code: 2,
+    text: expect.stringContaining("line 2: ") as unknown,
+  });
+  expect(await run("add mails send")).toEqual({
+    code: 2,
+    text: expect.stringContaining("they have billing, mail") as unknown,
+  });
   expect((await run("add mail send --file jobs.ndjson")).code).toBe(0);
   const api = (JSON.parse(await start("http --port 0 --json")) as { url: string }).url;
   await fetch(`${api}queues/mail/jobs`, {
@@ -109,7 +122,11 @@ it("add, http, work and check-replay load a module of definitions", { timeout: 1
     headers: { authorization: "Bearer 0123456789abcdef", "content-type": "application/json" },
     body: JSON.stringify({ name: "send", data: { tenantId: "initech" } }),
   });
-  expect((await mails!.searchJobs()).jobs.map(({ lane }) => String(lane)).toSorted()).toEqual(["acme", "globex", "initech"]);
+  expect((await mails!.searchJobs()).jobs.map(({ lane }) => String(lane)).toSorted()).toEqual([
+    "acme",
+    "globex",
+    "initech",
+  ]);
 
   startMailWorker();
   expect((await run("add billing trial --job-id first")).code).toBe(0);
@@ -117,7 +134,7 @@ it("add, http, work and check-replay load a module of definitions", { timeout: 1
   await until(async () => JSON.stringify(await trials!.getSteps("first")).includes('"paid"'));
   expect(await run("check-replay billing handlers.mjs")).toEqual({
     code: 0,
-    text: "trial  version 1  1 job\nchecked 1 job: 0 would be blocked\n",
+    text: "trial  version 1  one job\nchecked one job: 0 would be blocked\n",
   });
 });
 
@@ -125,14 +142,15 @@ it("a defined plain job costs the server the same commands as one by name", asyn
   const { options } = await project();
   const definition = echomq.defineQueue("defined", {
     jobs: { send: { data: echomq.typed<{ tenantId: string }>() } },
-    workflows: { other: {} },
+    workflows: { other: { data: echomq.typed<{ tenantId: string }>() } },
     lane: (data) => data.tenantId,
   });
   /** The commands from the add of a job to its acknowledgement, including those inside scripts. */
   async function commandsOf(source: string, opts: Package.JobOptions): Promise<string[]> {
     const queue = new echomq.Queue(source, options);
     const worker = new echomq.Worker(source, { send() {}, other() {} }, { ...options, heartbeatInterval: "1m" });
-    const stats = async () => String(await server().command("INFO", "commandstats")).match(/cmdstat_[\w|]+:calls=\d+/g) ?? [];
+    const stats = async () =>
+      String(await server().command("INFO", "commandstats")).match(/cmdstat_[\w|]+:calls=\d+/g) ?? [];
     const runOne = async () => {
       await until(async () => String(await server().command("CLIENT", "LIST")).includes("flags=b"));
       await server().command("CONFIG", "RESETSTAT");

@@ -41,7 +41,11 @@ const MISTAKES: readonly (readonly [code: string, text: string, lines: number])[
   ["export const forgets: Middleware = async () => {};", "RunEnd", 3],
   ['defineQueue("a", { jobs: { a: { data: z.object({ at: z.date() }) } } });', "it has a Date", 2],
   ['defineQueue("a", { jobs: { a: { data: z.string(), attempts: 3 } } });', "a job takes data, result and opts", 2],
-  ['defineQueue("a", { jobs: { a: { data: z.object({ n: z.number() }) } }, lane: (data) => data.t });', "'t' does not exist", 1],
+  [
+    'defineQueue("a", { jobs: { a: { data: z.object({ n: z.number() }) } }, lane: (data) => data.t });',
+    "'t' does not exist",
+    1,
+  ],
   [inWorkflow('await step.wait("w", { for: "payed" })'), '"payed"', 1],
   [inWorkflow('await step.call("c", mail.job("send", { to: 1 }))'), "'number' is not assignable to type 'string'", 1],
   [inWorkflow('await step.run("r", () => new Date())'), "a Date becomes a string", 2],
@@ -50,7 +54,16 @@ const MISTAKES: readonly (readonly [code: string, text: string, lines: number])[
 
 /** Runs a compiler on one file, and returns its output. Declarations are on, so exported types must have names. */
 function compile(compiler: string, source: string, ...flags: string[]): string {
-  const compilerOptions = { target: "es2023", module: "nodenext", strict: true, skipLibCheck: true, declaration: true, types: ["node"], rootDir: ".", outDir: "out" };
+  const compilerOptions = {
+    target: "es2023",
+    module: "nodenext",
+    strict: true,
+    skipLibCheck: true,
+    declaration: true,
+    types: ["node"],
+    rootDir: ".",
+    outDir: "out",
+  };
   const files = { "main.mts": source, "tsconfig.json": JSON.stringify({ compilerOptions, files: ["main.mts"] }) };
   const folder = tempFolder(files, join(root, "coverage"));
   const args = [join(compiler, "node_modules/typescript/bin/tsc"), "-p", ".", "--pretty", "false", ...flags];

@@ -283,11 +283,13 @@ export class Facts {
     switch (event.type) {
       case "run": {
         const job = this.jobs.get(event.job) ?? this.#addChild(event);
-        const { declares, isGuarded } = this.program.versioning ?? {};
+        const { declares, isGuarded, isDefined } = this.program.versioning ?? {};
         // Guarded code follows the job's version.
         const { version } = (isGuarded && job.runs.at(-1)) || event;
         const declared = declares?.[event.version - 1] ?? 0;
         const run = { ...event, job, gots: [], declared, version: declared > 0 ? version : event.version };
+        // Code that leaves its version to the definition is never told one, and treats every job as version 1.
+        if (isDefined && declared === 1) Object.assign(run, { startedOn: 1, version: event.version });
         job.runs.push(run);
         this.#runs.set(event.run, run);
         return;

@@ -7,8 +7,8 @@ import { checkAll } from "./checker.ts";
 import { randomPrograms } from "./current-build.ts";
 import {
   BACKLOGGED,
-  EMITTING,
   DEFINED,
+  EMITTING,
   FAILED_OVER,
   OVERRIDDEN,
   PAUSING,
@@ -44,7 +44,12 @@ const VERSIONED_SITUATIONS = [
 it.for([
   { kind: "random", choices: {}, count: 200, situations: [...SITUATIONS, "replied kept"] },
   { kind: "versioned", choices: VERSIONED, count: 80, situations: VERSIONED_SITUATIONS },
-  { kind: "defined", choices: DEFINED, count: 40, situations: [...VERSIONED_SITUATIONS.slice(0, 3), "completed", "undo"] },
+  {
+    kind: "defined",
+    choices: DEFINED,
+    count: 40,
+    situations: ["blocked for its step", "took the old path", "completed", "undo"],
+  },
   { kind: "repaired", choices: REPAIRED, count: 24, situations: ["blocked for its step", "stored", "not stored"] },
   { kind: "pausing", choices: PAUSING, count: 12, situations: ["completed", "undo"] },
   { kind: "racing", choices: RACING, count: 12, situations: ["won a race", "closed"] },

@@ -169,7 +169,7 @@ export class WorkerFleet {
       ? api.defineQueue(stage.prefix + queue, { workflows: { workflow: {}, child: {} }, ...codec })
       : undefined;
     const handlers = definition?.handlers(handler as never, { use: [passThrough] }) ?? handler;
-    const worker = new api.Worker((definition ?? stage.prefix + queue) as string, handlers as never, {
+    const worker = new api.Worker(definition ?? stage.prefix + queue, handlers as never, {
       ...Object.fromEntries(Object.entries(WORKER_UNITS).map(([option, units]) => [option, units * unitMs])),
       // The definition of one queue does not know the codec of the other.
       ...(definition === undefined ? codec : { queues: { [childQueue]: codec } }),

@@ -79,16 +79,27 @@ export const sfinishScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "sfinish_keeps_history",
-    contract: "A history job gives up its alias and pushes out only other history jobs. Any other retention comes first.",
+    contract:
+      "A history job gives up its alias and pushes out only other history jobs. Any other retention comes first.",
     async run(t) {
       const complete = async (keep: string): Promise<string> => {
         const id = t.id();
         await t.act("ADMIT", ["j", "1", id, "p", `alias-${keep}`]);
         await t.jobs.claim(t.queue, 600_000);
-        same(await t.act("SFINISH", [id, "1", "", keep, "0", "0", "", "0", "0", "2", "600000"]), "completed", "the reply");
+        same(
+          await t.act("SFINISH", [id, "1", "", keep, "0", "0", "", "0", "0", "2", "600000"]),
+          "completed",
+          "the reply",
+        );
         return id;
       };
-      const ids = [await complete("5"), await complete(""), await complete(""), await complete(""), await complete("0")];
+      const ids = [
+        await complete("5"),
+        await complete(""),
+        await complete(""),
+        await complete(""),
+        await complete("0"),
+      ];
       const states = await Promise.all(ids.map((id) => t.jobs.getState(t.queue, id)));
       same(states, ["completed", "absent", "completed", "completed", "absent"], "the jobs");
       same(await t.jobs.getNamed(t.queue, "alias-5"), ids[0], "the alias of the job that was kept by a count");

@@ -69,22 +69,33 @@ export function meansNothing(stored: Bytes): boolean {
   return /^(?:JOB[0-9A-Za-z]{11})?$/.test(stored);
 }
 
+/**
+ * Marks the functions of the built-in codecs. It is registered because they can come from another copy of the package,
+ * as when the `echomq` command loads a definition.
+ */
+const BUILT_IN = Symbol.for("echomq.codec");
+
+function builtIn<Data>(codec: Codec<Data>): Codec<Data> {
+  for (const method of ["encode", "decode"] as const) Reflect.set(codec[method], BUILT_IN, codec.name);
+  return codec;
+}
+
 /** The default codec, which stores data as JSON. */
-export const json: Codec = {
+export const json: Codec = builtIn({
   name: "json",
   encode: (data) => arrayOf(encodePayload(data, PAYLOAD_BYTES_MAX)),
   decode: (bytes) => decodePayload(bytesFrom(bytes)),
-};
+});
 
 /** Stores bytes unchanged. Compatible with every client. */
-export const bytes: Codec<Uint8Array> = {
+export const bytes: Codec<Uint8Array> = builtIn({
   name: "bytes",
   encode(data) {
     if (data instanceof Uint8Array) return data;
     throw new EchoMQError("invalid_payload", `The bytes codec requires a Uint8Array, not ${quote(data)}`);
   },
   decode: (array) => array,
-};
+});
 
 /** The codecs of one queue or worker. */
 export class PayloadCodec {
@@ -268,8 +279,8 @@ function assertCodec(codec: Codec): void {
   if (typeof encode !== "function" || typeof decode !== "function") {
     throw invalidCodec(`${quote(name)} lacks encode or decode`);
   }
-  const isOwn = (plain: Codec) => plain.encode === encode && plain.decode === decode;
-  if ((name === json.name && !isOwn(json)) || (name === bytes.name && !isOwn(bytes))) {
+  const isBuiltIn = Reflect.get(encode, BUILT_IN) === name && Reflect.get(decode, BUILT_IN) === name;
+  if ((name === json.name || name === bytes.name) && !isBuiltIn) {
     throw invalidCodec(`${quote(name)} is reserved for a built-in codec: choose another name`);
   }
 }

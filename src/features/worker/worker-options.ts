@@ -151,8 +151,9 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
   /** Like `removeOnComplete`, for dead jobs. Default 10,000. */
   readonly removeOnFail?: Retention;
   /**
-   * Keeps completed workflows that no `removeOnComplete` applies to, only to be looked at: they give up their `jobId`, and
-   * the count trims no other job. It takes the values of `removeOnComplete`'s object form, or `false`. Default `false`.
+   * Keeps completed workflows that no `removeOnComplete` applies to, only to be looked at: they give up their `jobId`,
+   * and the count trims no other job. It takes the values of `removeOnComplete`'s object form, or `false`. Default
+   * `false`.
    */
   readonly workflowHistory?: false | { readonly count?: number; readonly age?: Duration };
   /** How long a job's output stays after the job ends, 1 s to 30 days. Default 10 min. */
@@ -425,7 +426,8 @@ function checkedJobOptions(
 
 function checkedHistory({ workflowHistory = false, removeOnComplete }: WorkerOptions): Keep | undefined {
   if (workflowHistory === false) return undefined;
-  if (typeof workflowHistory !== "object") throw invalidOption("workflowHistory", "{ count, age } or false", workflowHistory);
+  if (typeof workflowHistory !== "object")
+    throw invalidOption("workflowHistory", "{ count, age } or false", workflowHistory);
   const history = checkedRetention(workflowHistory, "workflowHistory");
   return removeOnComplete === undefined && history?.count !== 0 ? history : undefined;
 }

@@ -22,6 +22,8 @@ import { FIRST_MARK, hasUnread, mailboxMark, readLeftMessages } from "../logic/s
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, endChange } from "../store/change.ts";
 import { ONLY_JOURNAL_KEPT } from "../store/destination.ts";
+import { ALL, dropOldest, type Leavers } from "../store/finished.ts";
+import { findHistoryExcess, listHistory } from "../store/history-index.ts";
 import { judge, readHolder } from "../store/holder.ts";
 import {
   deleteRareKeys,
@@ -35,8 +37,6 @@ import {
 } from "../store/job.ts";
 import { jobKey } from "../store/keys.ts";
 import { type Mailbox, moveMailbox } from "../store/mailbox-move.ts";
-import { ALL, dropOldest, type Leavers } from "../store/finished.ts";
-import { findHistoryExcess, listHistory } from "../store/history-index.ts";
 import { aliasesOf } from "../store/name-release.ts";
 import { freeName, heldDedup } from "../store/names.ts";
 import { waitingKey } from "../store/ready.ts";
@@ -112,12 +112,19 @@ function hasQueueRetention(s: Server, base: Bytes): boolean {
 }
 
 /**
- * Completes a job that would otherwise be deleted, and keeps it only to be looked at. It gives up its alias as a deleted
- * job would, and pushes out only other history jobs.
+ * Completes a job that would otherwise be deleted, and keeps it only to be looked at. It gives up its alias as a
+ * deleted job would, and pushes out only other history jobs.
  *
  * @cold
  */
-function completeAsHistory(s: Server, base: Bytes, row: Bytes, args: Bytes[], completion: Bytes[], policy: RetentionPolicy): void {
+function completeAsHistory(
+  s: Server,
+  base: Bytes,
+  row: Bytes,
+  args: Bytes[],
+  completion: Bytes[],
+  policy: RetentionPolicy,
+): void {
   const id = args[0];
   const excess = findHistoryExcess(s, base, s.num(args[HISTORY_COUNT]));
   const leavers: Leavers = { ids: excess.ids, aliases: aliasesOf(s, base, excess.ids) };

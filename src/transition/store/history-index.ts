@@ -1,8 +1,9 @@
 /**
  * The history index: the completed jobs that nothing else keeps, scored by their finish time.
  *
- * A count of history jobs trims only the jobs that are listed here. Other commands do not maintain the index, so an entry
- * counts only while its job is in `completed` with the same time. A stale entry just takes up a place until it is trimmed.
+ * A count of history jobs trims only the jobs that are listed here. Other commands do not maintain the index, so an
+ * entry counts only while its job is in `completed` with the same time. A stale entry just takes up a place until it is
+ * trimmed.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";

@@ -1,8 +1,17 @@
 /** The defaults that a definition chooses. */
 
 import { describe, expect, it } from "vitest";
+import {
+  checkReplay,
+  defineQueue,
+  type JobOptions,
+  type JobsOf,
+  type Queue,
+  type Step,
+  typed,
+  type WorkerOptions,
+} from "../../../../src/index.ts";
 import { checkInvariants } from "../../../../src/integrations/testing/index.ts";
-import { checkReplay, defineQueue, type JobOptions, type JobsOf, type Queue, type Step, typed, type WorkerOptions } from "../../../../src/index.ts";
 import { ACME, billing, mail, openWorld } from "./defined-world.ts";
 
 const MINUTE = 60_000;
@@ -77,9 +86,12 @@ describe("completed workflows", () => {
   it("stay for seven days with their steps, and plain jobs do not", async () => {
     const { world, queue, complete, states } = start();
     const ids = [await complete("flow"), await complete("plain")];
-    expect([await states(...ids), await queue.getSteps(ids[0]!)]).toMatchObject([["completed", "absent"], [{ name: "count" }]]);
+    expect([await states(...ids), await queue.getSteps(ids[0]!)]).toMatchObject([
+      ["completed", "absent"],
+      [{ name: "count" }],
+    ]);
     expect(await checkInvariants(world.connection, "both")).toEqual([]);
-    await world.clock.shift(7 * 24 * 60 * MINUTE - 10 * MINUTE);
+    world.clock.shift(7 * 24 * 60 * MINUTE - 10 * MINUTE);
     await world.clock.advance("5m");
     expect(await states(ids[0]!)).toEqual(["completed"]);
     await world.clock.advance("15m");
@@ -88,7 +100,10 @@ describe("completed workflows", () => {
 
   it("push out only each other", async () => {
     const { complete, states } = start({ workflowHistory: { count: 2 } });
-    const kept = [await complete("plain", { removeOnComplete: false }), await complete("flow", { removeOnComplete: false })];
+    const kept = [
+      await complete("plain", { removeOnComplete: false }),
+      await complete("flow", { removeOnComplete: false }),
+    ];
     const history = [await complete("flow"), await complete("flow"), await complete("flow")];
     expect(await states(...kept, ...history)).toEqual(["completed", "completed", "absent", "completed", "completed"]);
   });
@@ -115,7 +130,9 @@ describe("send", () => {
   it("keeps a message for the retry of a dead workflow", async () => {
     const world = openWorld();
     let isDown = true;
-    world.worker(billing, { trial: (_job, { step }) => (isDown ? Promise.reject(new Error("down")) : step.wait("paid")) });
+    world.worker(billing, {
+      trial: (_job, { step }) => (isDown ? Promise.reject(new Error("down")) : step.wait("paid")),
+    });
     const queue = world.queue(billing);
     const { id } = await queue.add("trial", {}, { attempts: 1 });
     await world.waitForState(id, "dead");
@@ -136,7 +153,7 @@ describe("send", () => {
     const [byDefault, without] = [world.queue(billing), world.queue(billing, { defaultSendOptions: {} })];
     expect([await send(byDefault, "a"), await send(byDefault, "a")]).toEqual(["sent", "duplicate"]);
     expect([await send(without, "b"), await send(without, "b")]).toEqual(["sent", "sent"]);
-    await world.clock.shift(3 * 24 * 60 * MINUTE + 1);
+    world.clock.shift(3 * 24 * 60 * MINUTE + 1);
     expect(await send(byDefault, "a")).toBe("sent");
   });
 });

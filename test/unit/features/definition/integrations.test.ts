@@ -17,7 +17,11 @@ it("the HTTP API derives the lane, and answers 422 for another lane or an unknow
   const queue = openWorld().queue(mail);
   const api = createHttpApi({ queues: [queue], authorize: () => true });
   const post = async (query: string, name: string) => {
-    const init = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify({ name, data: ACME }) };
+    const init = {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ name, data: ACME }),
+    };
     const response = await api.fetch(new Request(`http://localhost/queues/mail/jobs${query}`, init));
     return { ...((await response.json()) as { id: string }), status: response.status };
   };
@@ -29,19 +33,34 @@ it("the HTTP API derives the lane, and answers 422 for another lane or an unknow
 it("the dashboard validates what it adds, edits and sends, and uses the codec", async () => {
   const world = openWorld();
   const { connection } = world;
-  const dashboard = createDashboard({ connection, authorize: () => true, onAction() {}, queues: [mail, billing, vault] });
+  const dashboard = createDashboard({
+    connection,
+    authorize: () => true,
+    onAction() {},
+    queues: [mail, billing, vault],
+  });
   onTestFinished(() => dashboard.close());
   const post = async (action: string, input: object) => {
-    const init = { method: "POST", headers: { "content-type": "application/vnd.echomq+json" }, body: JSON.stringify(input) };
+    const init = {
+      method: "POST",
+      headers: { "content-type": "application/vnd.echomq+json" },
+      body: JSON.stringify(input),
+    };
     return await (await dashboard.fetch(new Request(`http://localhost/_api/${action}`, init))).text();
   };
-  const { id } = JSON.parse(await post("addJob", { queue: "mail", name: "send", payload: JSON.stringify(ACME) })) as { id: string };
+  const { id } = JSON.parse(await post("addJob", { queue: "mail", name: "send", payload: JSON.stringify(ACME) })) as {
+    id: string;
+  };
   expect(await world.queue(mail).getJob(id)).toMatchObject({ lane: "acme" });
   expect(await post("addJob", { queue: "mail", name: "send", payload: "{}" })).toContain("invalid_payload");
   expect(await post("editJob", { queue: "mail", id, payload: "{}", retry: false })).toContain("invalid_payload");
   const trial = await world.queue(billing).add("trial");
-  expect(await post("sendMessage", { queue: "billing", id: trial.id, name: "paid", payload: "{}" })).toContain("invalid_payload");
-  const secret = JSON.parse(await post("addJob", { queue: "vault", name: "open", payload: '"secret"' })) as { id: string };
+  expect(await post("sendMessage", { queue: "billing", id: trial.id, name: "paid", payload: "{}" })).toContain(
+    "invalid_payload",
+  );
+  const secret = JSON.parse(await post("addJob", { queue: "vault", name: "open", payload: '"secret"' })) as {
+    id: string;
+  };
   expect(await connection.command(["HGET", `emq:{vault}:job:${secret.id}`, "payload"])).not.toContain("secret");
   expect(await world.queue(vault).getJob(secret.id)).toMatchObject({ data: "secret" });
 });
@@ -58,5 +77,7 @@ it("the outbox inserts the row that the same options by name would", async () =>
   const options = { lane: "acme", attempts: 2, priority: 3, timeout: "30s", keepResult: "1m" } as const;
   await new Outbox("mail").add({ query: named }, "count", ACME, options);
   expect(defined.mock.calls).toEqual(named.mock.calls);
-  await expect(new Outbox(mail).add({ query: defined }, "send", {} as never)).rejects.toMatchObject({ code: "invalid_payload" });
+  await expect(new Outbox(mail).add({ query: defined }, "send", {} as never)).rejects.toMatchObject({
+    code: "invalid_payload",
+  });
 });
