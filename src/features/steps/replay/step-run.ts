@@ -351,7 +351,9 @@ export class StepRun {
     const parts = this.#parts;
     const isReplaying = parts?.state.position.isReplaying ?? true;
     this.#cancel.note(reason, isReplaying);
-    // Only a handler that is outside its steps, and can be aborted at once, must stop within the grace period.
+    // The worker has just started the grace period, after which it gives up on the handler. That suits only a handler
+    // which is outside its steps and is aborted at once. Any other still has to replay, finish a shield or stop its
+    // children, so it gets its ordinary time limit back (rules C9 and C12).
     const isOutside = this.root.steps + this.root.shields === 0 && this.#cancel.isPending && !isReplaying;
     if (parts === undefined) this.#source.host.extendTimeout(0);
     else if (parts.state.phase === "collecting" || parts.state.phase === "stopped")
@@ -405,7 +407,11 @@ export class StepRun {
     this.#source.onExit(this.#beforeExit === undefined ? stop : await this.#beforeExit(stop));
   }
 
-  /** A timeout, or a stored result that cannot be decoded, fails a replay without ending its handler. */
+  /**
+   * A timeout, or a stored result that cannot be decoded, fails a replay without ending its handler, so `endBehind`
+   * never sees it. On the last attempt the job would die and undo its work because of a bad deploy. It is blocked
+   * instead (rule V4).
+   */
   async #blockIfReplayFailed(stop: Ending): Promise<Ending> {
     const parts = this.#parts;
     if (parts?.state.phase !== "forward" || !parts.opened.isLastAttempt || !("error" in stop)) return stop;
@@ -508,7 +514,8 @@ export class StepRun {
   #endBehind(parts: RunParts): void {
     const calls = this.#names.size;
     const noteBlocked = (ending: Ending): Ending => {
-      // If the handler goes on after all, it was only slow, and the job is resumed.
+      // The handler keeps running after its job is blocked. If it calls a step after all, its branch was only slow, and
+      // the job is resumed at once instead of at its next try.
       if ("error" in ending && ending.error instanceof ParkedError) this.#suspendedAt = calls;
       return ending;
     };
