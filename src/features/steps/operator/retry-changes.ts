@@ -120,7 +120,20 @@ export function reopenCaught(journal: Journal, cause: number): Change[][] | unde
   if (caught.length === 0 || [...journal.entries].some(isOwed)) return undefined;
   const updates: Updates = new Map(caught.map(([name, entry]) => [name, reopened(journal, name, entry)]));
   discardRolledBack(journal, updates, first);
-  return apply(journal, updates, [[FIELD.reopen, ""]], first);
+  // The steps that run again can get the same `order` as those discarded here. A new failure among them must not pass
+  // for one from before the retry, or it would be reopened too, and the job would redo and undo its work in a loop.
+  const kept = [...journal.entries].filter(([name, { kind }]) => kind !== "undo" && !updates.has(name));
+  const lastKept = kept.reduce((last, [, { order = 0 }]) => Math.max(last, order), 0);
+  const lastCaught = String(Math.min(counterOf(journal, FIELD.caught), lastKept) || "");
+  return apply(
+    journal,
+    updates,
+    [
+      [FIELD.reopen, ""],
+      [FIELD.caught, lastCaught],
+    ],
+    first,
+  );
 }
 
 /** A failure and those beside it, with their lowest `order`. Only failures from before the retry count. */

@@ -237,3 +237,26 @@ test.each<[string, (step: Step, charge: (step: Step) => Promise<void>) => Promis
   await finished(job);
   expect(done).toEqual(["charge", "ticket", "page", "refund"]);
 });
+
+test("a retry reopens a caught failure once, although its step fails again in the same place", async () => {
+  const { done, effect } = effectLog();
+  let isCaught = true;
+  const { queue, started, finished } = stepWorld(
+    versioned(1, async (step) => {
+      await step.run("charge", effect("charge"), { undo: effect("refund") });
+      try {
+        await step.run("ship", failing("no stock"), { attempts: 1 });
+      } catch (error) {
+        await step.rollback("rejected");
+        // It stops after a few rounds, so that a loop fails this test instead of hanging it.
+        throw isCaught || done.length > 10 ? new Error("rejected") : error;
+      }
+    }),
+  );
+  const job = await started({ attempts: 1 });
+  await finished(job, "dead");
+  isCaught = false;
+  await queue.retry(job.id);
+  await finished(job, "dead");
+  expect(done).toEqual(["charge", "refund", "charge", "refund"]);
+});
