@@ -8,10 +8,11 @@
  */
 
 import { setTimeout as pause } from "node:timers/promises";
-import { Queue, Worker } from "echomq";
+import { defineQueue, Queue, Worker } from "echomq";
 
 const connection = "memory:";
-const pages = new Queue("pages", { connection });
+const pages = defineQueue("pages", { jobs: { render: {} } });
+const queue = new Queue(pages, { connection });
 
 const items = Array.from({ length: 200 }, (_, at) => ({
   name: "render",
@@ -19,17 +20,17 @@ const items = Array.from({ length: 200 }, (_, at) => ({
   // Lower numbers run first; 0 is the default and comes before all.
   opts: { priority: at < 100 ? 10 : 0 },
 }));
-const jobs = await pages.addBulk(items);
+const jobs = await queue.addBulk(items);
 console.log(`added ${jobs.filter((job) => job.outcome === "added").length} jobs`);
 
 // Adding the same ID again reports a duplicate and stores nothing.
-const again = await pages.add("render", { page: 1 }, { id: jobs[0].id });
+const again = await queue.add("render", { page: 1 }, { id: jobs[0].id });
 console.log(`again: ${again.outcome}, ${again.existing.state}`);
 
 const done = { first: 0, second: 0 };
-const render = async (_job, { signal }) => pause(2, undefined, { signal });
+const handlers = pages.handlers({ render: (_job, { signal }) => pause(2, undefined, { signal }) });
 
-const first = new Worker("pages", render, { connection, concurrency: 10 });
+const first = new Worker(pages, handlers, { connection, concurrency: 10 });
 await new Promise((resolve) => {
   first.on("completed", () => {
     done.first++;
@@ -37,14 +38,14 @@ await new Promise((resolve) => {
   });
 });
 await first.close();
-const { pending, active } = (await pages.getOverview()).counts;
+const { pending, active } = (await queue.getOverview()).counts;
 console.log(`closed: ${done.first + pending === 200 && active === 0 ? "nothing is lost" : "something is missing"}`);
 
-const second = new Worker("pages", render, { connection, concurrency: 10 });
+const second = new Worker(pages, handlers, { connection, concurrency: 10 });
 const drained = new Promise((resolve) => second.once("drained", resolve));
 second.on("completed", () => done.second++);
 await drained;
 await second.close();
 console.log(`together: ${done.first + done.second}`);
 
-await pages.close();
+await queue.close();

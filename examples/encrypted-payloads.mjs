@@ -8,19 +8,25 @@
  */
 
 import { randomBytes } from "node:crypto";
-import { Queue, Worker } from "echomq";
+import { defineQueue, Queue, Worker } from "echomq";
 import { json, withCompression, withEncryption } from "echomq/codec";
 
 const connection = "memory:";
 const winter = { id: "2026-winter", key: randomBytes(32) };
 const spring = { id: "2026-spring", key: randomBytes(32) };
-const codec = (...keys) => withEncryption(withCompression(json), { keys, context: "payments" });
 
-const before = new Queue("payments", { connection, codec: codec(winter) });
+/** The definition of a release that has these keys. */
+const paymentsWith = (...keys) =>
+  defineQueue("payments", {
+    jobs: { pay: { opts: { attempts: 1 } } },
+    codec: withEncryption(withCompression(json), { keys, context: "payments" }),
+  });
+
+const before = new Queue(paymentsWith(winter), { connection });
 const job = await before.add("pay", { iban: "DE02 1203 0000 0000 2020 51" });
 await before.close();
 
-const after = new Queue("payments", { connection, codec: codec(spring, winter) });
+const after = new Queue(paymentsWith(spring, winter), { connection });
 await after.add("pay", { iban: "FR14 2004 1010 0505 0001 3M02 606" });
 
 const stored = await after.getJob(job.id);
@@ -28,11 +34,8 @@ console.log(`stored: ${Buffer.from(stored.payload).includes("DE02") ? "readable"
 
 /** Runs a worker until it has processed the given number of jobs. */
 async function work(count, keys) {
-  const worker = new Worker("payments", (job) => job.data.iban.slice(0, 2), {
-    connection,
-    codec: codec(...keys),
-    attempts: 1,
-  });
+  const payments = paymentsWith(...keys);
+  const worker = new Worker(payments, payments.handlers({ pay: (job) => job.data.iban.slice(0, 2) }), { connection });
   const lines = [];
   await new Promise((resolve) => {
     const end = (line) => {

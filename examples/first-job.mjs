@@ -4,17 +4,18 @@
  *   node examples/first-job.mjs
  */
 
-import { Queue, Worker } from "echomq";
+import { defineQueue, Queue, Worker } from "echomq";
 
-const mail = new Queue("mail");
+const mail = defineQueue("mail", { jobs: { welcome: {} } });
+const queue = new Queue(mail);
 
-const worker = new Worker("mail", async (job) => `sent to ${job.data.to}`);
+const worker = new Worker(mail, mail.handlers({ welcome: (job) => `sent to ${job.data.to}` }));
 const completed = new Promise((resolve) => worker.once("completed", (job, result) => resolve({ job, result })));
 
-await mail.add("welcome", { to: "ada@example.com" });
+await queue.add("welcome", { to: "ada@example.com" });
 
 const { job, result } = await completed;
 console.log(`${job.name}: ${result}`);
 
 await worker.close();
-await mail.close();
+await queue.close();

@@ -7,51 +7,44 @@
  *   node examples/flow.mjs
  */
 
-import { FlowProducer, Worker } from "echomq";
+import { defineQueue, FlowProducer, Worker } from "echomq";
+
+const files = defineQueue("files", { jobs: { count: { opts: { attempts: 1 } } } });
+const pages = defineQueue("pages", { jobs: { draw: {} } });
+const reports = defineQueue("reports", { jobs: { report: {} } });
 
 const rows = { "may.csv": 3, "june.csv": 4 };
 
-const files = new Worker("files", async (job) => {
+function count(job) {
   if (!(job.data.path in rows)) throw new Error(`${job.data.path} is not there`);
   return rows[job.data.path];
-});
+}
 
-const pages = new Worker("pages", async (job) => `page of ${job.data.rows} rows`);
-
-const reports = new Worker("reports", async (_, { children }) => {
-  const counts = await children.results();
+async function report(_, { children }) {
+  const counts = (await children.results()).filter(({ queueName }) => queueName === files.name);
   const [lost] = await children.failures();
   const drawn = await children.run(
-    Object.fromEntries(
-      counts
-        .filter(({ queueName }) => queueName === "files")
-        .map(({ result }, at) => [
-          `page ${at + 1}`,
-          { name: "draw", queueName: "pages", data: { rows: result }, opts: { inheritLane: true } },
-        ]),
-    ),
+    Object.fromEntries(counts.map(({ result }, at) => [`page ${at + 1}`, pages.job("draw", { rows: result })])),
   );
   return [...Object.values(drawn), `without ${lost.error.split("\n")[0]}`];
-});
+}
+
+const fileWorker = new Worker(files, files.handlers({ count }));
+const pageWorker = new Worker(pages, pages.handlers({ draw: (job) => `page of ${job.data.rows} rows` }));
+const reportWorker = new Worker(reports, reports.handlers({ report }));
 
 const ended = new Promise((resolve) => {
-  reports.once("completed", (_, lines) => resolve(lines));
+  reportWorker.once("completed", (_, lines) => resolve(lines));
 });
 
 const flows = new FlowProducer();
-const file = (path) => ({
-  name: "count",
-  queueName: "files",
-  data: { path },
-  opts: { onFailure: "ignore", attempts: 1 },
-});
+const file = (path) => files.job("count", { path }, { onFailure: "ignore" });
 const { job } = await flows.add({
-  name: "report",
-  queueName: "reports",
+  ...reports.job("report", {}),
   children: [file("may.csv"), file("june.csv"), file("july.csv")],
 });
-console.log(`stored: ${(await flows.getFlow({ id: job.id, queueName: "reports" })).childCount} children`);
+console.log(`stored: ${(await flows.getFlow({ id: job.id, queueName: reports.name })).childCount} children`);
 
 for (const line of await ended) console.log(line);
 
-await Promise.all([files.close(), pages.close(), reports.close(), flows.close()]);
+await Promise.all([fileWorker.close(), pageWorker.close(), reportWorker.close(), flows.close()]);

@@ -8,7 +8,9 @@
  */
 
 import { setTimeout } from "node:timers/promises";
-import { Queue, Worker } from "echomq";
+import { defineQueue, Queue, typed, Worker } from "echomq";
+
+const orders = defineQueue("orders", { workflows: { order: { messages: { packed: typed() } } } });
 
 const reservations = new Set();
 const charges = new Map();
@@ -37,7 +39,6 @@ function refund(chargeKey) {
 }
 
 async function fulfil({ data }, { step }) {
-  await step.version(1);
   await step.run("reserve", ({ key }) => reserve(key, data.item), {
     undo: ({ stepKey }) => release(stepKey, data.item),
   });
@@ -50,24 +51,24 @@ async function fulfil({ data }, { step }) {
   await step.run("ship", () => console.log(`shipped the ${data.item}`));
 }
 
-const orders = new Queue("orders");
-const worker = new Worker("orders", fulfil);
-const { id } = await orders.add("order", { item: "lamp", cents: 4900 });
-while ((await orders.getState(id)) !== "scheduled") await setTimeout(10);
+const queue = new Queue(orders);
+const worker = new Worker(orders, orders.handlers({ order: fulfil }));
+const { id } = await queue.add("order", { item: "lamp", cents: 4900 });
+while ((await queue.getState(id)) !== "scheduled") await setTimeout(10);
 
 /** Waits until the order is dead after `action`, and prints how its clean-up went. */
 async function report(action) {
   await Promise.all([new Promise((resolve) => worker.once("failed", resolve)), action()]);
-  const { deathReason, cleanUp } = await orders.getJob(id);
+  const { deathReason, cleanUp } = await queue.getJob(id);
   console.log(`the order is ${deathReason}, clean-up ${cleanUp}`);
 }
 
-await report(() => orders.cancel(id, "the customer changed their mind"));
+await report(() => queue.cancel(id, "the customer changed their mind"));
 
 // A bulk retry never ships a cancelled order.
-await orders.retryJobs({}, { onSkip: ({ reason }) => console.log(`the bulk retry skipped it: ${reason}`) });
+await queue.retryJobs({}, { onSkip: ({ reason }) => console.log(`the bulk retry skipped it: ${reason}`) });
 
 isBankUp = true;
-await report(() => orders.retry(id, { cleanUp: true }));
+await report(() => queue.retry(id, { cleanUp: true }));
 
-await Promise.all([worker.close(), orders.close()]);
+await Promise.all([worker.close(), queue.close()]);

@@ -7,15 +7,17 @@
  *   node examples/retries.mjs
  */
 
-import { Queue, snooze, UnrecoverableError, Worker } from "echomq";
+import { defineQueue, Queue, snooze, UnrecoverableError, Worker } from "echomq";
 
-const orders = new Queue("orders", {
+const orders = defineQueue("orders", {
+  jobs: { flaky: {}, early: {}, broken: {} },
   defaultJobOptions: { attempts: 3, backoff: { type: "exponential", delay: 20, cap: "1s" } },
 });
+const queue = new Queue(orders);
 
 let isOpen = false;
 
-const handlers = {
+const handlers = orders.handlers({
   // Fails twice and then succeeds.
   async flaky(job) {
     if (job.attempt < 3) throw new Error(`attempt ${job.attempt} failed`);
@@ -31,9 +33,9 @@ const handlers = {
   async broken() {
     throw new UnrecoverableError("the order does not exist");
   },
-};
+});
 
-const worker = new Worker("orders", (job) => handlers[job.name](job), { concurrency: 3 });
+const worker = new Worker(orders, handlers, { concurrency: 3 });
 
 let left = 3;
 const ended = new Promise((resolve) => {
@@ -49,7 +51,7 @@ const ended = new Promise((resolve) => {
   });
 });
 
-await orders.addBulk([
+await queue.addBulk([
   { name: "flaky", data: {} },
   { name: "early", data: {} },
   { name: "broken", data: {} },
@@ -57,8 +59,8 @@ await orders.addBulk([
 await ended;
 
 // Dead jobs are kept so that you can retry or remove them.
-const [dead] = (await orders.searchJobs({ state: "dead" })).jobs;
-console.log(`kept: ${dead.name}, ${await orders.remove(dead.id)}`);
+const [dead] = (await queue.searchJobs({ state: "dead" })).jobs;
+console.log(`kept: ${dead.name}, ${await queue.remove(dead.id)}`);
 
 await worker.close();
-await orders.close();
+await queue.close();

@@ -8,7 +8,12 @@
  */
 
 import { setTimeout } from "node:timers/promises";
-import { Queue, Worker } from "echomq";
+import { defineQueue, Queue, typed, Worker } from "echomq";
+
+const warehouse = defineQueue("warehouse", { jobs: { ship: {} } });
+const orders = defineQueue("orders", {
+  workflows: { order: { result: typed(), messages: { approve: typed(), reject: typed() } } },
+});
 
 const charges = new Set(); // Stands in for a payment provider.
 
@@ -25,7 +30,6 @@ function refund({ stepKey }) {
 }
 
 async function fulfil(job, { step }) {
-  await step.version(1);
   await step.run("charge", charge, { attempts: 3, backoff: "10ms", undo: refund });
   await step.sleep("cool-off", "50ms");
   const reply = await step.wait("review", { for: ["approve", "reject"], timeout: "3d" });
@@ -33,29 +37,25 @@ async function fulfil(job, { step }) {
     await step.rollback("rejected");
     return "refunded";
   }
-  const parcel = await step.call("ship", {
-    queueName: "warehouse",
-    name: "ship",
-    data: job.data,
-    opts: { inheritLane: true },
-  });
+  const parcel = await step.call("ship", warehouse.job("ship", job.data));
   return `${parcel}, approved by ${reply.data.by}`;
 }
 
-const orders = new Queue("orders");
-const warehouse = new Worker("warehouse", (job) => `shipped a ${job.data.item}`);
-const oldWorker = new Worker("orders", fulfil);
-const order = await orders.add("order", { item: "lamp" }, { jobId: "order-4711", keepResult: "1m" });
+const queue = new Queue(orders);
+const handlers = orders.handlers({ order: fulfil });
+const shipper = new Worker(warehouse, warehouse.handlers({ ship: (job) => `shipped a ${job.data.item}` }));
+const oldWorker = new Worker(orders, handlers);
+const order = await queue.add("order", { item: "lamp" }, { jobId: "order-4711" });
 
-while ((await orders.getSteps(order.id)).length < 3) await setTimeout(10);
+while ((await queue.getSteps(order.id)).length < 3) await setTimeout(10);
 await oldWorker.close();
-for (const { name, state } of await orders.getSteps(order.id)) console.log(`${name}: ${state}`);
+for (const { name, state } of await queue.getSteps(order.id)) console.log(`${name}: ${state}`);
 
 // The key makes a double click harmless.
-const approve = () => orders.send("order-4711", "approve", { by: "ada" }, { key: "click-1" });
+const approve = () => queue.send("order-4711", "approve", { by: "ada" }, { key: "click-1" });
 console.log(`approval: ${await approve()}, then ${await approve()}`);
 
-const newWorker = new Worker("orders", fulfil);
+const newWorker = new Worker(orders, handlers);
 console.log(await order.result());
 
-await Promise.all([newWorker.close(), warehouse.close(), orders.close()]);
+await Promise.all([newWorker.close(), shipper.close(), queue.close()]);

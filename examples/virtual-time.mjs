@@ -4,29 +4,31 @@
  *   node examples/virtual-time.mjs
  */
 
-import { Queue, Worker } from "echomq";
+import { defineQueue, Queue, Worker } from "echomq";
 import { checkInvariants, createTestPorts, EmbeddedEngine } from "echomq/testing";
+
+const backups = defineQueue("backups", {
+  jobs: { nightly: { opts: { attempts: 5, backoff: { type: "exponential", delay: "2h" } } } },
+});
 
 const ports = createTestPorts({ seed: 7 });
 const engine = new EmbeddedEngine({ ports });
-const backups = new Queue("backups", { connection: engine });
+const queue = new Queue(backups, { connection: engine });
 
 const begin = ports.clock.now();
 const hours = () => Math.round((ports.clock.now() - begin) / 3_600_000);
 
-const worker = new Worker(
-  "backups",
-  (job) => {
-    console.log(`hour ${hours()}: attempt ${job.attempt}`);
-    if (job.attempt < 4) throw new Error("the disk is full");
-  },
-  { connection: engine, attempts: 5, backoff: { type: "exponential", delay: "2h" }, heartbeatInterval: "1m" },
-);
+function nightly(job) {
+  console.log(`hour ${hours()}: attempt ${job.attempt}`);
+  if (job.attempt < 4) throw new Error("the disk is full");
+}
 
-await backups.add("nightly", {}, { delay: "8h" });
+const worker = new Worker(backups, backups.handlers({ nightly }), { connection: engine, heartbeatInterval: "1m" });
+
+await queue.add("nightly", {}, { delay: "8h" });
 await ports.clock.advance(24 * 3_600_000);
 
-const { counts, completedTotal } = await backups.getOverview();
+const { counts, completedTotal } = await queue.getOverview();
 console.log(`after a day: ${counts.pending + counts.scheduled} left, ${completedTotal} completed`);
 console.log(`invariant violations: ${(await checkInvariants(engine, "backups")).length}`);
 

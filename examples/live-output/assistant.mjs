@@ -8,7 +8,6 @@ async function* fakeModel(reply, signal) {
 }
 
 export async function assistant(job, { step, output }) {
-  await step.version(1);
   const say = (name, reply) =>
     step.run(name, async ({ signal }) => {
       for await (const token of fakeModel(reply, signal)) await output(token);

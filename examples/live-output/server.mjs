@@ -12,13 +12,14 @@ import { serve } from "@hono/node-server";
 import { Queue, watchResponse } from "echomq";
 import { Hono } from "hono";
 import { getCookie, setCookie } from "hono/cookie";
+import { chats } from "./queues.mjs";
 
 if (process.env.ECHOMQ_URL === undefined) {
   process.env.ECHOMQ_URL = "memory:";
   await import("./worker.mjs");
 }
 
-const queue = new Queue("assistant");
+const queue = new Queue(chats);
 const page = await readFile(new URL("page.html", import.meta.url), "utf8");
 const app = new Hono();
 

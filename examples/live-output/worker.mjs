@@ -2,8 +2,9 @@
 
 import { Worker } from "echomq";
 import { assistant } from "./assistant.mjs";
+import { chats } from "./queues.mjs";
 
-await new Worker("assistant", assistant, {
+await new Worker(chats, chats.handlers({ ask: assistant }), {
   concurrency: 100,
   lease: "3s",
   heartbeatInterval: "500ms",

@@ -1,17 +1,18 @@
 // Adds a job in the same transaction as a user. PGlite is an in-process PostgreSQL, so this needs no server.
 
 import { PGlite } from "@electric-sql/pglite";
-import { Worker } from "echomq";
+import { defineQueue, Worker } from "echomq";
 import { Outbox, OutboxRelay, outboxMigration } from "echomq/outbox";
 
 const database = new PGlite();
 await database.exec(outboxMigration("postgres"));
 await database.exec("CREATE TABLE users (email text PRIMARY KEY)");
 
-const mail = new Outbox("mail");
+const mail = defineQueue("mail", { jobs: { welcome: {} } });
+const outbox = new Outbox(mail);
 const signUp = (email) =>
   database.transaction(async (tx) => {
-    await mail.add(tx, "welcome", { to: email });
+    await outbox.add(tx, "welcome", { to: email });
     await tx.query("INSERT INTO users VALUES ($1)", [email]);
   });
 
@@ -20,7 +21,8 @@ await signUp("ada@example.com").catch(() => console.log("second signup rolled ba
 
 const connection = "memory:";
 const relay = new OutboxRelay({ database, connection });
-const worker = new Worker("mail", (job) => console.log(`${job.name}: sent to ${job.data.to}`), { connection });
+const handlers = mail.handlers({ welcome: (job) => console.log(`${job.name}: sent to ${job.data.to}`) });
+const worker = new Worker(mail, handlers, { connection });
 await new Promise((resolve) => worker.once("completed", resolve));
 await relay.close();
 

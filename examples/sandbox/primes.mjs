@@ -5,9 +5,10 @@
  */
 
 import { Queue, Worker } from "echomq";
+import { primes } from "./queues.mjs";
 
-const queue = new Queue("primes");
-const worker = new Worker("primes", new URL("./count-primes.cjs", import.meta.url), {
+const queue = new Queue(primes);
+const worker = new Worker(primes, new URL("./count-primes.mjs", import.meta.url), {
   sandbox: "process",
   stopGrace: "100ms",
 });

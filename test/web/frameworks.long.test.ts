@@ -42,7 +42,7 @@ async function startRecipe(framework: string, origin: string) {
   for (const name of ["@fastify", "@hono", "cors", "express", "fastify", "hono"])
     symlinkSync(join(packages, name), join(folder, "node_modules", name));
   const sections = readText("docs/recipes/web-frameworks.md").split("\n## ");
-  writeRecipe(folder, sections.find((section) => section.startsWith(framework))!);
+  writeRecipe(folder, `${sections[0]}\n${sections.find((section) => section.startsWith(framework))}`);
   const port = String(await freePort());
   const env = { ECHOMQ_URL: "memory:", HOST: "127.0.0.1", PORT: port, APP_ORIGIN: origin };
   const program = startProgram([process.execPath, "server.mjs"], env, folder);
