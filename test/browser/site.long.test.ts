@@ -66,6 +66,43 @@ describe.skipIf(why !== undefined)(withReason("the site", why), () => {
     expect(page.url()).toBe(`${home}docs/guide/cron-jobs.html#daylight-saving-time`);
   });
 
+  it.each([
+    ["middleware", "docs/guide/definitions.html"],
+    ["waitForEvent", "docs/start/from-workflow-engines.html"],
+  ])("finds %s", async (word, path) => {
+    const page = await open("");
+    await page.getByRole("button", { name: "Search" }).click();
+    await page.getByRole("searchbox").fill(word);
+    await page.locator("a.result").first().waitFor();
+    expect(await page.locator(`a.result[href*="${path}"]`).count()).toBeGreaterThan(0);
+  });
+
+  it("clips no code at 1,440 pixels, and has room for 120 columns", async () => {
+    const page = await open("docs/guide/steps.md", 1440);
+    await page.getByRole("button", { name: "On this page" }).waitFor();
+    const urls = ["index.md", ...manual].map((path) => home + path.replace("README", "index").replace(/md$/, "html"));
+    // Putting each article into one open page is much faster than opening them all.
+    const { samples, clipped, lineCount } = await page.evaluate<{ [name: string]: unknown }>(`(async () => {
+      const article = document.querySelector(".vp-doc");
+      const code = article.querySelector("pre code");
+      code.textContent = "x".repeat(120);
+      const lineCount = Math.round(code.clientHeight / parseFloat(getComputedStyle(code).lineHeight));
+      const result = { samples: 0, clipped: [], lineCount };
+      for (const url of ${JSON.stringify(urls)}) {
+        const html = new DOMParser().parseFromString(await (await fetch(url)).text(), "text/html");
+        article.innerHTML = html.querySelector(".vp-doc").innerHTML;
+        for (const pre of article.querySelectorAll("pre")) {
+          result.samples++;
+          if (pre.scrollWidth > pre.clientWidth || pre.getBoundingClientRect().right > innerWidth)
+            result.clipped.push(url);
+        }
+      }
+      return result;
+    })()`);
+    expect(samples).toBeGreaterThan(200);
+    expect({ clipped, lineCount }).toEqual({ clipped: [], lineCount: 1 });
+  });
+
   it("has no link to a missing page or heading", async () => {
     const files = readdirSync(join(root, "site/dist"), { recursive: true, encoding: "utf8" });
     const urls = files.filter((file) => file.endsWith(".html")).map((file) => home + file);
