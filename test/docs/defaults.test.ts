@@ -72,7 +72,7 @@ const PAGES: Readonly<Record<string, readonly (readonly [name: string, cell: str
     ["`heartbeatInterval`", seconds(HEARTBEAT_MS_DEFAULT)],
     ["`crashLimit`", count(CRASH_LIMIT_DEFAULT)],
   ],
-  "docs/operate/sizing.md": [
+  "docs/reference/limits.md": [
     ["job `sizeLimit`", sizeLimit],
     ["worker `sizeLimit`", sizeLimit],
     ["queue `maxPending`", maxPending],

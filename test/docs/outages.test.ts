@@ -76,7 +76,7 @@ const COVERAGE: readonly (readonly [situation: string, file: string, title: stri
   ],
 ];
 
-const ROWS = [...readText("docs/operate/outages.md").matchAll(/^\| (?!---|Situation)(.+?) \| (.+) \|$/gm)].map(
+const ROWS = [...readText("docs/reference/outage-rules.md").matchAll(/^\| (?!---|Situation)(.+?) \| (.+) \|$/gm)].map(
   ([, situation = "", promise = ""]) => ({ situation, promise }),
 );
 

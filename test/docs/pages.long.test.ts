@@ -79,8 +79,8 @@ it("TypeScript samples compile", { timeout: 120_000 }, () => {
   expect(compilerErrors(folder, modules)).toBe("");
 });
 
-it("the types guide shows the compiler's real error", { timeout: 120_000 }, () => {
-  const page = "docs/guide/types-and-schemas.md";
+it("the page on typed workflows shows the compiler's real error", { timeout: 120_000 }, () => {
+  const page = "docs/reference/typed-workflows.md";
   const directive = "// @ts-expect-error";
   const sample = blocksOf(page).find(({ code }) => code.includes(directive));
   const errors = compilerErrors(uniqueFolder(folder), [["mistake", sample!.module.replace(directive, "")]]);

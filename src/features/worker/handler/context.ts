@@ -40,7 +40,7 @@ export interface Context {
   readonly signal: Signal;
   /** Adds child jobs, waits for them and reads their results. */
   readonly children: Children;
-  /** Durable steps: runs functions once, sleeps, and waits for messages and child jobs. */
+  /** Durable steps: stores the results of functions, sleeps, and waits for messages and child jobs. */
   readonly step: Step;
   /** Appends a log line, best effort. Resolves to the number of lines kept, or 0. Throws `lease_lost`. */
   readonly log: (line: string) => Promise<number | "gone">;
