@@ -1,0 +1,26 @@
+/** The queue definitions. The web process, the worker, the deploy script and the tests all import them. */
+
+import { defineQueue, typed } from "echomq";
+import { z } from "zod";
+
+const forTenant = z.object({ tenantId: z.string() });
+
+export const mail = defineQueue("mail", {
+  jobs: {
+    send: { data: forTenant.extend({ to: z.email(), subject: z.string() }) },
+    digest: { data: forTenant },
+  },
+  lane: (data) => data.tenantId,
+  defaultJobOptions: { timeout: "30s" },
+});
+
+export const billing = defineQueue("billing", {
+  workflows: {
+    trial: {
+      data: forTenant.extend({ email: z.email() }),
+      messages: { subscribe: z.object({ plan: z.enum(["monthly", "yearly"]) }) },
+      result: typed<"paid" | "expired">(),
+    },
+  },
+  lane: (data) => data.tenantId,
+});

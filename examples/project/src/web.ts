@@ -1,0 +1,47 @@
+/** The web process. It imports the definitions, but no handler. */
+
+import { serve } from "@hono/node-server";
+import { closeOnSignal, EchoMQError, Queue } from "echomq";
+import { Hono } from "hono";
+import { billing } from "./queues.ts";
+import { database } from "./services.ts";
+
+const queue = new Queue(billing);
+const app = new Hono<{ Variables: { tenantId: string } }>();
+
+// This header stands in for your sign-in.
+app.use(async (c, next) => {
+  const tenant = await database.findTenant(c.req.header("x-tenant"));
+  if (tenant === undefined) return c.json({ error: "Unknown tenant" }, 401);
+  c.set("tenantId", tenant.id);
+  return await next();
+});
+
+// The tenant is part of the job's ID, so that one tenant cannot reach another's trial.
+const trialOf = (tenantId: string, email: string) => `${tenantId}/${email}`;
+
+app.post("/trials/:email", async (c) => {
+  const data = { tenantId: c.var.tenantId, email: c.req.param("email") };
+  const { outcome } = await queue.add("trial", data, { jobId: trialOf(data.tenantId, data.email) });
+  return c.json({ outcome });
+});
+
+app.post("/trials/:email/subscribe", async (c) => {
+  const jobId = trialOf(c.var.tenantId, c.req.param("email"));
+  // The definition validates the body, and the key makes a double click harmless.
+  const outcome = await queue.send(jobId, "subscribe", await c.req.json(), { key: "subscribe" });
+  return c.json({ outcome }, outcome === "gone" ? 404 : 200);
+});
+
+app.onError((error, c) => {
+  if (error instanceof SyntaxError) return c.json({ error: "The body is not JSON" }, 400);
+  if (error instanceof EchoMQError && error.code === "invalid_payload") return c.json({ error: error.message }, 422);
+  console.error(error);
+  return c.json({ error: "Internal error" }, 500);
+});
+
+const address = { hostname: process.env.HOST ?? "127.0.0.1", port: Number(process.env.PORT ?? 3000) };
+const server = serve({ fetch: app.fetch, ...address }, ({ port }) =>
+  console.log(`Listening on http://${address.hostname}:${port}`),
+);
+closeOnSignal([server, queue]);
