@@ -147,3 +147,13 @@ test("step.add, step.send and syncJobSchedulers are checked against definitions"
   // @ts-expect-error The data belongs to no job.
   void queue.syncJobSchedulers("app", [{ id: "a", repeat: { every: "1h" }, name: "send", data: { tenant: "acme" } }]);
 });
+
+test("a workflow without a data schema keeps its messages when it declares a result", () => {
+  const orders = defineQueue("orders", {
+    workflows: { order: { result: typed<string>(), messages: { approve: typed<{ by: string }>() } } },
+  });
+  orders.handlers({ order: async (_job, { step }) => (await step.wait("approve")).data.by });
+  expectTypeOf(new Queue(orders).addAndWait("order", {})).resolves.toEqualTypeOf<string>();
+  // @ts-expect-error The message is misspelt.
+  void new Queue(orders).send("id", "aprove", { by: "ada" });
+});

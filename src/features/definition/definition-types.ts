@@ -9,7 +9,7 @@
 import type { DefinedJob, FlowJobOptions } from "../flow/flow-literal.ts";
 import type { DefinedQueue } from "../job/definition.ts";
 import type { SharedJobOptions } from "../job/job-options.ts";
-import type { Tagged, WithResult } from "../job/result-types.ts";
+import type { ResultTag, Tagged, WithResult } from "../job/result-types.ts";
 import type { CodecOption } from "../payload/payload-codec.ts";
 import type { StandardSchema } from "../payload/schema.ts";
 import type { NotJson, Storable } from "../payload/storable.ts";
@@ -112,11 +112,10 @@ type TypesOfJob<Job, Workflow> = {
 
 type AnyJobs<Jobs> = { [Name in keyof Jobs]: JobTypes };
 
-/** One entry of a job map. */
-type Entry<Job extends JobTypes, Data> = WithDeclaredResult<
-  Job["workflow"] extends undefined ? Unabsorbing<Data> : Tagged<Data, WorkflowTag<Job["workflow"]>>,
-  Job["result"]
->;
+/** One entry of a job map. Both tags go on at once, because a second `Tagged` drops the first from `unknown` data. */
+type Entry<Job extends JobTypes, Data> = Job["workflow"] extends undefined
+  ? WithDeclaredResult<Unabsorbing<Data>, Job["result"]>
+  : Tagged<Data, WorkflowTag<Job["workflow"]> & (unknown extends Job["result"] ? unknown : ResultTag<Job["result"]>)>;
 
 /** `unknown` would absorb the other jobs' tags in a union, and with them the names of their messages. */
 type Unabsorbing<Data> = unknown extends Data ? NonNullable<unknown> | null | undefined : Data;

@@ -3,7 +3,7 @@
  * see result-types.ts.
  */
 
-import type { Tagged, TagValue, Untagged, WithResult } from "../job/result-types.ts";
+import type { ResultTag, Tagged, TagValue, Untagged } from "../job/result-types.ts";
 import type { Storable } from "../payload/storable.ts";
 
 declare const WORKFLOW: unique symbol;
@@ -28,7 +28,7 @@ export interface WorkflowTag<Types> {
  * }
  */
 export type Workflow<Data, Types extends WorkflowTypes<Types> = object> = "result" extends keyof Types
-  ? WithResult<Tagged<Data, WorkflowTag<Types>>, Member<Types, "result">>
+  ? Tagged<Data, WorkflowTag<Types> & ResultTag<Member<Types, "result">>>
   : Tagged<Data, WorkflowTag<Types>>;
 
 /** Rejects unknown members, and results and messages that cannot be stored. */
