@@ -9,6 +9,7 @@ import {
   defineQueue,
   FlowProducer,
   type JobsOf,
+  Limiter,
   type Middleware,
   Queue,
   QueueEvents,
@@ -156,4 +157,12 @@ test("a workflow without a data schema keeps its messages when it declares a res
   expectTypeOf(new Queue(orders).addAndWait("order", {})).resolves.toEqualTypeOf<string>();
   // @ts-expect-error The message is misspelt.
   void new Queue(orders).send("id", "aprove", { by: "ada" });
+});
+
+test("a limiter accepts the context of a plain job and of a workflow", () => {
+  const limiter = new Limiter("api", { concurrency: 1 });
+  defineQueue("calls", { jobs: { plain: {} }, workflows: { long: {} } }).handlers({
+    plain: (_job, context) => limiter.run(context, () => 1),
+    long: (_job, context) => limiter.run(context, () => 1),
+  });
 });

@@ -89,7 +89,7 @@ export class LimiterCore implements AsyncDisposable {
    * Limiter.runAll(context, [provider, { limiter: quota, key: job.lane }], () => send(job.data));
    */
   static async runAll<Result>(
-    context: Context | BatchContext,
+    context: Omit<Context, "step"> | BatchContext,
     limits: readonly (LimiterCore | LimiterUse)[],
     action: () => Result | PromiseLike<Result>,
   ): Promise<Result> {
@@ -117,7 +117,7 @@ export class LimiterCore implements AsyncDisposable {
    * @throws the abort reason if the handler is aborted first; EchoMQError `invalid_option`, `closed`.
    */
   async run<Result>(
-    context: Context | BatchContext,
+    context: Omit<Context, "step"> | BatchContext,
     action: () => Result | PromiseLike<Result>,
     options?: LimiterRunOptions,
   ): Promise<Result> {
