@@ -32,8 +32,9 @@ export const mailer = {
 const charges = new Set<string>();
 
 export const payments = {
-  async charge(idempotencyKey: string, plan: string) {
-    charges.add(idempotencyKey);
+  /** Pass the key to your provider as the idempotency key. */
+  async charge(key: string, plan: string) {
+    charges.add(key);
     log(`Charged the ${plan} plan`);
   },
   /** An undo also runs for a step that failed, so the charge may not exist. */
