@@ -5,6 +5,8 @@ import { FINDINGS } from "../../src/features/doctor/finding.ts";
 import { readText } from "../tidy/repository.ts";
 
 it("docs/reference/doctor-findings.md lists a problem and a repair for every finding code", () => {
-  const rows = [...readText("docs/reference/doctor-findings.md").matchAll(/^\| `([a-z]+-[a-z]+)` \| (.+) \| (.+) \|$/gm)];
+  const rows = [
+    ...readText("docs/reference/doctor-findings.md").matchAll(/^\| `([a-z]+-[a-z]+)` \| (.+) \| (.+) \|$/gm),
+  ];
   expect(rows.map(([, code]) => code)).toEqual(Object.keys(FINDINGS));
 });
