@@ -41,7 +41,7 @@ async function work(count, keys) {
     const end = (line) => {
       if (lines.push(line) === count) resolve();
     };
-    worker.on("completed", (_job, country) => end(`paid to ${country}`));
+    worker.on("completed", (_job, country) => end(`paid to ${String(country)}`));
     worker.on("failed", (_job, error) => end(`${error.code}: ${error.details.keyId}`));
   });
   await worker.close();

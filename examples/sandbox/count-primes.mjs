@@ -2,6 +2,7 @@
 
 import { primes } from "./queues.mjs";
 
+// oxlint-disable-next-line import/no-default-export -- A sandbox loads the default export.
 export default primes.handlers({
   count(job) {
     let count = 0;
