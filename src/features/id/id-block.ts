@@ -66,10 +66,11 @@ export async function reserveBlock(engine: Engine, size: number): Promise<IdBloc
 }
 
 async function reserveFromCounter(engine: Engine, size: number): Promise<IdBlock> {
-  let end = await advance(engine, size);
+  const [reached, clocks] = await Promise.all([advance(engine, size), compareClocks(engine)]);
+  let end = reached;
   // A new counter jumps to a random position, because producers may still use blocks of a counter that was lost.
   if (end === size) end = await advance(engine, size + Math.floor(engine.ports.random() * (NODE_MAX + 1)) * PER_NODE);
-  return { ...rangeBefore(end, size), ...(await compareClocks(engine)) };
+  return { ...rangeBefore(end, size), ...clocks };
 }
 
 async function advance(engine: Engine, count: number): Promise<number> {

@@ -205,10 +205,16 @@ export class SingleSite implements Site {
     };
   }
 
+  /** Sends the checks together, so that they take one round trip. No call is sent until all have passed. */
   async #prepare(runCommand: RunCommand): Promise<void> {
-    await this.#options.fence(runCommand);
-    this.#options.checkRestart(runCommand);
-    await this.#options.probe(runCommand);
+    const { fence, checkRestart, probe } = this.#options;
+    const fenced = fence(runCommand).then(() => checkRestart(runCommand));
+    const checks = await Promise.allSettled([fenced, probe(runCommand), this.#inspectOnce(runCommand)]);
+    // If several fail, the version check gives the reason, because the others assume that it has passed.
+    for (const check of checks) if (check.status === "rejected") throw check.reason;
+  }
+
+  async #inspectOnce(runCommand: RunCommand): Promise<void> {
     if (this.#isInspected) return;
     await this.#options.inspect(runCommand);
     this.#isInspected = true;

@@ -109,7 +109,10 @@ export class NativeForm {
 
   async #nativeTarget(runCommand: RunCommand): Promise<Target | undefined> {
     const { mode, wireVersion, logger } = this.#options;
-    const fence = await optional(runCommand(["EMQ.FENCE", "0", bytesOf(wireVersion)]));
+    const [fence, revision] = await Promise.all([
+      optional(runCommand(["EMQ.FENCE", "0", bytesOf(wireVersion)])),
+      optional(runCommand(["EMQ.REVISION"])),
+    ]);
     if (isEchoMQError(fence)) {
       if (mode === "auto") return undefined;
       throw new EchoMQError(
@@ -118,7 +121,6 @@ export class NativeForm {
           'Load trafikey with this protocol version, or remove native: "require".',
       );
     }
-    const revision = await optional(runCommand(["EMQ.REVISION"]));
     if (revision === REVISION) return "module";
     const serve = await serveTarget(runCommand);
     if (serve !== undefined || this.#hasMetOtherModule) return serve;
