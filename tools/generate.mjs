@@ -1,6 +1,6 @@
 /**
  * Generates types, tables, checks, decoders and reference pages from `spec/`, and the claim path from its list of
- * features. Then runs the Lua generator.
+ * features. Then runs the generators of the swept keys and of Lua.
  *
  * `--check` writes nothing and exits with 1 if a file is stale.
  */
@@ -122,8 +122,8 @@ async function main(check) {
     }
     console.log(`${check ? "stale" : "wrote"} ${path}`);
   }
-  const isLuaDone = runScript("tools/lua/build.mjs", check);
-  process.exitCode = !isLuaDone || (check && stale.length > 0) ? 1 : 0;
+  const areDone = runScript("tools/sweep/build.mjs", check) && runScript("tools/lua/build.mjs", check);
+  process.exitCode = !areDone || (check && stale.length > 0) ? 1 : 0;
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) await main(process.argv.includes("--check"));

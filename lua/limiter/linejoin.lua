@@ -12,8 +12,9 @@ function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T en
 function(a,b)if not a then return false end local c={nil,nil,nil,nil}local d=#a local e=0 for f=0,d-1 do local g=(string.find("0123456789 ",string.sub(a,f+1,f+1),nil,true)or 0)-1 if g<0 or e>9007199254740991 then return false end if g<10 then e=e*10+g else c[#c+1]=e e=0 if#c==b then return{[2]=c,[1]=string.sub(a,f+2,d)}end end end return false end,
 __index=function(s,k)local f
 f=function(a,b)local c=(
-function(a,b,c)local d=string.sub(b,1,1)if d=="@"or d=="r"and string.sub(b,1,7)=="repeat:"then return 15 end c=c and (
-function(a,b)local c=S("ZSCORE",a.."gexempt",b)return c and s[2](c,0,31)and tonumber(c)or 0 end)(a,b)or 0 if c<16 then return c end local e=S("HGET",a.."glimit",b)d=e and s[2](e,0,9007199254740991)and tonumber(e)or 0 if d==0 then e=true else local f=false for g,h in ipairs(S("ZRANGE",a.."g:"..b..":pending",0,(d<100 and d or 100)-1))do if (
+function(a,b,c)if (
+function(a)local b=string.sub(a,1,1)return b=="@"or b=="r"and string.sub(a,1,7)=="repeat:"end)(b)then return 15 end c=c and (
+function(a,b)local c=S("ZSCORE",a.."gexempt",b)return c and s[2](c,0,31)and tonumber(c)or 0 end)(a,b)or 0 if c<16 then return c end local d=S("HGET",a.."glimit",b)d=d and s[2](d,0,9007199254740991)and tonumber(d)or 0 local e if d==0 then e=true else local f=false for g,h in ipairs(S("ZRANGE",a.."g:"..b..":pending",0,(d<100 and d or 100)-1))do if (
 function(a)if#a~=14 or not string.find(a,"^[A-Z][A-Z][A-Z][0-9A-Za-z]+$")then return false end for b=1,11 do local c=string.byte(a,b+3)local d=string.byte("AzL8n0Y58m7",b)if c~=d then return c<d end end return true end)(h)then local i=S("HGET",a.."job:"..h,"opts")if not i or string.find(i,"\"exclusive\":1",nil,true)==nil then e=true f=true break end end end if not f then e=false end end if e then return c-16 else return 15 end end)(a,b,true)if math.floor(c/4)~=2*math.floor(c/8)or math.floor(c/1)~=2*math.floor(c/2)then return false end local d=S("HGET",a.."glimit",b)return not d or d=="1"or S("HGET",a.."ginherited",b)==d end s[k]=f return f end}setmetatable(s,s)
 local v=redis.REDIS_VERSION_NUM or 0
 if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}

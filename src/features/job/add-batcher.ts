@@ -2,7 +2,7 @@
  * Batches the adds of one queue, which is far cheaper than one command per job.
  *
  * A batch is sent at the end of the tick, or at 100 jobs so that the server can start early. Beyond that it takes at
- * most half of the pending jobs, which keeps the pipeline full.
+ * most half of the pending jobs, which keeps the pipeline full. Jobs in lanes wait for a full batch or the tick's end.
  *
  * Invariants:
  * - At most four batches are in flight, each up to 200 jobs, 100 lanes and 1 MiB (unless one job is larger).
@@ -23,6 +23,7 @@ import {
   ADMIT_ROWS_MAX,
 } from "../../core/support/defaults.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { ADMIT_LETTER_LANE } from "../../transition/spec-names.generated.ts";
 import {
   type AdmitBytesRow,
   type AdmitOutcome,
@@ -175,6 +176,8 @@ export class AddBatcher {
   }
 
   #jobsPerCallMax(): number {
+    // The server reads and writes each lane once per batch, so jobs in lanes gain more from full batches.
+    if (this.#waiting[this.#head]?.shape.includes(ADMIT_LETTER_LANE) === true) return ADMIT_ROWS_MAX;
     const unanswered = this.#waiting.length - this.#head + this.#rowsInFlight;
     return Math.min(Math.max(ADMIT_ROWS_ENOUGH, Math.ceil(unanswered / 2)), ADMIT_ROWS_MAX);
   }

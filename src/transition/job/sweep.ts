@@ -34,7 +34,8 @@ import { countThrottled } from "../store/limits/cooldowns.ts";
 import { hasLines } from "../store/limits/lines.ts";
 import { hasSchedulers, repeatIn } from "../store/schedulers.ts";
 import { isOpen } from "../store/settings.ts";
-import { findSignals, findUpkeep, IMPLICIT_LANES, isAnythingDue, nextDeadlineIn } from "../store/upkeep.ts";
+import { hasSweptKeys } from "../store/swept-keys.generated.ts";
+import { findSignals, findTimers, findUpkeep, firstDueIn, IMPLICIT_LANES, isAnythingDue, nextDeadlineIn } from "../store/upkeep.ts";
 
 /** How much of `limit` expired leases use first. Counted only if other work needs the remainder. */
 function stalledCount(s: Server, base: Bytes, limit: number): number {
@@ -55,7 +56,22 @@ function upkeepOf(s: Server, base: Bytes): number {
 export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSweep(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  return sweepQueue(s, keys[3], args, NUMBER_MAX);
+  const base = keys[3];
+  // Most sweeps of an idle worker find nothing, and some services bill each command of a script. If none of the keys
+  // that a full sweep reads exists, apart from timers that are not due, its reply is known.
+  if (args.length > 8 && !hasSweptKeys(s, base)) {
+    const timers = findTimers(s, base);
+    const horizon = s.num(args[5]);
+    const dueIn = firstDueIn(s, base, timers.sets, horizon + 1);
+    if (dueIn > 0) return idleReply(timers.hasSchedulers ? repeatIn(s, base) : -1, Math.min(dueIn, horizon));
+  }
+  return sweepQueue(s, base, args, NUMBER_MAX);
+}
+
+/** The longest reply of a sweep that has found no work. */
+function idleReply(schedulerInMs: number, quietMs: number): TransitionReply {
+  const none: Bytes[] = [];
+  return [none, none, 0, 0, 0, none, 0, 0, schedulerInMs, quietMs, 0, 0, 0, none];
 }
 
 /** Runs a validated `SWEEP` that examines at most `timedMax` entries of `ttl`. */

@@ -74,11 +74,11 @@ const UNPACK_MIN = 24;
 const UNPACK_MS = 61;
 
 /**
- * Reads the first IDs of `pending`. Under lane defaults, it and the keys of lane settings are usually all absent. One
+ * Reads the first IDs of `pending`. Beside lanes, it and the keys of lane settings are usually all absent. One
  * command shows that to the completions and the claim.
  */
 function readHead(s: Server, keys: Bytes[], features: Features, want: number): Bytes[] {
-  const counts = features.tenancy !== false && want > 0 && features.lanes > 0 && features.lanes < RING_MAX;
+  const counts = want > 0 && features.lanes > 0 && features.lanes < RING_MAX;
   const found = counts ? countLaneKeysAndPending(s, keys[BASE], keys[PENDING]) : -1;
   const head: Bytes[] = found === 0 ? [] : peekReady(s, keys[PENDING], Math.min(want, PASS_MAX));
   if (counts) features.laneKeys = head.length > 0 ? found - 1 : found;
@@ -143,7 +143,7 @@ function claimAndReply(s: Server, keys: Bytes[], claim: Claim, settled: Settled,
   const hasLanes = features.lanes > 0;
   if (claim.head !== false && claim.head.length === 0 && !hasLanes) claim.hasMore = false;
   else if (room > 0 && hasLanes) claimRound(s, claim, room);
-  else if (claimFrom(s, claim, keys[PENDING], "", room) > 0 && features.hasCursor) {
+  else if (claimFrom(s, claim, keys[PENDING], "", room) > 0 && features.cursor !== false) {
     // The claim that emptied the ring may have kept this turn for `pending`.
     clearCursor(s, claim.base);
   }

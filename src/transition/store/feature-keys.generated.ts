@@ -6,11 +6,6 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import type { Server } from "../server.ts";
 import { queueKey } from "./keys.ts";
 
-/** Whether `cursor` exists. Reading its length also type-checks it. */
-export function hasCursorKey(s: Server, base: Bytes): boolean {
-  return s.call("HLEN", queueKey(base, "cursor")) > 0;
-}
-
 /** Whether `ttl` exists. Reading its length also type-checks it. */
 export function hasTtlKey(s: Server, base: Bytes): boolean {
   return s.call("ZCARD", queueKey(base, "ttl")) > 0;

@@ -13,9 +13,9 @@ import { endAbsence } from "./lanes/away-jobs.ts";
 import { BEGUN_SCORE, enterLane, isServable, leaveLane, readLanes, releaseLane } from "./lanes/lane.ts";
 import { inheritsOrder } from "./lanes/lane-defaults.ts";
 import { allowPass, resumeHolder } from "./lanes/lane-hold.ts";
-import { hasLaneIndex, indexLanes, laneChanged } from "./lanes/lane-index.ts";
-import { hasOwnOrder, mayHaveBlockedLanes } from "./lanes/lane-settings.ts";
-import { joinRing, joinRingTogether, ringLength } from "./lanes/ring.ts";
+import { laneChanged } from "./lanes/lane-index.ts";
+import { hasOwnOrder } from "./lanes/lane-settings.ts";
+import { joinRing } from "./lanes/ring.ts";
 import { noteResumed } from "./limits/resumed.ts";
 import { appendJob, appendJobs, bandOf, isScoreOf, prependJobs, recallYielded, yieldToOthers } from "./position.ts";
 import { hasSetting, readSetting } from "./settings.ts";
@@ -60,6 +60,14 @@ export function waitingKey(base: Bytes, lane: Bytes | false): Bytes {
   return lane === false ? pendingKey(base) : laneKey(base, lane);
 }
 
+/** Writes jobs to a set at a side other than `BY_ID`. For a lane, the caller updates the ring and the index. @cold */
+export function writeAtSide(s: Server, key: Bytes, ids: Bytes[], priority: number, side: number): void {
+  if (side === BACK && ids.length === 1) appendJob(s, key, priority, ids[0]);
+  else if (side === BACK) appendJobs(s, bandOf(key, priority), ids);
+  else if (side === FRONT) prependJobs(s, bandOf(key, priority), ids);
+  else for (const id of ids) yieldToOthers(s, bandOf(key, priority), id);
+}
+
 /**
  * Places jobs at a side other than `BY_ID`. A lane that was empty joins the ring, unless it is blocked.
  *
@@ -75,10 +83,7 @@ export function placeAll(
 ): void {
   const key = waitingKey(base, lane);
   const wasLaneEmpty = lane !== false && s.call("ZCARD", key) === 0;
-  if (side === BACK && ids.length === 1) appendJob(s, key, priority, ids[0]);
-  else if (side === BACK) appendJobs(s, bandOf(key, priority), ids);
-  else if (side === FRONT) prependJobs(s, bandOf(key, priority), ids);
-  else for (const id of ids) yieldToOthers(s, bandOf(key, priority), id);
+  writeAtSide(s, key, ids, priority, side);
   if (lane !== false) laneChanged(s, base, lane);
   if (lane !== false && wasLaneEmpty && isServable(s, base, lane)) joinRing(s, base, lane);
 }
@@ -264,27 +269,6 @@ export function placeNewJobs(s: Server, pending: Bytes, jobs: Argument[]): void 
 /** Like {@link placeNewJobs}, for 1 to 250 jobs, which fit in one command. @inline */
 export function placeFewNewJobs(s: Server, pending: Bytes, jobs: Bytes[]): void {
   s.call("ZADD", pending, ...jobs);
-}
-
-/**
- * Adds new jobs to their lanes in ID order. `jobs` alternates lanes and IDs. A lane joins the ring with its first job.
- *
- * @cold
- */
-export function placeNewLaneJobs(s: Server, base: Bytes, jobs: Bytes[], priorities: number[]): void {
-  const stop = jobs.length;
-  const mayBeBlocked = mayHaveBlockedLanes(s, base);
-  const changed: Bytes[] = [];
-  const opened: Bytes[] = [];
-  for (let i = 0; i < stop; i += 2) {
-    const lane = jobs[i];
-    const key = laneKey(base, lane);
-    const isFirst = s.call("ZADD", key, priorities[i / 2], jobs[i + 1]) === 1 && s.call("ZCARD", key) === 1;
-    changed[changed.length] = lane;
-    if (isFirst && (!mayBeBlocked || isServable(s, base, lane))) opened[opened.length] = lane;
-  }
-  if (hasLaneIndex(s, base)) indexLanes(s, base, changed);
-  if (opened.length > 0) joinRingTogether(s, base, opened, ringLength(s, base));
 }
 
 /** Whether a job waits in its set with this priority. */

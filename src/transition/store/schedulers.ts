@@ -88,10 +88,9 @@ export function noteSkipped(
 
 /** Returns a set's earliest occurrence, or `ENDED_AT`. A non-integer score counts as due. */
 function firstOf(s: Server, set: Bytes): number {
-  const head = s.call("ZRANGE", set, 0, 0);
+  const head = s.call("ZRANGE", set, 0, 0, "WITHSCORES");
   if (head.length === 0) return ENDED_AT;
-  const score = s.call("ZSCORE", set, head[0]);
-  return score !== false && s.int(score, 0, ENDED_AT) ? s.num(score) : 0;
+  return s.int(head[1], 0, ENDED_AT) ? s.num(head[1]) : 0;
 }
 
 /**

@@ -5,11 +5,15 @@ import { NUMBER_MAX } from "../bound.ts";
 import type { Server } from "../server.ts";
 import {
   awaitingKey,
+  cronKey,
   deadlinesKey,
+  expiryKey,
   heldLanesKey,
   implicitLanesKey,
   queueKey,
+  repeatsKey,
   restKey,
+  scheduleKey,
   signalListKey,
   wakeKey,
 } from "./keys.ts";
@@ -45,13 +49,38 @@ export function findSignals(s: Server, base: Bytes): number {
  * lane is due for a check; at most `horizon`.
  */
 export function nextDeadlineIn(s: Server, base: Bytes, horizon: number, hasUpkeep: boolean): number {
-  let least = horizon;
   const sets: Bytes[] = ["active", "ttl", "expiry", "schedule", "rest"];
   if (hasUpkeep) sets[sets.length] = "gimplicit";
-  const until = Math.min(s.now() + horizon, NUMBER_MAX);
+  return firstDueIn(s, base, sets, horizon);
+}
+
+/** Milliseconds until the earliest time in the sets of these names; 0 if it has passed, and at most `horizon`. */
+export function firstDueIn(s: Server, base: Bytes, sets: Bytes[], horizon: number): number {
+  let least = horizon;
   for (const set of sets) {
+    const until = Math.min(s.now() + horizon, NUMBER_MAX);
     const head = s.call("ZRANGE", queueKey(base, set), 0, until, "BYSCORE", "LIMIT", 0, 1, "WITHSCORES");
     if (head.length > 0) least = Math.min(least, s.scaled(head[1], 1) - s.now());
   }
   return Math.max(0, least);
+}
+
+/** What an idle queue may still be waiting for. */
+export interface Timers {
+  /** The names of the sets of delays and of retention ages, if they exist. */
+  readonly sets: Bytes[];
+  readonly hasSchedulers: boolean;
+}
+
+/** Finds the queue's timers with one command. The same keys are `TIMERS` in tools/sweep/build.mjs. */
+export function findTimers(s: Server, base: Bytes): Timers {
+  const delays = scheduleKey(base);
+  const ages = expiryKey(base);
+  // `EXISTS` counts a repeated key each time: the schedulers add up to 2, the delays 3, and the ages 6.
+  const found = s.call("EXISTS", repeatsKey(base), cronKey(base), delays, delays, delays, ages, ages, ages, ages, ages, ages);
+  const sets: Bytes[] = [];
+  if (found >= 6) sets[0] = "expiry";
+  const rest = found >= 6 ? found - 6 : found;
+  if (rest >= 3) sets[sets.length] = "schedule";
+  return { sets, hasSchedulers: rest !== 0 && rest !== 3 };
 }

@@ -61,23 +61,27 @@ export function isSilent(s: Server, entry: Bytes, now: number): boolean {
   return silentMs > SILENT_HEARTBEATS * s.num(heartbeatMs);
 }
 
-/** Prunes stale entries when due. An oversized hash is reset. */
-function pruneWorkers(s: Server, key: Bytes, now: number): void {
+/** Whether it is time to prune, given the field `pruned`. */
+function isPruningDue(s: Server, last: Bytes | false, now: number): boolean {
+  if (last === false || !s.int(last, 0, NUMBER_MAX)) return true;
+  const age = now - s.num(last);
+  return age < 0 || age >= PRUNE_MS;
+}
+
+/** Deletes stale entries, and returns how many workers remain. An oversized hash is reset. */
+function pruneWorkers(s: Server, key: Bytes, now: number): number {
   const call = s.call;
-  const last = call("HGET", key, "pruned");
-  if (last !== false && s.int(last, 0, NUMBER_MAX)) {
-    const age = now - s.num(last);
-    if (age >= 0 && age < PRUNE_MS) return;
-  }
   if (call("HLEN", key) > WORKERS_MAX + 1) call("DEL", key);
   const entries = call("HGETALL", key);
   const stop = entries.length;
+  let kept = 0;
   for (let i = 0; i < stop; i += 2) {
-    if (entries[i] !== "pruned" && isSilent(s, entries[i + 1], now)) call("HDEL", key, entries[i]);
+    if (entries[i] !== "pruned") {
+      if (isSilent(s, entries[i + 1], now)) call("HDEL", key, entries[i]);
+      else kept += 1;
+    }
   }
-  // Deletes before writing, so that it works at `maxmemory`.
-  call("HDEL", key, "pruned");
-  call("HSET", key, "pruned", now);
+  return kept;
 }
 
 /** Removes a worker from the registry. */
@@ -99,14 +103,24 @@ export function registerWorker(
 ): boolean {
   const key = workersKey(base);
   const now = s.now();
-  const entry = s.call("HGET", key, worker);
-  pruneWorkers(s, key, now);
-  if (entry === false && s.call("HLEN", key) > WORKERS_MAX) return false;
+  const stored = s.call("HMGET", key, worker, "pruned");
+  const entry = stored[0];
+  const prunes = isPruningDue(s, stored[1], now);
+  const isNew = entry === false;
+  let others = 0;
+  if (prunes) others = pruneWorkers(s, key, now);
+  else if (isNew) others = s.call("HLEN", key) - 1;
   const isPaused = isPausedEntry(entry);
   const text = `{"askedAt":${s.text(now)},"beatMs":${heartbeatMs},"concurrency":${concurrency},"names":${names}}`;
+  const fields: Bytes[] = prunes ? ["pruned", s.text(now)] : [];
+  if (!isNew || others < WORKERS_MAX) {
+    fields[fields.length] = worker;
+    fields[fields.length] = isPaused ? pausedEntry(text, true) : text;
+  }
+  if (fields.length === 0) return false;
   // Deletes before writing, so that it works at `maxmemory`.
   s.call("HDEL", key, worker);
-  s.call("HSET", key, worker, isPaused ? pausedEntry(text, true) : text);
+  s.call("HSET", key, ...fields);
   return isPaused;
 }
 

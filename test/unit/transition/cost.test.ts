@@ -148,6 +148,30 @@ describe("ordinary traffic", () => {
   });
 });
 
+describe("a bulk add of five jobs each to 100 lanes in turn", () => {
+  const lanes = Array.from({ length: 100 }, (_, at) => `lane-${at}`);
+  const orderedOneByOne = [
+    ["SADD", "emq:{q}:gordered", ...lanes],
+    ["HSET", "emq:{q}:glimit", ...lanes.flatMap((lane) => [lane, "1"])],
+  ];
+
+  it.each<[string, number, string[][]]>([
+    ["without settings", 1.5, []],
+    ["with a default limit", 1.5, [["HSET", "emq:{q}:meta", "lane_concurrency", "2", "tenancy", "1"]]],
+    ["ordered by default", 3.5, [["HSET", "emq:{q}:meta", "lane_ordered", "1", "tenancy", "1"]]],
+    ["ordered one by one", 4.5, orderedOneByOne],
+  ])("%s costs at most %d commands per job", async (_, most, settings) => {
+    const { engine, jobs, rows, take } = countedEngine();
+    for (const command of settings) await engine.command(command);
+    const batch = rows(500).map((row, at) => ({ ...row, lane: lanes[at % 100] }));
+    await jobs.admit("q", batch);
+    expect(take().length / 500).toBeLessThanOrEqual(most);
+    expect(await engine.command(["LRANGE", "emq:{q}:ring", "0", "-1"])).toEqual(lanes);
+    const ofFirstLane = batch.filter(({ lane }) => lane === "lane-0").map(({ id }) => id);
+    expect(await engine.command(["ZRANGE", "emq:{q}:g:lane-0:pending", "0", "-1"])).toEqual(ofFirstLane);
+  });
+});
+
 describe("a TURN that claims", () => {
   it("reads counters only for jobs that were claimed before, and increments each token", async () => {
     const { engine, jobs, rows, take } = countedEngine();

@@ -158,15 +158,17 @@ export const CLAIM_FEATURES: readonly ClaimFeature[] = [
     state: {
       lanes: ["number", "The number of lanes on the ring."],
       laneKeys: ["number | false", "The keys of lane settings that `TURN` counted, until it may have added one."],
+      hasReadCounts: ["boolean", "Whether this call has read `gactive`, and so has type-checked it."],
     },
   },
   {
     name: "round-robin position",
-    file: "lane/round-robin.ts",
-    keys: [{ name: "cursor", count: 2 }],
-    flag: "hasCursor",
+    file: "lane/lane-detection.ts",
+    keys: [{ name: "cursor", count: 2, read: "readPosition" }],
+    when: "features.cursor !== false",
     restrictsClaims: false,
     allows: ["prefetch", "takeFresh"],
+    state: { cursor: ["(Bytes | false)[] | false", "The fields of `cursor`, if a round has begun."] },
   },
   {
     name: "listeners",

@@ -45,8 +45,6 @@ export interface Features {
   isPaused: boolean;
   /** Whether "order" is in use. */
   hasOrder: boolean;
-  /** Whether "round-robin position" is in use. */
-  hasCursor: boolean;
   /** Whether "TTL" is in use. */
   hasExpiry: boolean;
   /** Whether "cooldowns" is in use. */
@@ -59,6 +57,10 @@ export interface Features {
   lanes: number;
   /** The keys of lane settings that `TURN` counted, until it may have added one. */
   laneKeys: number | false;
+  /** Whether this call has read `gactive`, and so has type-checked it. */
+  hasReadCounts: boolean;
+  /** The fields of `cursor`, if a round has begun. */
+  cursor: (Bytes | false)[] | false;
   /** The subscription level (store/events.ts). */
   audience: number;
   /** The first scheduled job; empty for none. */

@@ -4,16 +4,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import {
-  countFeatureKeys,
-  hasCursorKey,
-  hasRestKey,
-  hasTokensKey,
-  hasTtlKey,
-} from "../../store/feature-keys.generated.ts";
+import { countFeatureKeys, hasRestKey, hasTokensKey, hasTtlKey } from "../../store/feature-keys.generated.ts";
 import { readAllSettings } from "../../store/settings.ts";
 import { readListeners } from "../event/claim-event.ts";
-import { readRingLength } from "../lane/lane-detection.ts";
+import { readPosition, readRingLength } from "../lane/lane-detection.ts";
 import { keepTenancy } from "../lane/tenancy.ts";
 import { readLaneRates, readQueueUsage } from "../rate-limit/claim-limits.ts";
 import type { Features } from "./features.generated.ts";
@@ -93,9 +87,8 @@ function readEach(s: Server, base: Bytes, features: Features, found: number): vo
     left -= 2;
     features.restrictsClaims = true;
   }
-  if (left >= 2 && hasCursorKey(s, base)) {
+  if (left >= 2 && readPosition(s, base, features)) {
     left -= 2;
-    features.hasCursor = true;
   }
   if (left >= 1 && readListeners(s, base, features)) {
     left -= 1;
@@ -132,13 +125,14 @@ export function readFeatures(s: Server, base: Bytes): Features {
     settings: false,
     isPaused: false,
     hasOrder: false,
-    hasCursor: false,
     hasExpiry: false,
     hasCooldowns: false,
     hasTokens: false,
     tenancy: false,
     lanes: 0,
     laneKeys: false,
+    hasReadCounts: false,
+    cursor: false,
     audience: 0,
     firstScheduled: "",
     firstDueAt: 0,

@@ -8,9 +8,8 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn } from "../../bound.ts";
 import type { Server, TransitionReply } from "../../server.ts";
 import { ADMIT_BACKLOG_FULL } from "../../spec-names.generated.ts";
-import { isOrdered } from "../../store/lanes/lane.ts";
-import { hasOwnOrder } from "../../store/lanes/lane-settings.ts";
-import { BY_ID, readPlace, sideOf } from "../../store/ready.ts";
+import { type Intake, isOrderedLane, readIntake, startIntake } from "../../store/lanes/lane-intake.ts";
+import { BY_ID, sideOf, typeCheckPending } from "../../store/ready.ts";
 import { type Backlog, takeRoom } from "./backlog.ts";
 import type { Run } from "./run.ts";
 
@@ -109,9 +108,8 @@ export interface Admission {
   readonly arrivals: Arrival[];
   /** The order of the queue, as `orderOf` returns it. */
   order: Bytes;
-  /** The lane of the previous job and whether it is ordered: neighbours usually share a lane. */
-  lastLane: Bytes;
-  isLastOrdered: boolean;
+  /** What is known about the lanes; `false` until the first job with a lane. */
+  intake: Intake | false;
   /** The deduplication state; `false` until the first named row. */
   named: Named | false;
   /** Whether the caller has found all names free, so that they need no planning (free-names.ts). */
@@ -143,6 +141,14 @@ export function dueOf(s: Server, run: Run, args: Bytes[], at: number): number {
   return run.dueIn > 0 ? dueIn(s, s.num(args[at + run.dueIn])) : -1;
 }
 
+/** @cold */
+export function intakeOf(s: Server, admission: Admission): Intake {
+  if (admission.intake !== false) return admission.intake;
+  const intake = startIntake(s, admission.base, admission.hasTenancy);
+  admission.intake = intake;
+  return intake;
+}
+
 /**
  * Places the job of the row at `at` and returns its state. `due` is -1 for now. A delayed job in an ordered lane keeps
  * its position there.
@@ -157,13 +163,7 @@ export function place(
   due: number,
 ): Bytes {
   const lane = run.lane > 0 ? args[at + run.lane] : false;
-  if (lane !== false && lane !== admission.lastLane) {
-    admission.lastLane = lane;
-    admission.isLastOrdered = admission.hasTenancy
-      ? isOrdered(s, admission.base, lane)
-      : hasOwnOrder(s, admission.base, lane);
-  }
-  const inOrderedLane = lane !== false && admission.isLastOrdered;
+  const inOrderedLane = lane !== false && isOrderedLane(s, intakeOf(s, admission), lane);
   if (due >= 0 && inOrderedLane) {
     admission.dues[id] = due;
   } else if (due >= 0) {
@@ -175,10 +175,11 @@ export function place(
   }
   const score = run.priority > 0 ? s.num(args[at + run.priority]) : 0;
   const side = sideOf(inOrderedLane ? "fifo" : admission.order, true, run.lifo > 0);
+  if (lane !== false) readIntake(s, intakeOf(s, admission), lane);
   if (side !== BY_ID) {
     const arrivals = admission.arrivals;
     const count = arrivals.length;
-    if (count === 0 || arrivals[count - 1].lane !== lane) readPlace(s, admission.base, lane);
+    if (lane === false && (count === 0 || arrivals[count - 1].lane !== false)) typeCheckPending(s, admission.base);
     const arrival: Arrival = { id, lane, priority: score, side };
     arrivals[count] = arrival;
   } else if (run.lane > 0) {

@@ -24,16 +24,16 @@ import {
 } from "../../store/job.ts";
 import { countJobDeadlines, startJobDeadline } from "../../store/job-deadlines.ts";
 import { jobKey } from "../../store/keys.ts";
-import { readLanes } from "../../store/lanes/lane.ts";
-import { placeNewJobs, placeNewLaneJobs, typeCheckPending } from "../../store/ready.ts";
+import { placeNewLaneJobs } from "../../store/lanes/lane-intake.ts";
+import { placeNewJobs, typeCheckPending } from "../../store/ready.ts";
 import { firstScheduledJob, scheduleJobs, typeCheckSchedule } from "../../store/schedule.ts";
 import { hasSetting, isOpen, readSetting } from "../../store/settings.ts";
 import { judgeNamed, placeNamed, writeNamed } from "../deduplication/dedup-rows.ts";
-import { type Admission, type Arrival, addLetters, dueOf, except, passCaps, place, stateOf } from "./admission.ts";
+import { type Admission, type Arrival, addLetters, dueOf, except, intakeOf, passCaps, place, stateOf } from "./admission.ts";
 import { emitAddEvents } from "./admit-event.ts";
 import { placeArrivals } from "./admit-order.ts";
 import { markAwaited } from "./admit-waiters.ts";
-import { hasTenancy, occupyBacklog, readBacklog } from "./backlog.ts";
+import { hasTenancy, occupyBacklog, readBacklogIfCapped } from "./backlog.ts";
 import { takeFreeNames } from "./free-names.ts";
 import { type Run, startRun } from "./run.ts";
 
@@ -153,14 +153,13 @@ function writeRun(s: Server, admission: Admission, run: Run, args: Bytes[]): voi
 }
 
 /**
- * Type-checks the keys of delayed and lane jobs before any write. `pending` needs no check, as it is written first.
+ * Type-checks `pending` and the schedule before any write. A call that only writes to `pending` needs no check.
  *
  * @cold
  */
 function readTargets(s: Server, admission: Admission): void {
   typeCheckPending(s, admission.base);
   typeCheckSchedule(s, admission.base);
-  readLanes(s, admission.base, admission.lanes, 2);
 }
 
 /**
@@ -172,7 +171,7 @@ function readOrderAndCaps(s: Server, admission: Admission): void {
   const order = readSetting(s, admission.base, "order");
   if (order === "fifo" || order === "lifo") admission.order = order;
   admission.hasTenancy = hasTenancy(s, admission.base);
-  if (admission.hasTenancy && !admission.ignoresCaps) admission.backlog = readBacklog(s, admission.base);
+  if (admission.hasTenancy && !admission.ignoresCaps) admission.backlog = readBacklogIfCapped(s, admission.base);
 }
 
 /** Reads subscribers and job order into the plan. Returns whether the queue has settings or cooldowns. */
@@ -202,8 +201,7 @@ export function startAdmission(base: Bytes): Admission {
     laneScores: [],
     arrivals,
     order: "",
-    lastLane: "",
-    isLastOrdered: false,
+    intake: false,
     dues: {},
     named: false,
     hasFreeNames: false,
@@ -263,10 +261,10 @@ function writeRuns(s: Server, admission: Admission, pending: Bytes, args: Bytes[
   placeNewJobs(s, pending, admission.flat);
   if (admission.later.length > 0) scheduleJobs(s, base, admission.later);
   for (const run of admission.runs) writeRun(s, admission, run, args);
-  if (admission.lanes.length > 0) placeNewLaneJobs(s, base, admission.lanes, admission.laneScores);
+  if (admission.lanes.length > 0) placeNewLaneJobs(s, intakeOf(s, admission), admission.lanes, admission.laneScores);
   if (admission.arrivals.length > 0) placeArrivals(s, admission, args);
   if (named) writeNamed(s, admission, args);
-  const isPending = admission.flat.length > 0 || (!named && admission.arrivals.length > 0 && admission.lastLane === "");
+  const isPending = admission.flat.length > 0 || (!named && admission.arrivals.length > 0 && admission.intake === false);
   const change = beginSilentChange(base, open);
   if (!isPending) noteClaimable(change);
   else if (open) noteNewJobs(change, hasSettings);

@@ -6,8 +6,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { FRONT, placeAll, waitsAtPriority } from "../../store/ready.ts";
-import type { Admission, Arrival } from "./admission.ts";
+import { noteLaneJobs } from "../../store/lanes/lane-intake.ts";
+import { FRONT, waitingKey, waitsAtPriority, writeAtSide } from "../../store/ready.ts";
+import { type Admission, type Arrival, intakeOf } from "./admission.ts";
 
 /** Returns the arrivals in argument order, followed by the replaced jobs that need a new place. */
 function lineUp(s: Server, admission: Admission, args: Bytes[]): Arrival[] {
@@ -56,7 +57,9 @@ export function placeArrivals(s: Server, admission: Admission, args: Bytes[]): v
     const job = line[i];
     ids[ids.length] = job.id;
     if (i === stop - 1 || !isSamePlace(job, line[i + 1])) {
-      placeAll(s, admission.base, ids, job.lane, job.priority, job.side);
+      const lane = job.lane;
+      writeAtSide(s, waitingKey(admission.base, lane), ids, job.priority, job.side);
+      if (lane !== false) noteLaneJobs(s, intakeOf(s, admission), lane);
       ids = [];
     }
   }

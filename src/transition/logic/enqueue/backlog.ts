@@ -15,7 +15,7 @@ import { countDelayed, listDelayed } from "../../store/lanes/away-jobs.ts";
 import { inheritsCap } from "../../store/lanes/lane-defaults.ts";
 import { createIndex, hasIndexKeys, hasLaneIndex, indexValue } from "../../store/lanes/lane-index.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
-import { storedLaneCap } from "../../store/lanes/lane-settings.ts";
+import { hasLaneCaps, storedLaneCap } from "../../store/lanes/lane-settings.ts";
 import { countPending } from "../../store/ready.ts";
 import { countScheduled } from "../../store/schedule.ts";
 import { hasSetting, readSetting } from "../../store/settings.ts";
@@ -53,6 +53,13 @@ export function readBacklog(s: Server, base: Bytes): Backlog {
   const cap = numberIn(s, readSetting(s, base, "max_waiting"), NUMBER_MAX, 0);
   const laneCap = readDefaultCap(s, base);
   return { base, queueRoom: cap === 0 ? NUMBER_MAX : cap - countWaiting(s, base), laneCap, laneRooms: {} };
+}
+
+/** Returns `false` if nothing has a cap, so that a bulk add need not look for one in each lane. @cold */
+export function readBacklogIfCapped(s: Server, base: Bytes): Backlog | false {
+  const backlog = readBacklog(s, base);
+  if (backlog.queueRoom === NUMBER_MAX && backlog.laneCap === 0 && !hasLaneCaps(s, base)) return false;
+  return backlog;
 }
 
 /** Returns a lane's own cap, or else the default if it inherits that; 0 for none. @cold */

@@ -21,7 +21,6 @@ import {
   CURSOR_PASSED,
   CURSOR_SHARE,
   clearCursor,
-  readCursor,
   writeCursor,
 } from "../../store/lanes/cursor.ts";
 import {
@@ -240,7 +239,7 @@ export function claimRound(s: Server, claim: Claim, want: number): void {
   // Serving a lane can change `pending`.
   claim.head = false;
   const lanes = claim.features.lanes;
-  const place = claim.features.hasCursor ? readCursor(s, claim.base) : false;
+  const place = claim.features.cursor;
   const service = startLaneService(s, claim);
   if (service.defaults !== false && service.defaults.sharesSlots) {
     const passed = place === false ? false : place[CURSOR_PASSED];

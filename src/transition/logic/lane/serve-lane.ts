@@ -34,7 +34,6 @@ const FULL_RING_BLOCKED_SCANS = 20;
 export interface LaneService {
   readonly hasWeights: boolean;
   hasLimits: boolean;
-  hasReadCounts: boolean;
   readonly isIndexed: boolean;
   /** Whether the ring was full when the call began to serve it. */
   readonly isRingFull: boolean;
@@ -65,7 +64,6 @@ export function startLaneService(s: Server, claim: Claim): LaneService {
   return {
     hasWeights: left >= LANE_KEY_COUNT,
     hasLimits: left > 0,
-    hasReadCounts: false,
     isIndexed,
     isRingFull: claim.features.lanes >= RING_MAX,
     defaults,
@@ -111,9 +109,9 @@ function spendLaneRate(s: Server, claim: Claim, rate: Rate): boolean {
 }
 
 /** Type-checks `gactive` once per call, because a lease writes it last. */
-function readCounts(s: Server, base: Bytes, service: LaneService): void {
-  if (!service.hasReadCounts) typeCheckActiveCounts(s, base);
-  service.hasReadCounts = true;
+function readCounts(s: Server, claim: Claim): void {
+  if (!claim.features.hasReadCounts) typeCheckActiveCounts(s, claim.base);
+  claim.features.hasReadCounts = true;
 }
 
 /** Whether the ring has over twice as many lanes as are active or about to be, in a claim for `want` jobs. */
@@ -149,7 +147,7 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   const isLimited = stored !== false || inherited > 0;
   const limit = stored === false ? inherited : s.num(stored);
   const headroom = isLimited ? freeSlots(s, base, lane, limit, defaults) : want;
-  if (!isLimited) readCounts(s, base, service);
+  if (!isLimited) readCounts(s, claim);
   const rate = rateOfLane(s, claim, lane, defaults, exemptions);
   const scans = claim.scans;
   claim.laneRate = rate;

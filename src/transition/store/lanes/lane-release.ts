@@ -67,6 +67,7 @@ export function planReleases(s: Server, base: Bytes, features: Features, jobLane
   const finished: Record<string, number> = {};
   const lanes = jobLanes.length === 1 ? jobLanes : countByLane(jobLanes, finished);
   const actives = storedActiveCounts(s, base, lanes);
+  features.hasReadCounts = true;
   const limits = features.laneKeys === 0 ? false : call("HMGET", laneLimitsKey(base), ...lanes);
   let copies: (Bytes | false)[] | false = false;
   const plan: Releases = { idle: false, counts: false, reopened: false, copied: false, replaced: false };

@@ -114,6 +114,11 @@ export function hasLaneCap(s: Server, base: Bytes, lane: Bytes): boolean {
   return s.call("HEXISTS", laneCapsKey(base), lane) === 1;
 }
 
+/** Whether any lane has a cap of its own, asked with a command that producers may use. */
+export function hasLaneCaps(s: Server, base: Bytes): boolean {
+  return s.call("EXISTS", laneCapsKey(base)) === 1;
+}
+
 export function typeCheckLaneCaps(s: Server, base: Bytes): void {
   s.call("HLEN", laneCapsKey(base));
 }

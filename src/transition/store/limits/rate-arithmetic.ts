@@ -39,6 +39,8 @@ export interface Rate {
   readonly max: number;
   readonly duration: number;
   readonly burst: number;
+  /** The value of `at` that is stored; -1 for none. */
+  readonly storedAt: number;
   at: number;
   level: number;
   before: number;
@@ -132,6 +134,7 @@ export function rateOf(
     max,
     duration,
     burst,
+    storedAt: usage[USAGE_AT] === false ? -1 : at,
     at,
     level,
     before,

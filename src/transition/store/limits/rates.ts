@@ -63,7 +63,8 @@ function saveDefaultUsage(s: Server, base: Bytes, rate: Rate): void {
   const key = laneUsageKey(base, rate.subject);
   const lasts = rate.burst > 0 ? Math.ceil(rate.level / rate.max) : rate.burst === 0 ? 2 * rate.duration : 0;
   s.call("HSET", key, "a", rate.at, "l", rate.level, "p", rate.before, "c", rate.counting);
-  s.call("PEXPIREAT", key, rate.at + lasts);
+  // The usage of a window expires at the time that its first claim set. A token bucket's lasts until it has refilled.
+  if (rate.burst > 0 || rate.at !== rate.storedAt) s.call("PEXPIREAT", key, rate.at + lasts);
 }
 
 /** Stores the capacity that a call's claims have used. */

@@ -77,7 +77,7 @@ describe("AddBatcher", () => {
   });
 
   it.each([
-    [50, FOUR_ACTS],
+    [50, [200, 200, 200, 200]],
     [1000, [100, 100, 100, 100]],
   ])("keeps a command to 100 lanes, with jobs of %d lanes", (lanes, sizes) => {
     const { engine, add } = setup();
