@@ -5,6 +5,7 @@
  *
  * Each library has its default install: EchoMQ with iovalkey, BullMQ with ioredis. Costs are medians over new processes
  * that take turns. They include Node.js's own startup. An uncounted first round warms the file and script caches.
+ * EchoMQ's bundle leaves out the embedded engine, which BullMQ does not have.
  */
 
 import { execFileSync } from "node:child_process";
@@ -18,7 +19,7 @@ import { startBenchServer } from "../bench-server.mjs";
 const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
 
 const LIBRARIES = [
-  { name: "echomq", folder: path("../.."), external: ["ioredis"] },
+  { name: "echomq", folder: path("../.."), external: ["ioredis"], conditions: ["echomq-no-embedded"] },
   { name: "bullmq", folder: path(".."), external: [] },
 ];
 
@@ -44,9 +45,9 @@ function producer(name, port) {
   `;
 }
 
-function bundleSize({ name, folder, external }, port) {
+function bundleSize({ name, folder, external, conditions }, port) {
   const stdin = { contents: producer(name, port), resolveDir: folder };
-  const options = { stdin, external, bundle: true, minify: true, platform: "node", write: false };
+  const options = { stdin, external, conditions, bundle: true, minify: true, platform: "node", write: false };
   const [{ contents }] = buildSync(options).outputFiles;
   return { bundle: contents.length / 1000, gzip: gzipSync(contents).length / 1000 };
 }

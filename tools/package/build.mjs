@@ -30,7 +30,7 @@ async function bundle(entries) {
   const { output } = await build({
     cwd: dist,
     input: Object.fromEntries(entries.map(({ name, module }) => [name, join(dist, module)])),
-    external: (id) => !id.startsWith(".") && !isAbsolute(id),
+    external: (id) => !/^[.#]/.test(id) && !isAbsolute(id),
     platform: "node",
     preserveEntrySignatures: "strict",
     plugins: [moduleUrls],

@@ -17,6 +17,8 @@ export function entryPoints(root) {
       const types = { require: `./dist/cjs/${name}.d.ts`, default: `./dist/entry/${name}.d.ts` };
       const expected = {
         types,
+        // esbuild stops matching `module` once it is given a condition, and only these files can leave the engine out.
+        "echomq-no-embedded": module,
         module,
         require: `./dist/cjs/${name}.js`,
         node: `./dist/entry/${name}.js`,

@@ -3,6 +3,7 @@
  * load no client library.
  */
 
+import { openFolder } from "#embedded-engines";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { processWide } from "../../protocol/package-copies.ts";
 import { truePath } from "../platform/canonical-path.ts";
@@ -21,7 +22,7 @@ const registry = processWide(
       env: typeof process === "undefined" ? {} : process.env,
       truePath,
       onDefaultStore: warnOfUnprocessedAtExit,
-      openFolder: async (options) => await (await import("../platform/node-file-engine.ts")).openFileEngine(options),
+      openFolder,
       openServer: async (options) => new (await import("../../storage/valkey/valkey-engine.ts")).ValkeyEngine(options),
     }),
 );

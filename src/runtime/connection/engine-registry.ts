@@ -2,10 +2,11 @@
  * Finds the engine for a connection. In-memory stores live until the process exits, so a reopened queue keeps its jobs.
  */
 
+import { openMemory } from "#embedded-engines";
 import type { Logger } from "../../core/engine/ports.ts";
 import { borrowed, type EngineLease } from "../../core/support/engine-lease.ts";
 import { checkedLogger } from "../../core/support/option-check.ts";
-import { EmbeddedEngine } from "../../storage/embedded/embedded-engine.ts";
+import type { EmbeddedEngine } from "../../storage/embedded/embedded-engine.ts";
 import { normalizeConnection } from "./connection-forms.ts";
 import {
   type ConnectionInput,
@@ -70,6 +71,7 @@ export class EngineRegistry {
     const { env } = this.#options;
     const url = env["ECHOMQ_URL"];
     if (url !== undefined && url !== "") return url;
+    const store = this.#store("memory:");
     if (env["NODE_ENV"] === "production" && !this.#hasWarned) {
       this.#hasWarned = true;
       logger.warn("No connection was given, so jobs are kept in memory and end with this process", {
@@ -77,12 +79,12 @@ export class EngineRegistry {
         action: "set connection or ECHOMQ_URL; use memory: to silence this warning",
       });
     }
-    this.#options.onDefaultStore?.(this.#store("memory:"), logger);
+    this.#options.onDefaultStore?.(store, logger);
     return "memory:";
   }
 
   #store(url: string): EmbeddedEngine {
-    const store = this.#stores.get(url) ?? new EmbeddedEngine({ ports: this.#options.ports });
+    const store = this.#stores.get(url) ?? openMemory(this.#options.ports);
     this.#stores.set(url, store);
     return store;
   }

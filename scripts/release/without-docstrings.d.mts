@@ -1,0 +1,3 @@
+/** Types of without-docstrings.mjs, for its tests. */
+
+export function withoutDocstrings(code: string): string;
