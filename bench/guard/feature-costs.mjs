@@ -47,15 +47,20 @@ const COLLECT_GARBAGE = "collectgarbage()";
 
 /** `add-and-wait` is the server's part of that latency row. That of "add to start" is `plain`. */
 const COUNTED = { ...FEATURES, "add-and-wait": { isAwaited: true } };
-const COUNTED_FEATURES = Object.keys(COUNTED);
 
 /** The delay of a retry. A call's clock stands still, so the retry is never due in the call that fails the job. */
 const RETRY_MS = 1;
 
-/** Returns the figures by baseline key. `column` is `lua` or `native`. */
-export async function featureCosts(column, { names = COUNTED_FEATURES, countsInstructions = false } = {}) {
-  const unknown = names.find((name) => !COUNTED_FEATURES.includes(name));
-  if (unknown !== undefined) throw new Error(`--row must be one of ${COUNTED_FEATURES.join(", ")}, not ${unknown}.`);
+/**
+ * Returns the figures by baseline key. `column` is `lua` or `native`. A feature may set `backlog`, the number of jobs
+ * in its bulk add, and `concurrency`.
+ */
+export async function featureCosts(column, settings = {}) {
+  const { features = COUNTED, names = Object.keys(features), countsInstructions = false } = settings;
+  const unknown = names.find((name) => !(name in features));
+  if (unknown !== undefined) {
+    throw new Error(`--row must be one of ${Object.keys(features).join(", ")}, not ${unknown}.`);
+  }
   const folder = mkdtempSync(join(tmpdir(), "echomq-bench-"));
   const server = await startBenchServer(
     [...QUIET, ...(column === "native" ? ["--loadmodule", MODULE_PATH] : [])],
@@ -74,8 +79,8 @@ export async function featureCosts(column, { names = COUNTED_FEATURES, countsIns
   try {
     await exchange.ask("SCRIPT", "LOAD", SCRIPTS.TURN.text);
     for (const name of names) {
-      client = await openClient(name, connection, column, exchange);
-      for (const [mode, jobs, work] of await phasesOf(client)) {
+      client = await openClient(name, features[name], connection, column, exchange);
+      for (const [mode, jobs, work] of await phasesOf(client, features[name])) {
         await exchange.ask("EVAL", COLLECT_GARBAGE, "0");
         const before = await read();
         await work();
@@ -95,7 +100,7 @@ export async function featureCosts(column, { names = COUNTED_FEATURES, countsIns
 }
 
 /** Warms up, which also fills the retained jobs, and returns the measured phases. */
-async function phasesOf({ runOne, addMany, drain, size }) {
+async function phasesOf({ runOne, addMany, drain, size }, { backlog = BACKLOG }) {
   const singles = async (count) => {
     for (let at = 0; at < count; at += size) await runOne();
   };
@@ -103,12 +108,11 @@ async function phasesOf({ runOne, addMany, drain, size }) {
   await singles(3 * size);
   const single = ["single", SINGLES, () => singles(SINGLES)];
   if (addMany === undefined) return [single];
-  return [single, ["add", BACKLOG, () => addMany(BACKLOG)], ["backlog", BACKLOG, drain]];
+  return [single, ["add", backlog, () => addMany(backlog)], ["backlog", backlog, drain]];
 }
 
 /** `size` is the number of jobs that one add creates. */
-async function openClient(name, connection, column, exchange) {
-  const feature = COUNTED[name];
+async function openClient(name, feature, connection, column, exchange) {
   const { options, setup, hasListener, children = 0, isAcross, isAwaited } = feature;
   // Without a node number, a producer reserves IDs in blocks whose size depends on its speed.
   const queue = new Queue(name, { connection, node: 1 });
@@ -142,7 +146,7 @@ async function openClient(name, connection, column, exchange) {
 }
 
 /** Sends a worker's calls until the queue has no job left to claim or retry. */
-async function drainQueue(name, { keep = 0, failsOnce }, column, exchange) {
+async function drainQueue(name, { keep = 0, failsOnce, concurrency = CONCURRENCY }, column, exchange) {
   const base = `emq:{${name}}:`;
   const keys = ["pending", "active", "schedule", "wake", ""].map((key) => base + key);
   const command = [...(column === "native" ? ["EMQ.TURN"] : ["EVALSHA", SCRIPTS.TURN.sha]), "5", ...keys];
@@ -158,7 +162,7 @@ async function drainQueue(name, { keep = 0, failsOnce }, column, exchange) {
     const done = held.filter((job) => !fails(job)).map((job) => [...job, "1"]);
     const retention = failed.length > 0 ? terms : ["n", "1", String(keep)];
     const runs = held.length === 0 ? [] : [...retention, ...runOf("f", failed), ...runOf("r", done)];
-    const [, , , jobs] = await exchange.ask(...command, "worker-1", "30000", String(CONCURRENCY), ...runs, ...prefetch);
+    const [, , , jobs] = await exchange.ask(...command, "worker-1", "30000", String(concurrency), ...runs, ...prefetch);
     held = jobs.flatMap((id, at) => (at % 8 === 0 ? [[id, String(jobs[at + 1])]] : []));
     if (failed.length > 0) await pause(3 * RETRY_MS);
   } while (held.length + failed.length > 0);

@@ -13,6 +13,7 @@ import { selectRows } from "../runner/options.mjs";
 import { runRows } from "../runner/run-rows.mjs";
 import { compare, guardTable, isWithinBaseline } from "./compare.mjs";
 import { featureCosts } from "./feature-costs.mjs";
+import { footprintCosts } from "./footprint-costs.mjs";
 import { growthCosts } from "./growth-costs.mjs";
 
 const BASELINE = new URL("baseline.json", import.meta.url);
@@ -49,12 +50,18 @@ async function measureTraffic(options) {
   return { measured, lacking, hasFailed };
 }
 
-/** Runs no timed rounds, so a busy machine gives the same figures. A row is a feature, or `growth`. */
+/** Runs no timed rounds, so a busy machine gives the same figures. A row is a feature, `footprint` or `growth`. */
 async function countInstructions({ column, row }) {
   const countsInstructions = spawnSync("valgrind", ["--version"]).status === 0;
-  const names = row?.filter((name) => name !== "growth");
+  const names = row?.filter((name) => name !== "growth" && name !== "footprint");
+  // The footprint mostly waits, so it runs beside the features.
+  const [features, footprint] = await Promise.all([
+    names?.length !== 0 && countFeatures(column, { names, countsInstructions }),
+    (row?.includes("footprint") ?? true) && footprintCosts(),
+  ]);
   const measured = {
-    ...(names?.length !== 0 && (await countFeatures(column, { names, countsInstructions }))),
+    ...features,
+    ...footprint,
     ...((row?.includes("growth") ?? true) && (await growthCosts())),
   };
   const lacking = countsInstructions ? [] : ["Instructions were not counted: Valgrind is not installed."];

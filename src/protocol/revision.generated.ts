@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "3f6ce0cbd4d112b1";
+export const REVISION: string = "4b528829d8829b7c";

@@ -32,7 +32,9 @@ async function sweptKeys() {
     for (const name of command === "EXISTS" ? args : [args[0]]) names.add(name);
     if (/^Z(?:REV)?RANGE/.test(command)) return [];
     if (/(?:EXISTS|CARD|COUNT|LEN)$/.test(command)) return 0;
-    throw new Error(`SWEEP runs ${command} on an empty queue. If that only reads, add its reply to tools/sweep/build.mjs.`);
+    throw new Error(
+      `SWEEP runs ${command} on an empty queue. If that only reads, add its reply to tools/sweep/build.mjs.`,
+    );
   };
   const holds = (name) => {
     names.add(name);

@@ -35,7 +35,15 @@ import { hasLines } from "../store/limits/lines.ts";
 import { hasSchedulers, repeatIn } from "../store/schedulers.ts";
 import { isOpen } from "../store/settings.ts";
 import { hasSweptKeys } from "../store/swept-keys.generated.ts";
-import { findSignals, findTimers, findUpkeep, firstDueIn, IMPLICIT_LANES, isAnythingDue, nextDeadlineIn } from "../store/upkeep.ts";
+import {
+  findSignals,
+  findTimers,
+  findUpkeep,
+  firstDueIn,
+  IMPLICIT_LANES,
+  isAnythingDue,
+  nextDeadlineIn,
+} from "../store/upkeep.ts";
 
 /** How much of `limit` expired leases use first. Counted only if other work needs the remainder. */
 function stalledCount(s: Server, base: Bytes, limit: number): number {

@@ -77,7 +77,20 @@ export function findTimers(s: Server, base: Bytes): Timers {
   const delays = scheduleKey(base);
   const ages = expiryKey(base);
   // `EXISTS` counts a repeated key each time: the schedulers add up to 2, the delays 3, and the ages 6.
-  const found = s.call("EXISTS", repeatsKey(base), cronKey(base), delays, delays, delays, ages, ages, ages, ages, ages, ages);
+  const found = s.call(
+    "EXISTS",
+    repeatsKey(base),
+    cronKey(base),
+    delays,
+    delays,
+    delays,
+    ages,
+    ages,
+    ages,
+    ages,
+    ages,
+    ages,
+  );
   const sets: Bytes[] = [];
   if (found >= 6) sets[0] = "expiry";
   const rest = found >= 6 ? found - 6 : found;

@@ -32,13 +32,16 @@ async function expectSameAsFullSweep(sets: Record<string, number>, horizonMs: nu
   expect(await outcomeOf(countedEngine().engine, sets, horizonMs), JSON.stringify(sets)).toEqual(expected);
 }
 
-it.each([0, 1000])("equals the full sweep for every combination of timers, with a horizon of %i ms", async (horizon) => {
-  let queues: Record<string, number>[] = [{}];
-  for (const name of TIMERS) {
-    queues = queues.flatMap((sets) => [sets, ...[0, 1, 5000].map((ms) => ({ ...sets, [name]: ms }))]);
-  }
-  for (const sets of queues) await expectSameAsFullSweep(sets, horizon);
-});
+it.each([0, 1000])(
+  "equals the full sweep for every combination of timers, with a horizon of %i ms",
+  async (horizon) => {
+    let queues: Record<string, number>[] = [{}];
+    for (const name of TIMERS) {
+      queues = queues.flatMap((sets) => [sets, ...[0, 1, 5000].map((ms) => ({ ...sets, [name]: ms }))]);
+    }
+    for (const sets of queues) await expectSameAsFullSweep(sets, horizon);
+  },
+);
 
 it.each(["active", "pending", "ttl", "rest", "resumed", "deadlines", "awaiting", "gimplicit", "limited"])(
   "does not miss an entry in %s",

@@ -29,7 +29,17 @@ import { placeNewJobs, typeCheckPending } from "../../store/ready.ts";
 import { firstScheduledJob, scheduleJobs, typeCheckSchedule } from "../../store/schedule.ts";
 import { hasSetting, isOpen, readSetting } from "../../store/settings.ts";
 import { judgeNamed, placeNamed, writeNamed } from "../deduplication/dedup-rows.ts";
-import { type Admission, type Arrival, addLetters, dueOf, except, intakeOf, passCaps, place, stateOf } from "./admission.ts";
+import {
+  type Admission,
+  type Arrival,
+  addLetters,
+  dueOf,
+  except,
+  intakeOf,
+  passCaps,
+  place,
+  stateOf,
+} from "./admission.ts";
 import { emitAddEvents } from "./admit-event.ts";
 import { placeArrivals } from "./admit-order.ts";
 import { markAwaited } from "./admit-waiters.ts";
@@ -264,7 +274,8 @@ function writeRuns(s: Server, admission: Admission, pending: Bytes, args: Bytes[
   if (admission.lanes.length > 0) placeNewLaneJobs(s, intakeOf(s, admission), admission.lanes, admission.laneScores);
   if (admission.arrivals.length > 0) placeArrivals(s, admission, args);
   if (named) writeNamed(s, admission, args);
-  const isPending = admission.flat.length > 0 || (!named && admission.arrivals.length > 0 && admission.intake === false);
+  const isPending =
+    admission.flat.length > 0 || (!named && admission.arrivals.length > 0 && admission.intake === false);
   const change = beginSilentChange(base, open);
   if (!isPending) noteClaimable(change);
   else if (open) noteNewJobs(change, hasSettings);
