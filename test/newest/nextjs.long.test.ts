@@ -92,7 +92,7 @@ it.for(["node_modules/.bin/next start", "node .next/standalone/server.js"])(
     await next.prints(/answering/);
     expect([await next.terminate(), await (await slow).text()]).toEqual([143, "answered"]);
     await next.prints(/sent to slow/);
-    expect(await events.text()).toContain("scheduled");
+    expect(await events.text()).toMatch(/^retry: /);
     const queue = new Queue("mail", { connection: server().url });
     onTestFinished(() => queue.close());
     expect(await queue.getJob(id)).toBeUndefined();
