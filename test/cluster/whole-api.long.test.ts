@@ -281,6 +281,8 @@ async function useScheduler(queue: Queue): Promise<void> {
   expect(made.outcome).toBe("added");
   expect(await queue.remove(made.id ?? "")).toBe("ok");
   expect([await queue.removeJobScheduler("report"), await queue.removeJobScheduler("report")]).toEqual([true, false]);
+  expect((await queue.syncJobSchedulers("app", [{ id: "sync", repeat: { every: "1h" } }])).added).toEqual(["sync"]);
+  expect((await queue.syncJobSchedulers("app", [])).removed).toEqual(["sync"]);
 }
 
 /** What an operator does to the lane of one job that waits in it; the job is left as it was. */

@@ -87,7 +87,7 @@ export const lateWrites: Scenario = (program, { int, ms }) => {
 
 /**
  * Many steps and undos add a job or send a message. The workflow starts with two of them, and a fault is aimed there:
- * the write is applied, or held up, and its run never stores the step.
+ * the write is applied, or held up, and its run never stores the step. Sandboxes run without such faults.
  */
 export const emitting: Scenario = (program, { chance, int, ms, oneOf }) => {
   const emits = () => oneOf("add", "deduplicated add", "send", "send");
@@ -107,7 +107,7 @@ export const emitting: Scenario = (program, { chance, int, ms, oneOf }) => {
     { do: "crash", queue: "main", ...when },
     { do: "lose a reply", queue: "main", ...when },
   );
-  const rounds = withFirstActions(program, (actions) => [fault, ...actions]);
+  const rounds = withFirstActions(program, (actions) => (program.sandbox ? [...actions] : [fault, ...actions]));
   return { ...program, code: [...start, ...code], rounds, hasTwoWorkers: true, hasSink: true };
 };
 

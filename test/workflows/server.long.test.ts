@@ -8,7 +8,7 @@ import { withReason } from "../support/skip-reason.ts";
 import { currentBuild } from "../upgrade/release.ts";
 import { checkAll } from "./checker.ts";
 import { crowdedPrograms, randomPrograms } from "./current-build.ts";
-import { VERSIONED } from "./generator.ts";
+import { EMITTING, VERSIONED } from "./generator.ts";
 
 async function serverTarget(options: ServerOptions, native: "off" | "require"): Promise<Target> {
   const server = await startServer(options);
@@ -41,4 +41,10 @@ describe.for([
       target,
     );
   });
+});
+
+it("step.add and step.send act once with Lua scripts, also from sandboxes", async () => {
+  const target = await serverTarget({}, "off");
+  const sandboxed = randomPrograms(target, 1, { ...EMITTING, sandbox: "thread" });
+  await checkAll([...randomPrograms(target, 3, EMITTING), ...sandboxed], target);
 });

@@ -45,6 +45,8 @@ const PATIENCE_MS_DEFAULT = 3000;
 /** The default limit on how far `drain` and `waitForState` advance time. */
 const WITHIN_DEFAULT = "7d";
 
+const WITHIN_ADVICE = `drain advances time by at most its option within (default ${WITHIN_DEFAULT}). Raise that to pass a longer delay, sleep or timeout.`;
+
 /** Maximum virtual time to advance while closing, in ms. */
 const CLOSE_MS_MAX = 600_000;
 
@@ -445,7 +447,8 @@ export class TestWorld implements AsyncDisposable {
       const ids = [...(await inspector.listIds("pending", { limit: 1 })).ids];
       if (ids.length === 0 && withScheduled) ids.push(...(await inspector.listIds("scheduled", { limit: 1 })).ids);
       const why = ids[0] === undefined ? "" : `: ${(await inspector.explain(ids[0])).text}`;
-      throw new Error(`queue ${quote(queue)} still has ${left} unprocessed job${left === 1 ? "" : "s"}${why}`);
+      const advice = pending + lanes === 0 ? `\n${WITHIN_ADVICE}` : "";
+      throw new Error(`queue ${quote(queue)} still has ${left} unprocessed job${left === 1 ? "" : "s"}${why}${advice}`);
     }
   }
 }

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import { defineQueue, type Handler, type JobOptions, UnrecoverableError } from "../../../../src/index.ts";
+import { checkReplay, defineQueue, type Handler, type JobOptions, UnrecoverableError } from "../../../../src/index.ts";
 import { ACME, billing, mail } from "../definition/defined-world.ts";
 import { stepWorld } from "./step-world.ts";
 
@@ -172,4 +172,19 @@ describe("step.send", () => {
     expect((await queue.getJob(id))?.returnValue).toEqual(["invalid_payload", "invalid_name"]);
     expect(received).toEqual([]);
   });
+});
+
+it("checkReplay passes both steps without repeating them", async () => {
+  const handler: Handler = async (_, { step }) => {
+    await step.version(1);
+    await step.add("welcome", mail.job("send", ACME));
+    await step.send("tell", billing, "inbox", "paid", { cents: 900 });
+    await step.wait("never");
+  };
+  const { world, queue, openInbox, started, mailed, received } = setup(handler);
+  await openInbox();
+  await started();
+  expect(await checkReplay(queue, handler)).toMatchObject({ checked: 1, blocked: [] });
+  await world.drain();
+  expect([mailed.length, received.length]).toEqual([1, 1]);
 });

@@ -154,6 +154,15 @@ describe("drain", () => {
     await world.close();
   });
 
+  it("passes the timeout of a wait, and names the option within if that is too short", async () => {
+    const { world, mail } = setup();
+    world.worker<Mail>("mail", (_, { step }) => step.version(1).then(() => step.wait("paid", { timeout: "2h" })));
+    await mail.add("digest", { day: 1 });
+    expect(await rejection(world.drain({ scheduled: true, within: "1h" }))).toMatch(/option within/);
+    expect(await world.drain({ scheduled: true })).toEqual({ completed: 1, failed: [] });
+    await world.close();
+  });
+
   it("lets the test's own timers fire while jobs add jobs forever", async () => {
     const { world, mail } = setup();
     let isStopped = false;
