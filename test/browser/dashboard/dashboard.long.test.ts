@@ -376,6 +376,7 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       await submit("Send", { payload: JSON.stringify(HOSTILE) });
       await page.locator(".moment.bad", { hasText: "Attempt 1 failed after" }).getByText("Retry from here").click();
       if (kind === "embedded") await expectAccessible(page);
+      await see("These steps will run again");
       await submit("Retry from step");
       await see(", 2 ]");
       expect(await page.locator("body img, body script").count()).toBe(0);
