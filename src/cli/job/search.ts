@@ -4,6 +4,7 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import type { Engine } from "../../core/engine/engine.ts";
 import { readServerNow } from "../../features/command/server-clock.ts";
 import { LISTED_STATES, type ListedState } from "../../features/command/state-names.ts";
+import { withCause } from "../../features/job/error-line.ts";
 import { activityText } from "../../features/search/activity-text.ts";
 import { CLEAN_UP_STATES, CONDITIONS, type JobFilter, WAIT_KINDS } from "../../features/search/job-filter.ts";
 import type { JobSummary } from "../../features/search/job-summary.ts";
@@ -162,7 +163,7 @@ function summaryLine(job: JobSummary, columns: number): string {
   const activity = activityText(job, true);
   const jobId = job.jobId && `jobId ${job.jobId}`;
   const counts = job.attempts > 1 ? runCounts(job).map((pair) => pair.join(" ")) : [];
-  const parts = [id, state, time, name, jobId, lane && `lane ${lane}`, ...counts, activity, error];
+  const parts = [id, state, time, name, jobId, lane && `lane ${lane}`, ...counts, activity, error && withCause(error, job.errorCause)];
   return cutAfter(printable(parts.filter(Boolean).join("  ")), activity ?? jobId, columns);
 }
 

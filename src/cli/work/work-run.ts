@@ -7,8 +7,12 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger } from "../../core/engine/ports.ts";
+import { passive } from "../../core/support/emitter.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
+import { errorText } from "../../core/support/error-text.ts";
 import type { UntypedQueue } from "../../features/job/definition.ts";
+import { innermostHeadline, withCause } from "../../features/job/error-line.ts";
+import type { WarningCode } from "../../features/steps/warning-codes.ts";
 import { HandlerHost } from "../../features/worker/handler/handler-host.ts";
 import { WorkerCore } from "../../features/worker/worker.ts";
 import type { WorkerHealth } from "../../features/worker/worker-health.ts";
@@ -45,8 +49,9 @@ export interface WorkRunOptions {
   readonly concurrency: number;
   /** How long handlers may take after the first signal, in ms. */
   readonly closeMs: number;
-  /** Called for each failed attempt. */
-  readonly onNote: (note: { readonly kind: "retry" | "dead"; readonly text: string }) => void;
+  readonly silenceWarnings?: readonly WarningCode[] | undefined;
+  /** Called for each failed attempt of a handler. Without it, the worker logs them. */
+  readonly onNote: ((note: { readonly kind: "retry" | "dead"; readonly text: string }) => void) | undefined;
 }
 
 /** Runs a worker from startup to shutdown. */
@@ -57,20 +62,21 @@ export class WorkRun {
 
   /** Does not claim jobs yet. Throws EchoMQError for an invalid queue name or option. */
   constructor(options: WorkRunOptions) {
-    const { queue, definitions: queues = [], handler, engine, concurrency, logger } = options;
+    const { queue, definitions: queues = [], handler, engine, concurrency, logger, silenceWarnings = [] } = options;
     this.#options = options;
-    this.#worker = new WorkerCore(queue, handler, borrowed(engine), { queues, concurrency, logger, autorun: false });
+    this.#worker = new WorkerCore(queue, handler, borrowed(engine), { queues, concurrency, logger, silenceWarnings, autorun: false });
     publishConnectionState(engine);
     publishWorkerEvents(this.#worker, engine.ports.clock);
     this.#worker.on("completed", () => this.tally.completed++);
     this.#worker.on("lease-lost", () => this.tally.lost++);
-    this.#worker.on("failed", (job, error, outcome) => {
+    const onFailed = (job: { readonly id: string; readonly name: string }, error: unknown, outcome: string): void => {
       const kind = outcome === "dead" ? "dead" : "retry";
       if (kind === "dead") this.tally.dead++;
       else this.tally.retries++;
-      const why = causeText(error);
-      options.onNote({ kind, text: `${job.id} ${printable(job.name)}: ${printable(why)}` });
-    });
+      const why = withCause(causeText(error), innermostHeadline(errorText(error)));
+      options.onNote?.({ kind, text: `${job.id} ${printable(job.name)}: ${printable(why)}` });
+    };
+    this.#worker.on("failed", options.onNote === undefined ? passive(onFailed) : onFailed);
   }
 
   health(): WorkerHealth {

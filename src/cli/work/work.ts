@@ -7,6 +7,7 @@
 import { Argument, type Command, InvalidArgumentError, Option } from "commander";
 import { CONCURRENCY_DEFAULT, CONCURRENCY_MAX, WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { durationText } from "../../core/support/duration-text.ts";
+import { isWarningCode, WARNING_CODES, type WarningCode } from "../../features/steps/warning-codes.ts";
 import { SandboxHost } from "../../runtime/sandbox/sandbox-host.ts";
 import { SANDBOX_MODES, type SandboxMode } from "../../runtime/sandbox/sandbox-options.ts";
 import type { PrometheusMetrics } from "../../runtime/telemetry/prometheus.ts";
@@ -66,6 +67,7 @@ interface WorkOptions extends ServerOptions, DefinitionsFlag {
   readonly concurrency: number;
   readonly health?: HealthAddress;
   readonly sandbox?: SandboxMode;
+  readonly silenceWarnings?: readonly WarningCode[];
   readonly timeout: number;
 }
 
@@ -96,6 +98,7 @@ export function workCommand(context: CommandContext): Command {
         .argParser(readMode)
         .preset("process"),
     )
+    .option("--silence-warnings <codes>", "do not log these warnings about workflows, separated by commas", readCodes)
     .addOption(definitionsOption())
     .addHelpText("after", WORK_HELP)
     .action(async (queue: string, module: string, options: WorkOptions) => {
@@ -107,6 +110,13 @@ export function workCommand(context: CommandContext): Command {
 function readMode(text: string): string {
   if ((SANDBOX_MODES as readonly string[]).includes(text)) return text;
   throw new InvalidArgumentError(`Use ${SANDBOX_MODES.join(" or ")}, or put --sandbox after the queue and module.`);
+}
+
+/** A repeated flag adds to the `earlier` codes. */
+function readCodes(text: string, earlier: readonly WarningCode[] = []): WarningCode[] {
+  const codes = text.split(",").map((code) => code.trim());
+  if (codes.every((code) => isWarningCode(code))) return [...earlier, ...codes];
+  throw new InvalidArgumentError(`The codes are ${WARNING_CODES.join(", ")}.`);
 }
 
 function readAddress(text: string): HealthAddress {
@@ -146,7 +156,8 @@ async function work(call: QueueCall, module: string, options: WorkOptions): Prom
         logger,
         concurrency: options.concurrency,
         closeMs: options.timeout,
-        onNote: ({ kind, text }) => print(`${paint(host.out, kind === "dead" ? "bad" : "note", kind)}  ${text}`),
+        silenceWarnings: options.silenceWarnings,
+        onNote: isJson ? undefined : ({ kind, text }) => print(`${paint(host.out, kind === "dead" ? "bad" : "note", kind)}  ${text}`),
       });
       print(`working on ${printable(queue)} with ${printable(module)}, ${options.concurrency} at once`);
       if (health !== undefined) print(`health at ${health.url}`);

@@ -40,6 +40,9 @@ export const ERROR_MARKS = {
   cause: "\ncaused by ",
 } as const;
 
+/** In the text of a failed clean-up, the prefix of the error that ended the job. */
+export const ENDING_MARK = "\nThe job ended because of: ";
+
 /** Encodes a thrown value in at most {@link ERROR_BYTES_MAX} bytes. */
 export function errorBytes(thrown: unknown): Bytes {
   return cutBytes(bytesOf(errorText(thrown)), ERROR_BYTES_MAX);
@@ -74,7 +77,7 @@ function describe(
   seen.add(typeof thrown === "object" ? thrown : Symbol());
   const fits = (inner: unknown) => seen.size < ERRORS_MAX && !seen.has(inner);
   const stack = stackLines(thrown, depth === 0 ? Math.max(frames, OWN_FRAMES_MIN) : frames);
-  let text = `${cut(errorHeadline(thrown), characters)}${stack === "" ? "" : "\n"}${stack}${codeLine(thrown)}`;
+  let text = `${cut(headline(thrown), characters)}${stack === "" ? "" : "\n"}${stack}${codeLine(thrown)}`;
   // The last level keeps its members, because an `AggregateError` often has no message of its own.
   for (const member of depth <= DEPTH_MAX ? aggregated(thrown) : []) {
     if (fits(member))
@@ -120,7 +123,7 @@ function aggregated(thrown: unknown): unknown[] {
 }
 
 /** Name and message, or the closest thing to them. */
-export function errorHeadline(thrown: unknown): string {
+function headline(thrown: unknown): string {
   if (typeof thrown === "string") return thrown === "" ? "(an empty text was thrown)" : thrown;
   if (typeof thrown !== "object" || thrown === null) return plainText(thrown);
   const message = memberOf(thrown, "message");

@@ -10,6 +10,7 @@ import { LISTED_STATES, type ListedState } from "../command/state-names.ts";
 import { aliasText } from "../deduplication/dedup-name.ts";
 import { type BlockedState, blockedOf } from "../job/blocked-state.ts";
 import { type CleanUpState, cleanUpOf } from "../job/clean-up-state.ts";
+import { headlineOf, innermostHeadline } from "../job/error-line.ts";
 import { lastRun, latestHistoryField } from "../job/job-history.ts";
 import type { CurrentStep, RetryingStep } from "../steps/operator/current-steps.ts";
 
@@ -62,6 +63,8 @@ export interface JobSummary {
   readonly worker: string | undefined;
   /** The first line of the last error, up to 500 characters. */
   readonly error: string | undefined;
+  /** The first line of that error's innermost cause, unless `error` has its message already. */
+  readonly errorCause?: string;
   /** The first `code` in that error or its causes, if there is one. */
   readonly errorCode?: string;
   readonly createdAt: number;
@@ -84,8 +87,6 @@ const FIELDS = [
   ..."state name attempts priority alias group owner worker last_error started_at finished_at".split(" "),
   ..."steps cancel clean_up blocked limiter stalled deferred retried_after history_next".split(" "),
 ];
-
-const HEADLINE_MAX = 500;
 
 /** As `errorText` writes it. */
 const CODE_LINE = /^ {4}code: "?([\w.-]+)"?$/m;
@@ -123,9 +124,15 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
 }
 
 /** Returns what a summary shows of an error's text. */
-export function errorFields(text: string | undefined): Pick<JobSummary, "error" | "errorCode"> {
-  const errorCode = text === undefined ? undefined : CODE_LINE.exec(text)?.[1];
-  return { error: text?.slice(0, HEADLINE_MAX).split("\n", 1)[0], ...(errorCode !== undefined && { errorCode }) };
+export function errorFields(text: string | undefined): Pick<JobSummary, "error" | "errorCause" | "errorCode"> {
+  if (text === undefined) return { error: undefined };
+  const errorCause = innermostHeadline(text);
+  const errorCode = CODE_LINE.exec(text)?.[1];
+  return {
+    error: headlineOf(text),
+    ...(errorCause !== undefined && { errorCause }),
+    ...(errorCode !== undefined && { errorCode }),
+  };
 }
 
 /**

@@ -33,7 +33,7 @@ export async function withCurrentSteps(
     else {
       const { error, ...retryingStep } = retry;
       const text = errorText(error);
-      const { errorCode: _, ...rest } = job;
+      const { errorCode: _code, errorCause: _cause, ...rest } = job;
       stepErrors.set(job.id, text);
       found.set(job.id, { ...rest, steps, isRetrying: true, retryingStep, ...errorFields(text) });
     }

@@ -6,9 +6,10 @@
  */
 
 import type { Clock, Logger, Timer } from "../../core/engine/ports.ts";
-import { errorHeadline, innermostCause } from "../../core/support/error-text.ts";
+import { errorText } from "../../core/support/error-text.ts";
 import { printable } from "../../protocol/printable.ts";
 import { quote } from "../../protocol/quote.ts";
+import { errorLine } from "../job/error-line.ts";
 import type { AttemptFailure } from "../retry/attempt-failure.ts";
 
 const SUMMARY_EVERY_MS = 60_000;
@@ -19,9 +20,6 @@ const LINES_MAX = 10;
 /** The most kinds that are remembered, and that a summary names. Failures of other kinds only count in its total. */
 const KINDS_MAX = 100;
 const SUMMARY_KINDS_MAX = 3;
-
-/** The longest text of one error in a line. */
-const ERROR_CHARACTERS_MAX = 300;
 
 /** The failures of one job name, step and error, apart from the numbers and IDs in them. */
 interface Kind {
@@ -54,7 +52,7 @@ export class FailureLog {
   note({ id, name }: { readonly id: string; readonly name: string }, failure: AttemptFailure): void {
     const { step, isUndo, attempt, willRetry } = failure;
     const place = step === undefined ? "" : ` in ${isUndo ? "the undo of " : ""}step ${quote(step)}`;
-    const error = describe(failure.error);
+    const error = printable(errorLine(errorText(failure.error)));
     const key = `${name} ${withoutNumbers(`${place} ${error}`)}`;
     const known = this.#kinds.get(key);
     const kind = known ?? { example: `${quote(name)}${place}: ${error}`, unlogged: 0, isRecent: true };
@@ -104,17 +102,6 @@ export class FailureLog {
     this.#timer = undefined;
     if (this.#kinds.size > 0) this.#scheduleSummary();
   }
-}
-
-/** One line for an error. A message such as "fetch failed" says little without its cause. */
-function describe(error: unknown): string {
-  const cause = innermostCause(error);
-  return cause === undefined ? firstLine(error) : `${firstLine(error)} (caused by ${firstLine(cause)})`;
-}
-
-function firstLine(error: unknown): string {
-  const [line = ""] = errorHeadline(error).slice(0, ERROR_CHARACTERS_MAX).split("\n", 1);
-  return printable(line);
 }
 
 /** Masks each word that has a digit, because IDs, addresses and counters differ from job to job. */

@@ -1,6 +1,6 @@
 /** Reduces error messages to causes, by masking the parts that vary from job to job. */
 
-/** This many messages that differ only in quoted values or URL paths count as one cause. */
+/** This many messages that differ only in quoted values, URL paths or unresolved hosts count as one cause. */
 const VARIANTS_MIN = 5;
 
 /** Masks addresses, IDs and numbers. HTTP and SMTP error statuses stay. */
@@ -14,9 +14,9 @@ export function causeOf(error: string | undefined): string {
   });
 }
 
-/** Also masks quoted values and URL paths, which can be data or can be what tells two faults apart. */
+/** Also masks quoted values, URL paths and unresolved hosts, which can be data or can be what tells two faults apart. */
 function patternOf(cause: string): string {
-  return cause.replace(/(?<!\w)(["'`]).*?\1(?!\w)/g, "$1…$1").replace(/(:\/\/[^\s/]+\/)[^\s"'`]+/g, "$1…");
+  return cause.replace(/(?<!\w)(["'`]).*?\1(?!\w)/g, "$1…$1").replace(/(:\/\/[^\s/]+\/)[^\s"'`]+/g, "$1…").replace(/(getaddrinfo \w+ )[^\s)]+/g, "$1…");
 }
 
 /** Whether an error belongs to a group of {@link groupByCause}. */

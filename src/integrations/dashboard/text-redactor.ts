@@ -1,6 +1,7 @@
 /** Redacts error messages and log lines. They often quote payload values, and have no fields to select. */
 
 import type { Mismatch } from "../../features/job/blocked-state.ts";
+import { withCause } from "../../features/job/error-line.ts";
 import { activityText } from "../../features/search/activity-text.ts";
 import type { JobError, JobSummary } from "../../index.ts";
 import type { DashboardOptions } from "./options.ts";
@@ -38,14 +39,14 @@ export class TextRedactor {
     return name + this.text(text.slice(name.length));
   }
 
-  /** A redacted message shows the error's code, which is all that tells its causes apart. */
-  summary({ errorCode = "", ...job }: JobSummary): ShownJob {
+  /** The error includes its innermost cause. A redacted one has its code instead, to tell its causes apart. */
+  summary({ errorCode = "", errorCause, ...job }: JobSummary): ShownJob {
     const code = this.isActive && ERROR_CODE.test(errorCode) ? ` (code ${errorCode})` : "";
     const blocked = job.blocked && { blocked: this.mismatch(job.blocked) };
     return {
       ...job,
       ...blocked,
-      error: job.error && this.errorText(job.error) + code,
+      error: job.error && (this.isActive ? this.errorText(job.error) + code : withCause(job.error, errorCause)),
       activity: activityText(job, false),
     };
   }

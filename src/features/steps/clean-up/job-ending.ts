@@ -5,7 +5,7 @@
  * job must die, a later run replays the handler to collect them.
  */
 
-import { combinedErrorBytes, ERROR_MARKS, errorBytes, errorText } from "../../../core/support/error-text.ts";
+import { combinedErrorBytes, ENDING_MARK, ERROR_MARKS, errorBytes, errorText } from "../../../core/support/error-text.ts";
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
@@ -216,7 +216,7 @@ async function finishCleanUp(run: RunParts, error: unknown, text: Bytes, replayE
   const message = `Clean-up failed: ${problems.slice(0, FAILURES_LISTED).join("; ")}${more}`;
   await tasks.save([ledger.mark(FIELD.cleanUpFailed, "1")]);
   await host.die({
-    text: combinedErrorBytes(`${message}\nThe job ended because of: ${textOf(text)}`),
+    text: combinedErrorBytes(message + ENDING_MARK + textOf(text)),
     cleanUp: "failed",
   });
   const details = { id: run.id, failures: problems.length };

@@ -76,6 +76,17 @@ export async function readCurrentSteps(
   }
 }
 
+/** Returns the jobs that a workflow waits for at `step.call`. */
+export async function readCalledJobs(engine: Engine, job: JobPlace): Promise<JobPlace[]> {
+  const read = await readOutline(new StepCommands(engine, job), "headers");
+  if (read === "gone") return [];
+  return [...read.journal.entries.values()].flatMap(({ kind, state, child }) =>
+    kind === "call" && state === "waiting" && child !== undefined
+      ? { id: child.substituteId ?? child.id, queueName: child.queueName }
+      : [],
+  );
+}
+
 function nextRetry({ entries }: Journal): (RetryingStep & { error: StepError }) | undefined {
   const retrying = [...entries].filter(([, entry]) => awaitsRetry(entry));
   const [name = "", entry] = retrying.sort(([, a], [, b]) => (a.dueAt ?? 0) - (b.dueAt ?? 0))[0] ?? [];

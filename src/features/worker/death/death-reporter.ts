@@ -17,6 +17,7 @@ import type { TurnJob } from "../../command/turn-call.ts";
 import { aliasText } from "../../deduplication/dedup-name.ts";
 import { readFields } from "../../flow/job-place.ts";
 import { cleanUpOf } from "../../job/clean-up-state.ts";
+import { errorLine } from "../../job/error-line.ts";
 import type { JobActions } from "../../job/job.ts";
 import { DEADLINE_REASON } from "../../job/job-deadline.ts";
 import { validated } from "../../payload/schema.ts";
@@ -141,8 +142,7 @@ export class DeathReporter {
 
   #log({ id, name }: Pick<Subject, "id" | "name">, why: string): void {
     const { logger, subject } = this.#options.reporter;
-    const [headline = ""] = why.split("\n", 1);
-    logger.warn(`${subject}: job ${id} (${quote(name || NAME_DEFAULT)}) is dead: ${printable(headline)}`);
+    logger.warn(`${subject}: job ${id} (${quote(name || NAME_DEFAULT)}) is dead: ${printable(errorLine(why))}`);
   }
 }
 

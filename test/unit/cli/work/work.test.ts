@@ -49,6 +49,38 @@ describe("work", () => {
     expect(ends).toEqual([0]);
   });
 
+  it("names the innermost cause of a failure, which with --json goes to stderr", async () => {
+    const text = `export default () => {
+      const refused = new AggregateError([new Error("connect ECONNREFUSED")]);
+      throw new TypeError("fetch failed", { cause: refused });
+    };`;
+    for (const flags of [[], ["--json"]]) {
+      const { work, host, queue } = setup({ text });
+      await queue.add("retried", {}, { attempts: 2, backoff: "1h" });
+      await queue.add("dies", {}, { attempts: 1 });
+      const code = work(...flags);
+      await until(async () => (await queue.getJobCounts("dead")).dead === 1);
+      host.interrupt("SIGTERM");
+      await code;
+      const output = flags.length === 0 ? host.stdout() : host.stderr();
+      expect(output.match(/fetch failed \(caused by Error: connect ECONNREFUSED\)/g)).toHaveLength(2);
+    }
+  });
+
+  it("silences warnings by their code", async () => {
+    const text = `export default (job, { step }) => step.run("a", () => 1);`;
+    for (const flags of [[], ["--silence-warnings", "unawaited_step,unversioned_workflow"]]) {
+      const { work, host, queue } = setup({ text });
+      await queue.add("flow", {});
+      const code = work(...flags);
+      await until(async () => (await queue.getJobCounts("completed")).completed === 1);
+      host.interrupt("SIGTERM");
+      expect(await code).toBe(0);
+      expect(host.stderr().includes("without a version")).toBe(flags.length === 0);
+    }
+    expect(await setup().work("--silence-warnings", "typo")).toBe(2);
+  });
+
   it("routes jobs by name if the module exports an object, and requeues other names", async () => {
     const { work, host, queue } = setup({ text: "export default { welcome: () => 7 };" });
     const other = await queue.add("digest", {});

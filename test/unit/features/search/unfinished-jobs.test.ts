@@ -7,7 +7,16 @@ import { failing, stepWorld } from "../steps/step-world.ts";
 
 function setup() {
   const site = stepWorld(
-    { job: failing("SMTP is down"), flow: (_, { step }) => step.run("mail", failing("SMTP is down")) },
+    {
+      job: failing("SMTP is down"),
+      flow: (_, { step }) => step.run("mail", failing("SMTP is down")),
+      fetch() {
+        throw new TypeError("fetch failed", { cause: new Error("bad port") });
+      },
+      parent: (_, { step }) => step.call("mail", { queueName: "q", name: "flow", opts: { attempts: 5, backoff: "1h" } }),
+      grandparent: (_, { step }) => step.call("order", { queueName: "q", name: "parent" }),
+      misspelt: (_, { step }) => step.call("mail", { queueName: "typo", name: "job" }),
+    },
     { queue: { defaultJobOptions: { attempts: 5, backoff: "1h" } } },
   );
   async function timeoutOf(name: string, queue: Queue = site.queue) {
@@ -61,4 +70,31 @@ it("leaves out what it may not read, and does not wait long for the rest", async
   registry.mockReturnValue(new Promise(() => {}));
   expect((await timeoutOf("job")).message).toMatch(/has not finished yet$/);
   spy.mockRestore();
+});
+
+it("gives the innermost cause of the last error", async () => {
+  const { message } = await setup().timeoutOf("fetch");
+  expect(message).toMatch(/Its last error: TypeError: fetch failed \(caused by Error: bad port\)$/);
+});
+
+it.each(["parent", "grandparent"])("gives the failure of a job that a %s has called", async (name) => {
+  const { timeoutOf, queue } = setup();
+  const { message, details } = await timeoutOf(name);
+  const { id, dueAt } = (await queue.searchJobs({ name: "flow" })).jobs[0]!;
+  expect(message).toContain(`waits for job ${id} in the queue "q". Its next attempt is at`);
+  expect(details).toMatchObject({ childId: id, lastError: "Error: SMTP is down", nextAttemptAt: dueAt });
+});
+
+it("says that no worker serves the queue of a called job", async () => {
+  const { message, details } = await setup().timeoutOf("misspelt");
+  expect(message).toMatch(/No live worker is registered for the queue "typo"$/);
+  expect(details).toMatchObject({ reason: "no-worker" });
+});
+
+it("says that the queue is paused", async () => {
+  const { timeoutOf, queue } = setup();
+  await queue.pause();
+  const { message, details } = await timeoutOf("job");
+  expect(message).toMatch(/The queue "q" is paused$/);
+  expect(details).toMatchObject({ reason: "paused" });
 });

@@ -9,8 +9,14 @@ import type { Handler } from "../../../../src/index.ts";
 import { createDashboard, type DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
 import { failing, stepWorld } from "../../features/steps/step-world.ts";
 
+function failedFetch(cause: unknown): never {
+  throw new TypeError("fetch failed", { cause: new Error(String(cause)) });
+}
+
 const HANDLERS: Record<string, Handler> = {
   fine() {},
+  fetch: ({ data }) => failedFetch(data),
+  fetchStep: ({ data }, { step }) => step.run("post", () => failedFetch(data)),
   mail: failing("SMTP is down"),
   other: failing("secret problem"),
   flow: (_, { step }) => step.run("send", failing("SMTP is down")),
@@ -153,4 +159,42 @@ it("the flow graph labels a deleted child with the step that called it", async (
   await world.drain();
   const { nodes } = await get("flow", { queue: "q", id });
   expect(nodes.map(({ name }: { name: string }) => name)).toEqual(["parent", "send-invoice"]);
+});
+
+it("groups that share a headline are told apart by their innermost cause, also after a step or a deadline", async () => {
+  const { get, post, queue, world } = setup();
+  const causes = ["certificate has expired", "connect ECONNREFUSED"];
+  for (const cause of causes) {
+    await queue.add("fetch", cause);
+    await queue.add("fetch", cause, { deadline: "1s" });
+    await queue.add("fetchStep", cause, { attempts: 1 });
+  }
+  await world.clock.advance("3m");
+  const { groups, retrying } = await get("failures");
+  const labels = (list: { cause: string }[]) => list.map(({ cause }) => cause).sort();
+  const expected = (headline: string) => causes.map((cause) => `${headline} (caused by Error: ${cause})`);
+  expect(labels(retrying.groups)).toEqual(expected("TypeError: fetch failed"));
+  expect(labels(groups)).toEqual([
+    ...expected('EchoMQError: Step "post" failed: fetch failed'),
+    ...expected("deadline exceeded"),
+  ]);
+  const [cause] = expected("TypeError: fetch failed");
+  const request = { queue: "q", state: "retrying", change: "promote", limit: 10, cause };
+  expect(await post("bulk", request)).toMatchObject({ count: 1 });
+});
+
+it("many hosts that cannot be resolved are one group", async () => {
+  const { get, queue, world } = setup();
+  for (const host of "abcde") await queue.add("fetch", `getaddrinfo ENOTFOUND ${host}.example`);
+  await world.clock.advance("11s");
+  expect((await get("failures")).retrying.groups).toMatchObject([{ count: 5 }]);
+});
+
+it("a cause is not shown while errors are redacted", async () => {
+  const { get, queue, world } = setup({ redactText: true });
+  await queue.add("fetch", "secret host");
+  await world.clock.advance("11s");
+  const failures = await get("failures");
+  expect(failures.retrying.groups).toHaveLength(1);
+  expect(JSON.stringify(failures)).not.toContain("secret");
 });
