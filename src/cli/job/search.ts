@@ -163,7 +163,17 @@ function summaryLine(job: JobSummary, columns: number): string {
   const activity = activityText(job, true);
   const jobId = job.jobId && `jobId ${job.jobId}`;
   const counts = job.attempts > 1 ? runCounts(job).map((pair) => pair.join(" ")) : [];
-  const parts = [id, state, time, name, jobId, lane && `lane ${lane}`, ...counts, activity, error && withCause(error, job.errorCause)];
+  const parts = [
+    id,
+    state,
+    time,
+    name,
+    jobId,
+    lane && `lane ${lane}`,
+    ...counts,
+    activity,
+    error && withCause(error, job.errorCause),
+  ];
   return cutAfter(printable(parts.filter(Boolean).join("  ")), activity ?? jobId, columns);
 }
 

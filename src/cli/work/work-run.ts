@@ -64,7 +64,13 @@ export class WorkRun {
   constructor(options: WorkRunOptions) {
     const { queue, definitions: queues = [], handler, engine, concurrency, logger, silenceWarnings = [] } = options;
     this.#options = options;
-    this.#worker = new WorkerCore(queue, handler, borrowed(engine), { queues, concurrency, logger, silenceWarnings, autorun: false });
+    this.#worker = new WorkerCore(queue, handler, borrowed(engine), {
+      queues,
+      concurrency,
+      logger,
+      silenceWarnings,
+      autorun: false,
+    });
     publishConnectionState(engine);
     publishWorkerEvents(this.#worker, engine.ports.clock);
     this.#worker.on("completed", () => this.tally.completed++);

@@ -157,7 +157,9 @@ async function work(call: QueueCall, module: string, options: WorkOptions): Prom
         concurrency: options.concurrency,
         closeMs: options.timeout,
         silenceWarnings: options.silenceWarnings,
-        onNote: isJson ? undefined : ({ kind, text }) => print(`${paint(host.out, kind === "dead" ? "bad" : "note", kind)}  ${text}`),
+        onNote: isJson
+          ? undefined
+          : ({ kind, text }) => print(`${paint(host.out, kind === "dead" ? "bad" : "note", kind)}  ${text}`),
       });
       print(`working on ${printable(queue)} with ${printable(module)}, ${options.concurrency} at once`);
       if (health !== undefined) print(`health at ${health.url}`);

@@ -14,9 +14,14 @@ export function causeOf(error: string | undefined): string {
   });
 }
 
-/** Also masks quoted values, URL paths and unresolved hosts, which can be data or can be what tells two faults apart. */
+/**
+ * Also masks quoted values, URL paths and unresolved hosts, which can be data or can be what tells two faults apart.
+ */
 function patternOf(cause: string): string {
-  return cause.replace(/(?<!\w)(["'`]).*?\1(?!\w)/g, "$1…$1").replace(/(:\/\/[^\s/]+\/)[^\s"'`]+/g, "$1…").replace(/(getaddrinfo \w+ )[^\s)]+/g, "$1…");
+  return cause
+    .replace(/(?<!\w)(["'`]).*?\1(?!\w)/g, "$1…$1")
+    .replace(/(:\/\/[^\s/]+\/)[^\s"'`]+/g, "$1…")
+    .replace(/(getaddrinfo \w+ )[^\s)]+/g, "$1…");
 }
 
 /** Whether an error belongs to a group of {@link groupByCause}. */

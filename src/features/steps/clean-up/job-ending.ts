@@ -5,7 +5,13 @@
  * job must die, a later run replays the handler to collect them.
  */
 
-import { combinedErrorBytes, ENDING_MARK, ERROR_MARKS, errorBytes, errorText } from "../../../core/support/error-text.ts";
+import {
+  combinedErrorBytes,
+  ENDING_MARK,
+  ERROR_MARKS,
+  errorBytes,
+  errorText,
+} from "../../../core/support/error-text.ts";
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";

@@ -35,6 +35,7 @@ it("treats a numeric jobId as its string", async () => {
 it.each([false, true])("logs a dead job once unless there is a failed listener (%s)", async (hasListener) => {
   const logger = { debug() {}, info() {}, warn: vi.fn(), error() {} };
   const worker = new Worker("dying", () => Promise.reject(new Error("\x1b[31m")), { connection, logger });
+  worker.on("attempt-failed", () => {});
   if (hasListener) worker.on("failed", () => {});
   await expect(openQueue("dying").addAndWait("n", {}, { opts: { attempts: 2, backoff: 0 } })).rejects.toThrow();
   await worker.close();

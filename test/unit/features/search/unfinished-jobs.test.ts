@@ -13,7 +13,8 @@ function setup() {
       fetch() {
         throw new TypeError("fetch failed", { cause: new Error("bad port") });
       },
-      parent: (_, { step }) => step.call("mail", { queueName: "q", name: "flow", opts: { attempts: 5, backoff: "1h" } }),
+      parent: (_, { step }) =>
+        step.call("mail", { queueName: "q", name: "flow", opts: { attempts: 5, backoff: "1h" } }),
       grandparent: (_, { step }) => step.call("order", { queueName: "q", name: "parent" }),
       misspelt: (_, { step }) => step.call("mail", { queueName: "typo", name: "job" }),
     },
