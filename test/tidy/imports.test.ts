@@ -38,7 +38,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["admin"],
     ["search", "stats"],
     ["queue", "worker"],
-    ["limiter", "replay-check"],
+    ["definition", "limiter", "replay-check"],
   ],
   runtime: [["platform"], ["telemetry"], ["sandbox"], ["connection"]],
   integrations: [["hosting"], ["ai", "bullmq", "codec", "dashboard", "http", "outbox", "server", "testing"]],
