@@ -15,6 +15,7 @@ import { describe, expect, it } from "vitest";
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
   exports: Record<string, { default: string }>;
+  imports: Record<string, { default: string }>;
   bin: Record<string, string>;
 };
 
@@ -49,6 +50,7 @@ function graphOf(entry: string): { files: string[]; outside: string[] } {
     );
     for (const { value } of [...module.staticImports.map((statement) => statement.moduleRequest), ...exported]) {
       if (value.startsWith(".")) visit(join(dirname(path), value));
+      else if (value.startsWith("#")) visit(join(root, manifest.imports[value]!.default));
       else outside.add(value);
     }
   };

@@ -92,6 +92,10 @@ export function deregisterWorker(s: Server, base: Bytes, worker: Bytes): void {
   if (s.call("HLEN", key) === 1 && s.call("HEXISTS", key, "pruned") === 1) s.call("DEL", key);
 }
 
+/** Positions in the fields that {@link registerWorker} reads. */
+const OWN_ENTRY = 0;
+const PRUNED_AT = 1;
+
 /** Lists a worker with the current time, and returns whether it is paused. `WRONGTYPE` precedes any write. */
 export function registerWorker(
   s: Server,
@@ -104,8 +108,8 @@ export function registerWorker(
   const key = workersKey(base);
   const now = s.now();
   const stored = s.call("HMGET", key, worker, "pruned");
-  const entry = stored[0];
-  const prunes = isPruningDue(s, stored[1], now);
+  const entry = stored[OWN_ENTRY];
+  const prunes = isPruningDue(s, stored[PRUNED_AT], now);
   const isNew = entry === false;
   let others = 0;
   if (prunes) others = pruneWorkers(s, key, now);
