@@ -29,6 +29,14 @@ const DEPTH_MAX = 5;
 const MEMBERS_MAX = 10;
 const ERRORS_MAX = 20;
 
+/**
+ * A repeated error is stored once only if its text is the same, so frames that differ between attempts are left out.
+ * A stack ends where the worker calls or awaits the handler, because the rest names the worker (handler-tracker.ts) or
+ * depends on how it claimed the job. The frames of Node's event loop depend on what else was running.
+ */
+const WORKER_FRAME = /^\s+at (?:HandlerTable\.run |async handler of ")/;
+const EVENT_LOOP_FRAME = /^\s+at .*\(node:internal\/(?:process\/task_queues|timers):/;
+
 /** How far the search for the innermost cause goes, which also ends a cycle. */
 const CAUSES_SEARCHED = 100;
 
@@ -161,8 +169,8 @@ function stackLines(thrown: unknown, frames: number): string {
   const lines: string[] = [];
   // Messages can span lines, so identify frames by their "at" prefix.
   for (const line of stack.slice(0, 64 * 1024).split("\n")) {
-    if (lines.length === frames) break;
-    if (/^\s+at /.test(line)) lines.push(line.slice(0, STACK_LINE_CHARACTERS_MAX));
+    if (lines.length === frames || WORKER_FRAME.test(line)) break;
+    if (/^\s+at /.test(line) && !EVENT_LOOP_FRAME.test(line)) lines.push(line.slice(0, STACK_LINE_CHARACTERS_MAX));
   }
   return lines.join("\n");
 }

@@ -102,3 +102,28 @@ it("passes the options of a stored job's changePriority on", async () => {
   await (await queue.getJob(second.id))?.changePriority(1, { lifo: true });
   expect((await queue.listIds("pending")).ids).toEqual([second.id, first.id]);
 });
+
+it.each(["at once", "later"])(
+  "an error thrown %s has one stack on every worker, so it is stored once",
+  async (when) => {
+    const { world, queue } = setup();
+    const { id } = await queue.add("mail", {}, { attempts: 2, backoff: 10_000 });
+    async function handler() {
+      if (when === "later") await Promise.resolve().then(() => {});
+      throw new Error("down");
+    }
+    for (let deploy = 0; deploy < 2; deploy++) {
+      const worker = world.worker(handler);
+      await world.advance(1000);
+      const closing = worker.close();
+      await world.advance(10_000);
+      await closing;
+    }
+    const [first, second] = (await queue.getJob(id))!.history;
+    expect(first?.worker).not.toBe(second?.worker);
+    expect(first?.error?.stack[0]).toContain("job-history");
+    expect(first?.error?.stack).toEqual(second?.error?.stack);
+    // The frames below the handler depend on how the worker came to claim the job.
+    expect(first?.error?.stack.join()).not.toContain("handler-runner");
+  },
+);
