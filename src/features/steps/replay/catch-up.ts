@@ -11,14 +11,18 @@ import { CLEAN_UP_MS_DEFAULT } from "../clean-up/run-phases.ts";
 import { counterOf } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import type { RunSlot } from "../step-host.ts";
+import { type KnownMismatches, placeOfMismatch } from "../versions/known-mismatches.ts";
 import { isBehind } from "../versions/mismatch.ts";
 import type { RunParts } from "./run-parts.ts";
 
 /** How long a replay holds outcomes back for one pause of a branch. */
 const PAUSE_MS_MAX = 5000;
 
-/** How long a run keeps its slot in a pause that the journal predicts. Most end sooner than another job would. */
-const SLOT_KEPT_MS = 50;
+/**
+ * Most pauses end within this time. A run keeps its slot that long in a pause that the journal predicts, and waits no
+ * longer where another job has waited in vain.
+ */
+const SHORT_PAUSE_MS = 50;
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -27,6 +31,8 @@ export interface CatchUpOwner {
   readonly clock: Clock;
   /** `undefined` in a sandbox, which runs one job at a time and so has no slot to offer. */
   readonly slot: RunSlot | undefined;
+  /** `undefined` in a replay check, which gives every job its full time. */
+  readonly mismatches: KnownMismatches | undefined;
   /** How many steps the handler has called. */
   readonly countCalls: () => number;
   /** Waits until something happens, for at most `ms`. */
@@ -43,6 +49,8 @@ export class CatchUp {
   /** How long the run has waited since the handler last called a stored step. */
   #pausedMs = 0;
   #slot: "held" | "left" | "requested" = "held";
+  /** The place at which this run has given up on its handler. */
+  #givenUpAt: string | undefined;
 
   constructor(parts: RunParts, owner: CatchUpOwner) {
     this.#parts = parts;
@@ -70,14 +78,28 @@ export class CatchUp {
     if (this.mayHold || (phase === "forward" && version.mode !== "unversioned")) this.#pausedMs = 0;
   }
 
+  /** Notes that the run ends with a mismatch. If it has waited in vain, other jobs need not wait at the same place. */
+  noteMismatch(): void {
+    if (this.mayHold || !this.#maySkipWait()) return;
+    this.#givenUpAt = placeOfMismatch(this.#parts);
+    this.#owner.mismatches?.add(this.#givenUpAt);
+  }
+
+  /** Notes that the handler has gone on. If the run had given up, its branch was only slow, so others wait again. */
+  noteActivity(): void {
+    if (this.#givenUpAt !== undefined) this.#owner.mismatches?.delete(this.#givenUpAt);
+    this.#givenUpAt = undefined;
+  }
+
   /** Waits until the handler goes on, or the time for this pause is used up. */
   async hold(): Promise<void> {
     const { opened, state, tasks } = this.#parts;
     // The pause may last as long as the job's timeout. If that struck first, a mismatch would use up attempts.
     if (this.#pausedMs === 0 && opened.timeoutMs > 0 && state.phase !== "collecting")
       tasks.extendTimeout(opened.timeoutMs);
-    if (this.#mayStayBlocked() && !this.#leaveSlot()) this.#pausedMs = this.#limitMs;
-    else await this.idle(this.#limitMs - this.#pausedMs);
+    const leftMs = this.#allowedMs() - this.#pausedMs;
+    if (leftMs > 0) await this.idle(leftMs);
+    else this.#pausedMs = this.#limitMs;
   }
 
   /** Waits until something happens, for at most `ms`, and lets another job have the slot meanwhile. */
@@ -85,7 +107,7 @@ export class CatchUp {
     const { state, ledger } = this.#parts;
     const { clock } = this.#owner;
     const isPredicted = state.position.hasPauseAhead && !ledger.journal.fields.has(FIELD.blocked);
-    const keptMs = isPredicted && this.#slot === "held" ? SLOT_KEPT_MS - this.#pausedMs : 0;
+    const keptMs = isPredicted && this.#slot === "held" ? SHORT_PAUSE_MS - this.#pausedMs : 0;
     if (keptMs <= 0) this.#leaveSlot();
     const startedAt = clock.now();
     await this.#owner.idle(keptMs > 0 ? Math.min(ms, keptMs) : ms);
@@ -116,19 +138,27 @@ export class CatchUp {
   }
 
   /**
-   * Whether the job may be blocked again without a wait, if that wait would hold a slot. It loses nothing by that: if
-   * its branch goes on after all, the job is resumed with the mark `busy`, and the next run does wait here. A cancelled
-   * job always waits, because a mismatch would end it (rule V7).
+   * Whether the job may be blocked without the full wait. It loses nothing by that: if its branch goes on after all,
+   * the job is resumed with the mark `busy`, and the next run does wait here. A cancelled job always waits, because a
+   * mismatch would end it (rule V7).
    */
-  #mayStayBlocked(): boolean {
+  #maySkipWait(): boolean {
     const { state, ledger } = this.#parts;
     const isOrdinaryTry = state.phase === "forward" && state.cancel.reason === undefined && isBehind(state);
     return (
       isOrdinaryTry &&
       state.version.mode !== "check" &&
-      ledger.journal.fields.has(FIELD.blocked) &&
       this.#owner.countCalls() > counterOf(ledger.journal, FIELD.busy)
     );
+  }
+
+  /** How long this pause may last. It is shorter if the wait would probably be in vain, at the cost of other jobs. */
+  #allowedMs(): number {
+    const { mismatches } = this.#owner;
+    if (!this.#maySkipWait()) return this.#limitMs;
+    if (this.#parts.ledger.journal.fields.has(FIELD.blocked) && !this.#leaveSlot()) return 0;
+    const isKnown = mismatches?.isEmpty === false && mismatches.has(placeOfMismatch(this.#parts));
+    return isKnown ? Math.min(SHORT_PAUSE_MS, this.#limitMs) : this.#limitMs;
   }
 }
 

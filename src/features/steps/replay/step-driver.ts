@@ -74,7 +74,7 @@ export class StepDriver {
     if (unblocking !== undefined) return await unblocking;
 
     // 3. The handler has called `step.restart`, or waits for a required child that has failed. A restart first aborts
-    // the running functions, which makes their steps idle. Step 4 would start them again, so this comes first.
+    // the running functions, which makes their steps idle. Case 4 would start them again, so this comes first.
     if (open.releasing !== undefined) return await this.#release(open.releasing);
 
     // 4. Start or cancel the idle steps. After a race is decided, the job is cancelled or the handler has ended, steps
@@ -85,8 +85,9 @@ export class StepDriver {
     // clocks agree on it. That takes a new snapshot, and must happen before the job is suspended.
     if (open.deadlines.size > 0) return await this.#poll();
 
-    // 6. The worker is closing, and step 4 has left a function to another worker (rule V9). The job is released only
-    // when no task is left, because a function whose result is not stored yet would run twice.
+    // 6. The worker is closing, and case 4 has left a function to another worker (rule V9). The job is released only
+    // when no task is left, because a function whose result is not stored yet would run twice. Until then, case 8 still
+    // ends waits, so a message such as Stop can win a race against the running function.
     if (tasks.count === 0 && open.hasHandedOver) return await this.#handOver();
 
     // 7. Without a version, a step that a deploy has added may stand between the replay and its clean-up (rules X7 and
@@ -109,6 +110,7 @@ export class StepDriver {
   /** Notes that the handler has gone on. */
   noteActivity(): void {
     this.#lingerUntil = undefined;
+    this.catchUp.noteActivity();
   }
 
   /** Whether a turn of the event loop passes in which neither the handler nor a task goes on. */
@@ -137,6 +139,7 @@ export class StepDriver {
     // An earlier run gave up at this point, and the handler then went on after all. Giving up again would loop.
     const lingerMs = phase === "forward" ? this.#lingerMs() : 0;
     if (lingerMs > 0) return await this.catchUp.idle(lingerMs);
+    this.catchUp.noteMismatch();
     this.#owner.onMismatch();
   }
 

@@ -29,6 +29,7 @@ import type { StepRequest } from "../step-request.ts";
 import { ALL_CHILDREN } from "../step-request.ts";
 import { UnversionedGuesses } from "../unversioned/unversioned-guesses.ts";
 import { block } from "../versions/blocking.ts";
+import type { KnownMismatches } from "../versions/known-mismatches.ts";
 import { isBehind } from "../versions/mismatch.ts";
 import { WorkflowVersion } from "../versions/workflow-version.ts";
 import { createParts } from "./create-parts.ts";
@@ -58,6 +59,8 @@ export interface StepRunSource {
   readonly purpose?: "work" | "check";
   /** Lets the run wait for a slow branch without a worker slot. */
   readonly slot?: RunSlot | undefined;
+  /** Shared by the runs of one worker or sandbox. */
+  readonly mismatches?: KnownMismatches | undefined;
   /** The handler has passed this job to `step.call`, in a replay too. */
   readonly onCall?: (job: FlowJob) => void;
   /** Whether the worker is closing, and another one can take the job. */
@@ -457,6 +460,7 @@ export class StepRun {
     return new StepDriver(parts, {
       clock: this.#source.ports.clock,
       slot: this.#source.slot,
+      mismatches: this.#source.mismatches,
       countCalls: () => this.#names.size,
       wake: () => this.#wake?.(),
       idle: (ms) => this.#idle(ms),

@@ -11,6 +11,7 @@ import { JournalCache } from "../../steps/journal/journal-cache.ts";
 import { StepRun } from "../../steps/replay/step-run.ts";
 import type { RunSlot, StepHost } from "../../steps/step-host.ts";
 import { DeclinedJobs } from "../../steps/versions/declined-jobs.ts";
+import { KnownMismatches } from "../../steps/versions/known-mismatches.ts";
 import { errorMismatch } from "../../steps/versions/mismatch.ts";
 import { isVersioned } from "../../steps/versions/workflow-version.ts";
 import type { Attempt } from "../attempt.ts";
@@ -34,6 +35,7 @@ export class WorkflowRunner implements Workflows {
   readonly #source: StepsSource;
   readonly #limits: TimeLimits;
   readonly #slotOf: WorkflowRunnerOptions["slotOf"];
+  readonly #mismatches = new KnownMismatches();
 
   constructor(options: WorkflowRunnerOptions) {
     this.#limits = options.limits;
@@ -63,6 +65,7 @@ export class WorkflowRunner implements Workflows {
       ports: engine.ports,
       host: this.hostOf(attempt),
       slot: this.#slotOf(attempt),
+      mismatches: this.#mismatches,
       beginStep: telemetry && ((step) => telemetry.beginStep?.({ ...step, queue, id })),
       onCall: (job) => settings.queues.note(job),
       ...hooks,

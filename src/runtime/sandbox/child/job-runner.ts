@@ -4,6 +4,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { isMainThread } from "node:worker_threads";
 import { captureContext, runInCleanContext } from "../../../core/engine/context-ports.ts";
 import type { Ending } from "../../../features/steps/execution/running-step.ts";
+import { KnownMismatches } from "../../../features/steps/versions/known-mismatches.ts";
 import type { JobContext } from "../../../features/worker/handler/context.ts";
 import type { HandlerTable } from "../../../features/worker/handler/handler-table.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
@@ -25,6 +26,7 @@ export class JobRunner {
   readonly #calls = new WorkerCalls(this.#ports.clock, (call) => this.#sendCall(call));
   readonly #origin = new AsyncLocalStorage<number>();
   readonly #workflowNames = new Set<string>();
+  readonly #mismatches = new KnownMismatches();
   #latestRun = 0;
   #context: JobContext | undefined;
 
@@ -61,6 +63,7 @@ export class JobRunner {
     const { job, context, attempt } = remoteJob(run, this.#calls.forward, {
       ports: this.#ports,
       beginStep: stepTracer(run),
+      mismatches: this.#mismatches,
       onExit: finish,
       workflowNames: run.allowsSteps ? this.#workflowNames : undefined,
     });

@@ -29,7 +29,7 @@ const GRACE_SHARE = 0.8;
 export function remoteJob(
   { run, claimed, data, isLastAttempt, queue, stopGraceMs }: Run,
   forward: Forward,
-  steps: Pick<StepRunSource, "ports" | "beginStep" | "onExit"> & Pick<ContextParts, "workflowNames">,
+  steps: Pick<StepRunSource, "ports" | "beginStep" | "mismatches" | "onExit"> & Pick<ContextParts, "workflowNames">,
 ): { job: WorkerJob; context: JobContext; attempt: Attempt } {
   // Each command takes the job's ID, then the arguments of the job method with the same name.
   const actions = new Proxy({} as WorkerCommands, {

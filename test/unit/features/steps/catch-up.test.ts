@@ -41,6 +41,41 @@ test.each(["resumed", "cancelled", "dying"])("jobs that are %s and do not match 
   expect(await queue.getBlockedCount()).toBe(6);
 });
 
+test("blocked jobs do not use up their queue's concurrency limit", async () => {
+  const { world, queue, jobs, start, renamed } = await renamedOrders(20);
+  await queue.setLimits({ concurrency: 2 });
+  for (const { id } of jobs) await queue.send(id, "approve");
+  start(renamed);
+  await world.clock.advance("6s");
+  expect(await queue.getBlockedCount()).toBe(20);
+  for (let tries = 0; tries < 5; tries++) {
+    const ping = await queue.add("ping", {});
+    await world.clock.advance("2s");
+    expect(await ping.getState()).toBe("completed");
+  }
+});
+
+test("a branch that was only slow does not get the next job blocked", async () => {
+  let pauseMs = 0;
+  const { world, queue, started } = stepWorld(async (_job, { step }) => {
+    await step.version(1);
+    const pause = pauseMs === 0 ? Promise.resolve() : new Promise<void>((end) => world.clock.after(pauseMs, end));
+    await Promise.all([pause.then(() => step.run("look up", () => {})), step.wait("approve")]);
+  });
+  const [slow, next] = [await started(), await started()];
+  pauseMs = 6000;
+  await queue.send(slow.id, "approve");
+  await world.clock.advance(5500);
+  expect(await queue.getBlockedCount()).toBe(1);
+  await world.clock.advance("20s");
+  pauseMs = 1000;
+  await queue.send(next.id, "approve");
+  await world.clock.advance(500);
+  expect(await queue.getBlockedCount()).toBe(0);
+  await world.clock.advance("1s");
+  expect([await slow.getState(), await next.getState()]).toEqual(["completed", "completed"]);
+});
+
 test("a replay check takes those waits at the same time", async () => {
   const { world, queue, renamed } = await renamedOrders(60);
   let blockedCount = 0;
