@@ -35,8 +35,11 @@ export interface PermitWait {
 /** The action that a control error requests. */
 export type Control =
   | { readonly kind: "unrecoverable" }
-  /** Rerun after `ms`, without using an attempt. With `permit`, rerun when a limiter offers one instead. */
-  | { readonly kind: "delay"; readonly ms: number; readonly permit?: PermitWait }
+  /**
+   * Rerun after `ms`, without using an attempt. With `permit`, rerun when a limiter offers one instead. `lacksSandbox`
+   * means that the worker asked for the delay, and the handler has not run.
+   */
+  | { readonly kind: "delay"; readonly ms: number; readonly permit?: PermitWait; readonly lacksSandbox?: true }
   /** Rerun at server time `atMs`, without using an attempt. */
   | { readonly kind: "delayUntil"; readonly atMs: number }
   /** Requeue and rate-limit the queue for `ms`, without using an attempt. */
@@ -82,13 +85,14 @@ export function restoreControl(error: Error, control: Control): void {
 
 function readControl(control: unknown): Control | undefined {
   if (typeof control !== "object" || control === null) return undefined;
-  const { kind, ms, atMs, permit } = control as Readonly<Record<string, unknown>>;
+  const { kind, ms, atMs, permit, lacksSandbox } = control as Readonly<Record<string, unknown>>;
   switch (kind) {
     case "unrecoverable":
     case "giveBack":
       return { kind };
     case "delay":
       if (!isTime(ms)) return undefined;
+      if (lacksSandbox === true) return { kind, ms, lacksSandbox };
       return isPermitWait(permit) ? { kind, ms, permit } : { kind, ms };
     case "limit":
     case "limitLane":
@@ -159,6 +163,13 @@ export class DelayedError extends ControlError {
 export function limiterDelay(ms: number, permit: PermitWait): DelayedError {
   const error = new DelayedError(ms);
   Object.assign(Reflect.get(error, BRAND) as Control, { permit });
+  return error;
+}
+
+/** Returns the error by which a worker delays a job for which it cannot start a sandbox. */
+export function sandboxDelay(ms: number): DelayedError {
+  const error = new DelayedError(ms);
+  Object.assign(Reflect.get(error, BRAND) as Control, { lacksSandbox: true });
   return error;
 }
 

@@ -7,7 +7,7 @@
 
 import { availableParallelism } from "node:os";
 import { pathToFileURL } from "node:url";
-import { DelayedError, RequeueError } from "../../features/retry/control-error.ts";
+import { RequeueError, sandboxDelay } from "../../features/retry/control-error.ts";
 import type { HostedRun, HostedWorker } from "../../features/worker/handler/handler-host.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { nodePorts } from "../platform/node-ports.ts";
@@ -118,7 +118,7 @@ export class SandboxPool {
     }
     if (this.#waiting.size === 0 || this.#isStopped) return;
     if (this.#owner.clock.now() < this.#restartAt) {
-      if (this.#usable.size === 0) this.#rejectWaiting(new DelayedError(RESTART_DELAY_MS));
+      if (this.#usable.size === 0) this.#rejectWaiting(sandboxDelay(RESTART_DELAY_MS));
       return;
     }
     const hasRoom = this.#usable.size < this.#owner.worker.concurrency();

@@ -83,6 +83,7 @@ function afterControl(attempt: EndedAttempt, error: unknown, control: Control): 
     case "unrecoverable":
       return { reason: "unrecoverable", error, text: errorBytes(error) };
     case "delay":
+      if (control.lacksSandbox) return { reason: "no_sandbox", delayMs: control.ms };
       if (control.permit === undefined) return { reason: "snoozed", delayMs: control.ms };
       return { reason: "permit_refused", delayMs: control.ms, permit: control.permit };
     case "delayUntil":

@@ -71,6 +71,8 @@ export type Settlement =
   | { readonly reason: "server_trouble"; readonly delayMs: number; readonly error: unknown }
   /** This worker has no handler for the job's name. */
   | { readonly reason: "no_handler"; readonly delayMs: number }
+  /** This worker could not start a sandbox for the job. */
+  | { readonly reason: "no_sandbox"; readonly delayMs: number }
   | { readonly reason: RequeueReason }
   /** The claim of a prefetched job is undone, as if it had never happened. */
   | { readonly reason: "unclaimed" };
@@ -104,6 +106,7 @@ export function opOf(settlement: Settlement): SettlementOp {
     case "permit_refused":
     case "server_trouble":
     case "no_handler":
+    case "no_sandbox":
       return "delay";
     case "rate_limited":
       return settlement.scope === "queue" ? "limitQueue" : "limitLane";

@@ -1,7 +1,7 @@
 /** Endings that the server cannot tell apart still have their own reasons. */
 
 import { expect, test } from "vitest";
-import { limiterDelay, RequeueError, snooze } from "../../../../../src/features/retry/control-error.ts";
+import { limiterDelay, RequeueError, sandboxDelay, snooze } from "../../../../../src/features/retry/control-error.ts";
 import { Attempt } from "../../../../../src/features/worker/attempt.ts";
 import { permitOf } from "../../../../../src/features/worker/permit-state.ts";
 import { decideSettlement } from "../../../../../src/features/worker/settlement/decide-settlement.ts";
@@ -19,6 +19,7 @@ test.each([
   ["snoozed", "delay", snooze(5)],
   ["permit_refused", "delay", limiterDelay(5, PERMIT)],
   ["server_trouble", "delay", new EchoMQError("disconnected", "The connection was lost")],
+  ["no_sandbox", "delay", sandboxDelay(5)],
   ["requeued", "requeue", new RequeueError()],
   ["interrupted", "requeue", new EchoMQError("closing", "The worker is closing")],
 ])("%s is sent as a %s", (reason, op, error) => {
