@@ -8,6 +8,7 @@ import { describe, expect, it } from "vitest";
 import { type JobActions, StoredJob } from "../../src/features/job/job.ts";
 import { JOB_OPTIONS, type JobOptions, JobPlanner } from "../../src/features/job/job-options.ts";
 import { readOverrides } from "../../src/features/job/stored-options.ts";
+import { RUN_OPTIONS } from "../../src/features/worker/worker-options.ts";
 import { NEW_JOB } from "../../src/integrations/http/schemas.ts";
 import { RecordingLogger } from "../../src/integrations/testing/test-ports.ts";
 import { readJson, readText } from "./repository.ts";
@@ -121,6 +122,14 @@ describe("every job option that is stored in opts", () => {
     // The server enforces a deadline. A worker only needs to know that there is one.
     expectMissing(
       STORED.filter((name) => !isRead(name)),
+      "deadline",
+    );
+  });
+
+  it("is in RUN_OPTIONS in src/features/worker/worker-options.ts, so that a definition's worker applies it", () => {
+    // A deadline counts from the add, so only the producer can set it.
+    expectMissing(
+      STORED.filter((name) => !RUN_OPTIONS.includes(name)),
       "deadline",
     );
   });

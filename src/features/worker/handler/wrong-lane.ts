@@ -7,11 +7,12 @@ import { causeText } from "../../../protocol/cause-text.ts";
 import { quote } from "../../../protocol/quote.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import { impliedLane, type LaneOf } from "../../job/job-rules.ts";
+import { isExclusive } from "../../job/stored-options.ts";
 
 /** Warns if a job is not in the lane that its validated data implies. The job runs either way. */
 export function warnOfWrongLane({ id, lane, opts }: TurnJob, data: unknown, laneOf: LaneOf, log: ThrottledLog): void {
   // The policies `singleton` and `stately`, and schedulers with `overlap: "queue"`, have lanes of their own.
-  if (lane.startsWith("repeat:") || opts.includes('"exclusive":1')) return;
+  if (lane.startsWith("repeat:") || isExclusive(opts)) return;
   let implied: string | undefined;
   try {
     implied = impliedLane(laneOf, data);
