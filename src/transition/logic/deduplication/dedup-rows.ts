@@ -2,7 +2,8 @@
  * Handles `ADMIT` rows with a deduplication ID or an alias.
  *
  * Both are names: `de:<name>` keys that hold the ID of a job, the name's holder. A name counts only while its holder is
- * alive, so a leftover key blocks nothing. docs/protocol/jobs.md has the table of modes that this file implements.
+ * alive, so a leftover key blocks nothing (J14). docs/protocol/jobs.md has the table of modes that this file
+ * implements. The J rules cited here are in docs/reference/job-rules.md.
  *
  * A call has three passes, because an error does not roll back earlier writes: {@link judgeNamed} decides each row,
  * {@link placeNamed} checks where the jobs go, and {@link writeNamed} writes them. Until then, each name's state is
@@ -11,9 +12,9 @@
  * A row has one of four fates. It becomes a new job, is dropped, replaces the waiting holder, or becomes the holder's
  * follower: a job that stays scheduled until the holder has finished.
  *
- * A replaced job keeps its ID and lane position. Waiting callers still get a result, and repeated replacements cannot
- * starve it. The replacing row's own ID is never stored, so a resend is recognised by its receipt: an expiring name for
- * the job that took the row's values.
+ * A replaced job keeps its ID and lane position (J16). Waiting callers still get a result, and repeated replacements
+ * cannot starve it. The replacing row's own ID is never stored, so a resend is recognised by its receipt: an expiring
+ * name for the job that took the row's values (J21).
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -132,8 +133,8 @@ function holderState(s: Server, slot: Slot, args: Bytes[]): Bytes | false {
  * Whether a name's holder counts as running, and so must not be replaced.
  *
  * That includes a suspended workflow, which would otherwise replay its stored steps with other data, and a job that
- * blocks its ordered lane between attempts. A job that is delayed, or waits for its first permit, can block its lane
- * too. It has done no work, so newer data may still replace it.
+ * blocks its ordered lane between attempts (J17). A job that is delayed, or waits for its first permit, can block its
+ * lane too. It has done no work, so newer data may still replace it.
  */
 function hasBegun(s: Server, base: Bytes, slot: Slot, state: Bytes | false): boolean {
   if (state === "active") return true;
@@ -145,13 +146,13 @@ function hasBegun(s: Server, base: Bytes, slot: Slot, state: Bytes | false): boo
 
 /** Chooses a row's action from its mode and the holder's `state`. */
 function decide(s: Server, base: Bytes, slot: Slot, mode: Bytes, state: Bytes | false): number {
-  // A throttle lasts until its key expires, even if the job is long gone.
+  // A throttle lasts until its key expires, even if the job is long gone (J15).
   if (mode === "throttle" || mode === "slide") return slot.id === "" ? FRESH : SUPPRESS;
   if (state === false || state === "dead" || state === "completed") return FRESH;
   const replaces = mode === "replace" || mode === "debounce" || mode === "latest";
   const begun = hasBegun(s, base, slot, state);
   // Suppose that the holder has data A, its follower has B, and the holder is waiting for a retry when C arrives. If C
-  // replaced the holder, the older B would run last. So once there is a follower, it takes the newest data.
+  // replaced the holder, the older B would run last. So once there is a follower, it takes the newest data (J18).
   const updatesFollower = mode === "replace" ? !begun : replaces || mode === "follow";
   if (updatesFollower && hasFollower(s, base, slot)) return FOLLOW;
   if (begun) {
@@ -166,8 +167,8 @@ function decide(s: Server, base: Bytes, slot: Slot, mode: Bytes, state: Bytes | 
 /**
  * Returns the running job that a new burst of debounced adds must wait for, or an empty string.
  *
- * If the new job ran at once and the running one then failed, its retry would apply the older data last. An ordered
- * lane that has both jobs already keeps them in order.
+ * If the new job ran at once and the running one then failed, its retry would apply the older data last (J19). An
+ * ordered lane that has both jobs already keeps them in order.
  */
 function predecessorOfBurst(s: Server, base: Bytes, slot: Slot, lane: Bytes | false): Bytes {
   if (slot.entry !== false || !hasBegun(s, base, slot, slot.fields[STATE])) return "";
@@ -238,7 +239,8 @@ function aliasOf(run: Run, args: Bytes[], at: number): Bytes {
 }
 
 /**
- * Sets the latest due time for `maxWait`, once. If each replacement moved it, steady adds would delay the job forever.
+ * Sets the latest due time for `maxWait`, once. If each replacement moved it, steady adds would delay the job forever
+ * (J19).
  */
 function boundDue(s: Server, entry: Entry, args: Bytes[]): void {
   const offset = entry.run.maxWait;
@@ -316,8 +318,8 @@ function modeOf(run: Run, args: Bytes[], at: number): Bytes {
 }
 
 /**
- * Enqueues a row as a new job. A follower gets the name only when its predecessor ends. The job of a new debounce burst
- * gets it at once, so that the burst's further adds replace that job and restart its delay.
+ * Enqueues a row as a new job. A follower gets the name only when its predecessor ends (J18). The job of a new debounce
+ * burst gets it at once, so that the burst's further adds replace that job and restart its delay (J19).
  */
 function admitNew(
   s: Server,
@@ -336,7 +338,7 @@ function admitNew(
   boundDue(s, entry, args);
   if (alias !== "") takeAlias(entry, alias, slotOf(s, admission.base, named, alias));
   if (slot !== false) {
-    // A throttled name outlasts its job, so the job does not record it and does not free it when it ends.
+    // A throttled name outlasts its job, so the job does not record it and does not free it when it ends (J15).
     if (mode !== "throttle" && mode !== "slide") entry.dedup = args[at + run.dedup];
     if (follows === "" || mode === "debounce") {
       slot.id = id;
@@ -394,7 +396,7 @@ function replace(
 ): void {
   let entry = slot.entry;
   if (entry === false) {
-    // The holder can itself be a follower, as the job of a new burst is. It must go on waiting with its new data.
+    // The holder can itself be a follower, as the job of a new burst is. It must go on waiting with its new data (J19).
     const follows = slot.fields[STATE] === "scheduled" ? predecessorOf(s, admission.base, slot.id) : "";
     entry = addEntry(s, admission, named, run, at, slot.id, slot.fields, follows);
     const dedup = slot.fields[DEDUP];
@@ -436,11 +438,11 @@ function passAlias(
     except(admission, position, [ADMIT_ALIAS_HELD, own.id, state]);
     return false;
   }
-  // A row that will be dropped or rejected must not delete the finished job that has its alias.
+  // A row that will be dropped or rejected must not delete the finished job that has its alias (J20).
   if (action === SUPPRESS) return true;
   if (action === FRESH && admission.backlog !== false && !passCaps(s, admission, run, args, at, position)) return false;
   if (takesFromFinished) {
-    // A job whose clean-up has failed gives up only its alias, because its journal is needed to repeat that.
+    // A job whose clean-up has failed gives up only its alias, because its journal is needed to repeat that (J20).
     if (state !== "dead" || !isUnclean(s, jobKey(admission.base, own.id)))
       named.finished[named.finished.length] = { id: own.id, group: own.fields[LANE], dedup: own.fields[DEDUP] };
     readStoredPlace(s, admission.base, own.fields);
@@ -545,7 +547,8 @@ export function judgeNamed(s: Server, admission: Admission, run: Run, args: Byte
     admission.named = named;
   }
   const receipt = run.receipt > 0 ? slotOf(s, admission.base, named, args[at + run.receipt]) : false;
-  // The client has resent this row after a lost reply. Applying it again could overwrite newer data from another add.
+  // The client has resent this row after a lost reply. Applying it again could overwrite newer data from another add
+  // (J21).
   if (receipt !== false && receipt.id !== "") {
     if (receipt.id !== args[at]) except(admission, pos, [ADMIT_REPLACED_WAITING, receipt.id]);
     return "";
@@ -605,7 +608,7 @@ function leaveOldPlace(s: Server, base: Bytes, entry: Entry, args: Bytes[]): voi
     if (oldLane !== false && (!later || oldLane !== lane)) endAbsence(s, base, entry.id, oldLane);
   } else if (later || oldLane !== lane) stopWaiting(s, base, entry.id, oldLane);
   if (stored[HELD] === false || oldLane === false) return;
-  // The job was first in its ordered lane, and stays so. If it is delayed, the next claim schedules it again.
+  // The job was first in its ordered lane, and stays so (J16). If it is delayed, the next claim schedules it again.
   if (!later && oldLane === lane) placeAtLaneFront(s, base, entry.id, oldLane);
   if (stored[STATE] === "scheduled") releaseLane(s, base, oldLane);
 }
@@ -621,7 +624,7 @@ function linkPredecessor(s: Server, base: Bytes, entry: Entry): void {
 /** Deletes what a replaced job's earlier data and attempts have left in its hash. */
 function resetReplaced(s: Server, base: Bytes, entry: Entry): void {
   preserveLastError(s, entry.row, "");
-  // `owner` must go, or the worker of an expired lease could acknowledge the new data with its old fencing token.
+  // `owner` must go, or the worker of an expired lease could acknowledge the new data with its old fencing token (J16).
   clearFields(s, entry.row, ["owner", "last_error", "progress", "stalled", "deferred", "cancel", "held", "due"]);
   clearFields(s, entry.row, [
     "group",
@@ -638,7 +641,7 @@ function resetReplaced(s: Server, base: Bytes, entry: Entry): void {
   unlimitTime(s, base, entry.id);
   const attempts = entry.stored[ATTEMPTS];
   // `attempts` is the fencing token and must not decrease. Counting the earlier runs as interruptions instead gives the
-  // new data all its attempts.
+  // new data all its attempts (J16).
   if (attempts !== false && attempts !== "0") writeField(s, entry.row, "deferred", attempts);
 }
 
