@@ -295,6 +295,10 @@ for (const [kind, start] of Object.entries(SERVERS)) {
       it("stops a cancelled job, and requeues one at the shutdown deadline", async (context) => {
         const { queue, work, started } = setUp(connection, context);
         const worker = work({ shutdown_timeout: 0 });
+        let log = "";
+        worker.stderr.on("data", (text) => {
+          log += String(text);
+        });
         const cancelled = await started("stoppable");
         await queue.cancel(cancelled.id, "not needed");
         expect(await cancelled.result().catch(String)).toContain("is dead: not needed");
@@ -302,6 +306,7 @@ for (const [kind, start] of Object.entries(SERVERS)) {
         worker.kill("SIGTERM");
         expect(await once(worker, "exit")).toEqual([0, null]);
         expect(await queue.getJob(unfinished.id)).toMatchObject({ state: "pending" });
+        expect(log).not.toContain("is dead");
       });
 
       it("ends waiting, delayed and running jobs at their deadline", async (context) => {

@@ -132,7 +132,7 @@ class Attempt:
                     log.warning("Could not report the outcome of job %s: %s", job.id, error)
                     return
             time.sleep(RETRY_SECONDS)
-        if reply == b"dead":
+        if reply == b"dead" and reason != "cancelled":
             log.warning("Job %s is dead (%s)", job.id, reason)
         if command != "job/giveback" and reply != 0:
             outcome = "completed" if command == "job/ack" else reply.decode()

@@ -40,7 +40,10 @@ def _sweep(connection: Connection) -> bool:
             "job/sweep", CRASH_LIMIT, JOBS_PER_SWEEP, DEAD_KEPT, 0, 0, 0, "upkeep", "deadlines", "deaths"
         )
         recovered, crashed, aged, dropped, _, _, timed, has_signals, *_, deaths = reply
-        for job_id, reason, message, *_ in deaths:
+        for job_id, reason, message, _name, _data, _alias, _lane, clean_up, *_ in deaths:
+            # A requested cancellation is no failure, unless it has left undos that did not run.
+            if reason == b"cancelled" and clean_up in (b"", b"done"):
+                continue
             headline = message.decode(errors="replace").partition("\n")[0]
             log.warning("Job %s is dead (%s): %r", job_id.decode(), reason.decode(), headline)
         if len(recovered) + len(crashed) + aged + dropped + timed < JOBS_PER_SWEEP:

@@ -1,5 +1,6 @@
 /**
- * Emits `dead`, or logs a line, for each job that dies in one of this worker's attempts or that its sweep reports.
+ * Emits `dead`, or logs a line, for each job that dies in one of this worker's attempts or that its sweep reports. A
+ * job that was cancelled on purpose gets no line, unless its clean-up has failed.
  *
  * The server hands each death to one worker, once. A crash or a lost reply after that loses the report, not the job.
  */
@@ -19,7 +20,7 @@ import { readFields } from "../../flow/job-place.ts";
 import { cleanUpOf } from "../../job/clean-up-state.ts";
 import { errorLine } from "../../job/error-line.ts";
 import type { JobActions } from "../../job/job.ts";
-import { DEADLINE_REASON } from "../../job/job-deadline.ts";
+import { DEADLINE_REASON, isDeadlineReason } from "../../job/job-deadline.ts";
 import { validated } from "../../payload/schema.ts";
 import type { Attempt } from "../attempt.ts";
 import { jobIdOf } from "../handler/worker-job.ts";
@@ -73,7 +74,7 @@ export class DeathReporter {
     const { id, name, lane, opts, bytes } = attempt.claimed;
     this.#options.onAttemptDied();
     if (!this.#options.reporter.events.isHandled("dead")) {
-      if (!isHeard) this.#log(attempt.claimed, errorText(cause.error));
+      if (!isHeard && !endsAsRequested(attempt, cause)) this.#log(attempt.claimed, errorText(cause.error));
       return;
     }
     const subject = { id, name, lane, opts, bytes, jobId: jobIdOf(opts), decoded: attempt.run.job };
@@ -83,15 +84,15 @@ export class DeathReporter {
   /** Reports a death that `SWEEP` has returned. */
   reportSwept({ id, reason, error, name, payload: bytes, alias, lane, cleanUp, opts }: SweepDeath): void {
     const subject = { id, name: textOf(name), lane: textOf(lane), opts: textOf(opts), bytes, jobId: aliasText(alias) };
-    if (!this.#options.reporter.events.isHandled("dead")) {
-      this.#log(subject, describe(reason, textOf(error)));
-      return;
-    }
     const death = {
       reason,
       error: new EchoMQError("job_failed", textOf(error), { details: { id } }),
       hasFailedCleanUp: cleanUpOf("dead", cleanUp || undefined) === "failed",
     };
+    if (!this.#options.reporter.events.isHandled("dead")) {
+      if (needsWarning(death)) this.#log(subject, describe(reason, textOf(error)));
+      return;
+    }
     this.#track(this.#emit(subject, death));
   }
 
@@ -118,7 +119,8 @@ export class DeathReporter {
     const name = subject.name || NAME_DEFAULT;
     const data = subject.decoded === undefined ? await this.#decode(name, subject.bytes) : subject.decoded.data;
     const job = new DeadJob(actions, { ...subject, name, data, lane: subject.lane || undefined }, subject.opts);
-    if (this.#isClosed || !reporter.events.emit("dead", job, death)) this.#log(subject, errorText(death.error));
+    const isHeard = !this.#isClosed && reporter.events.emit("dead", job, death);
+    if (!isHeard && needsWarning(death)) this.#log(subject, errorText(death.error));
   }
 
   async #decode(name: string, bytes: Bytes): Promise<unknown> {
@@ -144,6 +146,16 @@ export class DeathReporter {
     const { logger, subject } = this.#options.reporter;
     logger.warn(`${subject}: job ${id} (${quote(name || NAME_DEFAULT)}) is dead: ${printable(errorLine(why))}`);
   }
+}
+
+function needsWarning({ reason, hasFailedCleanUp }: JobDeath): boolean {
+  return reason !== "cancelled" || hasFailedCleanUp;
+}
+
+/** Whether a run ends with nothing but a requested cancellation. A deadline also cancels, but it is a failure. */
+function endsAsRequested({ abortReason }: Attempt, { error }: DeathCause): boolean {
+  const isRequested = abortReason?.code === "cancelled" && !isDeadlineReason(String(abortReason.details["reason"]));
+  return isRequested && isEchoMQError(error, "cancelled");
 }
 
 /** The cause of a death outside a handler, for the log. */

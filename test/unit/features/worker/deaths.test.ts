@@ -48,6 +48,7 @@ describe.each<[string, string, Scene]>([
   ["misses its deadline and cleans up", "deadline", ({ add }) => add("order", { deadline: "3s" })],
   ["is cancelled", "cancelled", cancelled("busy", false)],
   ["is cancelled by force", "cancelled", cancelled("busy", true)],
+  ["is cancelled while it waits, and cleans up", "cancelled", cancelled("order", false)],
   ["has added a child that dies", "child", ({ add }) => add("parent")],
   [
     "has a child that expires",
@@ -79,13 +80,26 @@ describe.each<[string, string, Scene]>([
     expect([tools.warnings("is dead"), await tools.world.violations()]).toEqual([[], []]);
   });
 
-  it("is logged without a listener", async () => {
+  it(`is ${reason === "cancelled" ? "not logged" : "logged"} without a listener`, async () => {
     const tools = setup();
     const { id } = await scene(tools);
     tools.start().on("attempt-failed", () => {});
     await tools.world.advance(10_000);
-    expect(tools.warnings(`job ${id} (`)).toEqual([expect.stringContaining("is dead: ")]);
+    const lines = reason === "cancelled" ? [] : [expect.stringContaining("is dead: ")];
+    expect([await tools.queue.getState(id), tools.warnings(`job ${id} (`)]).toEqual(["dead", lines]);
   });
+});
+
+it("logs a cancelled job whose clean-up fails", async () => {
+  const tools = setup();
+  await cancelled("order", false)(tools);
+  const order: Handlers[string] = async (_, { step }) => {
+    await step.run("charge", () => 1, { attempts: 1, undo: failing("no refund") });
+    await step.wait("paid");
+  };
+  tools.start({}, { order });
+  await tools.world.advance(60_000);
+  expect(tools.warnings("is dead")).toEqual([expect.stringContaining("Clean-up failed")]);
 });
 
 it.each([{ deadline: 150 }, { expireIn: 150 }])(
