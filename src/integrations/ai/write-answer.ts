@@ -1,5 +1,6 @@
 /** The worker's side of a streamed answer. */
 
+import { withUnfinishedWork } from "../../features/retry/unfinished-work.ts";
 import { isForWorker, modelFailure, outputFailure } from "./answer-errors.ts";
 import { type AnswerChunk, storedChunks } from "./stored-chunk.ts";
 
@@ -42,7 +43,11 @@ export async function writeAnswer(
   stream: Stream,
   toChunks?: (source: { stream: Stream }) => Stream,
 ): Promise<void> {
-  await store(output, toChunks === undefined ? stream : convert(stream, toChunks));
+  try {
+    await store(output, toChunks === undefined ? stream : convert(stream, toChunks));
+  } catch (error) {
+    throw withUnfinishedWork(error);
+  }
 }
 
 async function store(output: Output, chunks: AsyncIterable<AnswerChunk>): Promise<void> {

@@ -11,6 +11,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import type { RefusalWait } from "../../permits/limiter-host.ts";
 import { controlOf, limiterDelay } from "../../retry/control-error.ts";
+import { hasUnfinishedWork, unfinishedWorkReason } from "../../retry/unfinished-work.ts";
 import type { StepContext } from "../step.ts";
 
 declare const AbortController: new () => { readonly signal: Signal; abort(reason: unknown): void };
@@ -123,6 +124,8 @@ export class RunningStep {
         this.hasEnded = true;
         const refusal = "error" in ending && controlOf(ending.error) !== undefined ? undefined : this.#refusal;
         this.#end(refusal === undefined ? ending : { error: limiterDelay(refusal.ms, refusal.permit) });
+        // Not `stop`, because this attempt has failed by itself and must count.
+        if ("error" in ending && hasUnfinishedWork(ending.error)) this.#controller?.abort(unfinishedWorkReason());
       };
       this.ended = new Promise((settle) => settle(current.run(this, () => work(context)))).then(
         (value) => end({ value }),

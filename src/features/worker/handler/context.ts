@@ -12,6 +12,7 @@ import { hasOutput } from "../../job/stored-options.ts";
 import { HandlerOutput } from "../../output/handler-output.ts";
 import type { OutputHost } from "../../output/output-host.ts";
 import { CALLER_RUN, type CallerRun, type LimiterHost } from "../../permits/limiter-host.ts";
+import { unfinishedWorkReason } from "../../retry/unfinished-work.ts";
 import type { StepRun } from "../../steps/replay/step-run.ts";
 import type { Step } from "../../steps/step.ts";
 import type { Attempt } from "../attempt.ts";
@@ -156,6 +157,11 @@ export class JobContext implements Context, AttemptContext, StartsWorkflow {
     this.#stopReason = reason;
     this.#steps?.halt(reason);
     this.#abortSignal(reason);
+  }
+
+  stopUnfinishedWork(): void {
+    // A workflow's undos and parallel branches may still need the signal.
+    if (this.#steps?.run?.hasSteps !== true) this.#abortSignal(unfinishedWorkReason());
   }
 
   cancel(reason: EchoMQError): void {

@@ -12,6 +12,7 @@ import { type EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import type { BatchEnd } from "../../job/stored-options.ts";
 import type { Telemetry } from "../../job/telemetry.ts";
 import { type StandardSchema, validated } from "../../payload/schema.ts";
+import { hasUnfinishedWork } from "../../retry/unfinished-work.ts";
 import type { Attempt } from "../attempt.ts";
 import { requeued } from "../settlement/settlement.ts";
 import { JobContext } from "./context.ts";
@@ -227,6 +228,7 @@ export class HandlerRunner {
 
   #rejected(attempt: Attempt, error: unknown): void {
     attempt.run.noteThrow();
+    if (hasUnfinishedWork(error)) attempt.run.context?.stopUnfinishedWork?.();
     const steps = attempt.run.context?.stepsIfAny?.();
     if (steps === undefined) this.#options.ender.threw(attempt, error);
     else steps.end({ error });

@@ -28,6 +28,8 @@ export interface AttemptContext {
   handOver(): void;
   /** Tells the steps of a handler in this thread that a message has arrived. */
   noteMessage?(): void;
+  /** Aborts the signal of a handler in this thread that has thrown, and has left work running. */
+  stopUnfinishedWork?(): void;
   /** The steps of a handler in this thread, if its job may have any. */
   stepsIfAny?(): RunningSteps | undefined;
 }

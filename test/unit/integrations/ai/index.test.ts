@@ -33,6 +33,30 @@ it.each(["error", "abort"])("retries a step after %s, and takes back only its te
   );
 });
 
+it("aborts the signal of a step that writeAnswer fails, so that the SDK runs no more tools", async () => {
+  const signals: { readonly aborted: boolean }[] = [];
+  const { started, finished } = stepWorld((_, { step, output }) =>
+    step.run("model", async ({ signal, attempt }) => {
+      signals.push(signal);
+      if (attempt === 1) await writeAnswer(output, streamOf("start-step error"));
+      if (attempt === 2) throw new Error("Another failure");
+      // A fallback needs the signal after the first call has failed.
+      await writeAnswer(output, streamOf("error")).catch(() => writeAnswer(output, streamOf("start-step a")));
+    }),
+  );
+  await finished(await started());
+  expect(signals.map(({ aborted }) => aborted)).toEqual([true, false, false]);
+});
+
+it("aborts the signal of a handler without steps that writeAnswer fails, and retries it", async () => {
+  const signals: { readonly aborted: boolean }[] = [];
+  const { started, finished } = stepWorld((_, { signal, output }) =>
+    writeAnswer(output, streamOf(signals.push(signal) === 1 ? "error" : "start-step a")),
+  );
+  await finished(await started());
+  expect(signals.map(({ aborted }) => aborted)).toEqual([true, false]);
+});
+
 it("sends again what a reset spares, and fails if it cannot take text back", () => {
   const answer = new AnswerChunks();
   const write = (part: string, type: string) =>
