@@ -4,7 +4,7 @@
  *
  * Every step runs even if an earlier one fails. Each step and each test counts once in the last line,
  * `N passed, N failed[, N skipped]`. `--only=name,name` selects steps, and `--shard=2/6` the second sixth of the test
- * files.
+ * files. Only the first shard runs the slow static checks.
  */
 
 import { spawn } from "node:child_process";
@@ -43,6 +43,9 @@ const STEPS = [
   ["package", "the package is well formed", "scripts/test/package.mjs"],
 ];
 
+/** These checks take over a minute together, so the long suite runs them and `npm test` does not. */
+const SLOW_CHECKS = ["lint", "unused", "generated", "api", "package"];
+
 /** The steps of a group run in order. A step that is not listed here runs in the group `other`. */
 const GROUPS = { server: "server", build: "build", lint: "style", format: "style" };
 
@@ -63,8 +66,8 @@ async function main(args) {
   const isLong = args.includes("--long") || isStress || seed !== undefined;
   const env = isStress ? { ECHOMQ_STRESS: "1" } : {};
   const total = { passed: 0, failed: 0, skipped: 0, failures: [], skips: [] };
-  // The long suite leaves the static checks to `npm test`, but its tests need the build.
-  const steps = STEPS.filter(([name]) => only?.includes(name) ?? (!isLong || name === "build" || name === "server"));
+  const hasSlowChecks = args.includes("--long") && shard.every((arg) => arg.startsWith("--shard=1/"));
+  const steps = STEPS.filter(([name]) => only?.includes(name) ?? (hasSlowChecks || !SLOW_CHECKS.includes(name)));
   const native = runNativeSteps({ isWanted: (name) => only?.includes(name) ?? isLong, runStep });
   const runGroup = async (group) => {
     for (const step of steps) if ((GROUPS[step[0]] ?? "other") === group) add(total, await runStep(step));
