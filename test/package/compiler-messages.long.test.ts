@@ -47,6 +47,11 @@ const MISTAKES: readonly (readonly [code: string, text: string, lines: number])[
     1,
   ],
   [inWorkflow('await step.wait("w", { for: "payed" })'), '"payed"', 1],
+  [
+    'defineQueue("a", { workflows: { a: {} } }).handlers({ a: (_job, { step }) => step.wait("paid") });',
+    "declares no messages",
+    1,
+  ],
   [inWorkflow('await step.call("c", mail.job("send", { to: 1 }))'), "'number' is not assignable to type 'string'", 1],
   [inWorkflow('await step.run("r", () => new Date())'), "a Date becomes a string", 2],
   [inWorkflow('await step.run("r", () => mails.add("tick"))'), "use plain data", 2],

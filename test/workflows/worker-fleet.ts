@@ -173,6 +173,8 @@ export class WorkerFleet {
       ...Object.fromEntries(Object.entries(WORKER_UNITS).map(([option, units]) => [option, units * unitMs])),
       // The definition of one queue does not know the codec of the other.
       ...(definition === undefined ? codec : { queues: { [childQueue]: codec } }),
+      // Its messages are not declared, and that warning must not pass for the one about unread messages.
+      ...(definition !== undefined && { silenceWarnings: ["undeclared_message" as const] }),
       ...(sandbox && { sandbox }),
       ...(stepCacheBytes !== undefined && { stepCacheBytes }),
       concurrency: sandbox ? 2 : 20,

@@ -11,6 +11,7 @@ type WorkerTopic =
   | "waiting-call"
   | "interrupted"
   | "dropped-result"
+  | "generated-data"
   | "long-running"
   | "options"
   | "output"

@@ -12,6 +12,7 @@ import { DEFINITION, type Definition, definitionFor } from "../job/definition.ts
 import { KnownNames } from "../job/job-rules.ts";
 import { ParkedError } from "../retry/control-error.ts";
 import type { Ending } from "../steps/execution/running-step.ts";
+import { messageRulesOf } from "../steps/outgoing/outgoing.ts";
 import { isInterruption } from "../steps/step-errors.ts";
 import type { Context } from "../worker/handler/context.ts";
 import { type AnyHandler, HandlerTable } from "../worker/handler/handler-table.ts";
@@ -42,10 +43,11 @@ export function definedHandlers(
   const { jobNames = [] } = definition.store;
   assertComplete(definition.name, jobNames, new HandlerTable(handlers));
   const middleware: readonly AnyMiddleware[] = [...(use as readonly AnyMiddleware[])];
+  const messages = new KnownNames("message", messageRulesOf(definition).messageNames);
   const wrapped = jobNames.map((name): [string, AnyHandler] => {
     const handler = (typeof handlers === "function" ? handlers : Reflect.get(handlers as object, name)) as AnyHandler;
     if (definition.workflowNames.includes(name))
-      return [name, (job, context) => runWorkflow(handler, middleware, { job, context })];
+      return [name, (job, context) => runWorkflow(handler, middleware, { job, context }, messages)];
     return [name, middleware.length === 0 ? handler : (job, context) => runJob(handler, middleware, { job, context })];
   });
   return Object.defineProperty(Object.fromEntries(wrapped), DEFINITION, { value: definition });
@@ -82,8 +84,8 @@ function unwrap(ending: Ending | undefined): unknown {
  * A workflow's run does not end with its handler: undos may follow it, and at a suspension the handler never returns.
  * So the worker gets the handler's outcome as usual, while the middleware waits for the end of the whole run.
  */
-function runWorkflow(handler: AnyHandler, use: readonly AnyMiddleware[], call: Call): unknown {
-  const workflow = (call.context as Partial<StartsWorkflow>)[START_WORKFLOW]?.(VERSION_DEFAULT);
+function runWorkflow(handler: AnyHandler, use: readonly AnyMiddleware[], call: Call, messages: KnownNames): unknown {
+  const workflow = (call.context as Partial<StartsWorkflow>)[START_WORKFLOW]?.(VERSION_DEFAULT, messages);
   // A unit test may call a handler with a context of its own.
   if (workflow === undefined) return runJob(handler, use, call);
   if (use.length === 0) return handler(call.job, call.context);
@@ -107,7 +109,12 @@ function runWorkflow(handler: AnyHandler, use: readonly AnyMiddleware[], call: C
     };
     const outer = runMiddleware(use, { ...call, run });
     // An error from before the handler's end, such as one from before `next`, ends the run in the handler's place.
-    void outer.then((ending) => ending !== undefined && (!hasExited || !isCalled) && settle(ending));
+    // The worker then reports it, for example as the reason why the job is blocked.
+    let earlyEnding: Ending | undefined;
+    void outer.then((ending) => {
+      if (!hasExited && handlerEnding === undefined) earlyEnding = ending;
+      if (ending !== undefined && (!hasExited || !isCalled)) settle(ending);
+    });
     workflow.beforeExit(async (ending) => {
       hasExited = true;
       const isSuspended = "error" in ending ? ending.error instanceof ParkedError : handlerEnding === undefined;
@@ -115,8 +122,8 @@ function runWorkflow(handler: AnyHandler, use: readonly AnyMiddleware[], call: C
       if (!isSuspended && !("error" in ending && isInterruption(ending.error))) return (await outer) ?? ending;
       // The job is back in its queue, or on its way there. Another run may start, so this one cannot wait or fail.
       void outer.then((last) => {
-        if (last !== undefined && "error" in last && !("error" in ending && last.error === ending.error))
-          workflow.report(last.error);
+        if (last === undefined || last === earlyEnding || !("error" in last)) return;
+        if (!("error" in ending && last.error === ending.error)) workflow.report(last.error);
       });
       return ending;
     });

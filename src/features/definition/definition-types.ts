@@ -58,9 +58,11 @@ type Input<Schema> = Schema extends StandardSchema ? NonNullable<Schema["~standa
 type Output<Schema> = Schema extends StandardSchema ? NonNullable<Schema["~standard"]["types"]>["output"] : unknown;
 type Member<Job, Key> = Key extends keyof Job ? Job[Key] : undefined;
 type DataIn<Jobs> = { [Name in keyof Jobs]: Output<Member<Jobs[Name], "data">> }[keyof Jobs];
+
+/** `never` without messages, so that the compiler's error for `step.wait` says that none are declared. */
 type MessagesIn<Job, Messages = Member<Job, "messages">> = Messages extends object
   ? { -readonly [Name in keyof Messages]: Input<Messages[Name]> }
-  : object;
+  : never;
 
 /** Makes the compiler reject unknown members, and values that would not come back from storage as they went in. */
 type Faults<Jobs, Known, Kept> = {

@@ -1,6 +1,11 @@
 /** The warnings about likely mistakes in a workflow, which the worker option `silenceWarnings` turns off. */
 
-export const WARNING_CODES = ["unversioned_workflow", "unawaited_step", "step_inside_permit"] as const;
+export const WARNING_CODES = [
+  "unversioned_workflow",
+  "unawaited_step",
+  "step_inside_permit",
+  "undeclared_message",
+] as const;
 
 /**
  * A likely mistake in a workflow.
@@ -8,6 +13,7 @@ export const WARNING_CODES = ["unversioned_workflow", "unawaited_step", "step_in
  * - `unversioned_workflow`: a step starts, and the handler has not called `step.version`.
  * - `unawaited_step`: a handler returns, and nothing has awaited one of its steps or `step.version`.
  * - `step_inside_permit`: a step starts inside a `Limiter`'s concurrency permit, which is not held across steps.
+ * - `undeclared_message`: a step waits for a message that the queue's definition does not declare.
  */
 export type WarningCode = (typeof WARNING_CODES)[number];
 

@@ -82,7 +82,7 @@ export type KeptBy<Data> = Member<TypesOf<Data>, "codecKeeps">;
 
 /** Without any declared map, the only valid name is a hint, which the compiler's error then shows. */
 type MapsOf<Data, Key extends string> = [Member<TypesOf<Data>, Key>] extends [never]
-  ? Record<`(the Workflow type declares no ${Key})`, never>
+  ? Record<`(the workflow declares no ${Key})`, never>
   : Member<TypesOf<Data>, Key>;
 
 type Merged<Maps> = { [Name in Maps extends unknown ? keyof Maps : never]: Member<Maps, Name> };

@@ -1,9 +1,10 @@
 /**
- * Notices three ways of using steps that work in a first test and go wrong later (rule S31). Each can be intended, so
- * they only cause a warning.
+ * Notices ways of using steps that work in a first test and go wrong later (rule S31). Each can be intended, so they
+ * only cause a warning.
  */
 
 import { quote } from "../../../protocol/quote.ts";
+import type { KnownNames } from "../../job/job-rules.ts";
 import { enclosingPermits } from "../../permits/enclosing-permits.ts";
 import type { StepHost } from "../step-host.ts";
 import type { WarningCode } from "../warning-codes.ts";
@@ -14,6 +15,8 @@ export type HandlerCall = { readonly name: string } | { readonly method: string 
 
 /** The likely mistakes of one run. */
 export class LikelyMistakes {
+  /** The messages that producers can send, if the queue restricts them. */
+  messages: KnownNames | undefined;
   readonly #host: StepHost;
   readonly #reported = new Set<WarningCode>();
   /** The calls that may still lack a subscriber. */
@@ -45,6 +48,15 @@ export class LikelyMistakes {
       `started step ${quote(name)} without a version, so a deploy that changes its steps can repeat or skip work. ` +
         "Begin its handler with await step.version(1).",
     );
+  }
+
+  /** A wait for these messages starts for the first time. */
+  noteWait(names: readonly string[]): void {
+    for (const name of names) {
+      const problem = this.messages?.problemOf(name);
+      if (problem !== undefined)
+        this.#report("undeclared_message", `waits for a message that send refuses. ${problem}`);
+    }
   }
 
   noteReturn(): void {

@@ -8,6 +8,7 @@
 import { runInCleanContext } from "../../../core/engine/context-ports.ts";
 import type { Signal } from "../../../core/support/signal.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
+import type { KnownNames } from "../../job/job-rules.ts";
 import { hasOutput } from "../../job/stored-options.ts";
 import { HandlerOutput } from "../../output/handler-output.ts";
 import type { OutputHost } from "../../output/output-host.ts";
@@ -109,9 +110,10 @@ export class JobContext implements Context, AttemptContext, StartsWorkflow {
     return this.#steps?.callerOf(handler) ?? { ...handler, signal: this.signal };
   }
 
-  [START_WORKFLOW](version: number): ReturnType<StartsWorkflow[typeof START_WORKFLOW]> {
+  [START_WORKFLOW](version: number, messages: KnownNames): ReturnType<StartsWorkflow[typeof START_WORKFLOW]> {
     const run = this.#openSteps().start();
     run.assumeVersion(version);
+    run.mistakes.messages = messages;
     return {
       beforeExit: (hook) => run.beforeExit(hook),
       report: (error) => this.#parts.onListenerError(this.#job.id, error),

@@ -16,6 +16,7 @@ import { hasUnfinishedWork } from "../../retry/unfinished-work.ts";
 import type { Attempt } from "../attempt.ts";
 import { requeued } from "../settlement/settlement.ts";
 import { JobContext } from "./context.ts";
+import { GeneratedData } from "./generated-data.ts";
 import type { HandlerTable } from "./handler-table.ts";
 import { hasExpired, hostedHandler } from "./hosted-handler.ts";
 import { OptionCache } from "./option-cache.ts";
@@ -31,10 +32,12 @@ const BATCH_REREAD_MS = 1000;
 /** Runs the handlers of one worker. */
 export class HandlerRunner {
   readonly #parsed: OptionCache;
+  readonly #generated: GeneratedData;
   readonly #options: HandlerRunnerOptions;
 
   constructor(options: HandlerRunnerOptions) {
     this.#options = options;
+    this.#generated = new GeneratedData(options);
     this.#parsed = new OptionCache((error) =>
       options.log.warn("options", `ignored an invalid option of a job: ${causeText(error)}`, { error }),
     );
@@ -154,6 +157,7 @@ export class HandlerRunner {
       this.#rejectData(attempt, error, isEchoMQError(error, "invalid_payload"));
       return;
     }
+    this.#generated.note(attempt.claimed, schema, decoded, data);
     if (attempt.phase === "running") this.#run(attempt, this.#createJob(attempt, data));
   }
 

@@ -6,6 +6,7 @@
 import { runInCleanContext } from "../../../core/engine/context-ports.ts";
 import type { Signal } from "../../../core/support/signal.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
+import type { KnownNames } from "../../job/job-rules.ts";
 import type { CallerRun } from "../../permits/limiter-host.ts";
 import { RunningStep } from "../../steps/execution/running-step.ts";
 import { handlerSteps } from "../../steps/handler-steps.ts";
@@ -36,8 +37,14 @@ export const START_WORKFLOW: unique symbol = Symbol.for("echomq.startWorkflow");
 
 /** A context, as the wrapper around a workflow's handler uses it. */
 export interface StartsWorkflow {
-  /** Starts the steps before the handler, with the version that applies unless the handler declares one. */
-  [START_WORKFLOW](version: number): Pick<StepRun, "beforeExit"> & {
+  /**
+   * Starts the steps before the handler, with the version that applies unless the handler declares one, and the
+   * messages that producers can send.
+   */
+  [START_WORKFLOW](
+    version: number,
+    messages: KnownNames,
+  ): Pick<StepRun, "beforeExit"> & {
     /** Logs an error of middleware that can no longer affect the job. */
     report(error: unknown): void;
   };
