@@ -247,8 +247,8 @@ class Run {
     const { sinkQueue: queueName, report } = this.#host;
     const source = `${name} of ${this.#job.id} in generation ${this.#job.data.generation}`;
     const opts = emits === "deduplicated add" ? { deduplication: { id: `${source} ${this.#run}` } } : {};
-    const result = await (emits === "send"
-      ? step.send(name, queueName, "inbox", "effect", source)
+    const result = await (emits?.startsWith("send") === true
+      ? step.send(name, queueName, "inbox", "effect", source, emits === "send" ? {} : { ifDead: "keep" })
       : step.add(name, { queueName, name: "effect", data: source, opts }));
     report({ type: "emitted", source, result });
     return result;

@@ -33,7 +33,7 @@ export interface Script {
   /** The only version of an unversioned program that has it. */
   readonly only?: Version;
   /** The step is a `step.add` or `step.send` to the sink instead. An undo calls it before its other work. */
-  readonly emits?: "add" | "deduplicated add" | "send";
+  readonly emits?: "add" | "deduplicated add" | "send" | "send with ifDead";
 }
 
 /** A value other than the usual text. No codec here can store a `bigint`. */

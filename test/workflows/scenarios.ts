@@ -90,7 +90,7 @@ export const lateWrites: Scenario = (program, { int, ms }) => {
  * the write is applied, or held up, and its run never stores the step. Sandboxes run without such faults.
  */
 export const emitting: Scenario = (program, { chance, int, ms, oneOf }) => {
-  const emits = () => oneOf("add", "deduplicated add", "send", "send");
+  const emits = () => oneOf("add", "deduplicated add", "send", "send with ifDead");
   const code = mapNodes(program.code, (node) => {
     if (node.kind !== "run") return node;
     if (node.undo !== undefined) return { ...node, undo: { ...node.undo, emits: emits() } };

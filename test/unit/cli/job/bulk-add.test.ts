@@ -45,7 +45,8 @@ function setup(options: { losses?: number; code?: ErrorCode; count?: number; ans
   const onAdded = (jobs: number) => {
     state.added += jobs;
   };
-  const run = () => bulkAdd(lines(), { queue, name: "n", options: {}, host, signal: stopping.signal, onAdded });
+  const dataOf = ({ payload }: JobRecord) => payload;
+  const run = () => bulkAdd(lines(), { queue, dataOf, name: "n", options: {}, host, signal: stopping.signal, onAdded });
   return { run, stored, state, stopping };
 }
 

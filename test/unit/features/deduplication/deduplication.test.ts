@@ -296,8 +296,8 @@ describe("a debounce", () => {
     expect([outcomes.indexOf("added"), outcomes.lastIndexOf("added")]).toEqual([0, 0]);
     expect(new Set(outcomes.slice(1))).toEqual(new Set(["replaced"]));
     const acts = world.engine.sent("ADMIT").slice(before);
-    // The first batches are smaller, and one leaves early while the burst waits for a wide ID block.
-    expect(acts.length).toBe(503);
+    // One batch leaves early while the burst waits for a wide ID block.
+    expect(acts.length).toBe(501);
     expect(Math.max(...acts.map(({ args }) => Number(args[1])))).toBe(200);
     expect(await world.counts()).toMatchObject({ pending: 0, schedule: 1 });
     await world.advance(2000);
