@@ -73,10 +73,10 @@ const SLOWEST = [
   "worker/idle-requests.long",
   "worker/heap.long",
   "crash/folder-stress.long",
-  "guarantees/memory.test",
-  "conformance/embedded.test",
-  "workflows/memory.test",
-  "limits/memory.test",
+  "guarantees/memory.long",
+  "conformance/embedded.long",
+  "workflows/memory.long",
+  "limits/memory.long",
 ];
 
 /** Vitest starts large files first, but most of the slowest ones are small and would end up running alone. */
