@@ -59,6 +59,6 @@ describe("the files of npm run test:explore", () => {
     expect(files).toContain("test/differential/served-stress.long.test.ts");
     expect(files).toContain("test/integration/serve/fuzz.test.ts");
     expect(files).not.toContain("test/tidy/port.test.ts");
-    expect(files).not.toContain("test/unit/features/lane/lanes.test.ts");
+    expect(files).not.toContain("test/unit/features/lane/lanes.long.test.ts");
   });
 });
