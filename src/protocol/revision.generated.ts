@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "4b528829d8829b7c";
+export const REVISION: string = "708cc50e142d0d7e";

@@ -4960,10 +4960,9 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "key", kind: "name", empty: true },
     ],
     optional: [
-      { name: "resume", kind: "word", words: ["any"] },
-      { name: "receipt", kind: "name", empty: true },
+      { name: "resume", kind: "word", words: ["any", "keep"] },
+      { name: "receipt", kind: "name" },
       { name: "receipt_ms", kind: "integer", min: 1, max: 9007199254740991 },
-      { name: "if_dead", kind: "word", words: ["keep"] },
     ],
     uses: [
       "meta",

@@ -6,7 +6,7 @@ import { currentBuild } from "./release.ts";
 import { closing } from "./resources.ts";
 
 const FAILURE_TIME = /^has the score \d{13}$/;
-const CHILD_INDEX = /:job:\w{14}:states$/;
+const NEW_INDEX = /:(?:job:\w{14}:states|gindex:retries)$/;
 const UNKNOWN_KEY = /^(?:no type of spec\/keys\.json|is not an EchoMQ key)$/;
 const NEW_FIELDS =
   /^has the unknown field(?: (?:claim_expires|history:\d+|history_next|kept|log:\d+|log_next|ready_at|started_at|successor|worker),?)+$/;
@@ -21,8 +21,8 @@ export async function expectNoDamage(queue: Queue, options: Connected): Promise<
   expect((await current.doctor()).findings).toEqual([]);
 }
 
-/** Whether an old doctor's finding only describes a child index, job history, or a time or mark that a job now has. */
+/** Whether an old doctor's finding only describes a new index, job history, or a time or mark that a job now has. */
 export function isNewData({ key, detail }: { key: string; detail: string }): boolean {
-  if (CHILD_INDEX.test(key)) return UNKNOWN_KEY.test(detail);
+  if (NEW_INDEX.test(key)) return UNKNOWN_KEY.test(detail);
   return (key.endsWith(":dead") ? FAILURE_TIME : NEW_FIELDS).test(detail);
 }

@@ -123,7 +123,7 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["c406a2895da74db47706d7cee89a8b87201e392f", "SRESUME"],
   ["8a097963532284f5270cd68f83ea138f44eda394", "SREWIND"],
   ["5cf18761bb0415b81583981434e3520a650f528f", "SSAVE"],
-  ["5dced39c3fd8f1cfc088d263ef4c5cb825346547", "SSEND"],
+  ["45d4d0353f81f8b125dc5a254f4b69749b62bb8d", "SSEND"],
   ["edd626af4dd0bbc95da596bf31d4f0dd40374681", "SSTART"],
   ["2e0de6cb78137a2eb98b314450865caa1e5dad0c", "SAPPEND"],
   ["28d934cf570f0c2e2bae3f6eff01f7caf26a30a2", "SLEAVE"],

@@ -16,8 +16,8 @@ import type { Server, TransitionReply } from "../server.ts";
 import { assignNameFor } from "../store/names.ts";
 
 /**
- * Keys: row, base. Arguments: id, name, data, key, optionally `any`, receipt, receipt_ms and `keep`. Returns `sent`,
- * `kept`, `duplicate`, `finished` or `gone`.
+ * Keys: row, base. Arguments: id, name, data, key, optionally `any` or `keep`, receipt and receipt_ms. Returns
+ * `sent`, `kept`, `duplicate`, `finished` or `gone`.
  */
 export function ssend(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply {
   const args = withoutTimeLimit(s, given);
@@ -33,7 +33,7 @@ export function ssend(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply
     args[3],
     receipt,
     args.length > 4,
-    args.length > 7,
+    args.length > 4 && args[4] === "keep",
   );
   if ((outcome === "sent" || outcome === "kept") && receipt !== "")
     assignNameFor(s, keys[1], receipt, args[0], s.num(args[6]));

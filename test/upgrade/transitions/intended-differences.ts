@@ -44,7 +44,7 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     // The released side has moved the occurrence. Nothing else that is stored may differ.
     stored.length === 1 &&
     stored.every(({ name }) => name === "cron" || name === "repeat"),
-  "A dead job can keep a message": ({ command, args }) => command === "SSEND" && args.length > 7,
+  "A dead job can keep a message": ({ command, args }) => command === "SSEND" && args[4] === "keep",
   "A job that misses its deadline keeps its last error as the cause": ({ stored }) =>
     stored.some(({ current }) => String(current["last_error"]).startsWith("deadline exceeded\ncaused by ")),
   "A job's history abbreviates a long error that `last_error` holds": ({ outcomes, stored }) =>

@@ -121,9 +121,6 @@ export interface SentMessage {
   readonly ifDead?: "keep" | undefined;
 }
 
-/** Stands in for the receipt of `SSEND` when a later argument follows. */
-const NO_RECEIPT = ["", "1"];
-
 /** The result of `send`. `finished` means that the job is completed or dead, and `gone` that it does not exist. */
 export type SendOutcome = "sent" | "duplicate" | "finished" | "gone";
 
@@ -232,10 +229,8 @@ export class StepCommands {
       bytesOf(message.name),
       message.data,
       bytesOf(message.key),
-      "any",
-      ...(message.ifDead === undefined
-        ? (message.receipt ?? [])
-        : [...(message.receipt ?? NO_RECEIPT), message.ifDead]),
+      message.ifDead ?? "any",
+      ...(message.receipt ?? []),
     ];
     return (await this.#engine.act("SSEND", [this.#row, this.#base], args)) as SendOutcome | "kept";
   }

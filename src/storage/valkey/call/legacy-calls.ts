@@ -42,7 +42,7 @@ export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // The released server keeps no history, so it deletes the job.
   SFINISH: (args) => (args.length > 9 ? args.slice(0, args[6] === "" ? 6 : 7) : args),
   SPARK: (args) => args.slice(0, 6),
-  SSEND: (args) => (withoutTimeLimit(args).length > 7 ? undefined : withoutTimeLimit(args)),
+  SSEND: (args) => (withoutTimeLimit(args)[4] === "keep" ? undefined : withoutTimeLimit(args)),
 };
 
 function withoutTimeLimit(args: readonly Bytes[]): readonly Bytes[] {
