@@ -149,6 +149,36 @@ describe("durability.replicas", () => {
     await expect(queue.add("a", {}, { jobId: "one" })).rejects.toMatchObject({ code: "not_durable" });
   });
 
+  it("confirms a message that adds its job", async () => {
+    const queue = openQueue("starts", { connection: primary.url, durability: { replicas: 1, timeout: 1000 } });
+    await until(() => queue.add("first", {}).then(() => true, String));
+    freezeReplica();
+    const sending = queue.send("cart", "go", 1, { add: { name: "cart", data: {} } });
+    await expect(sending).rejects.toMatchObject({ code: "not_durable" });
+  });
+
+  it.each(["completed", "failed"] as const)("with claims, confirms that a job of send has %s", async (outcome) => {
+    const name = `mailbox-${outcome}`;
+    await openQueue(name, { connection: primary.url }).send("cart", "go", 1, { add: { name: "cart", data: {} } });
+    const handler: Handler = async (_, { step }) => {
+      await step.wait("go");
+      await step.run("last", () => {});
+      replica.freeze();
+      if (outcome === "failed") throw new Error("no");
+    };
+    const connection = { url: primary.url, durability: { ...ONE_REPLICA, claims: true } };
+    const options = { connection, lease: 90_000, logger: recordingPorts().logger };
+    const worker = closedAfterTest(new Worker(name, handler, options));
+    onTestFinished(() => replica.thaw());
+    const reported = vi.fn();
+    worker.on(outcome, reported);
+    await until(async () => (await primary.command("ZCARD", `emq:{${name}}:active`)) === 0);
+    await until(async () => (await blockedLines(primary)).some((line) => line.includes("cmd=wait")));
+    expect(reported).not.toHaveBeenCalled();
+    replica.thaw();
+    await until(() => reported.mock.calls.length === 1);
+  });
+
   it("confirms a flow's child whose reply was lost", async () => {
     const proxy = closedAfterTest(await startFaultProxy({ path: primary.socketPath }));
     const when = (): boolean => {

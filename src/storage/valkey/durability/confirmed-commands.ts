@@ -20,6 +20,7 @@ const ADDS: ReadonlySet<string> = new Set<Verb | "XADD">([
   "FADD",
   "EXPECT",
   "SSEND",
+  "SSTART",
   "REPEAT",
   "IDSUFFIX",
   "FIRENOW",
@@ -49,6 +50,7 @@ const CLAIMS: ReadonlySet<string> = new Set<Verb>([
   "SSAVE",
   "SPARK",
   "SRESET",
+  "SFINISH",
 ]);
 
 /** Decides from a reply whether it must wait. */
