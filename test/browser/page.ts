@@ -43,6 +43,8 @@ async function retry(): Promise<unknown> {
     },
     { connection, attempts: 5, backoff: { type: "fixed", delay: 20 } },
   );
+  // Without a listener, the worker would log each failure.
+  worker.on("attempt-failed", () => {});
   const result = await queue.addAndWait("x", { text: "Grüße, 世界 🦊" });
   await worker.close();
   await queue.close();

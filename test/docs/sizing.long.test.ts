@@ -64,7 +64,7 @@ const EXAMPLES: Readonly<Record<string, Example>> = {
     work: { handler: () => sized(100), set: "completed" },
   },
   "Dead after 3 failures, 1000-byte error": {
-    extraBytes: rounded(1000) * 4 + allowance("A job that has failed"),
+    extraBytes: rounded(1000) + allowance("A job that has failed") + 3 * allowance("A job that has failed", 1),
     opts: () => ({ backoff: 1 }),
     work: { handler: fail, set: "dead" },
   },
