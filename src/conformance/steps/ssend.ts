@@ -23,7 +23,14 @@ export const ssendScenarios: readonly ScenarioDraft[] = [
     name: "ssend_keeps_for_dead",
     contract: "With keep, a dead job that was not cancelled buffers a message within its limits, and stays dead.",
     async run(t) {
-      const keep = (id: string, key: string) => [id, "go", "x", key, "keep", ...(key === "" ? [] : [`receipt-${key}`, "60000"])];
+      const keep = (id: string, key: string) => [
+        id,
+        "go",
+        "x",
+        key,
+        "keep",
+        ...(key === "" ? [] : [`receipt-${key}`, "60000"]),
+      ];
       const id = await t.dead();
       await t.takeTokens();
       same(await t.act("SSEND", keep(id, "k")), "kept", "a dead job");

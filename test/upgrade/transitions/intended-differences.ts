@@ -44,6 +44,9 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     // The released side has moved the occurrence. Nothing else that is stored may differ.
     stored.length === 1 &&
     stored.every(({ name }) => name === "cron" || name === "repeat"),
+  // The notification precedes the write, so it is the only difference if `maxmemory` then rejects that write.
+  "Workers are notified of such an occurrence": ({ command, args, outcomes, stored }) =>
+    command === "REPEAT" && args[1] === "amend" && stored.length === 0 && outcomes.join() === "messages",
   "A dead job can keep a message": ({ command, args }) => command === "SSEND" && args[4] === "keep",
   "A job that misses its deadline keeps its last error as the cause": ({ stored }) =>
     stored.some(({ current }) => String(current["last_error"]).startsWith("deadline exceeded\ncaused by ")),
