@@ -220,8 +220,10 @@ export class Lanes {
     const group = laneBytes(lane);
     const places = [keys.row(assertValidId(id)), waitingKey(keys, group), keys.ring, keys.paused];
     const counters = [keys.glimit, keys.gactive, keys.wake, keys.base];
-    const call = this.#engine.act("GREASSIGN", [...places, ...counters], [id, group]);
-    return decodeGreassignReply(await call.catch((error: unknown) => rethrowForQueue(queue, error)));
+    const reply = await this.#engine
+      .act("GREASSIGN", [...places, ...counters], [id, group])
+      .catch((error: unknown) => rethrowForQueue(queue, error));
+    return decodeGreassignReply(reply);
   }
 
   /** Deletes up to `budget` (1 to 1000) waiting jobs and returns the count. If it equals `budget`, more may remain. */
