@@ -160,10 +160,12 @@ describe("durability.replicas", () => {
   it.each(["completed", "failed"] as const)("with claims, confirms that a job of send has %s", async (outcome) => {
     const name = `mailbox-${outcome}`;
     await openQueue(name, { connection: primary.url }).send("cart", "go", 1, { add: { name: "cart", data: {} } });
+    let isFrozen = false;
     const handler: Handler = async (_, { step }) => {
       await step.wait("go");
       await step.run("last", () => {});
       replica.freeze();
+      isFrozen = true;
       if (outcome === "failed") throw new Error("no");
     };
     const connection = { url: primary.url, durability: { ...ONE_REPLICA, claims: true } };
@@ -172,6 +174,8 @@ describe("durability.replicas", () => {
     onTestFinished(() => replica.thaw());
     const reported = vi.fn();
     worker.on(outcome, reported);
+    // The next two conditions also hold briefly before the handler starts, while its claim is being confirmed.
+    await until(() => isFrozen);
     await until(async () => (await primary.command("ZCARD", `emq:{${name}}:active`)) === 0);
     await until(async () => (await blockedLines(primary)).some((line) => line.includes("cmd=wait")));
     expect(reported).not.toHaveBeenCalled();
