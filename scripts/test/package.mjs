@@ -16,10 +16,10 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 
 /** What the tarball may contain besides package.json. Source maps are excluded because the sources are not shipped. */
 const ALLOWED = [
-  /^dist\/.+\.c?js$/,
+  /^dist\/(?!playground\/).+\.c?js$/,
   /^dist\/(?:cjs|entry)\/.+\.d\.ts$/,
   /^dist\/cjs\/package\.json$/,
-  /^dist\/(?:playground\/.+|integrations\/dashboard\/LICENSES\.txt)$/,
+  /^dist\/integrations\/dashboard\/LICENSES\.txt$/,
   /^(?:acl|lua|spec)\/.+/,
   /^docs\/(?!reference\/api\/).+\.md$/,
   /^(?:README|LICENSE|CHANGELOG)/,

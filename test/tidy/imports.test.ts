@@ -146,8 +146,5 @@ it("a folder imports only its listed packages", () => {
 });
 
 it("relative imports name the source file", () => {
-  // The dashboard's assets.js is written by the build.
-  expect(importsWhere(({ to, text }) => to !== undefined && !/\.(?:tsx?|cjs)$|^\.\/assets\.js$/.test(text))).toEqual(
-    [],
-  );
+  expect(importsWhere(({ to, text }) => to !== undefined && !/\.(?:tsx?|cjs)$/.test(text))).toEqual([]);
 });

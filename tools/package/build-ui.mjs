@@ -66,7 +66,7 @@ function servedUrl(file) {
 
 for (const name of ["dashboard", "playground"]) files[`${name}.html`] = page(name, servedUrl);
 const packed = Object.entries(files).map(([name, text]) => [name, gzipSync(text).toString("base64")]);
-write("integrations/dashboard/http/assets.js", `export const ASSETS = new Map(${JSON.stringify(packed)});\n`);
+write("integrations/dashboard/http/assets.cjs", `exports.ASSETS = new Map(${JSON.stringify(packed)});\n`);
 write(
   "playground/index.html",
   page("playground", (file) => file),

@@ -9,6 +9,7 @@ import { dirname, isAbsolute, join, posix, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "rolldown";
 import { entryPoints } from "./entry-points.mjs";
+import { ignoreList } from "./ignore-list.mjs";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const dist = join(root, "dist");
@@ -26,6 +27,15 @@ const moduleUrls = {
   },
 };
 
+/** The dashboard's assets are large and import nothing, so the bundle loads the same file as the modules do. */
+const sharedAssets = {
+  name: "shared-assets",
+  resolveId: {
+    filter: { id: /^\.\/assets\.cjs$/ },
+    handler: () => ({ id: "../integrations/dashboard/http/assets.cjs", external: true }),
+  },
+};
+
 async function bundle(entries) {
   const { output } = await build({
     cwd: dist,
@@ -33,7 +43,8 @@ async function bundle(entries) {
     external: (id) => !/^[.#]/.test(id) && !isAbsolute(id),
     platform: "node",
     preserveEntrySignatures: "strict",
-    plugins: [moduleUrls],
+    plugins: [moduleUrls, sharedAssets],
+    makeAbsoluteExternalsRelative: false,
     checks: { pluginTimings: false },
     write: false,
     output: {
@@ -81,6 +92,7 @@ const entries = entryPoints(root);
 const chunks = await bundle(entries);
 const files = new Map(chunks.map(({ fileName, code }) => [`cjs/${fileName}`, code]));
 files.set("cjs/package.json", '{ "type": "commonjs" }\n');
+files.set(".npmignore", ignoreList(root));
 for (const { name, module } of entries) {
   const names = chunks.find(({ fileName }) => fileName === `${name}.js`).exports.join(", ");
   files.set(`entry/${name}.js`, `import bundle from "../cjs/${name}.js";\nexport const { ${names} } = bundle;\n`);

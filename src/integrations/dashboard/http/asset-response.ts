@@ -8,7 +8,7 @@ import type { Environment } from "./guard.ts";
 
 /** Pages refer to assets by content hash, so browsers can keep everything but the pages. */
 export async function assetResponse(context: Context<Environment>, name: string): Promise<Response> {
-  const { ASSETS } = await import("./assets.js");
+  const { ASSETS } = await import("./assets.cjs");
   const encoded = ASSETS.get(name);
   if (encoded === undefined) return await context.notFound();
   const gzipped = arrayOf(atob(encoded));
