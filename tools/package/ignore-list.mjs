@@ -39,7 +39,10 @@ export function ignoreList(root) {
   const dist = join(root, "dist");
   const { exports, imports, browser, bin } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
   const isModule = (path) => /\.c?js$/.test(path) && !BUILT_FOLDERS.test(path);
-  const reached = reachedFrom(dist, [...targetsOf([exports, imports, browser, bin]).filter(isModule), ...CHILD_SCRIPTS]);
+  const reached = reachedFrom(dist, [
+    ...targetsOf([exports, imports, browser, bin]).filter(isModule),
+    ...CHILD_SCRIPTS,
+  ]);
   const modules = readdirSync(dist, { recursive: true })
     .map((path) => path.replaceAll("\\", "/"))
     .filter(isModule);

@@ -11,7 +11,7 @@ import type { Logger } from "../../../core/engine/ports.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { REVISION } from "../../../protocol/revision.generated.ts";
-import { VERBS, type Verb } from "../../../protocol/verbs.generated.ts";
+import type { Verb } from "../../../protocol/verbs.generated.ts";
 import type { RunCommand } from "../fence.ts";
 import { SCRIPTS } from "../scripts.generated.ts";
 import { type CallHead, nativeHead, scriptHead } from "./call.ts";
@@ -41,7 +41,7 @@ interface Heads {
 }
 
 const HEADS = Object.fromEntries(
-  (Object.keys(VERBS) as Verb[]).map((command) => [command, headsOf(command)]),
+  (Object.keys(SCRIPTS) as Verb[]).map((command) => [command, headsOf(command)]),
 ) as Readonly<Record<Verb, Heads>>;
 
 /** The form in which one engine sends its operations. */
