@@ -21,6 +21,7 @@ import { errorMismatch } from "../steps/versions/mismatch.ts";
 import { Attempt } from "../worker/attempt.ts";
 import { JobContext } from "../worker/handler/context.ts";
 import { WorkerJob } from "../worker/handler/worker-job.ts";
+import { startUntracked } from "../worker/lease/leased-attempts.ts";
 import { type ReplaySource, readOnlyContextParts, readOnlyJobAccess, readOnlyStepHost } from "./read-only-hosts.ts";
 
 /** One job's replay. */
@@ -118,7 +119,7 @@ async function replay(
         }),
     });
     attempt.run.setContext(context);
-    attempt.phase = "running";
+    startUntracked(attempt);
     const run = context.stepsIfAny();
     new Promise((settle) => settle(handlers.run(job, context))).then(
       (value) => run?.end({ value }),

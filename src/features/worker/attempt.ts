@@ -1,9 +1,9 @@
 /**
  * One claim of a job, from the claim reply until the server acknowledges its outcome (the settlement).
  *
- * The attempt's own fields belong to the turn loop. Its lease, run, workflow and permit each have their state in a
- * module of their own. Other modules read that state, and change it only through its methods. A plain job has a lease
- * and a run, and none of the optional parts.
+ * Its lease, run, workflow and permit each have their state in a module of their own. Other modules read that state,
+ * and change it only through its methods. Each field of the attempt itself also has one writer, which the comments
+ * below name. A plain job has a lease and a run, and none of the optional parts.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -66,22 +66,32 @@ export class Attempt {
   permit: Readonly<PermitState> | undefined;
   /** Exists if the handler is traced (handler/traced-run.ts). */
   span: AttemptSpan | undefined;
-  /** Exists once the handler has used its output. */
+  /** Exists once the handler has used its output (handler/attempt-output.ts). */
   output: PendingOutput | undefined;
-  /** Set while a failover may have lost output. No outcome of the job or of a step may be sent before it resolves. */
+  /**
+   * Set while a failover may have lost output (output-repair.ts). No outcome of the job or of a step may be sent before
+   * it resolves.
+   */
   outputRepair: Promise<void> | undefined;
 
+  /** Written by lease/leased-attempts.ts. */
   phase: Phase = "buffered";
+  /** When the handler started, in client time (claim/start-buffer.ts). */
+  startedAt = 0;
+
+  // Written by claim/start-reports.ts.
   /** Claimed without a free slot, and its start has not been reported to the server yet. */
   isPrefetched = false;
   /** Prefetched beside a listener, and the report that emits its `active` event has not been sent yet. */
   isUnannounced = false;
+
+  // Written by claim/claim-intake.ts.
   /** The start deadline of a prefetched job, in client time. */
   startBy = 0;
   /** The TTL that the claim ended. It is restored if the job is returned before its handler begins. */
   expiry: Expiry | undefined;
-  startedAt = 0;
 
+  // Written by the methods below.
   /** How the attempt ends, and why. */
   settlement: Settlement | undefined;
   /** The settlement as the server gets it: its operation, and the arguments after the ID and token. */
@@ -121,5 +131,10 @@ export class Attempt {
     this.settlement = settlement;
     this.op = opOf(settlement);
     this.values = valuesOf(settlement) ?? NO_VALUES;
+  }
+
+  /** Records that the server may have applied the settlement, although its call has failed. */
+  noteLostReply(): void {
+    this.wasSent = true;
   }
 }

@@ -41,7 +41,7 @@ import { WakeKeeper } from "./claim/wake-keeper.ts";
 import { ControlChannel } from "./control-channel.ts";
 import { DeadlineKeeper } from "./deadline-keeper.ts";
 import { DeathReporter } from "./death/death-reporter.ts";
-import { AttemptOutput } from "./handler/attempt-output.ts";
+import { outputOf } from "./handler/attempt-output.ts";
 import { AttemptChildren, type ChildrenSource } from "./handler/children.ts";
 import { EmptiedResults } from "./handler/emptied-results.ts";
 import { HandlerCalls } from "./handler/handler-calls.ts";
@@ -420,10 +420,7 @@ export class WorkerParts {
     const { codec, keepOutputMs: keepMs } = this.#settings;
     const commands = new OutputCommands({ engine, queue, worker, keepMs });
     const source = { commands, calls, codec, log: this.#reporter.log, random: () => this.#ports.random() };
-    return (attempt) => {
-      attempt.output ??= new AttemptOutput(source, attempt);
-      return attempt.output;
-    };
+    return (attempt) => outputOf(source, attempt);
   }
 
   /** The worker's schemas apply to children in its own queue, unless `queues` has others. */

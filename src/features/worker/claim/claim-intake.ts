@@ -15,6 +15,7 @@ import type { LoopState } from "./loop-state.ts";
 import type { PrefetchSizer } from "./prefetch-size.ts";
 import type { RequestTimes } from "./request-times.ts";
 import type { StartBuffer } from "./start-buffer.ts";
+import { markPrefetched, markUnannounced } from "./start-reports.ts";
 import type { SentTurn, TurnOutcome } from "./turn-channel.ts";
 
 /** Dependencies and callbacks of a {@link ClaimIntake}. */
@@ -59,8 +60,10 @@ export class ClaimIntake {
     let position = 0;
     for (const job of jobs) {
       const attempt = this.#adopt(job, turn.sentAt);
-      attempt.isPrefetched = position >= want && attempt.phase === "buffered";
-      attempt.isUnannounced = isUnannounced && attempt.isPrefetched;
+      if (position >= want && attempt.phase === "buffered") {
+        markPrefetched(attempt);
+        if (isUnannounced) markUnannounced(attempt);
+      }
       attempt.startBy = turn.startBy;
       if (stepJournal !== undefined) this.#options.onJournal(attempt, { reply: stepJournal, sentAt: turn.sentAt });
       const deadline = deadlines?.get(job.id);
@@ -81,7 +84,7 @@ export class ClaimIntake {
       const attempt = this.#adopt(job, sentAt);
       attempt.expiry = expiry;
       // The server ignores the report unless the claim is reserved. A suspect's is, but was announced.
-      attempt.isUnannounced = this.#hasMetListener && !suspects.matches(job);
+      if (this.#hasMetListener && !suspects.matches(job)) markUnannounced(attempt);
       if (!mayStart) buffer.requeue(attempt);
     }
   }

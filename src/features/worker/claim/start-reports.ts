@@ -15,6 +15,16 @@ const ROWS_PER_RUN_MAX = 350;
 
 const NONE: readonly Attempt[] = [];
 
+/** Records that a job was claimed without a free slot. */
+export function markPrefetched(attempt: Attempt): void {
+  attempt.isPrefetched = true;
+}
+
+/** Records that a claim has emitted no `active` event, so that the job's start must be announced. */
+export function markUnannounced(attempt: Attempt): void {
+  attempt.isUnannounced = true;
+}
+
 /** Moves attempts into a run of a TURN, and returns them. */
 function takeRun(args: Bytes[], letter: Bytes, unsent: Attempt[]): readonly Attempt[] {
   if (unsent.length === 0) return NONE;

@@ -251,7 +251,7 @@ export class TurnChannel {
     const mayHaveRun = isUncertain(error);
     if (turn.hasPresence) presence.failed();
     for (const attempt of turn.settlements) {
-      attempt.wasSent ||= mayHaveRun;
+      if (mayHaveRun) attempt.noteLostReply();
       if (attempt.op === "unclaim" && mayHaveRun) {
         // Undoing a claim frees its fencing token for the next claim, which a second undo would then cancel. If the
         // first one did not run, the recovery finds the job.

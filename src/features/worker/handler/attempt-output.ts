@@ -44,8 +44,14 @@ interface Request {
   readonly reject: (error: unknown) => void;
 }
 
+/** Returns the attempt's output, and creates it on first use. */
+export function outputOf(source: OutputSource, attempt: Attempt): PendingOutput {
+  attempt.output ??= new AttemptOutput(source, attempt);
+  return attempt.output;
+}
+
 /** The output of one attempt. */
-export class AttemptOutput implements PendingOutput {
+class AttemptOutput implements PendingOutput {
   readonly #source: OutputSource;
   readonly #attempt: Attempt;
   #requests: Request[] = [];

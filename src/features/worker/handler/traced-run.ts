@@ -8,6 +8,11 @@ import { type RunSpan, type TracedRunEnd, unlessThrown } from "../../job/telemet
 import type { Attempt, AttemptSpan } from "../attempt.ts";
 import { controlOfThrown } from "../settlement/decide-settlement.ts";
 
+/** Makes the current async context that of the attempt's span. In a sandbox, the worker begins and ends that span. */
+export function adoptSpan(attempt: Pick<Attempt, "span">): void {
+  attempt.span = { enter: captureContext() };
+}
+
 /** Calls `handler` exactly once and passes on its result or error. */
 export function tracedRun(
   begin: () => RunSpan | undefined,

@@ -1,12 +1,17 @@
 /**
  * Tracks attempts until they are acknowledged or lose their lease.
  *
- * Only this class changes phases, which keeps the counts consistent. Concurrency + prefetch bounds its size,
+ * Only this module changes phases, which keeps the counts consistent. Concurrency + prefetch bounds its size,
  * apart from the replays that wait without a slot, which have their own bound.
  */
 
 import type { Attempt } from "../attempt.ts";
 import { WaitingReplays } from "./waiting-replays.ts";
+
+/** Starts an attempt that no worker tracks: the copy in a sandbox, or the attempt of a replay check. */
+export function startUntracked(attempt: Attempt): void {
+  attempt.phase = "running";
+}
 
 /** The attempts of one worker. */
 export class LeasedAttempts implements Iterable<Attempt> {

@@ -69,7 +69,7 @@ export async function settleWithMailbox(source: MailboxSettlement, attempt: Atte
       return VERDICTS[reply] ?? (attempt.op === "fail" && reply !== "scheduled" ? "dead" : undefined);
     } catch (error) {
       if (hasStopped() || !(isServerTrouble(error) || isEchoMQError(error, "overloaded"))) return causeText(error);
-      attempt.wasSent = true;
+      attempt.noteLostReply();
     }
     await new Promise<void>((resolve) => engine.ports.clock.after(delayMs, resolve, { background: true }));
   }

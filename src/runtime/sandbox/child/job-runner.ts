@@ -2,11 +2,12 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { isMainThread } from "node:worker_threads";
-import { captureContext, runInCleanContext } from "../../../core/engine/context-ports.ts";
+import { runInCleanContext } from "../../../core/engine/context-ports.ts";
 import type { Ending } from "../../../features/steps/execution/running-step.ts";
 import { KnownMismatches } from "../../../features/steps/versions/known-mismatches.ts";
 import type { JobContext } from "../../../features/worker/handler/context.ts";
 import type { HandlerTable } from "../../../features/worker/handler/handler-table.ts";
+import { adoptSpan } from "../../../features/worker/handler/traced-run.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { nodePorts } from "../../platform/node-ports.ts";
@@ -69,7 +70,7 @@ export class JobRunner {
     });
     this.#context = context;
     const runHandler = () => {
-      if (run.trace !== undefined) attempt.span = { enter: captureContext() };
+      if (run.trace !== undefined) adoptSpan(attempt);
       return this.#handlers.run(job, context);
     };
     if (run.hasTimeout) this.#send({ emq: "started" });

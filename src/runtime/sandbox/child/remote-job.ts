@@ -11,6 +11,7 @@ import { Attempt } from "../../../features/worker/attempt.ts";
 import type { ChildAccess } from "../../../features/worker/handler/children.ts";
 import { type ContextParts, JobContext } from "../../../features/worker/handler/context.ts";
 import { WorkerJob } from "../../../features/worker/handler/worker-job.ts";
+import { startUntracked } from "../../../features/worker/lease/leased-attempts.ts";
 import type { WorkerCommands } from "../../../features/worker/worker-commands.ts";
 import type { Call, Run } from "../messages.ts";
 import { packError } from "../packed-error.ts";
@@ -52,7 +53,7 @@ export function remoteJob(
       steps.ports.logger.error(`job ${id}: an onSuspend listener or a middleware failed after its run`, { error }),
   });
   attempt.run.setContext(context);
-  attempt.phase = "running";
+  startUntracked(attempt);
   return { job, context, attempt };
 }
 
