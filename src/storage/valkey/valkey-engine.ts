@@ -237,8 +237,10 @@ export class ValkeyEngine implements Engine {
   /** The read only finds the session of the server that owns the key. */
   #beginConfirmation(writes: DurableWrites, key: Bytes): Promise<() => Promise<void>> {
     return new Promise((resolve, onFailed) => {
-      const end = writes.unconfirmed(key, { onReply: ({ confirm }) => resolve(confirm), onFailed });
-      this.#dispatcher.start({ head: commandHead("EXISTS"), args: [key] }, end);
+      this.#dispatcher.start(
+        { head: commandHead("EXISTS"), args: [key] },
+        { onDone: (_reply, session) => resolve(() => writes.confirm(session, key)), onFailed },
+      );
     });
   }
 

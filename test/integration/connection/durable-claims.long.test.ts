@@ -2,6 +2,8 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
+import { Jobs } from "../../../src/features/command/job-commands.ts";
+import { CONTEXT } from "../../../src/features/queue/queue-context.ts";
 import { BatchWorker, FlowProducer, FlowRelay, Queue, QueueEvents, Worker } from "../../../src/index.ts";
 import { startReplica, startServer, type TestServer } from "../../server/start-server.ts";
 import { until } from "../../support/until.ts";
@@ -67,6 +69,22 @@ describe("durability.claims", () => {
     replica.thaw();
     await Promise.all([early, late, until(() => reported.length === 4)]);
     expect(reported.toSorted()).toEqual(["early caller", "events", "late caller", "worker"]);
+  });
+
+  it("confirms a rejection that tells of an unconfirmed completion, but no other rejection", async () => {
+    const queue = closing(new Queue("resent", plain()));
+    const job = await queue.add("charge", {}, { removeOnComplete: false });
+    const { engine } = closing(new Queue("resent", durable(true)))[CONTEXT];
+    const jobs = new Jobs(engine);
+    await jobs.claim("resent", 30_000);
+    const keys = [`emq:{resent}:job:${job.id}`, "emq:{resent}:"];
+    const finish = (id: string) => engine.act("SFINISH", keys, [id, "1", "", "10", "0", "0"]);
+    replica.freeze();
+    await expect(finish(job.id)).rejects.toMatchObject({ code: "not_durable" });
+    await expect(finish(job.id)).rejects.toMatchObject({ code: "not_durable" });
+    await expect(finish("another ID")).rejects.toMatchObject({ code: "refused" });
+    replica.thaw();
+    await until(async () => (await finish(job.id).catch(({ code }) => code)) === "state");
   });
 
   it("does not start a job that expires while its claim waits for the replica", async () => {

@@ -61,10 +61,6 @@ export async function settleWithMailbox(source: MailboxSettlement, attempt: Atte
       if (attempt.outputRepair !== undefined) await attempt.outputRepair;
       const reply = await send(source, attempt);
       const { id } = attempt;
-      // An earlier try may have ended the job without being confirmed as durable. The server then rejects this one,
-      // and a rejection waits for no replica. If a failover undid that try, the job would be active again under a
-      // fencing token that has already run.
-      if (attempt.wasSent && engine.claimTimeoutMs !== undefined) await engine.confirmDurable?.(source.keys.row(id));
       if (reply === "unread") log.warn("unread-messages", `job ${id} ended without reading its messages.`, { id });
       return VERDICTS[reply] ?? (attempt.op === "fail" && reply !== "scheduled" ? "dead" : undefined);
     } catch (error) {

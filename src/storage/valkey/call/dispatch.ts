@@ -235,7 +235,7 @@ export class Dispatcher implements CallOwner {
       return this.#repair(pending, pending.script, text);
     }
     gate?.notePresent(pending);
-    if (!isBusyPrefix(word)) return this.#fail(pending, errorFromReply(text));
+    if (!isBusyPrefix(word)) return this.#fail(pending, errorFromReply(text), pending.session);
     if (this.#options.route !== undefined && this.#follow(pending, text, this.#options.route)) return;
     this.#retryLater(pending, text);
     if (word === "READONLY") this.#options.onReadonly();
@@ -362,11 +362,11 @@ export class Dispatcher implements CallOwner {
     return fresh;
   }
 
-  #fail(call: PendingCall, error: EchoMQError): void {
+  #fail(call: PendingCall, error: EchoMQError, repliedOn?: Session): void {
     if (call.place === "over") return;
     call.abandon();
     this.#pending.remove(call);
-    call.end.onFailed(error);
+    call.end.onFailed(error, repliedOn);
   }
 
   /** Sets the timer for the earliest deadline. */

@@ -23,7 +23,8 @@ export interface LoadableScript {
 export interface CallEnd {
   /** `session` is the one that carried the reply. */
   onDone(reply: Reply, session?: Session): void;
-  onFailed(error: EchoMQError): void;
+  /** `session` is present if the error is its server's reply. */
+  onFailed(error: EchoMQError, session?: Session): void;
 }
 
 /** An atomic operation as the caller requested it, before its form for a server is chosen. */

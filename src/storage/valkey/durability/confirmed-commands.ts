@@ -2,6 +2,7 @@
 
 import type { Reply } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
+import type { EchoMQError } from "../../../protocol/errors.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
 import { RESULT_ITEM_OUTCOME } from "../../../transition/spec-names.generated.ts";
 import type { Durability } from "./requirement.ts";
@@ -68,6 +69,18 @@ export function confirmedReplies({ claims }: Durability, command: string, key: B
   if (command === "RESULT") return hasOutcome;
   // The outbox reports a child's completion to its parent, which may be on another node.
   return CLAIMS.has(command) || (command === "LRANGE" && key.endsWith("}:flow:outbox")) ? EVERY_REPLY : undefined;
+}
+
+/**
+ * Whether a rejection of one of those commands must wait too, because it says that the job has moved on.
+ *
+ * A completion is stored but not confirmed, so the worker sends it again. The server now replies that the job is not
+ * active, from which the worker concludes that its first try has succeeded. If it reported that at once, a failover
+ * could still undo the completion, and the job would run again. Other rejections, such as a full backlog, tell the
+ * caller of no earlier write.
+ */
+export function isConfirmedRejection({ code }: EchoMQError): boolean {
+  return code === "stale" || code === "state";
 }
 
 /** Whether the messages of a channel report completions, and so must wait too. */

@@ -4,27 +4,15 @@
  * Those commands still travel on the shared command socket, so they keep their order relative to other calls.
  */
 
-import type { Reply } from "../../../core/engine/engine.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
 import { noteUnconfirmed } from "../../../core/engine/unconfirmed-writes.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import type { CallEnd } from "../call/pending-call.ts";
 import type { Client, Session } from "../client-types.ts";
-import { confirmedReplies } from "./confirmed-commands.ts";
+import { confirmedReplies, isConfirmedRejection } from "./confirmed-commands.ts";
 import { Confirmer, lostBeforeConfirmation } from "./confirmer.ts";
 import type { Durability } from "./requirement.ts";
-
-/** A reply whose writes may not be durable yet. */
-interface UnconfirmedReply {
-  readonly reply: Reply;
-  /**
-   * Resolves once the server that replied has made its writes durable.
-   *
-   * @throws EchoMQError `not_durable`, after which it may be called again; any other code if that server was lost.
-   */
-  readonly confirm: () => Promise<void>;
-}
 
 /** One {@link Confirmer} for each command session of an engine. */
 export class DurableWrites {
@@ -51,38 +39,41 @@ export class DurableWrites {
     this.#confirmers.delete(session);
   }
 
-  /** Wraps `end` so that a reply that must wait succeeds only once it is durable. `key` is the command's first key. */
+  /** Wraps `end` so that a reply that must wait arrives only once it is durable. `key` is the command's first key. */
   guard(end: CallEnd, { command, key = "" }: { readonly command: string; readonly key: Bytes | undefined }): CallEnd {
     const mustWait = confirmedReplies(this.requirement, command, key);
     if (mustWait === undefined) return end;
-    const onFailed = (error: EchoMQError): void => end.onFailed(error);
-    return this.unconfirmed(key, {
-      onFailed,
-      onReply: ({ reply, confirm }) => {
+    return {
+      onDone: (reply, session) => {
         if (!mustWait(reply)) return end.onDone(reply);
+        const confirm = () => this.confirm(session, key);
         confirm().then(
           () => end.onDone(reply),
           (shared: EchoMQError) => {
-            if (shared.code !== "not_durable") return onFailed(shared);
+            if (shared.code !== "not_durable") return end.onFailed(shared);
             // The calls of one round share an error, but each has its own reply.
             const error = new EchoMQError(shared.code, shared.message, { details: shared.details });
             noteUnconfirmed(error, { reply, confirm });
-            onFailed(error);
+            end.onFailed(error);
           },
         );
       },
-    });
+      onFailed: (rejection, session) => {
+        if (session === undefined || !isConfirmedRejection(rejection)) return end.onFailed(rejection);
+        this.confirm(session, key).then(
+          () => end.onFailed(rejection),
+          (error: EchoMQError) => end.onFailed(error),
+        );
+      },
+    };
   }
 
-  /** Returns a call's end that passes on the reply at once, with a confirmation bound to the server that sent it. */
-  unconfirmed(
-    key: Bytes,
-    { onReply, onFailed }: { onReply: (reply: UnconfirmedReply) => void; onFailed: (error: EchoMQError) => void },
-  ): CallEnd {
-    return { onFailed, onDone: (reply, session) => onReply({ reply, confirm: () => this.#confirm(session, key) }) };
-  }
-
-  #confirm(session: Session | undefined, key: Bytes): Promise<void> {
+  /**
+   * Resolves once the server that has replied on `session` has made its writes durable.
+   *
+   * @throws EchoMQError `not_durable`, after which it may be called again; any other code if that server was lost.
+   */
+  confirm(session: Session | undefined, key: Bytes): Promise<void> {
     const confirmer = this.#confirmers.get(session);
     if (confirmer === undefined) return Promise.reject(lostBeforeConfirmation("the connection closed"));
     // The queue's own prefix keeps the marker in its hash slot and within its ACL pattern.
