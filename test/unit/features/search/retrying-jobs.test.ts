@@ -1,6 +1,7 @@
 /** Jobs and steps that wait for a retry are told from those that merely wait. */
 
 import { expect, it, vi } from "vitest";
+import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import { CONTEXT } from "../../../../src/features/queue/queue-context.ts";
 import { applyToJobs } from "../../../../src/features/search/bulk-actions.ts";
 import { searchRetryIndex } from "../../../../src/features/search/search-jobs.ts";
@@ -125,9 +126,25 @@ it("the index is trimmed while jobs fail, and expires after the last failure", a
   await queue[CONTEXT].engine.command(["ZADD", INDEX, ...ended]);
   await queue.addBulk(Array.from({ length: 60 }, () => ({ name: "job", data: {} })));
   await world.clock.advance("1s");
-  expect([await size(), await queue.getRetryingCount()]).toEqual([1050, 0]);
+  expect(await size()).toBeLessThanOrEqual(1000);
+  expect(await queue.getRetryingCount()).toBe(0);
   world.clock.shift(7_300_000);
   expect(await size()).toBe(0);
+});
+
+it.each(["pending", "due"])("counts over 1,000 %s jobs whose backoff has ended", async (state) => {
+  const { queue, world, worker } = stepWorld(refused, RETRIES);
+  await worker.close();
+  const jobs = new Jobs(queue[CONTEXT].engine);
+  await queue.addBulk(Array.from({ length: 1220 }, () => ({ name: "job", data: {} })));
+  const batches = [await jobs.claimBatch("q", 1000, 30_000), await jobs.claimBatch("q", 110, 30_000), await jobs.claimBatch("q", 110, 30_000)];
+  for (const batch of batches) {
+    const failure = { delayMs: 10, maxAttempts: 5, error: "refused" };
+    await Promise.all(batch.map(({ id }) => jobs.retry("q", id, 1, failure)));
+    world.clock.shift(20);
+    if (state === "pending") await jobs.promote("q", 1000);
+  }
+  expect(await queue.getRetryingCount()).toBe(1220);
 });
 
 it("estimates a large count", async () => {
