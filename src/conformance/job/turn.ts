@@ -652,6 +652,16 @@ export const turnScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "turn_presence_long",
+    contract: "A `v` run registers a worker whose job names take more than 1024 bytes.",
+    async run(t) {
+      const names = `["${"n".repeat(16_380)}"]`;
+      await t.act("TURN", ["worker-1", "1", "0", "v", "1", "1000", "1", names]);
+      const entry = String(await t.command("HGET", t.key("workers"), "worker-1"));
+      same(entry.endsWith(`"names":${names}}`), true, "whether the entry has the names");
+    },
+  },
+  {
     name: "turn_presence_refused",
     contract: "Worker identity may appear once, first; an invalid value fails the turn before any write.",
     async run(t) {
@@ -662,6 +672,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
         ["beat_ms", ["w", "1", "0", "1", "null"]],
         ["concurrency", ["w", "1", "1000", "-1", "null"]],
         ["names", ["w", "1", "1000", "1", `"${"n".repeat(1024)}"`]],
+        ["names", ["v", "1", "1000", "1", `"${"n".repeat(16_384)}"`]],
         ["op", ["w", "1", "1000", "1", "null", "w", "1", "1000", "1", "null"]],
         ["op", ["c", "1", id, "1", "w", "1", "1000", "1", "null"]],
       ];

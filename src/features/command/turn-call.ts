@@ -19,6 +19,7 @@ import {
   TURN_LETTER_LIMIT_LANE,
   TURN_LETTER_LIMIT_QUEUE,
   TURN_LETTER_REGISTER,
+  TURN_LETTER_REGISTER_LONG,
   TURN_LETTER_REQUEUE,
   TURN_LETTER_RETENTION,
 } from "../../transition/spec-names.generated.ts";
@@ -117,7 +118,7 @@ export interface Presence {
   readonly beatMs: number;
   /** 0 means that the worker is closing or not taking jobs. */
   readonly concurrency: number;
-  /** The job names it handles; `undefined` for all. A list over 1024 bytes of JSON is reported as all. */
+  /** The job names it handles; `undefined` for all. A list over 16 KiB of JSON is reported as all. */
   readonly names?: readonly string[] | undefined;
   /** Further members of the registry entry. They are omitted if the names leave no room. */
   readonly details?: {
@@ -129,8 +130,9 @@ export interface Presence {
   };
 }
 
-/** The protocol's size limit for the name list. */
-const NAMES_BYTES_MAX = 1024;
+/** The protocol's size limits for the name list: in a `v` run, and in the `w` run that every release knows. */
+const NAMES_BYTES_MAX = 16_384;
+const SHORT_NAMES_BYTES_MAX = 1024;
 
 /** Encodes a worker's registration, which goes between `want` and the acknowledgements. */
 export function presenceArguments({ beatMs, concurrency, names, details }: Presence): Bytes[] {
@@ -138,7 +140,8 @@ export function presenceArguments({ beatMs, concurrency, names, details }: Prese
   const listed = text.length > NAMES_BYTES_MAX ? "null" : text;
   const detailed = details === undefined ? listed : `${listed},${bytesOf(JSON.stringify(details)).slice(1, -1)}`;
   const entry = detailed.length > NAMES_BYTES_MAX ? listed : detailed;
-  return [TURN_LETTER_REGISTER, "1", decimal(beatMs, "beatMs"), decimal(concurrency, "concurrency"), entry];
+  const letter = entry.length > SHORT_NAMES_BYTES_MAX ? TURN_LETTER_REGISTER_LONG : TURN_LETTER_REGISTER;
+  return [letter, "1", decimal(beatMs, "beatMs"), decimal(concurrency, "concurrency"), entry];
 }
 
 /** Encodes the retention settings for the acknowledgements that follow. */

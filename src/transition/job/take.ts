@@ -31,6 +31,6 @@ export function take(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     "0",
     "0",
   ];
-  if (badPresence(s, turnArgs, 3) !== "") return s.error("ERR EMQ.TAKE bad argument names");
+  if (badPresence(s, turnArgs, 3, false) !== "") return s.error("ERR EMQ.TAKE bad argument names");
   return turn(s, keysOfTurn(base), turnArgs);
 }

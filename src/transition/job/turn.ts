@@ -19,7 +19,7 @@ import {
 import { allowedJobs, endClaim } from "../logic/claim/feature-hooks.generated.ts";
 import type { Features } from "../logic/claim/features.generated.ts";
 import { prefetch } from "../logic/claim/prefetch.ts";
-import { notePresence, PRESENCE_WIDTH } from "../logic/claim/presence.ts";
+import { isPresence, notePresence, PRESENCE_WIDTH } from "../logic/claim/presence.ts";
 import { promoteDue } from "../logic/claim/promote-due.ts";
 import { readFeatures } from "../logic/claim/read-features.generated.ts";
 import { reserveSuspects } from "../logic/claim/reservation.ts";
@@ -35,7 +35,6 @@ import type { Server, TransitionReply } from "../server.ts";
 import {
   TURN_ITEM_DEADLINES,
   TURN_ITEM_WORKER,
-  TURN_LETTER_REGISTER,
   TURN_PREFETCH_DENIED,
   TURN_WORKER_PAUSED,
   TURN_WORKER_UNKNOWN,
@@ -182,7 +181,7 @@ export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const features = readFeatures(s, base);
   const head = readHead(s, keys, features, want);
   if (features.audience !== NO_AUDIENCE || !startsWithCompletions(args, RUNS)) typeCheckLeases(s, base);
-  const registers = args.length > RUNS && args[RUNS] === TURN_LETTER_REGISTER;
+  const registers = args.length > RUNS && isPresence(args[RUNS]);
   const presence = registers ? notePresence(s, base, args[WORKER], args, RUNS) : TURN_WORKER_UNKNOWN;
   const settled = settleAll(s, base, features, args, registers ? RUNS + PRESENCE_WIDTH : RUNS);
   if (settled.scheduled !== false && !settled.hasMovedJobs) readSchedule(s, base, features);

@@ -9,6 +9,7 @@
 import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
+import { TURN_LETTER_REGISTER, TURN_LETTER_REGISTER_LONG } from "../../../transition/spec-names.generated.ts";
 import type { Operation } from "./pending-call.ts";
 
 /** The latest release, and its reply to `EMQ.REVISION`. */
@@ -43,7 +44,17 @@ export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   SFINISH: (args) => (args.length > 9 ? args.slice(0, args[6] === "" ? 6 : 7) : args),
   SPARK: (args) => args.slice(0, 6),
   SSEND: (args) => (withoutTimeLimit(args)[4] === "keep" ? undefined : withoutTimeLimit(args)),
+  TURN: withShortRegistration,
 };
+
+/** The released server takes 1024 bytes of job names and details. It lists a worker with more names as handling all. */
+function withShortRegistration(args: readonly Bytes[]): readonly Bytes[] {
+  if (args[3] !== TURN_LETTER_REGISTER_LONG) return args;
+  const entry = args[7] ?? "";
+  const namesEnd = entry.lastIndexOf("]") + 1;
+  const short = namesEnd > 1024 ? `null${entry.slice(namesEnd)}` : entry.slice(0, namesEnd);
+  return [...args.slice(0, 3), TURN_LETTER_REGISTER, ...args.slice(4, 7), short, ...args.slice(8)];
+}
 
 function withoutTimeLimit(args: readonly Bytes[]): readonly Bytes[] {
   return args[0] === "until" ? args.slice(2) : args;

@@ -83,7 +83,7 @@ function badGroups(s: Server, args: Bytes[], from: number, before: number, mayAd
   while (at < args.length) {
     const signature = mayAdd ? putSignature(args[at]) : editSignature(args[at]);
     if (!fitsSignature(s, signature, args, at)) return "step";
-    if (args[at] === "worker" && badPresence(s, args, at + 1) !== "") return "step";
+    if (args[at] === "worker" && badPresence(s, args, at + 1, false) !== "") return "step";
     at += 1 + signature.length;
     steps += 1;
   }

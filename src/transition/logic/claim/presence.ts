@@ -1,26 +1,33 @@
-/** The `w` run, with which a worker registers or deregisters (store/workers.ts). */
+/** The `w` or `v` run, with which a worker registers or deregisters (store/workers.ts). */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { TURN_LETTER_REGISTER, TURN_LETTER_REGISTER_LONG } from "../../spec-names.generated.ts";
 import { deregisterWorker, registerWorker } from "../../store/workers.ts";
 
-/** The run's arguments: `w`, `1`, heartbeat interval in ms, concurrency (0 deregisters), names. */
+/** The run's arguments: its letter, `1`, heartbeat interval in ms, concurrency (0 deregisters), names. */
 export const PRESENCE_WIDTH = 5;
 
-/** Maximum bytes of job names per worker, which keeps the registry near 1 MiB. */
+/** Maximum bytes of job names in a `w` run and in a `v` run. A registry of 1000 workers thus stays near 16 MiB. */
 const NAMES_MAX = 1024;
+const LONG_NAMES_MAX = 16384;
+
+/** Whether a letter begins that run. @inline */
+export function isPresence(letter: Bytes): boolean {
+  return letter === TURN_LETTER_REGISTER || letter === TURN_LETTER_REGISTER_LONG;
+}
 
 /**
  * The name of the first invalid argument of the run at position `at`, empty if valid.
  *
  * @cold
  */
-export function badPresence(s: Server, args: Bytes[], at: number): Bytes {
+export function badPresence(s: Server, args: Bytes[], at: number, isLong: boolean): Bytes {
   if (args.length < at + PRESENCE_WIDTH) return "row";
   if (args[at + 1] !== "1") return "count";
   if (!s.int(args[at + 2], 1, 3600000)) return "beat_ms";
   if (!s.int(args[at + 3], 0, 1000000)) return "concurrency";
-  return args[at + 4].length > NAMES_MAX ? "names" : "";
+  return args[at + 4].length > (isLong ? LONG_NAMES_MAX : NAMES_MAX) ? "names" : "";
 }
 
 /** Applies the run at position `at`. Returns 1 if the worker is paused, otherwise 0. @cold */

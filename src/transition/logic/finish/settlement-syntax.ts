@@ -20,7 +20,7 @@ import {
   TURN_LETTER_PREFETCH,
   TURN_LETTER_PREFETCH_ANY_NAME,
   TURN_LETTER_PREFETCH_WITH_DEADLINES,
-  TURN_LETTER_REGISTER,
+  TURN_LETTER_REGISTER_LONG,
   TURN_LETTER_REQUEUE,
   TURN_LETTER_RESTORE_TTL,
   TURN_LETTER_RETENTION,
@@ -29,7 +29,7 @@ import {
   TURN_LETTER_STEP_JOURNAL,
   TURN_LETTER_UNCLAIM,
 } from "../../spec-names.generated.ts";
-import { badPresence, PRESENCE_WIDTH } from "../claim/presence.ts";
+import { badPresence, isPresence, PRESENCE_WIDTH } from "../claim/presence.ts";
 
 /** Maximum acknowledgements plus claims per call. */
 const TURN_MAX = 1000;
@@ -137,8 +137,8 @@ export function badSettlement(s: Server, args: Bytes[], from: number): Bytes {
   const stop = args.length;
   let at = from;
   let units = s.num(args[from - 1]);
-  if (at < stop && args[at] === TURN_LETTER_REGISTER) {
-    const bad = badPresence(s, args, at);
+  if (at < stop && isPresence(args[at])) {
+    const bad = badPresence(s, args, at, args[at] === TURN_LETTER_REGISTER_LONG);
     if (bad !== "") return bad;
     at += PRESENCE_WIDTH;
   }

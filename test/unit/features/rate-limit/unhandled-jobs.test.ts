@@ -26,6 +26,18 @@ test.each([
   await world.closeAll();
 });
 
+test("they are not charged by a worker with a thousand handlers", async () => {
+  const world = new WorkerWorld();
+  await world.jobs.setLimits(QUEUE, { rate: RATE });
+  await world.add(...many(40, { name: "renamed" }), ...many(5, { name: "send-999" }));
+  const starts: number[] = [];
+  const send = () => void starts.push(world.elapsedMs);
+  world.worker(Object.fromEntries(Array.from({ length: 1000 }, (_, at) => [`send-${at}`, send])), { concurrency: 5 });
+  await world.advance(2500);
+  expect(starts).toEqual([0, 0, 1000, 1000, 2000]);
+  await world.closeAll();
+});
+
 test("they are charged once a worker with their handler runs them", async () => {
   const world = new WorkerWorld();
   await world.jobs.setLimits(QUEUE, { rate: RATE });

@@ -158,3 +158,13 @@ it("a downgrade can replace the keys and the command", () => {
   const operation = { command: "STATE", keys: ["k", "new"], args: ["a"] } as const;
   expect(downgrade(operation)).toEqual({ command: "EXPLAIN", keys: ["k"], args: ["a"] });
 });
+
+it.each([
+  ["without the details", 1000, (names: string) => names],
+  ["as handling all names", 2000, () => 'null,"active":0,"version":"0.6.0"'],
+])("the released serve registers a worker with a long entry %s", (_how, bytes, expected) => {
+  const names = `["${"n]".repeat(bytes / 2)}"]`;
+  const turn = (letter: string, entry: string) => ["worker", "1", "0", letter, "1", "1000", "1", entry, "h"];
+  const args = turn("v", `${names},"active":0,"version":"0.6.0"`);
+  expect(downgrade({ command: "TURN", keys: [], args })?.args).toEqual(turn("w", expected(names)));
+});
