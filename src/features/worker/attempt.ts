@@ -18,8 +18,6 @@ import type { PermitState } from "./permit-state.ts";
 import { opOf, type Settlement, type SettlementOp, valuesOf } from "./settlement/settlement.ts";
 import type { AttemptWorkflow } from "./workflow/attempt-workflow.ts";
 
-export type { SettlementOp };
-
 /** `buffered`: not started. `settled`: the outcome is decided but unacknowledged. `over`: finished. */
 export type Phase = "buffered" | "running" | "settled" | "over";
 

@@ -396,7 +396,7 @@ export class WorkerParts {
   }
 
   #settle(attempt: Attempt): void {
-    // That command reports unread messages itself.
+    // The reply of `SFINISH` says whether messages were left unread. After a `TURN`, that takes a read of its own.
     if (mayEndMailbox(attempt, this.#settings.history)) return this.#settleMailbox(attempt);
     if (attempt.workflow?.mayHaveUnread === true)
       warnOfUnread(this.#engine, this.#options.queue, attempt, this.#reporter.log);

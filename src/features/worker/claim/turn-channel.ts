@@ -18,9 +18,10 @@ import {
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import type { RetentionPolicy } from "../../command/retention-policy.ts";
 import { type TurnReply, turnReply, turnStepJournal } from "../../command/turn-call.ts";
-import type { Attempt, SettlementOp } from "../attempt.ts";
+import type { Attempt } from "../attempt.ts";
 import type { LeasedAttempts } from "../lease/leased-attempts.ts";
 import type { Presence } from "../presence.ts";
+import type { SettlementOp } from "../settlement/settlement.ts";
 import type { ClaimBudget, ClaimRequest } from "./claim-budget.ts";
 import type { ClaimRecovery } from "./claim-recovery.ts";
 import type { CrashSuspects } from "./crash-suspects.ts";

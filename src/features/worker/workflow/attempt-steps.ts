@@ -141,7 +141,7 @@ export class AttemptSteps implements StepHost {
     this.#awaitsOwnChildren = request.wantsOwnChildren;
     const polling = this.#journal.poll(request);
     if (request.stopping.length === 0) return polling;
-    // After the outcomes, because a child can add children until it ends.
+    // The outcomes are read first. A child can add children until it ends, so an earlier check could miss some.
     return polling.then(async (signals) => ({
       ...signals,
       stillStopping: await this.#children.stillStopping(request.stopping),
@@ -161,7 +161,7 @@ export class AttemptSteps implements StepHost {
       const reply = await this.#journal.commands.suspend(claimed.token, waits);
       // The server may have given the job the messages that waited behind it.
       if (reply === false) this.#journal.mailbox.mayHaveInherited = this.#attempt.run.overrides.hasMailbox === true;
-      // Before the run ends, because a worker that is closing does not wait for what follows.
+      // The job joins its lines before its attempt is dropped, because a closing worker waits only for attempts.
       const { permits, otherDueAt } = waits;
       if (reply === true) for (const permit of permits) this.#source.lines.join(this.#attempt, permit, otherDueAt);
       if (reply === true && !areMarked) await markIfHolding(engine, { id, queueName }).catch(() => {});

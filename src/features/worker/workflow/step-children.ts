@@ -62,12 +62,14 @@ export class StepChildren {
     const { adder, calls, queue } = this.#source;
     const { id, claimed } = this.#attempt;
     let { child } = entry;
-    // Only a repeated add finds a missing descendant.
+    // A child that is known to be stored needs no write, unless it has children: an interrupted add may have left some
+    // of those missing, and only repeating it stores them.
     if (child !== undefined && this.#journal.openCalls.isNoted(child) && job.children === undefined) return child;
     if (child !== undefined && entry.failures !== undefined && !this.#retriedCalls.has(name)) {
       const dead = child;
       await calls.retrying(this.#attempt, () => this.#expectAgain(dead));
-      // Repeated on its own after a lost reply, which would otherwise erase the child's next failure too.
+      // This call is retried apart from the one above. If its reply is lost, the child may run and fail again meanwhile.
+      // Repeating the first call would then erase that new failure.
       await calls.retrying(this.#attempt, () =>
         retryDeadChildren(this.#engine, { id, queueName: queue }, [openChild(dead)]),
       );
@@ -82,7 +84,8 @@ export class StepChildren {
       await this.#journal.save([entryChange(name, { ...entry, failures: undefined, child: next })]);
       child = next;
     };
-    // The entry names a child before the parent does, but a substitute only afterwards, because a replay trusts it.
+    // The journal records the child's ID before the parent does, so that a replay after a crash adds no second child.
+    // It records a substitute only after the parent has, because a replay assumes that the parent knows of it.
     const expect = async (links: readonly KnownChild[]): Promise<void> => {
       for (const link of links) await note(link, undefined);
       await expectChildren(this.#source, this.#attempt, links);

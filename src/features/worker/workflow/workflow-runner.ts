@@ -117,7 +117,7 @@ export class WorkflowRunner implements Workflows {
     return true;
   }
 
-  /** Ends an attempt without its handler. If `block` resolves to false, it has kept the job, which is then requeued. */
+  /** Ends an attempt without its handler. `block` resolves to false if the job is still active, and it is requeued. */
   async #block(attempt: Attempt, block: (host: StepHost) => Promise<boolean>): Promise<void> {
     try {
       if (!(await block(this.hostOf(attempt)))) throw new RequeueError();
