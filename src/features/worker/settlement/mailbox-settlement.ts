@@ -5,6 +5,7 @@
  * needs no code for either.
  */
 
+import { isUncertain } from "../../../core/engine/connection-errors.ts";
 import type { Engine } from "../../../core/engine/engine.ts";
 import { isServerTrouble } from "../../../core/support/server-trouble.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
@@ -65,7 +66,7 @@ export async function settleWithMailbox(source: MailboxSettlement, attempt: Atte
       return VERDICTS[reply] ?? (attempt.op === "fail" && reply !== "scheduled" ? "dead" : undefined);
     } catch (error) {
       if (hasStopped() || !(isServerTrouble(error) || isEchoMQError(error, "overloaded"))) return causeText(error);
-      attempt.noteLostReply();
+      if (isUncertain(error)) attempt.noteLostReply();
     }
     await new Promise<void>((resolve) => engine.ports.clock.after(delayMs, resolve, { background: true }));
   }
