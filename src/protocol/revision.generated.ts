@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "708cc50e142d0d7e";
+export const REVISION: string = "a19e96f396166699";

@@ -196,6 +196,7 @@ export const TURN_LETTER_REQUEUE = "b";
 export const TURN_LETTER_LIMIT_QUEUE = "l";
 export const TURN_LETTER_UNCLAIM = "u";
 export const TURN_LETTER_REGISTER = "w";
+export const TURN_LETTER_REGISTER_LONG = "v";
 export const TURN_LETTER_RETENTION = "t";
 export const TURN_LETTER_KEEP_COUNT = "n";
 export const TURN_LETTER_START = "s";
