@@ -145,4 +145,15 @@ export const retryScenarios: readonly ScenarioDraft[] = [
       }
     },
   },
+  {
+    name: "retry_index_trimmed",
+    contract: "With over 1000 entries past their backoff, a retry deletes 20 whose jobs are gone from the retry index.",
+    async run(t) {
+      const index = t.key("gindex:retries");
+      await t.command("ZADD", index, ...Array.from({ length: 1010 }, (_, at) => ["1", `gone-${at}`]).flat());
+      const { id } = await t.active("work", LEASE_MS);
+      await t.jobs.retry(t.queue, id, 1, { delayMs: LEASE_MS, maxAttempts: 2, error: "refused" });
+      same(await t.command("ZCARD", index), 991, "the entries");
+    },
+  },
 ];
