@@ -84,7 +84,7 @@ describe("durability.claims", () => {
     await expect(finish(job.id)).rejects.toMatchObject({ code: "not_durable" });
     await expect(finish("another ID")).rejects.toMatchObject({ code: "refused" });
     replica.thaw();
-    await until(async () => (await finish(job.id).catch(({ code }) => code)) === "state");
+    await until(async () => (await finish(job.id).catch(({ code }: { code: string }) => code)) === "state");
   });
 
   it("does not start a job that expires while its claim waits for the replica", async () => {

@@ -137,7 +137,11 @@ it.each(["pending", "due"])("counts over 1,000 %s jobs whose backoff has ended",
   await worker.close();
   const jobs = new Jobs(queue[CONTEXT].engine);
   await queue.addBulk(Array.from({ length: 1220 }, () => ({ name: "job", data: {} })));
-  const batches = [await jobs.claimBatch("q", 1000, 30_000), await jobs.claimBatch("q", 110, 30_000), await jobs.claimBatch("q", 110, 30_000)];
+  const batches = [
+    await jobs.claimBatch("q", 1000, 30_000),
+    await jobs.claimBatch("q", 110, 30_000),
+    await jobs.claimBatch("q", 110, 30_000),
+  ];
   for (const batch of batches) {
     const failure = { delayMs: 10, maxAttempts: 5, error: "refused" };
     await Promise.all(batch.map(({ id }) => jobs.retry("q", id, 1, failure)));
