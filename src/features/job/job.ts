@@ -133,7 +133,10 @@ export abstract class Job<Data = unknown, Name extends string = string> {
     return this.occurrence?.schedulerId;
   }
 
-  /** The scheduled occurrence time, even if the job runs late; `undefined` unless a scheduler created the job. */
+  /**
+   * The scheduled occurrence time, even if the job runs late. It is `undefined` unless a scheduler created the job, and
+   * anything can add a job of the same name, so write `job.scheduledAt ?? job.createdAt`.
+   */
   get scheduledAt(): Date | undefined {
     return this.occurrence === undefined ? undefined : new Date(this.occurrence.slotMs);
   }
@@ -155,7 +158,7 @@ export abstract class Job<Data = unknown, Name extends string = string> {
 
 /** The result of `add`. */
 export class AddedJob<Data = unknown, Name extends string = string> extends Job<Data, Name> {
-  /** The data passed to `add`. It is not stored for a duplicate or deduplicated job. */
+  /** The data passed to `add`, with the defaults that its schema stores. It is not stored for a duplicate or deduplicated job. */
   readonly data: Data;
   readonly outcome: AddOutcome;
   /**
@@ -184,6 +187,11 @@ export class AddedJob<Data = unknown, Name extends string = string> extends Job<
     const outcome = await super.updateData(data);
     if (outcome === "ok") Object.assign(this, { data });
     return outcome;
+  }
+
+  /** The fields that JSON keeps, which is also what a step stores when it returns this job. */
+  toJSON(): Pick<AddedJob<Data, Name>, "id" | "name" | "data" | "outcome" | "existing"> {
+    return { ...this };
   }
 }
 

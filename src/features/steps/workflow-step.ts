@@ -14,7 +14,8 @@ import type {
   FlowNodeLiteral,
   Returning,
 } from "../flow/flow-literal.ts";
-import type { ResultOf } from "../job/result-types.ts";
+import type { AddedJob } from "../job/job.ts";
+import type { ResultOf, Untagged } from "../job/result-types.ts";
 import type { StorableReturn } from "../payload/storable.ts";
 import type {
   RaceBranches,
@@ -35,12 +36,15 @@ import type { KeptBy, MessagesOf, QueuesOf } from "./workflow-types.ts";
  */
 export interface WorkflowStep<Data>
   extends Omit<Step, "run" | "wait" | "call" | "add" | "race" | "shield" | "restart"> {
-  /** See {@link Step.run}. The result must be plain JSON data, or among the workflow's `codecKeeps`. */
+  /**
+   * See {@link Step.run}. The result must be plain JSON data, or among the workflow's `codecKeeps`. The job from
+   * `queue.add` comes back without its methods. Prefer `step.add`, which adds only once if the step runs again.
+   */
   run<Result>(
     name: string,
-    work: (context: StepContext) => StorableReturn<Result, KeptBy<Data>>,
-    options?: StepRunOptions<NoInfer<Awaited<Result>>>,
-  ): Promise<Awaited<Result>>;
+    work: (context: StepContext) => StorableReturn<Result, KeptBy<Data> | NoInfer<AddedIn<Awaited<Result>>>>,
+    options?: StepRunOptions<NoInfer<Stored<Awaited<Result>>>>,
+  ): Promise<Stored<Awaited<Result>>>;
   /** See {@link Step.wait}. The reply is one of the messages in `for`, or else the one with the step's name. */
   wait<
     Name extends keyof MessagesOf<Data> & string,
@@ -73,6 +77,16 @@ export interface WorkflowStep<Data>
   /** See {@link Step.restart}. */
   restart(data?: Data): Promise<never>;
 }
+
+/** The jobs from `queue.add` in a union. It is `never` for `any`, and while `Value` is a type parameter. */
+type AddedIn<Value> = { added: Extract<Value, AddedJob>; other: never }[KindOf<Value & Untagged>];
+
+type KindOf<Value> = unknown extends Value ? "other" : Value extends AddedJob ? "added" : "other";
+
+/** A step's result as it comes back. In generic code, it remains assignable to `Value`. */
+type Stored<Value> =
+  | Exclude<Value, AddedJob>
+  | { added: ReturnType<Extract<Value, AddedJob>["toJSON"]>; other: never }[KindOf<Value & Untagged>];
 
 type Child<Queues, Queue extends keyof Queues, Name extends keyof Queues[Queue]> = {
   readonly queueName: Queue;
